@@ -18,7 +18,6 @@ using protocol::Time;
 
 namespace {
 
-/// From the environment, because the layout of Config is part of the ABI.
 Result<Duration> probe_duration() {
     const char* const text = std::getenv("BOWLINE_ADDRESS_PROBE_MS");
     if (text == nullptr || *text == '\0') {

@@ -85,7 +85,10 @@ soversion = '1'
 library_map = meson.current_source_dir() / 'bowline.map'
 library_parts = [engine_lib, report_lib, config_lib, system_lib, control_lib, bowline_dpdk_lib, dataplane_lib, protocol_lib]
 library_deps = [dpdk, dpdk_drivers, fmt, spdlog, tbb, threads]
-shared_lib = shared_library('bowline',
+shared_lib = shared_library('bowline', 'abi_v1.cpp',
+  include_directories: public_include,
+  cpp_args: isa_args,
+  implicit_include_directories: false,
   link_whole: library_parts,
   link_args: ['-Wl,--version-script=' + library_map],
   link_depends: library_map,

@@ -19,7 +19,9 @@ struct PeerConfig {
 /// An engine's configuration. A plain value; `docs/CONFIGURATION.md` explains every key.
 ///
 /// Thread: any. Errors give the file, line, key and expected value.
-struct Config {
+///
+/// The ABI tag names this layout, so that the library can also serve programs compiled with an earlier one.
+struct [[gnu::abi_tag("v2")]] Config {
     /// Which thread runs the worker.
     enum class Mode {
         inline_,    ///< "inline": the thread that calls poll() is the worker; lowest latency
