@@ -69,6 +69,8 @@ public:
     /// Readable from any thread.
     [[nodiscard]] AddressStatus address_status() const { return address_status_; }
 
+    [[nodiscard]] const LocalNode& local() const { return local_; }
+
     /// Announces our address and starts a handshake with every peer.
     void start(protocol::Time now);
     /// The device's address, which may change. start() or on_link_back() follows.
@@ -101,6 +103,7 @@ public:
     /// associations are unaffected; messages flow only between members.
     void install_view(protocol::Time now, std::span<const dataplane::PeerIndex> peers);
     [[nodiscard]] const View& view() const { return view_; }
+    [[nodiscard]] bool in_view(dataplane::PeerIndex peer) const { return peers_[peer].in_view; }
     /// Removes the peer from the current view.
     void exclude(protocol::Time now, dataplane::PeerIndex peer);
     /// Closes the peer's connections in both directions (CLOSE), as idle expiry does. The next message opens a new one.
@@ -134,7 +137,7 @@ private:
 
         protocol::Handshake handshake;
         TokenBucket resets;
-        std::optional<std::uint64_t> incarnation{};  ///< from the latest association
+        std::optional<std::uint64_t> incarnation{};  ///< of the previous association, until on_associated()
         protocol::Time unreached_said{};             ///< last warning that large packets do not arrive
         std::int64_t silence_said_ns = INT64_MAX;    ///< start of the last silence that was logged
         std::uint64_t data_packets = 0;              ///< count at the last idle check

@@ -316,7 +316,6 @@ Result<Engine> Engine::start(const Config& config) {
     }
 
     const std::uint64_t incarnation = new_incarnation();
-    state->incarnation = incarnation;
     const auto places = static_cast<std::uint16_t>(state->roster.capacity());
     state->port = std::make_unique<dataplane::dpdk::DpdkPort>(*state->device);
     for (std::uint16_t i = 0; i < config.workers; ++i) {

@@ -272,13 +272,9 @@ engine::Report EngineState::make_report(const dataplane::WorkerSnapshot* worker_
     engine::Report report;
     report.name = config.name;
     report.address = config.address;
-    report.incarnation = incarnation;
+    report.incarnation = controller->local().incarnation;
     report.external_views = config.views == Config::Views::external;
     report.view_id = controller->view().id;
-    std::vector<bool> in_view(roster.capacity());
-    for (const PeerIndex member : controller->view().peers) {
-        in_view[member] = true;
-    }
     // After a reload, the roster or the controller may not know the new peers yet.
     const std::size_t known = std::min(roster.size(), controller->peer_count());
     for (std::size_t i = 0; i < known; ++i) {
@@ -290,7 +286,7 @@ engine::Report EngineState::make_report(const dataplane::WorkerSnapshot* worker_
         peer.number = index;
         peer.name = roster.name(i);
         peer.address = roster.ip(i).to_string();
-        peer.in_view = in_view[i];
+        peer.in_view = controller->in_view(index);
         peer.back_pressured = peers[i]->back_pressured.load(std::memory_order_relaxed);
         peer.associated = controller->associated(index);
         peer.incarnation = peer.associated ? controller->handshake(index).agreement().peer.incarnation : 0;

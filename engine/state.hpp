@@ -86,7 +86,6 @@ struct EngineState {
     std::unique_ptr<engine::ControlThread> control;      ///< outlives its join: others may refer to it
     std::unique_ptr<engine::Admin> admin;                ///< any thread
     std::unique_ptr<dataplane::dpdk::Telemetry> telemetry;
-    std::uint64_t incarnation = 0;                  ///< identifies this process
     std::vector<std::unique_ptr<PeerState>> peers;  ///< by `roster` number, then this node
     std::string description;
 
