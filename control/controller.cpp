@@ -74,7 +74,10 @@ Controller::Controller(const protocol::Settings& settings, const LocalNode& loca
     commands_.attach(command_storage_);
     peers_.reserve(activity.size());
     for (const PeerSpec& spec : peers) {
-        add_peer(spec);
+        neighbours_.set(peers_.size(), {.ip = spec.ip, .static_mac = spec.static_mac});
+        reserve_peer(spec.name);
+        peers_.back().ip = spec.ip;
+        peers_.back().configured = true;
         peers_.back().in_view = peers_.back().worker_has_in_view = is_static();
         if (is_static()) view_.peers.push_back(static_cast<PeerIndex>(peers_.size() - 1));
     }
@@ -90,7 +93,7 @@ void Controller::start(Time now) {
     for (std::size_t i = 0; i < peers_.size(); ++i) {
         if (!peers_[i].configured) continue;
         look_for_way(static_cast<PeerIndex>(i));
-        if (peers_[i].in_view) {
+        if (peers_[i].in_view || discovers_) {
             peers_[i].handshake.greet(now);
             due_.set(static_cast<DeadlineQueue::Index>(i), now);
         }
@@ -247,6 +250,7 @@ void Controller::on_associated(Time now, PeerIndex index) {
     if (has_restarted) counters_.add(Counter::peers_restarted);
     const bool was_up = liveness_.watches(index) && !has_restarted;
     peer.incarnation = incarnation;
+    if (!was_up) peer.changed_at = now;
     peer.restart_due = has_restarted && !mutated(protocol::Mutant::r8_dead_comes_up);
     peer.greeted_from = {};
     counters_.add(Counter::associations);
@@ -277,6 +281,7 @@ void Controller::dissociate(Time now, PeerIndex index, DownReason reason, Durati
     command.down_reason = reason;
     command.association = make_association(peer.handshake.agreement(), local_.max_packet);
     peer.handshake.on_dissociated();
+    peer.changed_at = now;
     // Cancel the expected association first, so that neither side keeps any state, even if the worker has just
     // confirmed it.
     say_actions(index);

@@ -94,6 +94,13 @@ public:
     /// Applies all changes at once. New peers get the next free indexes, in order, while there is room; a returning
     /// peer keeps its index. In a static view, every configured peer is a member.
     void change_peers(protocol::Time now, std::span<const PeerChange> changes);
+    /// Binds the next free index to a name, without configuring the peer.
+    void reserve_peer(const protocol::wire::NodeName& name);
+    /// Before start(): peers come from a Membership. Those added later join the view only once they answer, and a HELLO
+    /// from an unknown address is no cause for a warning, since it may simply have overtaken the sender's entry.
+    void expect_discovery() { discovers_ = true; }
+    /// See Liveness::set_worker_behind().
+    void set_worker_behind(bool behind) { liveness_.set_worker_behind(behind); }
     /// Number of peers ever configured, each of which has an index.
     [[nodiscard]] std::size_t peer_count() const { return peers_.size(); }
 
@@ -119,6 +126,10 @@ public:
     /// Readable from any thread.
     [[nodiscard]] const Counters& counters() const { return counters_; }
     [[nodiscard]] bool associated(dataplane::PeerIndex peer) const { return peers_[peer].handshake.in_use(); }
+    /// True if the peer is associated and has not fallen silent.
+    [[nodiscard]] bool answers(protocol::Time now, dataplane::PeerIndex peer) const;
+    /// When the peer was last added, came up, went down, or joined or left the view.
+    [[nodiscard]] protocol::Time changed_at(dataplane::PeerIndex peer) const { return peers_[peer].changed_at; }
     /// True if the MAC address of the peer's next hop is known.
     [[nodiscard]] bool reaches(dataplane::PeerIndex peer) const {
         const Neighbours::Hop hop = neighbours_.hop_of(peer);
@@ -142,10 +153,11 @@ private:
         std::int64_t silence_said_ns = INT64_MAX;    ///< start of the last silence that was logged
         std::uint64_t data_packets = 0;              ///< count at the last idle check
         protocol::Time busy_at{};                    ///< when data_packets last changed
+        protocol::Time changed_at{};
         protocol::wire::Ipv4Address ip;
         /// Source MAC of the HELLO being answered, where the reply goes; zero if none.
         protocol::wire::MacAddress greeted_from{};
-        bool configured = true;     ///< false: no handshake is started or answered
+        bool configured = false;    ///< false: no handshake is started or answered
         bool adopt_due = false;     ///< added, worker not yet told
         bool part_due = false;      ///< removed, worker not yet told
         bool endpoints_due = true;  ///< the worker's endpoints are stale
@@ -189,7 +201,6 @@ private:
     void broadcast(const protocol::wire::Arp& arp);
 
     // — configuration —
-    void add_peer(const PeerSpec& spec);
     void put_peer(protocol::Time now, const PeerChange& change);
     void remove_peer(protocol::Time now, dataplane::PeerIndex index);
     void say_configuration(dataplane::PeerIndex index);
@@ -268,6 +279,7 @@ private:
     bool view_is_sorted_ = true;        ///< else it has the order in which it was installed
     std::uint64_t view_said_ = 0;       ///< id of the last view sent to the worker
     std::size_t memberships_left_ = 0;  ///< membership changes not yet sent to the worker
+    bool discovers_ = false;
     bool stopping_ = false;
     std::size_t closes_left_ = 0;
 };

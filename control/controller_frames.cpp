@@ -133,6 +133,7 @@ void Controller::on_greeting(Time now, const ParsedFrame& frame) {
     if (!hello) return counters_.add(hello.error());
     if (index == dataplane::kNoPeer) {
         counters_.add(Counter::hello_unknown_address);
+        if (discovers_) return;
         return warn(now, fmt::format("'{}' greets from {}, which is the address of no configured peer; it is not "
                                      "answered. To accept it, add a peer with that name and address",
                                      hello->from.view(), frame.src_ip.to_string()));

@@ -22,14 +22,12 @@ constexpr std::uint32_t kResetBurst = 16;
 
 }  // namespace
 
-/// Adds a peer at the next free index, initially out of view.
-void Controller::add_peer(const PeerSpec& spec) {
+void Controller::reserve_peer(const protocol::wire::NodeName& name) {
     BOWLINE_CHECK(peers_.size() < activity_.size());
     const auto slot_base = static_cast<std::uint16_t>(2 * peers_.size());
-    neighbours_.set(peers_.size(), {.ip = spec.ip, .static_mac = spec.static_mac});
-    peers_.push_back(Peer{.handshake = protocol::Handshake(own_terms_, spec.name, slot_base, random_),
+    peers_.push_back(Peer{.handshake = protocol::Handshake(own_terms_, name, slot_base, random_),
                           .resets = TokenBucket(kResetInterval, kResetBurst),
-                          .ip = spec.ip});
+                          .ip = {}});
 }
 
 void Controller::index_addresses() {
@@ -68,15 +66,11 @@ void Controller::change_peers(Time now, std::span<const PeerChange> changes) {
 /// Handles a peer that is new, returning or has moved.
 void Controller::put_peer(Time now, const PeerChange& change) {
     const PeerIndex index = change.peer;
-    const bool is_new = index == peers_.size();
-    if (is_new) {
-        add_peer(*change.spec);
-        peers_.back().configured = false;
-    }
+    if (index == peers_.size()) reserve_peer(change.spec->name);
     BOWLINE_CHECK(index < peers_.size() && peers_[index].handshake.peer_name() == change.spec->name);
     Peer& peer = peers_[index];
     peer.ip = change.spec->ip;
-    if (!is_new) neighbours_.set(index, {.ip = peer.ip, .static_mac = change.spec->static_mac});
+    neighbours_.set(index, {.ip = peer.ip, .static_mac = change.spec->static_mac});
     look_for_way(index);
     peer.endpoints_due = true;
     if (peer.configured) {
@@ -85,7 +79,12 @@ void Controller::put_peer(Time now, const PeerChange& change) {
         peer.handshake.greet(now);
     } else {
         peer.configured = peer.adopt_due = true;
-        if (is_static()) set_in_view(now, index, true, DownReason::none);
+        peer.changed_at = now;
+        if (discovers_) {
+            peer.handshake.greet(now);
+        } else if (is_static()) {
+            set_in_view(now, index, true, DownReason::none);
+        }
         if (settings_.conn_expiry.ns() > 0) idle_.set(index, now + settings_.conn_expiry);
     }
     due_.hasten(index, now);
@@ -96,8 +95,9 @@ void Controller::remove_peer(Time now, PeerIndex index) {
     BOWLINE_CHECK(index < peers_.size());
     Peer& peer = peers_[index];
     if (!peer.configured) return;
+    // The worker counts its peers, so it must not part with one that it has yet to adopt.
+    peer.part_due = peer.part_due || !peer.adopt_due;
     peer.configured = peer.adopt_due = false;
-    peer.part_due = true;
     set_in_view(now, index, false, DownReason::excluded);
     peer.handshake.on_forgotten();
     peer.greeted_from = {};

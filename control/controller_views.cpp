@@ -43,12 +43,20 @@ void Controller::exclude(Time now, PeerIndex peer) {
     change_view(peer);
 }
 
+bool Controller::answers(Time now, PeerIndex peer) const {
+    if (!associated(peer)) return false;
+    if (is_static()) return in_view(peer);
+    const Time heard = Time::at_ns(activity_[peer].last_heard_ns.load(std::memory_order_relaxed));
+    return now < std::max(heard, changed_at(peer)) + settings_.suspect_after;
+}
+
 /// Records the change; service() tells the worker.
 void Controller::set_in_view(Time now, PeerIndex index, bool in_view, DownReason reason) {
     Peer& peer = peers_[index];
     if (peer.in_view == in_view) return;
     peer.in_view = in_view;
     peer.out_reason = reason;
+    peer.changed_at = now;
     count_membership(peer);
     view_changes_.note(peer.name(), in_view);
     log(LogLevel::debug,

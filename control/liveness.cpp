@@ -110,7 +110,7 @@ bool Liveness::suspect(Time now, PeerIndex peer, Due& due) {
         // Do not blame the peer if the worker has not run (its thread is stalled, or the application is not polling):
         // it has neither sent the probe nor received a reply.
         const bool probe_left = sent_ns > watch.sent_before_ns;
-        if (!probe_left && now < heard_at + suspect_after_ * kUnsentPatience) {
+        if (!probe_left && (worker_behind_ || now < heard_at + suspect_after_ * kUnsentPatience)) {
             watch.judge_at = now + probe_spacing_;
             return false;
         }

@@ -40,6 +40,10 @@ public:
     void unwatch(dataplane::PeerIndex peer);
     [[nodiscard]] bool watches(dataplane::PeerIndex peer) const { return watches_[peer].active; }
 
+    /// Whether commands are waiting for the worker. While they are, an unsent probe is this node's own fault, and
+    /// kUnsentPatience does not run out.
+    void set_worker_behind(bool behind) { worker_behind_ = behind; }
+
     enum class Verdict : std::uint8_t { heartbeat, probe, silent };
     struct Due {
         dataplane::PeerIndex peer = dataplane::kNoPeer;
@@ -79,6 +83,7 @@ private:
     std::vector<Watch> watches_;
     DeadlineQueue deadlines_;
     std::uint64_t looks_ = 0;
+    bool worker_behind_ = false;
 };
 
 }  // namespace bowline::control

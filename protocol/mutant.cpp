@@ -39,6 +39,9 @@ const char* name_of(Mutant mutant) {
         "r9_never_give_up",
         "r9_any_ack_is_progress",
         "r10_no_window_bound",
+        "members_obey_source",
+        "members_oldest_wins",
+        "members_move_in_use",
     };
     static_assert(names.size() == static_cast<std::size_t>(Mutant::count));
     return names[static_cast<std::size_t>(mutant)];

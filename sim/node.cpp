@@ -55,7 +55,7 @@ Node::Process::Process(const Node& node, std::uint64_t incarnation_of_it, SimPor
                   .udp_port = kUdpPort,
                   .vlan = protocol::wire::kNoVlan,
                   .max_packet = node.config_.packet_bytes_max},
-                 peers, protocol::Random(incarnation ^ 0xC0), activity,
+                 node.config_.discovers ? peers.first(0) : peers, protocol::Random(incarnation ^ 0xC0), activity,
                  [&node](control::LogLevel level, const std::string& text) {
                      if (node.log_) {
                          node.log_(level, text);
@@ -64,6 +64,7 @@ Node::Process::Process(const Node& node, std::uint64_t incarnation_of_it, SimPor
       worker(port,
              {.settings = node.config_.settings,
               .peers = static_cast<std::uint16_t>(peers.size()),
+              .spare_peers = static_cast<std::uint16_t>(node.config_.discovers ? peers.size() : 0),
               .incarnation = incarnation,
               .ip = Network::ip_of(node.id_),
               .udp_port = kUdpPort,
@@ -110,12 +111,32 @@ void Node::start() {
     orders_.clear();
     orders_under_way_ = false;
     process_ = std::make_unique<Process>(*this, incarnation, port_, peers_, now);
+    if (config_.discovers) {
+        start_discovery();
+    }
     process_->controller.start(now);
     if (config_.settings.views == protocol::ViewSource::external) {
         std::vector<NodeId> everybody(peers_.size() + 1);
         std::iota(everybody.begin(), everybody.end(), NodeId{0});
         install_view(everybody);
     }
+    wake();
+}
+
+void Node::start_discovery() {
+    for (const control::PeerSpec& peer : peers_) {
+        process_->controller.reserve_peer(peer.name);
+    }
+    const auto slot_of = [this](const std::string& name) {
+        const auto at = std::ranges::find(peers_, name_of(name), &control::PeerSpec::name);
+        return at == peers_.end() ? dataplane::kNoPeer : static_cast<dataplane::PeerIndex>(at - peers_.begin());
+    };
+    process_->membership = std::make_unique<control::Membership>(
+        process_->controller, std::span<const control::PeerSpec>(), config_.settings.suspect_after * 2, slot_of, log_);
+}
+
+void Node::set_members(std::vector<control::MemberEntry> entries) {
+    process_->membership->set_entries(std::move(entries));
     wake();
 }
 
@@ -313,6 +334,9 @@ void Node::run_control(Time local_now) {
         controller.on_notice(local_now, *notice);
         process_->notices.pop();
     }
+    if (process_->membership != nullptr && stop_ == Stop::none && process_->membership->next_deadline() <= local_now) {
+        controller.change_peers(local_now, process_->membership->decide(local_now));
+    }
     if (controller.next_deadline() <= local_now) {
         controller.on_deadline(local_now);
     }
@@ -389,6 +413,9 @@ void Node::advance_stop(Time local_now) {
 void Node::plan_next(bool more, bool moved) {
     Time next = protocol::earlier(process_->worker.next_deadline(), process_->controller.next_deadline());
     next = protocol::earlier(next, application_.next_deadline(local(clock_.now())));
+    if (process_->membership != nullptr && stop_ == Stop::none) {
+        next = protocol::earlier(next, process_->membership->next_deadline());
+    }
     if (stop_ == Stop::draining) {
         next = protocol::earlier(next, local(stop_deadline_));
     }

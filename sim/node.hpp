@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "control/controller.hpp"
+#include "control/membership.hpp"
 #include "dataplane/control_messages.hpp"
 #include "dataplane/spsc_ring.hpp"
 #include "protocol/inspector.hpp"
@@ -34,6 +35,7 @@ struct NodeConfig {
     Duration turn = Duration::ns(500);  ///< loop period, from one turn's start to the next
     Duration clock_offset;              ///< node clock minus simulation clock
     Duration grain = Duration::ns(1);   ///< turns start at multiples of this
+    bool discovers = false;             ///< starts without peers and learns them from set_members()
 };
 
 /// A process on a simulated machine: the production worker and controller, the rings between them, an application and a
@@ -74,6 +76,8 @@ public:
     /// Removes a peer from the configuration, or adds it back.
     void remove_peer(NodeId peer);
     void add_peer(NodeId peer);
+    /// What the source of members says at present. Needs `discovers` and alive().
+    void set_members(std::vector<control::MemberEntry> entries);
     void close(NodeId peer);
     void forget(NodeId peer);
     void rotate(NodeId peer);
@@ -133,6 +137,7 @@ private:
         dataplane::SpscRing<dataplane::Notice> notices;
         control::Controller controller;
         SimWorker worker;
+        std::unique_ptr<control::Membership> membership;  ///< with `discovers`
     };
     enum class Stop : std::uint8_t { none, draining, saying, reporting, done };
     /// A queued request for the controller, or an application send queued behind one.
@@ -144,6 +149,7 @@ private:
         SendJob job = {};
     };
 
+    void start_discovery();
     void turn();
     void order(Order order);
     void give_orders(Time local);

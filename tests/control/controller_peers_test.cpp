@@ -50,6 +50,11 @@ using InExternalViews = ChangePeers;
 INSTANTIATE_TEST_SUITE_P(Views, InAStaticView, testing::Values(protocol::ViewSource::fixed));
 INSTANTIATE_TEST_SUITE_P(Views, InExternalViews, testing::Values(protocol::ViewSource::external));
 
+TEST_P(InAStaticView, TheWorkerHearsNothingOfAPeerThatIsRemovedAtOnce) {
+    bench_.change({{.peer = kSecond, .spec = second()}, {.peer = kSecond, .spec = {}}});
+    EXPECT_TRUE(said_of(kSecond).empty());
+}
+
 TEST_P(InAStaticView, ANewPeerIsAMemberAndGreetedAtOnce) {
     EXPECT_EQ(controller_.view().id, 1U);
     bench_.change({{.peer = kSecond, .spec = second()}});

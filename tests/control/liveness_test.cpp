@@ -135,6 +135,14 @@ TEST_F(LivenessTest, DoesNotWaitForEverForAWorkerThatCannotSend) {
     EXPECT_GE(seen.back().at - Time::at_ns(5'000'000'000), Duration::s(1) * Liveness::kUnsentPatience);
 }
 
+TEST_F(LivenessTest, JudgesNobodyWhileTheWorkerIsBehind) {
+    liveness_.watch(now_, 1);
+    liveness_.set_worker_behind(true);
+    EXPECT_EQ(count(run_until(now_ + Duration::s(60), [](const auto&) {}), Verdict::silent), 0U);
+    liveness_.set_worker_behind(false);
+    EXPECT_EQ(count(run_until(now_ + Duration::s(1), [](const auto&) {}), Verdict::silent), 1U);
+}
+
 TEST_F(LivenessTest, ALateLookIsNotTakenForSilence) {
     liveness_.watch(now_, 1);
     sent(1);

@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 
+#include "../sim/members.hpp"
 #include "protocol/mutant.hpp"
 #include "sim/explore.hpp"
 #include "sim/isolated.hpp"
@@ -96,11 +97,32 @@ std::string seeds_that_notice(Mutant mutant) {
     return {};
 }
 
+std::string lying_source_that_notices(Mutant mutant) {
+    return with_mutant(mutant, [] {
+        Arena arena;
+        for (std::uint64_t seed = 1; seed <= 20; ++seed) {
+            if (const std::string failure = explore_lying_source(seed, arena); !failure.empty()) {
+                return fmt::format("lying source, seed {} ({})", seed, failure);
+            }
+        }
+        return std::string();
+    });
+}
+
+std::string what_notices(Mutant mutant) {
+    if (std::string_view(name_of(mutant)).starts_with("members_")) {
+        return lying_source_that_notices(mutant);
+    }
+    const std::string file = file_that_notices(mutant, scenario_files());
+    return file.empty() ? seeds_that_notice(mutant) : file;
+}
+
 class RuleBroken : public testing::TestWithParam<Mutant> {};
 
 TEST(Mutants, NothingIsNoticedWhereNothingIsBroken) {
     EXPECT_EQ(check_files(Mutant::none, scenario_files()), "");
     EXPECT_EQ(check_seeds(Mutant::none, 1, 100), "");
+    EXPECT_EQ(lying_source_that_notices(Mutant::none), "");
 }
 
 // The three bugs in the original protocols that motivated this engine, each caught by its own scenario.
@@ -112,8 +134,7 @@ TEST(Mutants, TheSeedBugsAreNoticedByTheirOwnScenarios) {
 }
 
 TEST_P(RuleBroken, IsNoticed) {
-    const std::string file = file_that_notices(GetParam(), scenario_files());
-    const std::string by = file.empty() ? seeds_that_notice(GetParam()) : file;
+    const std::string by = what_notices(GetParam());
     fmt::print("{}: {}\n", name_of(GetParam()), by);
     EXPECT_NE(by, "") << name_of(GetParam()) << " survives: no scenario and no seed notices that the rule is broken";
 }

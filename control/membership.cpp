@@ -1,0 +1,175 @@
+#include "control/membership.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "protocol/mutant.hpp"
+
+namespace bowline::control {
+
+namespace wire = protocol::wire;
+using protocol::Duration;
+using protocol::Mutant;
+using protocol::Time;
+
+namespace {
+
+/// A decision visits every entry, so thousands of peers that come up one by one must not cause one each.
+constexpr Duration kPausePerEntry = Duration::us(50);
+
+bool same_place(const MemberEntry& a, const MemberEntry& b) { return a.ip == b.ip && a.mac == b.mac; }
+
+}  // namespace
+
+Membership::Membership(Controller& controller, std::span<const PeerSpec> configured, Duration linger, SlotOf slot_of,
+                       LogSink log)
+    : controller_(controller), linger_(linger), slot_of_(std::move(slot_of)), log_(std::move(log)) {
+    controller.expect_discovery();
+    fixed_holders_.emplace(controller.local().address.ip, controller.local().name.view());
+    for (const PeerSpec& peer : configured) fixed_holders_.emplace(peer.ip, peer.name.view());
+    for (const auto& [ip, name] : fixed_holders_) fixed_names_.insert(name);
+}
+
+void Membership::set_entries(std::vector<MemberEntry> entries) {
+    entries_ = std::move(entries);
+    std::ranges::stable_sort(entries_, std::greater(), &MemberEntry::modified);
+    if (mutated(Mutant::members_oldest_wins)) std::ranges::reverse(entries_);
+    std::map<std::uint64_t, MemberEntry> unchanged;
+    for (const MemberEntry& entry : entries_) {
+        const auto old = superseded_.find(entry.incarnation);
+        if (old != superseded_.end() && old->second == entry) unchanged.insert(*old);
+    }
+    superseded_ = std::move(unchanged);
+    due_at_ = Time();
+}
+
+/// Grows whenever a peer begins or ceases to answer, or restarts.
+std::uint64_t Membership::controller_version() const {
+    const Counters& counters = controller_.counters();
+    return controller_.view().id + counters.get(Counter::associations) + counters.get(Counter::peers_forgotten);
+}
+
+Time Membership::next_deadline() const {
+    if (controller_version() == version_seen_) return due_at_;
+    return earlier(due_at_,
+                   decided_at_ + kPausePerEntry * static_cast<std::int64_t>(entries_.size() + members_.size()));
+}
+
+/// Returns false if the name or the address is taken.
+bool Membership::Plan::add(const Member& member) {
+    if (members.contains(member.entry.name) || !holders.emplace(member.entry.ip, member.entry.name).second)
+        return false;
+    members.emplace(member.entry.name, member);
+    return true;
+}
+
+std::vector<PeerChange> Membership::decide(Time now) {
+    decided_at_ = now;
+    due_at_ = Time::never();
+    version_seen_ = controller_version();
+
+    Plan plan{.members = {}, .refusals = {}, .holders = fixed_holders_};
+    for (const auto& [name, member] : members_) {
+        if (controller_.answers(now, member.peer) && !mutated(Mutant::members_obey_source)) {
+            plan.add({.entry = member.entry, .peer = member.peer});
+        }
+    }
+    for (const MemberEntry& entry : entries_) consider(now, entry, plan);
+    for (const auto& [name, member] : members_) {
+        // A peer that is cut off from the store must survive a short silence. One that said goodbye need not, and one
+        // that an operator has forgotten is still in view.
+        const Time until =
+            controller_.in_view(member.peer) ? Time::never() : controller_.changed_at(member.peer) + linger_;
+        const bool may_return = controller_.associated(member.peer) || controller_.in_view(member.peer);
+        if (may_return && now < until && plan.add({.entry = member.entry, .peer = member.peer})) {
+            due_at_ = earlier(due_at_, until);
+        }
+    }
+
+    std::vector<PeerChange> changes = changes_for(plan);
+    members_ = std::move(plan.members);
+    refusals_ = std::move(plan.refusals);
+    return changes;
+}
+
+void Membership::consider(Time now, const MemberEntry& entry, Plan& plan) {
+    if (fixed_names_.contains(entry.name) || plan.refusals.contains(entry.name)) return;
+    if (const auto old = superseded_.find(entry.incarnation); old != superseded_.end() && old->second == entry) return;
+    if (const auto placed = plan.members.find(entry.name); placed != plan.members.end()) {
+        Member& member = placed->second;
+        if (!controller_.answers(now, member.peer)) return;
+        if (entry.incarnation == controller_.handshake(member.peer).agreement().peer.incarnation) {
+            member.listed = true;
+        } else if (member.listed) {
+            superseded_.emplace(entry.incarnation, entry);
+        }
+        return;
+    }
+    std::string reason = objection_to(entry, plan);
+    if (reason.empty()) {
+        if (const dataplane::PeerIndex peer = slot_of_(entry.name); peer != dataplane::kNoPeer) {
+            plan.add({.entry = entry, .peer = peer, .listed = true});
+            return;
+        }
+        reason = "there is no room for another name; raise `peers_max` and restart";
+    }
+    const auto before = refusals_.find(entry.name);
+    const bool is_new = before == refusals_.end() || before->second.reason != reason;
+    if (is_new) log(LogLevel::warning, fmt::format("member '{}' is refused: {}", entry.name, reason));
+    plan.refusals.emplace(entry.name, Refusal{entry, reason, is_new ? now : before->second.since});
+}
+
+std::string Membership::objection_to(const MemberEntry& entry, const Plan& plan) const {
+    const LocalNode& local = controller_.local();
+    if (!entry.readable || !wire::NodeName::make(entry.name)) return "its entry is unreadable; delete that key";
+    if (entry.port != local.udp_port) {
+        return fmt::format("it uses port {} and this node {}; `port` must be the same on all nodes", entry.port,
+                           local.udp_port);
+    }
+    if (const auto holder = plan.holders.find(entry.ip); holder != plan.holders.end()) {
+        return fmt::format("its address {} belongs to '{}'", entry.ip.to_string(), holder->second);
+    }
+    const bool on_link =
+        std::uint64_t{entry.ip.value ^ local.address.ip.value} >> (32U - local.address.prefix_bits) == 0;
+    if (!on_link && !local.address.gateway && !entry.mac) {
+        return fmt::format("its address {} is outside this node's network; set `gateway`", entry.ip.to_string());
+    }
+    return {};
+}
+
+/// A move is a removal and an addition. If the association survived it, a packet from the old address would pass for an
+/// answer from the new one, and the peer would be stuck at an address that it does not have.
+std::vector<PeerChange> Membership::changes_for(const Plan& plan) const {
+    std::vector<PeerChange> changes;
+    for (const auto& [name, member] : members_) {
+        const auto next = plan.members.find(name);
+        const bool is_gone = next == plan.members.end();
+        if (is_gone || (!same_place(next->second.entry, member.entry) && !mutated(Mutant::members_move_in_use))) {
+            changes.push_back({.peer = member.peer, .spec = {}});
+        }
+        if (is_gone) {
+            log(LogLevel::info, fmt::format("member '{}' is gone", name));
+        } else if (next->second.listed != member.listed) {
+            log(LogLevel::info,
+                fmt::format("member '{}' is {}", name, member.listed ? "not listed, but stays" : "listed again"));
+        }
+    }
+    for (const auto& [name, member] : plan.members) {
+        const MemberEntry& entry = member.entry;
+        const auto before = members_.find(name);
+        if (before != members_.end() && same_place(before->second.entry, entry)) continue;
+        changes.push_back({.peer = member.peer, .spec = PeerSpec{*wire::NodeName::make(name), entry.ip, entry.mac}});
+        log(LogLevel::info,
+            fmt::format("member '{}' {} {}", name, before == members_.end() ? "is listed at" : "has moved to",
+                        entry.ip.to_string()));
+    }
+    return changes;
+}
+
+void Membership::log(LogLevel level, const std::string& text) const {
+    if (log_) log_(level, text);
+}
+
+}  // namespace bowline::control

@@ -1,0 +1,89 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <set>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "control/controller.hpp"
+#include "control/member_entry.hpp"
+
+namespace bowline::control {
+
+/// Decides who the peers are, from a list of entries that may be stale or wrong. The list says who exists, and the
+/// controller says who answers. Names and addresses go, in this order, to:
+///
+///  1. this node and its configured peers;
+///  2. peers that answer, whatever the list says;
+///  3. the list's entries, the one written last first;
+///  4. unlisted peers that have been silent for less than `linger`.
+///
+/// Owner: the control thread. Sans-IO.
+class Membership {
+public:
+    /// Returns the controller's index for a name, reserving one if need be, or kNoPeer if none is left.
+    using SlotOf = std::function<dataplane::PeerIndex(const std::string& name)>;
+
+    struct Member {
+        MemberEntry entry;
+        dataplane::PeerIndex peer = dataplane::kNoPeer;
+        bool listed = false;
+    };
+    struct Refusal {
+        MemberEntry entry;
+        std::string reason;
+        protocol::Time since;
+    };
+    using Members = std::map<std::string, Member>;
+    using Refusals = std::map<std::string, Refusal>;
+
+    /// Before the controller starts. The controller must outlive this object.
+    Membership(Controller& controller, std::span<const PeerSpec> configured, protocol::Duration linger, SlotOf slot_of,
+               LogSink log);
+
+    void set_entries(std::vector<MemberEntry> entries);
+    /// When decide() is due. Depends on the controller's state.
+    [[nodiscard]] protocol::Time next_deadline() const;
+    /// The caller passes the result to Controller::change_peers() at once.
+    [[nodiscard]] std::vector<PeerChange> decide(protocol::Time now);
+
+    /// By name, without the configured peers.
+    [[nodiscard]] const Members& members() const { return members_; }
+    [[nodiscard]] const Refusals& refusals() const { return refusals_; }
+
+private:
+    /// The outcome of decide() as it takes shape.
+    struct Plan {
+        bool add(const Member& member);
+
+        Members members;
+        Refusals refusals;
+        std::map<protocol::wire::Ipv4Address, std::string> holders;
+    };
+
+    void consider(protocol::Time now, const MemberEntry& entry, Plan& plan);
+    [[nodiscard]] std::string objection_to(const MemberEntry& entry, const Plan& plan) const;
+    [[nodiscard]] std::vector<PeerChange> changes_for(const Plan& plan) const;
+    [[nodiscard]] std::uint64_t controller_version() const;
+    void log(LogLevel level, const std::string& text) const;
+
+    const Controller& controller_;
+    protocol::Duration linger_;
+    SlotOf slot_of_;
+    LogSink log_;
+    std::set<std::string> fixed_names_;  ///< of this node and its configured peers
+    std::map<protocol::wire::Ipv4Address, std::string> fixed_holders_;
+
+    std::vector<MemberEntry> entries_;                 ///< the one written last first
+    std::map<std::uint64_t, MemberEntry> superseded_;  ///< listed entries whose successor has answered, by incarnation
+    Members members_;
+    Refusals refusals_;
+    std::uint64_t version_seen_ = 0;
+    protocol::Time decided_at_;
+    protocol::Time due_at_ = protocol::Time::never();
+};
+
+}  // namespace bowline::control

@@ -1,0 +1,52 @@
+#include "control/registration.hpp"
+
+#include <fmt/format.h>
+
+namespace bowline::control {
+
+using protocol::Time;
+
+Registration::Action Registration::decide(Time now, std::span<const MemberEntry> entries, Peers peers) {
+    const MemberEntry* own = nullptr;
+    const MemberEntry* rival = nullptr;  // the one written last
+    for (const MemberEntry& entry : entries) {
+        if (!entry.readable || (entry.name != self_.name && entry.ip != self_.ip)) continue;
+        if (entry.name == self_.name && entry.incarnation == self_.incarnation) {
+            own = &entry;
+        } else if (rival == nullptr || entry.modified > rival->modified) {
+            rival = &entry;
+        }
+    }
+    if (state_ == State::standing_by) {
+        if (rival != nullptr) return own != nullptr ? Action::withdraw : Action::none;
+        state_ = State::joining;
+        join_at_ = Time::never();
+    }
+    if (own == nullptr || own->ip != self_.ip || own->port != self_.port || own->mac != self_.mac) return Action::write;
+
+    join_at_ = earlier(join_at_, now + kDefenceWithin);
+    if (rival == nullptr || join_at_ <= now) state_ = State::member;
+    if (rival != nullptr && rival->modified > own->created) return contest(now, *own, *rival, peers);
+    conflict_.clear();
+    give_way_at_ = Time::never();
+    return Action::none;
+}
+
+Registration::Action Registration::contest(Time now, const MemberEntry& own, const MemberEntry& rival, Peers peers) {
+    give_way_at_ = peers == Peers::all_silent ? earlier(give_way_at_, now + patience_) : Time::never();
+    const bool gives_way = peers != Peers::some_answer && (rival.created < own.created || give_way_at_ <= now);
+    const bool same_name = rival.name == self_.name;
+    conflict_ = same_name
+                    ? fmt::format("the name '{}' is also used by the node at {}", self_.name, rival.ip.to_string())
+                    : fmt::format("the address {} is also used by node '{}'", self_.ip.to_string(), rival.name);
+    conflict_ += fmt::format("; this node {}. Give one of them another `{}`", gives_way ? "gives way" : "stays",
+                             same_name ? "name" : "address");
+    if (gives_way) {
+        state_ = State::standing_by;
+        give_way_at_ = Time::never();
+        return Action::withdraw;
+    }
+    return rival.created > own.modified ? Action::write : Action::none;
+}
+
+}  // namespace bowline::control
