@@ -58,6 +58,8 @@ json = dependency('nlohmann_json')
 # Link flags only: libpcap's compile flags add its dependencies' headers, which we never include.
 pcap = dependency('libpcap').partial_dependency(link_args: true, links: true)
 zlib = dependency('zlib')
+curl = dependency('libcurl', version: '>=7.87')
+crypto = dependency('libcrypto')
 cli11 = dependency('CLI11')
 ncurses = dependency('ncurses')
 prometheus = dependency('prometheus-cpp-pull')

@@ -89,6 +89,10 @@ Result<OldConfig> narrow(const Result<Config>& config) {
     if (!config) {
         return config.error();
     }
+    if (config->views == Config::Views::etcd || !config->etcd.empty()) {
+        return Error{Error::Kind::configuration,
+                     "this program was compiled against Bowline 0.1.0, which has no keys for etcd: compile it again"};
+    }
     OldConfig old{};
     common_fields(old) = common_fields(*config);
     return old;

@@ -5,6 +5,8 @@
 #include <optional>
 #include <string>
 
+#include "engine/discovery.hpp"
+
 namespace bowline::engine {
 
 using protocol::Duration;
@@ -47,7 +49,9 @@ bool ControlThread::step(Time now) {
         stopping_ = true;
         controller_.begin_stop(now);
     }
-    if (inbox_.check()) {
+    const bool has_requests = inbox_.check();
+    follow_members(now);  // after the check, so that a request sees the entries that were read before it
+    if (has_requests) {
         do_requests(now);
         worked = true;
     }
@@ -80,6 +84,13 @@ void ControlThread::follow_link(Time now) {
     device_trouble_ = link.trouble;
 }
 
+void ControlThread::follow_members(Time now) {
+    if (discovery_ != nullptr) {
+        controller_.set_worker_behind(!all_obeyed());
+        members_at_ = stopping_ ? Time::never() : discovery_->tend(now);
+    }
+}
+
 void ControlThread::sleep(Time now) {
     parker_.prepare();
     const bool awaits_farewell = stopping_ && controller_.stop_said() && !farewell_said();
@@ -90,7 +101,7 @@ void ControlThread::sleep(Time now) {
     } else if (asked || has_notices()) {
         parker_.cancel();
     } else {
-        const Duration idle = std::max(earlier(controller_.next_deadline(), tend_at_) - now, kSleepMin);
+        const Duration idle = std::max(std::min({controller_.next_deadline(), tend_at_, members_at_}) - now, kSleepMin);
         parker_.park(snapshots_.awaited() ? std::min(idle, kSnapshot) : idle);
     }
 }

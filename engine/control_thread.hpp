@@ -22,6 +22,8 @@
 
 namespace bowline::engine {
 
+class Discovery;
+
 /// The thread that drives the Controller: notices of the workers in, commands out, deadlines; follows the link; and
 /// does what the application and operators ask (post()). It sleeps when there is nothing to do, and whoever has
 /// something for it wakes it (worker_turned(), begin_stop(), post()): no decision waits for a tick.
@@ -48,6 +50,8 @@ public:
           view_(controller.view()) {}
     ~ControlThread() { join(); }
 
+    /// Before start(), with `views = "etcd"`.
+    void follow(Discovery& discovery) { discovery_ = &discovery; }
     void start() {
         thread_ = std::thread([this] { run(); });
     }
@@ -95,6 +99,7 @@ private:
     void run();
     bool step(protocol::Time now);
     void follow_link(protocol::Time now);
+    void follow_members(protocol::Time now);
     void sleep(protocol::Time now);
     void do_requests(protocol::Time now);
     void obey(protocol::Time now, ControlRequest& request);
@@ -127,6 +132,8 @@ private:
     std::uint64_t link_epoch_ = 0;  ///< that the controller knows; 0: it has not begun, since the link was never up
     bool stopping_ = false;
     protocol::Time tend_at_;
+    Discovery* discovery_ = nullptr;
+    protocol::Time members_at_ = protocol::Time::never();
     std::atomic<bool> stop_asked_{false};
     std::atomic<bool> farewell_said_{false};
     std::atomic<bool> end_{false};

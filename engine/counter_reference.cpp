@@ -167,6 +167,20 @@ constexpr Meaning kDevice[] = {
     {"queue_N_hand_over_refused", "Frames that this worker dropped because the owner's ring was full."},
 };
 
+constexpr Meaning kMembership[] = {
+    {"members_listed", "Peers that etcd lists. A gauge."},
+    {"members_answering", "Peers found in etcd that answer, whether it still lists them or not. A gauge."},
+    {"members_refused", "Nodes in etcd that cannot be peers; `bowline ctl members` says why. A gauge."},
+    {"members_conflict", "1 while another node has this one's name or address, otherwise 0. A gauge."},
+    {"etcd_connected", "1 while this node follows etcd, otherwise 0. A gauge."},
+    {"etcd_revision", "The latest revision read from etcd. A gauge."},
+    {"etcd_failures", "Times an endpoint was given up for the next one."},
+    {"etcd_listings", "Complete listings of the members."},
+    {"etcd_stale_answers", "Listings ignored for an older term or revision, or as another etcd cluster's."},
+    {"etcd_resets", "Times etcd was found to have lost its history."},
+    {"etcd_leases", "Leases granted to this node; more than one means that a lease has ended."},
+};
+
 struct Section {
     std::string_view title;
     std::span<const Meaning> counters;
@@ -180,6 +194,7 @@ constexpr Section kSections[] = {
     {"Refused handshake packets", kHandshakes},
     {"Frames dropped below the protocol", kStrays, true},
     {"Malformed packets", kMalformed, true},
+    {"Membership through etcd", kMembership},
     {"Device", kDevice},
 };
 

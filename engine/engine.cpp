@@ -274,7 +274,7 @@ Result<Peer> Engine::peer(std::string_view name) const {
     if (name == state_->config.name) {
         return Peer(state_->peers.back().get());
     }
-    const Result<dataplane::PeerIndex> number = state_->roster.find(name);
+    const Result<dataplane::PeerIndex> number = state_->roster.find_or_expect(name);
     return number ? Result<Peer>(Peer(state_->peers[*number].get())) : number.error();
 }
 
@@ -366,6 +366,14 @@ View Engine::view() const {
                                 .up = peer.up});
     }
     return view;
+}
+
+Result<std::vector<MemberStatus>> Engine::members() const {
+    if (detail::is_inherited()) {
+        return detail::not_owner_error("engine");
+    }
+    Result<engine::Report> report = state_->admin->view();
+    return report ? Result<std::vector<MemberStatus>>(std::move(report->members)) : report.error();
 }
 
 std::string Engine::describe() const { return state_->description; }

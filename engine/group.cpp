@@ -17,10 +17,10 @@ namespace {
 Error misuse(std::string message) { return {Error::Kind::misuse, std::move(message)}; }
 
 /// Looks up the named peers, which must all belong to the owner.
-Result<std::vector<PeerIndex>> find_members(const EngineState& engine, std::span<const std::string_view> names) {
+Result<std::vector<PeerIndex>> find_members(EngineState& engine, std::span<const std::string_view> names) {
     std::vector<PeerIndex> members;
     for (const std::string_view name : names) {
-        const Result<PeerIndex> index = engine.roster.find(name);
+        const Result<PeerIndex> index = engine.roster.find_or_expect(name);
         if (!index) {
             return index.error();
         }

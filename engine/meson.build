@@ -10,6 +10,7 @@ config_sources = files(
   'config/change.cpp',
   'config/config.cpp',
   'config/cpu_list.cpp',
+  'config/etcd.cpp',
   'config/keys.cpp',
   'config/peer.cpp',
   'config/source.cpp',
@@ -57,7 +58,12 @@ engine_lib = static_library('bowline-engine',
     'control_thread.cpp',
     'crash_dump.cpp',
     'dedicated_worker.cpp',
+    'discovery.cpp',
     'engine.cpp',
+    'etcd/credentials.cpp',
+    'etcd/gateway.cpp',
+    'etcd/http.cpp',
+    'etcd/session.cpp',
     'group.cpp',
     'log.cpp',
     'ownership.cpp',
@@ -71,20 +77,20 @@ engine_lib = static_library('bowline-engine',
   ),
   link_with: report_lib,
   include_directories: public_include,
-  dependencies: [json, dataplane_dep, dpdk_port_dep, control_dep, config, spdlog, tbb, threads],
+  dependencies: [json, dataplane_dep, dpdk_port_dep, control_dep, config, crypto, curl, spdlog, tbb, threads],
   cpp_args: engine_args + isa_args + ['-DBOWLINE_VERSION="' + meson.project_version() + '"'],
   implicit_include_directories: false)
 engine_dep = declare_dependency(
   link_with: engine_lib,
   include_directories: public_include,
-  dependencies: [dataplane_dep, dpdk_port_dep, control_dep, config, spdlog, tbb, threads])
+  dependencies: [dataplane_dep, dpdk_port_dep, control_dep, config, crypto, curl, spdlog, tbb, threads])
 
 # The shared library: all layers in one file, exporting only the public functions. Bump the ABI version when programs
 # linked against an older library would no longer run.
 soversion = '1'
 library_map = meson.current_source_dir() / 'bowline.map'
 library_parts = [engine_lib, report_lib, config_lib, system_lib, control_lib, bowline_dpdk_lib, dataplane_lib, protocol_lib]
-library_deps = [dpdk, dpdk_drivers, fmt, spdlog, tbb, threads]
+library_deps = [dpdk, dpdk_drivers, fmt, crypto, curl, spdlog, tbb, threads]
 shared_lib = shared_library('bowline', 'abi_v1.cpp',
   include_directories: public_include,
   cpp_args: isa_args,
@@ -107,14 +113,14 @@ static_lib = static_library('bowline',
 bowline_dep = declare_dependency(
   link_with: engine_lib,
   include_directories: public_include,
-  dependencies: [dpdk.partial_dependency(link_args: true, links: true), dpdk_drivers, fmt, spdlog, tbb, threads])
+  dependencies: [dpdk.partial_dependency(link_args: true, links: true), dpdk_drivers, fmt, crypto, curl, spdlog, tbb, threads])
 meson.override_dependency('bowline', bowline_dep)
 
 # For pkg-config. List the static library's dependencies explicitly: as a required package, DPDK would pass its compiler
 # flags to all users, even those of the shared library. Only a static libdbus needs libsystemd, and Debian does not
-# install the two together.
+# install the two together. The same goes for much of what a static libcurl needs.
 static_needs = run_command(find_program('pkg-config'), '--static', '--libs', 'libdpdk', 'spdlog', 'fmt', 'tbb',
-  check: true).stdout().strip().replace('-lsystemd', '')
+  check: true).stdout().strip().replace('-lsystemd', '') + ' -lcurl -lcrypto'
 foreach name : ['bowline', 'bowline-shared']
   configure_file(input: name + '.pc.in', output: name + '.pc',
     configuration: {

@@ -38,9 +38,33 @@ void write_field(SignalText& text, const dataplane::LogField& field, std::uint64
 
 }  // namespace
 
+std::int64_t Records::wall_offset_ns() const { return wall_now_ns() - clock_.now().ns(); }
+
+void Records::note_membership(std::string text) {
+    const std::lock_guard lock(mutex_);
+    if (membership_.size() == EventLog::kRecords) {
+        membership_.pop_front();
+    }
+    membership_.push_back({.wall_ns = wall_now_ns(), .peer = "", .record = {}, .membership = std::move(text)});
+    ++membership_count_;
+}
+
+void Records::add_membership(std::span<const std::uint64_t> after, EventPage& page) const {
+    const std::lock_guard lock(mutex_);
+    if (membership_.empty()) {
+        return;
+    }
+    const std::uint64_t asked = recorders_.size() < after.size() ? after[recorders_.size()] : 0;
+    const std::uint64_t unseen = membership_count_ - (asked <= membership_count_ ? asked : 0);
+    const std::uint64_t kept = std::min<std::uint64_t>(unseen, membership_.size());
+    page.events.insert(page.events.end(), membership_.end() - static_cast<std::ptrdiff_t>(kept), membership_.end());
+    page.missed += after.empty() ? 0 : unseen - kept;
+    page.next.push_back(membership_count_);
+}
+
 EventPage Records::events(std::span<const std::uint64_t> after) const {
     EventPage page;
-    const std::int64_t offset_ns = wall_now_ns() - clock_.now().ns();
+    const std::int64_t offset_ns = wall_offset_ns();
     for (std::size_t worker = 0; worker < recorders_.size(); ++worker) {
         // A position not yet reached comes from an earlier process with the same name.
         const std::uint64_t asked = worker < after.size() ? after[worker] : 0;
@@ -55,6 +79,7 @@ EventPage Records::events(std::span<const std::uint64_t> after) const {
                                    .record = record});
         }));
     }
+    add_membership(after, page);
     std::stable_sort(page.events.begin(), page.events.end(),
                      [](const LoggedEvent& a, const LoggedEvent& b) { return a.wall_ns < b.wall_ns; });
     return page;

@@ -1,7 +1,9 @@
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <memory>
+#include <mutex>
 #include <span>
 #include <string>
 #include <vector>
@@ -18,11 +20,12 @@ struct LoggedEvent {
     std::uint32_t worker = 0;
     std::string peer;  ///< empty: no peer
     dataplane::LogRecord record;
+    std::string membership = {};  ///< if not empty, the event is this news of members or etcd, not a `record`
 };
 
 struct EventPage {
     std::vector<LoggedEvent> events;  ///< in time order
-    std::vector<std::uint64_t> next;  ///< per worker: start of the next page
+    std::vector<std::uint64_t> next;  ///< per worker, then for membership if it has news: start of the next page
     std::uint64_t missed = 0;         ///< events since `after` overwritten before being read
 };
 
@@ -52,13 +55,23 @@ public:
     /// Number of turns longer than `stall_after`.
     [[nodiscard]] std::uint64_t stalls() const;
 
+    /// Adds an event that no worker sees. The latest 1,024 are kept.
+    void note_membership(std::string text);
+    /// Time since the Unix epoch minus the engine's time, at present. For display only.
+    [[nodiscard]] std::int64_t wall_offset_ns() const;
+
     /// Writes the latest events to `fd` as text. Async-signal-safe.
     void dump(int fd) const noexcept;
 
 private:
+    void add_membership(std::span<const std::uint64_t> after, EventPage& page) const;
+
     const Roster& roster_;
     const Recorders& recorders_;
     Clock clock_;
+    mutable std::mutex mutex_;  ///< guards the members below
+    std::deque<LoggedEvent> membership_;
+    std::uint64_t membership_count_ = 0;
 };
 
 }  // namespace bowline::engine

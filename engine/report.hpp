@@ -8,6 +8,7 @@
 #include "bowline/engine.hpp"
 #include "dataplane/connection_snapshot.hpp"
 #include "dataplane/control_messages.hpp"
+#include "engine/etcd/status.hpp"
 #include "engine/records.hpp"
 #include "engine/stall.hpp"
 
@@ -21,6 +22,7 @@ struct PeerReport {
     std::uint64_t incarnation = 0;  ///< from the current association; 0: none
     bool in_view = false;
     bool associated = false;
+    bool from_etcd = false;
     std::uint64_t back_pressured = 0;  ///< sends refused for lack of space
     // Only in reports with worker statistics:
     dataplane::ConnectionSnapshot connection;
@@ -37,7 +39,9 @@ struct Report {
     bool external_views = false;
     std::uint64_t view_id = 0;
     std::vector<PeerReport> peers;  ///< the configured peers, in order
-    std::vector<Counter> counters;  ///< only in reports with worker statistics
+    std::vector<MemberStatus> members;
+    std::optional<etcd::Status> etcd;  ///< with `views = "etcd"`
+    std::vector<Counter> counters;     ///< only in reports with worker statistics
 };
 
 }  // namespace bowline::engine

@@ -30,6 +30,8 @@ const char* state_of(const ConnectionSnapshot::Receive& receive) {
     return receive.open ? "open" : receive.known ? "tombstone" : "none";
 }
 
+Json text_or_null(const std::string& text) { return text.empty() ? Json(nullptr) : Json(text); }
+
 Json stall_of(Stall stall) { return stall == Stall::none ? Json(nullptr) : Json(name_of(stall)); }
 
 void add_field(Json& event, const dataplane::LogField& field, std::uint64_t value) {
@@ -55,6 +57,10 @@ Json event_of(const LoggedEvent& logged) {
                   {"worker", logged.worker},
                   {"peer", logged.peer.empty() ? Json(nullptr) : Json(logged.peer)},
                   {"event", name.name}};
+    if (!logged.membership.empty()) {
+        event["event"] = "membership";
+        event["message"] = logged.membership;
+    }
     add_field(event, name.first, logged.record.first);
     add_field(event, name.second, logged.record.second);
     event["times"] = logged.record.times;
@@ -160,16 +166,46 @@ Json view_answer(const Report& report) {
             .push_back({{"name", peer.name},
                         {"address", peer.address},
                         {"associated", peer.associated},
-                        {"incarnation", incarnation_of(peer.incarnation)}});
+                        {"incarnation", incarnation_of(peer.incarnation)},
+                        {"source", peer.from_etcd ? "etcd" : "config"}});
     }
     Json answer = answer_of(report);
     answer["view"] = {
         {"id", report.view_id},
-        {"views", report.external_views ? "external" : "static"},
+        {"views", report.external_views ? "external"
+                  : report.etcd         ? "etcd"
+                                        : "static"},
         {"self",
          {{"name", report.name}, {"address", report.address}, {"incarnation", incarnation_of(report.incarnation)}}},
         {"members", std::move(members)},
         {"others", std::move(others)}};
+    return answer;
+}
+
+Json members_answer(const Report& report) {
+    Json answer = answer_of(report);
+    answer["etcd"] = nullptr;
+    if (const std::optional<etcd::Status>& etcd = report.etcd) {
+        answer["etcd"] = {{"cluster", etcd->cluster},
+                          {"endpoint", etcd->endpoint},
+                          {"connected", etcd->connected},
+                          {"revision", etcd->revision},
+                          {"trouble", text_or_null(etcd->trouble)},
+                          {"conflict", text_or_null(etcd->conflict)}};
+    }
+    Json members = Json::array();
+    for (const MemberStatus& member : report.members) {
+        members.push_back({{"name", member.name},
+                           {"address", text_or_null(member.address)},
+                           {"source", member.source},
+                           {"listed", member.listed},
+                           {"answers", member.answers},
+                           {"since", json_time(member.since_ns)},
+                           {"since_ns", member.since_ns},
+                           {"incarnation", incarnation_of(member.incarnation)},
+                           {"refusal", text_or_null(member.refusal)}});
+    }
+    answer["members"] = std::move(members);
     return answer;
 }
 
@@ -219,7 +255,7 @@ std::string event_text(const Json& event) {
                                    ns % 1'000'000'000 / 1000);
     for (const auto& [name, value] : event.items()) {
         const std::string shown = value.is_string() ? value.get<std::string>() : value.is_null() ? "-" : value.dump();
-        if (name == "peer" || name == "event") {
+        if (name == "peer" || name == "event" || name == "message") {
             text += ' ' + shown;
         } else if (name.ends_with("_ns") && name != "time_ns" && value.is_number()) {
             text += fmt::format(" {}={}", name.substr(0, name.size() - 3), duration_text(value.get<std::int64_t>()));

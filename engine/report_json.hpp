@@ -15,6 +15,7 @@ namespace bowline::engine {
 nlohmann::ordered_json peers_answer(const Report& report);
 nlohmann::ordered_json connections_answer(const Report& report);
 nlohmann::ordered_json view_answer(const Report& report);
+nlohmann::ordered_json members_answer(const Report& report);
 nlohmann::ordered_json events_answer(const EventPage& page);
 nlohmann::ordered_json timings_answer(std::span<const Timing> timings, std::uint64_t stalls);
 nlohmann::ordered_json counters_answer(std::span<const Counter> counters);

@@ -14,6 +14,7 @@ namespace {
 
 /// Slots added to the initial peer count when `peers_max = 0`.
 constexpr std::size_t kSparePeers = 16;
+constexpr std::size_t kSparePeersWithEtcd = 128;
 
 Error error(std::string message) { return {Error::Kind::configuration, std::move(message)}; }
 
@@ -21,15 +22,17 @@ Error error(std::string message) { return {Error::Kind::configuration, std::move
 
 std::size_t places_for_peers(const Config& config) {
     const std::size_t at_start = config.peers.size();
+    const std::size_t spare = config.views == Config::Views::etcd ? kSparePeersWithEtcd : kSparePeers;
     return config.peers_max != 0 ? std::max<std::size_t>(config.peers_max, at_start)
-                                 : std::max(at_start, std::min(at_start + kSparePeers, kPeersMax));
+                                 : std::max(at_start, std::min(at_start + spare, kPeersMax));
+}
+
+std::size_t expected_peers(const Config& config) {
+    return config.views == Config::Views::etcd ? places_for_peers(config) : config.peers.size();
 }
 
 Roster::Roster(const Config& config)
-    : own_name_(config.name),
-      external_views_(config.views == Config::Views::external),
-      places_(places_for_peers(config)),
-      index_(2 * places_.size() + 1) {
+    : own_name_(config.name), views_(config.views), places_(places_for_peers(config)), index_(2 * places_.size() + 1) {
     std::size_t count = 0;
     for (const PeerConfig& peer : config.peers) {
         Place& place = places_[count];
@@ -41,19 +44,27 @@ Roster::Roster(const Config& config)
     size_ = count;
 }
 
-std::optional<PeerIndex> Roster::put(const PeerConfig& peer) {
-    const std::optional<PeerIndex> known = number_of(peer.name);
-    if (!known && size() == capacity()) {
-        return std::nullopt;
+std::optional<PeerIndex> Roster::reserve(std::string_view name) {
+    const std::lock_guard lock(reserving_);
+    if (const std::optional<PeerIndex> known = number_of(name); known || size() == capacity()) {
+        return known;
     }
-    const auto number = known.value_or(static_cast<PeerIndex>(size()));
-    Place& place = places_[number];
-    place.ip.store(protocol::wire::Ipv4Address::parse(peer.address)->value, std::memory_order_relaxed);
-    place.configured.store(true, std::memory_order_relaxed);
-    if (!known) {
-        place.name = peer.name;
-        size_.store(number + std::size_t{1}, std::memory_order_release);
-        add_to_index(number);
+    const auto number = static_cast<PeerIndex>(size());
+    places_[number].name = name;
+    size_.store(number + std::size_t{1}, std::memory_order_release);
+    add_to_index(number);
+    return number;
+}
+
+void Roster::configure(PeerIndex peer, protocol::wire::Ipv4Address ip) {
+    places_[peer].ip.store(ip.value, std::memory_order_relaxed);
+    places_[peer].configured.store(true, std::memory_order_release);
+}
+
+std::optional<PeerIndex> Roster::put(const PeerConfig& peer) {
+    const std::optional<PeerIndex> number = reserve(peer.name);
+    if (number) {
+        configure(*number, *protocol::wire::Ipv4Address::parse(peer.address));
     }
     return number;
 }
@@ -90,7 +101,8 @@ std::string Roster::known_names(std::string_view name) const {
         }
     }
     if (names.empty()) {
-        return "; there are none: add --peer NAME=ADDRESS or a [[peer]] table";
+        return views_ == Config::Views::etcd ? "; none has been found in etcd"
+                                             : "; there are none: add --peer NAME=ADDRESS or a [[peer]] table";
     }
     const auto meant = closest(name, names);
     return std::string(meant ? " (did you mean '" + std::string(*meant) + "'?)" : "") + "; known peers: " + list +
@@ -105,11 +117,22 @@ Result<PeerIndex> Roster::find(std::string_view name) const {
                                    : "no peer '" + protocol::excerpt(name) + "' is configured" + known_names(name));
 }
 
+Result<PeerIndex> Roster::find_or_expect(std::string_view name) {
+    if (views_ != Config::Views::etcd || name == own_name_ || !is_legal_name(name)) {
+        return find(name);
+    }
+    if (const std::optional<PeerIndex> number = reserve(name)) {
+        return *number;
+    }
+    return error("no room for peer '" + std::string(name) + "': this engine has " + std::to_string(capacity()) +
+                 " peer slots; raise 'peers_max' and restart");
+}
+
 Result<std::vector<PeerIndex>> Roster::find_view(std::span<const std::string_view> names) const {
-    if (!external_views_) {
-        return error(
-            "views = static: the view consists of the peers that respond and cannot be replaced; set "
-            "views = \"external\" to install views");
+    if (views_ != Config::Views::external) {
+        return error(std::string(views_ == Config::Views::etcd ? "views = etcd" : "views = static") +
+                     ": the view consists of the peers that respond and cannot be replaced; set "
+                     "views = \"external\" to install views");
     }
     std::vector<PeerIndex> peers;
     std::vector<bool> taken(capacity());

@@ -2,6 +2,7 @@
 
 #include <atomic>
 #include <cstddef>
+#include <mutex>
 #include <optional>
 #include <span>
 #include <string>
@@ -16,17 +17,22 @@ namespace bowline::engine {
 
 /// The engine's peer capacity: `peers_max`, or the initial peer count plus a few.
 std::size_t places_for_peers(const Config& config);
+/// The peers that packets and workers are planned for: the configured ones or, with etcd, all that there is room for.
+std::size_t expected_peers(const Config& config);
 
 /// An engine's peers by number, shared by all its threads. A number stays bound to its name while the engine runs, even
 /// if the peer is removed, so a stored number (in a handle, event or packet in flight) never refers to a different
 /// peer.
 ///
-/// Thread: owner for put() and remove(); any for the rest.
+/// Thread: any. Each peer is configured and removed by one: control if it comes from etcd, otherwise the owner.
 class Roster {
 public:
     explicit Roster(const Config& config);
 
     /// Assigns the peer its previous number, or the next free one. Returns nullopt if none is left.
+    std::optional<dataplane::PeerIndex> reserve(std::string_view name);
+    void configure(dataplane::PeerIndex peer, protocol::wire::Ipv4Address ip);
+    /// reserve() and configure().
     std::optional<dataplane::PeerIndex> put(const PeerConfig& peer);
     void remove(dataplane::PeerIndex peer) { places_[peer].configured.store(false, std::memory_order_relaxed); }
 
@@ -39,13 +45,15 @@ public:
         return {places_[peer].ip.load(std::memory_order_relaxed)};
     }
     [[nodiscard]] bool is_configured(std::size_t peer) const {
-        return peer < size() && places_[peer].configured.load(std::memory_order_relaxed);
+        return peer < size() && places_[peer].configured.load(std::memory_order_acquire);
     }
 
     /// The number bound to `name`, whether or not the peer is still configured.
     [[nodiscard]] std::optional<dataplane::PeerIndex> number_of(std::string_view name) const;
     /// The number of the named peer. Error: no such peer is configured.
     [[nodiscard]] Result<dataplane::PeerIndex> find(std::string_view name) const;
+    /// Like find(), but with etcd it reserves a number for a peer that has yet to appear.
+    [[nodiscard]] Result<dataplane::PeerIndex> find_or_expect(std::string_view name);
     /// Converts a view's member names to peer numbers, in order. Skips the node's own name, since a node is always in
     /// its own view. Errors: an unknown or duplicate name, or views are not external.
     [[nodiscard]] Result<std::vector<dataplane::PeerIndex>> find_view(std::span<const std::string_view> names) const;
@@ -61,7 +69,8 @@ private:
     [[nodiscard]] std::string known_names(std::string_view meant) const;
 
     std::string own_name_;
-    bool external_views_;
+    Config::Views views_;
+    std::mutex reserving_;
     std::vector<Place> places_;
     /// Hash table of names with linear probing, at most half full: a peer's number plus one, or 0. Entries are only
     /// ever added, so readers need no lock.

@@ -16,7 +16,7 @@ constexpr std::uint32_t kWorkerPkts = 2048;
 }  // namespace
 
 Result<Sizing> size_engine(const Config& config) {
-    const auto peers = static_cast<std::uint32_t>(std::max<std::size_t>({config.peers_max, config.peers.size(), 1}));
+    const auto peers = static_cast<std::uint32_t>(std::max<std::size_t>({config.peers_max, expected_peers(config), 1}));
     // Reserved separately from the windows: packets that the application holds, or borrows to fill.
     const auto places = static_cast<std::uint32_t>(places_for_peers(config));
     const std::uint32_t lent = config.mode == Config::Mode::dedicated ? std::max(places, 1U) : 0;
@@ -64,7 +64,7 @@ protocol::Settings protocol_settings(const Config& config, const Sizing& sizing)
     settings.heartbeat = Duration::ns(config.heartbeat_ns);
     settings.suspect_after = Duration::ns(config.suspect_after_ns);
     settings.views =
-        config.views == Config::Views::static_ ? protocol::ViewSource::fixed : protocol::ViewSource::external;
+        config.views == Config::Views::external ? protocol::ViewSource::external : protocol::ViewSource::fixed;
     settings.exclusion =
         config.exclusion == Config::Exclusion::retain ? protocol::Exclusion::retain : protocol::Exclusion::discard;
     settings.retain_time = Duration::ns(config.retain_time_ns);

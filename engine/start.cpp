@@ -15,6 +15,7 @@
 #include "engine/capture_switch.hpp"
 #include "engine/config/address.hpp"
 #include "engine/config/cpu_list.hpp"
+#include "engine/etcd/credentials.hpp"
 #include "engine/log.hpp"
 #include "engine/standard_descriptors.hpp"
 #include "engine/state.hpp"
@@ -208,7 +209,7 @@ Result<void> make_recorders(EngineState& state) {
 void make_dedicated_workers(EngineState& state, const dataplane::WorkerConfig& config) {
     state.ways = std::make_unique<dataplane::HandOver>(state.spread);
     const dataplane::PoolShares& shares = state.sizing.shares;
-    const std::uint32_t all = std::max<std::uint32_t>(config.peers - config.spare_peers, 1);
+    const std::uint32_t all = std::max(static_cast<std::uint32_t>(engine::expected_peers(state.config)), 1U);
     for (std::uint16_t number = 0; number < config.workers; ++number) {
         dataplane::WorkerConfig own = config;
         own.number = number;
@@ -257,6 +258,10 @@ Result<Engine> Engine::start(const Config& config) {
     }
     if (Result<void> opened = engine::open_standard_descriptors(); !opened) {
         return opened.error();
+    }
+    const bool uses_etcd = config.views == Config::Views::etcd;
+    if (Result<void> readable = uses_etcd ? engine::etcd::check_credentials(config) : Result<void>(); !readable) {
+        return readable.error();
     }
     if (Result<void> marked = detail::mark_process(); !marked) {
         return marked.error();
@@ -362,6 +367,10 @@ Result<Engine> Engine::start(const Config& config) {
         *state->watchdog, engine::make_log_sink(logger),
         [raw = state.get()](const dataplane::WorkerSnapshot* f) { return raw->make_report(f); });
     state->admin = std::make_unique<engine::Admin>(state->config, state->roster, *state->control, *state->records);
+    if (uses_etcd) {
+        state->discovery = std::make_unique<engine::Discovery>(*state);
+        state->control->follow(*state->discovery);
+    }
     if (config.telemetry == Config::Telemetry::on) {
         state->telemetry = std::make_unique<dataplane::dpdk::Telemetry>(engine::telemetry_commands(*state->admin));
     }
@@ -385,6 +394,9 @@ Result<Engine> Engine::start(const Config& config) {
     }
     if (Result<void> checked = engine::start_control_and_check_address(*state); !checked) {
         return checked.error();
+    }
+    if (Result<void> joined = uses_etcd ? state->discovery->join() : Result<void>(); !joined) {
+        return joined.error();
     }
     return Engine(std::move(state));
 }

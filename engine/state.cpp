@@ -168,6 +168,9 @@ void EngineState::tear_down() {
     if (control != nullptr) {
         control->join();
     }
+    if (discovery != nullptr) {
+        discovery->session().stop();
+    }
     has_ended.store(true, std::memory_order_release);
     if (open_groups.load(std::memory_order_acquire) != 0) {
         return;  // other threads are still reading; the destructor runs after the last one
@@ -181,6 +184,7 @@ void EngineState::tear_down() {
             link->notices.pop();
         }
     }
+    discovery.reset();
     controller.reset();
     conversation.reset();
     workers.clear();
@@ -243,6 +247,7 @@ std::vector<Counter> EngineState::counters_with(const dataplane::WorkerSnapshot&
     counters.push_back({"control_requests_refused", control->requests_refused()});
     counters.push_back({"turn_stalls", records->stalls()});
     counters.push_back({"peer_stalls", watchdog->stalls()});
+    engine::Discovery::add_counters(discovery.get(), counters);
     const dataplane::dpdk::DeviceStats stats = device->stats();
     counters.push_back({"device_rx_packets", stats.rx_packets});
     counters.push_back({"device_tx_packets", stats.tx_packets});
@@ -275,6 +280,10 @@ engine::Report EngineState::make_report(const dataplane::WorkerSnapshot* worker_
     report.incarnation = controller->local().incarnation;
     report.external_views = config.views == Config::Views::external;
     report.view_id = controller->view().id;
+    report.members = engine::members_of(*this);
+    if (discovery != nullptr) {
+        report.etcd = discovery->session().status();
+    }
     // After a reload, the roster or the controller may not know the new peers yet.
     const std::size_t known = std::min(roster.size(), controller->peer_count());
     for (std::size_t i = 0; i < known; ++i) {
@@ -287,6 +296,7 @@ engine::Report EngineState::make_report(const dataplane::WorkerSnapshot* worker_
         peer.name = roster.name(i);
         peer.address = roster.ip(i).to_string();
         peer.in_view = controller->in_view(index);
+        peer.from_etcd = discovery != nullptr && discovery->membership().members().contains(peer.name);
         peer.back_pressured = peers[i]->back_pressured.load(std::memory_order_relaxed);
         peer.associated = controller->associated(index);
         peer.incarnation = peer.associated ? controller->handshake(index).agreement().peer.incarnation : 0;

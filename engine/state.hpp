@@ -25,6 +25,7 @@
 #include "engine/conversation.hpp"
 #include "engine/crash_dump.hpp"
 #include "engine/dedicated_worker.hpp"
+#include "engine/discovery.hpp"
 #include "engine/engine_slot.hpp"
 #include "engine/group.hpp"
 #include "engine/progress_watchdog.hpp"
@@ -85,6 +86,7 @@ struct EngineState {
     std::unique_ptr<dataplane::WorkerSnapshot> figures;  ///< owner: control thread and workers in turn
     std::unique_ptr<engine::ControlThread> control;      ///< outlives its join: others may refer to it
     std::unique_ptr<engine::Admin> admin;                ///< any thread
+    std::unique_ptr<engine::Discovery> discovery;        ///< with `views = "etcd"`
     std::unique_ptr<dataplane::dpdk::Telemetry> telemetry;
     std::vector<std::unique_ptr<PeerState>> peers;  ///< by `roster` number, then this node
     std::string description;

@@ -50,6 +50,9 @@ std::string_view example_of(std::string_view key) {
 
 // Formats a TOML value: numbers bare, everything else quoted.
 std::string toml_value(const engine::Key& key, std::string_view value) {
+    if (std::holds_alternative<engine::ListField>(key.field) && value.empty()) {
+        return "[]";
+    }
     const bool is_number =
         key.kind == engine::ValueKind::number || key.kind == engine::ValueKind::decimal ||
         (key.kind == engine::ValueKind::size &&

@@ -52,6 +52,34 @@ bowline_status bowline_view_member_at(const bowline_view* view, size_t index, bo
                                                              .up = known.up ? 1U : 0U});
 }
 
+bowline_status bowline_engine_members(const bowline_engine* engine, bowline_member_callback on_member, void* context) {
+    if (engine == nullptr || on_member == nullptr) {
+        return fail_null(engine == nullptr ? "engine" : "on_member");
+    }
+    return guarded([&] {
+        if (const bowline_status status = check_running(*engine); status != BOWLINE_OK) {
+            return status;
+        }
+        const bowline::Result<std::vector<bowline::MemberStatus>> members = engine->engine.members();
+        if (!members) {
+            return fail(members.error());
+        }
+        for (const bowline::MemberStatus& known : *members) {
+            const bowline_member_status member = {.size = sizeof member,
+                                                  .name = known.name.c_str(),
+                                                  .address = known.address.c_str(),
+                                                  .source = known.source.c_str(),
+                                                  .refusal = known.refusal.c_str(),
+                                                  .incarnation = known.incarnation,
+                                                  .since_ns = known.since_ns,
+                                                  .listed = known.listed ? 1U : 0U,
+                                                  .answers = known.answers ? 1U : 0U};
+            on_member(context, &member);
+        }
+        return BOWLINE_OK;
+    });
+}
+
 // — counters —
 
 bowline_status bowline_engine_counters(const bowline_engine* engine, bowline_counters** counters) {

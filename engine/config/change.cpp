@@ -15,8 +15,11 @@ std::string from_to(std::string_view what, std::string_view was, std::string_vie
     return std::string(what) + ": " + shown(was) + " -> " + shown(is);
 }
 
-/// Keys that can change at run time. Peers can change too.
+/// Keys that can change at run time.
 bool can_change(const Key& key) { return key.name == "log_level" || key.name == "log_format"; }
+
+/// With etcd, a new [[peer]] could clash with a member that was found there.
+bool peers_can_change(const Config& running) { return running.views != Config::Views::etcd; }
 
 using PeersByName = std::unordered_map<std::string_view, const PeerConfig*>;
 
@@ -39,6 +42,7 @@ std::vector<ConfigChange> compare_configs(const Config& running, const Config& w
             changes.push_back({from_to(key.name, was, is), !can_change(key)});
         }
     }
+    const std::size_t keys = changes.size();
     PeersByName unmatched = by_name(wanted.peers);
     for (const PeerConfig& peer : running.peers) {
         const std::string named = "peer '" + peer.name + "'";
@@ -60,6 +64,9 @@ std::vector<ConfigChange> compare_configs(const Config& running, const Config& w
             changes.push_back({"peer '" + peer.name + "' at " + peer.address + " is new"});
         }
     }
+    for (std::size_t i = keys; i < changes.size(); ++i) {
+        changes[i].needs_restart = !peers_can_change(running);
+    }
     return changes;
 }
 
@@ -70,7 +77,9 @@ Config merge_configs(const Config& running, const Config& wanted) {
             assign(merged, key, value_text(wanted, key), false);
         }
     }
-    merged.peers = wanted.peers;
+    if (peers_can_change(running)) {
+        merged.peers = wanted.peers;
+    }
     return merged;
 }
 

@@ -49,11 +49,22 @@ std::vector<std::string_view> key_names() {
     return names;
 }
 
-// Converts a TOML node to a value for `key`, or nullopt. No key accepts dates, arrays or tables; only some accept
-// floats.
+// Converts a TOML node to a value for `key`, or nullopt. No key accepts dates or tables; only some accept floats
+// or arrays.
 std::optional<Value> scalar(const Key& key, const toml::node& node) {
     if (const auto* text = node.as_string()) {
         return Value(text->get());
+    }
+    if (const toml::array* array = node.as_array();
+        array != nullptr && std::holds_alternative<engine::ListField>(key.field)) {
+        std::string list;
+        for (const toml::node& element : *array) {
+            if (!element.is_string()) {
+                return std::nullopt;
+            }
+            list.append(element.as_string()->get()).append(",");
+        }
+        return Value(list);
     }
     if (const auto* number = node.as_integer()) {
         return Value(number->get());

@@ -7,6 +7,7 @@
 
 #include "engine/config/address.hpp"
 #include "engine/config/cpu_list.hpp"
+#include "engine/config/etcd.hpp"
 #include "protocol/printable.hpp"
 #include "protocol/settings_text.hpp"
 #include "protocol/shared_keys.hpp"
@@ -23,8 +24,8 @@ namespace keys = protocol::keys;
 constexpr std::array kModes = {"inline"sv, "dedicated"sv};
 constexpr std::array kIntegrities = {"auto"sv, "always"sv, "never"sv};
 constexpr std::array kHugepages = {"auto"sv, "on"sv, "off"sv};
-constexpr std::array kTelemetry = {"off"sv, "on"sv};
-constexpr std::array kViews = {"static"sv, "external"sv};
+constexpr std::array kOffOn = {"off"sv, "on"sv};
+constexpr std::array kViews = {"static"sv, "external"sv, "etcd"sv};
 constexpr std::array kLogFormats = {"plain"sv, "json"sv};
 constexpr std::array kLogLevels = {"error"sv, "warning"sv, "info"sv, "debug"sv};
 
@@ -51,8 +52,8 @@ struct Range {
     std::int64_t max;
 };
 
-constexpr Key text(std::string_view name, std::string Config::*field, bool (*legal)(std::string_view),
-                   std::string_view shape, std::string_view help) {
+constexpr Key text(std::string_view name, Field field, bool (*legal)(std::string_view), std::string_view shape,
+                   std::string_view help) {
     return {{.name = name, .kind = ValueKind::text}, field, help, shape, legal};
 }
 constexpr Key number(std::string_view name, Field field, Range range, std::string_view help) {
@@ -99,7 +100,7 @@ const std::array kKeys = {
     number("peers_max", &Config::peers_max, {0, 32767},
            "Peer capacity, with packets reserved for each, including peers that a reload adds "
            "while the engine runs. A removed peer keeps its slot. 0: the initial peers plus 16, which "
-           "share the initial peers' packets."),
+           "share the initial peers' packets; with `views = etcd`, plus 128."),
     choice("mode", &Config::mode, kModes,
            "Which thread runs the worker. `inline`: the polling thread, for the lowest latency. `dedicated`: a "
            "separate thread that spins on its own core."),
@@ -136,7 +137,7 @@ const std::array kKeys = {
         "Where `bowline ctl` reaches this process. `auto`: `bowline node` listens at NAME.sock in /run/bowline, or, if "
         "that cannot be written, in $XDG_RUNTIME_DIR/bowline or /tmp/bowline-UID; other commands do not listen. A "
         "path: every command that runs an engine listens there. `none`: none does."),
-    choice("telemetry", &Config::telemetry, kTelemetry,
+    choice("telemetry", &Config::telemetry, kOffOn,
            "DPDK's telemetry socket, for `dpdk-telemetry.py -f NAME` (this node's name), with `/bowline/peers` and the "
            "like among its commands."),
     text("metrics", &Config::metrics, is_metrics, "none or an address with a port such as '127.0.0.1:9464'",
@@ -170,7 +171,31 @@ const std::array kKeys = {
            "How long a peer may be silent before it is probed, and excluded if it does not answer."),
     choice("views", &Config::views, kViews,
            "Who decides which peers are in view. `static`: the configured peers are, while they answer; `external`: "
-           "those of the view that the application has installed."),
+           "those of the view that the application has installed; `etcd`: as `static`, plus the nodes registered in "
+           "etcd."),
+    text("etcd", &Config::etcd, is_endpoint, "a list of up to 16 endpoints such as 'https://10.0.0.9:2379'",
+         "With `views = etcd`: its client URLs, tried in order. An array in a file; separated by commas with `-o`."),
+    text("cluster", &Config::cluster, is_cluster_name, "up to 63 printable ASCII characters without space or '/'",
+         "With `views = etcd`: nodes with the same value find each other."),
+    text("etcd_user", &Config::etcd_user, protocol::is_printable, "empty or a user's name",
+         "The user that logs in to etcd. Empty: no login."),
+    text("etcd_password_file", &Config::etcd_password_file, protocol::is_printable, "empty or a path",
+         "A file whose first line is that user's password. Empty: the environment variable BOWLINE_ETCD_PASSWORD has "
+         "it."),
+    text("etcd_ca_file", &Config::etcd_ca_file, protocol::is_printable, "empty or a path",
+         "The authorities (PEM) that may sign etcd's certificate. Empty: those of the system."),
+    text("etcd_cert_file", &Config::etcd_cert_file, protocol::is_printable, "empty or a path",
+         "This node's client certificate (PEM), if etcd asks for one."),
+    text("etcd_key_file", &Config::etcd_key_file, protocol::is_printable, "empty or a path",
+         "That certificate's private key (PEM), without a passphrase."),
+    duration("etcd_lease", &Config::etcd_lease_ns, {2000 * kMs, 60 * kMinute},
+             "How long a dead node's entry stays in etcd, and the longest time between two complete listings. Failures "
+             "are detected by `suspect_after`, not by this."),
+    duration("etcd_timeout", &Config::etcd_timeout_ns, {100 * kMs, kMinute},
+             "How long an endpoint has to answer before the next one is tried."),
+    choice("etcd_publish_mac", &Config::etcd_publish_mac, kOffOn,
+           "Whether this node's entry has its MAC address, which peers then use instead of ARP. Only if all nodes "
+           "share a link."),
     shared(keys::kExclusion, &Config::exclusion,
            "What happens to unacknowledged messages to a peer that leaves the view. `retain`: they wait for "
            "`retain_time` for it to come back, then are delivered exactly once; `discard`: they are reported at once."),
@@ -208,7 +233,7 @@ const std::array kKeys = {
 std::int64_t number_of(const Config& config, const Key& key) {
     return std::visit(
         [&](auto member) -> std::int64_t {
-            if constexpr (std::is_same_v<decltype(member), std::string Config::*>) {
+            if constexpr (std::is_class_v<std::remove_reference_t<decltype(config.*member)>>) {
                 return 0;
             } else {
                 return static_cast<std::int64_t>(config.*member) * key.unit;
@@ -221,7 +246,7 @@ void set_number(Config& config, const Key& key, std::int64_t value) {
     std::visit(
         [&](auto member) {
             using Member = std::remove_reference_t<decltype(config.*member)>;
-            if constexpr (!std::is_same_v<Member, std::string>) {
+            if constexpr (!std::is_class_v<Member>) {
                 config.*member = static_cast<Member>(value / key.unit);
             }
         },
@@ -299,8 +324,32 @@ std::optional<std::string> assign_choice(Config& config, const Key& key, const V
     return std::nullopt;
 }
 
+std::optional<std::string> assign_list(Config& config, const Key& key, std::string_view text) {
+    constexpr std::size_t most = 16;
+    // A URL with a password in it must not be quoted.
+    if (text.find('@') != std::string_view::npos) {
+        return "must not contain credentials; use 'etcd_user' and 'etcd_password_file'";
+    }
+    std::vector<std::string> list;
+    while (!text.empty()) {
+        const std::string& element = list.emplace_back(text.substr(0, text.find(',')));
+        if (list.size() > most) {
+            return "must be " + allowed_text(key) + ", not more";
+        }
+        if (!key.legal(element)) {
+            return must_be(key, element);
+        }
+        text.remove_prefix(std::min(text.find_first_not_of(' ', element.size() + 1), text.size()));
+    }
+    config.*std::get<ListField>(key.field) = std::move(list);
+    return std::nullopt;
+}
+
 std::optional<std::string> assign_text(Config& config, const Key& key, const Value& value) {
     const auto* text = std::get_if<std::string>(&value);
+    if (text != nullptr && std::holds_alternative<ListField>(key.field)) {
+        return assign_list(config, key, *text);
+    }
     if (text == nullptr || !key.legal(*text)) {
         return must_be(key, value);
     }
@@ -337,6 +386,13 @@ std::optional<std::string> assign(Config& config, const Key& key, const Value& v
 std::string value_text(const Config& config, const Key& key) {
     if (const auto* member = std::get_if<std::string Config::*>(&key.field)) {
         return config.*(*member);
+    }
+    if (const ListField* const member = std::get_if<ListField>(&key.field)) {
+        std::string list;
+        for (const std::string& element : config.*(*member)) {
+            list.append(list.empty() ? "" : ",").append(element);
+        }
+        return list;
     }
     const std::int64_t number = number_of(config, key);
     return key.kind == ValueKind::choice ? std::string(key.choices[static_cast<std::size_t>(number)])

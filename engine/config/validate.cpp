@@ -6,8 +6,10 @@
 #include "bowline/config.hpp"
 #include "engine/config/address.hpp"
 #include "engine/config/cpu_list.hpp"
+#include "engine/config/etcd.hpp"
 #include "engine/config/keys.hpp"
 #include "engine/config/peer.hpp"
+#include "engine/roster.hpp"
 #include "protocol/printable.hpp"
 #include "protocol/settings_text.hpp"
 
@@ -147,8 +149,8 @@ Problem check_workers(const Config& config) {
     if (config.workers > 1 && config.mode == Config::Mode::inline_) {
         return workers + " workers need threads of their own: set mode = 'dedicated'";
     }
-    if (config.workers > 1 && config.workers > config.peers.size()) {
-        return workers + " workers, but " + std::to_string(config.peers.size()) +
+    if (const std::size_t peers = engine::expected_peers(config); config.workers > 1 && config.workers > peers) {
+        return workers + " workers, but " + std::to_string(peers) +
                " peers: a peer has one worker, so that more have nothing to do";
     }
     if (config.cpu >= 0 && (config.workers > 1 || cpus > 0)) {
@@ -181,6 +183,9 @@ Problem check_config(const Config& config) {
         return wrong;
     }
     if (Problem wrong = check_workers(config)) {
+        return wrong;
+    }
+    if (Problem wrong = engine::check_etcd_keys(config)) {
         return wrong;
     }
     return check_times(config);

@@ -335,6 +335,23 @@ const char* bowline_view_self(const bowline_view* view);
 size_t bowline_view_member_count(const bowline_view* view);
 bowline_status bowline_view_member_at(const bowline_view* view, size_t index, bowline_view_member* member);
 
+/** A node that this one knows of, whether it is in the view or not. Valid until the callback returns. */
+typedef struct bowline_member_status {
+    size_t size; /**< sizeof(bowline_member_status) */
+    const char* name;
+    const char* address;  /**< A.B.C.D; empty if its entry is unreadable */
+    const char* source;   /**< "config" or "etcd" */
+    const char* refusal;  /**< why it cannot be a peer; empty if it is one */
+    uint64_t incarnation; /**< 0: unknown */
+    int64_t since_ns;     /**< when it appeared, came up or went down; since the Unix epoch */
+    uint32_t listed;      /**< 1 if its source names it at present */
+    uint32_t answers;     /**< 1 or 0 */
+} bowline_member_status;
+typedef void (*bowline_member_callback)(void* context, const bowline_member_status* member);
+
+/** Calls `on_member` for each node that is configured or found in etcd. Waits for the control thread. */
+bowline_status bowline_engine_members(const bowline_engine* engine, bowline_member_callback on_member, void* context);
+
 /* ---- counters ---- */
 
 /** Copies the named counters; the caller frees them. Costly: for diagnostics and tests. BOWLINE_CLOSED after a stop.

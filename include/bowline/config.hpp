@@ -45,7 +45,10 @@ struct [[gnu::abi_tag("v2")]] Config {
     enum class Views {
         static_,   ///< "static": the configured peers, while they respond
         external,  ///< "external": the application calls Engine::install_view()
+        etcd,      ///< "etcd": the configured peers and those registered in etcd, while they respond
     };
+    /// Whether a node's entry in etcd has its MAC address, which peers then use instead of ARP.
+    enum class PublishMac { off, on };
     /// What happens to unacknowledged messages when their peer leaves the view.
     enum class Exclusion {
         retain,   ///< keep them for retain_time in case the peer returns
@@ -114,6 +117,18 @@ struct [[gnu::abi_tag("v2")]] Config {
     std::uint32_t swift_beta_milli = 800;             ///< thousandths
     std::uint32_t swift_max_mdf_milli = 500;          ///< thousandths
     std::uint32_t swift_min_cwnd_milli = 10;          ///< thousandths of a packet
+
+    // With `views = "etcd"`; see `docs/MEMBERSHIP.md`.
+    std::vector<std::string> etcd = {};   ///< endpoints, such as `https://10.0.0.9:2379`
+    std::string cluster = {};             ///< nodes with the same value find each other
+    std::string etcd_user = {};           ///< empty: no login
+    std::string etcd_password_file = {};  ///< empty: the environment variable BOWLINE_ETCD_PASSWORD
+    std::string etcd_ca_file = {};        ///< empty: the system's certificate authorities
+    std::string etcd_cert_file = {};      ///< client certificate, or empty
+    std::string etcd_key_file = {};
+    std::int64_t etcd_lease_ns = 60'000'000'000;
+    std::int64_t etcd_timeout_ns = 2'000'000'000;
+    PublishMac etcd_publish_mac = PublishMac::off;
 
     /// Reads a TOML file.
     static Result<Config> load(const std::string& path);

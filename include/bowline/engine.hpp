@@ -237,6 +237,18 @@ struct View {
     std::vector<ViewMember> members;  ///< the other members, in order
 };
 
+/// A node that this one knows of, whether it is in the view or not.
+struct MemberStatus {
+    std::string name;
+    std::string address;            ///< A.B.C.D; empty if its entry is unreadable
+    std::string source;             ///< "config" or "etcd"
+    std::string refusal;            ///< why it cannot be a peer; empty if it is one
+    std::uint64_t incarnation = 0;  ///< 0: unknown
+    std::int64_t since_ns = 0;      ///< when it appeared, came up or went down; since the Unix epoch
+    bool listed = false;            ///< its source names it at present
+    bool answers = false;
+};
+
 /// A named engine statistic.
 struct Counter {
     std::string name;
@@ -257,6 +269,8 @@ class Engine {
 public:
     /// Starts on what `config` says, or explains what failed and what to do about it; then nothing is left behind.
     /// On a network it spends 0.1 s probing the address (RFC 5227), and fails if another host has it.
+    /// With `views = "etcd"` it also registers, and fails on refused credentials or a name in use, but not if etcd is
+    /// down.
     static Result<Engine> start(const Config& config);
 
     Engine(Engine&& other) noexcept;
@@ -264,7 +278,8 @@ public:
     /// Like stop(); waits at most one second.
     ~Engine();
 
-    /// Looks up a configured peer by name.
+    /// Looks up a configured peer by name. With `views = "etcd"` any name will do while `peers_max` has room for it:
+    /// sends are `excluded` until that node has registered and answers.
     Result<Peer> peer(std::string_view name) const;
     [[nodiscard]] std::vector<Peer> peers() const;
 
@@ -288,6 +303,9 @@ public:
     /// The current view, which may be newer than the latest Event::view_changed. For diagnostics and tests; briefly
     /// takes a lock. On any thread but the owner, the member list is empty.
     [[nodiscard]] View view() const;
+    /// Who exists, who answers, and since when. Any thread; waits for the control thread. Error: the engine has
+    /// stopped.
+    [[nodiscard]] Result<std::vector<MemberStatus>> members() const;
 
     /// Runs one turn and passes up to `limit` items to `handler`, in order: `handler.on_message(const Message&)` and
     /// `handler.on_event(const Event&)`. The handler may send but must not poll. Returns the number of items; 0 on any

@@ -214,6 +214,7 @@ static void misuse_null(bowline_engine* engine, bowline_peer* peer) {
     CHECK_REFUSED(bowline_engine_peer(engine, "x", &no_peer), BOWLINE_CONFIGURATION, "no peer 'x'");
     CHECK_REFUSED(bowline_engine_install_view(engine, NULL, 1), BOWLINE_INVALID_ARGUMENT, "names is NULL");
     CHECK_REFUSED(bowline_engine_view(engine, NULL), BOWLINE_INVALID_ARGUMENT, "view is NULL");
+    CHECK_REFUSED(bowline_engine_members(engine, NULL, NULL), BOWLINE_INVALID_ARGUMENT, "on_member is NULL");
     CHECK_REFUSED(bowline_engine_counters(NULL, NULL), BOWLINE_INVALID_ARGUMENT, "counters is NULL");
     CHECK_REFUSED(bowline_peer_send(NULL, "", 0, NULL), BOWLINE_INVALID_ARGUMENT, "peer is NULL");
     CHECK_REFUSED(bowline_peer_send(peer, NULL, 1, NULL), BOWLINE_INVALID_ARGUMENT, "data is NULL");

@@ -4,11 +4,11 @@
 # libdpdk-dev pulls in every device driver (memif, af_packet, af_xdp, tap, ring, null, pcap, …) and the mempool drivers.
 declare -A deps=(
     [build]="g++ meson ninja-build pkg-config python3 libdpdk-dev libtbb-dev libtomlplusplus-dev libcli11-dev
-             libspdlog-dev libfmt-dev nlohmann-json3-dev
+             libspdlog-dev libfmt-dev nlohmann-json3-dev libcurl4-openssl-dev libssl-dev
              libncurses-dev prometheus-cpp-dev libpcap-dev zlib1g-dev"
     [demo]="iproute2 nftables ethtool"
     [test]="clang-14 libclang-rt-14-dev iputils-ping tshark dpdk-dev curl debhelper man-db systemd
-            valgrind libgtest-dev libgmock-dev librapidcheck-dev libbenchmark-dev"
+            valgrind libgtest-dev libgmock-dev librapidcheck-dev libbenchmark-dev etcd-server openssl libfaketime"
     [bench]="libenet-dev libfabric-dev libucx-dev libzmq3-dev"
     [lint]="clang-format-14 clang-tidy-14 libclang-14-dev llvm-14-dev shellcheck"
 )
@@ -47,10 +47,21 @@ ensure_deps() {
         as_root=(sudo)
     fi
     printf 'Installing Debian packages%s: %s\n' "${as_root[0]:+ (with sudo)}" "${missing[*]}" >&2
+    # Debian starts and enables etcd on installation, unless its unit is masked. The tests start their own.
+    local mask=
+    if [[ " ${missing[*]} " == *" etcd-server "* && ! -e /etc/systemd/system/etcd.service ]]; then
+        mask=/etc/systemd/system/etcd.service
+        "${as_root[@]}" mkdir -p "${mask%/*}"
+        "${as_root[@]}" ln -s /dev/null "$mask"
+    fi
     # Package lists may be missing or stale; update them only if the install fails.
     if ! apt_install "${missing[@]}"; then
         "${as_root[@]}" apt-get update >&2
         apt_install "${missing[@]}"
+    fi
+    if [[ -n $mask ]]; then
+        "${as_root[@]}" rm -f "$mask"
+        "${as_root[@]}" systemctl --quiet disable etcd.service
     fi
 }
 

@@ -1,0 +1,78 @@
+#include "engine/etcd/credentials.hpp"
+
+#include <array>
+#include <cerrno>
+#include <cstdlib>
+#include <filesystem>
+#include <fstream>
+#include <string_view>
+#include <system_error>
+#include <utility>
+
+#include <unistd.h>
+
+#include "protocol/printable.hpp"
+
+namespace bowline::engine::etcd {
+
+namespace {
+
+Error file_error(const std::string& key, const std::string& path, const std::string& why) {
+    return {Error::Kind::configuration, "key '" + key + "': " + protocol::excerpt(path) + ": " + why};
+}
+
+Result<void> check_file(const std::string& key, const std::string& path) {
+    if (eaccess(path.c_str(), R_OK) != 0) {
+        return file_error(key, path, std::generic_category().message(errno));
+    }
+    if (std::error_code ignored; !std::filesystem::is_regular_file(path, ignored)) {
+        return file_error(key, path, "must be a regular file, since it is read again when reconnecting");
+    }
+    return {};
+}
+
+}  // namespace
+
+Result<std::string> read_password(const Config& config) {
+    const std::string& path = config.etcd_password_file;
+    if (path.empty()) {
+        const char* const password = std::getenv("BOWLINE_ETCD_PASSWORD");
+        if (password == nullptr || *password == '\0') {
+            return Error{Error::Kind::configuration,
+                         "key 'etcd_user' needs a password: set 'etcd_password_file' or the environment variable "
+                         "BOWLINE_ETCD_PASSWORD"};
+        }
+        return std::string(password);
+    }
+    if (const Result<void> readable = check_file("etcd_password_file", path); !readable) {
+        return readable.error();
+    }
+    std::array<char, 2048> bytes{};
+    std::ifstream file(path, std::ios::binary);
+    file.read(bytes.data(), bytes.size());
+    std::string_view text(bytes.data(), static_cast<std::size_t>(file.gcount()));
+    text.remove_prefix(text.starts_with("\xEF\xBB\xBF") ? 3 : 0);
+    text = text.substr(0, text.find_first_of("\r\n"));
+    if (text.empty() || text.size() > 1024) {
+        return file_error("etcd_password_file", path, "its first line must be the password, 1 to 1024 bytes");
+    }
+    return std::string(text);
+}
+
+Result<void> check_credentials(const Config& config) {
+    const std::pair<const char*, const std::string&> files[] = {{"etcd_ca_file", config.etcd_ca_file},
+                                                                {"etcd_cert_file", config.etcd_cert_file},
+                                                                {"etcd_key_file", config.etcd_key_file}};
+    for (const auto& [key, path] : files) {
+        if (Result<void> readable = path.empty() ? Result<void>() : check_file(key, path); !readable) {
+            return readable;
+        }
+    }
+    if (config.etcd_user.empty()) {
+        return {};
+    }
+    const Result<std::string> password = read_password(config);
+    return password ? Result<void>() : password.error();
+}
+
+}  // namespace bowline::engine::etcd

@@ -1,0 +1,230 @@
+#include "engine/etcd/http.hpp"
+
+#include <algorithm>
+#include <array>
+#include <chrono>
+#include <string_view>
+#include <utility>
+
+#include <curl/curl.h>
+#include <sys/socket.h>
+
+#include "protocol/printable.hpp"
+#include "protocol/settings_text.hpp"
+
+namespace bowline::engine::etcd {
+
+using protocol::Duration;
+
+namespace {
+
+constexpr std::size_t kBodyMax = 32U << 20U;  // twice the listing of the largest cluster
+
+std::size_t collect(const char* bytes, std::size_t /*one*/, std::size_t count, void* to) {
+    std::string& body = *static_cast<std::string*>(to);
+    if (body.size() + count > kBodyMax) {
+        return 0;
+    }
+    body.append(bytes, count);
+    return count;
+}
+
+/// libcurl's own sockets would leak into the application's child processes.
+curl_socket_t open_socket(void* /*context*/, curlsocktype /*purpose*/, curl_sockaddr* address) {
+    return socket(address->family, address->socktype | SOCK_CLOEXEC, address->protocol);
+}
+
+std::optional<std::int64_t> parse_date(const char* text) {
+    const std::int64_t seconds = curl_getdate(text, nullptr);
+    return seconds < 0 ? std::nullopt : std::optional(seconds);
+}
+
+std::optional<std::int64_t> end_of_certificate(CURL* easy) {
+    constexpr std::string_view label = "Expire date:";
+    curl_certinfo* chain = nullptr;
+    if (curl_easy_getinfo(easy, CURLINFO_CERTINFO, &chain) != CURLE_OK || chain->num_of_certs == 0) {
+        return std::nullopt;
+    }
+    for (const curl_slist* field = chain->certinfo[0]; field != nullptr; field = field->next) {
+        if (std::string_view(field->data).starts_with(label)) {
+            return parse_date(field->data + label.size());
+        }
+    }
+    return std::nullopt;
+}
+
+}  // namespace
+
+struct Http::Transfer {
+    explicit Transfer(CURLM* owner) : multi(owner) {}
+    Transfer(const Transfer&) = delete;
+    Transfer& operator=(const Transfer&) = delete;
+    ~Transfer() {
+        curl_multi_remove_handle(multi, easy);
+        curl_easy_cleanup(easy);
+        curl_slist_free_all(headers);
+    }
+
+    [[nodiscard]] Error error() const {
+        const std::string text = protocol::excerpt(detail[0] != '\0' ? detail.data() : curl_easy_strerror(*outcome));
+        if (outcome == CURLE_PEER_FAILED_VERIFICATION || outcome == CURLE_SSL_CACERT_BADFILE) {
+            return {Error::Kind::configuration, text + "; check `etcd_ca_file`, the endpoint's name and the clock"};
+        }
+        // In TLS 1.3 the server rejects a client after the handshake, which libcurl reports as any other read error.
+        const bool rejected = text.find("alert") != std::string::npos && text.find("certificate") != std::string::npos;
+        if (outcome == CURLE_SSL_CERTPROBLEM || rejected) {
+            return {Error::Kind::configuration, text + "; check `etcd_cert_file` and `etcd_key_file`"};
+        }
+        return {Error::Kind::system, outcome == CURLE_WRITE_ERROR ? "the answer is larger than 32 MiB"
+                                     : outcome == CURLE_OK        ? "the server ended the watch"
+                                                                  : text};
+    }
+
+    CURLM* multi;
+    CURL* easy = curl_easy_init();
+    curl_slist* headers = nullptr;
+    std::string body;
+    std::optional<CURLcode> outcome;
+    std::array<char, CURL_ERROR_SIZE> detail{};
+};
+
+Http::Http(const Config& config)
+    : ca_file_(config.etcd_ca_file),
+      cert_file_(config.etcd_cert_file),
+      key_file_(config.etcd_key_file),
+      timeout_(Duration::ns(config.etcd_timeout_ns)) {
+    static const CURLcode initialized = curl_global_init(CURL_GLOBAL_DEFAULT);
+    multi_ = initialized == CURLE_OK ? curl_multi_init() : nullptr;
+}
+
+Http::~Http() {
+    stream_.reset();
+    curl_multi_cleanup(multi_);
+}
+
+Result<std::unique_ptr<Http::Transfer>> Http::begin(const Request& request) {
+    std::unique_ptr<Transfer> transfer = std::make_unique<Transfer>(multi_);
+    // Without `hasleader`, a watch on a member that is cut off from its cluster would just stay quiet.
+    for (const char* header : {"Content-Type: application/json", "Grpc-Metadata-hasleader: true"}) {
+        transfer->headers = curl_slist_append(transfer->headers, header);
+    }
+    if (!request.token.empty()) {
+        transfer->headers = curl_slist_append(transfer->headers, ("Authorization: " + request.token).c_str());
+    }
+    bool ready = true;
+    const auto set = [&](CURLoption option, auto value) {
+        ready = ready && curl_easy_setopt(transfer->easy, option, value) == CURLE_OK;
+    };
+    set(CURLOPT_URL, request.url.c_str());
+    set(CURLOPT_PROXY, "");
+    set(CURLOPT_HTTP_VERSION, long{CURL_HTTP_VERSION_1_1});
+    set(CURLOPT_HTTPHEADER, transfer->headers);
+    set(CURLOPT_COPYPOSTFIELDS, request.body.c_str());
+    set(CURLOPT_WRITEFUNCTION, collect);
+    set(CURLOPT_WRITEDATA, &transfer->body);
+    set(CURLOPT_OPENSOCKETFUNCTION, open_socket);
+    set(CURLOPT_ERRORBUFFER, transfer->detail.data());
+    set(CURLOPT_PRIVATE, transfer.get());
+    set(CURLOPT_NOSIGNAL, 1L);
+    set(CURLOPT_QUICK_EXIT, 1L);  // do not wait for a name lookup that hangs
+    set(CURLOPT_CERTINFO, 1L);
+    if (!ca_file_.empty()) {
+        set(CURLOPT_CAINFO, ca_file_.c_str());
+        set(CURLOPT_CAPATH, static_cast<const char*>(nullptr));
+    }
+    if (!cert_file_.empty()) {
+        set(CURLOPT_SSLCERT, cert_file_.c_str());
+        set(CURLOPT_SSLKEY, key_file_.c_str());
+        set(CURLOPT_KEYPASSWD, "");  // or OpenSSL would prompt on the terminal
+    }
+    if (!ready || curl_multi_add_handle(multi_, transfer->easy) != CURLM_OK) {
+        return Error{Error::Kind::system, "libcurl cannot set up a request: it is out of memory, or lacks TLS"};
+    }
+    return transfer;
+}
+
+template <typename Condition>
+void Http::run_until(Duration patience, Condition condition) {
+    using Steady = std::chrono::steady_clock;
+    const Steady::time_point end = Steady::now() + std::chrono::nanoseconds(patience.ns());
+    while (!interrupted_) {
+        int count = 0;
+        curl_multi_perform(multi_, &count);
+        while (const CURLMsg* message = curl_multi_info_read(multi_, &count)) {
+            void* transfer = nullptr;
+            curl_easy_getinfo(message->easy_handle, CURLINFO_PRIVATE, &transfer);
+            static_cast<Transfer*>(transfer)->outcome = message->data.result;
+        }
+        const std::int64_t left_ms = std::chrono::ceil<std::chrono::milliseconds>(end - Steady::now()).count();
+        if (condition() || left_ms <= 0) {
+            return;
+        }
+        curl_multi_poll(multi_, nullptr, 0, static_cast<int>(left_ms), nullptr);
+    }
+}
+
+Result<Http::Response> Http::post(const Request& request) {
+    const Result<std::unique_ptr<Transfer>> begun = begin(request);
+    if (!begun) {
+        return begun.error();
+    }
+    Transfer& transfer = **begun;
+    run_until(timeout_, [&] { return transfer.outcome.has_value(); });
+    if (!transfer.outcome) {
+        return Error{Error::Kind::system, "no answer within " + protocol::format_duration(timeout_)};
+    }
+    if (transfer.outcome != CURLE_OK) {
+        return transfer.error();
+    }
+    Response response;
+    curl_easy_getinfo(transfer.easy, CURLINFO_RESPONSE_CODE, &response.status);
+    response.body = std::move(transfer.body);
+    if (curl_header* date = nullptr; curl_easy_header(transfer.easy, "Date", 0, CURLH_HEADER, -1, &date) == CURLHE_OK) {
+        response.date_s = parse_date(date->value);
+    }
+    response.certificate_ends_s = end_of_certificate(transfer.easy);
+    return response;
+}
+
+Result<void> Http::open_stream(const Request& request) {
+    close_stream();
+    Result<std::unique_ptr<Transfer>> begun = begin(request);
+    if (!begun) {
+        return begun.error();
+    }
+    stream_ = *std::move(begun);
+    return {};
+}
+
+void Http::close_stream() { stream_.reset(); }
+
+Result<std::string> Http::read_lines(Duration patience) {
+    std::string& body = stream_->body;
+    std::size_t searched = 0;
+    run_until(patience, [&] {
+        return stream_->outcome || body.find('\n', std::exchange(searched, body.size())) != std::string::npos;
+    });
+    const std::size_t last = body.rfind('\n');
+    if (last == std::string::npos) {
+        return stream_->outcome ? Result<std::string>(stream_->error()) : std::string();
+    }
+    std::string lines = body.substr(0, last + 1);
+    body.erase(0, last + 1);
+    return lines;
+}
+
+void Http::pause(Duration duration) {
+    run_until(duration, [] { return false; });
+}
+
+void Http::interrupt() {
+    interrupted_ = true;
+    curl_multi_wakeup(multi_);
+}
+
+void Http::resume(Duration timeout) {
+    timeout_ = std::min(timeout_, timeout);
+    interrupted_ = false;
+}
+
+}  // namespace bowline::engine::etcd

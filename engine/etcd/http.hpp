@@ -1,0 +1,68 @@
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "bowline/config.hpp"
+#include "protocol/time.hpp"
+
+namespace bowline::engine::etcd {
+
+/// HTTP and TLS through libcurl: one request at a time, and one streamed response on a connection of its own. Uses no
+/// proxy and follows no redirect. An error is of kind `configuration` if a certificate is at fault.
+///
+/// Thread: one, except for interrupt().
+class Http {
+public:
+    struct Request {
+        std::string url;
+        std::string body;
+        std::string token;  ///< empty: none
+    };
+    struct Response {
+        std::int64_t status = 0;
+        std::string body;
+        std::optional<std::int64_t> date_s;              ///< the server's clock, since the Unix epoch
+        std::optional<std::int64_t> certificate_ends_s;  ///< only on a new TLS connection
+    };
+
+    explicit Http(const Config& config);
+    ~Http();
+    Http(const Http&) = delete;
+    Http& operator=(const Http&) = delete;
+
+    Result<Response> post(const Request& request);
+
+    /// Replaces the stream.
+    Result<void> open_stream(const Request& request);
+    void close_stream();
+    /// The whole lines that have arrived, if any do within `patience`. Error: the stream has ended.
+    Result<std::string> read_lines(protocol::Duration patience);
+    void pause(protocol::Duration duration);
+
+    /// Any thread: makes the current call and later ones return at once.
+    void interrupt();
+    [[nodiscard]] bool interrupted() const { return interrupted_; }
+    /// Allows calls again, each for at most `timeout`.
+    void resume(protocol::Duration timeout);
+
+private:
+    struct Transfer;
+
+    Result<std::unique_ptr<Transfer>> begin(const Request& request);
+    template <typename Condition>
+    void run_until(protocol::Duration patience, Condition condition);
+
+    std::string ca_file_;
+    std::string cert_file_;
+    std::string key_file_;
+    protocol::Duration timeout_;
+    void* multi_ = nullptr;  ///< a CURLM
+    std::unique_ptr<Transfer> stream_;
+    std::atomic<bool> interrupted_{false};
+};
+
+}  // namespace bowline::engine::etcd

@@ -1,0 +1,88 @@
+#pragma once
+
+#include <atomic>
+#include <condition_variable>
+#include <functional>
+#include <mutex>
+#include <optional>
+#include <thread>
+#include <vector>
+
+#include "control/log.hpp"
+#include "control/member_list.hpp"
+#include "control/registration.hpp"
+#include "engine/clock.hpp"
+#include "engine/etcd/gateway.hpp"
+#include "engine/etcd/status.hpp"
+#include "protocol/random.hpp"
+
+namespace bowline::engine::etcd {
+
+/// The thread that talks to etcd: keeps this node's entry there and follows the others'. After any failure it moves to
+/// the next endpoint, lists again and watches from that revision, for ever.
+///
+/// Thread: owner for start() and stop(); any for the rest.
+class Session {
+public:
+    /// Called on the session's thread.
+    struct Hooks {
+        control::LogSink log;
+        std::function<void()> has_entries;
+        std::function<protocol::wire::MacAddress()> own_mac;  ///< empty: it is not published
+    };
+
+    Session(const Config& config, control::MemberEntry self, const Clock& clock, Hooks hooks);
+    ~Session() { stop(); }
+
+    /// Returns once the node has joined, or etcd has proved unreachable. Errors: refused credentials; a rival.
+    Result<void> start();
+    /// Revokes the lease if etcd answers promptly.
+    void stop();
+
+    /// The entries, if they have changed since the last call.
+    [[nodiscard]] std::optional<std::vector<control::MemberEntry>> take_entries();
+    void set_peers(control::Registration::Peers peers) { peers_ = peers; }
+    [[nodiscard]] Status status() const;
+
+private:
+    void run();
+    Result<void> step();
+    Result<void> list();
+    Result<void> keep_lease();
+    Result<void> settle_own_entry();
+    void on_success();
+    void on_failure(const Error& error);
+    void publish(const std::optional<Result<void>>& start_outcome);
+
+    const std::vector<std::string> endpoints_;
+    const protocol::Duration lease_time_;
+    const protocol::Duration timeout_;
+    Clock clock_;
+    Hooks hooks_;
+    protocol::Random random_;
+    Http http_;
+    Gateway gateway_;
+    control::MemberList list_;
+    control::Registration registration_;
+    std::vector<control::MemberEntry> handed_over_;
+    Status status_;
+    Gateway::LeaseId lease_ = 0;
+    std::size_t failures_ = 0;      ///< since the last connection that lasted
+    std::size_t unlisted_ = 0;      ///< failures since the last good listing
+    std::optional<Error> refusal_;  ///< of credentials, by any endpoint
+    protocol::Time connected_at_;
+    protocol::Time list_at_;
+    protocol::Time renew_at_;
+    protocol::Time warn_at_;
+    bool has_warned_ = false;
+    std::atomic<control::Registration::Peers> peers_{control::Registration::Peers::none};
+
+    mutable std::mutex mutex_;  ///< guards the next three members
+    Status published_;
+    std::optional<std::vector<control::MemberEntry>> entries_;
+    std::optional<Result<void>> start_outcome_;
+    std::condition_variable started_;
+    std::thread thread_;
+};
+
+}  // namespace bowline::engine::etcd
