@@ -60,6 +60,7 @@ bowline_sources = files(
   'operate/devices.cpp',
   'operate/diagnosis.cpp',
   'operate/doctor.cpp',
+  'operate/etcd_checks.cpp',
   'operate/metric_families.cpp',
   'operate/metrics.cpp',
   'operate/node.cpp',

@@ -20,6 +20,9 @@ namespace {
 std::string text(Duration duration) { return protocol::format_duration(duration); }
 
 Result<void> require_peer(const Config& config, const std::string& name) {
+    if (config.views == Config::Views::etcd && engine::is_legal_name(name) && name != config.name) {
+        return {};  // it may register later
+    }
     std::vector<std::string_view> known;
     constexpr std::size_t kListedMax = 16;
     std::string list;
@@ -105,6 +108,20 @@ Error absent_error(Session& session, Peer peer, Duration waited) {
     for (const PeerConfig& known : session.config.peers) {
         address = known.name == peer.name() ? known.address : address;
     }
+    if (const Result<engine::Report> report = engine::admin_of(session.engine).view(); report && report->etcd) {
+        const auto member = std::ranges::find(report->members, peer.name(), &MemberStatus::name);
+        const engine::etcd::Status& etcd = *report->etcd;
+        if (member == report->members.end()) {
+            return system_error(fmt::format("peer '{}' did not appear in cluster '{}' within {}; {}", peer.name(),
+                                            etcd.cluster, text(waited),
+                                            etcd.connected ? "is it running, with the same `cluster` and `etcd`?"
+                                                           : "etcd at " + etcd.endpoint + ": " + etcd.trouble));
+        }
+        if (!member->refusal.empty()) {
+            return system_error(fmt::format("peer '{}' is refused: {}", peer.name(), member->refusal));
+        }
+        address = member->address;
+    }
     if (const std::string trouble = engine::admin_of(session.engine).device_trouble(); !trouble.empty()) {
         return system_error(fmt::format("peer '{}' ({}) did not come up within {} on {}: {}", peer.name(), address,
                                         text(waited), session.config.device, trouble));
@@ -178,7 +195,11 @@ Result<Session> start_session(const CommonOptions& options, const std::string& n
     }
     Result<Session> session = start(options, *std::move(config));
     if (session) {
-        session->peer = *session->engine.peer(name);
+        const Result<Peer> peer = session->engine.peer(name);
+        if (!peer) {
+            return peer.error();
+        }
+        session->peer = *peer;
     }
     return session;
 }

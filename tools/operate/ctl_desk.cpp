@@ -41,6 +41,9 @@ Result<Json> perform(engine::Admin& admin, const CtlCall& call) {
     if (call.command == "view") {
         return written(admin.view(), engine::view_answer);
     }
+    if (call.command == "members") {
+        return written(admin.view(), engine::members_answer);
+    }
     if (call.command == "install-view") {
         const std::vector<std::string_view> members(call.members.begin(), call.members.end());
         return written(admin.install_view(members), engine::view_answer);

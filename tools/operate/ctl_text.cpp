@@ -4,7 +4,6 @@
 
 #include <fmt/format.h>
 
-#include "engine/counter_reference.hpp"
 #include "engine/report_json.hpp"
 #include "protocol/printable.hpp"
 #include "tools/table.hpp"
@@ -80,16 +79,43 @@ std::string connections_text(const Json& answer) {
 std::string view_text(const Json& answer) {
     const Json& view = part(answer, "view");
     const Json& self = part(view, "self");
-    Table table({"NODE", "ADDRESS", "IN-VIEW", "ASSOCIATED", "INCARNATION"});
-    table.add({cell(self, "name"), cell(self, "address"), "self", "-", cell(self, "incarnation")});
+    // Without etcd there is only one source.
+    const auto row = [has_sources = cell(view, "views") == "etcd"](std::vector<std::string> cells) {
+        cells.resize(cells.size() - (has_sources ? 0 : 1));
+        return cells;
+    };
+    Table table(row({"NODE", "ADDRESS", "IN-VIEW", "ASSOCIATED", "INCARNATION", "SOURCE"}));
+    table.add(row({cell(self, "name"), cell(self, "address"), "self", "-", cell(self, "incarnation"), "-"}));
     for (const char* const part_name : {"members", "others"}) {
         for (const Json& node : list(view, part_name)) {
-            table.add({cell(node, "name"), cell(node, "address"),
-                       part_name == std::string_view("members") ? "yes" : "no", cell(node, "associated"),
-                       cell(node, "incarnation")});
+            table.add(
+                row({cell(node, "name"), cell(node, "address"), part_name == std::string_view("members") ? "yes" : "no",
+                     cell(node, "associated"), cell(node, "incarnation"), cell(node, "source")}));
         }
     }
     return fmt::format("view {} ({})\n{}", cell(view, "id"), cell(view, "views"), table.text());
+}
+
+std::string members_text(const Json& answer) {
+    std::string head;
+    if (const Json& etcd = part(answer, "etcd"); !etcd.empty()) {
+        head =
+            fmt::format("cluster {}, revision {}: {} {}\n", cell(etcd, "cluster"), cell(etcd, "revision"),
+                        cell(etcd, "connected") == "yes" ? "connected to" : "not connected to", cell(etcd, "endpoint"));
+        for (const char* const problem : {"trouble", "conflict"}) {
+            head += cell(etcd, problem) == "-" ? "" : fmt::format("{}: {}\n", problem, cell(etcd, problem));
+        }
+    }
+    Table table({"NODE", "ADDRESS", "SOURCE", "LISTED", "ANSWERS", "SINCE", "INCARNATION"});
+    std::string refusals;
+    for (const Json& member : list(answer, "members")) {
+        table.add({cell(member, "name"), cell(member, "address"), cell(member, "source"), cell(member, "listed"),
+                   cell(member, "answers"), cell(member, "since"), cell(member, "incarnation")});
+        if (cell(member, "refusal") != "-") {
+            refusals += fmt::format("'{}' is refused: {}\n", cell(member, "name"), cell(member, "refusal"));
+        }
+    }
+    return head + table.text() + refusals;
 }
 
 std::string events_text(const Json& answer) {
@@ -113,7 +139,7 @@ std::string timings_text(const Json& answer) {
 std::string counters_text(const Json& answer) {
     Table table({"COUNTER", "VALUE"});
     for (const auto& [name, value] : part(answer, "counters").items()) {
-        if (value != 0 || engine::is_gauge(name)) {
+        if (value != 0 || name == "device_link_up") {
             table.add({name, value.dump()});
         }
     }
@@ -133,6 +159,9 @@ std::string answer_text(std::string_view command, const Json& answer) {
     }
     if (command == "view" || command == "install-view" || command == "exclude") {
         return view_text(answer);
+    }
+    if (command == "members") {
+        return members_text(answer);
     }
     if (command == "counters") {
         return counters_text(answer);

@@ -23,6 +23,7 @@
 #include "tools/operate/ctl_call.hpp"
 #include "tools/operate/ctl_socket.hpp"
 #include "tools/operate/diagnosis.hpp"
+#include "tools/operate/etcd_checks.hpp"
 #include "tools/operate/machine_checks.hpp"
 #include "tools/operate/node_client.hpp"
 #include "tools/operate/peer_probe.hpp"
@@ -272,6 +273,11 @@ void look_at_node(const Config& config, const DoctorOptions& options, const Devi
     const std::optional<LiveSocket> running = find_running(config);
     look_at_machine(config, options, spec, running.has_value(), diagnosis);
     look_at_device(config, options, spec, running && has_lost_link(*running), diagnosis);
+    if (config.views == Config::Views::etcd) {
+        for (const Finding& finding : check_etcd(config, running.has_value())) {
+            diagnosis.add(finding);
+        }
+    }
     if (running) {
         ask_running_node(*running, diagnosis);
     } else if (!diagnosis.stops()) {

@@ -94,6 +94,24 @@ void add_peers(std::vector<MetricFamily>& families, const engine::Report& report
     }
 }
 
+void add_members(std::vector<MetricFamily>& families, const engine::Report& report) {
+    MetricFamily listed{"bowline_member_listed", "Whether the peer's source names it.", MetricType::Gauge, {}};
+    MetricFamily answers{"bowline_member_answers", "Whether the peer answers.", MetricType::Gauge, {}};
+    MetricFamily since{"bowline_member_since_seconds",
+                       "Unix time at which the peer appeared, came up or went down.",
+                       MetricType::Gauge,
+                       {}};
+    for (const MemberStatus& member : report.members) {
+        if (member.refusal.empty()) {
+            const std::vector<ClientMetric::Label> labels = {{"peer", member.name}, {"source", member.source}};
+            listed.metric.push_back(valued(MetricType::Gauge, member.listed ? 1 : 0, labels));
+            answers.metric.push_back(valued(MetricType::Gauge, member.answers ? 1 : 0, labels));
+            since.metric.push_back(valued(MetricType::Gauge, static_cast<double>(member.since_ns) / kSecond, labels));
+        }
+    }
+    families.insert(families.end(), {listed, answers, since});
+}
+
 // Adds one family per counter in `bowline ctl counters`.
 void add_counters(std::vector<MetricFamily>& families, const engine::Report& report) {
     for (const Counter& counter : report.counters) {
@@ -152,6 +170,9 @@ std::vector<MetricFamily> metric_families(const Result<engine::Report>& report, 
                         .metric = {valued(MetricType::Gauge, report ? 1 : 0)}});
     if (report) {
         add_peers(families, *report);
+        if (report->etcd) {
+            add_members(families, *report);
+        }
         add_counters(families, *report);
     }
     add_timings(families, records);
