@@ -7,6 +7,7 @@ e2e_seconds = {
   'closed_descriptors': 120,
   'ctl': 180,
   'doctor': 180,
+  'etcd': 600,
   'examples': 120,
   'goodput_under_loss': 1200,
   'hugepage_setup': 60,
@@ -42,7 +43,7 @@ foreach scenario, seconds : e2e_seconds
       'BOWLINE=' + meson.project_build_root() / 'tools' / 'bowline',
       'EXAMPLES=' + meson.project_build_root() / 'examples',
     ],
-    depends: [bowline, examples] + (scenario in ['install', 'packages'] ? [shared_lib, static_lib] + bench_helpers + pages : []))
+    depends: [bowline, examples, shared_lib] + (scenario in ['install', 'packages'] ? [static_lib] + bench_helpers + pages : []))
 endforeach
 test('demo', files('../../tools/tasks/demo.sh'),
   suite: 'e2e', is_parallel: false, timeout: 180, env: ['BOWLINE=' + bowline_demo.full_path()], depends: bowline_demo)

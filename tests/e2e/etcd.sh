@@ -1,0 +1,12 @@
+#!/usr/bin/env bash
+# Membership through a real etcd, in a network namespace of its own. Arguments go to unittest, such as `-k password`.
+source "$(dirname "$0")/lib.sh"
+need_bowline
+need_root "network namespaces and packet sockets"
+need_command ip unshare python3 etcd openssl
+unshare --net true || leave_out "needs network namespaces, which this kernel or container refuses"
+
+export BOWLINE TMPDIR=$work
+# With a PID namespace, no process outlives the test. libfaketime leaves files in /dev/shm.
+unshare --net --pid --mount-proc --kill-child sh -c 'mount -t tmpfs tmpfs /dev/shm && exec "$@"' sh \
+    python3 -B -m unittest discover -v --buffer -s "$source_root/tests/e2e/etcd" -p '*_test.py' "$@"
