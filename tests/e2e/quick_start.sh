@@ -3,7 +3,7 @@
 source "$(dirname "$0")/lib.sh"
 need_bowline
 need_root "network namespaces and packet sockets"
-need_command ip unshare python3
+need_command ip unshare python3 etcd
 unshare --mount --net true || leave_out "needs network namespaces, which this kernel or container refuses"
 
 # Provide the page's `build/tools/bowline`, and a private /run so that its node names cannot collide.
