@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdint>
 
+#include "protocol/mutant.hpp"
 #include "protocol/time.hpp"
 
 namespace bowline::protocol {
@@ -16,7 +17,8 @@ public:
     Rtt(Duration rto_min, Duration rto_max) : rto_min_(rto_min), rto_max_(rto_max) {}
 
     /// Adds an RTT sample and ends any backoff (RFC 6298 §5.7: the timer is recomputed from a new sample).
-    void sample(Duration rtt);
+    /// `held`: how much of it the peer says that it held the ack back.
+    void sample(Duration rtt, Duration held = Duration());
     /// Doubles the timeout after the timer expires (RFC 6298 §5.5), up to the ceiling.
     void back_off() {
         if (backoff_ < kBackoffMax) {
@@ -37,23 +39,41 @@ public:
     [[nodiscard]] Duration rto(Duration ack_delay) const;
     /// The timeout without backoff: the longest an ack takes on a working path.
     [[nodiscard]] Duration base_rto(Duration ack_delay) const;
+    /// How long after a transmission to send a tail probe: two round trips plus `ack_delay` (RFC 8985 §7.2). In a
+    /// sparse stream every sample already contains the ack delay, which is taken out first, or it would count three
+    /// times.
+    [[nodiscard]] Duration probe_timeout(Duration ack_delay) const;
+    /// A tail probe was answered. A needless one shows that the peer or the path is too unsteady for so short a
+    /// timeout, so the ack delay stays in the next kWarySamples samples, or until a probe repairs a loss.
+    void on_probe_answered(bool was_needed) {
+        const bool is_wary = !was_needed && !mutated(Mutant::r9_probe_never_wary);
+        wary_samples_ = is_wary ? kWarySamples : 0;
+        held_ns_ = is_wary ? 0 : held_ns_;
+    }
 
 private:
-    static constexpr std::uint32_t kBackoffMax = 20;
+    static constexpr std::uint16_t kBackoffMax = 20;
+    static constexpr std::uint16_t kWarySamples = 4096;
+    /// A delayed ack leaves up to one tick of the peer's timers late, and reports its delay in whole microseconds.
+    static constexpr Duration kTimerSlack = Duration::us(5);
     /// Timeout before the first sample: long for a rack, short for a person (RFC 6298 §2.1 uses 1 s).
     static constexpr Duration kInitialRto = Duration::ms(10);
+
+    void sample_held(Duration held);
 
     Duration srtt_;
     Duration rttvar_;
     Duration min_rtt_ = Duration::max();
     Duration rto_min_;
     Duration rto_max_;
-    std::uint32_t backoff_ = 0;
+    std::int32_t held_ns_ = 0;  ///< the part of srtt_ that acks spend waiting at the peer
+    std::uint16_t wary_samples_ = 0;
+    std::uint16_t backoff_ = 0;
 };
 
 // Inline, because they run for every packet or ack.
 
-inline void Rtt::sample(Duration rtt) {
+inline void Rtt::sample(Duration rtt, Duration held) {
     // A coarse clock can measure 0. The estimator never divides by the sample, but 0 means "no sample".
     const Duration measured = std::max(rtt, Duration::ns(1));
     backoff_ = 0;
@@ -67,6 +87,25 @@ inline void Rtt::sample(Duration rtt) {
     const Duration error = measured > srtt_ ? measured - srtt_ : srtt_ - measured;
     rttvar_ = rttvar_ + (error - rttvar_) / 4;
     srtt_ = std::max(srtt_ + (measured - srtt_) / 8, Duration::ns(1));
+    if (held.ns() != 0 || held_ns_ != 0) {
+        sample_held(std::min(held, measured));
+    }
+}
+
+inline void Rtt::sample_held(Duration held) {
+    if (wary_samples_ > 0) {
+        --wary_samples_;
+    } else {
+        held_ns_ += static_cast<std::int32_t>((held.ns() - held_ns_) >> 3);  // rounds down, so that it reaches 0
+    }
+}
+
+inline Duration Rtt::probe_timeout(Duration ack_delay) const {
+    if (held_ns_ == 0 || mutated(Mutant::r9_probe_counts_ack_delay)) {
+        return srtt_ * 2 + ack_delay;
+    }
+    const Duration path = srtt_ - Duration::ns(held_ns_);
+    return std::min(path + std::max(path, kTimerSlack), srtt_ * 2) + ack_delay;
 }
 
 inline Duration Rtt::base_rto(Duration ack_delay) const {

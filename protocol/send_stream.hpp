@@ -439,7 +439,7 @@ inline void SendStream::after_ack(Time now, Seqno cum, const AckInfo& ack, std::
     if (newly > 0) {
         const std::optional<Duration> sample = std::exchange(rtt_sample_, std::nullopt);
         if (sample.has_value()) {
-            rtt_.sample(*sample);
+            rtt_.sample(*sample, ack.delay);
             measured_rtt_ = *sample;
         }
         rtt_.end_backoff();
@@ -463,13 +463,12 @@ inline void SendStream::after_ack(Time now, Seqno cum, const AckInfo& ack, std::
 }
 
 inline Time SendStream::tail_probe_deadline() const {
-    // RFC 8985 §7.2: twice the RTT plus the peer's ack delay. Not armed during a probe, after a timeout, or when a
-    // retransmission is already pending.
+    // Not armed during a probe, after a timeout, or when a retransmission is already pending (RFC 8985 §7.2).
     if (loss_.in_flight_pkts() == 0 || loss_.lost_pkts() > 0 || tail_probe_end_.has_value() || rtt_.backoff() > 0 ||
         !rtt_.has_sample()) {
         return Time::never();
     }
-    return last_sent_ + rtt_.srtt() * 2 + peer_ack_delay_;
+    return last_sent_ + rtt_.probe_timeout(peer_ack_delay_);
 }
 
 inline Time SendStream::next_deadline() {

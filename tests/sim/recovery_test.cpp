@@ -52,6 +52,30 @@ TEST(Recovery, LossOfALoneMessageIsRepairedInTime) {
     pair.finish();
 }
 
+// Guards R9.
+TEST(Recovery, ALossInASparseStreamCostsTwoRoundTripsAndOneAckDelay) {
+    for (const std::int64_t one_way_us : {1, 3, 8, 40}) {
+        SCOPED_TRACE(one_way_us);
+        Pair pair;
+        Link link;
+        link.delay = Duration::us(one_way_us);
+        pair->set_links(link);
+        pair.meet();
+        drop_if(pair, kA, Type::data, [](std::uint64_t n) { return n > 1000 && n % 100 == 0; });
+        Duration longest;
+        for (std::uint64_t sent = 1; sent <= 2000; ++sent) {
+            pair.a().send({.to = kB});
+            longest = std::max(longest, until_delivered(pair, sent, Duration::ms(1)) - link.delay);
+            pair->run_for(Duration::us(100));
+        }
+        // On a very short path the timers' ticks at both ends count for more than the round trips.
+        const Duration allowed = std::max(link.delay * 5, link.delay * 2 + Duration::us(13));
+        EXPECT_LE(longest.ns(), (allowed + protocol::Settings().ack_delay).ns());
+        EXPECT_EQ(pair.sent(kA, Type::data), 2010U) << "one more packet for each loss, and none besides";
+        pair.finish();
+    }
+}
+
 TEST(Recovery, EveryAckLostFiveTimesOverCostsTimeOnly) {
     Pair pair;
     pair.meet();
