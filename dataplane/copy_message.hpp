@@ -21,4 +21,16 @@ inline void copy_message(std::byte* to, const std::byte* from, std::size_t size)
     }
 }
 
+/// Copies in blocks of 80 bytes, at least one. Both buffers must reach to the end of the last block.
+inline void copy_blocks(std::byte* to, const std::byte* from, std::size_t size) {
+    for (const std::byte* const end = from + size;; to += 80) {
+        std::memcpy(to, from, 32);  // in pieces, or GCC may choose a slow `rep movs`
+        std::memcpy(to + 32, from + 32, 32);
+        std::memcpy(to + 64, from + 64, 16);
+        if (from += 80; from >= end) {
+            return;
+        }
+    }
+}
+
 }  // namespace bowline::dataplane

@@ -23,20 +23,29 @@ public:
     /// Replaces the deadline of `peer` with `deadline`, rounded up to a tick. never() clears it.
     void schedule(PeerIndex peer, protocol::Time deadline) {
         Entry& entry = entries_[peer];
-        entry.due = deadline.is_never() ? kNever : tick_up(deadline);
+        entry.due = tick_up(deadline);
         if (entry.due < entry.placed) {
             insert(peer);
         }
     }
     /// Like schedule(), but keeps an earlier deadline.
     void bring_forward(PeerIndex peer, protocol::Time deadline) {
-        if (!deadline.is_never() && tick_up(deadline) < entries_[peer].due) {
+        if (tick_up(deadline) < entries_[peer].due) {
             schedule(peer, deadline);
         }
     }
+    /// If the entry still lies where it fires by `time`, makes that its deadline again and returns true.
+    bool keep_if_by(PeerIndex peer, protocol::Time time) {
+        Entry& entry = entries_[peer];
+        if (entry.placed > tick_up(time)) {
+            return false;
+        }
+        entry.due = entry.placed;
+        return true;
+    }
     /// True when this deadline fires by `now`.
     [[nodiscard]] static bool has_come(protocol::Time deadline, protocol::Time now) {
-        return !deadline.is_never() && tick_up(deadline) <= tick_of(now);
+        return tick_up(deadline) <= tick_of(now);
     }
     /// True when expire() would fire an entry or advance the wheel. Costs one compare.
     [[nodiscard]] bool due(protocol::Time now) const { return now >= next_; }
@@ -62,7 +71,7 @@ private:
     static constexpr unsigned kSlotBits = 8;
     static constexpr std::uint32_t kSlots = 1U << kSlotBits;
 
-    static constexpr std::int64_t kNever = INT64_MAX;
+    static constexpr std::int64_t kNever = (INT64_MAX >> kTickShift) + 1;  ///< tick_up(Time::never())
 
     struct Entry {
         std::int64_t due = kNever;     ///< tick of the peer's deadline
@@ -73,10 +82,7 @@ private:
     };
 
     static std::int64_t tick_of(protocol::Time time) { return time.ns() >> kTickShift; }
-    static std::int64_t tick_up(protocol::Time time) {
-        constexpr std::int64_t below_tick = (std::int64_t{1} << kTickShift) - 1;
-        return tick_of(time) + ((time.ns() & below_tick) != 0 ? 1 : 0);  // no overflow just before never()
-    }
+    static std::int64_t tick_up(protocol::Time time) { return ((time.ns() - 1) >> kTickShift) + 1; }
 
     void insert(PeerIndex peer);
     void place(PeerIndex peer);

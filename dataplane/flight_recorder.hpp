@@ -45,10 +45,6 @@ public:
     void on_rtt(PeerIndex peer, protocol::Duration rtt) {
         this->rtt(peer).record(static_cast<std::uint64_t>(rtt.ns()));
     }
-    /// Prefetches for an on_rtt() call with a similar value.
-    void prefetch(PeerIndex peer, protocol::Duration rtt) const {
-        this->rtt(peer).prefetch(static_cast<std::uint64_t>(rtt.ns()));
-    }
     /// Records the first transmission of `packets` packets, whose first messages were accepted at `accepted_at`.
     void on_sent(protocol::Time now, protocol::Time accepted_at, std::uint64_t packets = 1) {
         send_queue_.record(static_cast<std::uint64_t>((now - accepted_at).ns()), packets);

@@ -24,10 +24,13 @@ struct LogLinear {
         if (ns <= 2 * kOctave) {
             return ns;
         }
-        // Values are told apart by the highest kBits + 1 bits of their predecessor.
-        const std::uint64_t before = std::min(ns - 1, kLargest);
-        const auto shift = static_cast<unsigned>(std::bit_width(before)) - (kBits + 1);
-        return shift * kOctave + (before >> shift) + 1;
+        if (ns > kLargest) [[unlikely]] {
+            return kBuckets - 1;
+        }
+        // Values are told apart by the highest kBits + 1 bits of their predecessor, which are the exponent and the
+        // top of the mantissa of a double.
+        const auto before = static_cast<double>(static_cast<std::int64_t>(ns - 1));
+        return (std::bit_cast<std::uint64_t>(before) >> (52 - kBits)) - (1022 + kBits) * kOctave + 1;
     }
     /// The greatest value of the bucket.
     static constexpr std::uint64_t last_of(std::size_t bucket) {
@@ -115,12 +118,6 @@ public:
         if (ns > load(word(kMax))) [[unlikely]] {
             std::atomic_ref(word(kMax)).store(ns, std::memory_order_relaxed);
         }
-    }
-    /// Prefetches for a sample close to `ns`.
-    void prefetch(std::uint64_t ns) const {
-        __builtin_prefetch(&word(kCounts + Buckets::bucket_of(ns)), 1);
-        __builtin_prefetch(&word(kSum), 1);
-        __builtin_prefetch(&word(kMax), 1);
     }
     /// Any thread: adds the samples to `out`, whose min() then has only bucket precision.
     void add_to(Histogram<kBits>& out) const {

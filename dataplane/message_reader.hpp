@@ -14,6 +14,20 @@
 
 namespace bowline::dataplane {
 
+/// A piece of a long message, still in its packet.
+struct Fragment {
+    const std::byte* bytes;
+    std::uint32_t size;
+    std::uint32_t remaining;  ///< bytes of the message in later fragments
+    std::uint64_t number;
+    protocol::Packet* packet;
+    bool is_first;
+};
+/// The fragment handler of a caller that never asks for fragments.
+struct NoFragments {
+    void operator()(const auto&... /*unused*/) const {}
+};
+
 /// Turns one peer's packets and events into ordered messages and events: unpacks, reassembles and numbers them. Runs on
 /// the application's side of the receive ring.
 ///
@@ -26,6 +40,9 @@ public:
         events_ = &events;
         assembly_ = assembly;
     }
+
+    /// From the next message on, passes fragments to `on_fragment` instead of copying them together.
+    void deliver_fragments(bool on) { wants_fragments_ = on; }
 
     /// True when read() might find something.
     [[nodiscard]] bool has_work() const { return has_packets() || events_taken_ != ring_->events(); }
@@ -41,19 +58,39 @@ public:
     /// Delivers at most `limit` messages and events through `on_message(bytes, size, number, packet)` and
     /// `on_event(PeerEvent)`, and returns the count. `packet` holds the bytes, or is nullptr for a reassembled message.
     /// A gap is an `opened` event in which first..last are the missing messages.
-    template <typename OnMessage, typename OnEvent>
-    std::size_t read(std::size_t limit, OnMessage&& on_message, OnEvent&& on_event);
-    /// Ends the batch, so that its packets can be reclaimed.
-    void finish_batch() {
+    template <typename OnMessage, typename OnEvent, typename OnFragment = NoFragments>
+    std::size_t read(std::size_t limit, OnMessage&& on_message, OnEvent&& on_event, OnFragment&& on_fragment = {});
+    /// read() if all there is to read is one packet with one message. Otherwise returns false.
+    template <typename OnMessage>
+    bool read_lone(OnMessage&& on_message) {
+        constexpr std::size_t header = protocol::wire::kFrameHeaderBytes;
+        const ReceiveRing& ring = *ring_;
+        const std::uint64_t position = position_;
+        if (ring.readable() != position + 1 || events_taken_ != ring.events()) {
+            return false;
+        }
+        const ReceiveRing::Slot& slot = ring.slot(position);
+        if (slot.each + header != slot.bytes) {
+            return false;
+        }
+        position_ = position + 1;
+        on_message(slot.content + header, slot.each, next_message_++, slot.packet);
+        return true;
+    }
+    /// Ends the batch, so that its packets can be reclaimed. Returns the position of the first that cannot.
+    std::uint64_t finish_batch() {
+        const std::uint64_t position = position_;
         assembly_handed_out_ = false;
-        ring_->consume(position_);
+        ring_->consume(position);
+        return position;
     }
 
 private:
     friend struct bowline::Inspector;
     /// Processes one frame. Returns false if it must wait for the next batch.
-    template <typename OnMessage>
-    bool take(const protocol::wire::Frame& frame, protocol::Packet* packet, std::size_t& count, OnMessage&& on_message);
+    template <typename OnMessage, typename OnFragment>
+    bool take(const protocol::wire::Frame& frame, protocol::Packet* packet, std::size_t& count, OnMessage&& on_message,
+              OnFragment&& on_fragment);
     template <typename OnMessage>
     std::size_t take_equal(const ReceiveRing::Slot& slot, std::size_t limit, OnMessage&& on_message);
     /// Returns true when the application should see the event.
@@ -69,14 +106,16 @@ private:
     bool forgotten_ = false;  ///< a lower number is also possible
     bool assembling_ = false;
     bool assembly_handed_out_ = false;
+    bool wants_fragments_ = false;
+    bool in_fragments_ = false;    ///< wants_fragments_ when the present message began
     std::uint32_t assembled_ = 0;  ///< bytes
     std::uint32_t total_ = 0;
     std::span<std::byte> assembly_;
 };
 
-template <typename OnMessage>
+template <typename OnMessage, typename OnFragment>
 bool MessageReader::take(const protocol::wire::Frame& frame, protocol::Packet* packet, std::size_t& count,
-                         OnMessage&& on_message) {
+                         OnMessage&& on_message, OnFragment&& on_fragment) {
     using protocol::wire::FrameKind;
     if (frame.kind == FrameKind::whole) [[likely]] {
         on_message(frame.bytes, frame.length, next_message_++, packet);
@@ -88,25 +127,34 @@ bool MessageReader::take(const protocol::wire::Frame& frame, protocol::Packet* p
             return false;
         }
         assembling_ = frame.total <= assembly_.size();
+        in_fragments_ = wants_fragments_;
         total_ = frame.total;
         assembled_ = 0;
     }
-    if (!assembling_ || frame.length > total_ - assembled_) [[unlikely]] {
+    const bool is_last = frame.kind == FrameKind::last;
+    const std::uint32_t missing = total_ - assembled_;
+    if (!assembling_ || (is_last ? frame.length != missing : frame.length >= missing)) [[unlikely]] {
         assembling_ = false;  // the head came before a gap, or the peer is inconsistent
-        // The undeliverable message still uses up a number, so that later messages keep theirs.
-        next_message_ += frame.kind == FrameKind::last ? 1U : 0U;
-        return true;
-    }
-    std::memcpy(assembly_.data() + assembled_, frame.bytes, frame.length);
-    assembled_ += frame.length;
-    if (frame.kind == FrameKind::last) {
-        assembling_ = false;
-        if (assembled_ == total_) {
+    } else if (in_fragments_) {
+        on_fragment(Fragment{.bytes = frame.bytes,
+                             .size = frame.length,
+                             .remaining = missing - frame.length,
+                             .number = next_message_,
+                             .packet = packet,
+                             .is_first = assembled_ == 0});
+        ++count;
+    } else {
+        std::memcpy(assembly_.data() + assembled_, frame.bytes, frame.length);
+        if (is_last) {
             assembly_handed_out_ = true;
             on_message(assembly_.data(), total_, next_message_, nullptr);
             ++count;
         }
-        ++next_message_;
+    }
+    assembled_ += frame.length;
+    if (is_last) {
+        assembling_ = false;
+        ++next_message_;  // also for an undeliverable message, so that later ones keep their numbers
     }
     return true;
 }
@@ -114,22 +162,26 @@ bool MessageReader::take(const protocol::wire::Frame& frame, protocol::Packet* p
 /// Delivers from a packet that holds only whole messages of equal length.
 template <typename OnMessage>
 std::size_t MessageReader::take_equal(const ReceiveRing::Slot& slot, std::size_t limit, OnMessage&& on_message) {
-    const std::size_t step = slot.each + protocol::wire::kFrameHeaderBytes;
+    // Copies, because the handler's stores could alias the slot.
+    const auto [packet, content, bytes, each] = slot;
+    const std::size_t step = each + protocol::wire::kFrameHeaderBytes;
+    const std::size_t end = std::min<std::size_t>(bytes, offset_ + std::min<std::size_t>(limit, bytes) * step);
     const std::uint64_t first = next_message_;
     std::uint64_t number = first;
     std::size_t at = offset_;
-    for (const std::uint64_t end = first + limit; at != slot.bytes && number != end; at += step) {
-        on_message(slot.content + at + protocol::wire::kFrameHeaderBytes, slot.each, number++, slot.packet);
+    for (; at != end; at += step) {
+        on_message(content + at + protocol::wire::kFrameHeaderBytes, each, number++, packet);
     }
     next_message_ = number;
-    const bool done = at == slot.bytes;
+    const bool done = at == bytes;
     position_ += done ? 1U : 0U;
     offset_ = done ? 0 : at;
     return number - first;
 }
 
-template <typename OnMessage, typename OnEvent>
-std::size_t MessageReader::read(std::size_t limit, OnMessage&& on_message, OnEvent&& on_event) {
+template <typename OnMessage, typename OnEvent, typename OnFragment>
+std::size_t MessageReader::read(std::size_t limit, OnMessage&& on_message, OnEvent&& on_event,
+                                OnFragment&& on_fragment) {
     // Events are pushed before the packets that follow them are published. Loading in this order keeps a packet from
     // overtaking an event.
     const std::uint64_t readable = ring_->readable();
@@ -158,7 +210,7 @@ std::size_t MessageReader::read(std::size_t limit, OnMessage&& on_message, OnEve
         bool blocked = false;
         while (!frames.done() && count < limit) {
             const std::size_t at = frames.offset();
-            if (!take(frames.next(), slot.packet, count, on_message)) {
+            if (!take(frames.next(), slot.packet, count, on_message, on_fragment)) {
                 offset_ = at;
                 blocked = true;
                 break;

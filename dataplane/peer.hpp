@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <memory>
 #include <span>
+#include <utility>
 
 #include "dataplane/control_messages.hpp"
 #include "dataplane/event_ring.hpp"
@@ -56,11 +57,23 @@ struct OpenPacket {
     std::byte* begin = nullptr;  ///< start of the frames
     std::byte* at = nullptr;
     std::byte* end = nullptr;
-    bool boundary = false;  ///< its first frame begins a message
     protocol::Time begun_at;
+    /// Bytes that may be appended with no other check. Not 0 only while the peer waits to be served in this turn.
+    std::size_t unchecked_room = 0;
+    bool boundary = false;  ///< its first frame begins a message
 
     [[nodiscard]] bool has_frames() const { return at != begin; }
     [[nodiscard]] std::size_t room() const { return static_cast<std::size_t>(end - at); }
+    [[nodiscard]] bool takes_unchecked(std::size_t size) const {
+        return size <= protocol::wire::kFrameLengthMax && size + protocol::wire::kFrameHeaderBytes <= unchecked_room;
+    }
+    /// Adds the frame of a message that it takes_unchecked(), and returns where the bytes go.
+    std::byte* append(std::size_t size) {
+        const std::size_t bytes = size + protocol::wire::kFrameHeaderBytes;
+        std::byte* const frame = std::exchange(at, at + bytes);
+        unchecked_room -= bytes;
+        return frame + protocol::wire::encode_whole_frame(frame, static_cast<std::uint32_t>(size));
+    }
 };
 
 /// A message too large to queue at once. It is fragmented as packets leave the queue.
@@ -148,6 +161,12 @@ struct Peer {
         membership = next;
         shared.in_view.store(in_view(), std::memory_order_relaxed);
     }
+    /// Nothing is lost, queued or unusual, so the fast path applies.
+    [[nodiscard]] bool is_quiet() const { return quiet_room != 0; }
+    /// The longest frame of a whole message that the peer takes.
+    [[nodiscard]] std::uint32_t whole_frame_max() const {
+        return std::min(message_max + std::uint32_t{protocol::wire::kFrameHeaderBytes}, frames_bytes_max);
+    }
     /// The incarnation that accepted messages are meant for; 0: whichever comes next.
     [[nodiscard]] std::uint64_t addressee() const { return has_stopped ? 0 : association.peer_incarnation; }
 
@@ -179,6 +198,8 @@ struct Peer {
     bool stopping = false;                   ///< we are stopping: admit nothing more from the peer
     bool dirty = false;                      ///< in the worker's list of peers to be served
     bool ready = false;                      ///< in the worker's list of peers with something to read
+    bool timer_is_near = false;              ///< it fires before any deadline that quiet traffic can cause
+    bool loan_is_timed = false;              ///< the timer has been set to take back its lent windows
     bool answer_probe = false;
     bool inbox_waiting = false;  ///< there may be something in the inbox
     bool has_read = false;       ///< the application on another thread may have read something
@@ -186,7 +207,10 @@ struct Peer {
     std::uint32_t newest_timestamp = 0;  ///< the peer's timestamp that we echo
     std::uint32_t frames_bytes_max = 0;  ///< per packet
     std::uint32_t message_max = 0;
-    std::uint64_t next_message = 1;  ///< the number of the next message accepted
+    /// whole_frame_max() while the peer is quiet, else 0. Set at the end of a turn, cleared by Worker::mark_dirty().
+    std::uint32_t quiet_room = 0;
+    std::uint64_t next_message = 1;    ///< the number of the next message accepted
+    PeerActivity* activity = nullptr;  ///< nullptr for the node itself
     OpenPacket open;
     OutgoingLarge large;
     SendingWindow* lent_sending = nullptr;      ///< nullptr: the small window is in use

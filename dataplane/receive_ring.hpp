@@ -62,6 +62,12 @@ public:
         latest_.store(at(position - 1).content, std::memory_order_relaxed);
         published_.store(position, std::memory_order_release);
     }
+    /// store() and publish() for the packet that follows all published ones.
+    void append(std::uint64_t position, const Slot& slot) {
+        at(position) = slot;
+        latest_.store(slot.content, std::memory_order_relaxed);
+        published_.store(position + 1, std::memory_order_release);
+    }
     [[nodiscard]] std::uint64_t published() const { return published_.load(std::memory_order_relaxed); }
     /// Counts an event pushed to the event ring. Keeping the count here lets the reader detect the usual case, no
     /// events, from a cache line that it reads anyway.
@@ -73,13 +79,19 @@ public:
     /// Calls `release` for each consumed packet. Returns true if there were any.
     template <typename Release>
     bool reclaim(Release&& release) {
-        const std::uint64_t consumed = this->consumed();
-        if (reclaimed_ == consumed) {
-            return false;
+        return reclaim(consumed(), release);
+    }
+    /// The same for a worker that is the consumer too, and knows consumed().
+    template <typename Release>
+    bool reclaim(std::uint64_t consumed, Release&& release) {
+        std::uint64_t position = reclaimed_;
+        if (position == consumed) [[unlikely]] {
+            return false;  // without a store, which would take the line from a consumer that polls it
         }
-        for (; reclaimed_ != consumed; ++reclaimed_) {
-            release(at(reclaimed_).packet);
-        }
+        reclaimed_ = consumed;
+        do {
+            release(at(position).packet);
+        } while (++position != consumed);
         return true;
     }
 

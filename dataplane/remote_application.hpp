@@ -42,6 +42,7 @@ public:
           from_workers_(from_workers) {}
 
     void begin_stop() { stopping_ = true; }
+    [[nodiscard]] MessageReader& reader(PeerIndex index) { return lines_[index].peer->reader; }
 
     Offer offer(PeerIndex index, const std::byte* bytes, std::size_t size, std::uint64_t& number) {
         std::byte* at = nullptr;
@@ -87,8 +88,8 @@ public:
 
     /// Delivers at most `limit` messages and events across all peers; see MessageReader. Call finish_batch() before the
     /// next read().
-    template <typename OnMessage, typename OnEvent>
-    std::size_t read(std::size_t limit, OnMessage&& on_message, OnEvent&& on_event) {
+    template <typename OnMessage, typename OnEvent, typename OnFragment = NoFragments>
+    std::size_t read(std::size_t limit, OnMessage&& on_message, OnEvent&& on_event, OnFragment&& on_fragment = {}) {
         tell_what_was_read();
         attention_.turn(
             from_workers_,
@@ -110,7 +111,8 @@ public:
                 [&](const std::byte* bytes, std::uint32_t size, std::uint64_t number, protocol::Packet* packet) {
                     on_message(index, bytes, size, number, packet);
                 },
-                [&](const PeerEvent& event) { on_event(index, event); });
+                [&](const PeerEvent& event) { on_event(index, event); },
+                [&](const Fragment& fragment) { on_fragment(index, fragment); });
             // A bell may signal data that was already read. A message that ends mid-packet does not advance progress(),
             // but the batch must still end before the next message can be reassembled.
             if (taken > 0 || reader.progress() != before) {

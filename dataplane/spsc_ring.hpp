@@ -77,6 +77,8 @@ public:
         }
         return &consumer_.elements[tail & consumer_.mask];
     }
+    /// front() != nullptr, in fewer steps for a ring that is nearly always empty.
+    [[nodiscard]] bool has_any() const { return producer_.head.load(std::memory_order_relaxed) != popped(); }
     void pop() { consumer_.tail.store(consumer_.tail.load(std::memory_order_relaxed) + 1, std::memory_order_release); }
     /// Total elements popped.
     [[nodiscard]] std::uint64_t popped() const { return consumer_.tail.load(std::memory_order_relaxed); }

@@ -116,12 +116,12 @@ bool EngineState::drained() {
 void EngineState::report_all(protocol::Time time) {
     if (!is_dedicated()) {
         worker->send(time);
-        worker->report_all(time);
+        worker->report_all();
     }
     for (const auto& dedicated : workers) {
         dedicated->ask([&](auto& asked) {
             asked.begin_stop();  // a thread that is sending right now reports its own messages
-            asked.report_all(time);
+            asked.report_all();
         });
     }
 }

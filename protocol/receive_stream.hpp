@@ -181,8 +181,9 @@ public:
         ack_now_ = open_;
         sack_due_ = window_.out_of_order_pkts() > 0;
     }
-    /// The application has consumed packets up to `consumed`. Schedules a window update if the sender may be blocked.
-    void on_consumed(std::uint64_t consumed);
+    /// The application has consumed packets up to `consumed`. Schedules a window update if the sender may be blocked,
+    /// and returns whether it has.
+    bool on_consumed(std::uint64_t consumed);
 
     [[nodiscard]] std::uint32_t ack_conn_id() const { return conn_id_; }
     [[nodiscard]] std::uint32_t cum_ack() const {
@@ -227,10 +228,10 @@ private:
     void count_towards_ack(Time now, std::uint64_t consumed) {
         ++unacked_pkts_;
         // The sender stalls at the edge of the advertised window, even if the ring has room.
-        if (unacked_pkts_ >= ack_every_pkts_ || window_.free_pkts(consumed) == 0 ||
-            !window_.rcv_nxt().before(granted_)) {
+        if (unacked_pkts_ >= ack_every_pkts_ || window_.free_pkts(consumed) == 0 || !window_.rcv_nxt().before(granted_))
+            [[unlikely]] {
             ack_now_ = true;
-        } else if (ack_deadline_.is_never()) {
+        } else if (unacked_pkts_ == 1) [[likely]] {
             ack_deadline_ = now + ack_delay_;
         }
     }
@@ -322,18 +323,17 @@ ReceiveStream::Verdict ReceiveStream::open_for(const wire::Segment& segment, boo
 
 // Inline, because they run for every packet or ack.
 
-inline void ReceiveStream::on_consumed(std::uint64_t consumed) {
-    if (!open_) {
-        return;
-    }
+inline bool ReceiveStream::on_consumed(std::uint64_t consumed) {
     // Send a window update only if the sender may be blocked: less than a quarter of the ring remains advertised, and
     // another quarter has become free. Do not wait for more; the application may be holding the rest.
     const std::int64_t left = granted_.distance_from(window_.rcv_nxt());
-    const std::int64_t free = window_.free_pkts(consumed);
-    const std::int64_t quarter = std::max(window_.capacity() / 4, 1U);
-    if (left < quarter && free - std::max<std::int64_t>(left, 0) >= quarter) {
-        ack_now_ = true;
+    if (4 * left >= window_.capacity() || !open_) [[likely]] {
+        return false;
     }
+    const std::int64_t quarter = std::max(window_.capacity() / 4, 1U);
+    const bool is_worth_telling = window_.free_pkts(consumed) - std::max<std::int64_t>(left, 0) >= quarter;
+    ack_now_ = ack_now_ || is_worth_telling;
+    return is_worth_telling;
 }
 
 }  // namespace bowline::protocol

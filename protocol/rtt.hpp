@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <cstdlib>
 
 #include "protocol/mutant.hpp"
 #include "protocol/time.hpp"
@@ -78,15 +79,15 @@ inline void Rtt::sample(Duration rtt, Duration held) {
     const Duration measured = std::max(rtt, Duration::ns(1));
     backoff_ = 0;
     min_rtt_ = std::min(min_rtt_, measured);
-    if (srtt_.ns() == 0) {
+    if (srtt_.ns() == 0) [[unlikely]] {
         srtt_ = measured;  // RFC 6298 §2.2
         rttvar_ = measured / 2;
         return;
     }
     // RFC 6298 §2.3, alpha = 1/8, beta = 1/4.
-    const Duration error = measured > srtt_ ? measured - srtt_ : srtt_ - measured;
-    rttvar_ = rttvar_ + (error - rttvar_) / 4;
-    srtt_ = std::max(srtt_ + (measured - srtt_) / 8, Duration::ns(1));
+    const std::int64_t error = (measured - srtt_).ns();
+    rttvar_ = rttvar_ + (Duration::ns(std::abs(error)) - rttvar_) / 4;
+    srtt_ = srtt_ + Duration::ns(error / 8);
     if (held.ns() != 0 || held_ns_ != 0) {
         sample_held(std::min(held, measured));
     }

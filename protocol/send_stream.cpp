@@ -143,6 +143,10 @@ void SendStream::follow_tail_probe(Time now, const AckInfo& ack) {
     }
 }
 
+void SendStream::tell_congestion(Time now, std::uint32_t newly, std::optional<Duration> sample, Duration ack_delay) {
+    congestion_word_ = congestion_.on_acked(congestion_view(now), {.pkts = newly, .rtt = sample, .delay = ack_delay});
+}
+
 void SendStream::detect_losses(Time now) {
     if (const std::uint32_t found = loss_.detect(now, window_, rtt_, sacked_pkts_); found > 0) {
         counters_.lost += found;

@@ -13,6 +13,7 @@
 #include "protocol/send_window.hpp"
 #include "protocol/settings.hpp"
 #include "protocol/time.hpp"
+#include "protocol/wire/plain_packet.hpp"
 #include "protocol/wire/sack.hpp"
 
 namespace bowline::protocol {
@@ -126,8 +127,6 @@ public:
     }
     /// True if next_to_resend() is worth calling. Costs a loss-free stream one load.
     [[nodiscard]] bool has_lost() const { return loss_.lost_pkts() != 0; }
-    /// True while an ack could change what to retransmit: packets are lost or held out of order.
-    [[nodiscard]] bool recovering() const { return sacked_pkts_ != 0 || loss_.recovering(); }
     /// A lost packet that may be retransmitted now.
     [[nodiscard]] std::optional<Seqno> next_to_resend() {
         if (!has_lost() || !may_fly()) [[likely]] {
@@ -145,19 +144,6 @@ public:
         packet.transmissions = 1;
         window_.sent_one();
         loss_.on_sent(seqno, packet, window_);
-        last_sent_ = now;
-        ++counters_.packets;
-    }
-    /// queue() plus on_sent_new(). Requires open_for_new() and a window that is not full.
-    void on_sent_at_once(Time now, const SentPacket& packet) {
-        if (window_.size() == 0) {
-            last_progress_ = now;
-        }
-        const bool pushed = window_.push(packet);
-        BOWLINE_DCHECK(pushed);
-        static_cast<void>(pushed);
-        loss_.on_sent(window_.nxt(), packet, window_);
-        window_.sent_one();
         last_sent_ = now;
         ++counters_.packets;
     }
@@ -184,6 +170,24 @@ public:
     Due on_deadline(Time now);
     /// Returns never() if nothing is pending.
     [[nodiscard]] Time next_deadline();
+
+    // — short cuts for a stream that is_lossless(), in send_stream_lossless.hpp —
+
+    /// Open and measured, and no recovery of any kind is under way: what is unacknowledged is in flight, sent once.
+    [[nodiscard]] bool is_lossless() const;
+    /// With an empty queue: whether a new packet may leave, without the FIRST extension.
+    [[nodiscard]] bool may_send_at_once() const;
+    /// queue() plus on_sent_new(), for a packet that begins with a message.
+    void on_sent_at_once(Time now, Packet* packet, std::uint64_t next_message, std::uint16_t payload_bytes);
+    /// Whether such an ack is not stale (R4).
+    [[nodiscard]] bool expects(std::uint32_t conn_id, std::uint32_t cum_ack) const;
+    /// on_ack() for an ack that it expects(). Returns the RTT that was measured, or 0.
+    template <typename Release>
+    Duration on_lossless_ack(Time now, const wire::PlainAck& ack, Release&& release);
+    /// next_deadline() with an empty queue.
+    [[nodiscard]] Time lossless_deadline() const;
+    /// No packet sent and no ack received from now on moves lossless_deadline() to before this.
+    [[nodiscard]] Time soonest_lossless_deadline(Time now) const;
 
     // — what is known —
 
@@ -240,6 +244,8 @@ private:
     [[nodiscard]] Time window_probe_deadline() const;
     [[nodiscard]] Time tail_probe_deadline() const;
     void on_delivered(Time now, Seqno seqno, SentPacket& packet, const std::optional<std::uint32_t>& echo);
+    void accept_ack(Seqno limit);
+    void tell_congestion(Time now, std::uint32_t newly, std::optional<Duration> sample, Duration ack_delay);
     std::uint32_t apply_sack(Time now, Seqno cum, const AckInfo& ack);
     template <typename Release>
     std::uint32_t pass(Time now, Seqno cum, const std::optional<std::uint32_t>& echo, Release&& release);
@@ -304,7 +310,7 @@ std::uint32_t SendStream::pass(Time now, Seqno cum, const std::optional<std::uin
         acknowledged_message_ = packet.next_message - 1;
         release(packet.packet);
     }
-    window_.advance(cum);
+    window_.acknowledge(cum);
     return newly;
 }
 
@@ -317,15 +323,7 @@ SendStream::AckResult SendStream::on_ack(Time now, const AckInfo& ack, Release&&
         ++counters_.stale_acks;
         return AckResult::stale;
     }
-    ++counters_.acks;
-    opening_ = false;
-    // The peer's ring only advances, so keep the furthest window edge even if acks are reordered. Only a timeout falls
-    // back to the latest one (on_deadline).
-    latest_limit_ = cum + ack.window_pkts;
-    if (latest_limit_.after(limit_)) {
-        limit_ = latest_limit_;
-        window_probe_backoff_ = 0;
-    }
+    accept_ack(cum + ack.window_pkts);
 
     const bool advanced = cum != window_.una();
     std::uint32_t newly = pass(now, cum, ack.echo, release);
@@ -411,6 +409,18 @@ Abandoned SendStream::abandon(std::uint64_t next_message, Release&& release) {
 
 // Inline, because they run for every packet or ack.
 
+inline void SendStream::accept_ack(Seqno limit) {
+    ++counters_.acks;
+    opening_ = false;
+    // The peer's ring only advances, so keep the furthest window edge even if acks are reordered. Only a timeout falls
+    // back to the latest one (on_deadline).
+    latest_limit_ = limit;
+    if (latest_limit_.after(limit_)) {
+        limit_ = latest_limit_;
+        window_probe_backoff_ = 0;
+    }
+}
+
 inline void SendStream::on_delivered(Time now, Seqno seqno, SentPacket& packet,
                                      const std::optional<std::uint32_t>& echo) {
     const LossDetector::Delivery delivery = loss_.on_delivered(now, seqno, packet, echo, rtt_);
@@ -444,8 +454,7 @@ inline void SendStream::after_ack(Time now, Seqno cum, const AckInfo& ack, std::
         }
         rtt_.end_backoff();
         if (!congestion_word_.ignores_acks) [[unlikely]] {
-            congestion_word_ =
-                congestion_.on_acked(congestion_view(now), {.pkts = newly, .rtt = sample, .delay = ack.delay});
+            tell_congestion(now, newly, sample, ack.delay);
         }
         if (tail_probe_end_.has_value()) [[unlikely]] {
             follow_tail_probe(now, ack);
@@ -492,3 +501,5 @@ inline Time SendStream::next_deadline() {
 }
 
 }  // namespace bowline::protocol
+
+#include "protocol/send_stream_lossless.hpp"  // IWYU pragma: export

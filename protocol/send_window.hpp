@@ -74,9 +74,23 @@ public:
         if (full()) {
             return false;
         }
-        at(end_) = packet;
+        // Field by field: GCC copies the whole through the stack, with wide loads that wait for the narrow stores.
+        at(end_) = {.packet = packet.packet,
+                    .sent_at = packet.sent_at,
+                    .next_message = packet.next_message,
+                    .payload_bytes = packet.payload_bytes,
+                    .state = packet.state,
+                    .boundary = packet.boundary,
+                    .transmissions = packet.transmissions};
         ++end_;
         return true;
+    }
+    /// push() plus sent_one(), of an entry that the caller fills. Nothing may be queued, and there must be room.
+    SentPacket& push_sent() {
+        BOWLINE_DCHECK(nxt_ == end_ && !full());
+        SentPacket& entry = at(nxt_);
+        end_ = ++nxt_;
+        return entry;
     }
     /// Marks the first queued packet as sent.
     void sent_one() {
@@ -88,6 +102,11 @@ public:
         BOWLINE_DCHECK(!seqno.before(una_) && !seqno.after(end_));
         una_ = seqno;
         nxt_ = later(nxt_, seqno);
+    }
+    /// advance() over packets that were all sent.
+    void acknowledge(Seqno seqno) {
+        BOWLINE_DCHECK(!seqno.before(una_) && !seqno.after(nxt_));
+        una_ = seqno;
     }
     /// Resumes at `seqno`. The window must be empty.
     void jump(Seqno seqno) {

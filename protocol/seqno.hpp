@@ -26,7 +26,7 @@ public:
         return static_cast<std::int64_t>(value_ - other.value_);
     }
     [[nodiscard]] constexpr bool before(Seqno other) const { return distance_from(other) < 0; }
-    [[nodiscard]] constexpr bool after(Seqno other) const { return distance_from(other) > 0; }
+    [[nodiscard]] constexpr bool after(Seqno other) const { return other.before(*this); }
 
     constexpr bool operator==(const Seqno&) const = default;
     constexpr Seqno operator+(std::uint64_t n) const { return Seqno(value_ + n); }

@@ -403,7 +403,7 @@ void Node::advance_stop(Time local_now) {
         process_->controller.begin_stop(local_now);
         stop_ = Stop::saying;
     } else if (stop_ == Stop::saying && process_->controller.stop_said() && process_->commands.empty()) {
-        process_->worker.report_all(local_now);
+        process_->worker.report_all();
         stop_ = Stop::reporting;
     } else if (stop_ == Stop::reporting && (!process_->worker.readable() || application_.stalled())) {
         stop_ = Stop::done;

@@ -128,9 +128,10 @@ static_assert(dataplane::Port<BenchPort>);
 
 /// Two nodes on one thread with a shared clock. Each has the given number of peers, all associated. Peers with the same
 /// index talk to each other over one shared wire.
-class WorkerPair {
+template <dataplane::Port P>
+class WorkerPairOn {
 public:
-    explicit WorkerPair(std::uint16_t peers = 1) {
+    explicit WorkerPairOn(std::uint16_t peers = 1) {
         ports_[0].join(ports_[1]);
         ports_[1].join(ports_[0]);
         for (std::size_t i = 0; i < 2; ++i) {
@@ -142,8 +143,8 @@ public:
             config.write_checksums = config.verify_checksums = false;
             activity_[i] = std::vector<dataplane::PeerActivity>(peers);
             notices_[i] = std::make_unique<SpscRing<Notice>>(std::bit_ceil(dataplane::kNoticesPerPeer * peers + 64U));
-            workers_[i] = std::make_unique<Worker<BenchPort>>(ports_[i], config, commands_[i], *notices_[i],
-                                                              activity_[i], protocol::Random(i), now_);
+            workers_[i] = std::make_unique<Worker<P>>(ports_[i], config, commands_[i], *notices_[i], activity_[i],
+                                                      protocol::Random(i), now_);
             recorders_[i] = std::make_unique<dataplane::FlightRecorder>(peers, Duration::ms(1));
             workers_[i]->record_to(*recorders_[i]);
         }
@@ -168,13 +169,13 @@ public:
     /// Whether the node has a frame to receive.
     [[nodiscard]] bool has_arrived(std::size_t node) const { return ports_[node].has_arrived(); }
     void pass(Duration time) { now_ = now_ + time; }
-    Worker<BenchPort>& worker(std::size_t node) { return *workers_[node]; }
+    Worker<P>& worker(std::size_t node) { return *workers_[node]; }
     /// Advances the clock to the next turn.
     Time tick() { return now_ = now_ + Duration::ns(500); }
 
     template <typename OnMessage>
     std::size_t turn(std::size_t node, OnMessage&& on_message) {
-        Worker<BenchPort>& worker = *workers_[node];
+        Worker<P>& worker = *workers_[node];
         worker.receive(tick());
         const std::size_t count = worker.read(
             1024,
@@ -212,13 +213,14 @@ private:
         static_cast<void>(commands_[i].try_push(command));
     }
 
-    std::array<BenchPort, 2> ports_{BenchPort(8192), BenchPort(8192)};
+    std::array<P, 2> ports_{P(8192), P(8192)};
     std::array<SpscRing<Command>, 2> commands_{SpscRing<Command>(16), SpscRing<Command>(16)};
     std::array<std::unique_ptr<SpscRing<Notice>>, 2> notices_;
     std::array<std::vector<dataplane::PeerActivity>, 2> activity_;
     std::array<std::unique_ptr<dataplane::FlightRecorder>, 2> recorders_;
     Time now_ = Time::at_ns(1'000'000);
-    std::array<std::unique_ptr<Worker<BenchPort>>, 2> workers_;
+    std::array<std::unique_ptr<Worker<P>>, 2> workers_;
 };
+using WorkerPair = WorkerPairOn<BenchPort>;
 
 }  // namespace bowline::bench

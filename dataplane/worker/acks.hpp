@@ -21,15 +21,21 @@ void Worker<P>::on_ack(protocol::Time now, Peer& peer, const protocol::wire::Seg
 }
 
 template <Port P>
+void Worker<P>::apply_ack(protocol::Time now, Peer& peer, const protocol::wire::PlainAck& ack) {
+    apply_ack(now, peer,
+              {.conn_id = ack.conn_id(),
+               .cum_ack = ack.cum_ack(),
+               .window_pkts = ack.window(),
+               .echo = ack.echo(),
+               .delay = protocol::Duration::ns(ack.delay_ns()),
+               .sack = {}});
+}
+
+template <Port P>
 void Worker<P>::apply_ack(protocol::Time now, Peer& peer, const protocol::AckInfo& ack) {
     const std::uint64_t lost = peer.send.counters().lost;
     const auto result = peer.send.on_ack(now, ack, [this](Packet* p) { release_data(p); });
-    if (recorder_ == nullptr) {
-        return;
-    }
-    if (const protocol::Duration rtt = peer.send.take_measured_rtt(); rtt.ns() > 0) {
-        recorder_->on_rtt(peer.index, rtt);
-    }
+    record_rtt(peer, peer.send.take_measured_rtt());
     const bool is_stale = result == protocol::SendStream::AckResult::stale;
     if (is_stale || peer.send.counters().lost != lost) [[unlikely]] {
         note_ack(peer, ack, is_stale, lost);
@@ -40,9 +46,6 @@ template <Port P>
 void Worker<P>::serve_acks(protocol::Time now, Peer& peer) {
     if (peer.index == self()) [[unlikely]] {
         return;  // messages to self wait only for room, which finish_batch() signals
-    }
-    if (peer.has_read) {
-        take_back(peer);  // deferred: the read position is on the application core's cache line
     }
     if (peer.associated) {
         if (peer.answer_probe) [[unlikely]] {
@@ -55,12 +58,7 @@ void Worker<P>::serve_acks(protocol::Time now, Peer& peer) {
         peer.answer_probe = false;
     }
     schedule(now, peer, earlier(peer.send.next_deadline(), peer.receive.ack_deadline()));
-    activity_[peer.index].data_packets.store(peer.send.counters().packets + peer.receive.counters().packets,
-                                             std::memory_order_relaxed);
-    activity_[peer.index].acknowledged.store(peer.send.acknowledged_message(), std::memory_order_relaxed);
-    activity_[peer.index].settled.store(
-        peer.send.drained() && !peer.open.has_frames() && !peer.large.active() && !peer.inbox_waiting,
-        std::memory_order_relaxed);
+    publish_progress(peer);
 }
 
 template <Port P>
@@ -90,11 +88,10 @@ bool Worker<P>::send_ack(protocol::Time now, Peer& peer) {
     }
     std::byte* const bowline = payload - wire::kHeaderBytes;
     wire::encode(header, bowline);
-    peer.receive.on_ack_sent(header.window, true);
     ++peer.receive.counters().acks_sent;
     finish_packet(peer, packet, bowline, wire::kHeaderBytes + extension);
     tx_.push_or_drop(packet);
-    note_sent(now, peer);
+    note_sent(now, peer, header);
     return true;
 }
 

@@ -15,27 +15,57 @@ template <Port P>
 void Worker<P>::schedule(protocol::Time now, Peer& peer, protocol::Time deadline) {
     if (!WindowLender::has_lent_to(peer)) [[likely]] {
         wheel_.schedule(peer.index, deadline);
+    } else if (!std::exchange(peer.loan_is_timed, true)) {
+        wheel_.schedule(peer.index, earlier(deadline, now + WindowLender::kLentFor));
     } else {
         // Activity does not postpone this: a peer that is never idle must return its windows too.
         wheel_.bring_forward(peer.index, earlier(deadline, now + WindowLender::kLentFor));
     }
 }
 
+/// The timer of a busy peer is always about to fire for some earlier packet. If it does so before any deadline that
+/// further quiet traffic can cause, nothing needs computing until then.
+template <Port P>
+void Worker<P>::set_quiet_timer(protocol::Time now, Peer& peer) {
+    constexpr protocol::Duration kUnpublishedMost = protocol::Duration::us(100);
+    const protocol::Time deadline = earlier(peer.send.lossless_deadline(), peer.receive.ack_deadline());
+    schedule(now, peer, deadline);
+    publish_progress(peer);
+    if (!deadline.is_never() && !WindowLender::has_lent_to(peer)) {
+        const protocol::Time next_ack = now + std::min(config_.settings.ack_delay, kUnpublishedMost);
+        peer.timer_is_near = wheel_.keep_if_by(peer.index, earlier(next_ack, peer.send.soonest_lossless_deadline(now)));
+    }
+}
+
+template <Port P>
+void Worker<P>::serve_deadlines(protocol::Time now) {
+    wheel_.expire(now, [&](PeerIndex index) { serve_deadline(now, *peers_[index]); });
+    if (!dirty_.empty()) {
+        serve_dirty(now);
+    }
+}
+
 template <Port P>
 void Worker<P>::serve_deadline(protocol::Time now, Peer& peer) {
-    settle_ack(now);
+    peer.timer_is_near = false;
+    peer.loan_is_timed = false;
     if (WindowLender::has_lent_to(peer)) {
         windows_.reclaim(peer);
-        const protocol::Time deadline = earlier(peer.send.next_deadline(), peer.receive.ack_deadline());
-        if (!DeadlineWheel::has_come(deadline, now)) {
-            schedule(now, peer, deadline);
-            return;  // window lending must not affect what is sent, or when
-        }
     }
-    if (peer.send.drained()) [[likely]] {
-        mark_dirty(peer);  // for a delayed ack that was not piggybacked
-        return;
+    const protocol::Time deadline = earlier(peer.send.next_deadline(), peer.receive.ack_deadline());
+    if (!DeadlineWheel::has_come(deadline, now)) {
+        // An early look, for a lent window or a busy peer, must not affect what is sent, or when.
+        schedule(now, peer, deadline);
+        publish_progress(peer);
+    } else if (peer.send.drained()) [[likely]] {
+        enlist(peer);  // for a delayed ack that was not piggybacked
+    } else {
+        serve_send_deadline(now, peer);
     }
+}
+
+template <Port P>
+void Worker<P>::serve_send_deadline(protocol::Time now, Peer& peer) {
     const protocol::SendCounters before = peer.send.counters();
     const protocol::SendStream::Due due = peer.send.on_deadline(now);
     note_losses(peer, before);
@@ -61,7 +91,7 @@ void Worker<P>::look_for_progress(protocol::Time now, const Peer& peer) {
     }
     const protocol::Duration patience = std::min(most, config_.settings.give_up / 4);
     const protocol::Time since = peer.send.last_progress();
-    const auto heard = protocol::Time::at_ns(activity_[peer.index].last_heard_ns.load(std::memory_order_relaxed));
+    const auto heard = protocol::Time::at_ns(peer.activity->last_heard_ns.load(std::memory_order_relaxed));
     const bool has_room = notices_.free() > std::size_t{kNoticesPerPeer} * config_.peers;
     if (now - since < patience || heard < since + patience / 2 || !has_room) {
         return;

@@ -31,7 +31,10 @@ void Worker<P>::on_doorbell(PeerIndex index) {
     }
     on_events_taken(peer);
     peer.inbox_waiting = true;
-    mark_dirty(peer);
+    if (peer.is_quiet()) {
+        drain_inbox(turn_at_, peer);  // what fits the open packet stays on the fast path
+    }
+    peer.inbox_waiting ? mark_dirty(peer) : enlist(peer);
 }
 
 template <Port P>

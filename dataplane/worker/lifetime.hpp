@@ -53,6 +53,7 @@ Worker<P>::Worker(P& port, const WorkerConfig& config, SpscRing<Command>& comman
         peers_.push_back(peer_memory_.make(i, i < config.peers ? config.settings : own_settings, random.next() | 1U));
         Peer& peer = *peers_.back();
         own_peers_.push_back(&peer);
+        peer.activity = i < config.peers ? &activity[i] : nullptr;
         peer.message_max = config.settings.message_max;
         // Until the handshake, use the size that every peer accepts.
         peer.frames_bytes_max = protocol::Handshake::kPacketBytesMin - kPacketOverhead;
@@ -117,6 +118,14 @@ void Worker<P>::share_packets() {
 }
 
 template <Port P>
+void Worker<P>::begin_stop() {
+    stopping_ = true;
+    for (Peer* const peer : own_peers_) {
+        leave_fast_path(*peer);
+    }
+}
+
+template <Port P>
 bool Worker<P>::drained() const {
     if (!tx_.empty()) {
         return false;
@@ -140,6 +149,10 @@ void Worker<P>::check_invariants() const {
         data_packets += peer->send.window().size() + (peer->open.packet != nullptr ? 1 : 0) +
                         (peer->inbox != nullptr && peer->inbox->blank() != nullptr ? 1 : 0);
         BOWLINE_CHECK(peer->open.packet == nullptr || peer->open.at <= peer->open.end);
+        BOWLINE_CHECK(peer->is_quiet() ? may_be_quiet(*peer) && peer->quiet_room == peer->whole_frame_max()
+                                       : !peer->timer_is_near);
+        BOWLINE_CHECK(peer->open.unchecked_room == 0 || (peer->dirty && peer->send.is_open() && !peer->large.active() &&
+                                                         !stopping_ && peer->open.unchecked_room <= peer->open.room()));
         received_packets += peer->receive.window().next_position() - peer->ring.reclaimed() +
                             peer->receive.window().out_of_order_pkts();
         BOWLINE_CHECK(peer->ring.published() == peer->receive.window().next_position());

@@ -13,6 +13,7 @@ namespace bowline::dataplane {
 
 template <Port P>
 [[gnu::always_inline]] inline Offer Worker<P>::check_offer(Peer& peer, std::size_t size) {
+    leave_fast_path(peer);
     if (stopping_) {
         return Offer::closed;
     }
@@ -41,8 +42,7 @@ void Worker<P>::ask_for_greeting(Peer& peer) {
 
 template <Port P>
 bool Worker<P>::open_packet(protocol::Time now, Peer& peer) {
-    if (send_budget_.exhausted() ||
-        (send_budget_.rationed() && send_budget_.left_for(peer.send.window().size()) == 0)) {
+    if (!send_budget_.admits(peer.send.window().size())) [[unlikely]] {
         return false;
     }
     Packet* packet = port_.alloc();
@@ -56,8 +56,8 @@ bool Worker<P>::open_packet(protocol::Time now, Peer& peer) {
                  .begin = begin,
                  .at = begin,
                  .end = begin + peer.frames_bytes_max,
-                 .boundary = true,
-                 .begun_at = now};
+                 .begun_at = now,
+                 .boundary = true};
     return true;
 }
 
@@ -81,19 +81,16 @@ bool Worker<P>::seal_open(protocol::Time now, Peer& peer) {
 }
 
 template <Port P>
-Offer Worker<P>::try_claim(PeerIndex index, protocol::Time now, std::size_t size, std::byte*& at) {
-    prefetch(index);
-    Peer& peer = *peers_[index];
-    if (protocol::wire::kFrameHeaderBytes + size > peer.frames_bytes_max) [[unlikely]] {
+Offer Worker<P>::claim_checked(Peer& peer, protocol::Time now, std::size_t size, std::byte*& at) {
+    if (size > peer.frames_bytes_max - kClaimOverhead) [[unlikely]] {
         return refuse_claim(peer, size);
     }
     if (const Offer offer = check_offer(peer, size); offer != Offer::accepted) {
         return offer;
     }
     const Offer room = make_room(peer, now, size, at);
-    if (room == Offer::back_pressured && ack_deferred_of_ != nullptr) [[unlikely]] {
-        settle_ack(now);  // the ack may free room
-        return make_room(peer, now, size, at);
+    if (room == Offer::accepted) {
+        enlist(peer);  // as on the fast path, even if the claim is abandoned
     }
     return room;
 }
@@ -143,25 +140,20 @@ template <Port P>
 std::uint64_t Worker<P>::commit(Peer& peer, std::size_t size) {
     protocol::wire::encode_whole_frame(peer.open.at, static_cast<std::uint32_t>(size));
     peer.open.at += protocol::wire::kFrameHeaderBytes + size;
-    mark_dirty(peer);
+    if (short_cuts_ && peer.send.is_open() && !stopping_) [[likely]] {
+        peer.open.unchecked_room = std::min<std::size_t>(peer.open.room(), peer.whole_frame_max());
+        enlist(peer);
+    } else {
+        mark_dirty(peer);
+    }
     return peer.next_message++;
 }
 
 template <Port P>
-Offer Worker<P>::offer_checked(PeerIndex index, protocol::Time now, const std::byte* bytes, std::size_t size,
+Offer Worker<P>::offer_checked(Peer& peer, protocol::Time now, const std::byte* bytes, std::size_t size,
                                std::uint64_t& number) {
-    prefetch(index);
-    Peer& peer = *peers_[index];
     const Offer offer = check_offer(peer, size);
-    if (offer != Offer::accepted) [[unlikely]] {
-        return offer;
-    }
-    const Offer taken = offer_now(peer, now, bytes, size, number);
-    if (taken == Offer::back_pressured && ack_deferred_of_ != nullptr) [[unlikely]] {
-        settle_ack(now);  // the ack may free room
-        return offer_checked(index, now, bytes, size, number);
-    }
-    return taken;
+    return offer == Offer::accepted ? offer_now(peer, now, bytes, size, number) : offer;
 }
 
 /// Requires that sending to the peer is allowed.

@@ -30,10 +30,9 @@ public:
     void give_back() { --used_; }
     [[nodiscard]] std::uint64_t used() const { return used_; }
     [[nodiscard]] bool exhausted() const { return used_ >= limit_; }
-    [[nodiscard]] bool rationed() const { return rationed_; }
 
     /// How many more a peer may take that holds `held`.
-    [[nodiscard, gnu::noinline]] std::uint64_t left_for(std::uint64_t held) const {
+    [[nodiscard]] std::uint64_t left_for(std::uint64_t held) const {
         const std::uint64_t left = exhausted() ? 0 : limit_ - used_;
         if (!rationed_) {
             return left;
@@ -41,6 +40,10 @@ public:
         const std::uint64_t guaranteed = held < kGuaranteed ? kGuaranteed - held : 0;
         const std::uint64_t kept = reserved_ + held;
         return std::min(left, std::max(guaranteed, left > kept ? (left - kept) / 2 : std::uint64_t{0}));
+    }
+    /// left_for(held) > 0.
+    [[nodiscard]] bool admits(std::uint64_t held) const {
+        return !exhausted() && (!rationed_ || held < kGuaranteed || used_ + reserved_ + held + 2 <= limit_);
     }
     /// How many a peer gets if it waits, whatever the others do.
     [[nodiscard]] std::uint64_t guaranteed() const { return rationed_ ? std::min(limit_, kGuaranteed) : limit_; }

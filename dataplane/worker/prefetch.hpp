@@ -18,12 +18,19 @@ namespace bowline::dataplane {
 }
 
 template <Port P>
-void Worker<P>::prefetch(PeerIndex index) {
-    if (own_count_ <= kPeersInCache || index == prefetched_ || peers_[index] == nullptr) {
-        return;
+Peer& Worker<P>::prefetched(PeerIndex index) {
+    Peer& peer = *peers_[index];
+    if (index != latest_peer_) [[unlikely]] {
+        latest_peer_ = index;
+        if (own_count_ > kPeersInCache) {
+            prefetch(peer, index);
+        }
     }
-    prefetched_ = index;
-    const Peer& peer = *peers_[index];
+    return peer;
+}
+
+template <Port P>
+[[gnu::always_inline]] inline void Worker<P>::prefetch(const Peer& peer, PeerIndex index) {
     prefetch_lines(peer.send.busy_part(), &peer.ring);
     prefetch_lines(&peer.windows.slots, &peer.send);
     if (!has_application_thread_) {
@@ -32,28 +39,18 @@ void Worker<P>::prefetch(PeerIndex index) {
     __builtin_prefetch(activity_.data() + index, 1);
 }
 
-/// Prefetches for the peer's next ack, whose RTT will be close to the previous ones.
-template <Port P>
-void Worker<P>::prefetch_rtt(const Peer& peer) {
-    if (own_count_ > kPeersInCache && recorder_ != nullptr) {
-        recorder_->prefetch(peer.index, peer.send.rtt().srtt());
-    }
-}
-
 /// Reads the slot at its offset without a VLAN tag or IP options. For other packets the prefetch is useless but
 /// harmless.
 template <Port P>
-void Worker<P>::prefetch_peer_of(Packet* packet) {
+[[gnu::always_inline]] inline void Worker<P>::prefetch_peer_of(Packet* packet) {
     namespace wire = protocol::wire;
     constexpr std::size_t slot_at = wire::kEthernetBytes + wire::kIpv4Bytes + wire::kUdpBytes + wire::offset::kSlot;
-    if (own_count_ <= kPeersInCache) {
-        return;
-    }
     const RxFrame frame = port_.rx_frame(packet);
     if (frame.length >= slot_at + 2) {
         const std::uint16_t slot = wire::load_le16(frame.data + slot_at);
-        if (tags_.has_slot(slot)) {
-            prefetch(peer_of_slot(slot));
+        if (const PeerIndex index = peer_of_slot(slot);
+            tags_.has_slot(slot) && index != latest_peer_ && peers_[index] != nullptr) {
+            prefetch(*peers_[index], index);
         }
     }
 }

@@ -11,33 +11,46 @@ template <Port P>
 bool Worker<P>::fetch() {
     if (burst_count_ == 0) {
         burst_count_ = port_.rx_burst(burst_.data(), kBurst);
-        for (std::uint16_t i = 0; i < burst_count_; ++i) {
-            __builtin_prefetch(port_.rx_frame(burst_[i]).data);
-        }
     }
-    return burst_count_ > 0 || !dirty_.empty() || !tx_.empty() || commands_.front() != nullptr;
+    return burst_count_ > 0 || !dirty_.empty() || !tx_.empty() || commands_.has_any();
 }
 
 template <Port P>
 void Worker<P>::receive(protocol::Time now) {
     ++counters_.turns;
     turn_at_ = now;
-    settle_ack(now);
-    apply_commands(now);
-    static_cast<void>(fetch());
-    counters_.rx_packets += burst_count_;
-    if (burst_count_ > 0) {
-        prefetch_peer_of(burst_[0]);
+    if (commands_.has_any()) [[unlikely]] {
+        apply_commands(now);
     }
-    for (std::uint16_t i = 0; i < burst_count_; ++i) {
-        if (i + 1 < burst_count_) {
+    const std::size_t count =
+        burst_count_ != 0 ? std::exchange(burst_count_, 0) : port_.rx_burst(burst_.data(), kBurst);
+    if (count == 1) {
+        receive_one(now, burst_[0]);
+    } else if (count != 0) {
+        receive_burst(now, count);
+    }
+}
+
+template <Port P>
+void Worker<P>::receive_burst(protocol::Time now, std::size_t count) {
+    const bool has_many_peers = own_count_ > kPeersInCache;
+    for (std::size_t i = 1; i < count; ++i) {
+        __builtin_prefetch(port_.rx_frame(burst_[i]).data);
+    }
+    for (std::size_t i = 0; i < count; ++i) {
+        if (has_many_peers && i + 1 < count) {
             prefetch_peer_of(burst_[i + 1]);
         }
-        if (!receive_next(now, burst_[i])) {
-            receive_packet(now, burst_[i]);
-        }
+        receive_one(now, burst_[i]);
     }
-    burst_count_ = 0;
+}
+
+template <Port P>
+void Worker<P>::receive_one(protocol::Time now, Packet* packet) {
+    ++counters_.rx_packets;
+    if (!receive_plain(now, packet)) [[unlikely]] {
+        receive_packet(now, packet);
+    }
 }
 
 template <Port P>
@@ -109,7 +122,7 @@ void Worker<P>::on_segment(protocol::Time now, Packet* packet, const RxFrame& fr
         *notice = {.kind = Notice::Kind::associated, .peer = peer.index, .number = header.tag};
         notices_.publish();
     }
-    activity_[peer.index].last_heard_ns.store(now.ns(), std::memory_order_relaxed);
+    peer.activity->last_heard_ns.store(now.ns(), std::memory_order_relaxed);
     if (peer.membership == Membership::out) [[unlikely]] {
         note_heard_out_of_view(peer);
     }

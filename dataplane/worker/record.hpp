@@ -16,6 +16,18 @@ template <Port P>
     }
 }
 
+/// For control, which expires idle connections and watches for stalls.
+template <Port P>
+void Worker<P>::publish_progress(const Peer& peer) {
+    const bool is_settled =
+        peer.send.drained() && !peer.open.has_frames() && !peer.large.active() && !peer.inbox_waiting;
+    PeerActivity& activity = *peer.activity;
+    activity.data_packets.store(peer.send.counters().packets + peer.receive.counters().packets,
+                                std::memory_order_relaxed);
+    activity.acknowledged.store(peer.send.acknowledged_message(), std::memory_order_relaxed);
+    activity.settled.store(is_settled, std::memory_order_relaxed);
+}
+
 /// Records the effects of an expired timer.
 template <Port P>
 void Worker<P>::note_losses(const Peer& peer, const protocol::SendCounters& before) {

@@ -26,8 +26,7 @@ void Worker<P>::give_up(protocol::Time /*now*/, Peer& peer) {
 }
 
 template <Port P>
-void Worker<P>::report_all(protocol::Time now) {
-    settle_ack(now);
+void Worker<P>::report_all() {
     for (Peer* const peer : own_peers_) {
         report_abandoned(*peer, false);
     }
@@ -35,6 +34,7 @@ void Worker<P>::report_all(protocol::Time now) {
 
 template <Port P>
 void Worker<P>::report_abandoned(Peer& peer, bool nothing_uncertain) {
+    leave_fast_path(peer);
     if (peer.large.active()) {
         end_large(peer);  // accepted and partly fragmented
     }

@@ -12,9 +12,8 @@ void Worker<P>::send(protocol::Time now) {
         serve_dirty(now);
     }
     // Timers run after pending data, so that they do not add to a reply's latency.
-    if (wheel_.due(now)) {
-        wheel_.expire(now, [&](PeerIndex index) { serve_deadline(now, *peers_[index]); });
-        serve_dirty(now);
+    if (wheel_.due(now)) [[unlikely]] {
+        serve_deadlines(now);
     }
     if (!tx_.empty()) {
         tx_.flush();
@@ -22,9 +21,9 @@ void Worker<P>::send(protocol::Time now) {
 }
 
 template <Port P>
-void Worker<P>::serve_dirty(protocol::Time now) {
+void Worker<P>::serve_several(protocol::Time now) {
     for (Peer* const peer : dirty_) {
-        if (!send_open_alone(now, *peer) && !has_no_data(*peer)) {
+        if (!peer->is_quiet() || !send_open(now, *peer, false)) {
             serve_data(now, *peer);
         }
     }
@@ -32,12 +31,23 @@ void Worker<P>::serve_dirty(protocol::Time now) {
     if (!tx_.empty()) {
         tx_.flush();
     }
-    settle_ack(now);
-    dirty_.keep_if([&](Peer* peer) {
-        serve_acks(now, *peer);
-        peer->dirty = has_more(now, *peer);
-        return peer->dirty;
-    });
+    dirty_.keep_if([&](Peer* peer) { return finish_turn(now, *peer); });
+}
+
+/// finish_turn() for any peer. Decides whether its next turn may take the fast path.
+template <Port P>
+bool Worker<P>::finish_checked(protocol::Time now, Peer& peer) {
+    serve_acks(now, peer);
+    leave_fast_path(peer);
+    peer.quiet_room = may_be_quiet(peer) ? peer.whole_frame_max() : 0;
+    return peer.dirty = has_more(now, peer);
+}
+
+template <Port P>
+bool Worker<P>::may_be_quiet(const Peer& peer) const {
+    return short_cuts_ && !stopping_ && peer.send.window().queued_pkts() == 0 && peer.send.is_lossless() &&
+           !peer.large.active() && !peer.inbox_waiting && !peer.answer_probe &&
+           (peer.open.packet == nullptr || peer.open.boundary);
 }
 
 template <Port P>
@@ -100,6 +110,7 @@ void Worker<P>::serve_self(protocol::Time now, Peer& own) {
 
 template <Port P>
 void Worker<P>::serve_data(protocol::Time now, Peer& peer) {
+    leave_fast_path(peer);
     if (!peer.send.is_open()) [[unlikely]] {
         if (peer.index == self()) {
             return serve_self(now, peer);
@@ -108,7 +119,6 @@ void Worker<P>::serve_data(protocol::Time now, Peer& peer) {
             return queue_what_waits(now, peer);
         }
     }
-    settle_ack(now);  // the ack may open the window or save retransmissions
     if (peer.inbox_waiting) {
         drain_inbox(now, peer);
     }

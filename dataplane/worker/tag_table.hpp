@@ -13,33 +13,42 @@ namespace bowline::dataplane {
 /// two slots: one for the association in use, one for an association that awaits its first packet.
 class TagTable {
 public:
-    explicit TagTable(std::size_t peers) : slots_(2 * peers) {}
+    explicit TagTable(std::size_t peers) : slots_(2 * peers), count_(static_cast<std::uint32_t>(2 * peers)) {}
 
-    void expect(const Association& association) { slots_[association.local_slot] = {association.local_tag, true}; }
-    void use(const Association& association) { slots_[association.local_slot] = {association.local_tag, false}; }
+    void expect(const Association& association) {
+        slots_[association.local_slot] = {association.local_tag, State::expected};
+    }
+    void use(const Association& association) {
+        slots_[association.local_slot] = {association.local_tag, State::in_use};
+    }
     void drop(std::uint16_t slot) { slots_[slot] = {}; }
     void drop_both(PeerIndex peer) { slots_[std::size_t{2} * peer] = slots_[std::size_t{2} * peer + 1] = {}; }
 
     // `slot` and `tag` come from the wire and may be anything.
-    [[nodiscard]] bool has_slot(std::uint32_t slot) const { return slot < slots_.size(); }
+    [[nodiscard]] bool has_slot(std::uint32_t slot) const { return slot < count_; }
     [[nodiscard]] bool is_known(std::uint32_t slot, std::uint32_t tag) const {
         if (!has_slot(slot)) {
             return false;
         }
-        if (mutated(protocol::Mutant::r4_any_tag) && slots_[slot].tag != 0 && !slots_[slot].expected) {
+        if (mutated(protocol::Mutant::r4_any_tag) && slots_[slot].state == State::in_use) {
             return true;
         }
         return slots_[slot].tag == tag && tag != 0;
     }
+    [[nodiscard]] bool is_in_use(std::uint32_t slot, std::uint32_t tag) const {
+        return has_slot(slot) && slots_[slot].tag == tag && slots_[slot].state == State::in_use;
+    }
     /// For a slot that is_known() has passed.
-    [[nodiscard]] bool is_expected(std::uint32_t slot) const { return slots_[slot].expected; }
+    [[nodiscard]] bool is_expected(std::uint32_t slot) const { return slots_[slot].state == State::expected; }
 
 private:
+    enum class State : std::uint8_t { free, expected, in_use };
     struct Slot {
         std::uint32_t tag = 0;  ///< 0: free
-        bool expected = false;
+        State state = State::free;
     };
     std::vector<Slot> slots_;
+    std::uint32_t count_;
 };
 
 }  // namespace bowline::dataplane

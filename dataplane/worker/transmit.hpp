@@ -19,12 +19,12 @@ protocol::wire::Header Worker<P>::make_header(protocol::Time now, const Peer& pe
     header.conn_id = peer.send.conn_id();
     header.seqno = peer.send.window().nxt().wire();
     header.timestamp = protocol::wire_timestamp(now);
-    if (peer.receive.can_acknowledge()) {
+    if (peer.receive.can_acknowledge()) [[likely]] {
         header.flags |= wire::kFlagAck;
         header.ack_conn_id = peer.receive.ack_conn_id();
         header.cum_ack = peer.receive.cum_ack();
         header.window = static_cast<std::uint16_t>(window_of(peer));
-        if (peer.has_timestamp) {
+        if (peer.has_timestamp) [[likely]] {
             header.flags |= wire::kFlagEcho;
             header.echo = peer.newest_timestamp;
         }
@@ -65,15 +65,64 @@ bool Worker<P>::send_data(protocol::Time now, Peer& peer, protocol::Seqno seqno)
             bowline + wire::kHeaderBytes);
     }
     wire::encode(header, bowline);
-    if (header.has(wire::kFlagAck)) {
-        peer.receive.on_ack_sent(header.window, false);
-    }
     finish_packet(peer, packet, bowline,
                   static_cast<std::size_t>(port_.payload(packet) - bowline) + sent.payload_bytes);
     port_.ref(packet);
     tx_.push_or_drop(packet);
-    note_sent(now, peer);
+    note_sent(now, peer, header);
     return true;
+}
+
+/// Writes the headers of a DATA packet without extensions.
+template <Port P>
+void Worker<P>::finish_plain(Peer& peer, Packet* packet, protocol::wire::Header header, bool boundary,
+                             std::size_t bytes) {
+    namespace wire = protocol::wire;
+    std::byte* const bowline = port_.payload(packet) - wire::kHeaderBytes;
+    header.flags |= boundary ? wire::kFlagBoundary : std::uint8_t{0};
+    wire::encode(header, bowline);
+    finish_packet(peer, packet, bowline, wire::kHeaderBytes + bytes);
+}
+
+/// send_data() and on_sent_new() for the queued packets that may be sent now, whose headers differ only in their
+/// numbers. Returns the count, up to `most`; 0 if the next packet is blocked or is not a first transmission.
+template <Port P>
+std::size_t Worker<P>::send_queued(protocol::Time now, Peer& peer, std::size_t most) {
+    namespace wire = protocol::wire;
+    const auto next_leaves = [&] {
+        return tx_.has_room() && peer.send.may_send_new() &&
+               peer.send.packet(peer.send.window().nxt()).transmissions == 0;
+    };
+    if (!short_cuts_ || peer.send.opening() || !next_leaves()) [[unlikely]] {
+        return 0;
+    }
+    wire::Header header = make_header(now, peer, wire::Type::data);
+    protocol::Time begun_at;
+    std::size_t begun_together = 0;
+    const auto record = [&] {
+        if (recorder_ != nullptr && begun_together > 0) {
+            recorder_->on_sent(now, begun_at, begun_together);
+        }
+    };
+    std::size_t sent = 0;
+    for (; sent < most && next_leaves(); ++sent) {
+        const protocol::SentPacket& next = peer.send.packet(peer.send.window().nxt());
+        Packet* const packet = next.packet;
+        finish_plain(peer, packet, header, next.boundary, next.payload_bytes);
+        port_.ref(packet);
+        tx_.push(packet);
+        if (next.sent_at != begun_at) {
+            record();
+            begun_at = next.sent_at;
+            begun_together = 0;
+        }
+        ++begun_together;
+        peer.send.on_sent_new(now);
+        ++header.seqno;
+    }
+    record();
+    note_sent(now, peer, header);
+    return sent;
 }
 
 template <Port P>
@@ -103,12 +152,9 @@ bool Worker<P>::send_control(protocol::Time now, Peer& peer, protocol::wire::Typ
     if (!body.empty()) {
         std::memcpy(payload, body.data(), body.size());
     }
-    if (header.has(wire::kFlagAck)) {
-        peer.receive.on_ack_sent(header.window, false);
-    }
     finish_packet(peer, packet, bowline, wire::kHeaderBytes + body.size());
     tx_.push_or_drop(packet);
-    note_sent(now, peer);
+    note_sent(now, peer, header);
     return true;
 }
 
@@ -155,10 +201,10 @@ void Worker<P>::transmit_frame(protocol::Time now, const ControlFrame& frame) {
 
 template <Port P>
 void Worker<P>::finish_packet(Peer& peer, Packet* packet, std::byte* bowline, std::size_t bowline_bytes) {
-    const std::byte* const frame = peer.headers.write(bowline, bowline_bytes);
-    const auto before = static_cast<std::uint32_t>(port_.payload(packet) - frame);
-    const auto after =
-        static_cast<std::uint32_t>(bowline_bytes - static_cast<std::size_t>(port_.payload(packet) - bowline));
+    const auto header_bytes = static_cast<std::size_t>(port_.payload(packet) - bowline);
+    const auto before = static_cast<std::uint32_t>(peer.headers.size() + header_bytes);
+    const auto after = static_cast<std::uint32_t>(bowline_bytes - header_bytes);
+    peer.headers.write(bowline, bowline_bytes);
     if (!config_.write_checksums) {
         port_.seal(packet, before, after);
     } else if (port_.checksum_offload()) {
@@ -171,8 +217,11 @@ void Worker<P>::finish_packet(Peer& peer, Packet* packet, std::byte* bowline, st
 }
 
 template <Port P>
-void Worker<P>::note_sent(protocol::Time now, Peer& peer) {
-    activity_[peer.index].last_sent_ns.store(now.ns(), std::memory_order_relaxed);
+void Worker<P>::note_sent(protocol::Time now, Peer& peer, const protocol::wire::Header& header) {
+    if (header.has(protocol::wire::kFlagAck)) [[likely]] {
+        peer.receive.on_ack_sent(header.window, header.type == protocol::wire::Type::ack);
+    }
+    peer.activity->last_sent_ns.store(now.ns(), std::memory_order_relaxed);
 }
 
 }  // namespace bowline::dataplane

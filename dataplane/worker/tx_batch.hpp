@@ -31,6 +31,20 @@ public:
 
     /// Needs has_room().
     void push(Packet* packet) { packets_[count_++] = packet; }
+    /// push() and flush(), without a call if the packet is the only one.
+    void send_now(Packet* packet) {
+        if (!empty()) [[unlikely]] {
+            push(packet);
+            return flush();
+        }
+        packets_[0] = packet;
+        if (port_.tx_burst(packets_.data(), 1) == 1) [[likely]] {
+            ++counters_.tx_packets;
+        } else {
+            ++counters_.tx_refused;
+            count_ = 1;
+        }
+    }
     /// For acks and control packets: the protocol recovers from a drop here as from one on the wire.
     void push_or_drop(Packet* packet) {
         if (make_room()) {

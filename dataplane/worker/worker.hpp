@@ -30,7 +30,7 @@
 #include "protocol/time.hpp"
 #include "protocol/wire/control_body.hpp"
 #include "protocol/wire/header.hpp"
-#include "protocol/wire/plain_data.hpp"
+#include "protocol/wire/plain_packet.hpp"
 
 namespace bowline::dataplane {
 
@@ -85,7 +85,7 @@ public:
                                  std::uint64_t& number);
     /// Claims `size` bytes in the open packet. Call commit_claim() before the next call, or do nothing to abandon the
     /// claim.
-    Offer try_claim(PeerIndex peer, protocol::Time now, std::size_t size, std::byte*& at);
+    [[gnu::flatten]] Offer try_claim(PeerIndex peer, protocol::Time now, std::size_t size, std::byte*& at);
     std::uint64_t commit_claim(PeerIndex peer, std::size_t size);
     [[nodiscard]] std::size_t claim_max(PeerIndex peer) const {
         return peers_[peer]->frames_bytes_max - kClaimOverhead;
@@ -95,9 +95,13 @@ public:
 
     /// Delivers at most `limit` messages and events across all peers; see MessageReader. Call finish_batch() before
     /// receive().
-    template <typename OnMessage, typename OnEvent>
-    std::size_t read(std::size_t limit, OnMessage&& on_message, OnEvent&& on_event);
-    [[gnu::flatten, gnu::noinline]] void finish_batch();
+    template <typename OnMessage, typename OnEvent, typename OnFragment = NoFragments>
+    std::size_t read(std::size_t limit, OnMessage&& on_message, OnEvent&& on_event, OnFragment&& on_fragment = {});
+    void finish_batch() {
+        if (!reading_.empty()) {
+            reclaim_read();
+        }
+    }
     [[nodiscard]] bool readable() const { return !ready_.empty(); }
     /// True when application data or anything else is waiting to be sent.
     [[nodiscard]] bool has_to_send() const { return !dirty_.empty() || !tx_.empty(); }
@@ -125,9 +129,9 @@ public:
     // — stopping —
 
     /// Refuses new messages, including those in send rings.
-    void begin_stop() { stopping_ = true; }
+    void begin_stop();
     /// Reports each peer's remaining messages as undelivered, in events for a final read().
-    void report_all(protocol::Time now);
+    void report_all();
     /// Nothing is queued or unacknowledged, no ack is owed and the device has taken everything.
     [[nodiscard]] bool drained() const;
 
@@ -168,7 +172,16 @@ private:
         protocol::wire::kHeaderBytes + protocol::wire::kFirstExtensionBytes;
     static constexpr std::size_t kClaimOverhead = protocol::wire::kFrameHeaderBytes;
 
+    // read.hpp
+    template <typename OnMessage, typename OnEvent, typename OnFragment>
+    [[gnu::flatten, gnu::noinline]] std::size_t read_any(std::size_t limit, OnMessage& on_message, OnEvent& on_event,
+                                                         OnFragment& on_fragment);
+    [[gnu::flatten, gnu::noinline]] void reclaim_read();
+    [[gnu::noinline]] void after_reading(Peer& peer);
+
     // receive.hpp
+    void receive_one(protocol::Time now, Packet* packet);
+    [[gnu::flatten, gnu::noinline]] void receive_burst(protocol::Time now, std::size_t count);
     [[nodiscard]] bool has_room_for(Peer& peer, const protocol::wire::Segment& segment);
     [[gnu::noinline]] void receive_packet(protocol::Time now, Packet* packet);
     void on_segment(protocol::Time now, Packet* packet, const RxFrame& frame, const protocol::wire::Segment& segment);
@@ -176,22 +189,24 @@ private:
     void pass_to_control(Notice::Kind kind, PeerIndex peer, Packet* packet, const RxFrame& frame);
 
     // fast_path.hpp
-    [[nodiscard]] bool fits_open_packet(const Peer& peer, std::size_t size) const;
-    [[nodiscard]] bool has_no_data(const Peer& peer) const;
-    bool receive_next(protocol::Time now, Packet* packet);
-    bool send_open_alone(protocol::Time now, Peer& peer);
-    [[gnu::flatten, gnu::noinline]] std::size_t send_queued(protocol::Time now, Peer& peer, std::size_t most);
-    [[nodiscard]] protocol::wire::PlainDataWords plain_words(protocol::Time now, const Peer& peer, bool boundary) const;
-    void note_ack_sent(Peer& peer, const protocol::wire::PlainDataWords& words);
-    /// Applies the ack that receive_next() deferred, if any.
-    void settle_ack(protocol::Time now) {
-        if (Peer* const peer = std::exchange(ack_deferred_of_, nullptr); peer != nullptr) {
-            apply_ack(now, *peer, deferred_ack_);
+    [[gnu::flatten, gnu::noinline]] Offer offer_any(PeerIndex index, protocol::Time now, const std::byte* bytes,
+                                                    std::size_t size, std::uint64_t& number);
+    [[nodiscard]] bool has_room_unchecked(protocol::Time now, Peer& peer, std::size_t size);
+    [[gnu::flatten, gnu::noinline]] void serve_dirty(protocol::Time now);
+    bool send_open(protocol::Time now, Peer& peer, bool flush);
+    bool receive_plain(protocol::Time now, Packet* packet);
+    bool admit_next(protocol::Time now, Peer& peer, Packet* packet, protocol::wire::PlainPacket plain);
+    void settle_ack() {
+        if (ack_deferred_of_ != nullptr) {
+            apply_deferred_ack();
         }
     }
+    [[gnu::flatten, gnu::noinline]] void apply_deferred_ack();
+    bool finish_turn(protocol::Time now, Peer& peer);
+    void leave_fast_path(Peer& peer);
 
     // commands.hpp
-    void apply_commands(protocol::Time now);
+    [[gnu::noinline]] void apply_commands(protocol::Time now);
     [[gnu::noinline]] void apply(protocol::Time now, const Command& command);
 
     // views.hpp
@@ -210,12 +225,20 @@ private:
             recorder_->note(turn_at_, kind, peer != nullptr ? peer->index : kNoPeer, first, second);
         }
     }
+    void record_rtt(const Peer& peer, protocol::Duration rtt) {
+        if (recorder_ != nullptr && rtt.ns() > 0) {
+            recorder_->on_rtt(peer.index, rtt);
+        }
+    }
+    void publish_progress(const Peer& peer);
     void note_ack(const Peer& peer, const protocol::AckInfo& ack, bool stale, std::uint64_t lost_before);
     void note_losses(const Peer& peer, const protocol::SendCounters& before);
 
     // pack.hpp
-    [[gnu::flatten, gnu::noinline]] Offer offer_checked(PeerIndex index, protocol::Time now, const std::byte* bytes,
+    [[gnu::flatten, gnu::noinline]] Offer offer_checked(Peer& peer, protocol::Time now, const std::byte* bytes,
                                                         std::size_t size, std::uint64_t& number);
+    [[gnu::flatten, gnu::noinline]] Offer claim_checked(Peer& peer, protocol::Time now, std::size_t size,
+                                                        std::byte*& at);
     Offer check_offer(Peer& peer, std::size_t size);
     Offer refuse_claim(Peer& peer, std::size_t size);
     [[nodiscard]] std::uint32_t frames_bytes_in(std::uint16_t packet_bytes) const;
@@ -224,9 +247,10 @@ private:
     std::uint64_t commit(Peer& peer, std::size_t size);
     Offer offer_now(Peer& peer, protocol::Time now, const std::byte* bytes, std::size_t size, std::uint64_t& number);
     bool open_packet(protocol::Time now, Peer& peer);
-    [[gnu::noinline]] bool seal_open(protocol::Time now, Peer& peer);
+    [[gnu::flatten, gnu::noinline]] bool seal_open(protocol::Time now, Peer& peer);
     [[gnu::noinline]] Offer offer_fragments(Peer& peer, protocol::Time now, const std::byte* bytes, std::size_t size);
-    std::size_t cut(Peer& peer, protocol::Time now, const std::byte* bytes, std::size_t from, std::size_t total);
+    [[gnu::flatten, gnu::noinline]] std::size_t cut(Peer& peer, protocol::Time now, const std::byte* bytes,
+                                                    std::size_t from, std::size_t total);
     void continue_large(protocol::Time now, Peer& peer);
     void end_large(Peer& peer);
 
@@ -265,15 +289,19 @@ private:
 #ifdef BOWLINE_MUTANTS
     void send_discarded_ack(protocol::Time now, Peer& peer, const protocol::wire::Header& discarded);
 #endif
-    void on_ack(protocol::Time now, Peer& peer, const protocol::wire::Segment& segment);
     [[gnu::flatten, gnu::noinline]] void apply_ack(protocol::Time now, Peer& peer, const protocol::AckInfo& ack);
+    [[gnu::noinline]] void apply_ack(protocol::Time now, Peer& peer, const protocol::wire::PlainAck& ack);
+    void on_ack(protocol::Time now, Peer& peer, const protocol::wire::Segment& segment);
     void serve_acks(protocol::Time now, Peer& peer);
-    [[gnu::noinline]] bool send_ack(protocol::Time now, Peer& peer);
+    [[gnu::flatten, gnu::noinline]] bool send_ack(protocol::Time now, Peer& peer);
     [[gnu::noinline]] void answer_probe(protocol::Time now, Peer& peer);
 
     // deadlines.hpp
     void schedule(protocol::Time now, Peer& peer, protocol::Time deadline);
-    [[gnu::noinline]] void serve_deadline(protocol::Time now, Peer& peer);
+    [[gnu::flatten, gnu::noinline]] void set_quiet_timer(protocol::Time now, Peer& peer);
+    [[gnu::flatten, gnu::noinline]] void serve_deadlines(protocol::Time now);
+    [[gnu::noinline]] void serve_send_deadline(protocol::Time now, Peer& peer);
+    void serve_deadline(protocol::Time now, Peer& peer);
     void look_for_progress(protocol::Time now, const Peer& peer);
 
     // dedicated.hpp
@@ -290,26 +318,36 @@ private:
                       std::uint32_t about_conn_id = 0);
     void transmit_frame(protocol::Time now, const ControlFrame& frame);
     void finish_packet(Peer& peer, Packet* packet, std::byte* bowline, std::size_t bowline_bytes);
-    void note_sent(protocol::Time now, Peer& peer);
+    [[gnu::flatten, gnu::noinline]] std::size_t send_queued(protocol::Time now, Peer& peer, std::size_t most);
+    void finish_plain(Peer& peer, Packet* packet, protocol::wire::Header header, bool boundary, std::size_t bytes);
+    void note_sent(protocol::Time now, Peer& peer, const protocol::wire::Header& header);
 
     // snapshot.hpp
     void copy_peer(const Peer& peer, ConnectionSnapshot& out) const;
     void copy_obstacles(const Peer& peer, ConnectionSnapshot::Send& out) const;
 
     // prefetch.hpp
-    void prefetch(PeerIndex index);
-    void prefetch_rtt(const Peer& peer);
+    Peer& prefetched(PeerIndex index);
+    void prefetch(const Peer& peer, PeerIndex index);
     void prefetch_peer_of(Packet* packet);
 
     // send.hpp
-    [[gnu::flatten, gnu::noinline]] void serve_dirty(protocol::Time now);
+    [[gnu::flatten, gnu::noinline]] void serve_several(protocol::Time now);
+    [[gnu::flatten, gnu::noinline]] bool finish_checked(protocol::Time now, Peer& peer);
+    [[nodiscard]] bool may_be_quiet(const Peer& peer) const;
     [[gnu::noinline]] void serve_data(protocol::Time now, Peer& peer);
     void serve_self(protocol::Time now, Peer& own);
     [[nodiscard]] bool has_something_to_send(const Peer& peer) const;
     void queue_what_waits(protocol::Time now, Peer& peer);
     bool has_more(protocol::Time now, Peer& peer);
 
+    /// Has the next send() serve the peer the general way. Whatever may change may_be_quiet() must call this.
     void mark_dirty(Peer& peer) {
+        leave_fast_path(peer);
+        enlist(peer);
+    }
+    /// Has the next send() serve the peer.
+    void enlist(Peer& peer) {
         if (!peer.dirty) {
             peer.dirty = true;
             dirty_.push(&peer);
@@ -335,9 +373,10 @@ private:
     P& port_;
     WorkerConfig config_;
     WorkerCounters counters_;
-    protocol::wire::PlainDataMatcher plain_data_{config_.ip, config_.udp_port};
-    bool may_send_alone_ = config_.short_cuts && !protocol::any_mutant();
-    bool may_match_plain_ = may_send_alone_ && config_.vlan == protocol::wire::kNoVlan;
+    bool short_cuts_ = config_.short_cuts && !protocol::any_mutant();
+    protocol::wire::PlainMatcher matcher_ = short_cuts_ && config_.vlan == protocol::wire::kNoVlan
+                                                ? protocol::wire::PlainMatcher(config_.ip, config_.udp_port)
+                                                : protocol::wire::PlainMatcher();
     SpscRing<Command>& commands_;
     SpscRing<Notice>& notices_;
     std::span<PeerActivity> activity_;
@@ -346,7 +385,7 @@ private:
     std::uint64_t own_count_;  ///< this worker's configured peers, excluding the node itself
     WindowLender windows_;
     WindowLender own_windows_;             ///< windows for messages to self
-    PeerIndex prefetched_ = kNoPeer;       ///< the last peer prefetched
+    PeerIndex latest_peer_ = kNoPeer;      ///< sent to or heard from, and so in the cache
     bool has_application_thread_ = false;  ///< the application runs on another thread
     PeerMemory peer_memory_;
     std::vector<PeerMemory::Pointer> peers_;  ///< by peer index; null for other workers' peers
@@ -359,8 +398,8 @@ private:
     std::array<Packet*, kBurst> burst_{};  ///< fetched, not yet processed
     std::uint16_t burst_count_ = 0;
     TxBatch<P> tx_{port_, counters_};
-    Peer* ack_deferred_of_ = nullptr;  ///< peer whose ack is deferred past transmit; from receive() to send()
-    protocol::AckInfo deferred_ack_;
+    Peer* ack_deferred_of_ = nullptr;  ///< whose ack waits for settle_ack(); at most until send()
+    protocol::wire::PlainAck deferred_ack_;
     SendBudget send_budget_;
     ReceiveBudget receive_budget_;
     bool stopping_ = false;

@@ -149,11 +149,13 @@ private:
     if (size <= kFrameHeaderBytes) return 0;
     const std::uint32_t word = load_le16(content.data());  // equals the length for a whole message
     const auto step = static_cast<std::uint32_t>(word + kFrameHeaderBytes);
-    if (step == size) return word <= kFrameLengthMax ? word : 0;
+    if (step == size) [[likely]]
+        return word <= kFrameLengthMax ? word : 0;
     if (word == 0 || word > kFrameLengthMax || size % step != 0) return 0;
-    std::uint32_t differs = 0;
-    for (std::uint32_t at = step; at < size; at += step) differs |= load_le16(content.data() + at) ^ word;
-    return differs == 0 ? word : 0;
+    for (std::size_t at = size - step; at != 0; at -= step) {
+        if (load_le16(content.data() + at) != static_cast<std::uint16_t>(word)) return 0;
+    }
+    return word;
 }
 
 /// True if non-empty, valid `content` starts on a message boundary. The BOUNDARY flag must match.

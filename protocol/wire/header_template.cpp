@@ -27,7 +27,7 @@ HeaderTemplate::HeaderTemplate(const Endpoints& endpoints) {
     store_u8(ip + 9, kIpProtocolUdp);
     store_be32(ip + 12, endpoints.src_ip.value);
     store_be32(ip + 16, endpoints.dst_ip.value);
-    ip_sum_ = checksum_add(0, {ip, kIpv4Bytes});
+    ip_sum_ = checksum_fold(checksum_add(0, {ip, kIpv4Bytes}));
 
     std::byte* const udp = ip + kIpv4Bytes;
     store_be16(udp, endpoints.src_port);

@@ -49,19 +49,22 @@ public:
         BOWLINE_DCHECK(size_ != 0 && udp_payload_bytes <= kUdpPayloadMax);
         const auto udp_bytes = static_cast<std::uint16_t>(kUdpBytes + udp_payload_bytes);
         const std::uint16_t ip_bytes = __builtin_bswap16(static_cast<std::uint16_t>(kIpv4Bytes + udp_bytes));
+        const std::uint32_t ip_sum = ip_sum_ + ip_bytes;  // two 16-bit values: one fold is enough
+        std::byte* const frame = udp_payload - size_;
         // In pieces: where GCC takes the caller for cold, it turns one copy of 48 bytes into a slow `rep movs`.
         static_assert(kWriteBytes == 48);
         std::memcpy(udp_payload - 48, bytes_.data(), 16);
         std::memcpy(udp_payload - 32, bytes_.data() + 16, 16);
         std::memcpy(udp_payload - 16, bytes_.data() + 32, 16);
         store_le16(udp_payload - kIpFromEnd + 2, ip_bytes);
-        store_le16(udp_payload - kIpFromEnd + 10, static_cast<std::uint16_t>(~checksum_fold(ip_sum_ + ip_bytes)));
+        store_le16(udp_payload - kIpFromEnd + 10, static_cast<std::uint16_t>(~(ip_sum + (ip_sum >> 16U))));
         store_be16(udp_payload - kUdpBytes + 4, udp_bytes);
-        return udp_payload - size_;
+        return frame;
     }
 
     /// Fills in the UDP checksum. Call after write() and the last change to the payload, which must be contiguous.
-    void fill_udp_checksum(std::byte* udp_payload, std::size_t udp_payload_bytes) const {
+    [[gnu::noinline, gnu::flatten]] void fill_udp_checksum(std::byte* udp_payload,
+                                                           std::size_t udp_payload_bytes) const {
         std::byte* const datagram = udp_payload - kUdpBytes;
         store_le16(datagram + 6, 0);
         const std::uint64_t sum =
@@ -89,8 +92,8 @@ private:
     }
 
     std::array<std::byte, kWriteBytes> bytes_{};  ///< the headers, right-aligned; IP total length and checksums are 0
-    std::uint64_t ip_sum_ = 0;                    ///< IP header sum, excluding total length
     std::uint64_t pseudo_sum_ = 0;                ///< pseudo-header sum, excluding UDP length
+    std::uint32_t ip_sum_ = 0;                    ///< folded IP header sum, excluding total length
     std::uint32_t size_ = 0;
 };
 

@@ -41,7 +41,7 @@ inline constexpr PacketKind kAnyPacket = 0;
 /// The name used in scenario files, such as "NEED_FIRST" or "*"; static storage.
 [[nodiscard]] const char* name_of_packet(PacketKind kind);
 
-/// A node's configuration setting, as text for check_setting() (scenario_keys.hpp).
+/// A node's configuration setting, as text for check_setting() (keys.hpp).
 struct Setting {
     SourceLine line;
     NodeId node = kNoNode;  ///< kNoNode: every node

@@ -1,4 +1,5 @@
-// Runs two workers without a device, for instructions_test.py to count. Usage: instructions round-trip|flood MESSAGES
+// Runs two workers without a device, for instructions_test.py to count. Usage: instructions round-trip|many-peers|flood
+// MESSAGES
 #include <cstdlib>
 #include <memory>
 #include <string_view>
@@ -9,6 +10,7 @@
 namespace bowline::bench {
 namespace {
 
+constexpr std::uint16_t kManyPeers = 1024;
 constexpr auto kIgnore = [](const std::byte* /*bytes*/, std::size_t /*size*/) {};
 
 /// Returns the number of answers.
@@ -18,6 +20,19 @@ std::size_t round_trips(WorkerPair& pair, const std::vector<std::byte>& message,
         pair.send(0, message.data(), message.size());
         pair.turn(0, kIgnore);
         pair.turn(1, [&](const std::byte* bytes, std::size_t size) { pair.send(1, bytes, size); });
+        answers += pair.turn(0, kIgnore);
+    }
+    return answers;
+}
+
+/// Each peer has its turn so seldom that the last ack finds no data to go with, and takes a third packet.
+std::size_t many_peers(WorkerPair& pair, const std::vector<std::byte>& message, std::size_t count) {
+    std::size_t answers = 0;
+    for (std::size_t i = 0; i < count; ++i) {
+        const auto peer = static_cast<dataplane::PeerIndex>(i % kManyPeers);
+        pair.send(0, message.data(), message.size(), peer);
+        pair.turn(0, kIgnore);
+        pair.turn(1, [&](const std::byte* bytes, std::size_t size) { pair.send(1, bytes, size, peer); });
         answers += pair.turn(0, kIgnore);
     }
     return answers;
@@ -48,7 +63,10 @@ int main(int argc, char** argv) {
     const volatile std::size_t size = 64;  // an application's sizes are not known when the library is compiled
     const std::vector<std::byte> message(size);
     const std::size_t count = std::strtoul(argv[2], nullptr, 10);
-    const auto pair = std::make_unique<bench::WorkerPair>();
-    const auto run = std::string_view(argv[1]) == "flood" ? bench::flood : bench::round_trips;
+    const std::string_view pattern = argv[1];
+    const auto pair = std::make_unique<bench::WorkerPair>(pattern == "many-peers" ? bench::kManyPeers : 1);
+    const auto run = pattern == "flood"        ? bench::flood
+                     : pattern == "many-peers" ? bench::many_peers
+                                               : bench::round_trips;
     return run(*pair, message, count) == count ? 0 : 1;
 }

@@ -1,5 +1,5 @@
 """Bounds the instructions of a 64-byte message, both ends together. Callgrind counts the same on every run, so this shows
-a change that wall-clock noise would hide. Usage: instructions_test.py PROGRAM
+a change that wall-clock noise would hide. Usage: instructions_test.py INSTRUCTIONS INSTRUCTIONS_WAITED
 """
 
 import re
@@ -7,25 +7,26 @@ import subprocess
 import sys
 
 # For the release build of g++ 12, with 3% to spare for the C library's choice of memcpy. Lower them with every gain.
-BOUNDS = {"round-trip": 3770, "flood": 156}
+BOUNDS = {"round-trip": 2280, "waited for": 1040, "many-peers": 3900, "flood": 130}
 MESSAGES = 12800
 
 
-def count(program, pattern, messages):
-    done = subprocess.run(["valgrind", "--tool=callgrind", "--callgrind-out-file=/dev/null", program, pattern,
-                           str(messages)], capture_output=True, text=True, check=True)
+def count(command, messages):
+    done = subprocess.run(["valgrind", "--tool=callgrind", "--callgrind-out-file=/dev/null", *command, str(messages)],
+                          capture_output=True, text=True, check=True)
     return int(re.search(r"Collected : (\d+)", done.stderr).group(1))
 
 
-def main(program):
+def main(program, waited):
     exceeded = False
     for pattern, bound in BOUNDS.items():
+        command = ["--collect-atstart=no", waited] if pattern == "waited for" else [program, pattern]
         # The difference of two runs leaves out start-up and warm-up.
-        each = (count(program, pattern, 2 * MESSAGES) - count(program, pattern, MESSAGES)) / MESSAGES
-        print(f"{pattern}: {each:.1f} instructions a message, at most {bound}")
-        exceeded |= each > bound
+        each = (count(command, 2 * MESSAGES) - count(command, MESSAGES)) / MESSAGES
+        print(f"{pattern}: {each:.1f} instructions, at most {bound}")
+        exceeded |= not 0 < each <= bound
     return exceeded
 
 
 if __name__ == "__main__":
-    sys.exit(main(sys.argv[1]))
+    sys.exit(main(*sys.argv[1:]))

@@ -3,10 +3,13 @@ test('micro-bench', python, args: [files('micro_bench_test.py'), micro_bench], t
 # The bounds hold for the code that ships: another compiler or other options give other counts.
 if (cpp.get_id() == 'gcc' and cpp.version().startswith('12.') and get_option('buildtype') == 'release'
     and not get_option('dchecks') and get_option('isa') == 'x86-64-v2')
-  instructions = executable('instructions', 'instructions.cpp',
-    dependencies: dataplane_dep,
-    include_directories: bench_include,
-    cpp_args: dataplane_args + isa_args,
-    implicit_include_directories: false)
+  instructions = []
+  foreach name : ['instructions', 'instructions_waited']
+    instructions += executable(name.replace('_', '-'), name + '.cpp',
+      dependencies: dataplane_dep,
+      include_directories: bench_include,
+      cpp_args: dataplane_args + isa_args,
+      implicit_include_directories: false)
+  endforeach
   test('instructions', python, args: [files('instructions_test.py'), instructions], suite: 'dpdk', timeout: 120)
 endif

@@ -87,6 +87,11 @@ protected:
                               : e.kind == Kind::opened
                                   ? "gap " + std::to_string(e.first) + ".." + std::to_string(e.last)
                                   : "undelivered");
+            },
+            [&](const Fragment& fragment) {
+                const std::string text(reinterpret_cast<const char*>(fragment.bytes), fragment.size);
+                out.push_back(std::to_string(fragment.number) + (fragment.is_first ? ":" : ":...") + text + "+" +
+                              std::to_string(fragment.remaining));
             });
         EXPECT_EQ(count, out.size());
         reader.finish_batch();
@@ -112,6 +117,40 @@ TEST_F(MessageReaderTest, UnpacksAndNumbersMessages) {
     EXPECT_FALSE(reader.has_work());
     EXPECT_EQ(reader.next_message(), 9U);
     EXPECT_EQ(ring.consumed(), 2U);
+}
+
+TEST_F(MessageReaderTest, DeliversFragmentsWithoutCopyingThem) {
+    reader.deliver_fragments(true);
+    arrives(Packing().whole("a").first("bc", 6));
+    arrives(Packing().middle("def"));
+    arrives(Packing().last("g").first("h", 2));
+    arrives(Packing().last("i").whole("j"));
+    EXPECT_EQ(read(3), (Out{"1:a", "2:bc+4", "2:...def+1"}));
+    EXPECT_EQ(read(), (Out{"2:...g+0", "3:h+1", "3:...i+0", "4:j"}));
+    EXPECT_EQ(assembly, decltype(assembly){});
+}
+
+TEST_F(MessageReaderTest, AMessageEndsInTheFormInWhichItBegan) {
+    arrives(Packing().first("a", 2));
+    EXPECT_EQ(read(), Out{});
+    reader.deliver_fragments(true);
+    arrives(Packing().last("b").first("c", 2));
+    EXPECT_EQ(read(), Out{"1:ab"});
+    EXPECT_EQ(read(), Out{"2:c+1"});
+    reader.deliver_fragments(false);
+    arrives(Packing().last("d"));
+    EXPECT_EQ(read(), Out{"2:...d+0"});
+}
+
+TEST_F(MessageReaderTest, FragmentsOfABrokenMessageNeverLookComplete) {
+    reader.deliver_fragments(true);
+    opened(1);
+    arrives(Packing().first("a", 3));
+    opened(2);
+    arrives(Packing().first("b", 2));
+    arrives(Packing().middle("c"));
+    arrives(Packing().last("d").whole("e"));
+    EXPECT_EQ(read(), (Out{"1:a+2", "gap 1..1", "2:b+1", "3:e"}));
 }
 
 TEST_F(MessageReaderTest, StopsAtTheLimitInTheMiddleOfAPacketAndGoesOnThere) {

@@ -175,7 +175,7 @@ TEST_F(RemoteApplicationTest, AClaimIsFilledInThePacketThatCarriesIt) {
     ASSERT_EQ(offer(10), Offer::accepted);  // the first message marks this peer as a destination
     worker_turns(5);
     b().take_handed();
-    for (const std::size_t size : {50U, 700U}) {
+    for (const std::size_t size : {250U, 700U}) {  // of a shorter packet, the window keeps a copy
         const protocol::Seqno next = a().peer().send.window().nxt();
         std::byte* const at = claim_and_fill(size);
         remote_->commit_claim(0, size);

@@ -8,5 +8,6 @@ wire_tests = files(
   'header_template_test.cpp',
   'header_test.cpp',
   'peek_test.cpp',
+  'plain_packet_test.cpp',
   'sack_test.cpp',
 )

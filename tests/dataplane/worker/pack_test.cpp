@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "worker_pair.hpp"
+#include "../worker_pair.hpp"
 
 namespace bowline::dataplane {
 namespace {

@@ -4,8 +4,8 @@
 
 #include <gtest/gtest.h>
 
+#include "../worker_pair.hpp"
 #include "dataplane/worker/worker.hpp"
-#include "worker_pair.hpp"
 
 namespace bowline::dataplane {
 namespace {
@@ -20,10 +20,12 @@ public:
         std::vector<Handed> handed_a;
         std::vector<Handed> handed_b;
         std::vector<bool> accepted;
+        std::size_t quiet_turns = 0;
+        std::size_t lazy_turns = 0;  ///< in which no deadline was computed
     };
 
     Run(bool short_cuts, std::uint64_t seed, unsigned faults_percent)
-        : network_(seed), script_(seed + 1), faults_percent_(faults_percent) {
+        : network_(seed), script_(seed + 1), faults_percent_(faults_percent), is_chatty_(seed % 2 == 0) {
         a_options_.short_cuts = b_options_.short_cuts = short_cuts;
         a_options_.data_packets_max = b_options_.data_packets_max = 40;  // small enough to be used up
         start();
@@ -35,7 +37,8 @@ public:
 
     const Trace& run(int steps) {
         for (int step = 0; step < steps; ++step) {
-            now_ = now_ + (script_.below(50) == 0 ? Duration::ms(30) : microseconds(1 + script_.below(80)));
+            const Duration pause = is_chatty_ ? microseconds(script_.below(100)) : Duration::ms(30);
+            now_ = now_ + (script_.below(50) == 0 ? pause : microseconds(1 + script_.below(is_chatty_ ? 4 : 80)));
             turn(*a_);
             turn(*b_);
             if (script_.below(400) == 0) {
@@ -79,16 +82,32 @@ private:
             node.read();
         }
         static constexpr std::array<std::size_t, 6> kSizes = {0, 8, 64, 64, 900, 4000};
-        for (std::uint64_t left = script_.below(4) == 0 ? script_.below(12) : script_.below(2); left > 0; --left) {
-            trace_.accepted.push_back(node.send(now_, kSizes[script_.below(kSizes.size())]));
+        const bool is_burst = script_.below(is_chatty_ ? 200 : 4) == 0;
+        for (std::uint64_t left = script_.below(is_burst ? 12 : 2); left > 0; --left) {
+            const std::size_t size = kSizes[script_.below(is_chatty_ && !is_burst ? 5 : 6)];
+            trace_.accepted.push_back(script_.below(4) == 0 ? claim(node, size) : node.send(now_, size));
         }
         node.worker().send(now_);
         node.worker().check_invariants();
+        trace_.quiet_turns += node.peer().is_quiet() ? 1U : 0U;
+        trace_.lazy_turns += node.peer().timer_is_near ? 1U : 0U;
+    }
+
+    /// Abandons some of the claims.
+    bool claim(Node& node, std::size_t size) {
+        std::byte* at = nullptr;
+        if (node.worker().try_claim(0, now_, size, at) != Offer::accepted || script_.below(10) == 0) {
+            return false;
+        }
+        std::ranges::copy(make_message(node.sent + 1, size), at);
+        node.sent = node.worker().commit_claim(0, size);
+        return true;
     }
 
     protocol::Random network_;
     protocol::Random script_;
     unsigned faults_percent_;
+    bool is_chatty_;  ///< single packets microseconds apart, rather than bursts and pauses
     Trace trace_;
 };
 
@@ -121,9 +140,27 @@ void expect_same(std::uint64_t seed, unsigned faults_percent) {
     }
 }
 
+TEST(WorkerFastPath, TheComparisonExercisesIt) {
+    dataplane::Run with(true, 2, 0);
+    const dataplane::Run::Trace& trace = with.run(600);
+    EXPECT_GT(trace.quiet_turns, 900U);
+    EXPECT_GT(trace.lazy_turns, 100U);
+    EXPECT_EQ(dataplane::Run(false, 2, 0).run(600).quiet_turns, 0U);
+}
+
+TEST(WorkerFastPath, AClaimWhoseSizeWrapsAroundIsTooLarge) {
+    dataplane::Run run(true, 2, 0);
+    run.run(10);
+    std::byte* at = nullptr;
+    for (const std::size_t size : {SIZE_MAX, SIZE_MAX - 1}) {
+        EXPECT_EQ(run.node(0).worker().try_claim(0, Time(), size, at), Offer::too_large);
+    }
+}
+
 TEST(WorkerFastPath, SendsAndHandsOutTheSameToTheByteAsWithoutIt) {
     for (std::uint64_t seed = 1; seed <= 40; ++seed) {
         expect_same(seed, 0);
+        expect_same(seed, 1);
         expect_same(seed, 5);
         expect_same(seed, 30);
         if (testing::Test::HasFailure()) {

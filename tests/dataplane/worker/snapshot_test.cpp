@@ -1,7 +1,7 @@
 #include <gtest/gtest.h>
 
+#include "../worker_pair.hpp"
 #include "dataplane/connection_snapshot.hpp"
-#include "worker_pair.hpp"
 
 namespace bowline::dataplane {
 namespace {

@@ -6,8 +6,8 @@
 
 #include <gtest/gtest.h>
 
+#include "../worker_pair.hpp"
 #include "protocol/random.hpp"
-#include "worker_pair.hpp"
 
 namespace bowline::dataplane {
 namespace {

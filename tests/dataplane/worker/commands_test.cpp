@@ -3,9 +3,9 @@
 #include <gtest/gtest.h>
 #include <rapidcheck.h>
 
+#include "../worker_pair.hpp"
 #include "protocol/random.hpp"
 #include "protocol/wire/control_body.hpp"
-#include "worker_pair.hpp"
 
 namespace bowline::dataplane {
 namespace {
@@ -366,7 +366,7 @@ TEST_F(WorkerCommands, WhatIsLeftAtTheEndIsReported) {
     ASSERT_TRUE(a().send(now_, 10));
     a().worker().begin_stop();
     EXPECT_FALSE(a().worker().drained());
-    a().worker().report_all(now_);
+    a().worker().report_all();
     a().read();
     EXPECT_EQ(a().take_handed(), (std::vector<Handed>{undelivered(1, 1, false), undelivered(2, 2, true)}));
     EXPECT_TRUE(a().worker().drained());

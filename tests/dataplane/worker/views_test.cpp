@@ -5,9 +5,9 @@
 #include <gtest/gtest.h>
 #include <rapidcheck.h>
 
+#include "../worker_pair.hpp"
 #include "protocol/random.hpp"
 #include "protocol/wire/ethernet.hpp"
-#include "worker_pair.hpp"
 
 namespace bowline::dataplane {
 namespace {

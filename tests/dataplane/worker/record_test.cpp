@@ -4,9 +4,9 @@
 
 #include <gtest/gtest.h>
 
+#include "../worker_pair.hpp"
 #include "dataplane/event_names.hpp"
 #include "dataplane/remote_application.hpp"
-#include "worker_pair.hpp"
 
 namespace bowline::dataplane {
 namespace {

@@ -1,0 +1,83 @@
+#include "protocol/wire/plain_packet.hpp"
+
+#include <vector>
+
+#include <gtest/gtest.h>
+
+#include "protocol/wire/header_template.hpp"
+
+namespace bowline::protocol::wire {
+namespace {
+
+constexpr Ipv4Address kOurs{0x0A000002};
+constexpr std::uint16_t kPort = 7727;
+constexpr std::uint32_t kMessageMax = 20;
+
+/// DATA with that many messages of 8 bytes, or an ACK.
+std::vector<std::byte> frame_with(std::size_t messages) {
+    std::vector<std::byte> buffer(HeaderTemplate::kWriteBytes + kHeaderBytes + 10 * messages);
+    std::byte* const bowline = buffer.data() + HeaderTemplate::kWriteBytes;
+    Header header;
+    header.type = messages == 0 ? Type::ack : Type::data;
+    header.flags = messages == 0 ? kFlagAck | kFlagEcho : kFlagAck | kFlagEcho | kFlagBoundary;
+    encode(header, bowline);
+    for (std::size_t i = 0; i < messages; ++i) {
+        encode_whole_frame(bowline + kHeaderBytes + 10 * i, 8);
+    }
+    Endpoints endpoints;
+    endpoints.dst_ip = kOurs;
+    endpoints.dst_port = kPort;
+    return {HeaderTemplate(endpoints).write(bowline, kHeaderBytes + 10 * messages), buffer.data() + buffer.size()};
+}
+
+PlainPacket accepted(std::span<const std::byte> frame) {
+    const PlainPacket plain = PlainMatcher(kOurs, kPort).match(frame);
+    std::uint32_t each = 0;
+    return plain && (plain.is_ack() || (plain.is_data() && plain.content_holds(kMessageMax, each))) ? plain
+                                                                                                    : PlainPacket();
+}
+
+bool agrees_with_decode(const PlainPacket& plain, std::span<const std::byte> frame) {
+    const ParsedFrame parsed =
+        parse_frame(frame, {.ip_checksum = false, .udp_checksum = false, .demand_udp_checksum = false});
+    if (parsed.kind != FrameClass::udp || parsed.dst_ip != kOurs || parsed.dst_port != kPort) {
+        return false;
+    }
+    const Decoded<Segment> segment = decode(parsed.payload, kMessageMax);
+    if (!segment) {
+        return false;
+    }
+    const Header& header = segment->header;
+    const PlainAck ack = plain.ack();
+    return plain.slot() == header.slot && plain.tag() == header.tag && plain.conn_id() == header.conn_id &&
+           plain.seqno() == header.seqno && plain.timestamp() == header.timestamp &&
+           plain.content() == segment->content.data() && plain.content_bytes() == segment->content.size() &&
+           ack.is_present() == header.has(kFlagAck) && ack.conn_id() == header.ack_conn_id &&
+           ack.cum_ack() == header.cum_ack && ack.window() == header.window &&
+           ack.echo() == (header.has(kFlagEcho) ? std::optional(header.echo) : std::nullopt) &&
+           ack.delay_ns() == decode_ack_delay(header.ack_delay);
+}
+
+TEST(PlainPacket, WhateverItAcceptsDecodesTheSame) {
+    for (const std::size_t messages : {0U, 1U, 3U}) {
+        const std::vector<std::byte> good = frame_with(messages);
+        ASSERT_TRUE(accepted(good));
+        for (std::size_t at = 0; at < good.size(); ++at) {
+            EXPECT_FALSE(accepted(std::vector(good.data(), good.data() + at))) << "cut at " << at;
+            std::vector<std::byte> frame = good;
+            for (unsigned value = 0; value < 256; ++value) {
+                frame[at] = static_cast<std::byte>(value);
+                const PlainPacket plain = accepted(frame);
+                ASSERT_TRUE(!plain || agrees_with_decode(plain, frame)) << "byte " << at << " = " << value;
+            }
+        }
+    }
+}
+
+TEST(PlainPacket, TheDefaultMatcherMatchesNothing) {
+    EXPECT_FALSE(PlainMatcher().match(frame_with(1)));
+    EXPECT_FALSE(PlainMatcher().match(std::vector<std::byte>(100)));
+}
+
+}  // namespace
+}  // namespace bowline::protocol::wire
