@@ -1,10 +1,19 @@
 # The transports that `bowline bench` compares with the engine, each built if its library is found. Nothing else needs
 # them.
+iceoryx = []
+foreach part : ['posh_roudi', 'posh', 'hoofs', 'platform']
+  iceoryx += cpp.find_library('iceoryx_' + part, required: get_option('bench_peers'))
+endforeach
+# It has no pkg-config file, and its headers are in a folder named after the version.
+foreach folder : run_command('sh', '-c', 'ls -d /usr/include/iceoryx/v2* /usr/local/include/iceoryx/v2*', check: false).stdout().split()
+  iceoryx += declare_dependency(compile_args: '-isystem' + folder, dependencies: threads)
+endforeach
 peer_libraries = {
   'udp': [],
   'tcp': [],
   'enet': [dependency('libenet', required: get_option('bench_peers'))],
   'fabric': [dependency('libfabric', required: get_option('bench_peers'))],
+  'iceoryx': iceoryx,
   'ucx': [dependency('ucx', required: get_option('bench_peers'))],
   'zeromq': [dependency('libzmq', required: get_option('bench_peers'))],
 }

@@ -110,8 +110,9 @@ class BenchTest(unittest.TestCase):
     def check_pair(self, result, pair):
         if result["medium"] != "device":
             self.assertEqual(len(pair["core_distance_ns"]), 4)
-            in_bounds = all(150 <= ns <= 600 for ns in pair["core_distance_ns"])
-            self.assertEqual(pair["discarded"], not in_bounds)
+            least, most = min(pair["core_distance_ns"]), max(pair["core_distance_ns"])
+            self.assertEqual(pair["discarded"], most > min(2 * least, 2000))
+            self.assertEqual(pair["cores"] in [each["cores"] for each in result["classes"]], not pair["discarded"])
         if result["kind"] == "one way":
             self.assertGreater(pair["engine"]["msgs_per_s"], 0)
             self.assertGreater(pair["raw"]["packets_per_s"], 0)

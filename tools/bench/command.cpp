@@ -164,9 +164,8 @@ Result<void> print_and_write(const Json& report, const BenchOptions& options) {
         fmt::print("warning: {}\n", warning.get<std::string>());
     }
     const Json& distance = report.at("core_distance");
-    fmt::print("{} pairs discarded, {} samples repeated: the core distance was outside {:.0f} to {:.0f} ns\n",
-               distance.at("discarded_pairs").get<std::size_t>(), distance.at("discarded_samples").get<std::size_t>(),
-               distance.at("min_ns").get<double>(), distance.at("max_ns").get<double>());
+    fmt::print("{} pairs discarded, {} samples repeated: the CPUs were moved or in use meanwhile\n",
+               distance.at("discarded_pairs").get<std::size_t>(), distance.at("discarded_samples").get<std::size_t>());
     if (Result<void> written = write_report(report, options.output); !written) {
         return written;
     }

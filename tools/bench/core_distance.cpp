@@ -50,16 +50,21 @@ double core_distance_ns(std::pair<int, int> cpus) {
     return *middle;
 }
 
-bool is_core_distance(double ns) { return ns >= kCoreDistanceMinNs && ns <= kCoreDistanceMaxNs; }
-
-double await_core_distance(std::pair<int, int> cpus, std::chrono::milliseconds patience) {
-    const auto end = std::chrono::steady_clock::now() + patience;
-    double ns = core_distance_ns(cpus);
-    while (!is_core_distance(ns) && std::chrono::steady_clock::now() < end) {
-        std::this_thread::sleep_for(std::chrono::milliseconds(20));
-        ns = core_distance_ns(cpus);
+CoreClass core_class(std::span<const double> distances_ns) {
+    if (distances_ns.empty()) {
+        return CoreClass::remote;
     }
-    return ns;
+    const auto [least, most] = std::ranges::minmax(distances_ns);
+    if (most > 2 * least || most > kCoreDistanceMaxNs) {
+        return CoreClass::unsteady;
+    }
+    const double middle = (least + most) / 2;
+    return middle < 100 ? CoreClass::adjacent : middle < 300 ? CoreClass::near : CoreClass::far;
+}
+
+const char* name_of(CoreClass core_class) {
+    static constexpr std::array kNames = {"adjacent", "near", "far", "remote", "unsteady"};
+    return kNames.at(static_cast<std::size_t>(core_class));
 }
 
 }  // namespace bowline::tools

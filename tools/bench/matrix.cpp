@@ -64,11 +64,8 @@ Cases losses(bool quick) {
             continue;
         }
         // Full packets measure goodput; a low rate measures the latency that a loss adds.
-        Cases some = {make(Kind::one_way, Medium::bridge, 1344)};
-        if (!quick) {
-            some.push_back(make(Kind::offered_rate, Medium::bridge, 64, 10'000));
-        }
-        for (BenchCase& one : some) {
+        for (BenchCase one :
+             {make(Kind::one_way, Medium::bridge, 1344), make(Kind::offered_rate, Medium::bridge, 64, 10'000)}) {
             one.loss_percent = percent;
             cases.push_back(one);
         }

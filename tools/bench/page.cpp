@@ -186,6 +186,9 @@ std::string loss_section(const Json& report) {
                                     human_bits_per_s);
     inside += over_cases("Round trip at 10,000 per second, p99", "packets lost, each way", offered, loss,
                          latency("p99"), true, micro);
+    for (const Json* result : offered) {
+        inside += result->at("loss_percent") == 1 ? percentiles(*result) : "";
+    }
     return "<h2>Loss</h2><p>A bridge between the two ends drops packets at random, each way. The raw device does not "
            "retransmit: its line shows what arrives.</p>\n" +
            plots(inside) + result_tables({}, offered, floods);

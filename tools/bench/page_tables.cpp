@@ -31,28 +31,45 @@ std::string head(std::initializer_list<const char*> columns) {
     return html + "</tr></thead>";
 }
 
-std::string row_begin(const Json& result) { return fmt::format("<tr><td>{}</td>", text_of(result.at("name"))); }
+/// One result for each class of core distance that a case was measured at.
+std::vector<Json> by_class(const std::vector<const Json*>& results) {
+    std::vector<Json> rows;
+    for (const Json* result : results) {
+        rows.push_back(*result);
+        for (const Json& figures : result->at("classes")) {
+            if (figures.at("cores") != result->at("cores")) {
+                rows.emplace_back(*result).update(figures);
+            }
+        }
+    }
+    return rows;
+}
+
+std::string row_begin(const Json& result) {
+    const std::string cores = result.at("class_pairs") == 0 ? "" : text_of(result.at("cores"));
+    return fmt::format("<tr><td>{} <small>{}</small></td>", text_of(result.at("name")), cores);
+}
 std::string row_end(const Json& result) {
     const std::string easy = result.contains("baseline") ? ratio_cell(result.at("baseline").at("ratio")) : cell("–");
     return easy +
            cell(
-               fmt::format("{} <small>of {}</small>", result.at("valid_pairs").get<int>(), result.at("pairs").size())) +
+               fmt::format("{} <small>of {}</small>", result.at("class_pairs").get<int>(), result.at("pairs").size())) +
            "</tr>";
 }
 
 std::string latency_table(const std::vector<const Json*>& results) {
     std::string html = "<table>" + head({"p50", "raw", "ratio", "p99", "raw", "ratio", "p99.9", "resent",
                                          "relative to baseline", "pairs"});
-    for (const Json* result : results) {
-        html += row_begin(*result);
+    for (const Json& result : by_class(results)) {
+        html += row_begin(result);
         for (const char* key : {"p50", "p99"}) {
             for (const char* side : {"engine", "raw"}) {
-                html += number_cell(median(result->at(side).at("rtt_ns").at(key)), micro);
+                html += number_cell(median(result.at(side).at("rtt_ns").at(key)), micro);
             }
-            html += ratio_cell(result->at("ratios").at(key));
+            html += ratio_cell(result.at("ratios").at(key));
         }
-        html += number_cell(median(result->at("engine").at("rtt_ns").at("p99.9")), micro);
-        html += cell(fmt::format("{:.0f}", median(result->at("engine").at("retransmits")))) + row_end(*result);
+        html += number_cell(median(result.at("engine").at("rtt_ns").at("p99.9")), micro);
+        html += cell(fmt::format("{:.0f}", median(result.at("engine").at("retransmits")))) + row_end(result);
     }
     return html + "</table>\n";
 }
@@ -60,21 +77,21 @@ std::string latency_table(const std::vector<const Json*>& results) {
 std::string rate_table(const std::vector<const Json*>& results) {
     std::string html = "<table>" + head({"messages/s", "raw packets/s", "ratio", "payload", "raw frames", "ratio",
                                          "messages a packet", "resent", "relative to baseline", "pairs"});
-    for (const Json* result : results) {
-        const Json& ratios = result->at("ratios");
-        const Json& engine = result->at("engine");
-        html += row_begin(*result);
+    for (const Json& result : by_class(results)) {
+        const Json& ratios = result.at("ratios");
+        const Json& engine = result.at("engine");
+        html += row_begin(result);
         html += number_cell(median(engine.at("msgs_per_s")), human_count);
-        html += number_cell(median(result->at("raw").at("packets_per_s")), human_count);
+        html += number_cell(median(result.at("raw").at("packets_per_s")), human_count);
         html += ratio_cell(ratios.value("messages", Json()));
         html += number_cell(median(engine.at("payload_bits_per_s")), human_bits_per_s);
-        html += number_cell(median(result->at("raw").at("bits_per_s")), human_bits_per_s);
+        html += number_cell(median(result.at("raw").at("bits_per_s")), human_bits_per_s);
         html += ratio_cell(ratios.at("bits"));
-        const Json& pairs = result->at("pairs");
+        const Json& pairs = result.at("pairs");
         const double messages = pairs.empty() ? 0 : pairs.back().at("engine").value("messages", 0.0);
         const double packets = pairs.empty() ? 0 : pairs.back().at("engine").value("packets", 0.0);
         html += cell(packets > 0 ? fmt::format("{:.3g}", messages / packets) : "–");
-        html += cell(fmt::format("{:.0f}", median(engine.at("retransmits")))) + row_end(*result);
+        html += cell(fmt::format("{:.0f}", median(engine.at("retransmits")))) + row_end(result);
     }
     return html + "</table>\n";
 }
@@ -197,11 +214,11 @@ std::string facts_section(const Json& report) {
     return "<h2>Machine and build</h2>" + facts("Machine", report.at("machine")) +
            facts("Device", report.at("device")) + facts("Build", report.at("build")) +
            fmt::format(
-               "<p>Core distance: {}. {} pairs were discarded and {} samples repeated, since it was "
-               "outside {:.0f} to {:.0f} ns: the host had both CPUs on one core, or gave them to others.</p>\n",
+               "<p>Core distance: {}. Plots show each case at its most frequent distance; the tables have a row for "
+               "each: adjacent (under 100 ns), near (under 300 ns) and far. {} pairs were discarded and {} samples "
+               "repeated because the CPUs were moved or in use meanwhile.</p>\n",
                distance.at("ns").is_null() ? "not probed" : human_ns(median(distance.at("ns"))),
-               distance.at("discarded_pairs").get<int>(), distance.at("discarded_samples").get<int>(),
-               distance.at("min_ns").get<double>(), distance.at("max_ns").get<double>());
+               distance.at("discarded_pairs").get<int>(), distance.at("discarded_samples").get<int>());
 }
 
 }  // namespace bowline::tools

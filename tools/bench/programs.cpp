@@ -46,6 +46,7 @@ const std::vector<PeerProgram>& peer_programs() {
         {"libfabric shm", {"peer-fabric", "bench/peers/peer-fabric"}, {"--provider", "shm"}, true, true, any},
         {"UCX tcp", {"peer-ucx", "bench/peers/peer-ucx"}, {"--provider", "tcp"}, false, true, any},
         {"UCX posix", {"peer-ucx", "bench/peers/peer-ucx"}, {"--provider", "posix"}, true, true, any},
+        {"iceoryx", {"peer-iceoryx", "bench/peers/peer-iceoryx"}, {}, true, true, any},
     };
     return programs;
 }

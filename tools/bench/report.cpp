@@ -35,11 +35,11 @@ std::vector<std::string> warnings_about(const std::vector<BenchSeries>& series) 
                     fmt::format("{}: {} failed: {}", one.bench_case.name(), peer.peer.name, peer.failure));
             }
         }
-        too_few += one.valid() < kPairsAdvised ? 1U : 0U;
+        too_few += one.comparable() < kPairsAdvised ? 1U : 0U;
     }
     if (too_few != 0) {
-        warnings.push_back(
-            fmt::format("{} of {} results have fewer than {} valid pairs", too_few, series.size(), kPairsAdvised));
+        warnings.push_back(fmt::format("{} of {} results have fewer than {} valid pairs at one core distance", too_few,
+                                       series.size(), kPairsAdvised));
     }
     return warnings;
 }
@@ -58,7 +58,7 @@ Json core_distances(const std::vector<BenchSeries>& series) {
         }
     }
     return {{"ns", summary_of(distances)},
-            {"min_ns", kCoreDistanceMinNs},
+            {"min_ns", 0.0},
             {"max_ns", kCoreDistanceMaxNs},
             {"discarded_pairs", pairs},
             {"discarded_samples", samples}};

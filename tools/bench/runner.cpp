@@ -61,7 +61,7 @@ Result<void> run_bench(std::vector<BenchSeries>& series, const BenchSetup& setup
     const auto end = begin + budget.time;
     const auto peers_end = begin + budget.time / 2;
     const auto is_done = [&](const BenchSeries& one) {
-        return one.valid() >= budget.pairs || one.failures >= kFailuresMax;
+        return one.comparable() >= budget.pairs || one.failures >= kFailuresMax;
     };
     for (std::size_t round = 0; !std::all_of(series.begin(), series.end(), is_done); ++round) {
         for (BenchSeries& one : series) {

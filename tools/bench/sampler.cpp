@@ -9,7 +9,6 @@
 
 #include <fmt/format.h>
 
-#include "tools/bench/core_distance.hpp"
 #include "tools/child_process.hpp"
 #include "tools/stop_flag.hpp"
 
@@ -21,7 +20,6 @@ using Json = nlohmann::ordered_json;
 
 constexpr std::chrono::seconds kStartAndStop(45);
 constexpr std::chrono::seconds kStop(10);
-constexpr std::chrono::milliseconds kApartAgain(1'500);
 constexpr std::size_t kRuns = 3;
 
 Error failed(std::string message) { return {Error::Kind::system, std::move(message)}; }
@@ -87,10 +85,6 @@ Result<Json> run_once(const BenchCommands& commands, const BenchSetup& setup) {
 
 }  // namespace
 
-bool Sample::is_valid() const {
-    return std::all_of(core_distance_ns.begin(), core_distance_ns.end(), is_core_distance);
-}
-
 Result<Sample> take_sample(const BenchCommands& commands, const BenchSetup& setup) {
     const bool both_here = !commands.server.empty();
     const std::pair cpus(setup.cpus[0], setup.cpus[1]);
@@ -99,7 +93,7 @@ Result<Sample> take_sample(const BenchCommands& commands, const BenchSetup& setu
         sample.discarded = run;
         sample.core_distance_ns.clear();
         if (both_here) {
-            sample.core_distance_ns.push_back(await_core_distance(cpus, kApartAgain));
+            sample.core_distance_ns.push_back(core_distance_ns(cpus));
         }
         Result<Json> figures = run_once(commands, setup);
         if (!figures) {

@@ -6,6 +6,7 @@
 
 #include "bowline/result.hpp"
 #include "tools/bench/contestant.hpp"
+#include "tools/bench/core_distance.hpp"
 
 namespace bowline::tools {
 
@@ -13,14 +14,14 @@ namespace bowline::tools {
 struct Sample {
     nlohmann::ordered_json figures;        ///< the client's results
     std::vector<double> core_distance_ns;  ///< right before and after; empty: the other end was on another host
-    std::size_t discarded = 0;             ///< earlier runs with core distance out of range
+    std::size_t discarded = 0;             ///< earlier runs during which the core distance changed
 
-    [[nodiscard]] bool is_valid() const;  ///< all core distances were in range
+    [[nodiscard]] CoreClass cores() const { return core_class(core_distance_ns); }
+    [[nodiscard]] bool is_valid() const { return cores() != CoreClass::unsteady; }
 };
 
-/// Runs both ends of a sample until the client exits. If both are local, waits for the core distance to be in range,
-/// and retries a few times if it is not during the run; the result may still be invalid. Errors include both ends'
-/// output.
+/// Runs both ends of a sample until the client exits. Retries a few times if the core distance changes meanwhile; the
+/// result may still be invalid. Errors include both ends' output.
 Result<Sample> take_sample(const BenchCommands& commands, const BenchSetup& setup);
 
 }  // namespace bowline::tools

@@ -28,10 +28,10 @@ Figure percentile(const char* key) {
 
 using Pairs = std::vector<const BenchPair*>;
 
-Pairs valid_pairs(const BenchSeries& series) {
+Pairs pairs_in(const BenchSeries& series, CoreClass cores) {
     Pairs valid;
     for (const BenchPair& pair : series.pairs) {
-        if (pair.is_valid()) {
+        if (pair.cores() == cores) {
             valid.push_back(&pair);
         }
     }
@@ -59,29 +59,35 @@ Json ratio(const Pairs& pairs, const Figure& engine, const Figure& raw) {
 }
 
 /// Ratio of the engine's metric to the baseline case's, computed per round.
-Json against(const BenchSeries& series, const BenchSeries& baseline, const Figure& figure) {
-    std::vector<double> values;
-    for (const BenchPair& pair : series.pairs) {
-        const auto easy = std::find_if(baseline.pairs.begin(), baseline.pairs.end(), [&](const BenchPair& other) {
-            return other.round == pair.round && other.is_valid();
+Json against(const Pairs& pairs, const BenchSeries& baseline, bool one_way) {
+    const Figure figure = one_way ? number("msgs_per_s") : percentile("p50");
+    std::vector<double> ratios;
+    std::vector<double> added;
+    for (const BenchPair* pair : pairs) {
+        const auto easy = std::ranges::find_if(baseline.pairs, [&](const BenchPair& other) {
+            return other.round == pair->round && other.cores() == pair->cores();
         });
-        if (pair.is_valid() && easy != baseline.pairs.end()) {
-            values.push_back(figure(pair.engine.figures) / figure(easy->engine.figures));
+        if (easy == baseline.pairs.end()) {
+            continue;
+        }
+        ratios.push_back(figure(pair->engine.figures) / figure(easy->engine.figures));
+        if (!one_way) {
+            added.push_back(percentile("p99")(pair->engine.figures) - figure(easy->engine.figures));
         }
     }
-    return {{"name", baseline.bench_case.name()}, {"ratio", summary_of(values)}};
+    return {{"name", baseline.bench_case.name()}, {"ratio", summary_of(ratios)}, {"p99_added_ns", summary_of(added)}};
 }
 
 /// A peer's results, and the per-round ratio of engine to peer.
-Json peer_report(const BenchSeries& series, std::size_t index, bool one_way) {
+Json peer_report(const BenchSeries& series, std::size_t index, CoreClass cores, bool one_way) {
     const PeerSeries& peer = series.peers[index];
     std::vector<const Sample*> samples;
     std::vector<double> ratios;
     const Figure figure = one_way ? number("msgs_per_s") : percentile("p50");
     for (const BenchPair& pair : series.pairs) {
-        if (index < pair.peers.size() && pair.peers[index] && pair.peers[index]->is_valid()) {
+        if (index < pair.peers.size() && pair.peers[index] && pair.peers[index]->cores() == cores) {
             samples.push_back(&*pair.peers[index]);
-            if (const double theirs = figure(samples.back()->figures); pair.is_valid() && theirs > 0) {
+            if (const double theirs = figure(samples.back()->figures); pair.engine.cores() == cores && theirs > 0) {
                 ratios.push_back(figure(pair.engine.figures) / theirs);
             }
         }
@@ -115,63 +121,20 @@ Json peer_report(const BenchSeries& series, std::size_t index, bool one_way) {
 }
 
 Json pair_report(const BenchPair& pair) {
-    std::vector<double> distances = pair.raw.core_distance_ns;
-    distances.insert(distances.end(), pair.engine.core_distance_ns.begin(), pair.engine.core_distance_ns.end());
     return {{"round", pair.round},
             {"raw", pair.raw.figures},
             {"engine", pair.engine.figures},
-            {"core_distance_ns", distances},
+            {"core_distance_ns", pair.core_distances_ns()},
+            {"cores", name_of(pair.cores())},
             {"discarded", !pair.is_valid()}};
 }
 
-double median(const Json& summary) { return summary.is_null() ? 0 : summary.at("median").get<double>(); }
-
-std::string ratio_text(const Json& summary) {
-    return summary.is_null() ? "no valid pair"
-                             : fmt::format("{:.2f} ({:.2f} to {:.2f})", median(summary),
-                                           summary.at("min").get<double>(), summary.at("max").get<double>());
-}
-
-}  // namespace
-
-std::size_t BenchSeries::valid() const { return valid_pairs(*this).size(); }
-
-std::size_t BenchSeries::discarded_samples() const {
-    std::size_t count = 0;
-    for (const BenchPair& pair : pairs) {
-        for (const Sample* sample : {&pair.raw, &pair.engine}) {
-            count += sample->discarded + (sample->is_valid() ? 0 : 1);
-        }
-    }
-    return count;
-}
-
-Json summary_of(std::vector<double> values) {
-    if (values.empty()) {
-        return nullptr;
-    }
-    std::sort(values.begin(), values.end());
-    const std::size_t middle = values.size() / 2;
-    const double median = values.size() % 2 == 1 ? values[middle] : (values[middle - 1] + values[middle]) / 2;
-    return {{"median", median}, {"min", values.front()}, {"max", values.back()}};
-}
-
-Json case_report(const BenchSeries& series, const BenchSeries* baseline) {
+/// The figures of the pairs in one class.
+Json class_report(const BenchSeries& series, const BenchSeries* baseline, CoreClass cores) {
     const BenchCase& bench_case = series.bench_case;
-    const Pairs valid = valid_pairs(series);
+    const Pairs valid = pairs_in(series, cores);
     const bool one_way = bench_case.kind == BenchCase::Kind::one_way;
-    Json report = {{"name", bench_case.name()},
-                   {"medium", name_of(bench_case.medium)},
-                   {"kind", name_of(bench_case.kind)},
-                   {"size", bench_case.size},
-                   {"rate", bench_case.rate},
-                   {"loss_percent", bench_case.loss_percent},
-                   {"peers_configured", bench_case.peers},
-                   {"raw_frame_bytes", bench_case.raw_frame_bytes()},
-                   {"one_packet", bench_case.is_one_packet()},
-                   {"valid_pairs", valid.size()},
-                   {"discarded_pairs", series.pairs.size() - valid.size()},
-                   {"discarded_samples", series.discarded_samples()}};
+    Json report = {{"cores", name_of(cores)}, {"class_pairs", valid.size()}};
     Json engine;
     Json raw;
     Json ratios;
@@ -197,11 +160,111 @@ Json case_report(const BenchSeries& series, const BenchSeries* baseline) {
     report["raw"] = std::move(raw);
     report["ratios"] = std::move(ratios);
     if (baseline != nullptr) {
-        report["baseline"] = against(series, *baseline, one_way ? number("msgs_per_s") : percentile("p50"));
+        report["baseline"] = against(valid, *baseline, one_way);
     }
     report["peers"] = Json::array();
     for (std::size_t i = 0; i < series.peers.size(); ++i) {
-        report["peers"].push_back(peer_report(series, i, one_way));
+        report["peers"].push_back(peer_report(series, i, cores, one_way));
+    }
+    return report;
+}
+
+double median(const Json& summary) { return summary.is_null() ? 0 : summary.at("median").get<double>(); }
+
+std::string ratio_text(const Json& summary) {
+    return summary.is_null() ? "no valid pair"
+                             : fmt::format("{:.2f} ({:.2f} to {:.2f})", median(summary),
+                                           summary.at("min").get<double>(), summary.at("max").get<double>());
+}
+
+/// What a loss does to the p99, beside the other transports. The raw device repairs nothing and is no measure here.
+std::string loss_text(const Json& figures) {
+    const Json& rtt = figures.at("engine").at("rtt_ns");
+    std::string text = fmt::format("p50 {}, p99 {}", human_ns(median(rtt.at("p50"))), human_ns(median(rtt.at("p99"))));
+    for (const Json& peer : figures.at("peers")) {
+        if (peer.contains("rtt_ns")) {
+            text += fmt::format("; {} p99 {}", peer.at("name").get<std::string>(),
+                                human_ns(median(peer.at("rtt_ns").at("p99"))));
+        }
+    }
+    return text;
+}
+
+std::string figures_text(const Json& report, const Json& figures) {
+    const Json& engine = figures.at("engine");
+    const Json& raw = figures.at("raw");
+    const Json& ratios = figures.at("ratios");
+    if (report.at("kind") != "one way" && report.at("loss_percent") > 0) {
+        return loss_text(figures);
+    }
+    if (report.at("kind") != "one way") {
+        return fmt::format("p50 {} against {} raw: {}", human_ns(median(engine.at("rtt_ns").at("p50"))),
+                           human_ns(median(raw.at("rtt_ns").at("p50"))), ratio_text(ratios.at("p50")));
+    }
+    if (ratios.contains("messages")) {
+        return fmt::format("{} msg/s against {} raw packets/s: {}", human_count(median(engine.at("msgs_per_s"))),
+                           human_count(median(raw.at("packets_per_s"))), ratio_text(ratios.at("messages")));
+    }
+    return fmt::format("{} against {} raw: {}", human_bits_per_s(median(engine.at("payload_bits_per_s"))),
+                       human_bits_per_s(median(raw.at("bits_per_s"))), ratio_text(ratios.at("bits")));
+}
+
+}  // namespace
+
+std::vector<double> BenchPair::core_distances_ns() const {
+    std::vector<double> distances = raw.core_distance_ns;
+    distances.insert(distances.end(), engine.core_distance_ns.begin(), engine.core_distance_ns.end());
+    return distances;
+}
+
+std::size_t BenchSeries::valid() const { return pairs.size() - pairs_in(*this, CoreClass::unsteady).size(); }
+
+CoreClass BenchSeries::main_class() const {
+    return std::ranges::max(kSteadyCoreClasses, {}, [this](CoreClass cores) { return pairs_in(*this, cores).size(); });
+}
+
+std::size_t BenchSeries::comparable() const { return pairs_in(*this, main_class()).size(); }
+
+std::size_t BenchSeries::discarded_samples() const {
+    std::size_t count = 0;
+    for (const BenchPair& pair : pairs) {
+        for (const Sample* sample : {&pair.raw, &pair.engine}) {
+            count += sample->discarded + (sample->is_valid() ? 0 : 1);
+        }
+    }
+    return count;
+}
+
+Json summary_of(std::vector<double> values) {
+    if (values.empty()) {
+        return nullptr;
+    }
+    std::sort(values.begin(), values.end());
+    const std::size_t middle = values.size() / 2;
+    const double median = values.size() % 2 == 1 ? values[middle] : (values[middle - 1] + values[middle]) / 2;
+    return {{"median", median}, {"min", values.front()}, {"max", values.back()}};
+}
+
+Json case_report(const BenchSeries& series, const BenchSeries* baseline) {
+    const BenchCase& bench_case = series.bench_case;
+    Json report = {{"name", bench_case.name()},
+                   {"medium", name_of(bench_case.medium)},
+                   {"kind", name_of(bench_case.kind)},
+                   {"size", bench_case.size},
+                   {"rate", bench_case.rate},
+                   {"loss_percent", bench_case.loss_percent},
+                   {"peers_configured", bench_case.peers},
+                   {"raw_frame_bytes", bench_case.raw_frame_bytes()},
+                   {"one_packet", bench_case.is_one_packet()},
+                   {"valid_pairs", series.valid()},
+                   {"discarded_pairs", series.pairs.size() - series.valid()},
+                   {"discarded_samples", series.discarded_samples()}};
+    report.update(class_report(series, baseline, series.main_class()));
+    report["classes"] = Json::array();
+    for (const CoreClass cores : kSteadyCoreClasses) {
+        if (!pairs_in(series, cores).empty()) {
+            report["classes"].push_back(class_report(series, baseline, cores));
+        }
     }
     report["pairs"] = Json::array();
     for (const BenchPair& pair : series.pairs) {
@@ -212,9 +275,6 @@ Json case_report(const BenchSeries& series, const BenchSeries* baseline) {
 
 std::string case_line(const Json& report) {
     const auto& name = report.at("name").get_ref<const std::string&>();
-    const Json& engine = report.at("engine");
-    const Json& raw = report.at("raw");
-    const Json& ratios = report.at("ratios");
     const std::string discarded =
         report.at("discarded_pairs") == 0
             ? ""
@@ -222,17 +282,15 @@ std::string case_line(const Json& report) {
     if (report.at("valid_pairs") == 0) {
         return fmt::format("{:38} no valid pair{}", name, discarded);
     }
-    if (report.at("kind") != "one way") {
-        return fmt::format("{:38} p50 {} against {} raw: {}{}", name, human_ns(median(engine.at("rtt_ns").at("p50"))),
-                           human_ns(median(raw.at("rtt_ns").at("p50"))), ratio_text(ratios.at("p50")), discarded);
+    std::string lines;
+    for (const Json& figures : report.at("classes")) {
+        lines += fmt::format("{}{:38} {}", lines.empty() ? "" : "\n", name, figures_text(report, figures));
+        if (figures.at("cores") != name_of(CoreClass::remote)) {
+            lines += fmt::format(" [{} cores, n={}]", figures.at("cores").get<std::string>(),
+                                 figures.at("class_pairs").get<int>());
+        }
     }
-    if (ratios.contains("messages")) {
-        return fmt::format("{:38} {} msg/s against {} raw packets/s: {}{}", name,
-                           human_count(median(engine.at("msgs_per_s"))), human_count(median(raw.at("packets_per_s"))),
-                           ratio_text(ratios.at("messages")), discarded);
-    }
-    return fmt::format("{:38} {} against {} raw: {}{}", name, human_bits_per_s(median(engine.at("payload_bits_per_s"))),
-                       human_bits_per_s(median(raw.at("bits_per_s"))), ratio_text(ratios.at("bits")), discarded);
+    return lines + discarded;
 }
 
 }  // namespace bowline::tools

@@ -17,7 +17,10 @@ struct BenchPair {
     Sample raw;
     Sample engine;
     std::vector<std::optional<Sample>> peers;  ///< parallel to BenchSeries::peers; nullopt: not run this round
-    [[nodiscard]] bool is_valid() const { return raw.is_valid() && engine.is_valid(); }
+
+    [[nodiscard]] std::vector<double> core_distances_ns() const;
+    [[nodiscard]] CoreClass cores() const { return core_class(core_distances_ns()); }
+    [[nodiscard]] bool is_valid() const { return cores() != CoreClass::unsteady; }
 };
 
 struct PeerSeries {
@@ -34,6 +37,9 @@ struct BenchSeries {
     std::size_t failures = 0;
 
     [[nodiscard]] std::size_t valid() const;
+    /// The class that has the most pairs, and how many.
+    [[nodiscard]] CoreClass main_class() const;
+    [[nodiscard]] std::size_t comparable() const;
     /// Counts the runs discarded because of core distance.
     [[nodiscard]] std::size_t discarded_samples() const;
 };
@@ -41,11 +47,11 @@ struct BenchSeries {
 /// Median, minimum and maximum; null if there are no values.
 [[nodiscard]] nlohmann::ordered_json summary_of(std::vector<double> values);
 
-/// Builds a case's entry in report.json: both sides' medians, per-pair ratios, the peers and the pairs. Invalid pairs
-/// count only as discarded. `baseline` is the series for BenchCase::baseline(), if any.
+/// Builds a case's entry in report.json: both sides' medians, per-pair ratios and the peers, for the main class of core
+/// distance and, under `classes`, for each class. `baseline` is the series for BenchCase::baseline(), if any.
 [[nodiscard]] nlohmann::ordered_json case_report(const BenchSeries& series, const BenchSeries* baseline = nullptr);
 
-/// Summarizes a case_report() in one line for the terminal.
+/// Summarizes a case_report() for the terminal, in one line for each class.
 [[nodiscard]] std::string case_line(const nlohmann::ordered_json& report);
 
 }  // namespace bowline::tools

@@ -9,7 +9,7 @@ declare -A deps=(
     [demo]="iproute2 nftables ethtool"
     [test]="clang-14 libclang-rt-14-dev iputils-ping tshark dpdk-dev curl debhelper man-db systemd
             valgrind libgtest-dev libgmock-dev librapidcheck-dev libbenchmark-dev etcd-server openssl libfaketime"
-    [bench]="libenet-dev libfabric-dev libucx-dev libzmq3-dev"
+    [bench]="libenet-dev libfabric-dev libiceoryx-posh-dev libucx-dev libzmq3-dev"
     [lint]="clang-format-14 clang-tidy-14 libclang-14-dev llvm-14-dev shellcheck"
 )
 

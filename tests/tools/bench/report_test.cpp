@@ -29,7 +29,7 @@ TEST(BenchReport, ThePageStandsAloneAndEscapesWhatItQuotes) {
 }
 
 TEST(BenchReport, ACaseWithoutValidPairsHasALineAndNoChart) {
-    const Json report = bench_report({series_of({}, {pair_of(1000, 1100, {50, 50})})}, context());
+    const Json report = bench_report({series_of({}, {pair_of(1000, 1100, {50, 500})})}, context());
     EXPECT_NE(case_line(report.at("results").front()).find("no valid pair"), std::string::npos);
     EXPECT_EQ(html_page(report).find("<polyline"), std::string::npos);
 }

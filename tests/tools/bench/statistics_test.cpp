@@ -22,11 +22,42 @@ TEST(BenchStatistics, ARatioIsTakenWithinEachPair) {
     EXPECT_EQ(report.at("raw").at("rtt_ns").at("p50").at("median"), 1000.0);
 }
 
-TEST(BenchStatistics, PairsOutsideTheCoreDistanceAreDiscardedAndCounted) {
-    EXPECT_TRUE(pair_of(1, 1, {150, 600}).is_valid());
-    EXPECT_TRUE(pair_of(1, 1, {}).is_valid());  // no shared memory
-    EXPECT_FALSE(pair_of(1, 1, {300, 149}).is_valid());
-    EXPECT_FALSE(pair_of(1, 1, {601, 300}).is_valid());
+TEST(BenchStatistics, EverySteadyCoreDistanceHasAClass) {
+    EXPECT_EQ(pair_of(1, 1, {45, 52}).cores(), CoreClass::adjacent);
+    EXPECT_EQ(pair_of(1, 1, {130, 140}).cores(), CoreClass::near);
+    EXPECT_EQ(pair_of(1, 1, {290, 305}).cores(), CoreClass::near) << "steady, although it straddles a border";
+    EXPECT_EQ(pair_of(1, 1, {550, 900}).cores(), CoreClass::far);
+    EXPECT_EQ(pair_of(1, 1, {}).cores(), CoreClass::remote);
+    EXPECT_EQ(pair_of(1, 1, {135, 550}).cores(), CoreClass::unsteady);
+    EXPECT_EQ(pair_of(1, 1, {4e6, 4e6}).cores(), CoreClass::unsteady);
+    BenchPair moved_in_between = pair_of(1, 1, {135, 135});
+    moved_in_between.raw.core_distance_ns = {550, 550};
+    EXPECT_EQ(moved_in_between.cores(), CoreClass::unsteady);
+}
+
+TEST(BenchStatistics, EachClassIsReportedApartAndTheLargestLeads) {
+    const Json report = case_report(series_of(
+        {}, {pair_of(500, 750, {135, 135}), pair_of(2000, 2200, {550, 550}), pair_of(2000, 2200, {550, 550})}));
+    EXPECT_EQ(report.at("valid_pairs"), 3);
+    EXPECT_EQ(report.at("cores"), "far");
+    EXPECT_DOUBLE_EQ(report.at("ratios").at("p50").at("max"), 1.1);
+    ASSERT_EQ(report.at("classes").size(), 2U);
+    EXPECT_EQ(report.at("classes").at(0).at("cores"), "near");
+    EXPECT_DOUBLE_EQ(report.at("classes").at(0).at("ratios").at("p50").at("median"), 1.5);
+    EXPECT_NE(case_line(report).find("1.50 (1.50 to 1.50) [near cores, n=1]\n"), std::string::npos);
+    EXPECT_TRUE(case_line(report).ends_with("1.10 (1.10 to 1.10) [far cores, n=2]"));
+}
+
+TEST(BenchStatistics, LatencyUnderLossIsTheP99BeyondTheLosslessMedian) {
+    const BenchSeries lossless = series_of({}, {pair_of(9000, 10'000)});
+    BenchCase lossy;
+    lossy.loss_percent = 1;
+    const Json report = case_report(series_of(lossy, {pair_of(9000, 11'000)}), &lossless);
+    EXPECT_EQ(report.at("baseline").at("p99_added_ns").at("median"), 23'000.0);
+    EXPECT_NE(case_line(report).find("p99 33"), std::string::npos);
+}
+
+TEST(BenchStatistics, UnsteadyPairsAreDiscardedAndCounted) {
     BenchSeries series = series_of({}, {pair_of(1000, 1100), pair_of(1000, 9000, {300, 50})});
     series.pairs.front().raw.discarded = 2;
     const Json report = case_report(series);
@@ -72,6 +103,7 @@ TEST(BenchStatistics, APeerHasItsFiguresItsSettingAndTheEnginesRatio) {
     theirs.figures = round_trips(2200);
     theirs.figures["setting"] = "polled";
     theirs.figures["lost"] = 0;
+    theirs.core_distance_ns = {300, 300};
     series.pairs.front().peers = {theirs, std::nullopt};
     const Json peers = case_report(series).at("peers");
     EXPECT_EQ(peers.at(0).at("samples"), 1);
