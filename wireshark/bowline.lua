@@ -130,7 +130,7 @@ local e = {
         expert.severity.WARN),
     stale_connection = ProtoExpert.new("bowline.stale_connection", "From an earlier connection", expert.group.SEQUENCE,
         expert.severity.WARN),
-    stale_association = ProtoExpert.new("bowline.stale_association", "Of an earlier association", expert.group.SEQUENCE,
+    stale_association = ProtoExpert.new("bowline.stale_association", "From an earlier association", expert.group.SEQUENCE,
         expert.severity.WARN),
     ack_of_unseen = ProtoExpert.new("bowline.ack_of_unseen", "Acknowledges packets that were not captured",
         expert.group.SEQUENCE, expert.severity.WARN),
@@ -661,7 +661,7 @@ local function show(found, packet, tvb, tree)
         tree:add_proto_expert_info(e.closed_window)
     end
     if packet.sack_held and packet.sack_held > 0 then
-        tree:add_proto_expert_info(e.sack_gap, string.format("The receiver lacks %d packet%s and holds %d behind",
+        tree:add_proto_expert_info(e.sack_gap, string.format("The receiver lacks %d packet%s and holds %d behind the gap",
             packet.sack_lacks, packet.sack_lacks == 1 and "" or "s", packet.sack_held))
     end
     if packet.type == NEED_FIRST then

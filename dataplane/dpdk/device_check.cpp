@@ -51,9 +51,10 @@ Result<void> check_interface(const DeviceSpec& spec, std::uint32_t mtu) {
         return failed(spec, "there is no interface '" + spec.target + "' here; there are: " + interfaces());
     }
     if (state.mtu < mtu) {
-        return failed(spec, "requested mtu: " + std::to_string(mtu) + ", of interface '" + spec.target +
-                                "': " + std::to_string(state.mtu) + "; set mtu = " + std::to_string(state.mtu) +
-                                ", or run 'ip link set dev " + spec.target + " mtu " + std::to_string(mtu) + "'");
+        return failed(spec, "mtu = " + std::to_string(mtu) + " is too large for interface '" + spec.target +
+                                "', whose MTU is " + std::to_string(state.mtu) +
+                                "; set mtu = " + std::to_string(state.mtu) + ", or run 'ip link set dev " +
+                                spec.target + " mtu " + std::to_string(mtu) + "'");
     }
     std::string why_not;
     if (!may_open_packet_socket(why_not)) {

@@ -227,7 +227,7 @@ void DriverPort::close() {
 
 Result<void> DriverPort::check() {
     if (options.mtu < kMtuLeast || options.mtu > kMtuMost) {
-        return failed("requested mtu: " + std::to_string(options.mtu) + ", possible: " + std::to_string(kMtuLeast) +
+        return failed("mtu = " + std::to_string(options.mtu) + " is out of range: use " + std::to_string(kMtuLeast) +
                           " to " + std::to_string(kMtuMost),
                       Error::Kind::configuration);
     }
@@ -358,8 +358,8 @@ Result<void> DriverPort::find_port() {
             if (options.queue_pairs > 1) {
                 // If the other end has fewer queue pairs, the driver writes to nonexistent memory, and it does not
                 // expose that end's count (as of DPDK 22.11).
-                return failed("requested queue pairs: " + std::to_string(options.queue_pairs) +
-                                  ", of a memif: 1, since it joins two processes only; a worker needs one of its own",
+                return failed(std::to_string(options.queue_pairs) +
+                                  " workers need a queue pair each, but a memif has only one: set workers = 1",
                               Error::Kind::configuration);
             }
             auto socket = MemifSocket::claim(spec.target, spec.role);
@@ -379,13 +379,14 @@ Result<void> DriverPort::find_port() {
 Result<void> DriverPort::fit(const rte_eth_dev_info& dev) {
     const std::uint16_t queues_most = std::min(dev.max_rx_queues, dev.max_tx_queues);
     if (options.queue_pairs > queues_most) {
-        return failed("requested queue pairs: " + std::to_string(options.queue_pairs) +
-                          ", of the device: " + std::to_string(queues_most) + "; a worker needs one of its own",
+        return failed(std::to_string(options.queue_pairs) +
+                          " workers need a queue pair each, but the device has only " + std::to_string(queues_most) +
+                          ": lower 'workers'",
                       Error::Kind::configuration);
     }
     if (!software_device(spec.kind) && (options.mtu < dev.min_mtu || options.mtu > dev.max_mtu)) {
-        return failed("requested mtu: " + std::to_string(options.mtu) +
-                          ", of the device: " + std::to_string(dev.min_mtu) + " to " + std::to_string(dev.max_mtu),
+        return failed("mtu = " + std::to_string(options.mtu) + " is out of this device's range: use " +
+                          std::to_string(dev.min_mtu) + " to " + std::to_string(dev.max_mtu),
                       Error::Kind::configuration);
     }
     constexpr std::uint64_t kRxChecksums = RTE_ETH_RX_OFFLOAD_IPV4_CKSUM | RTE_ETH_RX_OFFLOAD_UDP_CKSUM;
@@ -470,8 +471,8 @@ Result<void> DriverPort::make_queues(const rte_eth_dev_info& dev, const rte_eth_
     std::uint16_t rx = options.rx_descriptors;
     std::uint16_t tx = options.tx_descriptors;
     if (const int result = rte_eth_dev_adjust_nb_rx_tx_desc(port_id, &rx, &tx); result != 0) {
-        return failed_with_log("requested descriptors: " + std::to_string(options.rx_descriptors) + " and " +
-                                   std::to_string(options.tx_descriptors),
+        return failed_with_log("the driver refuses rings of " + std::to_string(options.rx_descriptors) + " and " +
+                                   std::to_string(options.tx_descriptors) + " descriptors",
                                result);
     }
     info.rx_descriptors = rx;

@@ -7,8 +7,8 @@ namespace {
 
 Error differs(const std::string& key, const std::string& wanted, const std::string& running) {
     return {Error::Kind::configuration,
-            key + ": " + wanted + ", but DPDK runs in this process already, " + running +
-                ", and cannot be restarted: start the process's first engine with what all of them need, or this "
+            key + ": " + wanted + ", but DPDK is already running in this process, " + running +
+                ", and cannot be restarted: configure the process's first engine for all that follow, or start this "
                 "one in a new process"};
 }
 

@@ -81,8 +81,9 @@ Result<RingEnd> RingEnd::open(const std::string& name, std::uint16_t queue_pairs
         return failed(name, "both its ends are in use in this process: choose another name");
     }
     if (wire->towards[0].size() != queue_pairs) {
-        return failed(name, "requested queue pairs: " + std::to_string(queue_pairs) +
-                                ", of the other end: " + std::to_string(wire->towards[0].size()));
+        return failed(name, "both ends need the same number of queue pairs, but this one asks for " +
+                                std::to_string(queue_pairs) + " and the other has " +
+                                std::to_string(wire->towards[0].size()));
     }
     const auto& in = wire->towards[end];
     const auto& out = wire->towards[1 - end];

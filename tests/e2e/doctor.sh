@@ -134,7 +134,7 @@ finds "peer b: handshake" good
 finds "peer b: mtu" unreachable 'packets of 1500 bytes are lost.*up to 13[0-9][0-9] pass'
 ip -n "$net-s" link set dev port_b mtu 1500
 
-step "a node that runs already"
+step "a node that is already running"
 start a on_veth a node --json
 wait_for 20 "the two nodes to meet" says a 'PeerUp'
 diagnose 0

@@ -12,7 +12,7 @@ not_there_yet() {
     ends_with 1 "no interface 'bond0'" on af_packet:bond0 a node
     ends_with 1 'does not exist' on "memif:$work/later/s" a node
     cable 1500
-    ends_with 1 'requested mtu: 9000' on af_packet:if_a a node -o mtu=9000
+    ends_with 1 'mtu = 9000 is too large' on af_packet:if_a a node -o mtu=9000
     ip link del if_a
     sed '/^\[Service\]/q' "$source_root/service/bowline@.service.in" | grep -x StartLimitIntervalSec=0 >/dev/null ||
         fail "systemd would give up after five starts"

@@ -165,7 +165,7 @@ class Output(NodeTest):
         self.assertEqual(json.loads(node.says("view 1 "))["joined"], ["b"])
         second = bowline("node", "--config", self.file, "-o", f"control_socket={node.socket}")
         self.assertNotEqual(second.returncode, 0)
-        self.assertIn("runs already", json.loads(second.stderr)["message"])
+        self.assertIn("is already running", json.loads(second.stderr)["message"])
         node.stop()
         for line in node.lines():
             self.assertLessEqual({"time", "level", "node", "message"}, set(json.loads(line)))

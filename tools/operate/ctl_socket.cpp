@@ -175,7 +175,7 @@ Result<void> clear(const std::string& path, const sockaddr_un& address) {
     if (error == 0 || error == EAGAIN) {
         return failure(
             path +
-            ": another process listens here: a node of this name runs already; stop it (`bowline ctl stop`), or "
+            ": another process listens here: a node of this name is already running; stop it (`bowline ctl stop`), or "
             "set control_socket to another path or to none");
     }
     if (error != ECONNREFUSED) {

@@ -241,7 +241,7 @@ bool may_lock_memory(const std::string& root) {
 }
 
 Finding check_interface_mtu(const InterfaceFacts& interface, std::uint32_t mtu) {
-    std::string reason = fmt::format("mtu = {}, of interface '{}': {}", mtu, interface.name, interface.mtu);
+    std::string reason = fmt::format("mtu = {}; interface '{}' has an MTU of {}", mtu, interface.name, interface.mtu);
     if (interface.mtu >= mtu) {
         return {"mtu", Verdict::good, std::move(reason), ""};
     }

@@ -125,7 +125,7 @@ void NodePrinter::started() const {
 
 void NodePrinter::stopped() const {
     print("stopped", "info",
-          fmt::format("'{}' has stopped; {} messages of {} bytes together had come", session_.config.name, messages_,
+          fmt::format("'{}' has stopped; {} messages received, {} bytes in total", session_.config.name, messages_,
                       bytes_),
           {{"messages", messages_}, {"bytes", bytes_}});
 }

@@ -157,7 +157,7 @@ void PeerCheck::make_greeting(Time now) {
 PeerCheck::Step PeerCheck::finish_arp() {
     if (!mac_) {
         report("arp", Verdict::unreachable,
-               fmt::format("nobody on {} has the address {}{}: the peer's process does not run, is on another "
+               fmt::format("nobody on {} has the address {}{}: the peer is not running, is on another "
                            "network or VLAN, or has another address",
                            config_.device, next_hop_.to_string(), next_hop_ == to_.dst_ip ? "" : " (gateway)"),
                command_there("node"));
@@ -174,8 +174,8 @@ PeerCheck::Step PeerCheck::finish_echo() {
         report("icmp", Verdict::good, fmt::format("{} answers echo requests", peer_.address));
     } else {
         report("icmp", Verdict::slows,
-               fmt::format("{} answers no echo requests: a filter on the way drops them, or all packets; the largest "
-                           "packet that passes cannot be told",
+               fmt::format("{} does not answer pings: a firewall may drop them, or all packets; the path "
+                           "MTU cannot be measured",
                            peer_.address));
     }
     return Step::handshake;
@@ -189,8 +189,8 @@ PeerCheck::Step PeerCheck::finish_handshake() {
                    ? fmt::format("a kernel answers for {}: \"port unreachable\". An engine needs an address that "
                                  "the kernel does not have",
                                  there)
-                   : fmt::format("no engine answers at {}: it does not run, a filter drops UDP, its port is "
-                                 "another, or it has no peer '{}' at {}",
+                   : fmt::format("no engine answers at {}: it is not running, a firewall drops UDP, it uses another "
+                                 "port, or it has no peer '{}' at {}",
                                  there, config_.name, to_.src_ip.to_string()),
                command_there("doctor"));
     } else if (hello_->from.view() != peer_.name || hello_->to.view() != config_.name) {
@@ -216,14 +216,14 @@ PeerCheck::Step PeerCheck::finish_packet_size() {
     if (lost_ != 0) {
         report("mtu", Verdict::unreachable,
                fmt::format("packets of {} bytes are lost on the way, those of up to {} pass: small messages would "
-                           "arrive, and larger ones never",
+                           "arrive, but large ones would not",
                            both, passes_),
                fmt::format("-o mtu={} on both nodes, or a larger MTU on the way: ip link set dev ... mtu {}", passes_,
                            both));
     } else if (theirs != config_.mtu) {
         report("mtu", Verdict::slows,
-               fmt::format("mtu is {} here and {} there: packets of {} bytes are used, and pass", config_.mtu, theirs,
-                           both),
+               fmt::format("mtu is {} here and {} there: packets of {} bytes are used and get through", config_.mtu,
+                           theirs, both),
                fmt::format("-o mtu={} on both nodes, if the network takes it", std::max(theirs, config_.mtu)));
     } else {
         report("mtu", Verdict::good, fmt::format("packets of {} bytes pass", both));

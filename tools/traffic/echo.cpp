@@ -141,7 +141,7 @@ Result<void> run(const EchoOptions& options) {
             {"messages", echo.messages()}, {"bytes", echo.bytes()}, {"dropped", echo.dropped()}};
         fmt::print("{}\n", json.dump());
     } else {
-        fmt::print("answered {} messages of {} bytes together; {} answers dropped since their peer was gone\n",
+        fmt::print("answered {} messages, {} bytes in total; {} answers dropped because their peer was gone\n",
                    echo.messages() - echo.dropped(), echo.bytes(), echo.dropped());
     }
     return done;

@@ -196,7 +196,7 @@ void Replayer::print() const {
         fmt::print("{}\n", json.dump());
         return;
     }
-    fmt::print("{} messages of {} together with '{}' in {:.3f} s, timed from when each was due\n", histogram_.count(),
+    fmt::print("{} messages ({}) with '{}' in {:.3f} s, timed from when each was due\n", histogram_.count(),
                human_bytes(static_cast<double>(bytes_)), options_.peer, seconds_);
     fmt::print("{}\n", percentiles_text(histogram_));
     if (shortened_ != 0) {

@@ -75,7 +75,7 @@ public:
             const nlohmann::ordered_json json = {{"messages", messages}, {"bytes", bytes}};
             fmt::print("{}\n", json.dump());
         } else {
-            fmt::print("{} messages of {} bytes together came from {} peers\n", messages, bytes, sources_.size());
+            fmt::print("{} messages, {} bytes in total, from {} peers\n", messages, bytes, sources_.size());
         }
     }
 

@@ -159,16 +159,17 @@ TEST_F(DpdkPortTest, AskedForAndPossibleAreSaidSideBySide) {
     options.queue_pairs = 2000;
     const auto queues = Device::open(*parse_device_spec("null"), options);
     ASSERT_FALSE(queues);
-    EXPECT_NE(queues.error().message.find("requested queue pairs: 2000, of the device: "), std::string::npos);
+    EXPECT_NE(queues.error().message.find("2000 workers need a queue pair each, but the device has only "),
+              std::string::npos);
     options.queue_pairs = 2;
     const auto memif = Device::open(*parse_device_spec("memif:/tmp/bowline-not-made"), options);
     ASSERT_FALSE(memif);
-    EXPECT_NE(memif.error().message.find("requested queue pairs: 2, of a memif: 1"), std::string::npos);
+    EXPECT_NE(memif.error().message.find("a memif has only one: set workers = 1"), std::string::npos);
     options = small_device();
     options.mtu = 100;
     const auto mtu = Device::open(*parse_device_spec("null"), options);
     ASSERT_FALSE(mtu);
-    EXPECT_NE(mtu.error().message.find("requested mtu: 100, possible: 576 to"), std::string::npos);
+    EXPECT_NE(mtu.error().message.find("mtu = 100 is out of range: use 576 to"), std::string::npos);
     options = small_device();
     options.pool_packets = 1'000'000;
     const auto pool = Device::open(*parse_device_spec("null"), options);

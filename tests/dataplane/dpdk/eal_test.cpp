@@ -68,9 +68,10 @@ TEST(EalReuse, IsRefusedByTheKeyThatDiffers) {
     wanted.memory_mb = 200;
     EXPECT_EQ(refusal(plain, wanted), "");
     wanted.memory_mb = 300;
-    EXPECT_EQ(refusal(plain, wanted),
-              "memory: 300 MB are needed, but DPDK runs in this process already, with 200 MB, and cannot be "
-              "restarted: start the process's first engine with what all of them need, or this one in a new process");
+    EXPECT_EQ(
+        refusal(plain, wanted),
+        "memory: 300 MB are needed, but DPDK is already running in this process, with 200 MB, and cannot be "
+        "restarted: configure the process's first engine for all that follow, or start this one in a new process");
     wanted.telemetry = true;
     wanted.file_prefix = "a";
     EXPECT_EQ(refusal(rich, wanted, "pci:3b:00.0"), "") << "there are hugepages for the rest";
