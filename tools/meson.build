@@ -93,22 +93,22 @@ bowline = executable('bowline', bowline_sources,
   implicit_include_directories: false,
   install: true)
 
-# For `./run demo`: made of the command's own objects, which a full build then does not compile again.
-bowline_demo = executable('bowline-demo', 'demo_main.cpp',
-  objects: [
-    bowline.extract_objects(
-      'operate/capture_desk.cpp', 'operate/ctl_desk.cpp', 'operate/metric_families.cpp', 'operate/metrics.cpp',
-      'peer_watch.cpp', 'program.cpp', 'session.cpp', 'traffic/cat.cpp', 'traffic/cat_receive.cpp', 'traffic/cat_send.cpp',
-      'traffic/echo.cpp', 'traffic/flood.cpp', 'traffic/ping.cpp', 'traffic/sink.cpp'),
-    tools_lib.extract_objects(
-      'command_line.cpp', 'cpu.cpp', 'operate/ctl_call.cpp', 'operate/ctl_server.cpp', 'operate/ctl_socket.cpp',
-      'options.cpp', 'progress.cpp', 'stop_flag.cpp', 'traffic/cat_frames.cpp', 'traffic/input_blocks.cpp',
-      'traffic/latency_report.cpp', 'traffic/output_stream.cpp'),
-  ],
-  dependencies: [engine_dep, fmt, prometheus],
-  cpp_args: tools_args,
-  implicit_include_directories: false,
-  build_by_default: false)
+# For `./run demo`: five subcommands in a unity build. Nearly all of a compile is spent on the same few headers, which a
+# unity build reads once for many files. So these files, and those of one library, must not share a private name.
+if get_option('unity') == 'on'
+  executable('bowline-demo',
+    files(
+      'command_line.cpp', 'cpu.cpp', 'demo_main.cpp', 'operate/capture_desk.cpp', 'operate/ctl_call.cpp',
+      'operate/ctl_desk.cpp', 'operate/ctl_server.cpp', 'operate/ctl_socket.cpp', 'operate/metric_families.cpp',
+      'operate/metrics.cpp', 'options.cpp', 'peer_watch.cpp', 'program.cpp', 'progress.cpp', 'session.cpp',
+      'stop_flag.cpp', 'traffic/cat.cpp', 'traffic/cat_frames.cpp', 'traffic/cat_receive.cpp', 'traffic/cat_send.cpp',
+      'traffic/echo.cpp', 'traffic/flood.cpp', 'traffic/input_blocks.cpp', 'traffic/latency_report.cpp',
+      'traffic/output_stream.cpp', 'traffic/ping.cpp', 'traffic/sink.cpp'),
+    dependencies: [engine_dep, cli11, fmt, prometheus],
+    cpp_args: tools_args + build_facts_args,
+    implicit_include_directories: false,
+    build_by_default: false)
+endif
 
 # Files that `bowline` generates from its command definitions and configuration key table.
 docdir = get_option('datadir') / 'doc' / 'bowline'

@@ -6,12 +6,11 @@
 
 #include "protocol/printable.hpp"
 #include "protocol/settings_text.hpp"
+#include "tools/errors.hpp"
 
 namespace bowline::tools {
 
 namespace {
-
-Error usage_error(std::string message) { return {Error::Kind::configuration, std::move(message)}; }
 
 Result<void> set(Config& config, std::string_view key, const std::string& value, const std::string& option) {
     if (Result<void> done = config.set(key, value); !done) {

@@ -99,8 +99,6 @@ std::string attempts(const Session& session) {
 
 }  // namespace
 
-Error system_error(std::string message) { return {Error::Kind::system, std::move(message)}; }
-Error usage_error(std::string message) { return {Error::Kind::configuration, std::move(message)}; }
 Error interrupted_error(std::string_view what) { return system_error(fmt::format("interrupted {}", what)); }
 
 Error absent_error(Session& session, Peer peer, Duration waited) {

@@ -12,6 +12,7 @@
 #include "bowline/config.hpp"
 #include "bowline/engine.hpp"
 #include "bowline/result.hpp"
+#include "tools/errors.hpp"
 #include "tools/idle.hpp"
 #include "tools/operate/ctl_server.hpp"
 #include "tools/operate/metrics.hpp"
@@ -43,8 +44,6 @@ Result<Session> start_session(const CommonOptions& options, Config config, CtlSo
 Result<Session> start_session(const CommonOptions& options, const std::string& name, std::uint64_t size = 0,
                               std::uint64_t overhead = 0);
 
-Error system_error(std::string message);
-Error usage_error(std::string message);
 /// Error for a command interrupted by SIGINT or SIGTERM.
 Error interrupted_error(std::string_view what);
 /// Error for a peer that never came up: its name and address, the time waited, and what the engine observed.

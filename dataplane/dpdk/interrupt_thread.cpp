@@ -1,6 +1,3 @@
-// Interrupt handles are marked experimental in DPDK 22.11.
-#define ALLOW_EXPERIMENTAL_API
-
 #include "dataplane/dpdk/interrupt_thread.hpp"
 
 #include <chrono>

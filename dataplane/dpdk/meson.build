@@ -35,7 +35,8 @@ bowline_dpdk_lib = static_library('bowline-dpdk',
   ),
   dependencies: [dpdk, dpdk_drivers, threads],
   include_directories: public_include,
-  cpp_args: dataplane_args + isa_args,
+  # Interrupt handles and rte_pcapng are marked experimental in DPDK 22.11; later releases keep them.
+  cpp_args: dataplane_args + isa_args + ['-DALLOW_EXPERIMENTAL_API'],
   implicit_include_directories: false)
 dpdk_port_dep = declare_dependency(
   link_with: bowline_dpdk_lib,

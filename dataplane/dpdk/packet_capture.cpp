@@ -1,6 +1,3 @@
-// rte_pcapng is marked experimental in DPDK 22.11, but later releases keep its functions.
-#define ALLOW_EXPERIMENTAL_API
-
 #include "dataplane/dpdk/packet_capture.hpp"
 
 #include <algorithm>

@@ -45,5 +45,4 @@ foreach scenario, seconds : e2e_seconds
     ],
     depends: [bowline, examples, shared_lib] + (scenario in ['install', 'packages'] ? [static_lib] + bench_helpers + pages : []))
 endforeach
-test('demo', files('../../tools/tasks/demo.sh'),
-  suite: 'e2e', is_parallel: false, timeout: 180, env: ['BOWLINE=' + bowline_demo.full_path()], depends: bowline_demo)
+test('demo', files('../../run'), args: 'demo', suite: 'e2e', is_parallel: false, timeout: 900)

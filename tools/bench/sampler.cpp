@@ -10,6 +10,7 @@
 #include <fmt/format.h>
 
 #include "tools/child_process.hpp"
+#include "tools/errors.hpp"
 #include "tools/stop_flag.hpp"
 
 namespace bowline::tools {
@@ -22,8 +23,6 @@ constexpr std::chrono::seconds kStartAndStop(45);
 constexpr std::chrono::seconds kStop(10);
 constexpr std::size_t kRuns = 3;
 
-Error failed(std::string message) { return {Error::Kind::system, std::move(message)}; }
-
 /// Parses the last line that is a JSON object, since some libraries print output of their own.
 Result<Json> figures_in(const std::string& output) {
     Json figures;
@@ -34,7 +33,7 @@ Result<Json> figures_in(const std::string& output) {
         }
     }
     return figures.is_object() ? Result<Json>(std::move(figures))
-                               : failed(fmt::format("expected results, got '{:.200}'", output));
+                               : system_error(fmt::format("expected results, got '{:.200}'", output));
 }
 
 /// Rendezvous files from the previous run would mislead the next.
@@ -80,7 +79,7 @@ Result<Json> run_once(const BenchCommands& commands, const BenchSetup& setup) {
         message += "; its other end: " + other;
     }
     std::replace(message.begin(), message.end(), '\n', ' ');
-    return failed(message);
+    return system_error(message);
 }
 
 }  // namespace

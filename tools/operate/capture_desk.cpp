@@ -7,6 +7,7 @@
 
 #include "engine/capture_switch.hpp"
 #include "protocol/wire/header.hpp"
+#include "tools/errors.hpp"
 #include "tools/operate/ctl_call.hpp"
 
 namespace bowline::tools {
@@ -20,8 +21,6 @@ namespace wire = protocol::wire;
 
 constexpr std::uint8_t kLastType = static_cast<std::uint8_t>(wire::Type::reset);
 
-Error usage(std::string message) { return {Error::Kind::configuration, std::move(message)}; }
-
 Json figures_answer(const dataplane::dpdk::CaptureFigures& figures) {
     return {{"ok", true},
             {"packets", figures.packets},
@@ -33,7 +32,7 @@ Json figures_answer(const dataplane::dpdk::CaptureFigures& figures) {
 Result<Json> start(const Request& request) {
     const std::string file = request.value("file", "");
     if (!file.starts_with('/')) {
-        return usage("capture: 'file' must be an absolute path");
+        return usage_error("capture: 'file' must be an absolute path");
     }
     const Result<std::uint32_t> types = packet_type_bits(request.value("types", std::vector<std::string>()));
     if (!types) {
@@ -73,7 +72,7 @@ Result<std::uint32_t> packet_type_bits(const std::vector<std::string>& names) {
             for (const std::string& type : known) {
                 list += (list.empty() ? "" : ", ") + type;
             }
-            return usage(fmt::format("there is no packet type '{}'; valid types: {}", name, list));
+            return usage_error(fmt::format("there is no packet type '{}'; valid types: {}", name, list));
         }
         bits |= 2U << (found - known.begin());  // types start at 1
     }
@@ -94,7 +93,7 @@ std::optional<std::string> answer_capture(std::string_view line) {
         const Result<Json> answer = perform(name, request);
         return answer ? answer->dump(-1, ' ', false, Json::error_handler_t::replace) : write_refusal(answer.error());
     } catch (const Json::exception&) {
-        return write_refusal(usage(name + ": 'file' and 'peer' must be strings, 'types' a list of strings"));
+        return write_refusal(usage_error(name + ": 'file' and 'peer' must be strings, 'types' a list of strings"));
     }
 }
 

@@ -8,13 +8,13 @@
 #include <nlohmann/json.hpp>
 
 #include "protocol/printable.hpp"
+#include "tools/errors.hpp"
 
 namespace bowline::tools {
 
 namespace {
 
 // For reading. ordered_json takes quadratic time over an object's keys, and copies nested values recursively.
-using Json = nlohmann::json;
 
 constexpr std::array kCommands = {
     CtlCommand{"peers", CtlArgument::none, "the peers: whether they are up, in view, and how much is in flight"},
@@ -36,8 +36,6 @@ constexpr std::array kCommands = {
                "the latest decisions of the protocol: opened, rotated, lost, timeout, excluded, stale, ..."},
     CtlCommand{"stop", CtlArgument::none, "stop the node gracefully, as SIGTERM does"},
 };
-
-Error usage(std::string message) { return {Error::Kind::configuration, std::move(message)}; }
 
 std::string known_commands() {
     std::string list;
@@ -64,7 +62,7 @@ const char* field_of(CtlArgument argument) {
 }
 
 // Stores the field's value in `call`. Returns false if it has the wrong type.
-bool read_argument(CtlArgument argument, const Json& value, CtlCall& call) {
+bool read_argument(CtlArgument argument, const nlohmann::json& value, CtlCall& call) {
     switch (argument) {
         case CtlArgument::none:
             return false;
@@ -80,14 +78,14 @@ bool read_argument(CtlArgument argument, const Json& value, CtlCall& call) {
             return value.is_boolean();
         case CtlArgument::members:
             if (!value.is_array() ||
-                !std::all_of(value.begin(), value.end(), [](const Json& v) { return v.is_string(); })) {
+                !std::all_of(value.begin(), value.end(), [](const nlohmann::json& v) { return v.is_string(); })) {
                 return false;
             }
             call.members = value.get<std::vector<std::string>>();
             return true;
         case CtlArgument::after:
-            if (!value.is_array() ||
-                !std::all_of(value.begin(), value.end(), [](const Json& v) { return v.is_number_unsigned(); })) {
+            if (!value.is_array() || !std::all_of(value.begin(), value.end(),
+                                                  [](const nlohmann::json& v) { return v.is_number_unsigned(); })) {
                 return false;
             }
             call.after = value.get<std::vector<std::uint64_t>>();
@@ -108,21 +106,21 @@ const char* shape_of(CtlArgument argument) {
 std::span<const CtlCommand> control_commands() { return kCommands; }
 
 Result<CtlCall> parse_call(std::string_view line) {
-    const Json request = Json::parse(line, nullptr, false);
+    const nlohmann::json request = nlohmann::json::parse(line, nullptr, false);
     if (!request.is_object()) {
-        return usage(R"(a request is a JSON object on a line such as {"command":"peers"})");
+        return usage_error(R"(a request is a JSON object on a line such as {"command":"peers"})");
     }
     const auto name = request.find("command");
     if (name == request.end() || !name->is_string()) {
-        return usage("'command' is missing; it is one of " + known_commands());
+        return usage_error("'command' is missing; it is one of " + known_commands());
     }
     CtlCall call;
     call.command = name->get<std::string>();
     const auto* const command =
         std::find_if(kCommands.begin(), kCommands.end(), [&](const CtlCommand& c) { return c.name == call.command; });
     if (command == kCommands.end()) {
-        return usage(fmt::format("there is no command '{}'; valid commands: {}", protocol::excerpt(call.command),
-                                 known_commands()));
+        return usage_error(fmt::format("there is no command '{}'; valid commands: {}", protocol::excerpt(call.command),
+                                       known_commands()));
     }
     const std::string field = field_of(command->argument);
     for (const auto& [key, value] : request.items()) {
@@ -130,15 +128,15 @@ Result<CtlCall> parse_call(std::string_view line) {
             continue;
         }
         if (key != field) {
-            return usage(fmt::format("{}: unknown field '{}'", call.command, protocol::excerpt(key)));
+            return usage_error(fmt::format("{}: unknown field '{}'", call.command, protocol::excerpt(key)));
         }
         if (!read_argument(command->argument, value, call)) {
-            return usage(fmt::format("{}: '{}' must be {}", call.command, key, shape_of(command->argument)));
+            return usage_error(fmt::format("{}: '{}' must be {}", call.command, key, shape_of(command->argument)));
         }
     }
     const bool required = command->argument == CtlArgument::peer || command->argument == CtlArgument::members;
     if (required && !request.contains(field)) {
-        return usage(fmt::format("{}: '{}' is missing: {}", call.command, field, shape_of(command->argument)));
+        return usage_error(fmt::format("{}: '{}' is missing: {}", call.command, field, shape_of(command->argument)));
     }
     return call;
 }
@@ -159,7 +157,7 @@ std::string write_call(const CtlCall& call) {
             request["after"] = call.after;
         }
     }
-    return request.dump(-1, ' ', false, Json::error_handler_t::replace);
+    return request.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
 }
 
 std::string write_refusal(const Error& error) {
@@ -167,7 +165,7 @@ std::string write_refusal(const Error& error) {
                              : error.kind == Error::Kind::misuse      ? "misuse"
                                                                       : "system";
     const nlohmann::ordered_json answer = {{"ok", false}, {"kind", kind}, {"error", error.message}};
-    return answer.dump(-1, ' ', false, Json::error_handler_t::replace);
+    return answer.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
 }
 
 }  // namespace bowline::tools

@@ -19,6 +19,8 @@
 #include <sys/time.h>
 #include <sys/un.h>
 
+#include "tools/errors.hpp"
+
 namespace bowline::tools {
 
 namespace {
@@ -28,7 +30,6 @@ using Clock = std::chrono::steady_clock;
 constexpr std::string_view kSuffix = ".sock";
 constexpr std::size_t kAnswerBytesMax = std::size_t{256} << 20U;
 
-Error failure(std::string message) { return {Error::Kind::system, std::move(message)}; }
 std::string words(int error) { return std::generic_category().message(error); }
 
 std::optional<sockaddr_un> address_of(const std::string& path) {
@@ -42,8 +43,8 @@ std::optional<sockaddr_un> address_of(const std::string& path) {
 }
 
 Error too_long(const std::string& path) {
-    return failure(fmt::format("{}: a socket's path has at most {} bytes: name a shorter one with control_socket", path,
-                               sizeof(sockaddr_un::sun_path) - 1));
+    return system_error(fmt::format("{}: a socket's path has at most {} bytes: name a shorter one with control_socket",
+                                    path, sizeof(sockaddr_un::sun_path) - 1));
 }
 
 template <typename Call>
@@ -128,9 +129,9 @@ Result<void> send_all(int fd, std::string_view bytes, Clock::time_point deadline
         if (sent > 0) {
             bytes.remove_prefix(static_cast<std::size_t>(sent));
         } else if (errno != EAGAIN && errno != EINTR) {
-            return failure(words(errno));
+            return system_error(words(errno));
         } else if (!await(fd, POLLOUT, deadline)) {
-            return failure("it does not accept the request");
+            return system_error("it does not accept the request");
         }
     }
     return {};
@@ -141,14 +142,14 @@ Result<std::string> receive_line(int fd, Clock::time_point deadline) {
     std::array<char, 65536> chunk{};
     for (;;) {
         if (!await(fd, POLLIN, deadline)) {
-            return failure("no answer in time");
+            return system_error("no answer in time");
         }
         const ssize_t got = ::recv(fd, chunk.data(), chunk.size(), 0);
         if (got < 0 && (errno == EAGAIN || errno == EINTR)) {
             continue;
         }
         if (got <= 0) {
-            return failure(got == 0 ? "it closed the connection without an answer" : words(errno));
+            return system_error(got == 0 ? "it closed the connection without an answer" : words(errno));
         }
         answer.append(chunk.data(), static_cast<std::size_t>(got));
         if (const std::size_t end = answer.find('\n', answer.size() - static_cast<std::size_t>(got));
@@ -157,7 +158,7 @@ Result<std::string> receive_line(int fd, Clock::time_point deadline) {
             return answer;
         }
         if (answer.size() > kAnswerBytesMax) {
-            return failure("the answer does not end");
+            return system_error("the answer does not end");
         }
     }
 }
@@ -166,24 +167,25 @@ Result<std::string> receive_line(int fd, Clock::time_point deadline) {
 Result<void> clear(const std::string& path, const sockaddr_un& address) {
     struct stat info {};
     if (::lstat(path.c_str(), &info) != 0) {
-        return errno == ENOENT ? Result<void>() : Result<void>(failure(fmt::format("{}: {}", path, words(errno))));
+        return errno == ENOENT ? Result<void>() : Result<void>(system_error(fmt::format("{}: {}", path, words(errno))));
     }
     if (!S_ISSOCK(info.st_mode)) {
-        return failure(path + ": there is something else than a socket: remove it, or name another control_socket");
+        return system_error(path +
+                            ": there is something else than a socket: remove it, or name another control_socket");
     }
     const int error = connect_to(address, {}).error;
     if (error == 0 || error == EAGAIN) {
-        return failure(
+        return system_error(
             path +
             ": another process listens here: a node of this name is already running; stop it (`bowline ctl stop`), or "
             "set control_socket to another path or to none");
     }
     if (error != ECONNREFUSED) {
-        return failure(fmt::format("{}: a socket exists, but checking whether its process is alive failed: {}", path,
-                                   words(error)));
+        return system_error(fmt::format("{}: a socket exists, but checking whether its process is alive failed: {}",
+                                        path, words(error)));
     }
     if (::unlink(path.c_str()) != 0) {
-        return failure(fmt::format("{}: the socket of a dead process cannot be removed: {}", path, words(errno)));
+        return system_error(fmt::format("{}: the socket of a dead process cannot be removed: {}", path, words(errno)));
     }
     return {};
 }
@@ -225,7 +227,7 @@ Result<std::string> choose_socket_path(std::string_view node, std::span<const st
         }
         reasons += fmt::format("{}{}: {}", reasons.empty() ? "" : "; ", folder, *reason);
     }
-    return failure("no folder for the control socket (" + reasons + "): set control_socket to a path, or to none");
+    return system_error("no folder for the control socket (" + reasons + "): set control_socket to a path, or to none");
 }
 
 std::vector<LiveSocket> find_sockets(std::span<const std::string> folders) {
@@ -272,7 +274,7 @@ Result<ListeningSocket> ListeningSocket::at(const std::string& path) {
     // Lock, so that a process starting concurrently does not mistake our new socket for a stale one.
     const UniqueFd lock(::open(folder.empty() ? "." : folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
     if (!lock) {
-        return failure(fmt::format("{}: the control socket's folder: {}", folder, words(errno)));
+        return system_error(fmt::format("{}: the control socket's folder: {}", folder, words(errno)));
     }
     while (::flock(lock.get(), LOCK_EX) != 0 && errno == EINTR) {
     }
@@ -286,7 +288,7 @@ Result<ListeningSocket> ListeningSocket::at(const std::string& path) {
         with_address(*address, [&](const sockaddr* at, socklen_t size) { return ::bind(fd.get(), at, size); }) == 0 &&
         ::listen(fd.get(), 64) == 0;
     if (!made) {
-        return failure(
+        return system_error(
             fmt::format("{}: cannot create the control socket: {}; set control_socket to another path, or to none",
                         path, words(errno)));
     }
@@ -310,13 +312,13 @@ Result<std::string> ask_socket(const std::string& path, std::string_view line, s
             : connected.error == EACCES     ? ": it belongs to another user; run as that user or as root"
             : connected.error == ENOENT     ? ": no node listens here"
                                             : "";
-        return failure(fmt::format("{}: {}{}", path, words(connected.error), what));
+        return system_error(fmt::format("{}: {}{}", path, words(connected.error), what));
     }
     if (const Result<void> sent = send_all(connected.fd.get(), std::string(line) + '\n', deadline); !sent) {
-        return failure(path + ": " + sent.error().message);
+        return system_error(path + ": " + sent.error().message);
     }
     Result<std::string> answer = receive_line(connected.fd.get(), deadline);
-    return answer ? std::move(answer) : Result<std::string>(failure(path + ": " + answer.error().message));
+    return answer ? std::move(answer) : Result<std::string>(system_error(path + ": " + answer.error().message));
 }
 
 Result<std::string> choose_node(const std::string& socket, const std::string& name) {

@@ -16,7 +16,7 @@ namespace bowline::tools {
 namespace {
 
 constexpr std::uint64_t kDefaultBlock = 16 * 1024;
-constexpr unsigned kSendsPerTurn = 64;
+constexpr unsigned kBlocksPerTurn = 64;
 
 std::uint64_t random_id() {
     std::random_device source;
@@ -168,7 +168,7 @@ private:
             std::size_t sent = 0;
             InputBlocks::State state = InputBlocks::State::ready;
             bool pressed = false;
-            while (sent < kSendsPerTurn && !pressed && (state = next_frame()) == InputBlocks::State::ready) {
+            while (sent < kBlocksPerTurn && !pressed && (state = next_frame()) == InputBlocks::State::ready) {
                 const Result<bool> accepted = offer(peer_, frame_);
                 if (!accepted) {
                     return accepted.error();

@@ -15,7 +15,7 @@ namespace {
 
 // Stop reading from the engine once this many reply bytes are queued.
 constexpr std::size_t kBacklogMax = 64 * 1024 * 1024;
-constexpr std::size_t kMessagesPerTurn = 64;
+constexpr std::size_t kEchoesPerTurn = 64;
 
 struct EchoOptions {
     CommonOptions common;
@@ -30,7 +30,7 @@ public:
 
     Result<void> run() {
         while (!stop_requested() && !guest_.is_over()) {
-            session_.engine.poll(*this, backlog_bytes_ > kBacklogMax ? 0 : kMessagesPerTurn);
+            session_.engine.poll(*this, backlog_bytes_ > kBacklogMax ? 0 : kEchoesPerTurn);
             if (backlog_bytes_ != 0) [[unlikely]] {
                 send_backlog();
             }

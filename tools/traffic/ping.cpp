@@ -25,7 +25,7 @@ constexpr std::size_t kHeader = 16;
 // ring buffers several times.
 constexpr std::uint64_t kWarmUp = 20'000;
 constexpr double kWarmUpMaxNs = 500e6;
-constexpr unsigned kSendsPerTurn = 64;
+constexpr unsigned kPingsPerTurn = 64;
 // Spins between abort checks: tens of microseconds.
 constexpr unsigned kSpinsPerCheck = 256;
 
@@ -184,7 +184,7 @@ private:
         last_answer_ = start_;
         for (unsigned turn = 1; answered_ < end; ++turn) {
             const std::uint64_t now = clock_.ticks();
-            for (unsigned burst = 0; burst < kSendsPerTurn && next_ < end && send_time(next_) <= now; ++burst) {
+            for (unsigned burst = 0; burst < kPingsPerTurn && next_ < end && send_time(next_) <= now; ++burst) {
                 if (answered_ == next_) {
                     sent_at_ = now;
                 }
