@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "bowline/engine.hpp"
+#include "dataplane/dpdk/device_check.hpp"
 #include "dataplane/dpdk/device_spec.hpp"
 #include "engine/address_check.hpp"
 #include "engine/capture_switch.hpp"
@@ -281,7 +282,9 @@ Result<Engine> Engine::start(const Config& config) {
     if (!spec) {
         return escaped(spec.error());
     }
-    Result<engine::Sizing> sizing = engine::size_engine(config);
+    Config sized = config;
+    sized.mtu = dataplane::dpdk::choose_mtu(config.device, config.mtu);
+    Result<engine::Sizing> sizing = engine::size_engine(sized);
     if (!sizing) {
         return sizing.error();
     }
@@ -303,7 +306,7 @@ Result<Engine> Engine::start(const Config& config) {
 
     state->fork_guard.emplace(*spec);
     dataplane::dpdk::DeviceOptions options;
-    options.mtu = config.mtu;
+    options.mtu = sized.mtu;
     options.queue_pairs = config.workers;
     options.pool_packets = state->sizing.shares.pool_pkts;
     Result<std::unique_ptr<dataplane::dpdk::Device>> device = dataplane::dpdk::Device::open(*spec, options);

@@ -1,5 +1,6 @@
 #include "dataplane/dpdk/device_check.hpp"
 
+#include <algorithm>
 #include <cerrno>
 #include <cstring>
 #include <filesystem>
@@ -161,6 +162,20 @@ bool set_interface_mac(const std::string& name, const std::array<std::uint8_t, 6
     const bool done = ioctl(fd, SIOCSIFHWADDR, &request) == 0;
     close(fd);
     return done;
+}
+
+std::uint32_t choose_mtu(const std::string& device, std::uint32_t configured) {
+    if (configured != 0) {
+        return configured;
+    }
+    const Result<DeviceSpec> spec = parse_device_spec(device);
+    if (spec && spec->shares_memory()) {
+        return 9000;
+    }
+    const bool on_interface = spec && (spec->kind == DeviceKind::af_packet || spec->kind == DeviceKind::af_xdp ||
+                                       spec->kind == DeviceKind::pcap);
+    const InterfaceState state = on_interface ? interface_state(spec->target) : InterfaceState();
+    return state.exists ? std::clamp(state.mtu, 576U, 9216U) : 1500;
 }
 
 Result<void> check_device(const DeviceSpec& spec, std::uint32_t mtu) {

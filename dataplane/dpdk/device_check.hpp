@@ -14,6 +14,10 @@ namespace bowline::dataplane::dpdk {
 /// All of these can pass, as on a machine that is still booting, so none is an error of the configuration.
 Result<void> check_device(const DeviceSpec& spec, std::uint32_t mtu);
 
+/// `configured`, or for 0 ("auto") the largest MTU that is known to work: 9000 in shared memory, where longer packets
+/// gain nothing, and that of a kernel interface. A card cannot tell what its switch takes, so it gets 1500.
+std::uint32_t choose_mtu(const std::string& device, std::uint32_t configured);
+
 /// An interface's kernel state, in the caller's network namespace.
 struct InterfaceState {
     bool exists = false;

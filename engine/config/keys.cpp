@@ -74,6 +74,10 @@ constexpr Key or_zero(Key key) {
     key.zero_allowed = true;
     return key;
 }
+constexpr Key or_auto(Key key) {
+    key.zero_is_auto = true;
+    return or_zero(key);
+}
 constexpr Key in_steps_of(std::int64_t unit, Key key) {
     key.unit = unit;
     return key;
@@ -93,9 +97,10 @@ const std::array kKeys = {
          "The router through which peers outside this node's network are reached. It lies in that network, or anywhere "
          "on the link if the address is a /32."),
     number("port", &Config::port, {1, 65535}, "UDP port, the same on all nodes."),
-    shared(keys::kMtu, &Config::mtu,
-           "The largest IP packet in bytes; two peers use the smaller of theirs. Above 9216 only on devices that "
-           "share memory (memif, ring)."),
+    or_auto(shared(
+        keys::kMtu, &Config::mtu,
+        "The largest IP packet in bytes; two peers use the smaller of theirs. Above 9216 only on devices that "
+        "share memory (memif, ring). `auto`: 9000 on those, the interface's MTU on a kernel interface, else 1500.")),
     number("vlan", &Config::vlan, {0, 4094}, "802.1Q id of sent packets, and the only one accepted. 0: untagged."),
     number("peers_max", &Config::peers_max, {0, 32767},
            "Peer capacity, with packets reserved for each, including peers that a reload adds "
@@ -281,7 +286,7 @@ std::optional<std::int64_t> read_number(const Key& key, const Value& value, bool
     if (text == nullptr || (typed && key.kind == ValueKind::number)) {
         return std::nullopt;
     }
-    return key.read(*text);
+    return key.zero_is_auto && *text == "auto" ? 0 : key.read(*text);
 }
 
 std::optional<std::string> assign_number(Config& config, const Key& key, const Value& value, bool typed) {
@@ -292,7 +297,7 @@ std::optional<std::string> assign_number(Config& config, const Key& key, const V
             return must_be(key, value) + "; " +
                    std::string(key.kind == ValueKind::size ? protocol::kSizeUnitsHint : protocol::kDurationUnitsHint);
         }
-        return must_be(key, value);
+        return must_be(key, value) + (read_number(key, value, false) ? "; remove the quotes" : "");
     }
     if (!key.allows(*number) || *number % key.unit != 0) {
         return must_be(key, value);
@@ -395,6 +400,9 @@ std::string value_text(const Config& config, const Key& key) {
         return list;
     }
     const std::int64_t number = number_of(config, key);
+    if (key.zero_is_auto && number == 0) {
+        return "auto";
+    }
     return key.kind == ValueKind::choice ? std::string(key.choices[static_cast<std::size_t>(number)])
                                          : number_text(key.kind, number);
 }
@@ -411,10 +419,14 @@ std::string allowed_text(const Key& key) {
         }
         return words;
     }
-    std::string text = key.zero_allowed ? "0 or " : "";
-    text += key.kind == ValueKind::duration ? "a duration such as '5ms', "
-            : key.kind == ValueKind::size
-                ? "a size such as " + std::string(key.unit > 1 ? "'128MiB'" : "1500 or '64KiB'") + ", "
+    std::string text = key.zero_is_auto ? "auto or " : key.zero_allowed ? "0 or " : "";
+    text += key.kind == ValueKind::duration
+                ? (key.allows(5'000'000) ? "a duration such as '5ms', " : "a duration such as '5s', ")
+            : key.kind == ValueKind::size ? "a size such as " +
+                                                std::string(key.unit > 1       ? "'128MiB'"
+                                                            : key.max < 65'536 ? "1500"
+                                                                               : "1500 or '64KiB'") +
+                                                ", "
             : key.kind == ValueKind::decimal ? "a number such as 0.5, "
             : key.power_of_two               ? "a power of two, "
                                              : "a whole number, ";

@@ -34,6 +34,7 @@ struct Key : protocol::KeyRule {
     std::string_view shape = {};                     ///< text keys: describes the allowed values
     bool (*legal)(std::string_view text) = nullptr;  ///< text keys: checks a value
     std::int64_t unit = 1;                           ///< the field's unit: 1 MiB for `memory`
+    bool zero_is_auto = false;                       ///< the word `auto` stands for 0
 };
 
 /// All keys, in documentation order. Excludes the `[[peer]]` tables.

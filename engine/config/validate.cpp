@@ -121,17 +121,17 @@ Problem check_times(const Config& config) {
         if (large >= small) {
             return std::nullopt;
         }
-        return std::string("key '") + larger + "': " + duration_text(large) + " is less than '" + smaller + "' (" +
+        return std::string("key '") + larger + "': " + duration_text(large) + " is less than " + smaller + " (" +
                duration_text(small) + ')';
     };
-    if (Problem wrong = must_exceed("rto_max", config.rto_max_ns, "rto_min", config.rto_min_ns)) {
+    if (Problem wrong = must_exceed("rto_max", config.rto_max_ns, "'rto_min'", config.rto_min_ns)) {
         return wrong;
     }
-    if (Problem wrong = must_exceed("give_up", config.give_up_ns, "rto_min", config.rto_min_ns)) {
+    if (Problem wrong = must_exceed("give_up", config.give_up_ns, "'rto_min'", config.rto_min_ns)) {
         return wrong;
     }
     // One lost heartbeat must not look like a dead peer.
-    return must_exceed("suspect_after", config.suspect_after_ns, "twice heartbeat", 2 * config.heartbeat_ns);
+    return must_exceed("suspect_after", config.suspect_after_ns, "twice 'heartbeat'", 2 * config.heartbeat_ns);
 }
 
 Problem check_swift(const Config& config) {

@@ -67,7 +67,7 @@ struct [[gnu::abi_tag("v2")]] Config {
     std::string address;        ///< A.B.C.D/N
     std::string gateway;        ///< A.B.C.D, or empty
     std::uint16_t port = 7727;  ///< UDP
-    std::uint32_t mtu = 1500;   ///< maximum IP packet size in bytes
+    std::uint32_t mtu = 1500;   ///< maximum IP packet size in bytes; 0: "auto", what the device takes
     std::uint16_t vlan = 0;     ///< 802.1Q id, 0: none
     std::vector<PeerConfig> peers;
     std::uint16_t peers_max = 0;  ///< peer capacity, including peers added later; 0: initial count + 16

@@ -82,6 +82,6 @@ interface_stops_sending() {
 
 cases=('jumbo af_packet 1960 1960 1960' 'jumbo af_packet 9216 9216 9216' jumbo_with_little_locked_memory
     'jumbo af_xdp 3450 9000 3438 cannot.carry.mtu' 'jumbo af_xdp 9000 9000 9000 af_packet.instead'
-    'jumbo pcap 9000 9000 9000' 'jumbo tap - 9000 1500 cannot.carry.mtu' same_pid fanout_id_taken
+    'jumbo af_packet 4000 auto 4000' 'jumbo pcap 9000 9000 9000' 'jumbo tap - 9000 1500 cannot.carry.mtu' same_pid fanout_id_taken
     'interface_stops_sending af_packet:if_a,qdisc_bypass=0,framecnt=128' 'interface_stops_sending pcap:if_a,phy_mac=1')
 run_cases "$@"

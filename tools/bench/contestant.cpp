@@ -48,6 +48,9 @@ CommandLine node_options(int end, const BenchCase& bench_case, const BenchSetup&
         return setup.device.node_options;
     }
     CommandLine options = {"--device", device_of(bench_case, setup), "--cpu", cpu_of(end, setup)};
+    if (bench_case.mtu != 1500) {
+        append(options, {"-o", fmt::format("mtu={}", bench_case.mtu)});
+    }
     if (bench_case.peers > 1) {
         append(options, {"--config", crowded_config_path(setup.folder, end, bench_case.peers)});
     } else {
@@ -60,7 +63,7 @@ CommandLine node_options(int end, const BenchCase& bench_case, const BenchSetup&
 }  // namespace
 
 bool BenchPeer::takes_part_in(const BenchCase& bench_case) const {
-    const bool on_shared_memory = bench_case.medium == Medium::memif;
+    const bool on_shared_memory = bench_case.medium == Medium::memif && bench_case.mtu == 1500;
     const bool on_wire = bench_case.medium == Medium::veth || (bench_case.medium == Medium::bridge && is_reliable);
     return (shares_memory ? on_shared_memory : on_wire) && bench_case.peers == 1 && bench_case.size <= size_max;
 }
@@ -72,6 +75,9 @@ BenchCommands raw_commands(const BenchCase& bench_case, const BenchSetup& setup)
         CommandLine line = at_end(end, bench_case, setup, {setup.limit, role});
         append(line, is_remote ? setup.device.raw_options
                                : CommandLine{"--device", device_of(bench_case, setup), "--cpu", cpu_of(end, setup)});
+        if (!is_remote && bench_case.mtu != 1500) {
+            append(line, {"--mtu", std::to_string(bench_case.mtu)});
+        }
         return line;
     };
     CommandLine client = command(0, one_way ? "flood" : "ping");

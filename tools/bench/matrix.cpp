@@ -73,6 +73,15 @@ Cases losses(bool quick) {
     return cases;
 }
 
+/// What `mtu = "auto"` gives over memif.
+Cases long_packets() {
+    Cases cases;
+    for (const std::uint64_t size : {64U, 1344U, 1U << 20U}) {
+        cases.emplace_back(make(Kind::one_way, Medium::memif, size)).mtu = 9000;
+    }
+    return cases;
+}
+
 Cases idle_peers(bool quick) {
     Cases cases;
     for (const std::uint32_t peers : {64U, 1024U, 4096U}) {
@@ -125,7 +134,8 @@ std::string BenchCase::name() const {
     const std::string bytes = size < 1024 || size % 1024 != 0 ? fmt::format("{} B", size) : protocol::format_size(size);
     const std::string loss = medium == Medium::bridge ? fmt::format(", {:g}% loss", loss_percent) : "";
     const std::string others = peers > 1 ? fmt::format(", {} peers", peers) : "";
-    return fmt::format("{} {}{} {}{}{}", name_of(medium), name_of(kind), at, bytes, loss, others);
+    const std::string jumbo = medium != Medium::device && mtu != 1500 ? fmt::format(", MTU {}", mtu) : "";
+    return fmt::format("{} {}{} {}{}{}{}", name_of(medium), name_of(kind), at, bytes, loss, others, jumbo);
 }
 
 std::optional<BenchCase> BenchCase::baseline() const {
@@ -150,6 +160,7 @@ std::vector<BenchCase> bench_cases(const BenchExtent& extent) {
     }
     if (extent.with_memif) {
         add(idle_peers(extent.quick));
+        add(extent.quick ? Cases() : long_packets());
     }
     for (BenchCase& one : cases) {
         one.mtu = one.medium == Medium::device ? extent.mtu : one.mtu;

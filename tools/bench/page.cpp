@@ -33,9 +33,11 @@ Results select(const Json& report, const Pick& pick) {
     return results;
 }
 
-Pick of(const char* medium, const char* kind) {
+/// The cases with one peer. Between two hosts the MTU is the user's, whatever it is.
+Pick of(const char* medium, const char* kind, int mtu = 1500) {
     return [=](const Json& result) {
-        return result.at("medium") == medium && result.at("kind") == kind && result.at("peers_configured") == 1;
+        return result.at("medium") == medium && result.at("kind") == kind && result.at("peers_configured") == 1 &&
+               (result.at("medium") == "device" || result.at("mtu") == mtu);
     };
 }
 
@@ -173,6 +175,17 @@ std::string medium_section(const Json& report, const char* medium, const char* t
         inside += size == 64 || size == 1344 || trips.size() < 3 ? rate_bars(*result) : "";
     }
     return fmt::format("<h2>{}</h2><p>{}</p>\n", title, about) + plots(inside) + result_tables(trips, offered, floods);
+}
+
+std::string long_packets_section(const Json& report) {
+    const Results floods = select(report, of("memif", "one way", 9000));
+    std::string inside;
+    for (const Json* result : floods) {
+        inside += rate_bars(*result);
+    }
+    return floods.empty() ? ""
+                          : "<h2>Shared memory, long packets</h2><p>With <code>mtu = \"auto\"</code>.</p>\n" +
+                                plots(inside) + result_tables({}, {}, floods);
 }
 
 std::string loss_section(const Json& report) {
@@ -319,6 +332,7 @@ std::string html_page(const Json& report) {
         medium_section(report, "memif", "Shared memory",
                        "Two processes on one machine over memif. A raw packet carries one message, or as much of it "
                        "as fits.");
+    html += long_packets_section(report);
     html += medium_section(report, "veth", "Virtual wire",
                            "Two network namespaces, joined by a pair of kernel interfaces; Bowline and the raw device "
                            "use af_packet, the others the kernel's sockets on an identical pair.");

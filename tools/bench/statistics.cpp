@@ -252,6 +252,7 @@ Json case_report(const BenchSeries& series, const BenchSeries* baseline) {
                    {"kind", name_of(bench_case.kind)},
                    {"size", bench_case.size},
                    {"rate", bench_case.rate},
+                   {"mtu", bench_case.mtu},
                    {"loss_percent", bench_case.loss_percent},
                    {"peers_configured", bench_case.peers},
                    {"raw_frame_bytes", bench_case.raw_frame_bytes()},

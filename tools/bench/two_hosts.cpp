@@ -6,8 +6,10 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
+#include "dataplane/dpdk/device_check.hpp"
 #include "tools/child_process.hpp"
 #include "tools/cpu.hpp"
+#include "tools/errors.hpp"
 #include "tools/standard_error.hpp"
 #include "tools/stop_flag.hpp"
 
@@ -17,8 +19,6 @@ namespace {
 
 constexpr std::chrono::hours kAsLongAsItTakes(24 * 365);
 constexpr std::chrono::seconds kStop(10);
-
-Error usage(std::string message) { return {Error::Kind::configuration, std::move(message)}; }
 
 const char* name_of(Config::Hugepages hugepages) {
     switch (hugepages) {
@@ -95,17 +95,17 @@ Result<BenchDevice> bench_device(CommonOptions options, bool is_responder, int c
         return config.error();
     }
     if (config->peers.size() != 1) {
-        return usage(fmt::format("to measure between two hosts: one --peer NAME=ADDRESS is needed, not {}",
-                                 config->peers.size()));
+        return usage_error(fmt::format("to measure between two hosts: one --peer NAME=ADDRESS is needed, not {}",
+                                       config->peers.size()));
     }
     BenchDevice device;
     device.device = config->device;
     device.peer = config->peers.front().name;
-    device.mtu = config->mtu;
+    device.mtu = dataplane::dpdk::choose_mtu(config->device, config->mtu);
     device.cpu = *options.cpu;
     device.node_options = words_of(options);
     device.raw_options = {"--device",    config->device,
-                          "--mtu",       std::to_string(config->mtu),
+                          "--mtu",       std::to_string(device.mtu),
                           "--hugepages", name_of(config->hugepages),
                           "--cpu",       std::to_string(*options.cpu)};
     return device;

@@ -306,10 +306,11 @@ Result<Config> typical_config(CommonOptions options) {
 
 Result<void> run(const DoctorOptions& options) {
     const bool of_node = describes_node(options.common);
-    const Result<Config> config = of_node ? options.common.config() : typical_config(options.common);
+    Result<Config> config = of_node ? options.common.config() : typical_config(options.common);
     if (!config) {
         return config.error();
     }
+    config->mtu = dataplane::dpdk::choose_mtu(config->device, config->mtu);
     const Result<DeviceSpec> spec = dataplane::dpdk::parse_device_spec(config->device);
     if (!spec) {
         return spec.error();

@@ -84,7 +84,7 @@ TEST(ConfigParse, SaysWhatAKeyMayBeWhenItIsOutOfRange) {
     EXPECT_EQ(parse_error("rto_min = \"1us\""),
               "a.toml:1:11: key 'rto_min': must be a duration such as '5ms', 10us to 10s, not '1us'");
     EXPECT_EQ(parse_error("mtu = 100"),
-              "a.toml:1:7: key 'mtu': must be a size such as 1500 or '64KiB', 576 to 16000, not 100");
+              "a.toml:1:7: key 'mtu': must be auto or a size such as 1500, 576 to 16000, not 100");
     EXPECT_EQ(parse_error("memory = 256"),
               "a.toml:1:10: key 'memory': must be 0 or a size such as '128MiB', 16MiB to "
               "64GiB in steps of 1MiB, not 256");
@@ -121,7 +121,10 @@ TEST(ConfigParse, TakesDecimalsAsFloatsAndAsWholeNumbers) {
 }
 
 TEST(ConfigParse, SaysWhatAKeyMayBeWhenItsTypeIsWrong) {
-    EXPECT_EQ(parse_error("port = \"80\""), "a.toml:1:8: key 'port': must be a whole number, 1 to 65535, not '80'");
+    EXPECT_EQ(parse_error("port = \"80\""),
+              "a.toml:1:8: key 'port': must be a whole number, 1 to 65535, not '80'; remove the quotes");
+    EXPECT_EQ(parse_error("give_up = 5"),
+              "a.toml:1:11: key 'give_up': must be a duration such as '5s', 10ms to 24h, not 5");
     EXPECT_EQ(parse_error("port = 1.5"),
               "a.toml:1:8: key 'port': must be a whole number, 1 to 65535, not of type floating-point");
     EXPECT_EQ(parse_error("rto_min = 500"),
@@ -322,7 +325,7 @@ TEST(ConfigValidate, ComparesTimes) {
     EXPECT_EQ(validate_error([](Config& c) { c.rto_max_ns = 1'000'000; }),
               "key 'rto_max': 1ms is less than 'rto_min' (1.5ms)");
     EXPECT_EQ(validate_error([](Config& c) { c.suspect_after_ns = 300'000'000; }),
-              "key 'suspect_after': 300ms is less than 'twice heartbeat' (400ms)");
+              "key 'suspect_after': 300ms is less than twice 'heartbeat' (400ms)");
 }
 
 TEST(ConfigValidate, WantsRoomForFlowBasedScaling) {

@@ -50,6 +50,14 @@ TEST(ConfigKeys, TakesBothEndsOfEveryRangeAndNothingBeyond) {
     }
 }
 
+TEST(ConfigKeys, AnMtuMayBeAuto) {
+    Config config;
+    ASSERT_TRUE(config.set("mtu", "auto"));
+    EXPECT_EQ(config.mtu, 0U);
+    EXPECT_EQ(value_text(config, *find_key("mtu")), "auto");
+    EXPECT_FALSE(config.set("packet_pool", "auto"));
+}
+
 TEST(ConfigKeys, GuessesOnlyWhatIsNear) {
     const std::array<std::string_view, 3> known = {"window", "mode", "port"};
     EXPECT_EQ(closest("windw", known), "window");
