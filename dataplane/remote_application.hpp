@@ -44,7 +44,8 @@ public:
     void begin_stop() { stopping_ = true; }
     [[nodiscard]] MessageReader& reader(PeerIndex index) { return lines_[index].peer->reader; }
 
-    Offer offer(PeerIndex index, const std::byte* bytes, std::size_t size, std::uint64_t& number) {
+    [[gnu::flatten, gnu::noinline]] Offer offer(PeerIndex index, const std::byte* bytes, std::size_t size,
+                                                std::uint64_t& number) {
         std::byte* at = nullptr;
         const Offer offer = claim(index, size, size >= kWorthAPacket, at);
         if (offer == Offer::accepted) {

@@ -55,12 +55,12 @@ void Batch::add_event(PeerState& peer, const PeerEvent& event) {
             out.kind = Event::Kind::gap;
             break;
     }
-    items_.push_back({.data = static_cast<const std::byte*>(static_cast<const void*>(&out)),
-                      .number = 0,
-                      .peer = &peer,
-                      .buffer = nullptr,
-                      .size = 0,
-                      .reserved = 0});
+    add() = {.data = static_cast<const std::byte*>(static_cast<const void*>(&out)),
+             .number = 0,
+             .peer = &peer,
+             .buffer = nullptr,
+             .size = 0,
+             .fragment = 0};
 }
 
 }  // namespace bowline::detail

@@ -3,12 +3,14 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <span>
 #include <string>
 #include <vector>
 
 #include "bowline/engine.hpp"
 #include "dataplane/control_messages.hpp"
+#include "dataplane/message_reader.hpp"
 #include "dataplane/offer.hpp"
 #include "dataplane/peer_event.hpp"
 #include "engine/ownership.hpp"
@@ -41,34 +43,47 @@ inline void count_refusal(PeerState& peer, dataplane::Offer offer) {
 /// The messages and events that one poll delivers, in order. Allocates only in the constructor.
 class Batch {
 public:
-    explicit Batch(std::size_t most) {
-        items_.reserve(most);
+    explicit Batch(std::size_t most)
+        : items_(std::make_unique_for_overwrite<Item[]>(most)), end_(items_.get()), most_(most) {
         events_.reserve(most);
     }
 
     void clear() {
-        items_.clear();
+        end_ = items_.get();
         events_.clear();
     }
     /// `packet` holds the bytes; nullptr if the message was reassembled from several packets.
     void add_message(PeerState& peer, const std::byte* bytes, std::uint32_t size, std::uint64_t number,
-                     protocol::Packet* packet) {
-        items_.push_back({.data = bytes,
-                          .number = number,
-                          .peer = &peer,
-                          .buffer = static_cast<Opaque*>(static_cast<void*>(packet)),
-                          .size = size,
-                          .reserved = 0});
-        peer.delivered = number;
+                     protocol::Packet* packet, std::uint32_t fragment = 0) {
+        add() = {.data = bytes,
+                 .number = number,
+                 .peer = &peer,
+                 .buffer = static_cast<Opaque*>(static_cast<void*>(packet)),
+                 .size = size,
+                 .fragment = fragment};
+        if ((fragment & ~kLaterFragment) == 0) {
+            peer.delivered = number;
+        }
+    }
+    void add_fragment(PeerState& peer, const dataplane::Fragment& fragment) {
+        add_message(peer, fragment.bytes, fragment.size, fragment.number, fragment.packet,
+                    fragment.remaining | (fragment.is_first ? 0 : kLaterFragment));
     }
     void add_event(PeerState& peer, const dataplane::PeerEvent& event);
 
-    [[nodiscard]] std::span<const Item> items() const { return items_; }
+    [[nodiscard]] std::span<const Item> items() const { return {items_.get(), end_}; }
     /// Maximum number of items.
-    [[nodiscard]] std::size_t most() const { return items_.capacity(); }
+    [[nodiscard]] std::size_t most() const { return most_; }
 
 private:
-    std::vector<Item> items_;
+    Item& add() {
+        BOWLINE_DCHECK(items().size() < most_);
+        return *end_++;
+    }
+
+    std::unique_ptr<Item[]> items_;
+    Item* end_;
+    std::size_t most_;
     std::vector<Event> events_;
 };
 

@@ -23,7 +23,7 @@ struct Conversation {
                  std::span<const std::unique_ptr<PeerState>> all_peers, std::size_t batch_most)
         : peers(all_peers), bells(lines.size()), application(std::move(lines), bells), batch(batch_most) {}
 
-    std::span<const Item> begin_poll(std::size_t limit) {
+    [[gnu::flatten, gnu::noinline]] std::span<const Item> begin_poll(std::size_t limit) {
         in_poll = true;
         batch.clear();
         application.read(
@@ -32,10 +32,13 @@ struct Conversation {
                    protocol::Packet* packet) { batch.add_message(*peers[peer], bytes, size, number, packet); },
             [this](dataplane::PeerIndex peer, const dataplane::PeerEvent& event) {
                 batch.add_event(*peers[peer], event);
+            },
+            [this](dataplane::PeerIndex peer, const dataplane::Fragment& fragment) {
+                batch.add_fragment(*peers[peer], fragment);
             });
         return batch.items();
     }
-    void end_poll() {
+    [[gnu::noinline]] void end_poll() {
         application.finish_batch();
         in_poll = false;
     }

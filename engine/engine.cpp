@@ -144,6 +144,21 @@ std::size_t Peer::claim_max() const {
                                            : engine.worker->claim_max(state_->index);
 }
 
+Result<void> Peer::deliver_fragments(bool on) {
+    EngineState& engine = *state_->engine;
+    if (!state_->on_its_thread()) {
+        return detail::not_owner_error("peer");
+    }
+    if (engine.stop != EngineState::Stop::running) {
+        return Error{Error::Kind::misuse, "the engine is stopping or has stopped"};
+    }
+    dataplane::MessageReader& reader = state_->conversation != nullptr
+                                           ? state_->conversation->application.reader(state_->index)
+                                           : engine.worker->peer(state_->index).reader;
+    reader.deliver_fragments(on);
+    return {};
+}
+
 std::string_view Peer::name() const {
     return state_ != nullptr ? std::string_view(state_->engine->name_of(state_->index)) : std::string_view();
 }

@@ -82,7 +82,9 @@ Result<PeerGroup> Engine::open_group(std::span<const std::string_view> names) {
     if (!members) {
         return members.error();
     }
-    auto group = std::make_unique<Group>(*std::move(members), engine.lines(), engine.peers, EngineState::kBatchMost);
+    // The last batch may hold a report for every member.
+    const std::size_t batch_most = std::max(EngineState::kBatchMost, members->size());
+    auto group = std::make_unique<Group>(*std::move(members), engine.lines(), engine.peers, batch_most);
     engine.give(group->members, group->conversation, nullptr);
     engine.conversation->application.release(group->members);
     engine.open_groups.fetch_add(1, std::memory_order_relaxed);

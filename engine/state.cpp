@@ -11,7 +11,7 @@ using dataplane::PeerIndex;
 
 EngineState::~EngineState() { tear_down(); }
 
-std::span<const Item> EngineState::begin_poll(std::size_t limit) {
+[[gnu::flatten]] std::span<const Item> EngineState::begin_poll(std::size_t limit) {
     if (is_dedicated()) {
         return conversation->begin_poll(limit);
     }
@@ -34,11 +34,12 @@ std::span<const Item> EngineState::begin_poll(std::size_t limit) {
         std::min(limit, batch.most()),
         [this](PeerIndex peer, const std::byte* bytes, std::uint32_t size, std::uint64_t number,
                protocol::Packet* packet) { batch.add_message(*peers[peer], bytes, size, number, packet); },
-        [this](PeerIndex peer, const dataplane::PeerEvent& event) { batch.add_event(*peers[peer], event); });
+        [this](PeerIndex peer, const dataplane::PeerEvent& event) { batch.add_event(*peers[peer], event); },
+        [this](PeerIndex peer, const dataplane::Fragment& fragment) { batch.add_fragment(*peers[peer], fragment); });
     return batch.items();
 }
 
-void EngineState::end_poll() {
+[[gnu::flatten]] void EngineState::end_poll() {
     if (is_dedicated()) {
         return conversation->end_poll();
     }

@@ -35,6 +35,21 @@ bowline_status check_may_end(const bowline_engine& engine) {
     return check_nothing_held(engine.owner, "the engine");
 }
 
+bowline_poller& poller_of(const bowline_message& message) {
+    // `internal` is const only in the C struct; it points to the poller that delivered the message.
+    return *static_cast<bowline_poller*>(const_cast<void*>(message.internal));
+}
+
+/// Checks that the message's handler is still running. `advice`: what to do there.
+bowline_status check_current(const bowline_message& message, const char* advice) {
+    const bowline::Message* const current = poller_of(message).current;
+    if (current != nullptr && current->bytes().data() == message.data && current->number() == message.number) {
+        return BOWLINE_OK;
+    }
+    return fail(BOWLINE_WRONG_STATE,
+                std::string("this message's handler has returned: ") + advice + " inside the handler");
+}
+
 }  // namespace
 
 extern "C" {
@@ -196,6 +211,22 @@ bowline_status bowline_engine_install_view(bowline_engine* engine, const char* c
     });
 }
 
+bowline_status bowline_message_fragment(const bowline_message* message, int* is_first, size_t* remaining) {
+    if (message == nullptr || message->internal == nullptr || is_first == nullptr || remaining == nullptr) {
+        return fail_null(is_first == nullptr ? "is_first" : remaining == nullptr ? "remaining" : "message");
+    }
+    return guarded([&] {
+        const bowline_poller& poller = poller_of(*message);
+        bowline_status status = check_owner(poller);
+        status = status == BOWLINE_OK ? check_current(*message, "ask") : status;
+        if (status == BOWLINE_OK) {
+            *is_first = poller.current->is_first() ? 1 : 0;
+            *remaining = poller.current->remaining();
+        }
+        return status;
+    });
+}
+
 bowline_status bowline_message_hold(const bowline_message* message, bowline_held_message** held) {
     if (held == nullptr) {
         return fail_null("held");
@@ -205,17 +236,12 @@ bowline_status bowline_message_hold(const bowline_message* message, bowline_held
         return fail_null("message");
     }
     return guarded([&] {
-        // `internal` is const only in the C struct; it points to the poller that delivered the message.
-        auto& poller = *static_cast<bowline_poller*>(const_cast<void*>(message->internal));
+        bowline_poller& poller = poller_of(*message);
         bowline_status status = check_owner(poller);
         status = status == BOWLINE_OK ? check_running(*message->peer) : status;
+        status = status == BOWLINE_OK ? check_current(*message, "hold the message") : status;
         if (status != BOWLINE_OK) {
             return status;
-        }
-        if (poller.current == nullptr || poller.current->bytes().data() != message->data ||
-            poller.current->number() != message->number) {
-            return fail(BOWLINE_WRONG_STATE,
-                        "this message's handler has returned: hold the message inside the handler");
         }
         std::optional<bowline::HeldMessage> kept = poller.current->hold();
         if (!kept) {

@@ -1,3 +1,5 @@
+#include <functional>
+
 #include "engine/c/handles.hpp"
 #include "engine/state.hpp"
 
@@ -39,7 +41,8 @@ void set_number(std::uint64_t* number, std::uint64_t value) {
     }
 }
 
-bowline_status ask(bowline_peer* peer, Result<void> (bowline::Peer::*request)()) {
+template <typename Request>
+bowline_status ask(bowline_peer* peer, Request request) {
     if (peer == nullptr) {
         return fail_null("peer");
     }
@@ -47,7 +50,7 @@ bowline_status ask(bowline_peer* peer, Result<void> (bowline::Peer::*request)())
         if (const bowline_status status = check_running(*peer); status != BOWLINE_OK) {
             return status;
         }
-        const Result<void> queued = (peer->peer.*request)();
+        const Result<void> queued = std::invoke(request, peer->peer);
         return queued ? BOWLINE_OK : fail(queued.error());
     });
 }
@@ -138,6 +141,10 @@ size_t bowline_peer_claim_max(const bowline_peer* peer) { return peer == nullptr
 bowline_status bowline_peer_close(bowline_peer* peer) { return ask(peer, &bowline::Peer::close); }
 bowline_status bowline_peer_rotate(bowline_peer* peer) { return ask(peer, &bowline::Peer::rotate); }
 bowline_status bowline_peer_forget(bowline_peer* peer) { return ask(peer, &bowline::Peer::forget); }
+
+bowline_status bowline_peer_deliver_fragments(bowline_peer* peer, int on) {
+    return ask(peer, [on](bowline::Peer& asked) { return asked.deliver_fragments(on != 0); });
+}
 
 bowline_status bowline_peer_get_status(const bowline_peer* peer, bowline_peer_status* status) {
     if (peer == nullptr || status == nullptr) {

@@ -278,6 +278,14 @@ bowline_status bowline_peer_rotate(bowline_peer* peer);
 /** Drops the association with the peer and all state of its stream. See Peer::forget in engine.hpp. */
 bowline_status bowline_peer_forget(bowline_peer* peer);
 
+/** If `on`, the handler gets this peer's long messages packet by packet, without the copy that puts them together. */
+bowline_status bowline_peer_deliver_fragments(bowline_peer* peer, int on);
+/**
+ * In a handler: whether these bytes begin their message, and how many more of it follow. A message has arrived only
+ * once `*remaining` is 0. See Message::remaining in engine.hpp.
+ */
+bowline_status bowline_message_fragment(const bowline_message* message, int* is_first, size_t* remaining);
+
 /** A peer's status as of the last poll. Numbers are message numbers; 0 means none yet. */
 typedef struct bowline_peer_status {
     size_t size;                /**< sizeof(bowline_peer_status) */

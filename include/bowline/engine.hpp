@@ -35,6 +35,7 @@ class Batch;
 struct Item;
 struct Access;  // gives the C API access to handle internals
 struct Opaque;  // a packet buffer
+inline constexpr std::uint32_t kLaterFragment = 1U << 31U;
 }  // namespace detail
 
 /// The result of a send. Only `accepted` has any effect; a refused message gets no number.
@@ -111,6 +112,11 @@ public:
     /// The largest size that try_claim grants at present, in bytes; 0 on another thread and once the engine stops.
     [[nodiscard]] std::size_t claim_max() const;
 
+    /// Delivers this peer's long messages packet by packet, where they arrived, instead of copying them together first.
+    /// The handler gets one Message for each fragment: see Message::remaining(). Applies from the next message that
+    /// poll() has not begun to read. Errors: wrong thread, engine stopping.
+    Result<void> deliver_fragments(bool on = true);
+
     // The next three calls queue a request for the control thread and return; any results arrive as events. Errors:
     // wrong thread, engine stopping, too many pending requests.
 
@@ -173,19 +179,26 @@ public:
     [[nodiscard]] std::string_view text() const {
         return {static_cast<const char*>(static_cast<const void*>(data_)), size_};
     }
+    /// With Peer::deliver_fragments(): whether these bytes begin the message, and how many more of it follow. A message
+    /// has arrived only once remaining() is 0. If its sender dies or gives up before that, the next is_first() begins
+    /// another. Without fragments, always true and 0.
+    [[nodiscard]] bool is_first() const { return (fragment_ & detail::kLaterFragment) == 0; }
+    [[nodiscard]] std::size_t remaining() const { return fragment_ & ~detail::kLaterFragment; }
     /// Keeps the bytes after the handler returns, without a copy unless the message was reassembled from fragments.
     /// Returns nullopt if `held_max` messages are already held: they tie up buffers of the receive pool.
     [[nodiscard]] std::optional<HeldMessage> hold() const;
 
 private:
     friend struct detail::Item;
-    Message(Peer peer, std::uint64_t number, const std::byte* data, std::size_t size, detail::Opaque* buffer)
-        : peer_(peer), number_(number), data_(data), size_(size), buffer_(buffer) {}
+    Message(Peer peer, std::uint64_t number, const std::byte* data, std::size_t size, detail::Opaque* buffer,
+            std::uint32_t fragment)
+        : peer_(peer), number_(number), data_(data), size_(size), buffer_(buffer), fragment_(fragment) {}
     Peer peer_;
     std::uint64_t number_;
     const std::byte* data_;
     std::size_t size_;
     detail::Opaque* buffer_;
+    std::uint32_t fragment_;  ///< the library must not read this: programs built against 0.1.0 lack it
 };
 
 /// What the sender knows about a reported message.
@@ -348,9 +361,9 @@ struct Item {
     PeerState* peer;
     Opaque* buffer;
     std::uint32_t size;
-    std::uint32_t reserved;
+    std::uint32_t fragment;  ///< bytes of the message that follow, plus kLaterFragment if some came before
 
-    [[nodiscard]] Message message() const { return {Peer(peer), number, data, size, buffer}; }
+    [[nodiscard]] Message message() const { return {Peer(peer), number, data, size, buffer, fragment}; }
     [[nodiscard]] const Event& event() const { return *static_cast<const Event*>(static_cast<const void*>(data)); }
 };
 

@@ -115,6 +115,34 @@ class ProcessesTest(unittest.TestCase):
 
         self.assertEqual([finish(process) for process in (self.receiver(texts), start(sender))], [0, 0])
 
+    def test_long_messages_come_in_fragments_as_long_as_the_device_takes(self):
+        text = os.urandom(20000)
+
+        class FragmentNode(Node):
+            def on_message(self, _context, message):
+                is_first, remaining = ctypes.c_int(), ctypes.c_size_t()
+                LIB.bowline_message_fragment(message, ctypes.byref(is_first), ctypes.byref(remaining))
+                self.heard.append((message.contents.number, is_first.value, remaining.value,
+                                   ctypes.string_at(message.contents.data, message.contents.length)))
+
+        def receiver(mode):
+            node = FragmentNode("b", self.memif + ",role=client", mtu="auto", mode=mode)
+            self.assertEqual(LIB.bowline_peer_deliver_fragments(node.peer, 1), 0)
+            while len(node.heard) < 4:
+                node.poll()
+            node.end()
+            self.assertEqual(node.heard, [(1, 1, 0, b"short"), (2, 1, 11086, text[:8914]), (2, 0, 2168, text[8914:17832]),
+                                          (2, 0, 0, text[17832:])])
+
+        def sender():
+            node = Node("a", self.memif + ",role=server", mtu="auto")
+            node.send([b"short"])
+            node.send([text])
+            node.end()
+
+        for mode in ("inline", "dedicated"):
+            self.assertEqual([finish(process) for process in (start(lambda: receiver(mode)), start(sender))], [0, 0])
+
     def restart_beside_an_orphan(self, make_helper):
         """`make_helper(fd)` leaves a process behind that lives until EOF on `fd`."""
         receiver = self.receiver([b"first life", b"second life"])

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <bit>
 #include <cstddef>
 #include <cstdint>
@@ -54,6 +55,12 @@ inline std::uint64_t fold(const std::byte* bytes, std::size_t size) {
         sum += rest;
     }
     return sum;
+}
+
+/// What bytes that begin at `offset` in a message add to its fold().
+inline std::uint64_t fold_at(std::size_t offset, std::span<const std::byte> bytes) {
+    const std::size_t head = std::min(bytes.size(), 8 - offset % 8);
+    return (fold(bytes.data(), head) << (offset % 8 * 8)) + fold(bytes.data() + head, bytes.size() - head);
 }
 
 inline constexpr char kFloodMagic[] = "bwlfld1";

@@ -21,12 +21,20 @@ struct SinkOptions {
     bool once = false;
 };
 
+// What is checked of a message.
+struct Digest {
+    std::uint64_t first_word = 0;
+    std::uint64_t bytes = 0;
+    std::uint64_t sum = 0;
+};
+
 // One peer's totals and current flood.
 struct Source {
     Peer peer;
     std::uint64_t messages = 0;
     std::uint64_t bytes = 0;
     FloodReport flood{};
+    Digest partial{};  // of a message that is arriving in fragments
     std::uint64_t first_tick = 0;
     std::uint64_t last_tick = 0;
 };
@@ -51,10 +59,13 @@ public:
     void on_message(const Message& message) {
         Source& source = source_of(message.peer());
         const std::span<const std::byte> bytes = message.bytes();
+        if (!message.is_first() || message.remaining() != 0) [[unlikely]] {
+            return on_fragment(source, message);
+        }
         ++source.messages;
         source.bytes += bytes.size();
         if (bytes.size() >= kFloodSizeMin && bytes[0] == static_cast<std::byte>(FloodKind::data)) [[likely]] {
-            on_data(source, bytes);
+            on_data(source, {load_u64(bytes.data()), bytes.size(), fold(bytes.data(), bytes.size())});
         } else if (const auto frame = decode_flood(bytes)) {
             on_frame(source, *frame);
         } else {
@@ -62,7 +73,12 @@ public:
         }
     }
 
-    void on_event(const Event& event) { guest_.on_event(event); }
+    void on_event(const Event& event) {
+        guest_.on_event(event);
+        if (Peer peer = event.peer; event.kind == Event::Kind::peer_up) {
+            static_cast<void>(peer.deliver_fragments());  // refused only while stopping
+        }
+    }
 
     void print_total() const {
         std::uint64_t messages = 0;
@@ -94,7 +110,24 @@ private:
         return *(latest_ = &sources_.back());
     }
 
-    void on_data(Source& source, std::span<const std::byte> bytes) {
+    void on_fragment(Source& source, const Message& fragment) {
+        const std::span<const std::byte> bytes = fragment.bytes();
+        Digest& digest = source.partial;
+        if (fragment.is_first()) {
+            digest = {.first_word = fold(bytes.data(), std::min(bytes.size(), kFloodSizeMin))};
+        }
+        digest.sum += fold_at(digest.bytes, bytes);
+        digest.bytes += bytes.size();
+        if (fragment.remaining() == 0) {
+            ++source.messages;
+            source.bytes += digest.bytes;
+            if (static_cast<FloodKind>(digest.first_word & 0xFFU) == FloodKind::data) {
+                on_data(source, digest);
+            }
+        }
+    }
+
+    void on_data(Source& source, Digest digest) {
         // Read the clock once per turn: a read costs as much as handling a message.
         if (turn_tick_ == 0) {
             turn_tick_ = clock_.ticks();
@@ -104,9 +137,9 @@ private:
             source.first_tick = turn_tick_;
         }
         source.last_tick = turn_tick_;
-        flood.misplaced += load_u64(bytes.data()) == flood_word(flood.messages) ? 0U : 1U;
-        flood.sum += fold(bytes.data(), bytes.size());
-        flood.bytes += bytes.size();
+        flood.misplaced += digest.first_word == flood_word(flood.messages) ? 0U : 1U;
+        flood.sum += digest.sum;
+        flood.bytes += digest.bytes;
         ++flood.messages;
     }
 

@@ -7,6 +7,18 @@
 namespace bowline::tools {
 namespace {
 
+TEST(FloodFrames, FragmentsFoldToTheSumOfTheWhole) {
+    std::vector<std::byte> bytes(37);
+    for (std::size_t i = 0; i < bytes.size(); ++i) {
+        bytes[i] = static_cast<std::byte>(i * 131 + 7);
+    }
+    for (std::size_t cut = 0; cut <= bytes.size(); ++cut) {
+        EXPECT_EQ(fold_at(0, std::span(bytes).first(cut)) + fold_at(cut, std::span(bytes).subspan(cut)),
+                  fold(bytes.data(), bytes.size()))
+            << cut;
+    }
+}
+
 TEST(FloodFrames, SurviveTheTrip) {
     const FloodReport report{.id = 1, .messages = 2, .bytes = 3, .sum = 4, .misplaced = 5, .elapsed_ns = 6};
     for (const FloodKind kind : {FloodKind::start, FloodKind::ready, FloodKind::finish, FloodKind::report}) {
