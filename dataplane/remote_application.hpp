@@ -87,6 +87,14 @@ public:
         ready_.keep_if([this](PeerIndex index) -> bool { return in_ready_[index]; });
     }
 
+    /// Whether read() would find anything. Puts nothing off, so the thread may sleep if not. Call between batches.
+    [[nodiscard]] bool has_unread() {
+        tell_what_was_read();
+        from_workers_.answer([this](PeerIndex index) { note_ready(index); });
+        ready_.keep_if([this](PeerIndex index) -> bool { return in_ready_[index] = reader(index).has_work(); });
+        return !ready_.empty();
+    }
+
     /// Delivers at most `limit` messages and events across all peers; see MessageReader. Call finish_batch() before the
     /// next read().
     template <typename OnMessage, typename OnEvent, typename OnFragment = NoFragments>

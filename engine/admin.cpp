@@ -18,26 +18,24 @@ Error refusal(ControlInbox::Posted posted) {
                                                 : Error{Error::Kind::misuse, "the engine has stopped"};
 }
 
-Error silence(const Config& config, Kind kind) {
-    if (kind == Kind::report && config.mode == Config::Mode::inline_) {
-        return {Error::Kind::system,
-                "the application does not poll: in mode = inline connection statistics are read during a poll, and "
-                "there was none for 1s"};
-    }
-    return {Error::Kind::system, "the engine did not answer within 1s"};
-}
+// How long an inline application may take to poll before its statistics are read without it.
+constexpr protocol::Duration kPollPatience = protocol::Duration::ms(250);
 
 }  // namespace
 
 Result<Report> Admin::ask(ControlRequest request) {
     const auto answer = std::make_shared<Answer>();
-    const Kind kind = request.kind;
+    const bool needs_poll = request.kind == Kind::report && config_.mode == Config::Mode::inline_;
     request.answer = answer;
     if (const ControlInbox::Posted posted = control_.post(std::move(request)); posted != ControlInbox::Posted::yes) {
         return refusal(posted);
     }
-    std::optional<Result<Report>> report = answer->wait(kPatience);
-    return report ? *std::move(report) : Result<Report>(silence(config_, kind));
+    std::optional<Result<Report>> report = answer->wait(needs_poll ? kPollPatience : kPatience);
+    if (!report && needs_poll) {
+        return ask({.kind = Kind::peek, .peers = {}, .answer = nullptr});
+    }
+    return report ? *std::move(report)
+                  : Result<Report>(Error{Error::Kind::system, "the engine did not answer within 1s"});
 }
 
 Result<Report> Admin::ask_of_peer(Kind kind, std::string_view name) {

@@ -20,7 +20,7 @@ namespace bowline::engine {
 
 /// Operator requests to a running engine. The control thread answers each within `patience`, or the call returns an
 /// error naming the side that did not respond. The worker copies connection statistics on its next turn, which in
-/// inline mode is the application's next poll.
+/// inline mode is the application's next poll. If that does not come soon, they are read directly.
 ///
 /// Thread: any, concurrently; each call blocks until answered. Valid for the Engine's lifetime; after a stop, calls
 /// report that the engine has stopped.

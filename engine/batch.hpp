@@ -34,12 +34,6 @@ struct alignas(64) PeerState {
     std::atomic<std::uint64_t> back_pressured{0};  ///< sends refused for lack of space; read by any thread
 };
 
-inline void count_refusal(PeerState& peer, dataplane::Offer offer) {
-    if (offer == dataplane::Offer::back_pressured) {
-        peer.back_pressured.store(peer.back_pressured.load(std::memory_order_relaxed) + 1, std::memory_order_relaxed);
-    }
-}
-
 /// The messages and events that one poll delivers, in order. Allocates only in the constructor.
 class Batch {
 public:

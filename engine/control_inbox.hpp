@@ -26,6 +26,7 @@ struct ControlRequest {
         forget,        ///< uses `peer`
         view,          ///< control thread state only
         report,        ///< `view` plus worker statistics
+        peek,          ///< `report`, read directly from an inline worker that does not run
     };
 
     Kind kind = Kind::view;

@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 
+#include "engine/alarm.hpp"
 #include "engine/discovery.hpp"
 
 namespace bowline::engine {
@@ -72,6 +73,9 @@ bool ControlThread::step(Time now) {
 void ControlThread::follow_link(Time now) {
     const dataplane::dpdk::LinkStatus link = device_.link();
     tend_at_ = now + (link.up ? kTendUp : kTendDown);
+    if (std::exchange(link_was_up_, link.up) != link.up) {
+        wake_worker();
+    }
     for (const std::string& line : device_.take_news()) {
         log_(control::LogLevel::warning, "device '" + device_.spec().text + "': " + line);
     }
@@ -133,6 +137,13 @@ void ControlThread::push_commands(bool& worked) {
         }
         has_command_ = false;
         worked = true;
+        wake_worker();
+    }
+}
+
+void ControlThread::wake_worker() {
+    if (worker_alarm_ != nullptr) {
+        worker_alarm_->ring();
     }
 }
 
@@ -185,7 +196,7 @@ void ControlThread::obey(Time now, ControlRequest& request) {
         }
         return associated;
     };
-    if (stopping_ && request.kind != Kind::view && request.kind != Kind::report) {
+    if (stopping_ && request.kind != Kind::view && request.kind != Kind::report && request.kind != Kind::peek) {
         refused = Error{Error::Kind::misuse, "the engine is stopping"};
     } else {
         switch (request.kind) {
@@ -213,6 +224,8 @@ void ControlThread::obey(Time now, ControlRequest& request) {
                 break;
             case Kind::view:
                 break;
+            case Kind::peek:
+                return request.answer->give(peek_());
             case Kind::report:
                 return snapshots_.want(std::move(request.answer));
         }

@@ -22,6 +22,7 @@
 
 namespace bowline::engine {
 
+class Alarm;
 class Discovery;
 
 /// The thread that drives the Controller: notices of the workers in, commands out, deadlines; follows the link; and
@@ -52,6 +53,11 @@ public:
 
     /// Before start(), with `views = "etcd"`.
     void follow(Discovery& discovery) { discovery_ = &discovery; }
+    /// Before start(), in inline mode. `alarm` wakes the worker's thread, and `peek` makes a report without it.
+    void serve_inline(Alarm& alarm, std::function<Report()> peek) {
+        worker_alarm_ = &alarm;
+        peek_ = std::move(peek);
+    }
     void start() {
         thread_ = std::thread([this] { run(); });
     }
@@ -107,6 +113,7 @@ private:
     void take_notices(protocol::Time now, bool& worked);
     [[nodiscard]] bool has_notices() const;
     void push_commands(bool& worked);
+    void wake_worker();
     bool next_command();
     [[nodiscard]] bool others_have_told() const;
     [[nodiscard]] bool all_obeyed() const;
@@ -123,6 +130,9 @@ private:
     ProgressWatchdog& watchdog_;
     control::LogSink log_;
     MakeReport make_report_;
+    std::function<Report()> peek_;
+    Alarm* worker_alarm_ = nullptr;
+    bool link_was_up_ = false;
     mutable std::mutex view_mutex_;
     control::View view_;           ///< copy of the controller's view, for other threads
     std::string device_trouble_;   ///< under the same lock

@@ -13,6 +13,8 @@
 
 namespace bowline::detail {
 
+class Waiter;
+
 /// An application thread's state in dedicated mode: its end of its peers' rings, the doorbells that the workers ring,
 /// and the batch that its poll delivers.
 ///
@@ -61,6 +63,7 @@ struct Conversation {
     dataplane::RemoteApplication application;
     Batch batch;
     bool in_poll = false;
+    Waiter* waiter = nullptr;  ///< once the thread has waited
 };
 
 }  // namespace bowline::detail

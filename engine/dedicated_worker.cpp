@@ -29,7 +29,10 @@ DedicatedWorker::DedicatedWorker(dataplane::dpdk::Device& device, dataplane::Han
       clock_(clock),
       bells_(config.peers + std::size_t{1}),
       port_(ways, config.number, device, config.number),
-      worker_(port_, config, link.commands, link.notices, activity, random, clock_.now()) {}
+      worker_(port_, config, link.commands, link.notices, activity, random, clock_.now()),
+      room_wanted_(config.peers + std::size_t{1}) {
+    sleepers_.reserve(config.peers + std::size_t{1});  // every group has a peer, so the worker never allocates
+}
 
 void DedicatedWorker::start(ControlThread& control, int cpu, Duration idle_sleep) {
     idle_sleep_ = idle_sleep;
@@ -72,6 +75,9 @@ void DedicatedWorker::run(ControlThread& control, int cpu) {
         }
     }
     questions_.close(worker_, [this] { tell_applications(); });
+    for (const Sleeper& sleeper : sleepers_) {
+        sleeper.alarm->ring();
+    }
 }
 
 /// Uses a timed sleep, because a wake-up would make every send check for a sleeping worker. The sleep does not delay
@@ -90,7 +96,43 @@ void DedicatedWorker::sleep_when_idle(protocol::Time now, bool has_work) {
     }
 }
 
+void DedicatedWorker::set_alarm(const dataplane::Doorbells& bells, std::shared_ptr<Alarm> alarm) {
+    ask([&](Worker& /*worker*/) {
+        std::erase_if(sleepers_, [&](const Sleeper& sleeper) { return sleeper.bells == &bells; });
+        if (alarm != nullptr) {
+            sleepers_.push_back({&bells, std::move(alarm)});
+        }
+    });
+}
+
+Alarm* DedicatedWorker::alarm_of(const dataplane::Peer& peer) const {
+    const auto found = std::ranges::find(sleepers_, peer.application, &Sleeper::bells);
+    return found != sleepers_.end() ? found->alarm.get() : nullptr;
+}
+
+void DedicatedWorker::wake_applications() {
+    worker_.take_ready([this](PeerIndex index) {
+        const dataplane::Peer& peer = worker_.peer(index);
+        peer.application->ring(index);
+        if (Alarm* const alarm = alarm_of(peer); alarm != nullptr) {
+            alarm->ring();
+        }
+    });
+    room_wanted_.answer([this](PeerIndex index) {
+        const dataplane::Peer& peer = worker_.peer(index);
+        if (!peer.inbox->ring().empty() || peer.large.active()) {
+            room_wanted_.ring(index);
+        } else if (Alarm* const alarm = alarm_of(peer); alarm != nullptr) {
+            alarm->note_room();
+            alarm->ring();
+        }
+    });
+}
+
 void DedicatedWorker::tell_applications() {
+    if (!sleepers_.empty()) [[unlikely]] {
+        wake_applications();
+    }
     worker_.take_ready([this](PeerIndex peer) { worker_.peer(peer).application->ring(peer); });
     if (const std::uint64_t obeyed = link_.commands.popped(); obeyed != told_) [[unlikely]] {
         told_ = obeyed;

@@ -2,8 +2,10 @@
 
 #include <atomic>
 #include <cstdint>
+#include <memory>
 #include <span>
 #include <thread>
+#include <vector>
 
 #include "dataplane/attention.hpp"
 #include "dataplane/control_messages.hpp"
@@ -13,6 +15,7 @@
 #include "dataplane/questions.hpp"
 #include "dataplane/steering_port.hpp"
 #include "dataplane/worker/worker.hpp"
+#include "engine/alarm.hpp"
 #include "engine/clock.hpp"
 #include "engine/control_thread.hpp"
 #include "engine/worker_link.hpp"
@@ -50,8 +53,19 @@ public:
     bool ask(Question&& question) {
         return questions_.ask(question);
     }
+    /// Any thread: has the worker ring `alarm` whenever it rings `bells`; nullptr ends that. Waits for one turn.
+    void set_alarm(const dataplane::Doorbells& bells, std::shared_ptr<Alarm> alarm);
+    /// A thread with an alarm: asks to be woken once the peer's send ring has drained.
+    void want_room(dataplane::PeerIndex peer) { room_wanted_.ring(peer); }
 
 private:
+    struct Sleeper {
+        const dataplane::Doorbells* bells;
+        std::shared_ptr<Alarm> alarm;
+    };
+
+    [[nodiscard]] Alarm* alarm_of(const dataplane::Peer& peer) const;
+    [[gnu::noinline]] void wake_applications();
     void run(ControlThread& control, int cpu);
     void sleep_when_idle(protocol::Time now, bool has_work);
     void tell_applications();
@@ -63,6 +77,8 @@ private:
     Port port_;
     Worker worker_;
     std::uint64_t told_ = 0;
+    std::vector<Sleeper> sleepers_;
+    dataplane::Doorbells room_wanted_;
     protocol::Duration idle_sleep_;
     protocol::Time busy_at_;             ///< when sleep_when_idle() last saw work
     std::uint64_t packets_at_busy_ = 0;  ///< packets received as of busy_at_

@@ -1,5 +1,6 @@
 #include "bowline/engine.hpp"
 
+#include <algorithm>
 #include <cstring>
 #include <new>
 
@@ -29,63 +30,57 @@ SendStatus status_of(dataplane::Offer offer) {
     return SendStatus::closed;
 }
 
+[[gnu::noinline]] void count_refusal(PeerState& peer, dataplane::Offer offer) {
+    if (offer != dataplane::Offer::back_pressured) {
+        return;
+    }
+    peer.back_pressured.store(peer.back_pressured.load(std::memory_order_relaxed) + 1, std::memory_order_relaxed);
+    detail::Waiter* const waiter = peer.conversation != nullptr ? peer.conversation->waiter : peer.engine->waiter.get();
+    if (waiter != nullptr) {
+        waiter->on_refused(peer.index);
+    }
+}
+
+[[gnu::always_inline]] inline SendResult offer_message(EngineState& engine, PeerState& peer,
+                                                       std::span<const std::byte> bytes) {
+    std::uint64_t number = 0;
+    const dataplane::Offer offer =
+        peer.conversation != nullptr
+            ? peer.conversation->application.offer(peer.index, bytes.data(), bytes.size(), number)
+            : engine.worker->offer(peer.index, engine.now, bytes.data(), bytes.size(), number);
+    if (offer != dataplane::Offer::accepted) [[unlikely]] {
+        count_refusal(peer, offer);
+        return {.status = status_of(offer), .number = 0};
+    }
+    peer.accepted = number;
+    return {.status = SendStatus::accepted, .number = number};
+}
+
+/// See EngineState::sends_detour.
+[[gnu::noinline]] SendResult send_by_detour(PeerState& peer, std::span<const std::byte> bytes) {
+    EngineState& engine = *peer.engine;
+    if (engine.stop != EngineState::Stop::running) {
+        return {.status = SendStatus::closed, .number = 0};
+    }
+    engine.now = engine.clock.now();  // the last poll may have been long ago
+    const SendResult sent = detail::offer_queued(peer, bytes);
+    if (sent) {
+        engine.waiter->on_accepted();
+    }
+    return sent;
+}
+
+void copy_pieces(std::span<const Piece> pieces, std::byte* to) {
+    for (const Piece& piece : pieces) {
+        to = std::ranges::copy(piece.bytes, to).out;
+    }
+}
+
 }  // namespace
 
-const char* to_string(SendStatus status) {
-    switch (status) {
-        case SendStatus::accepted:
-            return "accepted";
-        case SendStatus::back_pressured:
-            return "back-pressured";
-        case SendStatus::excluded:
-            return "excluded";
-        case SendStatus::closed:
-            return "closed";
-        case SendStatus::too_large:
-            return "too large";
-        case SendStatus::wrong_thread:
-            return "wrong thread";
-        case SendStatus::wrong_process:
-            return "wrong process";
-    }
-    return "unknown";
+[[gnu::noinline]] SendResult detail::offer_queued(PeerState& peer, std::span<const std::byte> bytes) {
+    return offer_message(*peer.engine, peer, bytes);
 }
-
-const char* to_string(Event::Kind kind) {
-    switch (kind) {
-        case Event::Kind::peer_up:
-            return "PeerUp";
-        case Event::Kind::peer_down:
-            return "PeerDown";
-        case Event::Kind::undelivered:
-            return "Undelivered";
-        case Event::Kind::gap:
-            return "Gap";
-        case Event::Kind::view_changed:
-            return "ViewChanged";
-    }
-    return "unknown";
-}
-
-const char* to_string(Event::Down down) {
-    switch (down) {
-        case Event::Down::none:
-            return "none";
-        case Event::Down::stopped:
-            return "stopped";
-        case Event::Down::silent:
-            return "silent";
-        case Event::Down::restarted:
-            return "restarted";
-        case Event::Down::gave_up:
-            return "gave up";
-        case Event::Down::excluded:
-            return "excluded";
-    }
-    return "unknown";
-}
-
-const char* to_string(Certainty certainty) { return certainty == Certainty::undelivered ? "undelivered" : "uncertain"; }
 
 // — Peer —
 
@@ -94,20 +89,35 @@ SendResult Peer::send(std::span<const std::byte> bytes) {
     if (!state_->on_its_thread()) [[unlikely]] {
         return {.status = detail::not_owner_status(), .number = 0};
     }
-    if (engine.stop != EngineState::Stop::running) [[unlikely]] {
-        return {.status = SendStatus::closed, .number = 0};
+    if (engine.sends_detour) [[unlikely]] {
+        return send_by_detour(*state_, bytes);
     }
-    std::uint64_t number = 0;
-    const dataplane::Offer offer =
-        state_->conversation != nullptr
-            ? state_->conversation->application.offer(state_->index, bytes.data(), bytes.size(), number)
-            : engine.worker->offer(state_->index, engine.now, bytes.data(), bytes.size(), number);
-    if (offer != dataplane::Offer::accepted) [[unlikely]] {
-        count_refusal(*state_, offer);
-        return {.status = status_of(offer), .number = 0};
+    return offer_message(engine, *state_, bytes);
+}
+
+SendResult Peer::send_pieces(std::span<const Piece> pieces) {
+    std::size_t size = 0;
+    for (const Piece& piece : pieces) {
+        if (piece.bytes.size() > state_->engine->config.message_max - size) {
+            return {.status = SendStatus::too_large, .number = 0};
+        }
+        size += piece.bytes.size();
     }
-    state_->accepted = number;
-    return {.status = SendStatus::accepted, .number = number};
+    if (size <= claim_max()) {
+        SendStatus why = SendStatus::closed;
+        std::optional<Claim> claim = try_claim(size, &why);
+        if (!claim) {
+            return {.status = why, .number = 0};
+        }
+        copy_pieces(pieces, claim->bytes().data());
+        return claim->commit();
+    }
+    const std::unique_ptr<std::byte[]> whole(new (std::nothrow) std::byte[size]);
+    if (whole == nullptr) {
+        return {.status = SendStatus::too_large, .number = 0};
+    }
+    copy_pieces(pieces, whole.get());
+    return send(std::span(whole.get(), size));
 }
 
 std::optional<Claim> Peer::try_claim(std::size_t size, SendStatus* why) {
@@ -207,8 +217,11 @@ SendResult Claim::commit() {
         return {.status = detail::not_owner_status(), .number = 0};
     }
     EngineState& engine = *peer->engine;
-    if (engine.stop != EngineState::Stop::running) [[unlikely]] {
-        return {.status = SendStatus::closed, .number = 0};  // the claimed space may be gone
+    if (engine.sends_detour) [[unlikely]] {
+        if (engine.stop != EngineState::Stop::running) {
+            return {.status = SendStatus::closed, .number = 0};  // the claimed space may be gone
+        }
+        engine.waiter->on_accepted();
     }
     peer->accepted = peer->conversation != nullptr
                          ? peer->conversation->application.commit_claim(peer->index, bytes_.size())
@@ -272,6 +285,12 @@ void HeldMessage::release() {
 Engine::Engine(std::shared_ptr<EngineState> state) : state_(std::move(state)) {}
 Engine::Engine(Engine&& other) noexcept = default;
 
+Engine& Engine::operator=(Engine&& other) noexcept {
+    Engine taken(std::move(other));
+    state_.swap(taken.state_);
+    return *this;
+}
+
 Engine::~Engine() {
     if (state_ != nullptr && state_->stop != EngineState::Stop::done && state_->on_owner_thread()) {
         struct Ignore {
@@ -304,16 +323,34 @@ std::vector<Peer> Engine::peers() const {
 }
 
 std::span<const detail::Item> Engine::begin_poll(std::size_t limit) {
-    if (!state_->on_owner_thread()) [[unlikely]] {
-        return {};
+    if (state_->plain_poller.load(std::memory_order_relaxed) != detail::thread_token()) [[unlikely]] {
+        return state_->begin_full_poll(limit);
     }
     return state_->begin_poll(limit);
 }
 
 void Engine::end_poll() {
-    if (state_->on_owner_thread()) [[likely]] {
-        state_->end_poll();
+    if (state_->plain_poller.load(std::memory_order_relaxed) != detail::thread_token()) [[unlikely]] {
+        return state_->end_full_poll();
     }
+    state_->end_poll();
+}
+
+Result<int> Engine::descriptor() {
+    const Result<void> made = state_->make_waiter();
+    return made ? Result<int>(state_->waiter->descriptor()) : made.error();
+}
+
+Result<bool> Engine::wait(std::chrono::nanoseconds timeout) {
+    const Result<void> made = state_->make_waiter();
+    return made ? state_->waiter->wait(timeout) : made.error();
+}
+
+bool Engine::stop_requested() const {
+    if (!state_->heeds_stop.load(std::memory_order_relaxed)) {
+        state_->heeds_stop = true;
+    }
+    return state_->stop_asked;
 }
 
 bool Engine::begin_stop(std::chrono::nanoseconds linger) {
@@ -322,9 +359,7 @@ bool Engine::begin_stop(std::chrono::nanoseconds linger) {
     }
     state_->stop = EngineState::Stop::draining;
     state_->stop_deadline = state_->clock.now() + protocol::Duration::ns(linger.count());
-    if (state_->is_dedicated()) {
-        state_->conversation->application.begin_stop();
-    }
+    state_->sends_detour = true;
     return true;
 }
 

@@ -30,9 +30,40 @@ Result<std::vector<PeerIndex>> find_members(EngineState& engine, std::span<const
         if (!engine.peers[*index]->on_its_thread()) {
             return misuse("peer '" + std::string(name) + "' is in another group: close that group first");
         }
+        if (engine.senders.send_to(*engine.peers[*index])) {
+            return misuse("peer '" + std::string(name) + "' has a sender: close it and poll first");
+        }
         members.push_back(*index);
     }
     return members;
+}
+
+/// Whether the caller is the group's thread, which the first to ask becomes.
+[[gnu::always_inline]] inline bool enter_group(EngineState& engine, Group& group) {
+    const void* thread = group.thread.load(std::memory_order_relaxed);
+    if (thread == nullptr && !detail::is_inherited() &&
+        group.thread.compare_exchange_strong(thread, detail::thread_token())) {
+        thread = detail::thread_token();
+        for (const PeerIndex index : group.members) {
+            engine.peers[index]->thread.store(thread, std::memory_order_release);
+        }
+    }
+    return thread == detail::thread_token();
+}
+
+Result<void> make_group_waiter(EngineState& engine, Group& group) {
+    if (!enter_group(engine, group)) {
+        return detail::not_owner_error("group");
+    }
+    if (group.waiter != nullptr) {
+        return {};
+    }
+    auto made = std::make_unique<detail::Waiter>(engine, &group.conversation, std::make_shared<engine::Alarm>());
+    const Result<void> opened = made->open();
+    if (opened) {
+        group.waiter = std::move(made);
+    }
+    return opened;
 }
 
 }  // namespace
@@ -95,6 +126,13 @@ PeerGroup::PeerGroup(std::shared_ptr<EngineState> engine, std::unique_ptr<Group>
     : engine_(std::move(engine)), group_(std::move(group)) {}
 PeerGroup::PeerGroup(PeerGroup&& other) noexcept = default;
 
+PeerGroup& PeerGroup::operator=(PeerGroup&& other) noexcept {
+    PeerGroup taken(std::move(other));
+    engine_.swap(taken.engine_);
+    group_.swap(taken.group_);
+    return *this;
+}
+
 PeerGroup::~PeerGroup() {
     if (group_ == nullptr) {
         return;
@@ -104,22 +142,18 @@ PeerGroup::~PeerGroup() {
         static_cast<void>(group_.release());
         return;
     }
+    if (group_->waiter != nullptr) {
+        group_->waiter->close();
+    }
     engine_->give(group_->members, *engine_->conversation, engine_->owner);
+    engine_->alarm->ring();  // for what the group has left unread
     group_.reset();
     // After this the engine's memory may be freed, by the owner's stop or when this object drops its pointer.
     engine_->open_groups.fetch_sub(1, std::memory_order_release);
 }
 
 std::span<const detail::Item> PeerGroup::begin_poll(std::size_t limit) {
-    const void* thread = group_->thread.load(std::memory_order_relaxed);
-    if (thread == nullptr && !detail::is_inherited() &&
-        group_->thread.compare_exchange_strong(thread, detail::thread_token())) {
-        thread = detail::thread_token();
-        for (const PeerIndex index : group_->members) {
-            engine_->peers[index]->thread.store(thread, std::memory_order_release);
-        }
-    }
-    if (thread != detail::thread_token()) [[unlikely]] {
+    if (!enter_group(*engine_, *group_)) [[unlikely]] {
         return {};
     }
     // Load this first: if the engine has already ended, the read below sees everything that is left.
@@ -136,7 +170,20 @@ std::span<const detail::Item> PeerGroup::begin_poll(std::size_t limit) {
 void PeerGroup::end_poll() {
     if (group_->thread.load(std::memory_order_relaxed) == detail::thread_token()) [[likely]] {
         group_->conversation.end_poll();
+        if (group_->waiter != nullptr) [[unlikely]] {
+            group_->waiter->after_poll();
+        }
     }
+}
+
+Result<int> PeerGroup::descriptor() {
+    const Result<void> made = make_group_waiter(*engine_, *group_);
+    return made ? Result<int>(group_->waiter->descriptor()) : made.error();
+}
+
+Result<bool> PeerGroup::wait(std::chrono::nanoseconds timeout) {
+    const Result<void> made = make_group_waiter(*engine_, *group_);
+    return made ? group_->waiter->wait(timeout) : made.error();
 }
 
 bool PeerGroup::is_over() const { return group_->is_over || detail::is_inherited(); }

@@ -6,6 +6,7 @@
 
 #include "dataplane/control_messages.hpp"
 #include "engine/conversation.hpp"
+#include "engine/waiter.hpp"
 
 namespace bowline::detail {
 
@@ -19,6 +20,7 @@ struct Group {
     Conversation conversation;                 ///< owner: the group's thread
     std::atomic<const void*> thread{nullptr};  ///< owning thread; nullptr until the first poll
     std::atomic<bool> is_over{false};
+    std::unique_ptr<Waiter> waiter;
 };
 
 }  // namespace bowline::detail

@@ -3,6 +3,7 @@
 #include <chrono>
 #include <cstdio>
 #include <memory>
+#include <mutex>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -10,6 +11,7 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 #include <spdlog/formatter.h>
+#include <spdlog/sinks/base_sink.h>
 #include <spdlog/sinks/stdout_sinks.h>
 #include <spdlog/spdlog.h>
 
@@ -62,6 +64,37 @@ private:
     std::string node_;
 };
 
+/// Config::on_log. Plain lines come without the prefix, since the level is an argument.
+class CallbackSink final : public spdlog::sinks::base_sink<std::mutex> {
+public:
+    explicit CallbackSink(const Config& config) : callback_(config.on_log) {}
+    void end() {
+        const std::lock_guard lock(mutex_);
+        callback_ = nullptr;
+    }
+
+private:
+    void sink_it_(const spdlog::details::log_msg& message) override {
+        if (!callback_) {
+            return;
+        }
+        using Level = Config::LogLevel;
+        const Level severity = message.level >= spdlog::level::err    ? Level::error
+                               : message.level == spdlog::level::warn ? Level::warning
+                               : message.level == spdlog::level::info ? Level::info
+                                                                      : Level::debug;
+        if (dynamic_cast<JsonFormatter*>(formatter_.get()) == nullptr) {
+            return callback_(severity, protocol::printable({message.payload.data(), message.payload.size()}));
+        }
+        spdlog::memory_buf_t line;
+        formatter_->format(message, line);
+        callback_(severity, {line.data(), line.size() - 1});
+    }
+    void flush_() override {}
+
+    decltype(Config::on_log) callback_;
+};
+
 spdlog::level::level_enum level_of(control::LogLevel level) {
     switch (level) {
         case control::LogLevel::error:
@@ -77,9 +110,9 @@ spdlog::level::level_enum level_of(control::LogLevel level) {
 }
 
 /// DPDK's words: escaped, or, as JSON, by a logger of their own beside ours, which lets through what DPDK does.
-void format_dpdk_log(const spdlog::logger& logger, Config::LogFormat format) {
+void format_dpdk_log(const spdlog::logger& logger, const Config& config) {
     using Level = dataplane::dpdk::DpdkLogLevel;
-    if (format == Config::LogFormat::plain) {
+    if (config.log_format == Config::LogFormat::plain && !config.on_log) {
         return dataplane::dpdk::set_dpdk_log_writer([](Level /*level*/, std::string_view line) {
             std::fputs((protocol::printable(line) + '\n').c_str(), stderr);
         });
@@ -98,7 +131,9 @@ void format_dpdk_log(const spdlog::logger& logger, Config::LogFormat format) {
 }  // namespace
 
 std::shared_ptr<spdlog::logger> make_logger(const Config& config) {
-    auto logger = std::make_shared<spdlog::logger>("bowline", std::make_shared<spdlog::sinks::stderr_sink_mt>());
+    const spdlog::sink_ptr sink = config.on_log ? spdlog::sink_ptr(std::make_shared<CallbackSink>(config))
+                                                : std::make_shared<spdlog::sinks::stderr_sink_mt>();
+    auto logger = std::make_shared<spdlog::logger>("bowline", sink);
     configure_logger(*logger, config);
     return logger;
 }
@@ -110,7 +145,13 @@ void configure_logger(spdlog::logger& logger, const Config& config) {
     } else {
         logger.set_formatter(std::make_unique<PlainFormatter>());
     }
-    format_dpdk_log(logger, config.log_format);
+    format_dpdk_log(logger, config);
+}
+
+void end_log_callback(spdlog::logger& logger) {
+    if (auto* const sink = dynamic_cast<CallbackSink*>(logger.sinks().front().get()); sink != nullptr) {
+        sink->end();
+    }
 }
 
 control::LogSink make_log_sink(std::shared_ptr<spdlog::logger> logger) {

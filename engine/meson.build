@@ -30,16 +30,19 @@ config = declare_dependency(
   include_directories: public_include,
   dependencies: [tomlplusplus])
 
-# Operator reports: a separate library, so that tools and tests can use it without DPDK.
+# Operator reports and the control socket: a separate library, so that tools and tests can use it without DPDK.
 report_lib = static_library('bowline-report',
   files(
     'counter_reference.cpp',
     'json_line.cpp',
+    'operate/ctl_call.cpp',
+    'operate/ctl_server.cpp',
+    'operate/ctl_socket.cpp',
     'report_json.cpp',
     'stall.cpp',
   ),
   include_directories: public_include,
-  dependencies: [dataplane_dep, fmt, json],
+  dependencies: [dataplane_dep, fmt, json, threads],
   cpp_args: engine_args + isa_args,
   implicit_include_directories: false)
 
@@ -53,6 +56,7 @@ engine_lib = static_library('bowline-engine',
     'c/figures.cpp',
     'c/group.cpp',
     'c/peer.cpp',
+    'c/request.cpp',
     'c/status.cpp',
     'capture_switch.cpp',
     'control_thread.cpp',
@@ -66,31 +70,39 @@ engine_lib = static_library('bowline-engine',
     'etcd/session.cpp',
     'group.cpp',
     'log.cpp',
+    'names.cpp',
+    'operate/capture_desk.cpp',
+    'operate/ctl_desk.cpp',
+    'operate/metric_families.cpp',
+    'operate/metrics.cpp',
+    'operate/services.cpp',
     'ownership.cpp',
     'parker.cpp',
     'records.cpp',
     'reload.cpp',
+    'sender.cpp',
     'snapshot_taker.cpp',
     'start.cpp',
     'state.cpp',
     'telemetry.cpp',
+    'waiter.cpp',
   ),
   link_with: report_lib,
   include_directories: public_include,
-  dependencies: [json, dataplane_dep, dpdk_port_dep, control_dep, config, crypto, curl, spdlog, tbb, threads],
+  dependencies: [json, dataplane_dep, dpdk_port_dep, control_dep, config, crypto, curl, prometheus, spdlog, tbb, threads],
   cpp_args: engine_args + isa_args + ['-DBOWLINE_VERSION="' + meson.project_version() + '"'],
   implicit_include_directories: false)
 engine_dep = declare_dependency(
   link_with: engine_lib,
   include_directories: public_include,
-  dependencies: [dataplane_dep, dpdk_port_dep, control_dep, config, crypto, curl, spdlog, tbb, threads])
+  dependencies: [dataplane_dep, dpdk_port_dep, control_dep, config, crypto, curl, prometheus, spdlog, tbb, threads])
 
 # The shared library: all layers in one file, exporting only the public functions. Bump the ABI version when programs
 # linked against an older library would no longer run.
 soversion = '1'
 library_map = meson.current_source_dir() / 'bowline.map'
 library_parts = [engine_lib, report_lib, config_lib, system_lib, control_lib, bowline_dpdk_lib, dataplane_lib, protocol_lib]
-library_deps = [dpdk, dpdk_drivers, fmt, crypto, curl, spdlog, tbb, threads]
+library_deps = [dpdk, dpdk_drivers, fmt, crypto, curl, prometheus, spdlog, tbb, threads]
 shared_lib = shared_library('bowline', 'abi_v1.cpp',
   include_directories: public_include,
   cpp_args: isa_args,

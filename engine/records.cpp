@@ -36,6 +36,17 @@ void write_field(SignalText& text, const dataplane::LogField& field, std::uint64
     }
 }
 
+/// `json_node`: nullptr for plain text, which begins with `prefix`.
+void begin_dump_line(SignalText& text, const char* json_node, const char* prefix) {
+    if (json_node == nullptr) {
+        text.add(prefix);
+        return;
+    }
+    // No `time`: the calendar functions are not async-signal-safe.
+    text.add(R"({"time_ns":)").add_number(static_cast<std::uint64_t>(wall_now_ns()));
+    text.add(R"(,"level":"error","source":"crash","node":")").add_escaped(json_node).add(R"(","message":")");
+}
+
 }  // namespace
 
 std::int64_t Records::wall_offset_ns() const { return wall_now_ns() - clock_.now().ns(); }
@@ -121,16 +132,24 @@ std::uint64_t Records::stalls() const {
 
 void Records::dump(int fd) const noexcept {
     const std::int64_t now_ns = clock_.now().ns();
+    const char* const json_node = json_node_;
+    const char* const line_end = json_node != nullptr ? "\"}\n" : "\n";
     for (std::size_t worker = 0; worker < recorders_.size(); ++worker) {
         const EventLog& log = recorders_[worker]->log();
         const std::uint64_t end = log.written();
-        SignalText(fd).add("bowline: the latest events of worker ").add_number(worker).add(":\n");
+        {
+            SignalText text(fd);
+            begin_dump_line(text, json_node, "bowline: ");
+            text.add("the latest events of worker ").add_number(worker).add(":").add(line_end);
+        }
         log.read(end - std::min(end, kDumped), [&](std::uint64_t, const LogRecord& record) {
             const dataplane::LogName& name = dataplane::name_of(record.kind);
             SignalText text(fd);
-            text.add("  -").add_seconds(now_ns - record.time_ns).add("s ");
+            begin_dump_line(text, json_node, "  ");
+            text.add("-").add_seconds(now_ns - record.time_ns).add("s ");
             if (record.peer < roster_.size()) {
-                text.add(roster_.name(record.peer).c_str()).add(" ");
+                const char* const peer = roster_.name(record.peer).c_str();
+                (json_node != nullptr ? text.add_escaped(peer) : text.add(peer)).add(" ");
             }
             text.add(name.name);
             write_field(text, name.first, record.first);
@@ -138,7 +157,7 @@ void Records::dump(int fd) const noexcept {
             if (record.times > 1) {
                 text.add(" times=").add_number(record.times);
             }
-            text.add("\n");
+            text.add(line_end);
         });
     }
 }

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <deque>
 #include <memory>
@@ -60,8 +61,12 @@ public:
     /// Time since the Unix epoch minus the engine's time, at present. For display only.
     [[nodiscard]] std::int64_t wall_offset_ns() const;
 
-    /// Writes the latest events to `fd` as text. Async-signal-safe.
+    /// Writes the latest events to `fd`. Async-signal-safe.
     void dump(int fd) const noexcept;
+    /// Makes dump() follow `log_format`. `config` must outlive this object.
+    void format_dump(const Config& config) {
+        json_node_ = config.log_format == Config::LogFormat::json ? config.name.c_str() : nullptr;
+    }
 
 private:
     void add_membership(std::span<const std::uint64_t> after, EventPage& page) const;
@@ -69,7 +74,8 @@ private:
     const Roster& roster_;
     const Recorders& recorders_;
     Clock clock_;
-    mutable std::mutex mutex_;  ///< guards the members below
+    std::atomic<const char*> json_node_{nullptr};  ///< nullptr: plain text
+    mutable std::mutex mutex_;                     ///< guards the members below
     std::deque<LoggedEvent> membership_;
     std::uint64_t membership_count_ = 0;
 };

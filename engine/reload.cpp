@@ -132,6 +132,7 @@ Result<std::vector<ConfigChange>> Engine::reload(const Config& wanted) {
     engine.config.log_level = merged.log_level;
     engine.config.log_format = merged.log_format;
     engine::configure_logger(*engine.logger, engine.config);
+    engine.records->format_dump(engine.config);
     return differences;
 }
 

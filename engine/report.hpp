@@ -37,6 +37,7 @@ struct Report {
     std::string address;
     std::uint64_t incarnation = 0;
     bool external_views = false;
+    bool worker_answers = true;  ///< false: its statistics were read without its help
     std::uint64_t view_id = 0;
     std::vector<PeerReport> peers;  ///< the configured peers, in order
     std::vector<MemberStatus> members;

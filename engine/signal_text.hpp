@@ -28,6 +28,13 @@ public:
     SignalText& operator=(const SignalText&) = delete;
 
     SignalText& add(const char* text) { return add(text, std::strlen(text)); }
+    /// Printable text, for the inside of a JSON string.
+    SignalText& add_escaped(const char* text) {
+        for (; *text != '\0'; ++text) {
+            add(*text == '"' || *text == '\\' ? "\\" : "").add(text, 1);
+        }
+        return *this;
+    }
     SignalText& add_number(std::uint64_t value) { return add_digits(value, 10, 1); }
     SignalText& add_hex(std::uint64_t value) { return add_digits(value, 16, 16); }
     /// Microsecond precision.
@@ -54,7 +61,7 @@ private:
     }
 
     int fd_;
-    std::array<char, 512> text_{};
+    std::array<char, 768> text_{};
     std::size_t size_ = 0;
 };
 

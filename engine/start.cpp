@@ -227,17 +227,12 @@ void make_dedicated_workers(EngineState& state, const dataplane::WorkerConfig& c
     }
 }
 
-dataplane::Peer& peer_of(EngineState& state, dataplane::PeerIndex peer) {
-    return state.workers.empty() ? state.worker->peer(peer)
-                                 : state.workers[state.spread.owner(peer)]->worker().peer(peer);
-}
-
 /// Creates the owner's end of the rings to and from the workers.
 void make_conversation(EngineState& state) {
     state.conversation = std::make_unique<detail::Conversation>(state.lines(), state.peers, EngineState::kBatchMost);
     for (const std::unique_ptr<PeerState>& peer : state.peers) {
         peer->conversation = state.conversation.get();
-        peer_of(state, peer->index).application = &state.conversation->bells;
+        state.workers_peer(peer->index).application = &state.conversation->bells;
     }
 }
 
@@ -253,7 +248,9 @@ Error escaped(const Error& error) { return {error.kind, protocol::printable(erro
 
 }  // namespace
 
-Result<Engine> Engine::start(const Config& config) {
+Result<Engine> Engine::start(const Config& config) { return engine::start_engine(config, {}); }
+
+Result<Engine> engine::start_engine(const Config& config, const Serving& serving) {
     if (Result<void> valid = config.validate(); !valid) {
         return valid.error();
     }
@@ -275,6 +272,11 @@ Result<Engine> Engine::start(const Config& config) {
                      "second node in a process of its own"};
     }
     const std::shared_ptr<spdlog::logger> logger = engine::make_logger(config);
+    state->logger = logger;
+    state->services = std::make_unique<Services>(*state, serving);
+    if (Result<void> listening = state->services->listen(); !listening) {
+        return listening.error();
+    }
     if (Result<void> cpus = check_cpus(config, *logger); !cpus) {
         return cpus.error();
     }
@@ -289,7 +291,6 @@ Result<Engine> Engine::start(const Config& config) {
         return sizing.error();
     }
     state->sizing = *sizing;
-    state->logger = logger;
     if (state->sizing.warning.has_value()) {
         logger->warn(*state->sizing.warning);
     }
@@ -307,6 +308,7 @@ Result<Engine> Engine::start(const Config& config) {
     state->fork_guard.emplace(*spec);
     dataplane::dpdk::DeviceOptions options;
     options.mtu = sized.mtu;
+    options.rx_interrupts = config.rx_interrupts == Config::RxInterrupts::on;
     options.queue_pairs = config.workers;
     options.pool_packets = state->sizing.shares.pool_pkts;
     Result<std::unique_ptr<dataplane::dpdk::Device>> device = dataplane::dpdk::Device::open(*spec, options);
@@ -354,7 +356,7 @@ Result<Engine> Engine::start(const Config& config) {
         peer->thread.store(state->owner, std::memory_order_relaxed);
         peer->index = i;
         state->peers.push_back(std::move(peer));
-        const dataplane::LargeBuffers& buffers = peer_of(*state, i).buffers;
+        const dataplane::LargeBuffers& buffers = state->workers_peer(i).buffers;
         if (buffers.assembly.bytes().size() != config.message_max ||
             buffers.outgoing.bytes().size() != config.message_max) {
             return no_address_space(config);
@@ -363,6 +365,7 @@ Result<Engine> Engine::start(const Config& config) {
     make_controller(*state, wconfig, incarnation, engine::make_log_sink(logger));
     state->figures = std::make_unique<dataplane::WorkerSnapshot>(state->peers.size());
     state->records = std::make_unique<engine::Records>(state->roster, state->recorders, state->clock);
+    state->records->format_dump(state->config);
     state->crash_dump = std::make_unique<engine::CrashDump>(*state->records);
     state->watchdog = std::make_unique<engine::ProgressWatchdog>(state->activity);
     state->control = std::make_unique<engine::ControlThread>(
@@ -393,6 +396,7 @@ Result<Engine> Engine::start(const Config& config) {
             state->workers[i]->start(*state->control, cpus[i], protocol::Duration::ns(config.idle_sleep_ns));
         }
     } else {
+        state->control->serve_inline(*state->alarm, [raw = state.get()] { return raw->peek_report(); });
         state->worker_thread = std::make_unique<dataplane::dpdk::WorkerThread>();
     }
     if (Result<void> checked = engine::start_control_and_check_address(*state); !checked) {
@@ -401,7 +405,10 @@ Result<Engine> Engine::start(const Config& config) {
     if (Result<void> joined = uses_etcd ? state->discovery->join() : Result<void>(); !joined) {
         return joined.error();
     }
-    return Engine(std::move(state));
+    if (Result<void> served = state->services->serve(); !served) {
+        return served.error();
+    }
+    return detail::Access::handle(std::move(state));
 }
 
 }  // namespace bowline

@@ -4,6 +4,7 @@
 
 #include "dataplane/counter_names.hpp"
 #include "engine/capture_switch.hpp"
+#include "engine/log.hpp"
 
 namespace bowline::detail {
 
@@ -53,6 +54,51 @@ EngineState::~EngineState() { tear_down(); }
     }
     worker->end_turn(now, !idle_turn);
     control->worker_turned(*links.front());
+}
+
+std::span<const Item> EngineState::begin_full_poll(std::size_t limit) {
+    if (!on_owner_thread()) {
+        return {};
+    }
+    if (waiter != nullptr) {
+        waiter->before_poll();
+    }
+    if (stop <= Stop::draining) {
+        senders.feed();
+    }
+    const std::span<const Item> items = begin_poll(limit);
+    senders.follow(items);
+    return items;
+}
+
+void EngineState::end_full_poll() {
+    if (!on_owner_thread()) {
+        return;
+    }
+    end_poll();
+    if (waiter != nullptr) {
+        waiter->after_poll();
+    }
+}
+
+Result<void> EngineState::check_running() const {
+    if (!on_owner_thread()) {
+        return not_owner_error("engine");
+    }
+    return stop == Stop::running ? Result<void>() : Error{Error::Kind::misuse, "the engine is stopping or has stopped"};
+}
+
+Result<void> EngineState::make_waiter() {
+    if (Result<void> usable = check_running(); !usable || waiter != nullptr) {
+        return usable;
+    }
+    auto made = std::make_unique<Waiter>(*this, conversation.get(), alarm);
+    const Result<void> opened = made->open();
+    if (opened) {
+        waiter = std::move(made);
+        plain_poller.store(nullptr, std::memory_order_relaxed);
+    }
+    return opened;
 }
 
 bool EngineState::take_hold() {
@@ -135,8 +181,11 @@ void EngineState::step_stop() {
         case Stop::done:
             break;
         case Stop::draining:
-            if (drained() || late) {
+            if ((senders.drained() && drained()) || late) {
                 // Nothing is admitted after this, so the state reported to the peers is final.
+                if (is_dedicated()) {
+                    conversation->application.begin_stop();
+                }
                 control->begin_stop();
                 stop = Stop::saying_farewell;
                 stop_deadline = time + protocol::Duration::ms(200);
@@ -160,6 +209,7 @@ void EngineState::step_stop() {
 
 void EngineState::tear_down() {
     stop = Stop::done;
+    sends_detour = true;
     if (!slot.is_ours()) {
         return;  // already done; process-wide state may now belong to the next engine
     }
@@ -171,6 +221,14 @@ void EngineState::tear_down() {
     }
     if (discovery != nullptr) {
         discovery->session().stop();
+    }
+    services.reset();
+    senders.end();
+    if (waiter != nullptr) {
+        waiter->close();
+    }
+    if (logger != nullptr) {
+        engine::end_log_callback(*logger);
     }
     has_ended.store(true, std::memory_order_release);
     if (open_groups.load(std::memory_order_acquire) != 0) {
@@ -271,6 +329,16 @@ std::vector<Counter> EngineState::counters_with(const dataplane::WorkerSnapshot&
         counters.push_back({queue + "_hand_over_refused", steering.refused.load(std::memory_order_relaxed)});
     }
     return counters;
+}
+
+/// Reads the worker's memory as a monitor of shared memory would. It follows no pointer that the worker changes, so if
+/// the application resumes meanwhile, the worst outcome is figures from two different turns.
+engine::Report EngineState::peek_report() const {
+    dataplane::WorkerSnapshot seen(peers.size());
+    copy_figures(seen);
+    engine::Report report = make_report(&seen);
+    report.worker_answers = false;
+    return report;
 }
 
 /// On the control thread.

@@ -28,11 +28,14 @@
 #include "engine/discovery.hpp"
 #include "engine/engine_slot.hpp"
 #include "engine/group.hpp"
+#include "engine/operate/services.hpp"
 #include "engine/progress_watchdog.hpp"
 #include "engine/records.hpp"
 #include "engine/report.hpp"
 #include "engine/roster.hpp"
+#include "engine/sender.hpp"
 #include "engine/sizing.hpp"
+#include "engine/waiter.hpp"
 
 namespace spdlog {
 class logger;
@@ -66,6 +69,9 @@ struct EngineState {
     engine::Sizing sizing;
     engine::Clock clock;
     const void* owner = thread_token();
+    /// The owner until it waits or opens a Sender, then nullptr. So a poll's thread check also tests for those.
+    std::atomic<const void*> plain_poller{owner};
+    const std::shared_ptr<engine::Alarm> alarm = std::make_shared<engine::Alarm>();  ///< the owner's; any thread
     engine::EngineSlot slot;
     std::optional<dataplane::dpdk::ForkGuard> fork_guard;
     std::unique_ptr<dataplane::dpdk::Device> device;
@@ -99,12 +105,20 @@ struct EngineState {
 
     std::unique_ptr<Conversation> conversation;  ///< dedicated mode: the owner's conversation
 
+    std::unique_ptr<engine::Services> services;
+    std::unique_ptr<Waiter> waiter;  ///< the owner's, once it has waited
+    Senders senders;
+    /// The one test that a send makes: the engine is stopping, or the inline owner's descriptor must become readable.
+    std::atomic<bool> sends_detour{false};
+
     // stopping
     enum class Stop : std::uint8_t { running, draining, saying_farewell, reporting, done };
     std::atomic<Stop> stop{Stop::running};
     protocol::Time stop_deadline;
     std::atomic<bool> has_ended{false};  ///< all engine threads have exited
     std::atomic<std::size_t> open_groups{0};
+    std::atomic<bool> heeds_stop{false};  ///< the program checks Engine::stop_requested()
+    std::atomic<bool> stop_asked{false};
 
     /// Any thread: counts one more held message. Returns false at the limit.
     [[nodiscard]] bool take_hold();
@@ -120,6 +134,19 @@ struct EngineState {
     [[nodiscard]] bool drained();
     std::span<const Item> begin_poll(std::size_t limit);
     void end_poll();
+    /// The same for any thread but `plain_poller`.
+    std::span<const Item> begin_full_poll(std::size_t limit);
+    void end_full_poll();
+    /// Fails on another thread than the owner, and once the engine is stopping.
+    [[nodiscard]] Result<void> check_running() const;
+    /// Creates `waiter` if there is none.
+    Result<void> make_waiter();
+    /// While workers run, other threads may touch only what they share.
+    [[nodiscard]] dataplane::Peer& workers_peer(dataplane::PeerIndex peer) const {
+        return workers.empty() ? worker->peer(peer) : workers[spread.owner(peer)]->worker().peer(peer);
+    }
+    /// Control thread, inline mode: a report without the worker's help.
+    [[nodiscard]] engine::Report peek_report() const;
     /// Queues a request for the control thread; see ControlInbox.
     Result<void> post(engine::ControlRequest request);
     [[nodiscard]] engine::Report make_report(const dataplane::WorkerSnapshot* figures) const;
@@ -135,11 +162,15 @@ private:
 
 /// Gives the C API access to the state behind the C++ handles.
 struct Access {
+    static Engine handle(std::shared_ptr<EngineState> state) { return Engine(std::move(state)); }
     static Peer handle(PeerState& state) { return Peer(&state); }
     static const PeerState& state(const Peer& peer) { return *peer.state_; }
     static const EngineState& state(const Engine& engine) { return *engine.state_; }
     static const Group& state(const PeerGroup& group) { return *group.group_; }
 };
+
+/// Peer::send() for a message that a Sender has accepted, which a stopping engine still takes.
+SendResult offer_queued(PeerState& peer, std::span<const std::byte> bytes);
 
 /// Converts a validated peer configuration for the control thread.
 control::PeerSpec peer_spec(const PeerConfig& peer);

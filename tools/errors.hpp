@@ -1,15 +1,10 @@
 #pragma once
 
-#include <string>
-#include <utility>
-
-#include "bowline/result.hpp"
+#include "engine/errors.hpp"
 
 namespace bowline::tools {
 
-/// Something failed while the command ran.
-inline Error system_error(std::string message) { return {Error::Kind::system, std::move(message)}; }
-/// The user has to change the command line or the configuration.
-inline Error usage_error(std::string message) { return {Error::Kind::configuration, std::move(message)}; }
+using engine::system_error;
+using engine::usage_error;
 
 }  // namespace bowline::tools

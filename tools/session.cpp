@@ -9,9 +9,9 @@
 #include "engine/admin.hpp"
 #include "engine/config/keys.hpp"
 #include "engine/crash_dump.hpp"
+#include "engine/operate/serving.hpp"
 #include "protocol/settings_text.hpp"
 #include "tools/cpu.hpp"
-#include "tools/operate/ctl_desk.hpp"
 
 namespace bowline::tools {
 
@@ -53,27 +53,13 @@ Result<Session> start(const CommonOptions& options, Config config, CtlSocket soc
         }
     }
     engine::dump_on_fatal_signals();
-    // Open the socket first, to fail fast if this node is already running.
-    Result<std::unique_ptr<CtlServer>> control = open_control(config, socket == CtlSocket::by_default);
-    if (!control) {
-        return control.error();
-    }
-    Result<Engine> engine = Engine::start(config);
+    // Start before pinning this thread: new threads inherit its affinity.
+    Result<Engine> engine = engine::start_engine(
+        config, {.auto_listens = socket == CtlSocket::by_default, .must_listen = true, .on_stop = request_stop});
     if (!engine) {
         return engine.error();
     }
-    // Start before pinning this thread: new threads inherit its affinity.
-    if (*control != nullptr) {
-        serve_control(**control, engine::admin_of(*engine));
-    }
-    Session session{std::move(config), *std::move(engine), *std::move(control), nullptr};
-    if (session.config.metrics != "none") {
-        auto metrics = MetricsEndpoint::open(session.config.metrics, engine::admin_of(session.engine));
-        if (!metrics) {
-            return metrics.error();
-        }
-        session.metrics = *std::move(metrics);
-    }
+    Session session{std::move(config), *std::move(engine)};
     if (options.cpu) {
         if (Result<void> pinned = pin_this_thread(*options.cpu); !pinned) {
             return pinned.error();

@@ -14,8 +14,6 @@
 #include "bowline/result.hpp"
 #include "tools/errors.hpp"
 #include "tools/idle.hpp"
-#include "tools/operate/ctl_server.hpp"
-#include "tools/operate/metrics.hpp"
 #include "tools/options.hpp"
 #include "tools/peer_watch.hpp"
 #include "tools/stop_flag.hpp"
@@ -26,9 +24,7 @@ namespace bowline::tools {
 struct Session {
     Config config;
     Engine engine;
-    std::unique_ptr<CtlServer> control;        ///< `bowline ctl`; may be null. Destroyed before the engine
-    std::unique_ptr<MetricsEndpoint> metrics;  ///< Prometheus; may be null. Destroyed before the engine
-    Peer peer = {};                            ///< for a subcommand that works with one peer
+    Peer peer = {};  ///< for a subcommand that works with one peer
 };
 
 /// Whether `control_socket = auto` opens a socket.

@@ -26,6 +26,7 @@ struct DeviceOptions {
     std::uint32_t pool_packets = 16384;  ///< total for all queue pairs; the rings' packets are extra
     bool checksum_offload = true;        ///< if the device supports it
     bool promiscuous = false;            ///< for addresses not configured on the device
+    bool rx_interrupts = false;          ///< network cards only
 };
 
 /// The properties of an opened device.
@@ -84,7 +85,14 @@ public:
         state_.compare_exchange_strong(was, State::asked, std::memory_order_acq_rel);
     }
     [[nodiscard]] bool aside() const { return state_.load(std::memory_order_acquire) == State::aside; }
-    void reopen() { state_.store(State::open, std::memory_order_release); }
+    void reopen() {
+        openings.fetch_add(1, std::memory_order_relaxed);
+        state_.store(State::open, std::memory_order_release);
+    }
+
+    // For RxWake.
+    std::atomic<std::uint32_t> openings{0};  ///< each may come with new rings and descriptors
+    std::atomic<int> packet_socket{-1};      ///< of an af_packet port with one queue
 
 private:
     enum class State : std::uint8_t { open, asked, aside };

@@ -184,6 +184,10 @@ Result<void> DriverPort::try_open() {
     }
     if (interface) {
         interface->attach();
+        if (done && spec.kind == DeviceKind::af_packet && interface->descriptors().size() == 1) {
+            gates.front()->packet_socket = interface->descriptors().front();
+            ++gates.front()->openings;  // the gate has opened already
+        }
     }
     if (!done) {
         // After such a failure the driver writes to the UMEM record that it has just freed, and DPDK relies on free
@@ -196,6 +200,9 @@ Result<void> DriverPort::try_open() {
 }
 
 void DriverPort::close() {
+    if (!gates.empty()) {
+        gates.front()->packet_socket = -1;
+    }
     if (std::exchange(have_port, false)) {
         std::vector<XdpLeftovers> sockets;
         if (spec.kind == DeviceKind::af_xdp) {
@@ -421,6 +428,7 @@ Result<void> DriverPort::configure() {
     rte_eth_conf conf{};
     conf.rxmode.mtu = software_device(spec.kind) ? 0 : options.mtu;
     conf.rxmode.mq_mode = RTE_ETH_MQ_RX_NONE;
+    conf.intr_conf.rxq = options.rx_interrupts && spec.on_pci() ? 1U : 0U;
     if (info.rx_checksum_offload) {
         conf.rxmode.offloads |= RTE_ETH_RX_OFFLOAD_IPV4_CKSUM | RTE_ETH_RX_OFFLOAD_UDP_CKSUM;
     }

@@ -92,6 +92,22 @@ bowline_status bowline_config_get(const bowline_config* config, const char* key,
     });
 }
 
+bowline_status bowline_config_set_log(bowline_config* config, bowline_on_log on_log, void* context) {
+    static_assert(BOWLINE_LOG_DEBUG == static_cast<int>(Config::LogLevel::debug));
+    if (config == nullptr) {
+        return fail_null("config");
+    }
+    return guarded([&] {
+        config->config.on_log = nullptr;
+        if (on_log != nullptr) {
+            config->config.on_log = [on_log, context](Config::LogLevel level, std::string_view line) {
+                on_log(context, static_cast<bowline_log_level>(level), std::string(line).c_str());
+            };
+        }
+        return BOWLINE_OK;
+    });
+}
+
 bowline_status bowline_config_validate(const bowline_config* config) {
     if (config == nullptr) {
         return fail_null("config");

@@ -10,6 +10,7 @@ using bowline::Engine;
 using bowline::Peer;
 using bowline::Result;
 using bowline::c_abi::Adapter;
+using bowline::c_abi::check_current;
 using bowline::c_abi::check_handler;
 using bowline::c_abi::check_nothing_held;
 using bowline::c_abi::check_outside_handler;
@@ -19,6 +20,8 @@ using bowline::c_abi::fail;
 using bowline::c_abi::fail_null;
 using bowline::c_abi::guarded;
 using bowline::c_abi::handle_of;
+using bowline::c_abi::poller_of;
+using bowline::c_abi::store_int;
 using bowline::detail::Access;
 
 namespace {
@@ -33,21 +36,6 @@ bowline_status check_may_end(const bowline_engine& engine) {
                     std::to_string(groups) + " groups are open: their threads must close them before the engine stops");
     }
     return check_nothing_held(engine.owner, "the engine");
-}
-
-bowline_poller& poller_of(const bowline_message& message) {
-    // `internal` is const only in the C struct; it points to the poller that delivered the message.
-    return *static_cast<bowline_poller*>(const_cast<void*>(message.internal));
-}
-
-/// Checks that the message's handler is still running. `advice`: what to do there.
-bowline_status check_current(const bowline_message& message, const char* advice) {
-    const bowline::Message* const current = poller_of(message).current;
-    if (current != nullptr && current->bytes().data() == message.data && current->number() == message.number) {
-        return BOWLINE_OK;
-    }
-    return fail(BOWLINE_WRONG_STATE,
-                std::string("this message's handler has returned: ") + advice + " inside the handler");
 }
 
 }  // namespace
@@ -91,6 +79,39 @@ bowline_status bowline_engine_poll(bowline_engine* engine, const bowline_handler
         return status == BOWLINE_OK ? bowline::c_abi::poll_into(*handler, engine->engine, engine->owner, limit, count)
                                     : status;
     });
+}
+
+bowline_status bowline_engine_descriptor(bowline_engine* engine, int* fd) {
+    if (fd == nullptr) {
+        return fail_null("fd");
+    }
+    *fd = -1;
+    if (engine == nullptr) {
+        return fail_null("engine");
+    }
+    return guarded([&] {
+        const bowline_status status = check_running(*engine);
+        return status == BOWLINE_OK ? store_int(engine->engine.descriptor(), fd) : status;
+    });
+}
+
+bowline_status bowline_engine_wait(bowline_engine* engine, int64_t timeout_ns, int* ready) {
+    if (ready != nullptr) {
+        *ready = 0;
+    }
+    if (engine == nullptr) {
+        return fail_null("engine");
+    }
+    return guarded([&] {
+        bowline_status status = check_outside_handler(engine->owner);
+        status = status == BOWLINE_OK ? check_running(*engine) : status;
+        return status == BOWLINE_OK ? store_int(engine->engine.wait(std::chrono::nanoseconds(timeout_ns)), ready)
+                                    : status;
+    });
+}
+
+int bowline_engine_stop_requested(const bowline_engine* engine) {
+    return engine != nullptr && engine->engine.stop_requested() ? 1 : 0;
 }
 
 bowline_status bowline_engine_stop(bowline_engine* engine, const bowline_handler* handler, int64_t linger_ns) {

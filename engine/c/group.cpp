@@ -13,6 +13,7 @@ using bowline::c_abi::fail;
 using bowline::c_abi::fail_null;
 using bowline::c_abi::guarded;
 using bowline::c_abi::handle_of;
+using bowline::c_abi::store_int;
 
 namespace {
 
@@ -68,6 +69,34 @@ bowline_status bowline_group_poll(bowline_group* group, const bowline_handler* h
     return guarded([&] {
         const bowline_status status = check_outside_handler(group->poller);
         return status == BOWLINE_OK ? bowline::c_abi::poll_into(*handler, group->group, group->poller, limit, count)
+                                    : status;
+    });
+}
+
+bowline_status bowline_group_descriptor(bowline_group* group, int* fd) {
+    if (fd == nullptr) {
+        return fail_null("fd");
+    }
+    *fd = -1;
+    if (group == nullptr) {
+        return fail_null("group");
+    }
+    return guarded([&] {
+        const bowline_status status = bowline::c_abi::check_owner(group->poller);
+        return status == BOWLINE_OK ? store_int(group->group.descriptor(), fd) : status;
+    });
+}
+
+bowline_status bowline_group_wait(bowline_group* group, int64_t timeout_ns, int* ready) {
+    if (ready != nullptr) {
+        *ready = 0;
+    }
+    if (group == nullptr) {
+        return fail_null("group");
+    }
+    return guarded([&] {
+        const bowline_status status = check_outside_handler(group->poller);
+        return status == BOWLINE_OK ? store_int(group->group.wait(std::chrono::nanoseconds(timeout_ns)), ready)
                                     : status;
     });
 }

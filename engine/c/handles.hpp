@@ -14,6 +14,7 @@
 
 #include "bowline/bowline.h"
 #include "bowline/bowline.hpp"
+#include "engine/ownership.hpp"
 
 // The state behind the handles of bowline.h, and helpers shared by its functions.
 
@@ -66,6 +67,10 @@ struct bowline_held_message {
     bowline::HeldMessage message;
 };
 
+struct bowline_sender {
+    bowline::Sender sender;
+};
+
 struct bowline_view {
     bowline::View view;
 };
@@ -108,6 +113,70 @@ bowline_status check_outside_handler(const bowline_poller& poller) noexcept;
 /// Like check_owner(), but also fails once the engine has been stopped.
 bowline_status check_running(const bowline_engine& engine) noexcept;
 bowline_status check_running(const bowline_peer& peer) noexcept;
+
+inline bowline_poller& poller_of(const bowline_message& message) {
+    // `internal` is const only in the C struct; it points to the poller that delivered the message.
+    return *static_cast<bowline_poller*>(const_cast<void*>(message.internal));
+}
+
+/// Checks that the message's handler is still running. `advice`: what to do there.
+inline bowline_status check_current(const bowline_message& message, const char* advice) {
+    const Message* const current = poller_of(message).current;
+    if (current != nullptr && current->bytes().data() == message.data && current->number() == message.number) {
+        return BOWLINE_OK;
+    }
+    return fail(BOWLINE_WRONG_STATE,
+                std::string("this message's handler has returned: ") + advice + " inside the handler");
+}
+
+inline bowline_status status_of(SendStatus status) {
+    switch (status) {
+        case SendStatus::accepted:
+            return BOWLINE_OK;
+        case SendStatus::back_pressured:
+            return fail(BOWLINE_BACK_PRESSURED);
+        case SendStatus::excluded:
+            return fail(BOWLINE_EXCLUDED);
+        case SendStatus::closed:
+            return fail(BOWLINE_CLOSED);
+        case SendStatus::too_large:
+            return fail(BOWLINE_TOO_LARGE);
+        case SendStatus::wrong_process:
+            return fail(BOWLINE_WRONG_PROCESS, detail::kInheritedEngine);
+        case SendStatus::wrong_thread:
+            break;
+    }
+    return fail(BOWLINE_WRONG_THREAD);
+}
+
+inline void set_number(std::uint64_t* number, std::uint64_t value) {
+    if (number != nullptr) {
+        *number = value;
+    }
+}
+
+/// Runs `send()`, which returns a SendResult, and ends the peer's claim.
+template <typename Send>
+bowline_status send_through(bowline_peer& peer, std::uint64_t* number, Send&& send) noexcept {
+    if (const bowline_status status = check_owner(peer); status != BOWLINE_OK) {
+        return status;
+    }
+    return guarded([&] {
+        peer.claim.reset();
+        const SendResult sent = send();
+        set_number(number, sent.number);
+        return status_of(sent.status);
+    });
+}
+
+/// Stores a result in `out`, unless that is NULL.
+template <typename T>
+bowline_status store_int(const Result<T>& result, int* out) noexcept {
+    if (result && out != nullptr) {
+        *out = static_cast<int>(*result);
+    }
+    return result ? BOWLINE_OK : fail(result.error());
+}
 
 /// Nothing if one of the names is NULL.
 inline std::optional<std::vector<std::string_view>> read_names(const char* const* names, std::size_t count) {

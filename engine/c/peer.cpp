@@ -1,4 +1,7 @@
+#include <array>
 #include <functional>
+#include <memory_resource>
+#include <vector>
 
 #include "engine/c/handles.hpp"
 #include "engine/state.hpp"
@@ -12,34 +15,10 @@ using bowline::c_abi::check_running;
 using bowline::c_abi::fail;
 using bowline::c_abi::fail_null;
 using bowline::c_abi::guarded;
+using bowline::c_abi::set_number;
+using bowline::c_abi::status_of;
 
 namespace {
-
-bowline_status status_of(SendStatus status) {
-    switch (status) {
-        case SendStatus::accepted:
-            return BOWLINE_OK;
-        case SendStatus::back_pressured:
-            return fail(BOWLINE_BACK_PRESSURED);
-        case SendStatus::excluded:
-            return fail(BOWLINE_EXCLUDED);
-        case SendStatus::closed:
-            return fail(BOWLINE_CLOSED);
-        case SendStatus::too_large:
-            return fail(BOWLINE_TOO_LARGE);
-        case SendStatus::wrong_process:
-            return fail(BOWLINE_WRONG_PROCESS, bowline::detail::kInheritedEngine);
-        case SendStatus::wrong_thread:
-            break;
-    }
-    return fail(BOWLINE_WRONG_THREAD);
-}
-
-void set_number(std::uint64_t* number, std::uint64_t value) {
-    if (number != nullptr) {
-        *number = value;
-    }
-}
 
 template <typename Request>
 bowline_status ask(bowline_peer* peer, Request request) {
@@ -78,6 +57,72 @@ bowline_status bowline_peer_send(bowline_peer* peer, const void* data, size_t le
         return status_of(sent.status);
     });
 }
+
+bowline_status bowline_peer_send_pieces(bowline_peer* peer, const bowline_piece* pieces, size_t count,
+                                        uint64_t* number) {
+    set_number(number, 0);
+    if (peer == nullptr || (pieces == nullptr && count > 0)) {
+        return fail_null(peer == nullptr ? "peer" : "pieces");
+    }
+    const std::span<const bowline_piece> given(pieces, count);
+    if (std::ranges::any_of(given,
+                            [](const bowline_piece& piece) { return piece.data == nullptr && piece.length > 0; })) {
+        return fail_null("a piece's data");
+    }
+    return bowline::c_abi::send_through(*peer, number, [&] {
+        alignas(bowline::Piece) std::array<std::byte, 16 * sizeof(bowline::Piece)> stack;  // more go on the heap
+        std::pmr::monotonic_buffer_resource memory(stack.data(), stack.size());
+        std::pmr::vector<bowline::Piece> views(&memory);
+        views.reserve(count);
+        for (const bowline_piece& piece : given) {
+            views.emplace_back(piece.data, piece.length);
+        }
+        return peer->peer.send_pieces(views);
+    });
+}
+
+bowline_status bowline_peer_open_sender(bowline_peer* peer, size_t queue_bytes, bowline_sender** sender) {
+    if (sender == nullptr) {
+        return fail_null("sender");
+    }
+    *sender = nullptr;
+    return ask(peer, [&](bowline::Peer& to) -> Result<void> {
+        bowline::Engine& engine = peer->engine->engine;
+        Result<bowline::Sender> opened =
+            queue_bytes == 0 ? engine.open_sender(to) : engine.open_sender(to, queue_bytes);
+        if (!opened) {
+            return opened.error();
+        }
+        *sender = new bowline_sender{*std::move(opened)};
+        return {};
+    });
+}
+
+bowline_status bowline_sender_send(bowline_sender* sender, const void* data, size_t length, uint64_t* number) {
+    set_number(number, 0);
+    if (sender == nullptr || (data == nullptr && length > 0)) {
+        return fail_null(sender == nullptr ? "sender" : "data");
+    }
+    const SendResult sent = sender->sender.send({data, length});
+    set_number(number, sent.number);
+    return status_of(sent.status);
+}
+
+bowline_status bowline_sender_take_report(bowline_sender* sender, uint64_t* first, uint64_t* last,
+                                          bowline_certainty* certainty) {
+    if (sender == nullptr || first == nullptr || last == nullptr || certainty == nullptr) {
+        return fail_null(sender == nullptr ? "sender" : "first, last or certainty");
+    }
+    return guarded([&] {
+        const bowline::Sender::Report report = sender->sender.take_report().value_or(bowline::Sender::Report());
+        *first = report.first;
+        *last = report.last;
+        *certainty = static_cast<bowline_certainty>(report.certainty);
+        return BOWLINE_OK;
+    });
+}
+
+void bowline_sender_close(bowline_sender* sender) { delete sender; }
 
 bowline_status bowline_peer_try_claim(bowline_peer* peer, size_t length, void** data) {
     if (data == nullptr) {

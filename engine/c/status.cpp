@@ -160,6 +160,14 @@ const char* bowline_event_kind_text(uint32_t kind) {
     return kind <= BOWLINE_EVENT_VIEW_CHANGED ? to_string(static_cast<Event::Kind>(kind)) : "unknown";
 }
 
+const char* bowline_event_kind_name(uint32_t kind) {
+    return kind <= BOWLINE_EVENT_VIEW_CHANGED ? Event::name_of(static_cast<Event::Kind>(kind)) : "unknown";
+}
+
+const char* bowline_down_name(uint32_t down) {
+    return down <= BOWLINE_DOWN_EXCLUDED ? Event::name_of(static_cast<Event::Down>(down)) : "unknown";
+}
+
 const char* bowline_down_text(uint32_t down) {
     return down <= BOWLINE_DOWN_EXCLUDED ? to_string(static_cast<Event::Down>(down)) : "unknown";
 }

@@ -136,18 +136,20 @@ const std::array kKeys = {
         "stall_after", &Config::stall_after_ns, {kUs, kMinute},
         "A turn of the worker's loop that takes longer is counted (`turn_stalls`) and noted in the event log. With "
         "`mode = inline` a turn is the time between two polls."),
-    text(
-        "control_socket", &Config::control_socket, is_control_socket,
-        "auto, none or the path of a Unix socket, with a '/', 107 bytes at most",
-        "Where `bowline ctl` reaches this process. `auto`: `bowline node` listens at NAME.sock in /run/bowline, or, if "
-        "that cannot be written, in $XDG_RUNTIME_DIR/bowline or /tmp/bowline-UID; other commands do not listen. A "
-        "path: every command that runs an engine listens there. `none`: none does."),
+    text("control_socket", &Config::control_socket, is_control_socket,
+         "auto, none or the path of a Unix socket, with a '/', 107 bytes at most",
+         "Where `bowline ctl` reaches this process. `auto`: `bowline node` and programs listen at NAME.sock in "
+         "/run/bowline, or, if "
+         "that cannot be written, in $XDG_RUNTIME_DIR/bowline or /tmp/bowline-UID; other commands do not listen. A "
+         "path: every engine listens there. `none`: none does."),
+    choice("rx_interrupts", &Config::rx_interrupts, kOffOn,
+           "Whether a network card wakes a program that waits in inline mode. Otherwise it is polled every "
+           "millisecond. Needs vfio-pci and a driver with receive interrupts."),
     choice("telemetry", &Config::telemetry, kOffOn,
            "DPDK's telemetry socket, for `dpdk-telemetry.py -f NAME` (this node's name), with `/bowline/peers` and the "
            "like among its commands."),
     text("metrics", &Config::metrics, is_metrics, "none or an address with a port such as '127.0.0.1:9464'",
-         "Where this process serves metrics to Prometheus, by HTTP at `/metrics`: every command that runs an engine "
-         "can. "
+         "Where this process serves metrics to Prometheus, by HTTP at `/metrics`. "
          "There is no authentication: use an address that only trusted clients can reach."),
     shared(keys::kWindow, &Config::window,
            "Packets in flight to a peer, and slots in its receive ring. Bandwidth times round "

@@ -42,6 +42,8 @@ typedef struct bowline_config bowline_config;
 typedef struct bowline_engine bowline_engine;
 typedef struct bowline_peer bowline_peer;
 typedef struct bowline_group bowline_group;
+typedef struct bowline_sender bowline_sender;
+typedef struct bowline_requests bowline_requests;
 typedef struct bowline_held_message bowline_held_message;
 typedef struct bowline_view bowline_view;
 typedef struct bowline_counters bowline_counters;
@@ -106,6 +108,19 @@ bowline_status bowline_config_get(const bowline_config* config, const char* key,
 /** Checks the configuration as a whole. bowline_engine_start() also does this. */
 bowline_status bowline_config_validate(const bowline_config* config);
 
+typedef enum bowline_log_level {
+    BOWLINE_LOG_ERROR = 0,
+    BOWLINE_LOG_WARNING = 1,
+    BOWLINE_LOG_INFO = 2,
+    BOWLINE_LOG_DEBUG = 3
+} bowline_log_level;
+typedef void (*bowline_on_log)(void* context, bowline_log_level level, const char* line);
+/**
+ * Sends the log to `on_log`, or to standard error if that is NULL. It is called from several threads, one call at a
+ * time, until the engine has stopped. It must return quickly and not call the engine.
+ */
+bowline_status bowline_config_set_log(bowline_config* config, bowline_on_log on_log, void* context);
+
 /* ---- handler arguments ---- */
 
 /** A received message. The struct and its payload are valid until the handler returns. */
@@ -156,6 +171,9 @@ typedef struct bowline_event {
 const char* bowline_event_kind_text(uint32_t kind);
 const char* bowline_down_text(uint32_t down);
 const char* bowline_certainty_text(uint32_t certainty);
+/** The same in the spelling of logs, scenarios and documents, such as "peer_up" and "gave_up". Prefer these. */
+const char* bowline_event_kind_name(uint32_t kind);
+const char* bowline_down_name(uint32_t down);
 
 /**
  * Callbacks for bowline_engine_poll(). If a callback is NULL, its items are discarded. Callbacks may send, claim and
@@ -182,6 +200,19 @@ bowline_status bowline_engine_start(const bowline_config* config, bowline_engine
  * NULL, receives the number delivered.
  */
 bowline_status bowline_engine_poll(bowline_engine* engine, const bowline_handler* handler, size_t limit, size_t* count);
+
+/**
+ * A level-triggered descriptor for an event loop: whenever it is readable, poll. It is valid until the engine is
+ * destroyed; do not read or close it. See Engine::descriptor in engine.hpp.
+ */
+bowline_status bowline_engine_descriptor(bowline_engine* engine, int* fd);
+/**
+ * Sleeps until that descriptor would be readable. `ready`, unless NULL, receives 1, or 0 after the timeout or on a
+ * signal. A negative timeout never expires. BOWLINE_WRONG_STATE inside a handler.
+ */
+bowline_status bowline_engine_wait(bowline_engine* engine, int64_t timeout_ns, int* ready);
+/** 1 once `bowline ctl stop` has asked the program to stop. That is refused until the first call. Any thread. */
+int bowline_engine_stop_requested(const bowline_engine* engine);
 
 /**
  * Graceful shutdown: refuses new messages, waits up to `linger_ns` for accepted ones to be acknowledged and reports
@@ -234,12 +265,28 @@ bowline_status bowline_engine_open_group(bowline_engine* engine, const char* con
                                          bowline_group** group);
 /** Like bowline_engine_poll(), for the group's peers. */
 bowline_status bowline_group_poll(bowline_group* group, const bowline_handler* handler, size_t limit, size_t* count);
+/** Like bowline_engine_descriptor() and bowline_engine_wait(). */
+bowline_status bowline_group_descriptor(bowline_group* group, int* fd);
+bowline_status bowline_group_wait(bowline_group* group, int64_t timeout_ns, int* ready);
 /**
  * Returns the peers to the owner, with any items not yet polled, and frees the group. Call it on the polling thread.
  * Returns BOWLINE_WRONG_STATE inside a handler or while messages are held. An engine cannot be stopped or destroyed
  * until all its groups are closed.
  */
 bowline_status bowline_group_close(bowline_group* group);
+
+/**
+ * Opens a queue through which any one thread at a time sends to `peer`. `queue_bytes`: a power of two from 4 KiB to 1
+ * GiB, or 0 for 1 MiB; a message may fill a quarter. The sender may outlive the engine. See sender.hpp.
+ */
+bowline_status bowline_peer_open_sender(bowline_peer* peer, size_t queue_bytes, bowline_sender** sender);
+/** Like bowline_peer_send(). The numbers are this sender's own. */
+bowline_status bowline_sender_send(bowline_sender* sender, const void* data, size_t length, uint64_t* number);
+/** Takes the next range of this sender's messages that were given up. `*first` is 0 if there is none. */
+bowline_status bowline_sender_take_report(bowline_sender* sender, uint64_t* first, uint64_t* last,
+                                          bowline_certainty* certainty);
+/** Frees the sender. Queued messages are still sent. */
+void bowline_sender_close(bowline_sender* sender);
 
 /* ---- peers ---- */
 
@@ -253,6 +300,15 @@ const char* bowline_peer_name(const bowline_peer* peer);
  * or 0 if the message is refused.
  */
 bowline_status bowline_peer_send(bowline_peer* peer, const void* data, size_t length, uint64_t* number);
+
+/** Part of a message. It never grows, so it has no `size`. */
+typedef struct bowline_piece {
+    const void* data;
+    size_t length;
+} bowline_piece;
+/** Like bowline_peer_send(), with the `count` pieces as one message. */
+bowline_status bowline_peer_send_pieces(bowline_peer* peer, const bowline_piece* pieces, size_t count,
+                                        uint64_t* number);
 
 /**
  * Claims `length` bytes in the outgoing packet, to be filled in place and committed. Fails like send, and then sets
@@ -320,6 +376,41 @@ const void* bowline_held_message_data(const bowline_held_message* held);
 size_t bowline_held_message_length(const bowline_held_message* held);
 uint64_t bowline_held_message_number(const bowline_held_message* held);
 bowline_peer* bowline_held_message_peer(const bowline_held_message* held);
+
+/* ---- request and reply; see request.hpp ---- */
+
+/** How a request has ended. Unless it is undelivered, the peer may have acted on it. */
+typedef enum bowline_outcome {
+    BOWLINE_REQUEST_ANSWERED = 0,
+    BOWLINE_REQUEST_TIMED_OUT = 1,
+    BOWLINE_REQUEST_CANCELLED = 2,
+    BOWLINE_REQUEST_PEER_DOWN = 3,
+    BOWLINE_REQUEST_UNDELIVERED = 4
+} bowline_outcome;
+/** Called once for each accepted request. `data` is valid until it returns. It may send and cancel, but not destroy. */
+typedef void (*bowline_on_reply)(void* context, bowline_outcome outcome, const void* data, size_t length);
+
+/** Creates a table for up to `open_max` open requests, for use on the peers' thread. */
+bowline_status bowline_requests_create(size_t open_max, bowline_requests** requests);
+/** Drops open requests without a callback. */
+void bowline_requests_destroy(bowline_requests* requests);
+/** Like bowline_peer_send(). `id`, unless NULL, receives the request's id. A negative timeout never expires. */
+bowline_status bowline_requests_send(bowline_requests* requests, bowline_peer* peer, const void* data, size_t length,
+                                     int64_t timeout_ns, bowline_on_reply on_reply, void* context, uint64_t* id);
+/** BOWLINE_WRONG_STATE if the request has ended already. */
+bowline_status bowline_requests_cancel(bowline_requests* requests, uint64_t id);
+/** Call these two from your handler. `is_reply`, unless NULL, receives 1 or 0. */
+bowline_status bowline_requests_on_message(bowline_requests* requests, const bowline_message* message, int* is_reply);
+bowline_status bowline_requests_on_event(bowline_requests* requests, const bowline_event* event);
+/** Call after each poll: ends the requests whose deadline has passed. */
+bowline_status bowline_requests_expire(bowline_requests* requests);
+/** Nanoseconds until the next deadline, for bowline_engine_wait(); negative if there is none. */
+int64_t bowline_requests_time_left(const bowline_requests* requests);
+
+/** In a server's handler: reads a request. `*id` is 0 if the message is none. */
+bowline_status bowline_message_request(const bowline_message* message, uint64_t* id, bowline_piece* body);
+/** Answers the peer's request `id`, at once or later. May be refused like any send. */
+bowline_status bowline_peer_reply(bowline_peer* peer, uint64_t id, const void* data, size_t length);
 
 /* ---- views ---- */
 

@@ -5,3 +5,4 @@
 #include "bowline/engine.hpp"      // IWYU pragma: export
 #include "bowline/peer_group.hpp"  // IWYU pragma: export
 #include "bowline/result.hpp"      // IWYU pragma: export
+#include "bowline/sender.hpp"      // IWYU pragma: export

@@ -1,6 +1,8 @@
 #pragma once
 
+#include <chrono>
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -11,9 +13,9 @@ namespace bowline {
 
 /// A manually configured peer.
 struct PeerConfig {
-    std::string name;     ///< 1..63 printable characters, no spaces
-    std::string address;  ///< A.B.C.D
-    std::string mac;      ///< aa:bb:cc:dd:ee:ff, or empty to resolve by ARP
+    std::string name = {};     ///< 1..63 printable characters, no spaces
+    std::string address = {};  ///< A.B.C.D
+    std::string mac = {};      ///< aa:bb:cc:dd:ee:ff, or empty to resolve by ARP
 };
 
 /// An engine's configuration. A plain value; `docs/CONFIGURATION.md` explains every key.
@@ -39,6 +41,9 @@ struct [[gnu::abi_tag("v2")]] Config {
         plain,  ///< `bowline: warning: …`
         json,   ///< one JSON object per line
     };
+    enum class LogLevel { error, warning, info, debug };
+    /// Whether a network card wakes a thread that waits in inline mode.
+    enum class RxInterrupts { off, on };
     /// DPDK's telemetry socket, which serves the `/bowline/...` commands.
     enum class Telemetry { off, on };
     /// How view membership is decided.
@@ -62,20 +67,20 @@ struct [[gnu::abi_tag("v2")]] Config {
         swift,  ///< adapts to keep the delay at a target: for shared networks
     };
 
-    std::string name;
-    std::string device;
-    std::string address;        ///< A.B.C.D/N
-    std::string gateway;        ///< A.B.C.D, or empty
+    std::string name = {};
+    std::string device = {};
+    std::string address = {};   ///< A.B.C.D/N
+    std::string gateway = {};   ///< A.B.C.D, or empty
     std::uint16_t port = 7727;  ///< UDP
     std::uint32_t mtu = 1500;   ///< maximum IP packet size in bytes; 0: "auto", what the device takes
     std::uint16_t vlan = 0;     ///< 802.1Q id, 0: none
-    std::vector<PeerConfig> peers;
+    std::vector<PeerConfig> peers = {};
     std::uint16_t peers_max = 0;  ///< peer capacity, including peers added later; 0: initial count + 16
 
     Mode mode = Mode::inline_;
     std::uint16_t workers = 1;       ///< dedicated mode; each has a device queue pair and a share of the peers
     int cpu = -1;                    ///< the dedicated worker's CPU; -1: not pinned
-    std::string cpus;                ///< one CPU per worker, such as `2,4-6`; empty: as for a single worker
+    std::string cpus = {};           ///< one CPU per worker, such as `2,4-6`; empty: as for a single worker
     std::int64_t idle_sleep_ns = 0;  ///< length of each sleep of an idle dedicated worker; 0: spin
     Integrity integrity = Integrity::auto_;
     Hugepages hugepages = Hugepages::auto_;
@@ -85,9 +90,9 @@ struct [[gnu::abi_tag("v2")]] Config {
     LogFormat log_format = LogFormat::plain;
     std::int64_t stall_after_ns = 1'000'000;  ///< a longer worker turn counts as a stall
     Telemetry telemetry = Telemetry::off;
-    /// Where Bowline's commands serve Prometheus metrics: `ADDRESS:PORT` or `none`. The library does not serve them.
+    /// Where the engine serves Prometheus metrics: `ADDRESS:PORT` or `none`. If it cannot, it warns and runs without.
     std::string metrics = "none";
-    /// Where Bowline's commands listen for `bowline ctl`: a path, `auto` or `none`. The library does not listen.
+    /// Where the engine listens for `bowline ctl`: a path, `auto` or `none`. If it cannot, it warns and runs without.
     std::string control_socket = "auto";
 
     // Protocol: durations in nanoseconds, sizes in packets or bytes as named.
@@ -130,6 +135,46 @@ struct [[gnu::abi_tag("v2")]] Config {
     std::int64_t etcd_timeout_ns = 2'000'000'000;
     PublishMac etcd_publish_mac = PublishMac::off;
 
+    RxInterrupts rx_interrupts = RxInterrupts::off;
+    /// Takes the log, DPDK's included, instead of standard error: one printable line per call, without a newline.
+    /// Called from any thread but a dedicated worker, one call at a time, until the engine has stopped. It must return
+    /// quickly and not call the engine. Engine::reload() keeps the callback that the engine started with.
+    std::function<void(LogLevel level, std::string_view line)> on_log = {};
+
+    // The `_ns` fields as std::chrono durations.
+    [[nodiscard]] std::chrono::nanoseconds idle_sleep() const { return std::chrono::nanoseconds(idle_sleep_ns); }
+    void set_idle_sleep(std::chrono::nanoseconds value) { idle_sleep_ns = value.count(); }
+    [[nodiscard]] std::chrono::nanoseconds stall_after() const { return std::chrono::nanoseconds(stall_after_ns); }
+    void set_stall_after(std::chrono::nanoseconds value) { stall_after_ns = value.count(); }
+    [[nodiscard]] std::chrono::nanoseconds ack_delay() const { return std::chrono::nanoseconds(ack_delay_ns); }
+    void set_ack_delay(std::chrono::nanoseconds value) { ack_delay_ns = value.count(); }
+    [[nodiscard]] std::chrono::nanoseconds rto_min() const { return std::chrono::nanoseconds(rto_min_ns); }
+    void set_rto_min(std::chrono::nanoseconds value) { rto_min_ns = value.count(); }
+    [[nodiscard]] std::chrono::nanoseconds rto_max() const { return std::chrono::nanoseconds(rto_max_ns); }
+    void set_rto_max(std::chrono::nanoseconds value) { rto_max_ns = value.count(); }
+    [[nodiscard]] std::chrono::nanoseconds give_up() const { return std::chrono::nanoseconds(give_up_ns); }
+    void set_give_up(std::chrono::nanoseconds value) { give_up_ns = value.count(); }
+    [[nodiscard]] std::chrono::nanoseconds heartbeat() const { return std::chrono::nanoseconds(heartbeat_ns); }
+    void set_heartbeat(std::chrono::nanoseconds value) { heartbeat_ns = value.count(); }
+    [[nodiscard]] std::chrono::nanoseconds suspect_after() const { return std::chrono::nanoseconds(suspect_after_ns); }
+    void set_suspect_after(std::chrono::nanoseconds value) { suspect_after_ns = value.count(); }
+    [[nodiscard]] std::chrono::nanoseconds retain_time() const { return std::chrono::nanoseconds(retain_time_ns); }
+    void set_retain_time(std::chrono::nanoseconds value) { retain_time_ns = value.count(); }
+    [[nodiscard]] std::chrono::nanoseconds conn_expiry() const { return std::chrono::nanoseconds(conn_expiry_ns); }
+    void set_conn_expiry(std::chrono::nanoseconds value) { conn_expiry_ns = value.count(); }
+    [[nodiscard]] std::chrono::nanoseconds swift_base_target() const {
+        return std::chrono::nanoseconds(swift_base_target_ns);
+    }
+    void set_swift_base_target(std::chrono::nanoseconds value) { swift_base_target_ns = value.count(); }
+    [[nodiscard]] std::chrono::nanoseconds swift_fs_range() const {
+        return std::chrono::nanoseconds(swift_fs_range_ns);
+    }
+    void set_swift_fs_range(std::chrono::nanoseconds value) { swift_fs_range_ns = value.count(); }
+    [[nodiscard]] std::chrono::nanoseconds etcd_lease() const { return std::chrono::nanoseconds(etcd_lease_ns); }
+    void set_etcd_lease(std::chrono::nanoseconds value) { etcd_lease_ns = value.count(); }
+    [[nodiscard]] std::chrono::nanoseconds etcd_timeout() const { return std::chrono::nanoseconds(etcd_timeout_ns); }
+    void set_etcd_timeout(std::chrono::nanoseconds value) { etcd_timeout_ns = value.count(); }
+
     /// Reads a TOML file.
     static Result<Config> load(const std::string& path);
     /// Parses TOML text. Errors use `source` as the file name.
@@ -142,7 +187,7 @@ struct [[gnu::abi_tag("v2")]] Config {
 
 /// A difference between the running configuration and a new one.
 struct ConfigChange {
-    std::string what;            ///< `log_level: warning -> debug`, `peer 'c' at 10.0.0.3 is new`
+    std::string what = {};       ///< `log_level: warning -> debug`, `peer 'c' at 10.0.0.3 is new`
     bool needs_restart = false;  ///< cannot be applied to a running engine
 };
 

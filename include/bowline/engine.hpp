@@ -1,8 +1,10 @@
 #pragma once
 
 #include <chrono>
+#include <concepts>
 #include <cstddef>
 #include <cstdint>
+#include <initializer_list>
 #include <memory>
 #include <optional>
 #include <span>
@@ -18,6 +20,7 @@ namespace bowline {
 
 class Engine;
 class PeerGroup;
+class Sender;
 
 namespace engine {
 class Admin;
@@ -58,13 +61,30 @@ struct SendResult {
     explicit operator bool() const { return accepted(); }
 };
 
+/// Part of a message for Peer::send_pieces(): a view of bytes or text.
+struct Piece {
+    template <std::convertible_to<std::span<const std::byte>> Bytes>
+    Piece(const Bytes& from) : bytes(from) {}  // NOLINT(google-explicit-constructor): reads as the bytes
+    template <std::convertible_to<std::string_view> Text>
+    Piece(const Text& from)  // NOLINT(google-explicit-constructor): reads as the text
+        : bytes(std::as_bytes(std::span<const char>(std::string_view(from)))) {}
+    Piece(const void* data, std::size_t size) : bytes(static_cast<const std::byte*>(data), size) {}
+
+    std::span<const std::byte> bytes;
+};
+
 /// Space for one message in its outgoing packet, to be filled in place. Discarded unless committed.
 ///
 /// Thread: owner. One claim per peer at a time; end it before the next send to that peer and before the next poll.
 class Claim {
 public:
     Claim(Claim&& other) noexcept : peer_(std::exchange(other.peer_, nullptr)), bytes_(other.bytes_) {}
-    Claim& operator=(Claim&&) = delete;
+    /// Discards this claim.
+    Claim& operator=(Claim&& other) noexcept {
+        peer_ = std::exchange(other.peer_, nullptr);
+        bytes_ = other.bytes_;
+        return *this;
+    }
     ~Claim();
 
     [[nodiscard]] std::span<std::byte> bytes() const { return bytes_; }
@@ -103,6 +123,11 @@ public:
     /// Accepts a message for exactly-once, in-order delivery, or refuses it. Never blocks; copies `bytes` once.
     SendResult send(std::span<const std::byte> bytes);
     SendResult send(std::string_view text) { return send(std::as_bytes(std::span(text.data(), text.size()))); }
+    /// Sends the pieces as one message. Above claim_max() they are first copied together on the heap.
+    SendResult send_pieces(std::span<const Piece> pieces);
+    SendResult send_pieces(std::initializer_list<Piece> pieces) {
+        return send_pieces(std::span(pieces.begin(), pieces.size()));
+    }
 
     /// Room for a message of `size` bytes, or nothing when send() would refuse it (`why`, if given, says so).
     /// In inline mode a claim must fit in one packet, whose size the handshake settles. Until the peer is up, a claim
@@ -225,37 +250,43 @@ struct Event {
     };
 
     Kind kind = Kind::peer_up;
-    Peer peer;
+    Peer peer = {};
     std::uint64_t first = 0;
     std::uint64_t last = 0;
     Certainty certainty = Certainty::undelivered;
     Down down = Down::none;
+
+    /// The enumerator's name, such as "peer_up" or "gave_up": the spelling of logs, scenarios and documents.
+    static const char* name_of(Kind value);
+    static const char* name_of(Down value);
+    [[nodiscard]] const char* name() const { return name_of(kind); }
 };
+/// The spelling of version 0.1.0, such as "PeerUp". Prefer Event::name().
 const char* to_string(Event::Kind kind);
 const char* to_string(Event::Down down);
 const char* to_string(Certainty certainty);
 
 /// A member of the view, as seen by this node.
 struct ViewMember {
-    std::string name;
-    std::string address;            ///< A.B.C.D
+    std::string name = {};
+    std::string address = {};       ///< A.B.C.D
     std::uint64_t incarnation = 0;  ///< last known incarnation; 0: never seen
     bool up = false;                ///< as of the latest event
 };
 
 /// The members of the cluster as this node sees them. Another node's view may differ.
 struct View {
-    std::uint64_t id = 0;             ///< increases with each view on this node
-    std::string self;                 ///< this node's name: always a member
-    std::vector<ViewMember> members;  ///< the other members, in order
+    std::uint64_t id = 0;                  ///< increases with each view on this node
+    std::string self = {};                 ///< this node's name: always a member
+    std::vector<ViewMember> members = {};  ///< the other members, in order
 };
 
 /// A node that this one knows of, whether it is in the view or not.
 struct MemberStatus {
-    std::string name;
-    std::string address;            ///< A.B.C.D; empty if its entry is unreadable
-    std::string source;             ///< "config" or "etcd"
-    std::string refusal;            ///< why it cannot be a peer; empty if it is one
+    std::string name = {};
+    std::string address = {};       ///< A.B.C.D; empty if its entry is unreadable
+    std::string source = {};        ///< "config" or "etcd"
+    std::string refusal = {};       ///< why it cannot be a peer; empty if it is one
     std::uint64_t incarnation = 0;  ///< 0: unknown
     std::int64_t since_ns = 0;      ///< when it appeared, came up or went down; since the Unix epoch
     bool listed = false;            ///< its source names it at present
@@ -264,9 +295,18 @@ struct MemberStatus {
 
 /// A named engine statistic.
 struct Counter {
-    std::string name;
+    std::string name = {};
     std::uint64_t value = 0;
 };
+
+namespace detail {
+/// Two functions as a handler.
+template <typename OnMessage, typename OnEvent>
+struct Callbacks {
+    OnMessage& on_message;
+    OnEvent& on_event;
+};
+}  // namespace detail
 
 /// An engine: one node of the cluster on one device.
 ///
@@ -287,7 +327,8 @@ public:
     static Result<Engine> start(const Config& config);
 
     Engine(Engine&& other) noexcept;
-    Engine& operator=(Engine&&) = delete;
+    /// Stops this engine first, as the destructor does.
+    Engine& operator=(Engine&& other) noexcept;
     /// Like stop(); waits at most one second.
     ~Engine();
 
@@ -297,9 +338,13 @@ public:
     [[nodiscard]] std::vector<Peer> peers() const;
 
     /// Transfers these peers to another thread: the first to poll the group. Dedicated mode only. Waits for one turn of
-    /// each worker. Errors: `mode = "inline"`; no names; an unknown or duplicate name; a peer already in a group; wrong
-    /// thread; called from a handler; engine stopping.
+    /// each worker. Errors: `mode = "inline"`; no names; an unknown or duplicate name; a peer in a group or with a
+    /// Sender; wrong thread; called from a handler; engine stopping.
     Result<PeerGroup> open_group(std::span<const std::string_view> names);
+
+    /// Opens a queue through which another thread sends to `peer`. `queue_bytes`: a power of two from 4 KiB to 1 GiB;
+    /// a message may fill a quarter. Errors: another size; the peer is in a group; wrong thread; engine stopping.
+    Result<Sender> open_sender(Peer peer, std::size_t queue_bytes = std::size_t{1} << 20U);
 
     /// Sets the view to the named nodes plus this one, whose name is optional. Requires `views = "external"`. Returns
     /// as soon as the request is queued; Event::view_changed signals that the control thread has applied it. Removed
@@ -322,9 +367,28 @@ public:
 
     /// Runs one turn and passes up to `limit` items to `handler`, in order: `handler.on_message(const Message&)` and
     /// `handler.on_event(const Event&)`. The handler may send but must not poll. Returns the number of items; 0 on any
-    /// thread but the owner.
+    /// thread but the owner. A function as `handler` gets the messages, and events are discarded.
     template <typename Handler>
     std::size_t poll(Handler&& handler, std::size_t limit = 256);
+    /// The same with one function for messages and one for events.
+    template <std::invocable<const Message&> OnMessage, std::invocable<const Event&> OnEvent>
+    std::size_t poll(OnMessage&& on_message, OnEvent&& on_event, std::size_t limit = 256) {
+        return poll(detail::Callbacks<OnMessage, OnEvent>{on_message, on_event}, limit);
+    }
+
+    /// A descriptor for poll(2), epoll, Asio or libuv: whenever it is readable, call poll(). It is level-triggered, and
+    /// readable while there is something to take, once there is room after `back_pressured`, and when the engine has
+    /// work of its own, so that poll() may return 0. From this call on, poll() makes system calls to keep it so.
+    /// It is valid until the engine is destroyed; do not read or close it. Errors: wrong thread; engine stopping; out
+    /// of descriptors.
+    Result<int> descriptor();
+    /// Sleeps until descriptor() would be readable, and returns true; false after `timeout` or on a signal. A negative
+    /// timeout never expires. Not for use in a handler. Errors: as for descriptor().
+    Result<bool> wait(std::chrono::nanoseconds timeout = std::chrono::nanoseconds(-1));
+
+    /// Whether `bowline ctl stop` has asked the program to stop, which also ends a wait. The request is refused until
+    /// the program has called this once. Any thread.
+    [[nodiscard]] bool stop_requested() const;
 
     /// Graceful shutdown: refuses new messages, waits up to `linger` for accepted ones to be acknowledged and reports
     /// the rest, notifies the peers, flushes acks and frees everything. `handler` receives anything that arrives
@@ -370,7 +434,11 @@ struct Item {
 template <typename Handler>
 void hand_out(std::span<const Item> items, Handler& handler) {
     for (const Item& item : items) {
-        if (item.number != 0) [[likely]] {
+        if constexpr (!requires { handler.on_message(item.message()); }) {
+            if (item.number != 0) [[likely]] {
+                handler(item.message());
+            }
+        } else if (item.number != 0) [[likely]] {
             handler.on_message(item.message());
         } else {
             handler.on_event(item.event());

@@ -19,7 +19,7 @@ namespace bowline {
 class PeerGroup {
 public:
     PeerGroup(PeerGroup&& other) noexcept;
-    PeerGroup& operator=(PeerGroup&&) = delete;
+    PeerGroup& operator=(PeerGroup&& other) noexcept;
     /// Returns the peers to the owner, along with any items not yet polled. Release their held messages first. Must not
     /// run in a handler; may run on any thread while no other thread uses the group. Waits for one turn of each worker.
     ~PeerGroup();
@@ -33,6 +33,15 @@ public:
         end_poll();
         return count;
     }
+    /// The same with one function for messages and one for events.
+    template <std::invocable<const Message&> OnMessage, std::invocable<const Event&> OnEvent>
+    std::size_t poll(OnMessage&& on_message, OnEvent&& on_event, std::size_t limit = 256) {
+        return poll(detail::Callbacks<OnMessage, OnEvent>{on_message, on_event}, limit);
+    }
+    /// Like Engine::descriptor() and Engine::wait(), and always ready once the engine has stopped. Like poll(), they
+    /// make the first caller the group's thread.
+    Result<int> descriptor();
+    Result<bool> wait(std::chrono::nanoseconds timeout = std::chrono::nanoseconds(-1));
     /// The engine has stopped and everything has been handed out, reports of what was not delivered included: nothing
     /// will come any more. Until then a thread that wants to know polls on. Always true in a forked child.
     [[nodiscard]] bool is_over() const;

@@ -147,11 +147,11 @@ TEST_F(EngineTest, ReportsConnectionsWhileTheApplicationPolls) {
     EXPECT_EQ(report->peers[1].connection.receive.free_pkts, 64U);
 }
 
-TEST_F(EngineTest, SaysSoWhenTheApplicationDoesNotPoll) {
+TEST_F(EngineTest, HasFiguresWhileTheApplicationDoesNotPoll) {
     const Result<engine::Report> report = std::async(std::launch::async, [] { return admin().peers(); }).get();
-    ASSERT_FALSE(report);
-    EXPECT_NE(report.error().message.find("the application does not poll"), std::string::npos)
-        << report.error().message;
+    ASSERT_TRUE(report) << report.error().message;
+    EXPECT_FALSE(report->worker_answers);
+    EXPECT_EQ(report->peers.at(1).connection.receive.free_pkts, 64U);
     const Result<engine::Report> view = std::async(std::launch::async, [] { return admin().view(); }).get();
     ASSERT_TRUE(view) << "what control knows needs no poll: " << view.error().message;
     const Result<engine::Report> again = while_polling([] { return admin().peers(); });

@@ -15,10 +15,9 @@
 #include <rte_mempool.h>
 
 #include "bowline/bowline.hpp"
+#include "engine/operate/ctl_call.hpp"
+#include "engine/operate/ctl_socket.hpp"
 #include "tests/engine/reflector.hpp"
-#include "tools/operate/ctl_call.hpp"
-#include "tools/operate/ctl_desk.hpp"
-#include "tools/operate/ctl_socket.hpp"
 
 namespace bowline::tools {
 namespace {
@@ -97,9 +96,6 @@ TEST_F(EmptyPoolTest, EveryCommandIsAnsweredWithinASecond) {
     const tests::Reflector other("memif:" + folder_ + "/s,role=server", 1);
     Result<Engine> engine = Engine::start(config);
     ASSERT_TRUE(engine) << engine.error().message;
-    Result<std::unique_ptr<CtlServer>> server = open_control(config, false);
-    ASSERT_TRUE(server) << server.error().message;
-    serve_control(**server, engine::admin_of(*engine));
     ASSERT_TRUE(engine->install_view(std::vector<std::string_view>{"b", "c"}));
     Peer b = *engine->peer("b");
     Counting counting;
@@ -114,9 +110,9 @@ TEST_F(EmptyPoolTest, EveryCommandIsAnsweredWithinASecond) {
             sent += b.send("kept waiting") ? 1U : 0U;
             pool.take_all();
         };
-        const auto ask = [&](const CtlCall& call) {
+        const auto ask = [&](const engine::CtlCall& call) {
             auto answer = std::async(std::launch::async, [&] {
-                return ask_socket(config.control_socket, write_call(call), kOperatorsPatience);
+                return engine::ask_socket(config.control_socket, engine::write_call(call), kOperatorsPatience);
             });
             EXPECT_TRUE(poll_until(*engine, counting, [&] {
                 starve();
@@ -129,7 +125,7 @@ TEST_F(EmptyPoolTest, EveryCommandIsAnsweredWithinASecond) {
         };
         starve();
         for (const char* command : {"peers", "connections", "view", "counters", "events", "timings"}) {
-            CtlCall call;
+            engine::CtlCall call;
             call.command = command;
             EXPECT_EQ(ask(call).value("ok", false), true) << command;
         }
@@ -150,7 +146,6 @@ TEST_F(EmptyPoolTest, EveryCommandIsAnsweredWithinASecond) {
     }
     EXPECT_TRUE(poll_until(*engine, counting, [&] { return counting.messages == sent; }))
         << "with packets again, all that was accepted goes on its way: " << counting.messages << " of " << sent;
-    server->reset();
     engine->stop(counting);
     EXPECT_TRUE(other.wait());
 }

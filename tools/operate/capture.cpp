@@ -8,10 +8,10 @@
 #include <nlohmann/json.hpp>
 
 #include "engine/json_line.hpp"
+#include "engine/operate/capture_desk.hpp"
+#include "engine/operate/ctl_socket.hpp"
 #include "protocol/printable.hpp"
 #include "tools/command.hpp"
-#include "tools/operate/capture_desk.hpp"
-#include "tools/operate/ctl_socket.hpp"
 #include "tools/operate/node_client.hpp"
 #include "tools/options.hpp"
 #include "tools/session.hpp"
@@ -42,7 +42,7 @@ Result<Json> ask(const std::string& socket, const Json& request) {
     if (Json::parse(text) != request) {
         return usage_error("the file's path and the peer's name must be UTF-8 to be sent to the node");
     }
-    const Result<std::string> line = ask_socket(socket, text, kPatience);
+    const Result<std::string> line = engine::ask_socket(socket, text, kPatience);
     return line ? read_answer(socket, *line) : Result<Json>(line.error());
 }
 
@@ -65,10 +65,10 @@ Result<void> wait(const CaptureOptions& options, const std::string& socket) {
 }
 
 Result<void> run(const CaptureOptions& options) {
-    if (const Result<std::uint32_t> types = packet_type_bits(options.types); !types) {
+    if (const Result<std::uint32_t> types = engine::packet_type_bits(options.types); !types) {
         return types.error();
     }
-    const Result<std::string> socket = choose_node(options.socket, options.node);
+    const Result<std::string> socket = engine::choose_node(options.socket, options.node);
     if (!socket) {
         return socket.error();
     }

@@ -9,10 +9,10 @@
 #include <nlohmann/json.hpp>
 
 #include "engine/json_line.hpp"
+#include "engine/operate/ctl_call.hpp"
+#include "engine/operate/ctl_socket.hpp"
 #include "engine/report_json.hpp"
 #include "tools/command.hpp"
-#include "tools/operate/ctl_call.hpp"
-#include "tools/operate/ctl_socket.hpp"
 #include "tools/operate/ctl_text.hpp"
 #include "tools/operate/node_client.hpp"
 #include "tools/options.hpp"
@@ -33,12 +33,12 @@ struct CtlOptions {
     std::string name;
     bool json = false;
     bool follow = false;
-    CtlCall call;
+    engine::CtlCall call;
 };
 
 // Streams events until a signal arrives or the node exits. With --json, prints one object per event.
 Result<void> follow(const std::string& path, const CtlOptions& options) {
-    CtlCall call = options.call;
+    engine::CtlCall call = options.call;
     while (!stop_requested()) {
         const Result<std::string> line = ask_node(path, call, kPatience);
         const Result<Json> answer = line ? read_answer(path, *line) : Result<Json>(line.error());
@@ -61,7 +61,7 @@ Result<void> follow(const std::string& path, const CtlOptions& options) {
 }
 
 Result<void> run(const CtlOptions& options) {
-    const Result<std::string> path = choose_node(options.socket, options.name);
+    const Result<std::string> path = engine::choose_node(options.socket, options.name);
     if (!path) {
         return path.error();
     }
@@ -92,31 +92,32 @@ void bind(Command& command, CtlOptions& options) {
         .excludes(socket);
     bind_json(command, options.json);
     command.require_subcommand(1);
-    for (const CtlCommand& known : control_commands()) {
+    for (const engine::CtlCommand& known : engine::control_commands()) {
         Command sub = command.add_subcommand(std::string(known.name), std::string(known.help));
         sub.fallthrough();
         switch (known.argument) {
-            case CtlArgument::none:
+            case engine::CtlArgument::none:
                 break;
-            case CtlArgument::peer:
+            case engine::CtlArgument::peer:
                 sub.add_option("peer", options.call.peer, "the peer's name").type_name("NAME").required();
                 break;
-            case CtlArgument::members:
+            case engine::CtlArgument::members:
                 sub.add_option("members", options.call.members, "the members; this node's own name may be among them")
                     .type_name("NAME")
                     .required();
                 break;
-            case CtlArgument::reset:
+            case engine::CtlArgument::reset:
                 sub.add_flag("--reset", options.call.reset, "restart the displayed counters from 0");
                 break;
-            case CtlArgument::after:
+            case engine::CtlArgument::after:
                 sub.add_flag("--follow", options.follow, "keep printing new events until interrupted");
                 break;
         }
         sub.callback([&options, name = known.name] { options.call.command = name; });
     }
     command.footer(
-        "The node is a `bowline node` on this machine, or any other command with `-o control_socket=PATH`. If only "
+        "The node is a `bowline node` or a program on this machine, or any other command with `-o "
+        "control_socket=PATH`. If only "
         "one\n"
         "listens in the default directories, it is used. docs/OPERATING.md shows every command's output.");
 }

@@ -17,11 +17,11 @@
 #include "dataplane/dpdk/device_list.hpp"
 #include "dataplane/dpdk/eal.hpp"
 #include "dataplane/dpdk/hugepage_info.hpp"
+#include "engine/operate/ctl_call.hpp"
+#include "engine/operate/ctl_socket.hpp"
 #include "engine/sizing.hpp"
 #include "tools/command.hpp"
 #include "tools/cpu.hpp"
-#include "tools/operate/ctl_call.hpp"
-#include "tools/operate/ctl_socket.hpp"
 #include "tools/operate/diagnosis.hpp"
 #include "tools/operate/etcd_checks.hpp"
 #include "tools/operate/machine_checks.hpp"
@@ -221,19 +221,20 @@ void look_at_peers(const Config& config, const DoctorOptions& options, const Dev
 }
 
 Result<nlohmann::ordered_json> ask(const std::string& socket, const char* command) {
-    CtlCall call;
+    engine::CtlCall call;
     call.command = command;
     const Result<std::string> line = ask_node(socket, call, std::chrono::seconds(3));
     return line ? read_answer(socket, *line) : Result<nlohmann::ordered_json>(line.error());
 }
 
 /// Returns the control socket of this configuration's node, if it is running.
-std::optional<LiveSocket> find_running(const Config& config) {
+std::optional<engine::LiveSocket> find_running(const Config& config) {
     if (config.control_socket != "auto" && config.control_socket != "none") {
-        return ask(config.control_socket, "view") ? std::optional(LiveSocket{config.control_socket, config.name})
-                                                  : std::nullopt;
+        return ask(config.control_socket, "view")
+                   ? std::optional(engine::LiveSocket{config.control_socket, config.name})
+                   : std::nullopt;
     }
-    for (LiveSocket& node : find_sockets(control_folders())) {
+    for (engine::LiveSocket& node : engine::find_sockets(engine::control_folders())) {
         if (node.node == config.name) {
             return std::move(node);
         }
@@ -242,7 +243,7 @@ std::optional<LiveSocket> find_running(const Config& config) {
 }
 
 /// A running node owns the device and knows its peers' state, so query it.
-void ask_running_node(const LiveSocket& node, Diagnosis& diagnosis) {
+void ask_running_node(const engine::LiveSocket& node, Diagnosis& diagnosis) {
     diagnosis.add(
         {"node", Verdict::good, fmt::format("'{}' is running; queried through {}", node.node, node.path), ""});
     const auto answer = ask(node.path, "peers");
@@ -264,13 +265,13 @@ void ask_running_node(const LiveSocket& node, Diagnosis& diagnosis) {
 }
 
 /// Whether the node says that its link is down. An interface of the right name proves nothing: it may be a new one.
-bool has_lost_link(const LiveSocket& node) {
+bool has_lost_link(const engine::LiveSocket& node) {
     const Result<nlohmann::ordered_json> answer = ask(node.path, "counters");
     return answer && answer->value("counters", nlohmann::ordered_json::object()).value("device_link_up", 1) == 0;
 }
 
 void look_at_node(const Config& config, const DoctorOptions& options, const DeviceSpec& spec, Diagnosis& diagnosis) {
-    const std::optional<LiveSocket> running = find_running(config);
+    const std::optional<engine::LiveSocket> running = find_running(config);
     look_at_machine(config, options, spec, running.has_value(), diagnosis);
     look_at_device(config, options, spec, running && has_lost_link(*running), diagnosis);
     if (config.views == Config::Views::etcd) {

@@ -1,13 +1,13 @@
 #include "tools/operate/node_client.hpp"
 
-#include "tools/operate/ctl_socket.hpp"
+#include "engine/operate/ctl_socket.hpp"
 
 namespace bowline::tools {
 
 using Json = nlohmann::ordered_json;
 
-Result<std::string> ask_node(const std::string& path, const CtlCall& call, std::chrono::milliseconds patience) {
-    return ask_socket(path, write_call(call), patience);
+Result<std::string> ask_node(const std::string& path, const engine::CtlCall& call, std::chrono::milliseconds patience) {
+    return engine::ask_socket(path, engine::write_call(call), patience);
 }
 
 Result<Json> read_answer(const std::string& path, const std::string& line) {

@@ -6,7 +6,7 @@
 #include <nlohmann/json.hpp>
 
 #include "bowline/result.hpp"
-#include "tools/operate/ctl_call.hpp"
+#include "engine/operate/ctl_call.hpp"
 
 // Control socket client shared by `bowline ctl` and `bowline stat`.
 
@@ -14,7 +14,7 @@ namespace bowline::tools {
 
 /// Sends a request and returns the raw reply line, waiting up to `patience`. The node replies within a second, if only
 /// to say which thread is unresponsive.
-Result<std::string> ask_node(const std::string& path, const CtlCall& call, std::chrono::milliseconds patience);
+Result<std::string> ask_node(const std::string& path, const engine::CtlCall& call, std::chrono::milliseconds patience);
 
 /// Parses a reply. Returns the node's refusal as an error.
 Result<nlohmann::ordered_json> read_answer(const std::string& path, const std::string& line);

@@ -13,6 +13,7 @@
 #include <nlohmann/json.hpp>
 
 #include "engine/json_line.hpp"
+#include "engine/operate/serving.hpp"
 #include "protocol/printable.hpp"
 #include "tools/standard_error.hpp"
 
@@ -59,22 +60,6 @@ std::string event_line(const std::string& node, const char* kind, const char* le
     return engine::json_line(line) + '\n';
 }
 
-const char* kind_name(Event::Kind kind) {
-    switch (kind) {
-        case Event::Kind::peer_up:
-            return "peer_up";
-        case Event::Kind::peer_down:
-            return "peer_down";
-        case Event::Kind::undelivered:
-            return "undelivered";
-        case Event::Kind::gap:
-            return "gap";
-        case Event::Kind::view_changed:
-            return "view_changed";
-    }
-    return "unknown";
-}
-
 Names without(const Names& names, const Names& others) {
     const std::unordered_set<std::string_view> excluded(others.begin(), others.end());
     Names rest;
@@ -114,7 +99,7 @@ NodePrinter::NodePrinter(bool json_option, const Session& session)
 
 void NodePrinter::started() const {
     const Config& config = session_.config;
-    const std::string socket = session_.control != nullptr ? session_.control->path() : "";
+    const std::string socket = engine::control_socket_of(session_.engine);
     const std::string device = session_.engine.describe();
     print("started", "info", fmt::format("{} has started: {}", config.address, device),
           {{"name", config.name}, {"address", config.address}, {"device", device}, {"control_socket", socket}});
@@ -171,7 +156,7 @@ void NodePrinter::on_event(const Event& event) {
     if (event.kind == Event::Kind::undelivered) {
         fields["certainty"] = to_string(event.certainty);
     }
-    print(kind_name(event.kind), loss ? "warning" : "info", describe(event), fields);
+    print(Event::name_of(event.kind), loss ? "warning" : "info", describe(event), fields);
 }
 
 // The engine only keeps the newest view, so the changes are those up to that one.
@@ -192,7 +177,7 @@ void NodePrinter::on_view(std::uint64_t id) {
     }
     const std::size_t size = members_.size() + 1;
     fields.update({{"joined", joined}, {"left", left}, {"member_count", size}});
-    print(kind_name(Event::Kind::view_changed), "info",
+    print(Event::name_of(Event::Kind::view_changed), "info",
           fmt::format("view {} is in force{}: {}{}{} {}", id,
                       view.id == id ? "" : fmt::format("; the newest is {}", view.id), clause(joined, "joined"),
                       clause(left, "left"), size, size == 1 ? "member" : "members"),

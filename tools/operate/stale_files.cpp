@@ -15,8 +15,8 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#include "tools/operate/ctl_socket.hpp"
-#include "tools/unique_fd.hpp"
+#include "engine/operate/ctl_socket.hpp"
+#include "engine/unique_fd.hpp"
 
 namespace bowline::tools {
 
@@ -34,8 +34,8 @@ std::vector<fs::path> entries(const std::string& folder) {
 }
 
 // A running EAL holds a shared lock on each of its page files, and uses this same test to clean a directory.
-bool lock_page_file(const std::string& path, UniqueFd& fd) {
-    fd = UniqueFd(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NOFOLLOW));
+bool lock_page_file(const std::string& path, engine::UniqueFd& fd) {
+    fd = engine::UniqueFd(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NOFOLLOW));
     return fd && flock(fd.get(), LOCK_EX | LOCK_NB) == 0;
 }
 
@@ -46,7 +46,7 @@ bool nobody_listens(const std::string& path) {
         return false;
     }
     std::memcpy(address.sun_path, path.c_str(), path.size() + 1);
-    const UniqueFd fd(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
+    const engine::UniqueFd fd(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
     return fd && ::connect(fd.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0 &&
            errno == ECONNREFUSED;
 }
@@ -59,7 +59,7 @@ bool runtime_in_use(const std::string& folder) {
     if (has_telemetry && !nobody_listens(telemetry)) {
         return true;
     }
-    const UniqueFd fd(::open((folder + "/config").c_str(), O_RDONLY | O_CLOEXEC | O_NOFOLLOW));
+    const engine::UniqueFd fd(::open((folder + "/config").c_str(), O_RDONLY | O_CLOEXEC | O_NOFOLLOW));
     if (!fd) {
         return errno != ENOENT || !has_telemetry;  // another user's, or not a DPDK directory
     }
@@ -70,7 +70,7 @@ bool runtime_in_use(const std::string& folder) {
 }
 
 bool is_stale(const StaleFile& file) {
-    UniqueFd fd;
+    engine::UniqueFd fd;
     switch (file.kind) {
         case StaleFile::Kind::huge_page:
             return lock_page_file(file.path, fd);
@@ -98,7 +98,7 @@ StalePlaces StalePlaces::of_machine(const std::string& mounts) {
     }
     const char* const own = std::getenv("XDG_RUNTIME_DIR");
     places.runtime = {"/var/run/dpdk", std::string(own != nullptr ? own : "/tmp") + "/dpdk"};
-    places.sockets = control_folders();
+    places.sockets = engine::control_folders();
     return places;
 }
 
@@ -129,7 +129,7 @@ Result<void> reclaim(const StaleFile& file) {
     const auto failed = [&file](const std::string& why) {
         return Error{Error::Kind::system, fmt::format("cannot remove '{}': {}", file.path, why)};
     };
-    UniqueFd held;  // keeps an EAL from taking the file between check and removal
+    engine::UniqueFd held;  // keeps an EAL from taking the file between check and removal
     const bool stale = file.kind == StaleFile::Kind::huge_page ? lock_page_file(file.path, held) : is_stale(file);
     if (!stale) {
         return failed("it is in use again");

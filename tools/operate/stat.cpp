@@ -13,8 +13,8 @@
 #include <unistd.h>
 
 #include "engine/json_line.hpp"
+#include "engine/operate/ctl_socket.hpp"
 #include "tools/command.hpp"
-#include "tools/operate/ctl_socket.hpp"
 #include "tools/operate/node_client.hpp"
 #include "tools/operate/stat_rows.hpp"
 #include "tools/operate/stat_screen.hpp"
@@ -45,7 +45,7 @@ public:
     explicit Watch(std::string path) : path_(std::move(path)) {}
 
     Result<void> look() {
-        CtlCall call;
+        engine::CtlCall call;
         call.command = "peers";
         const Result<std::string> line = ask_node(path_, call, kPatience);
         Result<Json> answer = line ? read_answer(path_, *line) : Result<Json>(line.error());
@@ -180,7 +180,7 @@ Result<void> run(const StatOptions& options) {
     if (!plain && (::isatty(STDOUT_FILENO) == 0 || ::isatty(STDIN_FILENO) == 0)) {
         return Error{Error::Kind::configuration, "this is no terminal: add --once or --json"};
     }
-    const Result<std::string> path = choose_node(options.socket, options.name);
+    const Result<std::string> path = engine::choose_node(options.socket, options.name);
     if (!path) {
         return path.error();
     }

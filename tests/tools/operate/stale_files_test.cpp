@@ -10,8 +10,8 @@
 #include <unistd.h>
 
 #include "../scratch_folder.hpp"
-#include "tools/operate/ctl_socket.hpp"
-#include "tools/unique_fd.hpp"
+#include "engine/operate/ctl_socket.hpp"
+#include "engine/unique_fd.hpp"
 
 namespace bowline::tools {
 
@@ -19,7 +19,9 @@ namespace {
 
 using Kind = StaleFile::Kind;
 
-UniqueFd made(const std::string& path) { return UniqueFd(::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600)); }
+engine::UniqueFd made(const std::string& path) {
+    return engine::UniqueFd(::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
+}
 
 /// Runs find_stale_files() in a child, because a process does not see its own locks.
 std::size_t count_from_another_process(const StalePlaces& places) {
@@ -37,7 +39,7 @@ std::size_t count_from_another_process(const StalePlaces& places) {
 TEST(StaleFiles, PagesThatAProcessHoldsAreItsOwn) {
     const ScratchFolder folder;
     const StalePlaces places = {{folder.path()}, {}, {}};
-    const UniqueFd held = made(folder / "rtemap_0");
+    const engine::UniqueFd held = made(folder / "rtemap_0");
     ASSERT_EQ(flock(held.get(), LOCK_SH), 0);
     made(folder / "rtemap_1");
     made(folder / "something_else");
@@ -56,7 +58,7 @@ TEST(StaleFiles, ARunFolderIsAliveAsLongAsItsConfigurationIsLocked) {
     std::filesystem::create_directory(folder / "rte");
     std::filesystem::create_directory(folder / "not-of-dpdk");
     {
-        const UniqueFd config = made(folder / "rte/config");
+        const engine::UniqueFd config = made(folder / "rte/config");
         struct flock lock {};
         lock.l_type = F_WRLCK;
         lock.l_whence = SEEK_SET;
@@ -72,11 +74,11 @@ TEST(StaleFiles, ARunFolderIsAliveAsLongAsSomebodyListensOnItsTelemetrySocket) {
     const ScratchFolder folder;
     const StalePlaces places = {{}, {folder.path()}, {}};
     std::filesystem::create_directory(folder / "a");
-    Result<ListeningSocket> alive = ListeningSocket::at(folder / "a/dpdk_telemetry.v2");
+    Result<engine::ListeningSocket> alive = engine::ListeningSocket::at(folder / "a/dpdk_telemetry.v2");
     ASSERT_TRUE(alive);
     EXPECT_TRUE(find_stale_files(places).empty());
     std::filesystem::create_hard_link(folder / "a/dpdk_telemetry.v2", folder / "kept");
-    { const ListeningSocket gone = *std::move(alive); }
+    { const engine::ListeningSocket gone = *std::move(alive); }
     std::filesystem::rename(folder / "kept", folder / "a/dpdk_telemetry.v2");
     EXPECT_EQ(find_stale_files(places), (std::vector<StaleFile>{{Kind::runtime_folder, folder / "a"}}));
 }
@@ -84,12 +86,12 @@ TEST(StaleFiles, ARunFolderIsAliveAsLongAsSomebodyListensOnItsTelemetrySocket) {
 TEST(StaleFiles, ASocketThatNobodyListensOnIsStale) {
     const ScratchFolder folder;
     const StalePlaces places = {{}, {}, {folder.path()}};
-    Result<ListeningSocket> alive = ListeningSocket::at(folder / "a.sock");
+    Result<engine::ListeningSocket> alive = engine::ListeningSocket::at(folder / "a.sock");
     ASSERT_TRUE(alive);
     EXPECT_TRUE(find_stale_files(places).empty());
     // Mimic a killed process: a socket file with no listener.
     std::filesystem::create_hard_link(folder / "a.sock", folder / "b.sock");
-    { const ListeningSocket gone = *std::move(alive); }
+    { const engine::ListeningSocket gone = *std::move(alive); }
     EXPECT_EQ(find_stale_files(places), (std::vector<StaleFile>{{Kind::socket, folder / "b.sock"}}));
 }
 

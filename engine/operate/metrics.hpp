@@ -6,14 +6,14 @@
 #include "bowline/result.hpp"
 #include "engine/admin.hpp"
 
-namespace bowline::tools {
+namespace bowline::engine {
 
 /// Serves an engine's Prometheus metrics at http://ADDRESS:PORT/metrics, on its own threads. Fetches them from the
 /// engine on demand.
 class MetricsEndpoint {
 public:
     /// `admin` must outlive the endpoint. Fails if the address is not local or the port is in use.
-    static Result<std::unique_ptr<MetricsEndpoint>> open(const std::string& address, engine::Admin& admin);
+    static Result<std::unique_ptr<MetricsEndpoint>> open(const std::string& address, Admin& admin);
     virtual ~MetricsEndpoint() = default;
     MetricsEndpoint(const MetricsEndpoint&) = delete;
     MetricsEndpoint& operator=(const MetricsEndpoint&) = delete;
@@ -22,4 +22,4 @@ protected:
     MetricsEndpoint() = default;
 };
 
-}  // namespace bowline::tools
+}  // namespace bowline::engine

@@ -9,12 +9,12 @@
 #include <sys/types.h>
 
 #include "bowline/result.hpp"
-#include "tools/unique_fd.hpp"
+#include "engine/unique_fd.hpp"
 
 // A node's control socket for `bowline ctl`: a Unix stream socket with mode 0600, named after the node, in one of a few
 // directories.
 
-namespace bowline::tools {
+namespace bowline::engine {
 
 /// Socket directories in order of preference: /run/bowline, $XDG_RUNTIME_DIR/bowline, /tmp/bowline-UID.
 std::vector<std::string> control_folders();
@@ -63,4 +63,4 @@ private:
 /// Sends one line and returns the reply without its newline. Times out after `patience`.
 Result<std::string> ask_socket(const std::string& path, std::string_view line, std::chrono::milliseconds patience);
 
-}  // namespace bowline::tools
+}  // namespace bowline::engine

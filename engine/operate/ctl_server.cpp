@@ -1,4 +1,4 @@
-#include "tools/operate/ctl_server.hpp"
+#include "engine/operate/ctl_server.hpp"
 
 #include <algorithm>
 #include <array>
@@ -14,7 +14,7 @@
 #include <sys/eventfd.h>
 #include <sys/socket.h>
 
-namespace bowline::tools {
+namespace bowline::engine {
 
 namespace {
 
@@ -181,4 +181,4 @@ void CtlServer::write(Client& client) {
     client.dead = client.last;
 }
 
-}  // namespace bowline::tools
+}  // namespace bowline::engine

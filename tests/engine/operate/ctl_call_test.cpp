@@ -1,4 +1,4 @@
-#include "tools/operate/ctl_call.hpp"
+#include "engine/operate/ctl_call.hpp"
 
 #include <gtest/gtest.h>
 #include <nlohmann/json.hpp>
@@ -6,7 +6,7 @@
 #include "../../fuzz.hpp"
 #include "protocol/printable.hpp"
 
-namespace bowline::tools {
+namespace bowline::engine {
 namespace {
 
 std::string error_of(std::string_view line) {
@@ -96,4 +96,4 @@ TEST(CtlCall, ADamagedRequestIsReadOrRefusedInOneLine) {
 }
 
 }  // namespace
-}  // namespace bowline::tools
+}  // namespace bowline::engine

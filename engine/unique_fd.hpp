@@ -4,7 +4,7 @@
 
 #include <unistd.h>
 
-namespace bowline::tools {
+namespace bowline::engine {
 
 /// Owns a file descriptor and closes it on destruction; -1: none.
 class UniqueFd {
@@ -29,4 +29,4 @@ private:
     int fd_ = -1;
 };
 
-}  // namespace bowline::tools
+}  // namespace bowline::engine

@@ -1,4 +1,4 @@
-#include "tools/operate/capture_desk.hpp"
+#include "engine/operate/capture_desk.hpp"
 
 #include <algorithm>
 
@@ -6,11 +6,11 @@
 #include <nlohmann/json.hpp>
 
 #include "engine/capture_switch.hpp"
+#include "engine/errors.hpp"
+#include "engine/operate/ctl_call.hpp"
 #include "protocol/wire/header.hpp"
-#include "tools/errors.hpp"
-#include "tools/operate/ctl_call.hpp"
 
-namespace bowline::tools {
+namespace bowline::engine {
 
 namespace {
 
@@ -38,7 +38,7 @@ Result<Json> start(const Request& request) {
     if (!types) {
         return types.error();
     }
-    const Result<void> started = engine::capture_switch().start(file, request.value("peer", ""), *types);
+    const Result<void> started = capture_switch().start(file, request.value("peer", ""), *types);
     return started ? Result<Json>(Json{{"ok", true}}) : Result<Json>(started.error());
 }
 
@@ -46,9 +46,8 @@ Result<Json> perform(const std::string& command, const Request& request) {
     if (command == "capture") {
         return start(request);
     }
-    engine::CaptureSwitch& capture = engine::capture_switch();
-    const Result<engine::CaptureSwitch::Figures> figures =
-        command == "capture-stop" ? capture.stop() : capture.figures();
+    CaptureSwitch& capture = capture_switch();
+    const Result<CaptureSwitch::Figures> figures = command == "capture-stop" ? capture.stop() : capture.figures();
     return figures ? Result<Json>(figures_answer(*figures)) : Result<Json>(figures.error());
 }
 
@@ -97,4 +96,4 @@ std::optional<std::string> answer_capture(std::string_view line) {
     }
 }
 
-}  // namespace bowline::tools
+}  // namespace bowline::engine

@@ -8,10 +8,10 @@
 #include <string_view>
 #include <thread>
 
-#include "tools/operate/ctl_socket.hpp"
-#include "tools/unique_fd.hpp"
+#include "engine/operate/ctl_socket.hpp"
+#include "engine/unique_fd.hpp"
 
-namespace bowline::tools {
+namespace bowline::engine {
 
 /// A line-based request/reply server on a Unix socket, with its own thread. Client count, request length and client
 /// time are bounded. A client that exceeds a limit is notified if possible, and dropped.
@@ -70,4 +70,4 @@ private:
     std::thread thread_;
 };
 
-}  // namespace bowline::tools
+}  // namespace bowline::engine

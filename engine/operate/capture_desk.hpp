@@ -11,7 +11,7 @@
 // The control socket protocol for `bowline capture`: `{"command":"capture","file":…}` starts a capture,
 // `capture-figures` keeps it alive, `capture-stop` ends it.
 
-namespace bowline::tools {
+namespace bowline::engine {
 
 /// Packet type names: `data`, `hello_ack`, ...
 std::vector<std::string> packet_types();
@@ -21,4 +21,4 @@ Result<std::uint32_t> packet_type_bits(const std::vector<std::string>& names);
 /// Returns this node's reply if `line` is a capture request. Any thread.
 std::optional<std::string> answer_capture(std::string_view line);
 
-}  // namespace bowline::tools
+}  // namespace bowline::engine

@@ -1,4 +1,4 @@
-#include "tools/operate/ctl_call.hpp"
+#include "engine/operate/ctl_call.hpp"
 
 #include <algorithm>
 #include <array>
@@ -7,10 +7,10 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
+#include "engine/errors.hpp"
 #include "protocol/printable.hpp"
-#include "tools/errors.hpp"
 
-namespace bowline::tools {
+namespace bowline::engine {
 
 namespace {
 
@@ -34,7 +34,7 @@ constexpr std::array kCommands = {
     CtlCommand{"timings", CtlArgument::none, "timings: round trips, send queue waits, turns of the worker's loop"},
     CtlCommand{"events", CtlArgument::after,
                "the latest decisions of the protocol: opened, rotated, lost, timeout, excluded, stale, ..."},
-    CtlCommand{"stop", CtlArgument::none, "stop the node gracefully, as SIGTERM does"},
+    CtlCommand{"stop", CtlArgument::none, "stop the node gracefully, as SIGTERM does; a program may refuse"},
 };
 
 std::string known_commands() {
@@ -168,4 +168,4 @@ std::string write_refusal(const Error& error) {
     return answer.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
 }
 
-}  // namespace bowline::tools
+}  // namespace bowline::engine

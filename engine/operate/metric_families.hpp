@@ -8,11 +8,10 @@
 #include "engine/records.hpp"
 #include "engine/report.hpp"
 
-namespace bowline::tools {
+namespace bowline::engine {
 
 /// The engine's metrics, following Prometheus conventions: a `bowline_` prefix, base units (seconds), a `_total` suffix
 /// on counters, and a `peer` label. Without a report, `bowline_answering` is 0 and most metrics are absent.
-std::vector<prometheus::MetricFamily> metric_families(const Result<engine::Report>& report,
-                                                      const engine::Records& records);
+std::vector<prometheus::MetricFamily> metric_families(const Result<Report>& report, const Records& records);
 
-}  // namespace bowline::tools
+}  // namespace bowline::engine

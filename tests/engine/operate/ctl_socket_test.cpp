@@ -1,4 +1,4 @@
-#include "tools/operate/ctl_socket.hpp"
+#include "engine/operate/ctl_socket.hpp"
 
 #include <cstring>
 #include <filesystem>
@@ -9,9 +9,9 @@
 #include <sys/stat.h>
 #include <sys/un.h>
 
-#include "../scratch_folder.hpp"
+#include "../../tools/scratch_folder.hpp"
 
-namespace bowline::tools {
+namespace bowline::engine {
 namespace {
 
 namespace fs = std::filesystem;
@@ -27,7 +27,7 @@ void leave_stale(const std::string& path) {
 }
 
 TEST(ListeningSocket, IsForItsOwnerAloneAndGoesWithItsObject) {
-    const ScratchFolder folder;
+    const tools::ScratchFolder folder;
     const std::string path = folder / "a.sock";
     {
         const Result<ListeningSocket> socket = ListeningSocket::at(path);
@@ -41,7 +41,7 @@ TEST(ListeningSocket, IsForItsOwnerAloneAndGoesWithItsObject) {
 }
 
 TEST(ListeningSocket, ReplacesADeadProcesssButNotALiveOnes) {
-    const ScratchFolder folder;
+    const tools::ScratchFolder folder;
     const std::string path = folder / "a.sock";
     leave_stale(path);
     const Result<ListeningSocket> socket = ListeningSocket::at(path);
@@ -54,7 +54,7 @@ TEST(ListeningSocket, ReplacesADeadProcesssButNotALiveOnes) {
 }
 
 TEST(ListeningSocket, DoesNotRemoveWhatAnotherHasPutInItsPlace) {
-    const ScratchFolder folder;
+    const tools::ScratchFolder folder;
     const std::string path = folder / "a.sock";
     {
         const Result<ListeningSocket> socket = ListeningSocket::at(path);
@@ -66,7 +66,7 @@ TEST(ListeningSocket, DoesNotRemoveWhatAnotherHasPutInItsPlace) {
 }
 
 TEST(ListeningSocket, ErrorsNamePathAndReason) {
-    const ScratchFolder folder;
+    const tools::ScratchFolder folder;
     std::ofstream(folder / "file") << "precious";
     const auto error_at = [](const std::string& path) {
         const Result<ListeningSocket> socket = ListeningSocket::at(path);
@@ -81,7 +81,7 @@ TEST(ListeningSocket, ErrorsNamePathAndReason) {
 }
 
 TEST(ChooseSocketPath, TakesTheFirstFolderThatIsSafe) {
-    const ScratchFolder folder;
+    const tools::ScratchFolder folder;
     const std::string open = folder / "open";
     fs::create_directory(open);
     fs::permissions(open, fs::perms::all);
@@ -111,7 +111,7 @@ TEST(SocketFileName, CannotLeaveItsFolder) {
 }
 
 TEST(FindSockets, FindsTheLivingByTheirNames) {
-    const ScratchFolder folder;
+    const tools::ScratchFolder folder;
     leave_stale(folder / "dead.sock");
     std::ofstream(folder / "file.sock") << "";
     const Result<ListeningSocket> b = ListeningSocket::at(folder / "b.sock");
@@ -125,7 +125,7 @@ TEST(FindSockets, FindsTheLivingByTheirNames) {
 }
 
 TEST(AskSocket, SaysWhyThereIsNoAnswer) {
-    const ScratchFolder folder;
+    const tools::ScratchFolder folder;
     const auto error_at = [](const std::string& path) {
         const Result<std::string> answer = ask_socket(path, "x", std::chrono::milliseconds(20));
         EXPECT_FALSE(answer);
@@ -141,4 +141,4 @@ TEST(AskSocket, SaysWhyThereIsNoAnswer) {
 }
 
 }  // namespace
-}  // namespace bowline::tools
+}  // namespace bowline::engine

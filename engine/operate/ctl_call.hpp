@@ -10,7 +10,7 @@
 
 // A `bowline ctl` request: one JSON object per line, such as `{"command":"rotate","peer":"b"}`.
 
-namespace bowline::tools {
+namespace bowline::engine {
 
 struct CtlCall {
     std::string command;
@@ -40,4 +40,4 @@ std::string write_call(const CtlCall& call);
 /// `{"ok":false,"kind":…,"error":…}`.
 std::string write_refusal(const Error& error);
 
-}  // namespace bowline::tools
+}  // namespace bowline::engine

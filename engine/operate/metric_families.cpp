@@ -1,4 +1,4 @@
-#include "tools/operate/metric_families.hpp"
+#include "engine/operate/metric_families.hpp"
 
 #include <array>
 #include <cstdint>
@@ -9,11 +9,10 @@
 
 #include "engine/counter_reference.hpp"
 
-namespace bowline::tools {
+namespace bowline::engine {
 
 namespace {
 
-using engine::PeerReport;
 using prometheus::ClientMetric;
 using prometheus::MetricFamily;
 using prometheus::MetricType;
@@ -75,7 +74,7 @@ ClientMetric valued(MetricType type, double value, std::vector<ClientMetric::Lab
     return metric;
 }
 
-void add_peers(std::vector<MetricFamily>& families, const engine::Report& report) {
+void add_peers(std::vector<MetricFamily>& families, const Report& report) {
     for (const PeerMetric& known : kPeerMetrics) {
         MetricFamily& family = families.emplace_back(MetricFamily{known.name, known.help, known.type, {}});
         for (const PeerReport& peer : report.peers) {
@@ -86,15 +85,15 @@ void add_peers(std::vector<MetricFamily>& families, const engine::Report& report
     MetricFamily& stalled = families.emplace_back(
         MetricFamily{"bowline_peer_stalled", "Why nothing flows to the peer, or from it.", MetricType::Gauge, {}});
     for (const PeerReport& peer : report.peers) {
-        for (const engine::Stall reason : engine::kStalls) {
+        for (const Stall reason : kStalls) {
             const bool holds = peer.not_sending == reason || peer.not_receiving == reason;
             stalled.metric.push_back(
-                valued(MetricType::Gauge, holds ? 1 : 0, {{"peer", peer.name}, {"reason", engine::name_of(reason)}}));
+                valued(MetricType::Gauge, holds ? 1 : 0, {{"peer", peer.name}, {"reason", name_of(reason)}}));
         }
     }
 }
 
-void add_members(std::vector<MetricFamily>& families, const engine::Report& report) {
+void add_members(std::vector<MetricFamily>& families, const Report& report) {
     MetricFamily listed{"bowline_member_listed", "Whether the peer's source names it.", MetricType::Gauge, {}};
     MetricFamily answers{"bowline_member_answers", "Whether the peer answers.", MetricType::Gauge, {}};
     MetricFamily since{"bowline_member_since_seconds",
@@ -113,12 +112,12 @@ void add_members(std::vector<MetricFamily>& families, const engine::Report& repo
 }
 
 // Adds one family per counter in `bowline ctl counters`.
-void add_counters(std::vector<MetricFamily>& families, const engine::Report& report) {
+void add_counters(std::vector<MetricFamily>& families, const Report& report) {
     for (const Counter& counter : report.counters) {
-        const bool gauge = engine::is_gauge(counter.name);
+        const bool gauge = is_gauge(counter.name);
         const MetricType type = gauge ? MetricType::Gauge : MetricType::Counter;
         families.push_back({.name = "bowline_" + counter.name + (gauge ? "" : "_total"),
-                            .help = std::string(engine::counter_meaning(counter.name)),
+                            .help = std::string(counter_meaning(counter.name)),
                             .type = type,
                             .metric = {valued(type, number(counter.value))}});
     }
@@ -146,8 +145,8 @@ const char* help_of(std::string_view what) {
                                   : "Time that the worker's loop takes for a turn with work, or for a stall.";
 }
 
-void add_timings(std::vector<MetricFamily>& families, const engine::Records& records) {
-    for (const engine::Timing& timing : records.timings()) {
+void add_timings(std::vector<MetricFamily>& families, const Records& records) {
+    for (const Timing& timing : records.timings()) {
         const std::string name = std::string("bowline_") + timing.what + "_seconds";
         if (families.empty() || families.back().name != name) {
             families.push_back(
@@ -162,12 +161,12 @@ void add_timings(std::vector<MetricFamily>& families, const engine::Records& rec
 
 }  // namespace
 
-std::vector<MetricFamily> metric_families(const Result<engine::Report>& report, const engine::Records& records) {
+std::vector<MetricFamily> metric_families(const Result<Report>& report, const Records& records) {
     std::vector<MetricFamily> families;
     families.push_back({.name = "bowline_answering",
                         .help = "Whether the node's worker answers: 0 while the application does not poll.",
                         .type = MetricType::Gauge,
-                        .metric = {valued(MetricType::Gauge, report ? 1 : 0)}});
+                        .metric = {valued(MetricType::Gauge, report && report->worker_answers ? 1 : 0)}});
     if (report) {
         add_peers(families, *report);
         if (report->etcd) {
@@ -179,4 +178,4 @@ std::vector<MetricFamily> metric_families(const Result<engine::Report>& report, 
     return families;
 }
 
-}  // namespace bowline::tools
+}  // namespace bowline::engine

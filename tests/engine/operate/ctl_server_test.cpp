@@ -1,4 +1,4 @@
-#include "tools/operate/ctl_server.hpp"
+#include "engine/operate/ctl_server.hpp"
 
 #include <algorithm>
 #include <array>
@@ -14,9 +14,9 @@
 #include <sys/socket.h>
 #include <sys/un.h>
 
-#include "../scratch_folder.hpp"
+#include "../../tools/scratch_folder.hpp"
 
-namespace bowline::tools {
+namespace bowline::engine {
 namespace {
 
 using std::chrono::milliseconds;
@@ -85,7 +85,7 @@ protected:
     [[nodiscard]] std::string path() const { return folder_ / "a.sock"; }
 
     static constexpr std::size_t kLargeBytes = std::size_t{2} << 20U;  // larger than a socket buffer
-    const ScratchFolder folder_;
+    const tools::ScratchFolder folder_;
     std::atomic<int> asked_{0};
     std::unique_ptr<CtlServer> server_;
 };
@@ -210,4 +210,4 @@ TEST_F(CtlServerTest, EndsAtOnceWithClientsConnected) {
 }
 
 }  // namespace
-}  // namespace bowline::tools
+}  // namespace bowline::engine

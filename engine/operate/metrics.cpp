@@ -1,4 +1,4 @@
-#include "tools/operate/metrics.hpp"
+#include "engine/operate/metrics.hpp"
 
 #include <exception>
 #include <utility>
@@ -7,29 +7,29 @@
 #include <fmt/format.h>
 #include <prometheus/exposer.h>
 
-#include "tools/operate/metric_families.hpp"
+#include "engine/operate/metric_families.hpp"
 
-namespace bowline::tools {
+namespace bowline::engine {
 
 namespace {
 
 /// Called by the Prometheus library on each scrape.
 class Collector final : public prometheus::Collectable {
 public:
-    explicit Collector(engine::Admin& admin) : admin_(admin) {}
+    explicit Collector(Admin& admin) : admin_(admin) {}
     [[nodiscard]] std::vector<prometheus::MetricFamily> Collect() const override {
         // A stalled worker gives no statistics, but its flight recorder is still readable.
         return metric_families(admin_.peers(), admin_.records());
     }
 
 private:
-    engine::Admin& admin_;
+    Admin& admin_;
 };
 
 // A silent client holds one of the two threads for at most three seconds.
 class Endpoint final : public MetricsEndpoint {
 public:
-    Endpoint(const std::string& address, engine::Admin& admin)
+    Endpoint(const std::string& address, Admin& admin)
         : collector_(std::make_shared<Collector>(admin)),
           exposer_({"listening_ports", address, "num_threads", "2", "request_timeout_ms", "3000"}) {
         exposer_.RegisterCollectable(collector_);
@@ -42,7 +42,7 @@ private:
 
 }  // namespace
 
-Result<std::unique_ptr<MetricsEndpoint>> MetricsEndpoint::open(const std::string& address, engine::Admin& admin) {
+Result<std::unique_ptr<MetricsEndpoint>> MetricsEndpoint::open(const std::string& address, Admin& admin) {
     try {
         return std::unique_ptr<MetricsEndpoint>(std::make_unique<Endpoint>(address, admin));
     } catch (const std::exception& error) {
@@ -54,4 +54,4 @@ Result<std::unique_ptr<MetricsEndpoint>> MetricsEndpoint::open(const std::string
     }
 }
 
-}  // namespace bowline::tools
+}  // namespace bowline::engine

@@ -1,4 +1,4 @@
-#include "tools/operate/ctl_socket.hpp"
+#include "engine/operate/ctl_socket.hpp"
 
 #include <algorithm>
 #include <array>
@@ -19,13 +19,13 @@
 #include <sys/time.h>
 #include <sys/un.h>
 
-#include "tools/errors.hpp"
+#include "engine/errors.hpp"
 
-namespace bowline::tools {
+namespace bowline::engine {
 
 namespace {
 
-using Clock = std::chrono::steady_clock;
+using std::chrono::steady_clock;
 
 constexpr std::string_view kSuffix = ".sock";
 constexpr std::size_t kAnswerBytesMax = std::size_t{256} << 20U;
@@ -112,9 +112,9 @@ std::string node_of(std::string_view file) {
 }
 
 // Polls until the descriptor is ready or the deadline passes.
-bool await(int fd, short events, Clock::time_point deadline) {
+bool await(int fd, short events, steady_clock::time_point deadline) {
     for (;;) {
-        const auto left = std::chrono::ceil<std::chrono::milliseconds>(deadline - Clock::now()).count();
+        const auto left = std::chrono::ceil<std::chrono::milliseconds>(deadline - steady_clock::now()).count();
         pollfd poll{.fd = fd, .events = events, .revents = 0};
         const int ready = ::poll(&poll, 1, static_cast<int>(std::max<std::int64_t>(left, 0)));
         if (ready >= 0 || errno != EINTR) {
@@ -123,7 +123,7 @@ bool await(int fd, short events, Clock::time_point deadline) {
     }
 }
 
-Result<void> send_all(int fd, std::string_view bytes, Clock::time_point deadline) {
+Result<void> send_all(int fd, std::string_view bytes, steady_clock::time_point deadline) {
     while (!bytes.empty()) {
         const ssize_t sent = ::send(fd, bytes.data(), bytes.size(), MSG_NOSIGNAL);
         if (sent > 0) {
@@ -137,7 +137,7 @@ Result<void> send_all(int fd, std::string_view bytes, Clock::time_point deadline
     return {};
 }
 
-Result<std::string> receive_line(int fd, Clock::time_point deadline) {
+Result<std::string> receive_line(int fd, steady_clock::time_point deadline) {
     std::string answer;
     std::array<char, 65536> chunk{};
     for (;;) {
@@ -302,7 +302,7 @@ Result<std::string> ask_socket(const std::string& path, std::string_view line, s
     if (!address) {
         return too_long(path);
     }
-    const Clock::time_point deadline = Clock::now() + patience;
+    const steady_clock::time_point deadline = steady_clock::now() + patience;
     const Connected connected = connect_to(*address, patience);
     if (!connected.fd) {
         std::error_code unseen;
@@ -352,4 +352,4 @@ Result<std::string> choose_node(const std::string& socket, const std::string& na
                                           ": start one with `bowline node`, or name its socket with --socket PATH"};
 }
 
-}  // namespace bowline::tools
+}  // namespace bowline::engine

@@ -1,0 +1,163 @@
+#include "dataplane/dpdk/rx_wake.hpp"
+
+#include <atomic>
+#include <cinttypes>
+#include <cstdio>
+#include <filesystem>
+#include <fstream>
+#include <span>
+#include <string>
+#include <utility>
+
+#include <fcntl.h>
+#include <rte_ethdev.h>
+#include <rte_interrupts.h>
+#include <rte_memory.h>
+#include <sys/epoll.h>
+#include <sys/eventfd.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include "dataplane/dpdk/driver_sockets.hpp"
+
+namespace bowline::dataplane::dpdk {
+namespace {
+
+// In the memif protocol, a sender signals the ring's eventfd unless the receiver has masked that. DPDK's driver obeys
+// as a sender, but as a receiver it offers neither the mask nor the descriptor. So we look them up in its private
+// state, and check everything that we find there.
+//
+// The sender has no barrier between publishing a packet and reading the mask. Should it miss an unmasking, its
+// retransmission wakes us.
+
+constexpr std::uint32_t kMemifCookie = 0x3E31F20;
+constexpr std::uint16_t kMemifMasked = 1;
+
+struct MemifRingHead {
+    std::uint32_t cookie;
+    std::uint16_t flags;
+};
+
+/// Where DPDK 22.11 keeps what we need of a queue.
+struct MemifQueueLayout {
+    const rte_mempool* pool;
+    std::byte skipped[12];
+    std::uint16_t region;
+    std::uint16_t port;
+    std::uint32_t ring_offset;
+    std::byte also_skipped[28];
+    const rte_intr_handle* interrupt;
+};
+
+struct MemifInterrupt {
+    int fd = -1;
+    std::uint16_t* flags = nullptr;
+};
+
+/// The shared memory that holds the rings. Empty unless the process has exactly one.
+std::span<std::byte> memif_ring_region() {
+    std::span<std::byte> region;
+    std::ifstream maps("/proc/self/maps");
+    for (std::string line; std::getline(maps, line);) {
+        std::uintptr_t begin = 0;
+        std::uintptr_t end = 0;
+        if (line.find("/memfd:memif_region_0") != std::string::npos &&
+            std::sscanf(line.c_str(), "%" SCNxPTR "-%" SCNxPTR, &begin, &end) == 2) {
+            if (!region.empty()) {
+                return {};
+            }
+            region = {reinterpret_cast<std::byte*>(begin), end - begin};
+        }
+    }
+    return region;
+}
+
+bool is_eventfd(int fd) {
+    std::error_code ignored;
+    return std::filesystem::read_symlink("/proc/self/fd/" + std::to_string(fd), ignored) == "anon_inode:[eventfd]";
+}
+
+MemifInterrupt find_memif_interrupt(const Device& device) {
+    const auto* const queue = static_cast<const MemifQueueLayout*>(rte_eth_fp_ops[device.port_id()].rxq.data[0]);
+    const std::span<std::byte> region = memif_ring_region();
+    if (queue->pool != device.pool() || queue->port != device.port_id() || queue->region != 0 ||
+        queue->ring_offset + sizeof(MemifRingHead) > region.size() ||
+        queue->ring_offset % alignof(MemifRingHead) != 0 || rte_mem_virt2memseg_list(queue->interrupt) == nullptr) {
+        return {};
+    }
+    auto* const ring = static_cast<MemifRingHead*>(static_cast<void*>(region.data() + queue->ring_offset));
+    const int fd = rte_intr_fd_get(queue->interrupt);
+    return ring->cookie == kMemifCookie && is_eventfd(fd) ? MemifInterrupt{fd, &ring->flags} : MemifInterrupt{};
+}
+
+}  // namespace
+
+void RxWake::find() {
+    int source = -1;
+    if (device_.spec().kind == DeviceKind::memif) {
+        const MemifInterrupt interrupt = find_memif_interrupt(device_);
+        source = interrupt.fd;
+        memif_flags_ = interrupt.flags;
+    } else if (is_card_) {
+        source = rte_eth_dev_rx_intr_ctl_q_get_fd(device_.port_id(), 0);
+        source = is_eventfd(source) ? source : -1;  // as with vfio-pci, where it never blocks
+    } else {
+        source = gate_.packet_socket.load();
+    }
+    fd_ = source >= 0 ? fcntl(source, F_DUPFD_CLOEXEC, 0) : -1;
+    if (epoll_event event{.events = EPOLLIN, .data = {}};
+        fd_ >= 0 && epoll_ctl(epoll_, EPOLL_CTL_ADD, fd_, &event) != 0) {
+        forget();
+    }
+}
+
+void RxWake::forget() {
+    if (fd_ >= 0) {
+        epoll_ctl(epoll_, EPOLL_CTL_DEL, fd_, nullptr);
+        close(std::exchange(fd_, -1));
+    }
+    memif_flags_ = nullptr;
+    armed_ = false;
+}
+
+bool RxWake::arm() {
+    if (!gate_.open()) {
+        forget();
+        return true;  // nothing arrives, and the control thread reports the link's return
+    }
+    if (const std::uint32_t opening = gate_.openings.load(); opening != opening_) {
+        opening_ = opening;
+        forget();
+        find();
+    }
+    if (fd_ < 0) {
+        return false;
+    }
+    armed_ = true;
+    if (memif_flags_ != nullptr) {
+        std::atomic_ref(*memif_flags_).store(0);  // the driver's next poll also clears the eventfd
+    } else if (is_card_) {
+        eventfd_t ignored = 0;
+        eventfd_read(fd_, &ignored);
+        armed_ = rte_eth_dev_rx_intr_enable(device_.port_id(), 0) == 0;
+    } else {
+        socket_option(fd_, SO_ERROR);  // once the interface has been down, an unread error keeps the socket ready
+    }
+    return armed_;
+}
+
+void RxWake::disarm() {
+    if (!gate_.open() || gate_.openings.load() != opening_) {
+        return forget();
+    }
+    if (!std::exchange(armed_, false)) {
+        return;
+    }
+    if (memif_flags_ != nullptr) {
+        std::atomic_ref(*memif_flags_).store(kMemifMasked, std::memory_order_relaxed);
+    } else if (is_card_) {
+        rte_eth_dev_rx_intr_disable(device_.port_id(), 0);
+    }
+}
+
+}  // namespace bowline::dataplane::dpdk

@@ -1,0 +1,41 @@
+#pragma once
+
+#include <cstdint>
+
+#include "dataplane/dpdk/device.hpp"
+
+namespace bowline::dataplane::dpdk {
+
+/// Has the device's first queue wake an epoll instance when a packet arrives, also after the device has been reopened.
+/// Works on memif, af_packet, and cards that were opened with `rx_interrupts`.
+///
+/// Thread: the queue's worker, since the gate protects only that thread from a device that is being closed.
+class RxWake {
+public:
+    /// `device` and `epoll` outlive this object.
+    RxWake(Device& device, int epoll, bool rx_interrupts)
+        : device_(device), gate_(device.gate(0)), epoll_(epoll), is_card_(rx_interrupts && device.spec().on_pci()) {}
+    ~RxWake() { forget(); }
+    RxWake(const RxWake&) = delete;
+    RxWake& operator=(const RxWake&) = delete;
+
+    /// Before sleeping; poll the device once more after it. False if packets can arrive without waking anybody.
+    [[nodiscard]] bool arm();
+    /// After sleeping, to spare both ends the cost of interrupts.
+    void disarm();
+
+private:
+    void find();
+    void forget();
+
+    Device& device_;
+    PortGate& gate_;
+    int epoll_;
+    bool is_card_;
+    bool armed_ = false;
+    std::uint32_t opening_ = 0;  ///< of the gate, for which the members below hold
+    int fd_ = -1;  ///< a duplicate, so that it can leave the epoll set after the driver has closed its own
+    std::uint16_t* memif_flags_ = nullptr;
+};
+
+}  // namespace bowline::dataplane::dpdk

@@ -1,0 +1,50 @@
+#pragma once
+
+#include <atomic>
+
+#include <sys/eventfd.h>
+
+#include "engine/unique_fd.hpp"
+
+namespace bowline::engine {
+
+/// An eventfd that wakes one thread. Only the first ring() after arm() makes a system call.
+///
+/// The sleeper looks for work after arm(), and others publish work before ring(). Both exchange the same word, so
+/// either the sleeper sees the work or the alarm rings.
+class Alarm {
+public:
+    // — sleeper —
+
+    /// False if the system has no descriptor left. The alarm starts out ringing.
+    [[nodiscard]] bool open() {
+        fd_ = UniqueFd(::eventfd(1, EFD_CLOEXEC | EFD_NONBLOCK));
+        return static_cast<bool>(fd_);
+    }
+    [[nodiscard]] int fd() const { return fd_.get(); }
+    void arm() {
+        eventfd_t ignored = 0;
+        ::eventfd_read(fd_.get(), &ignored);
+        armed_.exchange(true, std::memory_order_seq_cst);
+    }
+    /// Whether there has been a note_room() since the last call.
+    [[nodiscard]] bool take_room() { return room_.exchange(false, std::memory_order_relaxed); }
+
+    // — any thread —
+
+    /// Makes the descriptor readable until the next arm().
+    void ring() {
+        if (armed_.exchange(false, std::memory_order_seq_cst)) {
+            ::eventfd_write(fd_.get(), 1);
+        }
+    }
+    /// A refused send is worth another try. Unlike a message, this leaves nothing else for the sleeper to find.
+    void note_room() { room_.store(true, std::memory_order_relaxed); }
+
+private:
+    alignas(64) std::atomic<bool> armed_{false};
+    std::atomic<bool> room_{false};
+    UniqueFd fd_;
+};
+
+}  // namespace bowline::engine

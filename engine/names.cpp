@@ -1,0 +1,81 @@
+// The names of the public enumerations.
+
+#include "bowline/engine.hpp"
+
+namespace bowline {
+
+const char* to_string(SendStatus status) {
+    switch (status) {
+        case SendStatus::accepted:
+            return "accepted";
+        case SendStatus::back_pressured:
+            return "back-pressured";
+        case SendStatus::excluded:
+            return "excluded";
+        case SendStatus::closed:
+            return "closed";
+        case SendStatus::too_large:
+            return "too large";
+        case SendStatus::wrong_thread:
+            return "wrong thread";
+        case SendStatus::wrong_process:
+            return "wrong process";
+    }
+    return "unknown";
+}
+
+const char* to_string(Event::Kind kind) {
+    switch (kind) {
+        case Event::Kind::peer_up:
+            return "PeerUp";
+        case Event::Kind::peer_down:
+            return "PeerDown";
+        case Event::Kind::undelivered:
+            return "Undelivered";
+        case Event::Kind::gap:
+            return "Gap";
+        case Event::Kind::view_changed:
+            return "ViewChanged";
+    }
+    return "unknown";
+}
+
+const char* to_string(Event::Down down) {
+    switch (down) {
+        case Event::Down::none:
+            return "none";
+        case Event::Down::stopped:
+            return "stopped";
+        case Event::Down::silent:
+            return "silent";
+        case Event::Down::restarted:
+            return "restarted";
+        case Event::Down::gave_up:
+            return "gave up";
+        case Event::Down::excluded:
+            return "excluded";
+    }
+    return "unknown";
+}
+
+const char* to_string(Certainty certainty) { return certainty == Certainty::undelivered ? "undelivered" : "uncertain"; }
+
+const char* Event::name_of(Kind value) {
+    switch (value) {
+        case Kind::peer_up:
+            return "peer_up";
+        case Kind::peer_down:
+            return "peer_down";
+        case Kind::undelivered:
+            return "undelivered";
+        case Kind::gap:
+            return "gap";
+        case Kind::view_changed:
+            return "view_changed";
+    }
+    return "unknown";
+}
+
+const char* Event::name_of(Down value) { return value == Down::gave_up ? "gave_up" : to_string(value); }
+
+}  // namespace bowline

@@ -1,0 +1,91 @@
+#include "engine/operate/ctl_desk.hpp"
+
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include <nlohmann/json.hpp>
+
+#include "engine/operate/capture_desk.hpp"
+#include "engine/operate/ctl_call.hpp"
+#include "engine/report_json.hpp"
+
+namespace bowline::engine {
+
+namespace {
+
+using Json = nlohmann::ordered_json;
+
+template <typename Write>
+Result<Json> written(const Result<Report>& report, Write&& write) {
+    return report ? Result<Json>(write(*report)) : Result<Json>(report.error());
+}
+
+Result<Json> done(const Result<Report>& report) {
+    return written(report, [](const Report& r) { return Json{{"ok", true}, {"node", r.name}}; });
+}
+
+Result<Json> counters(Admin& admin, bool reset) {
+    const Result<std::vector<Counter>> counters = admin.counters(reset);
+    return counters ? Result<Json>(counters_answer(*counters)) : Result<Json>(counters.error());
+}
+
+Result<Json> perform(Admin& admin, const RequestStop& request_stop, const CtlCall& call) {
+    if (call.command == "peers") {
+        return written(admin.peers(), peers_answer);
+    }
+    if (call.command == "connections") {
+        return written(admin.peers(), connections_answer);
+    }
+    if (call.command == "view") {
+        return written(admin.view(), view_answer);
+    }
+    if (call.command == "members") {
+        return written(admin.view(), members_answer);
+    }
+    if (call.command == "install-view") {
+        const std::vector<std::string_view> members(call.members.begin(), call.members.end());
+        return written(admin.install_view(members), view_answer);
+    }
+    if (call.command == "exclude") {
+        return written(admin.exclude(call.peer), view_answer);
+    }
+    if (call.command == "rotate") {
+        return done(admin.rotate(call.peer));
+    }
+    if (call.command == "close") {
+        return done(admin.close(call.peer));
+    }
+    if (call.command == "forget") {
+        return done(admin.forget(call.peer));
+    }
+    if (call.command == "counters") {
+        return counters(admin, call.reset);
+    }
+    if (call.command == "timings") {
+        return timings_answer(admin.records().timings(), admin.records().stalls());
+    }
+    if (call.command == "events") {
+        return events_answer(admin.records().events(call.after));
+    }
+    if (const Result<void> asked = request_stop(); !asked) {
+        return asked.error();
+    }
+    return Json{{"ok", true}};
+}
+
+}  // namespace
+
+std::string answer_call(Admin& admin, const RequestStop& request_stop, std::string_view line) {
+    if (std::optional<std::string> answer = answer_capture(line)) {
+        return *std::move(answer);
+    }
+    const Result<CtlCall> call = parse_call(line);
+    if (!call) {
+        return write_refusal(call.error());
+    }
+    const Result<Json> answer = perform(admin, request_stop, *call);
+    return answer ? answer->dump(-1, ' ', false, Json::error_handler_t::replace) : write_refusal(answer.error());
+}
+
+}  // namespace bowline::engine
