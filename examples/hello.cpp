@@ -10,7 +10,7 @@ struct Printer {
         heard = true;
         std::printf("message %d: %s\n", static_cast<int>(message.number()), std::string(message.text()).c_str());
     }
-    void on_event(const bowline::Event& event) { std::printf("event: %s\n", bowline::to_string(event.kind)); }
+    void on_event(const bowline::Event& event) { std::printf("event: %s\n", event.name()); }
 };
 
 int main(int argc, char** argv) {

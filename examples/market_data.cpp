@@ -4,6 +4,7 @@
 // Each subscriber has its own stream, so a slow one delays no others. It also skips stale prices: under back-pressure
 // the publisher only records which instruments changed, and sends their latest prices once there is room (conflation).
 // Memory use is bounded however slow the subscriber is.
+#include <algorithm>
 #include <array>
 #include <bitset>
 #include <chrono>
@@ -12,9 +13,9 @@
 #include <cstdlib>
 #include <cstring>
 #include <deque>
+#include <numeric>
 #include <span>
 #include <string>
-#include <thread>
 #include <vector>
 
 #include "bowline/bowline.hpp"
@@ -29,13 +30,6 @@ struct Tick {
     std::uint32_t instrument;  // kInstruments: end of day
     std::uint32_t price;
 };
-
-// Sleeps briefly when idle, so that nine processes can share two CPUs. Omit this on a dedicated core.
-void idle(std::size_t items) {
-    if (items == 0) {
-        std::this_thread::sleep_for(std::chrono::microseconds(50));
-    }
-}
 
 class Publisher {
 public:
@@ -113,36 +107,10 @@ private:
     std::uint64_t sent_ = 0;
 };
 
-struct Book {
-    std::array<std::uint32_t, kInstruments + 1> prices{};
-    std::uint64_t ticks = 0;
-
-    void on_message(const bowline::Message& message) {
-        Tick tick{};
-        if (message.bytes().size() != sizeof tick) {
-            return;
-        }
-        std::memcpy(&tick, message.bytes().data(), sizeof tick);
-        if (tick.instrument < prices.size()) {
-            prices[tick.instrument] = tick.price;  // delivery is in order, so this is the latest
-            ++ticks;
-        }
-    }
-    void on_event(const bowline::Event&) {}
-    [[nodiscard]] bool closed() const { return prices.back() != 0; }
-    [[nodiscard]] std::uint64_t sum() const {
-        std::uint64_t sum = 0;
-        for (const std::uint32_t price : std::span(prices).first<kInstruments>()) {
-            sum += price;
-        }
-        return sum;
-    }
-};
-
 void publish(bowline::Engine& engine) {
     Publisher publisher(engine.peers());
-    while (publisher.present() < kSubscribers) {
-        idle(engine.poll(publisher));
+    while (publisher.present() < kSubscribers && engine.wait()) {
+        engine.poll(publisher);
     }
     std::uint64_t sum = 0;
     std::array<std::uint32_t, kInstruments> last{};
@@ -155,8 +123,8 @@ void publish(bowline::Engine& engine) {
         engine.poll(publisher);
     }
     publisher.change(kInstruments, 1);
-    while (!publisher.publish()) {
-        idle(engine.poll(publisher));
+    while (!publisher.publish() && engine.wait()) {  // wakes when there is room again
+        engine.poll(publisher);
     }
     engine.stop(publisher, std::chrono::seconds(10));
     std::printf("%d changes of price, %llu messages to %d subscribers, sum of the last prices %llu\n", kTicks,
@@ -164,13 +132,20 @@ void publish(bowline::Engine& engine) {
 }
 
 void subscribe(bowline::Engine& engine) {
-    Book book;
-    while (!book.closed()) {
-        idle(engine.poll(book));
+    std::array<std::uint32_t, kInstruments + 1> prices{};
+    unsigned long long ticks = 0;
+    while (prices.back() == 0 && engine.wait()) {
+        engine.poll([&](const bowline::Message& message) {
+            Tick tick{};
+            std::memcpy(&tick, message.bytes().data(), std::min(sizeof tick, message.bytes().size()));
+            if (message.bytes().size() == sizeof tick && tick.instrument < prices.size()) {
+                prices[tick.instrument] = tick.price;  // delivery is in order, so this is the latest
+                ++ticks;
+            }
+        });
     }
-    engine.stop(book);
-    std::printf("%llu messages, sum of the last prices %llu\n", static_cast<unsigned long long>(book.ticks),
-                static_cast<unsigned long long>(book.sum()));
+    std::printf("%llu messages, sum of the last prices %llu\n", ticks,
+                std::accumulate(prices.begin(), prices.end() - 1, 0ULL));
 }
 
 }  // namespace
@@ -188,10 +163,10 @@ int main(int argc, char** argv) {
     config.address = address(number) + "/24";
     config.device = argv[2];
     if (number != 0) {
-        config.peers = {{"publisher", address(0), ""}};
+        config.peers = {{"publisher", address(0)}};
     }
     for (int i = 1; number == 0 && i <= kSubscribers; ++i) {
-        config.peers.push_back({"subscriber" + std::to_string(i), address(i), ""});
+        config.peers.push_back({"subscriber" + std::to_string(i), address(i)});
     }
     auto engine = bowline::Engine::start(config);
     if (!engine) {

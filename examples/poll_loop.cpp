@@ -3,10 +3,7 @@
 //
 //     socat - UNIX-CONNECT:/tmp/a.sock
 //
-// Packets bypass the kernel, so an engine has no file descriptor to wait on. The loop therefore alternates between the
-// engine and epoll, and never blocks while there is traffic. Once idle for a while, it sleeps in epoll for up to a
-// millisecond, which frees the CPU and delays the next message by at most that long. Do not sleep much longer: in
-// `inline` mode the engine only runs when polled, and peers presume a node dead after suspect_after of silence.
+// The engine's descriptor is one more in the epoll set, so the loop sleeps until either side has work.
 #include <array>
 #include <cerrno>
 #include <csignal>
@@ -45,15 +42,20 @@ public:
                ::listen(listener_, 16) == 0 && watch(listener_);
     }
 
-    // Serves ready descriptors, waiting up to `timeout_ms`. Returns true if any was ready.
-    bool turn(int timeout_ms) {
-        std::array<epoll_event, 16> ready{};
-        const int count = ::epoll_wait(epoll_, ready.data(), static_cast<int>(ready.size()), timeout_ms);
-        for (int i = 0; i < count; ++i) {
-            const int fd = ready.at(static_cast<std::size_t>(i)).data.fd;
-            fd == listener_ ? accept() : read(fd);
+    bool watch(int fd) {
+        epoll_event event{.events = EPOLLIN, .data = {.fd = fd}};
+        return ::epoll_ctl(epoll_, EPOLL_CTL_ADD, fd, &event) == 0;
+    }
+
+    // Sleeps until a descriptor is ready, and serves it if it is ours.
+    void turn() {
+        epoll_event ready{};
+        const int fd = ::epoll_wait(epoll_, &ready, 1, -1) == 1 ? ready.data.fd : -1;
+        if (fd == listener_) {
+            accept();
+        } else if (inputs_.contains(fd)) {
+            read(fd);
         }
-        return count > 0;
     }
 
     // Passes complete lines to `take` until it refuses one, which is kept for the next call.
@@ -79,12 +81,6 @@ public:
 private:
     static constexpr std::size_t kInputMax = std::size_t{64} << 10U;
 
-    bool watch(int fd) {
-        epoll_event event{};
-        event.events = EPOLLIN;
-        event.data.fd = fd;
-        return ::epoll_ctl(epoll_, EPOLL_CTL_ADD, fd, &event) == 0;
-    }
     void accept() {
         const int fd = ::accept4(listener_, nullptr, nullptr, SOCK_CLOEXEC);
         if (fd >= 0 && watch(fd)) {
@@ -112,27 +108,14 @@ private:
     std::map<int, std::string> inputs_;
 };
 
-struct Relay {
-    Clients& clients;
-    void on_message(const bowline::Message& message) { clients.write_all(message.text()); }
-    void on_event(const bowline::Event& event) {
-        std::printf("%s: %s\n", std::string(event.peer.name()).c_str(), bowline::to_string(event.kind));
-        std::fflush(stdout);
-    }
-};
-
 void run(bowline::Engine& engine, Clients& clients) {
-    constexpr int kTurnsAwake = 10'000;  // a few milliseconds
     bowline::Peer peer = engine.peers().front();
-    Relay relay{clients};
-    int idle_turns = 0;
-    while (interrupted == 0) {
-        const bool messages = engine.poll(relay) > 0;
-        const bool input = clients.turn(idle_turns < kTurnsAwake ? 0 : 1);
+    while (interrupted == 0 && !engine.stop_requested()) {
+        clients.turn();
+        engine.poll([&](const bowline::Message& message) { clients.write_all(message.text()); },
+                    [](const bowline::Event& event) { std::fprintf(stderr, "%s\n", event.name()); });
         clients.take_lines([&](std::string_view line) { return peer.send(line).accepted(); });
-        idle_turns = messages || input ? 0 : idle_turns + 1;
     }
-    engine.stop(relay);
 }
 
 }  // namespace
@@ -154,11 +137,12 @@ int main(int argc, char** argv) {
     bowline::Config config;
     config.name = name;
     config.address = name == "a" ? "10.0.0.1/24" : "10.0.0.2/24";
-    config.peers = {name == "a" ? bowline::PeerConfig{"b", "10.0.0.2", ""} : bowline::PeerConfig{"a", "10.0.0.1", ""}};
+    config.peers = {name == "a" ? bowline::PeerConfig{"b", "10.0.0.2"} : bowline::PeerConfig{"a", "10.0.0.1"}};
     config.device = argc > 3 ? argv[3] : "memif:/tmp/bowline-loop.sock";
     auto engine = bowline::Engine::start(config);
-    if (!engine) {
-        std::fprintf(stderr, "poll_loop: %s\n", engine.error().message.c_str());
+    const bowline::Result<int> descriptor = engine ? engine->descriptor() : engine.error();
+    if (!descriptor || !clients.watch(*descriptor)) {
+        std::fprintf(stderr, "poll_loop: %s\n", descriptor ? std::strerror(errno) : descriptor.error().message.c_str());
         return 1;
     }
     run(*engine, clients);

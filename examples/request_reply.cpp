@@ -55,7 +55,7 @@ public:
             replies_.push_back({request->id, allowed ? 1U : 0U});
         }
     }
-    void on_event(const bowline::Event& event) { std::printf("client: %s\n", bowline::to_string(event.kind)); }
+    void on_event(const bowline::Event& event) { std::printf("client: %s\n", event.name()); }
 
     // Back-pressured replies are retried after the next turn.
     void answer(bowline::Peer client) {
@@ -95,7 +95,7 @@ public:
     }
     // No timeout is needed: an event reports that the server process is gone and will never reply.
     void on_event(const bowline::Event& event) {
-        std::printf("server: %s\n", bowline::to_string(event.kind));
+        std::printf("server: %s\n", event.name());
         lost_ = lost_ || event.kind == bowline::Event::Kind::peer_down;
     }
 

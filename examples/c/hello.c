@@ -19,7 +19,7 @@ static void on_message(void* context, const bowline_message* message) {
 
 static void on_event(void* context, const bowline_event* event) {
     (void)context;
-    printf("event: %s\n", bowline_event_kind_text(event->kind));
+    printf("event: %s\n", bowline_event_kind_name(event->kind));
 }
 
 int main(int argc, char** argv) {

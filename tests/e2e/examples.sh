@@ -55,7 +55,7 @@ for node in a b; do
     start "loop_$node" "$examples/poll_loop" "$node" "$work/$node.sock" "memif:$work/loop.sock"
 done
 for node in a b; do
-    wait_for 20 "the engines to meet" says "loop_$node" PeerUp
+    wait_for 20 "the engines to meet" says "loop_$node" 'peer_?up' # the released example says PeerUp
 done
 python3 - "$work/a.sock" "$work/b.sock" <<'EOF'
 import socket, sys
