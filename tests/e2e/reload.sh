@@ -108,6 +108,7 @@ step "plain text says what to do"
 kill -TERM "${pids[a]}"
 finish_ok a 10
 configure ''
+rm "$work/a.out" # or the last process's line could pass for this one's
 start a "$BOWLINE" node --config "$work/a.toml"
 wait_for 20 "node a" says a 'has started'
 configure '' "mtu = 1400"
