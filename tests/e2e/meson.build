@@ -7,6 +7,7 @@ e2e_seconds = {
   'closed_descriptors': 120,
   'ctl': 180,
   'doctor': 180,
+  'embedded': 180,
   'etcd': 600,
   'examples': 120,
   'goodput_under_loss': 1200,
@@ -34,6 +35,12 @@ e2e_seconds = {
   'vlan': 120,
   'workers': 240,
 }
+embedded = executable('embedded', 'embedded.c',
+  link_with: shared_lib,
+  include_directories: public_include,
+  c_args: '-D_POSIX_C_SOURCE=200809L',
+  dependencies: threads,
+  implicit_include_directories: false)
 foreach scenario, seconds : e2e_seconds
   test(scenario, files(scenario + '.sh'),
     suite: 'e2e',
@@ -41,8 +48,9 @@ foreach scenario, seconds : e2e_seconds
     timeout: seconds,
     env: [
       'BOWLINE=' + meson.project_build_root() / 'tools' / 'bowline',
+      'EMBEDDED=' + embedded.full_path(),
       'EXAMPLES=' + meson.project_build_root() / 'examples',
     ],
-    depends: [bowline, examples, shared_lib] + (scenario in ['install', 'packages'] ? [static_lib] + bench_helpers + pages : []))
+    depends: [bowline, embedded, examples, shared_lib] + (scenario in ['install', 'packages'] ? [static_lib] + bench_helpers + pages : []))
 endforeach
 test('demo', files('../../run'), args: 'demo', suite: 'e2e', is_parallel: false, timeout: 900)

@@ -21,6 +21,13 @@ config_tests = executable('config-tests',
   implicit_include_directories: false)
 test('config', config_tests)
 
+sender_queue_tests = executable('sender-queue-tests', 'sender_queue_test.cpp',
+  dependencies: [dataplane_dep, gtest, threads],
+  include_directories: public_include,
+  cpp_args: engine_args + isa_args,
+  implicit_include_directories: false)
+test('sender-queue', sender_queue_tests, suite: ['unit', 'tsan'], timeout: 120)
+
 # An engine needs DPDK's EAL, which is incompatible with AddressSanitizer.
 if get_option('b_sanitize') == 'none'
   engine_tests = executable('engine-tests',
@@ -45,6 +52,15 @@ if get_option('b_sanitize') == 'none'
     cpp_args: engine_args + isa_args,
     implicit_include_directories: false)
   test('restart', restart_tests, suite: 'dpdk', is_parallel: false, timeout: 300)
+
+  embedding_tests = executable('embedding-tests',
+    files('embedding_test.cpp', 'waiter_test.cpp'),
+    link_with: shared_lib,
+    dependencies: [gtest, threads],
+    include_directories: [public_include, include_directories('../..')],
+    override_options: ['optimization=0'],
+    implicit_include_directories: false)
+  test('embedding', embedding_tests, suite: 'dpdk', is_parallel: false, timeout: 300)
 
   engine_threads_tests = executable('engine-threads-tests',
     files('threads_test.cpp'),

@@ -27,6 +27,7 @@ inline Config config_of(const std::string& name, const std::string& device, cons
     config.send_queue = 64;
     config.message_max = 64 << 10;
     config.log_level = "error";
+    config.control_socket = "none";
     // Threads sharing two CPUs can pause for milliseconds, which must not look like a dead peer.
     config.suspect_after_ns = 20'000'000'000;
     return config;
@@ -36,6 +37,9 @@ inline Config config_of(const std::string& name, const std::string& device, cons
 /// runs the same executable: main() first passes its arguments to Reflector::is_asked().
 class Reflector {
 public:
+    /// A message that begins like this is not echoed.
+    static constexpr std::string_view kNoEcho = "no echo";
+
     /// `engines`: how many engines `a` starts in succession.
     Reflector(const std::string& device, int engines) {
         const std::string program = std::filesystem::read_symlink("/proc/self/exe");
@@ -46,6 +50,12 @@ public:
             _exit(127);
         }
     }
+    /// Ends the process as a crash would.
+    void kill() const {
+        ::kill(pid_, SIGKILL);
+        waitpid(pid_, nullptr, 0);
+    }
+    void signal(int number) const { ::kill(pid_, number); }
     /// Returns true if the process exited cleanly.
     [[nodiscard]] bool wait() const {
         int status = 0;
@@ -80,6 +90,9 @@ private:
         Peer peer;
         int engines;  // engines expected to start and stop
         void on_message(const Message& message) {
+            if (message.text().starts_with(kNoEcho)) {
+                return;
+            }
             waiting.emplace_back(message.bytes().begin(), message.bytes().end());
             offer();
         }

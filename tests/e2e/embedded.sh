@@ -1,0 +1,127 @@
+#!/usr/bin/env bash
+# A program with an engine (embedded.c) can be operated like a node, and sleeps until a packet wakes it. PEER names
+# another `bowline` for the other end, such as a released one.
+source "$(dirname "$0")/lib.sh"
+source "$(dirname "$0")/netns.sh"
+source "$(dirname "$0")/nodes.sh"
+need_bowline
+need_command curl
+embedded=${EMBEDDED:-$source_root/build/tests/e2e/embedded}
+port=$(python3 -c 'import socket; s = socket.socket(); s.bind(("127.0.0.1", 0)); print(s.getsockname()[1])')
+node=embedded$$
+inside=()
+
+# program PROCESS KEY VALUE…
+program() {
+    rm -f "$work/$1.out"
+    start "$1" "${inside[@]}" "$embedded" address "$address_b/24" peer "a=$address_a" hugepages off idle_sleep 1ms "${@:2}"
+    wait_for 20 "$1 to serve" says "$1" '^serving'
+}
+# tell SIGNAL ANSWER
+tell() {
+    kill "-$1" "${pids[b]}"
+    wait_for 10 "b to say '$2'" says b "^$2"
+}
+# prints REGEX COMMAND…
+prints() {
+    "${@:2}" >"$work/printed" 2>&1 || true
+    grep -Eq -- "$1" "$work/printed" || fail "${*:2}: no '$1' in: $(<"$work/printed")"
+}
+scrape() {
+    curl -sS --noproxy '*' --max-time 10 "http://127.0.0.1:$port/metrics"
+}
+
+for mode in inline dedicated; do
+    step "$mode: ctl, stat, doctor, capture and Prometheus reach a program that does not poll"
+    keys=(name "$node" device null mode "$mode" metrics "127.0.0.1:$port")
+    program b "${keys[@]}" log_level info log_format json
+    tell USR1 busy
+    prints "^a +$address_a" "$BOWLINE" ctl --name "$node" peers
+    prints '^a ' "$BOWLINE" stat --name "$node" --once --interval 100ms
+    prints "'$node' is running" "$BOWLINE" doctor --name "$node" --device null --address "$address_b/24"
+    prints '^bowline_turns_total [1-9]' scrape
+    kill -USR1 "${pids[b]}"
+    prints '"packets": ?[1-9]' "$BOWLINE" capture "$work/$mode.pcapng" --name "$node" --count 1 --time 20s --json
+    says b '^log 2 \{"time":.*"message":".* on null.*\}$' || fail "the callback got no JSON line"
+    [[ ! -s $work/b.err ]] || fail "the log went past the callback"
+
+    step "$mode: a namesake runs without the sockets; a forked child neither keeps nor removes them"
+    program twin "${keys[@]}"
+    says twin '^log 1 running without a control socket' || fail "no warning about the socket"
+    says twin '^log 1 running without metrics' || fail "no warning about the port"
+    kill_hard twin
+    tell USR2 child
+    pids[child]=$(sed -n 's/^child //p' "$work/b.out")
+    prints "^$node" "$BOWLINE" ctl --name "$node" view
+    kill_hard b
+    program b "${keys[@]}"
+    ! says b 'running without' || fail "the child has kept a socket: $(<"$work/b.out")"
+    kill -USR1 "${pids[child]}"
+    unset 'pids[child]'
+
+    step "$mode: ctl stop is refused until the program heeds it"
+    prints 'does not check' "$BOWLINE" ctl --name "$node" stop
+    tell HUP heeding
+    "$BOWLINE" ctl --name "$node" stop >/dev/null
+    finish_ok b 10
+done
+
+step "with log_format = json, even a crash is reported in JSON"
+ulimit -c 0
+start crash "$BOWLINE" node --name 'a"b' --address "$address_a/24" --device null -o log_format=json -o views=external \
+    --peer "c\\d=$address_b" -o "control_socket=$work/crash.sock"
+wait_for 20 "the node" says crash started
+"$BOWLINE" ctl --socket "$work/crash.sock" install-view 'c\d' >/dev/null
+wait_for 20 "its view" says crash view_changed
+kill -ABRT "${pids[crash]}"
+finish crash 10
+says crash view_installed || fail "no events in the dump"
+python3 -c 'import json, sys; [json.loads(line) for line in sys.stdin]' <"$work/crash.err"
+
+# Prints how often b's main thread has slept, and its CPU time in ticks.
+effort() {
+    local task=/proc/${pids[b]}/task/${pids[b]}
+    awk '/^voluntary/ { printf "%s ", $2 }' "$task/status"
+    awk '{ print $14 + $15 }' "$task/stat"
+}
+# wakes MEDIUM: b answers sooner than its timers would wake it, although it neither spins nor polls every millisecond.
+wakes() {
+    local BOWLINE=${PEER:-$BOWLINE} sleeps ticks sleeps_after ticks_after
+    start a "$1" a ping b --rate 23 --count 30 --json
+    finish_ok a 30
+    at_least 15000000 "$(figure a rtt_ns.p50)" || fail "packets do not wake b"
+    rm "$work/a.out"
+    start a "$1" a node
+    wait_for 20 "a to see b" says a "'b' is up"
+    read -r sleeps ticks < <(effort)
+    sleep 1
+    read -r sleeps_after ticks_after < <(effort)
+    ((sleeps_after - sleeps < 200 && ticks_after - ticks < 15)) ||
+        fail "in an idle second, b woke $((sleeps_after - sleeps)) times and took $((ticks_after - ticks)) ticks"
+    kill_hard a
+}
+
+step "packets wake an inline engine on memif, also those of the peer's next process"
+program b name b device "memif:$work/memif.sock,role=server" control_socket none
+wakes on_memif
+says b '^peer_down stopped' || fail "b spells its events otherwise"
+kill_hard b
+
+step "and when it is the memif's client"
+as_server() {
+    a_is "memif:$work/other.sock,role=server"
+    exec "$BOWLINE" "$2" "${node_options[@]}" "${@:3}"
+}
+program b name b device "memif:$work/other.sock,role=client" control_socket none
+wakes as_server
+kill_hard b
+
+step "and on af_packet, also after the interface has been down"
+need_root "network namespaces and packet sockets"
+net_make
+inside=(ip netns exec "$net-b")
+program b name b device af_packet:eth0 control_socket none
+ip -n "$net-b" link set dev eth0 down
+ip -n "$net-b" link set dev eth0 up
+wait_for 10 "the bridge to forward" net_forwards
+wakes on_veth
