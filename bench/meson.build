@@ -6,3 +6,4 @@ subdir('scale')
 bench_helpers = [limit, scale] # run by `bowline bench`
 subdir('peers')
 subdir('micro')
+subdir('wake')
