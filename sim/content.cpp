@@ -19,9 +19,14 @@ protocol::Random stream_of(const ContentKey& key) {
 
 void fill_content(const ContentKey& key, std::span<std::byte> bytes) {
     protocol::Random stream = stream_of(key);
-    for (std::size_t at = 0; at < bytes.size(); at += sizeof(std::uint64_t)) {
+    std::size_t at = 0;
+    for (; at + sizeof(std::uint64_t) <= bytes.size(); at += sizeof(std::uint64_t)) {
         const std::uint64_t word = stream.next();
-        std::memcpy(bytes.data() + at, &word, std::min(sizeof(word), bytes.size() - at));
+        std::memcpy(bytes.data() + at, &word, sizeof(word));
+    }
+    if (at < bytes.size()) {
+        const std::uint64_t word = stream.next();
+        std::memcpy(bytes.data() + at, &word, bytes.size() - at);
     }
 }
 
