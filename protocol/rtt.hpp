@@ -44,12 +44,15 @@ public:
     /// sparse stream every sample already contains the ack delay, which is taken out first, or it would count three
     /// times.
     [[nodiscard]] Duration probe_timeout(Duration ack_delay) const;
-    /// A tail probe was answered. A needless one shows that the peer or the path is too unsteady for so short a
-    /// timeout, so the ack delay stays in the next kWarySamples samples, or until a probe repairs a loss.
-    void on_probe_answered(bool was_needed) {
-        const bool is_wary = !was_needed && !mutated(Mutant::r9_probe_never_wary);
-        wary_samples_ = is_wary ? kWarySamples : 0;
-        held_ns_ = is_wary ? 0 : held_ns_;
+    /// A tail probe has repaired a loss.
+    void on_probe_needed() { wary_samples_ = 0; }
+    /// The ack of the original came `after` the probe. If leaving the ack delay in the samples would have spared the
+    /// probe, it stays in the next kWarySamples, or until a probe is needed.
+    void on_probe_needless(Duration after) {
+        if (after.ns() < 2 * std::int64_t{held_ns_} && !mutated(Mutant::r9_probe_never_wary)) {
+            wary_samples_ = kWarySamples;
+            held_ns_ = 0;
+        }
     }
 
 private:

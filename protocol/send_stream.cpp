@@ -132,7 +132,7 @@ void SendStream::follow_tail_probe(Time now, const AckInfo& ack) {
         tail_probe_unanswered_ = false;
         const bool original_arrived = ack.echo.has_value() ? timestamp_before(*ack.echo, tail_probe_timestamp_)
                                                            : elapsed_since(tail_probe_timestamp_, now) < rtt_.min_rtt();
-        rtt_.on_probe_answered(!original_arrived);
+        original_arrived ? rtt_.on_probe_needless(elapsed_since(tail_probe_timestamp_, now)) : rtt_.on_probe_needed();
         if (!original_arrived && !mutated(Mutant::r9_probe_hides_loss)) {
             ++counters_.lost;
             congestion_word_ = congestion_.on_lost(congestion_view(now));
