@@ -54,6 +54,15 @@ public:
 
     void on_event(const Event& event) {
         watch_.on_event(event);
+        if (event.kind == Event::Kind::peer_up && event.peer == peer_) {
+            // A peer from etcd has no address in the configuration.
+            for (const ViewMember& member : session_.engine.view().members) {
+                if (const auto address = engine::Ipv4Address::parse(member.address);
+                    address && member.name == peer_.name()) {
+                    flow_.src_ip = address->value;
+                }
+            }
+        }
         // A stop or restart ends the stream; a silent peer may resume.
         ended_ = ended_ || (messages_ != 0 && event.peer == peer_ && event.kind == Event::Kind::peer_down &&
                             (event.down == Event::Down::stopped || event.down == Event::Down::restarted));
