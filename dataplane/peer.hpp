@@ -181,6 +181,7 @@ struct Peer {
     std::uint32_t longest_unagreed = 0;  ///< longest message accepted without an association, in bytes
     std::unique_ptr<Inbox> inbox;        ///< messages from another thread (dedicated mode), or nullptr
     bool has_stopped = false;            ///< the incarnation of `association` has said farewell
+    bool may_have_unacked = false;       ///< it may have delivered more than its farewell acknowledges
     bool wanted_said = false;
     bool heard_said = false;     ///< control knows the peer is alive though out of view
     bool dropped_dirty = false;  ///< the remembered state of its stream is lost (R5)

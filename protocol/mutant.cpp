@@ -18,6 +18,7 @@ const char* name_of(Mutant mutant) {
         "r4_any_conn_ack",
         "r4_any_tag",
         "r4_any_close",
+        "r4_close_acks_any_stream",
         "r5_no_tombstone",
         "r5_dirty_taken_clean",
         "r5_sacked_is_done",

@@ -20,9 +20,10 @@ enum class Mutant : std::uint8_t {
     r3_guess_first,     ///< JGRP-348: the window opens at the first packet seen
     r3_say_first_once,  ///< only a connection's first packet carries the first seqno
     // R4: an ack is bound to what it acknowledges
-    r4_any_conn_ack,  ///< JGRP-1873: an ack for an earlier connection is accepted
-    r4_any_tag,       ///< a packet is accepted by slot, ignoring its tag
-    r4_any_close,     ///< a CLOSE ends the open connections, even if it names others
+    r4_any_conn_ack,           ///< JGRP-1873: an ack for an earlier connection is accepted
+    r4_any_tag,                ///< a packet is accepted by slot, ignoring its tag
+    r4_any_close,              ///< a CLOSE ends the open connections, even if it names others
+    r4_close_acks_any_stream,  ///< a farewell acknowledges with the rcv_nxt of an earlier stream
     // R5: closing forgets nothing
     r5_no_tombstone,       ///< a closed window's rcv_nxt and conn-id are forgotten
     r5_dirty_taken_clean,  ///< memory that was dropped dirty is not flagged as such

@@ -283,6 +283,12 @@ private:
         }
         if (chance(random_, 20)) {
             spell(Kind::crash, Kind::restart, node, Duration::ms(chance(random_, 70) ? 3 : 2500));
+        } else if (Random own(scenario_.seed * 8 + node); chance(own, 20)) {
+            // With its own generator, so that the rest of the seed's scenario is unaffected.
+            const Duration at = between(own, Duration(), kActive);
+            const Duration linger = between(own, Duration::us(1), Duration::ms(2));
+            act(at, Kind::stop, node).time_by = linger;
+            act(at + linger + between(own, Duration::us(1), Duration::ms(20)), Kind::restart, node);
         }
     }
 

@@ -106,6 +106,9 @@ void Worker<P>::resume_sending(protocol::Time now, Peer& peer, const Association
     const bool is_uncertain =
         association.peer_dropped_dirty && config_.settings.on_uncertain == protocol::OnUncertain::report;
     const protocol::SendWindow& window = peer.send.window();
+    if (association.peer_dropped_dirty && !is_uncertain && window.unacked_pkts() > 0) {
+        peer.may_have_unacked = true;
+    }
     const protocol::Seqno from = peer.send.next_boundary(is_uncertain ? window.nxt() : window.una());
     const bool goes_on = from != window.end() || (peer.open.has_frames() ? peer.open.boundary : peer.large.cut == 0);
     if (!goes_on) {

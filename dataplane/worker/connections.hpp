@@ -54,8 +54,10 @@ template <Port P>
 void Worker<P>::send_close(protocol::Time now, Peer& peer, protocol::wire::CloseReason reason) {
     namespace wire = protocol::wire;
     std::array<std::byte, wire::kCloseBytes> body;
+    // Until a packet of the peer's stream has come, rcv_nxt is still that of its predecessor's (R4).
+    const bool knows_stream = peer.receive.is_known() || mutated(protocol::Mutant::r4_close_acks_any_stream);
     wire::encode_close({.reason = reason,
-                        .rcv_nxt = peer.receive.window().rcv_nxt().value(),
+                        .rcv_nxt = knows_stream ? peer.receive.window().rcv_nxt().value() : 0,
                         .next_message = peer.send.acknowledged_message() + 1},
                        body.data());
     if (send_control(now, peer, wire::Type::close, body)) {
@@ -76,8 +78,7 @@ bool Worker<P>::on_close(protocol::Time now, Peer& peer, Packet* packet, const R
     ++counters_.closes_received;
     switch (body->reason) {
         case wire::CloseReason::orderly_stop:
-            // The peer's final ack: nothing beyond it will ever reach its ring.
-            peer.send.acknowledge_up_to(now, protocol::Seqno(body->rcv_nxt), [this](Packet* p) { release_data(p); });
+            take_final_ack(now, peer, segment.header, protocol::Seqno(body->rcv_nxt));
             pass_to_control(Notice::Kind::close, peer.index, packet, frame);
             return true;
         case wire::CloseReason::idle: {
@@ -102,6 +103,20 @@ bool Worker<P>::on_close(protocol::Time now, Peer& peer, Packet* packet, const R
             return false;
     }
     return false;
+}
+
+/// Nothing beyond `rcv_nxt` will ever reach the stopping peer's ring. The number names no stream, and a node of 0.1.0
+/// may send an earlier stream's, so it counts only if the peer has shown that it knows ours (R4).
+template <Port P>
+void Worker<P>::take_final_ack(protocol::Time now, Peer& peer, const protocol::wire::Header& header,
+                               protocol::Seqno rcv_nxt) {
+    const protocol::SendWindow& window = peer.send.window();
+    if (header.has(protocol::wire::kFlagAck) || (peer.send.is_open() && !peer.send.opening()) ||
+        mutated(protocol::Mutant::r4_close_acks_any_stream)) {
+        peer.send.acknowledge_up_to(now, rcv_nxt, [this](Packet* p) { release_data(p); });
+    } else if (rcv_nxt.after(window.una()) && !rcv_nxt.after(window.nxt())) {
+        peer.may_have_unacked = true;
+    }
 }
 
 /// Sends NEED_FIRST: the peer's connection has no window here and can no longer get one (R2), so the peer must open

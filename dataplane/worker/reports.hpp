@@ -47,7 +47,7 @@ void Worker<P>::report_abandoned(Peer& peer, bool nothing_uncertain) {
         peer.open = {};
     }
     protocol::Abandoned abandoned = peer.send.abandon(peer.next_message, [this](Packet* p) { release_data(p); });
-    if (nothing_uncertain) {
+    if (!std::exchange(peer.may_have_unacked, false) && nothing_uncertain) {
         abandoned.unsent_first = abandoned.uncertain_first;
         abandoned.uncertain_last = abandoned.uncertain_first - 1;
     }

@@ -276,6 +276,7 @@ private:
     void send_close(protocol::Time now, Peer& peer, protocol::wire::CloseReason reason);
     bool on_close(protocol::Time now, Peer& peer, Packet* packet, const RxFrame& frame,
                   const protocol::wire::Segment& segment);
+    void take_final_ack(protocol::Time now, Peer& peer, const protocol::wire::Header& header, protocol::Seqno rcv_nxt);
     bool ask_first(protocol::Time now, Peer& peer, std::uint32_t conn_id);
     void on_need_first(Peer& peer, const protocol::wire::Segment& segment);
 

@@ -174,8 +174,8 @@ struct Inspector {
         for (const bool flag :
              {peer.associated, peer.up, peer.in_view(), peer.membership != dataplane::Membership::out, peer.stopping,
               peer.dirty, peer.ready, peer.answer_probe, peer.wanted_said, peer.heard_said, peer.dropped_dirty,
-              peer.expected, peer.has_timestamp, peer.open.has_frames(), peer.reader.known_, peer.reader.forgotten_,
-              peer.reader.assembling_, peer.reader.has_work()}) {
+              peer.expected, peer.may_have_unacked, peer.has_timestamp, peer.open.has_frames(), peer.reader.known_,
+              peer.reader.forgotten_, peer.reader.assembling_, peer.reader.has_work()}) {
             flags = flags << 1U | (flag ? 1U : 0U);
         }
         hash.add(flags);

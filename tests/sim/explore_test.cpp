@@ -65,8 +65,8 @@ TEST(Explore, EveryActionAndFaultOfTheLanguageOccurs) {
     }
     EXPECT_EQ(sizes, (std::set<std::size_t>{2, 3, 4, 5}));
     EXPECT_EQ(packets.size(), 11U) << "any, and each of ten";
-    // Two are unused: `link`, because random link faults are fixed at the start here, and `stop`, which ends a node.
-    EXPECT_EQ(kinds.size(), kActionWords.size() - 2);
+    // `link` is unused, because random link faults are fixed at the start here.
+    EXPECT_EQ(kinds.size(), kActionWords.size() - 1);
 }
 
 TEST(Explore, SomeNodesOfSomeSeedsHaveSwift) {

@@ -10,7 +10,7 @@ using control::MemberEntry;
 
 TEST(Members, ASourceThatLiesRepeatsAndLagsBreaksNothing) {
     Arena arena;
-    for (std::uint64_t seed = 1; seed <= 25; ++seed) {
+    for (std::uint64_t seed = 1; seed <= 100; ++seed) {
         ASSERT_EQ(explore_lying_source(seed, arena), "") << "seed " << seed;
     }
 }
