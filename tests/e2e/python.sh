@@ -1,0 +1,23 @@
+#!/usr/bin/env bash
+# Builds the wheel and installs it, both without a package index, then checks its types and uses it. Needs no root.
+source "$(dirname "$0")/lib.sh"
+need_bowline
+python=/usr/bin/python3 # the one that Debian's pip and mypy belong to
+
+step "the wheel"
+cp -r "$source_root/python" "$work/source"
+{
+    "$python" -m pip --isolated wheel --no-index --no-build-isolation --wheel-dir "$work" "$work/source" &&
+        "$python" -m pip --isolated install --no-index --target "$work/site" \
+            "$work/bowline-$("$BOWLINE" version | sed -n 's/^bowline //p')-py3-none-any.whl"
+} >"$work/pip.err" 2>&1 || fail "pip failed"
+export PYTHONPATH=$work/site XDG_RUNTIME_DIR=$work
+
+step "its types"
+cd "$work"
+printf 'import bowline\nbowline.Engine().peer("b").send("text")\n' >wrong.py
+"$python" -m mypy --strict "$source_root/python/bowline" >&2
+[[ $("$python" -m mypy --strict wrong.py) == *'incompatible type "str"'* ]] || fail "mypy does not see the package's types"
+
+step "in use"
+BOWLINE_LIBRARY=$(dirname "$BOWLINE")/../engine/libbowline.so.1 "$python" "$source_root/tests/e2e/python_package.py"

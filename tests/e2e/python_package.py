@@ -1,0 +1,108 @@
+"""The installed package `bowline`, as python.sh runs it."""
+
+import array
+import asyncio
+import concurrent.futures
+import os
+import pathlib
+import re
+import subprocess
+import sys
+import tempfile
+import unittest
+
+import bowline
+
+PAGE = pathlib.Path(__file__).parents[2] / "docs" / "PYTHON.md"
+ECHO, CLIENT = re.findall(r"```python\n(.*?)```", PAGE.read_text(), re.DOTALL)[:2]
+
+
+def node(device, **keys):
+    return bowline.Engine(name="a", device=device, address="10.0.0.1/24", peers={"b": "10.0.0.2"}, log_level="error",
+                          hugepages=False, suspect_after="20s", **keys)
+
+
+def messages_in(items):
+    return [item for item in items if isinstance(item, bowline.Message)]
+
+
+class PackageTest(unittest.TestCase):
+    def start(self, program, **more):
+        process = self.enterContext(subprocess.Popen(
+            [sys.executable, "-c", program.replace("memif:/tmp/echo.sock", self.memif)], **more))
+        self.addCleanup(process.kill)
+        return process
+
+    def setUp(self):
+        self.folder = self.enterContext(tempfile.TemporaryDirectory())
+        self.memif = f"memif:{self.folder}/s"
+
+    def test_the_programs_of_the_manual(self):
+        self.start(ECHO)
+        self.assertEqual(self.start(CLIENT, stdout=subprocess.PIPE).communicate(timeout=30)[0], b"b'one'\nb'two'\n")
+
+    def test_batches_come_back_whole_and_in_order(self):
+        self.start(ECHO)
+        sent = [os.urandom(size) for size in (0, 1, 64, 5000) * 50]
+        with node(self.memif) as engine:
+            peer = engine.peer("b")
+            while not peer.status().up:
+                self.assertTrue(engine.poll(20))
+            self.assertEqual(peer.send_many(sent), range(1, 201))
+            heard = []
+            while len(heard) < len(sent):
+                items = engine.poll(20)
+                self.assertTrue(items)
+                heard += messages_in(items)
+            self.assertEqual(heard, [(peer, number, data) for number, data in enumerate(sent, 1)])
+            self.assertEqual(peer.status().delivered, 200)
+            self.assertGreater(engine.counters()["data_packets_sent"], 0)
+
+    def test_asyncio_waits_for_it(self):
+        self.start(ECHO)
+
+        async def ask(engine):
+            heard = asyncio.Queue()
+            asyncio.get_running_loop().add_reader(engine, lambda: list(map(heard.put_nowait, messages_in(engine.poll()))))
+            engine.peer("b").send(memoryview(array.array("H", [1, 2])))
+            return await asyncio.wait_for(heard.get(), 20)
+
+        with node(self.memif) as engine:
+            self.assertEqual(asyncio.run(ask(engine)).data, b"\1\0\2\0")
+
+    def test_refusals_are_exceptions_and_a_stop_reports_the_rest(self):
+        with node("null", message_max=100, send_queue=4) as engine:
+            peer = engine.peer("b")
+            self.assertEqual(peer.send_many([b"a", bytes(101), b"b"]), range(1, 2))
+            self.assertRaises(bowline.TooLarge, peer.send_many, [bytes(101)])
+            self.assertRaises(TypeError, peer.send, "text")
+            self.assertRaises(TypeError, peer.send, 5)
+            self.assertRaisesRegex(bowline.ConfigurationError, "'c'", engine.peer, "c")
+            numbers = peer.send_many([bytes(100)] * 1000)
+            self.assertRaises(bowline.BackPressured, peer.send, bytes(100))
+            with concurrent.futures.ThreadPoolExecutor() as threads:
+                self.assertRaisesRegex(bowline.Error, "another thread", threads.submit(peer.send, b"").result)
+            self.assertIn((peer, bowline.EventKind.UNDELIVERED, 1, numbers[-1], False, bowline.Down.NONE), engine.stop(0))
+        self.assertRaises(bowline.Closed, peer.send, b"")
+        self.assertRaises(bowline.Closed, engine.poll)
+
+    def test_an_external_view(self):
+        with node("null", views="external") as engine:
+            self.assertRaises(bowline.Excluded, engine.peer("b").send, b"")
+            engine.install_view(["b"])
+            self.assertEqual(engine.poll(20)[-1].kind, bowline.EventKind.VIEW_CHANGED)
+            self.assertEqual(engine.peer("b").send(b""), 1)
+
+    def test_a_wrong_configuration_is_named(self):
+        path = pathlib.Path(self.folder) / "a.toml"
+        path.write_text("nmae = 'a'\n")
+        self.assertRaisesRegex(bowline.ConfigurationError, "a.toml:1:1: key 'nmae'", bowline.Engine, path)
+        self.assertRaisesRegex(bowline.ConfigurationError, "key 'window'", node, "null", window=3)
+
+    def test_a_missing_library_is_explained(self):
+        process = self.start(CLIENT, env=dict(os.environ, BOWLINE_LIBRARY="/nowhere.so"), stderr=subprocess.PIPE)
+        self.assertIn(b"set BOWLINE_LIBRARY", process.communicate(timeout=30)[1])
+
+
+if __name__ == "__main__":
+    unittest.main()
