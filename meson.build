@@ -3,7 +3,7 @@ project('bowline', 'c', 'cpp',
   license: 'Apache-2.0',
   meson_version: '>=1.0.0',
   default_options: [
-    'c_std=c11', 'cpp_std=c++20', 'warning_level=3', 'werror=true', 'buildtype=release', 'b_ndebug=false', 'default_library=static',
+    'c_std=c11', 'cpp_std=c++20', 'warning_level=3', 'buildtype=release', 'b_ndebug=false', 'default_library=static',
   ])
 
 cpp = meson.get_compiler('cpp')
@@ -55,22 +55,28 @@ spdlog = dependency('spdlog')
 tomlplusplus = dependency('tomlplusplus')
 tbb = dependency('tbb')
 json = dependency('nlohmann_json')
-# Link flags only: libpcap's compile flags add its dependencies' headers, which we never include.
-pcap = dependency('libpcap').partial_dependency(link_args: true, links: true)
-zlib = dependency('zlib')
 curl = dependency('libcurl', version: '>=7.87')
 crypto = dependency('libcrypto')
-cli11 = dependency('CLI11')
-ncurses = dependency('ncurses')
 prometheus = dependency('prometheus-cpp-pull')
 
 subdir('include')
 subdir('protocol')
 subdir('dataplane')
 subdir('control')
-subdir('sim')
 subdir('engine')
 subdir('packaging')
+
+if get_option('command').disabled() or (get_option('command').auto() and meson.is_subproject())
+  subdir_done()
+endif
+
+# Link flags only: libpcap's compile flags add its dependencies' headers, which we never include.
+pcap = dependency('libpcap').partial_dependency(link_args: true, links: true)
+zlib = dependency('zlib')
+cli11 = dependency('CLI11')
+ncurses = dependency('ncurses')
+
+subdir('sim')
 subdir('tools')
 subdir('bench')
 subdir('service')

@@ -14,16 +14,21 @@ meson.override_dependency('bowline', bowline_dep)
 # For pkg-config. List the static library's dependencies explicitly: as a required package, DPDK would pass its compiler
 # flags to all users, even those of the shared library. Only a static libdbus needs libsystemd, and Debian does not
 # install the two together. The same goes for much of what a static libcurl needs.
-static_needs = run_command(find_program('pkg-config'), '--static', '--libs', 'libdpdk', 'spdlog', 'fmt', 'tbb',
-  check: true).stdout().strip().replace('-lsystemd', '') + ' -lcurl -lcrypto'
-foreach name : ['bowline', 'bowline-shared']
-  configure_file(input: name + '.pc.in', output: name + '.pc',
-    configuration: {
-      'prefix': get_option('prefix'),
-      'libdir': '${prefix}' / get_option('libdir'),
-      'includedir': '${prefix}' / get_option('includedir'),
-      'version': meson.project_version(),
-      'static_needs': static_needs,
-    },
-    install_dir: get_option('libdir') / 'pkgconfig')
+static_needs = run_command(find_program('pkg-config'), '--static', '--libs', 'libdpdk', 'spdlog', 'fmt', 'tbb', 'tomlplusplus',
+  check: true).stdout().strip().replace('-lsystemd', '') + ' -lcurl -lcrypto -lprometheus-cpp-pull -lprometheus-cpp-core'
+facts = {'version': meson.project_version(), 'soversion': soversion, 'static_needs': static_needs}
+# Relative paths, so that the installation can be moved.
+foreach name : ['prefix', 'includedir']
+  facts += {name + '_from_libdir': run_command('realpath', '--canonicalize-missing', '--no-symlinks',
+    '--relative-to', get_option('prefix') / get_option('libdir'), get_option('prefix') / get_option(name),
+    check: true).stdout().strip()}
 endforeach
+foreach name, folder : {
+  'bowline.pc': 'pkgconfig',
+  'bowline-shared.pc': 'pkgconfig',
+  'bowline-config.cmake': 'cmake/bowline',
+  'bowline-config-version.cmake': 'cmake/bowline',
+}
+  configure_file(input: name + '.in', output: name, configuration: facts, install_dir: get_option('libdir') / folder)
+endforeach
+install_data('bowline-static-libs', install_dir: get_option('bindir'))

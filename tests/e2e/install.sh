@@ -1,20 +1,25 @@
 #!/usr/bin/env bash
-# Runs `meson install` into a directory and uses the result: headers, libraries and pkg-config file through the
-# examples' Makefile (C++ and C, shared and static), and the manual pages through man. Also uses the tree as a
-# subproject. Needs no root.
+# Runs `meson install`, moves the result and uses it: through pkg-config and the examples' Makefile (C++ and C, shared
+# and static), through CMake, and the manual pages through man. Also uses the tree as a subproject. Needs no root.
 source "$(dirname "$0")/lib.sh"
 need_bowline
-need_command meson make pkg-config man
+need_command meson make pkg-config man cmake nm
 build=$(realpath "$(dirname "$BOWLINE")/..")
 
 step "meson install"
 tree=$work/tree
 meson install -C "$build" --no-rebuild --quiet --destdir "$tree" >"$work/install.err" 2>&1 ||
     fail "meson install failed"
-pkgconfig=$(dirname "$(find "$tree" -name bowline.pc)")
-installed=$tree$(sed -n 's/^prefix=//p' "$pkgconfig/bowline.pc")
+installed=$work/moved
+mv "$(dirname "$(find "$tree" -type d -name sbin)")" "$installed"
+pkgconfig=$(dirname "$(find "$installed" -name bowline.pc)")
 libraries=$(dirname "$pkgconfig")
-export PKG_CONFIG_PATH=$pkgconfig PKG_CONFIG_SYSROOT_DIR=$tree
+export PKG_CONFIG_PATH=$pkgconfig
+
+# snippet LANGUAGE: prints that code block of docs/INSTALL.md.
+snippet() {
+    awk -v language="$1" 'substr($0, 4) == language { inside = 1; next } /^...$/ { inside = 0 } inside' "$source_root/docs/INSTALL.md"
+}
 
 # greet PROGRAM-OF-A PROGRAM-OF-B: each hears the other.
 greet() {
@@ -36,6 +41,27 @@ mv hello hello-shared
 make -s STATIC=--static CXXFLAGS=-O0 hello >&2
 ! ldd hello | grep -E 'libbowline|librte' || fail "the static program loads the above"
 LD_LIBRARY_PATH=$libraries greet ./hello ./hello-shared
+
+step "with the drivers that it needs and no others"
+read -ra flags < <("$installed/bin/bowline-static-libs" memif ixgbe)
+cc c/hello.c -o hello-rack "-I$installed/include" "${flags[@]}"
+! ldd hello-rack | grep -E 'libbowline|librte|libmlx|libxdp|libpcap|libncurses' || fail "the program loads the above"
+drivers=$(nm hello-rack | grep -oP 'initfn_(net|pmd)_\K[a-z0-9]+' | sort -u | xargs)
+[[ $drivers == 'ixgbe memif ring' ]] || fail "it has the drivers $drivers"
+greet ./hello-rack ./hello
+! "$installed/bin/bowline-static-libs" memfi 2>"$work/typo.err" || fail "an unknown driver is accepted"
+grep -q 'no driver memfi' "$work/typo.err" || fail "an unknown driver is not named"
+
+step "CMake, as docs/INSTALL.md has it"
+mkdir "$work/cmake"
+cp hello.cpp "$work/cmake/program.cpp"
+{
+    printf 'cmake_minimum_required(VERSION 3.16)\nproject(desk CXX)\n'
+    snippet cmake
+} >"$work/cmake/CMakeLists.txt"
+{ cmake -S "$work/cmake" -B "$work/cmake/build" "-DCMAKE_PREFIX_PATH=$installed" && cmake --build "$work/cmake/build"; } \
+    >"$work/cmake.err" 2>&1 || fail "cmake failed"
+greet "$work/cmake/build/program" ./hello
 
 step "the command, its manual pages, its completion"
 "$installed/bin/bowline" --version | grep -q '^DPDK' || fail "bowline --version does not say which DPDK it found"
@@ -59,10 +85,14 @@ ln -s "$source_root" "$project/subprojects/bowline"
 cp "$source_root/examples/hello.cpp" "$project/program.cpp"
 {
     echo "project('desk', 'cpp', default_options: ['cpp_std=c++20', 'buildtype=release'])"
-    awk '/^...meson$/ { inside = 1; next } /^...$/ { inside = 0 } inside' "$source_root/docs/INSTALL.md"
+    snippet meson
 } >"$project/meson.build"
-unset PKG_CONFIG_PATH PKG_CONFIG_SYSROOT_DIR
+unset PKG_CONFIG_PATH
 meson setup "$project/build" "$project" >"$work/subproject.err" || fail "meson setup failed"
+! grep -Ei 'dependency (ncurses|cli11|libpcap|gtest)' "$work/subproject.err" || fail "the library alone asks for the above"
+! grep -q -- -Werror "$project/build/compile_commands.json" || fail "a warning would break the user's build"
+! meson introspect --installed "$project/build" | grep -Eo '"[^"]*/(bin/bowline|sbin|share|libexec|systemd)[/"]' ||
+    fail "the library alone installs the above"
 ninja -C "$project/build" program.p/program.cpp.o >>"$work/subproject.err" || fail "the program does not compile"
 # Use ninja's link command on the existing build: the engine takes minutes to compile.
 link=$(ninja -C "$project/build" -t commands program | tail -n 1)

@@ -11,7 +11,7 @@ step "packages"
 tree=$work/tree
 meson install -C "$build" --no-rebuild --quiet --destdir "$tree" >"$work/install.err" 2>&1 ||
     fail "meson install failed"
-prefix=$(sed -n 's/^prefix=//p' "$(find "$tree" -name bowline.pc)")
+prefix=/$(dirname "$(find "$tree" -type d -name sbin -printf %P)")
 if [[ $prefix != /usr ]]; then
     # Mimic an installation to /usr.
     mv "$tree$prefix" "$work/usr"
@@ -23,7 +23,7 @@ fi
 # As in debian/rules: packages must not depend on the libraries we benchmark against.
 rm -f "$tree"/usr/libexec/bowline/peer-*
 mkdir "$work/source"
-cp -r "$source_root/debian" "$work/source"
+cp -r "$source_root"/{debian,python} "$work/source"
 (cd "$work/source" && BOWLINE_TREE=$tree DEB_BUILD_OPTIONS=noautodbgsym \
     dpkg-buildpackage --build=binary --no-sign --no-check-builddeps --no-pre-clean) >"$work/packages.err" 2>&1 ||
     fail "dpkg-buildpackage failed"
@@ -52,6 +52,26 @@ in_machine sh -c 'apt-get install --yes --no-install-recommends /mnt/*.deb' >"$w
 [[ $(in_machine bowline version) == "$("$BOWLINE" version)" ]] || fail "the packaged command is another one"
 in_machine sh -c 'cp -r /usr/share/doc/libbowline-dev/examples /tmp && make -s -C /tmp/examples hello-c' >&2 ||
     fail "the packaged examples do not build"
+
+in_machine /usr/bin/python3 -c 'import bowline; bowline.Engine(name="a", device="null", address="10.0.0.1/24").stop()' ||
+    fail "the Python package does not work"
+
+step "the container recipe's user and folder: memif without capabilities, network or a writable root"
+recipe() {
+    sed -n "s/^$1 //p" "$source_root/packaging/Containerfile" | grep -v apt-get
+}
+# contained ARGUMENTS…: runs the command with the restrictions that docs/INSTALL.md gives to podman.
+contained() {
+    in_machine unshare --net --ipc --pid --fork --mount-proc --propagation unchanged sh -c \
+        'mount -o remount,bind,ro / && mount -o remount,bind,ro /tmp && exec "$@"' sh \
+        setpriv "--reuid=$(recipe USER)" "--regid=$(recipe USER)" --clear-groups --bounding-set=-all --no-new-privs \
+        env "$(recipe ENV)" bowline "$@" --device memif:/run/shared/memif.sock
+}
+in_machine sh -c "$(recipe RUN)"
+start echo contained echo --once --name b --address 10.0.0.2/24 --peer a=10.0.0.1
+start ping contained ping b --count 100 --name a --address 10.0.0.1/24 --peer b=10.0.0.2
+finish_ok ping 30
+finish_ok echo 30
 
 step "the service: nothing in it that systemd does not know, and little that it may do"
 findings=$(in_machine systemd-analyze verify --man=yes bowline@a.service 2>&1) || true
