@@ -1,6 +1,6 @@
 # The transports that `bowline bench` compares with the engine, each built if its library is found. Nothing else needs
 # them.
-iceoryx = []
+iceoryx = [dependency('libacl', required: get_option('bench_peers'))]
 foreach part : ['posh_roudi', 'posh', 'hoofs', 'platform']
   iceoryx += cpp.find_library('iceoryx_' + part, required: get_option('bench_peers'))
 endforeach

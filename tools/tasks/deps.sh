@@ -10,7 +10,7 @@ declare -A deps=(
     [test]="clang-14 libclang-rt-14-dev iputils-ping tshark dpdk-dev curl debhelper man-db systemd
             valgrind libgtest-dev libgmock-dev librapidcheck-dev libbenchmark-dev etcd-server openssl libfaketime
             cmake libasio-dev mypy python3-pip python3-setuptools python3-wheel"
-    [bench]="libenet-dev libfabric-dev libiceoryx-posh-dev libucx-dev libzmq3-dev"
+    [bench]="libacl1-dev libenet-dev libfabric-dev libiceoryx-posh-dev libucx-dev libzmq3-dev"
     [lint]="clang-format-14 clang-tidy-14 libclang-14-dev llvm-14-dev shellcheck"
 )
 
