@@ -1,6 +1,7 @@
 /* Tests the C API from a C program. A process has one engine at a time, so two child processes exchange messages over
  * shared memory. A third engine, on a device that accepts everything, tests misuse; in a fourth, two threads share
  * the peers. */
+#include <poll.h>
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -412,6 +413,14 @@ static void* talk(void* context) {
     void* room = NULL;
     uint64_t number = 0;
     CHECK_OK(bowline_group_poll(talk->group, &handler, 16, NULL));
+    int ready = 1;
+    CHECK_OK(bowline_group_wait(talk->group, 1000000, &ready));
+    CHECK(ready == 0);
+    struct pollfd polled = {.fd = -1, .events = POLLIN};
+    CHECK_OK(bowline_group_descriptor(talk->group, &polled.fd));
+    CHECK(poll(&polled, 1, 0) == 1); /* until the next poll has found nothing */
+    CHECK_OK(bowline_group_poll(talk->group, &handler, 16, NULL));
+    CHECK(poll(&polled, 1, 0) == 0);
     CHECK_OK(bowline_peer_send(talk->peer, "x", 1, &number));
     CHECK(number == 1);
     CHECK_OK(bowline_peer_try_claim(talk->peer, 1, &room));
