@@ -122,6 +122,7 @@ class Engine:
         self._owner = threading.get_ident()
         self._handle, self._batch = c_void_p(), c_void_p()
         self._content = BatchContent(ctypes.sizeof(BatchContent))
+        self._heeds_stop = False
         self._peers: dict[int, Peer] = {}
         check(lib.bowline_config_create(byref(config)) if file is None
               else lib.bowline_config_load(c_string(file), byref(config)))
@@ -163,7 +164,7 @@ class Engine:
             if count.value > 0:
                 return self._take()
             left = end - time.monotonic()
-            if left <= 0:
+            if left <= 0 or (self._heeds_stop and self.stop_requested()):
                 return []
             self.wait(left)
 
@@ -178,6 +179,11 @@ class Engine:
         descriptor = ctypes.c_int()
         check(self._library().bowline_engine_descriptor(self._handle, byref(descriptor)))
         return descriptor.value
+
+    def stop_requested(self) -> bool:
+        """Whether an operator has said `bowline ctl stop`, which is refused until this has been called once."""
+        self._heeds_stop = True
+        return bool(self._library().bowline_engine_stop_requested(self._handle))
 
     def install_view(self, names: Iterable[str]) -> None:
         """With views="external": sets the members. VIEW_CHANGED follows."""

@@ -32,6 +32,7 @@ SIGNATURES: dict[str, list[Any]] = {
     "engine_wait": [c_int, c_void_p, c_int64, c_void_p],
     "engine_descriptor": [c_int, c_void_p, c_void_p],
     "engine_stop": [c_int, c_void_p, c_void_p, c_int64],
+    "engine_stop_requested": [c_int, c_void_p],
     "engine_destroy": [c_int, c_void_p],
     "engine_peer": [c_int, c_void_p, c_char_p, c_void_p],
     "engine_install_view": [c_int, c_void_p, c_void_p, c_size_t],

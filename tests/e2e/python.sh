@@ -11,7 +11,7 @@ cp -r "$source_root/python" "$work/source"
         "$python" -m pip --isolated install --no-index --target "$work/site" \
             "$work/bowline-$("$BOWLINE" version | sed -n 's/^bowline //p')-py3-none-any.whl"
 } >"$work/pip.err" 2>&1 || fail "pip failed"
-export PYTHONPATH=$work/site XDG_RUNTIME_DIR=$work
+export BOWLINE PYTHONPATH=$work/site XDG_RUNTIME_DIR=$work
 
 step "its types"
 cd "$work"

@@ -38,8 +38,10 @@ class PackageTest(unittest.TestCase):
         self.memif = f"memif:{self.folder}/s"
 
     def test_the_programs_of_the_manual(self):
-        self.start(ECHO)
+        echo = self.start(ECHO)
         self.assertEqual(self.start(CLIENT, stdout=subprocess.PIPE).communicate(timeout=30)[0], b"b'one'\nb'two'\n")
+        subprocess.run([os.environ["BOWLINE"], "ctl", "--name", "b", "stop"], check=True, timeout=30)
+        self.assertEqual(echo.wait(30), 0)
 
     def test_batches_come_back_whole_and_in_order(self):
         self.start(ECHO)
