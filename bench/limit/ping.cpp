@@ -74,7 +74,9 @@ int ping(const LimitOptions& options, Device& device, DpdkPort& port) {
     Schedule schedule(clock, options.rate, begin);
     std::uint64_t lost = 0;
     std::uint64_t number = 0;
-    for (std::uint64_t now = begin; !deadline.passed(now);) {
+    // Waiting for one lost packet can use up a short run.
+    const auto needs_another = [&] { return rtt->count() == 0 && lost < 10 && stop_requested == 0; };
+    for (std::uint64_t now = begin; !deadline.passed(now) || needs_another();) {
         const std::uint64_t start = schedule.next(now);
         if (!round_trip(port, options.size, ++number, lost_after, now)) {
             ++lost;
