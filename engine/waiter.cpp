@@ -129,7 +129,9 @@ bool Waiter::arm_worker() {
     }
     // The control thread may have fallen asleep just as the last turn left it a notice.
     engine_.control->worker_turned(*engine_.links.front());
-    const protocol::Time latest = now + (device_wakes && !stuck_ ? kLongestSleep : kTimedPoll);
+    // A device without a link takes nothing until it returns, and then the control thread wakes us.
+    const bool retries = stuck_ && engine_.device->gate(0).open();
+    const protocol::Time latest = now + (device_wakes && !retries ? kLongestSleep : kTimedPoll);
     set_timer(now, stuck_ ? latest : std::min(latest, worker.next_deadline()));
     if (!std::exchange(asleep_, true)) {
         worker.end_turn(now, false);

@@ -36,6 +36,26 @@ TEST_P(Embedded, AnIdleEngineSleepsAndCountsNoStalls) {
     EXPECT_LT(stalls() - before, 5U) << "of ten sleeps that exceed stall_after";
 }
 
+TEST_P(Embedded, ItSleepsWhileItsPeerIsDeadAndWakesForTheNext) {
+    const auto has_link = [&] {
+        const std::vector<Counter> counters = engine->counters();
+        return std::ranges::find(counters, "device_link_up", &Counter::name)->value != 0;
+    };
+    reflector->signal(SIGKILL);
+    for (const Clock::time_point end = Clock::now() + kPatience; has_link(); engine->poll(*this)) {
+        ASSERT_TRUE(engine->wait(10ms) && Clock::now() < end);
+    }
+    ASSERT_TRUE(b.send("the device refuses this"));
+    int wakes = 0;
+    for (const Clock::time_point end = Clock::now() + 1s; Clock::now() < end; ++wakes) {
+        ASSERT_TRUE(engine->wait(100ms));
+        engine->poll(*this);
+    }
+    EXPECT_LT(wakes, 150) << "retrying the device would wake 1,000 times";
+    start_peer();
+    EXPECT_TRUE(wait_until(*this, [&] { return ups == 2; }));
+}
+
 TEST_P(Embedded, TheDescriptorIsReadableUntilEverythingIsTaken) {
     const int fd = *engine->descriptor();
     ASSERT_TRUE(wait_until(*this, [&] { return !readable(fd); }));
