@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import array
+import atexit
 import ctypes
 import enum
 import os
@@ -118,6 +119,8 @@ class Engine:
     def __init__(self, file: str | os.PathLike[str] | None = None, /, *, peers: Mapping[str, str] | None = None,
                  **keys: str | int | float | bool | list[str]) -> None:
         """`keys` are configuration keys, and win over the TOML `file`. `peers` maps names to addresses."""
+        if peers is not None and not isinstance(peers, Mapping):
+            raise TypeError('peers must map names to addresses, such as {"b": "10.0.0.2"}')
         lib, config = library(), c_void_p()
         self._owner = threading.get_ident()
         self._handle, self._batch = c_void_p(), c_void_p()
@@ -138,6 +141,7 @@ class Engine:
             lib.bowline_config_destroy(config)
         check(lib.bowline_batch_create(byref(self._batch)))
         self._handler = lib.bowline_batch_handler(self._batch)
+        atexit.register(self._stop_at_exit, os.getpid())
 
     def __enter__(self) -> Engine:
         return self
@@ -206,11 +210,17 @@ class Engine:
             return []
         lib = self._library()
         check(lib.bowline_engine_stop(self._handle, self._handler, _as_ns(linger)))
+        atexit.unregister(self._stop_at_exit)
         items = self._take()
         handle, self._handle = self._handle, c_void_p()
         lib.bowline_batch_destroy(self._batch)
         check(lib.bowline_engine_destroy(handle))
         return items
+
+    def _stop_at_exit(self, pid: int) -> None:
+        """Accepted messages leave only with a poll. An engine of another thread cannot be stopped, and raises."""
+        if os.getpid() == pid:
+            self.stop()
 
     def _library(self) -> ctypes.CDLL:
         """Keeps freed handles from reaching the library, also those that the owner is freeing at this moment."""

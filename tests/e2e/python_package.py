@@ -60,6 +60,18 @@ class PackageTest(unittest.TestCase):
             self.assertEqual(peer.status().delivered, 200)
             self.assertGreater(engine.counters()["data_packets_sent"], 0)
 
+    def test_a_script_that_just_ends_still_delivers(self):
+        with node(self.memif) as engine:
+            self.start(f"""import bowline
+engine = bowline.Engine(name="b", device={self.memif!r}, address="10.0.0.2/24", peers={{"a": "10.0.0.1"}})
+while not engine.peer("a").status().up:
+    engine.poll(None)
+engine.peer("a").send(b"last")""")
+            items = []
+            while not any(getattr(item, "down", None) == bowline.Down.STOPPED for item in items):
+                items += engine.poll(10) or self.fail("it never said goodbye")
+            self.assertEqual([message.data for message in messages_in(items)], [b"last"])
+
     def test_asyncio_waits_for_it(self):
         self.start(ECHO)
 
