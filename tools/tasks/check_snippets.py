@@ -22,6 +22,7 @@ BEFORE = """
 #include <thread>
 #include <vector>
 #include "bowline/bowline.hpp"
+#include "bowline/request.hpp"
 struct Source {
     std::optional<std::string> peek();
     void pop();
