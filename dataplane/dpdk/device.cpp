@@ -81,6 +81,16 @@ std::size_t Device::sort_by_sender(std::uint16_t udp_port, std::span<const FlowR
     return state_->thread.call([=] { *taken = keeper->sort_by_sender(udp_port, copy); }, kOpenTimeout) ? *taken : 0;
 }
 
+Result<void> Device::take_from_kernel(std::vector<UdpEndpoint> endpoints) {
+    const std::shared_ptr<DeviceKeeper> keeper = state_->keeper;
+    const auto taken = std::make_shared<Result<void>>();
+    if (!state_->thread.call([=] { *taken = keeper->take_from_kernel(endpoints); }, kCardCloseTimeout)) {
+        return Error{Error::Kind::system,
+                     "device '" + state_->spec.text + "': its driver does not answer: see the kernel's log (dmesg)"};
+    }
+    return *taken;
+}
+
 const DeviceInfo& Device::info() const { return state_->info; }
 const DeviceSpec& Device::spec() const { return state_->spec; }
 std::uint16_t Device::port_id() const { return state_->port_id; }

@@ -16,6 +16,10 @@ struct rte_mempool;
 
 namespace bowline::dataplane::dpdk {
 
+class RxTimestamps;
+
+using MacBytes = std::array<std::uint8_t, 6>;
+
 /// What is wanted of a device. Everything is cut down to what the driver can do; an MTU above the interface's or the
 /// card's is refused.
 struct DeviceOptions {
@@ -23,10 +27,17 @@ struct DeviceOptions {
     std::uint16_t queue_pairs = 1;
     std::uint16_t rx_descriptors = 2048;  ///< per queue
     std::uint16_t tx_descriptors = 2048;
-    std::uint32_t pool_packets = 16384;  ///< total for all queue pairs; the rings' packets are extra
-    bool checksum_offload = true;        ///< if the device supports it
-    bool promiscuous = false;            ///< for addresses not configured on the device
-    bool rx_interrupts = false;          ///< network cards only
+    std::uint32_t pool_packets = 16384;    ///< total for all queue pairs; the rings' packets are extra
+    bool checksum_offload = true;          ///< if the device supports it
+    bool promiscuous = false;              ///< for addresses not configured on the device
+    bool rx_interrupts = false;            ///< network cards only
+    bool tx_checksum_offload = true;       ///< false: `checksum_offload` applies to received packets only
+    bool rx_timestamps = false;            ///< if the device has them
+    bool mtu_may_shrink = false;           ///< a card that takes less than `mtu` runs at its own limit
+    std::uint16_t vlan = 0;                ///< for a card's filter; 0: none
+    std::vector<MacBytes> multicast = {};  ///< groups to receive; a device that cannot list them receives all
+    bool all_multicast = false;
+    std::vector<UdpEndpoint> endpoints = {};  ///< at first; see Device::take_from_kernel()
 };
 
 /// The properties of an opened device.
@@ -40,8 +51,10 @@ struct DeviceInfo {
     std::uint16_t rx_descriptors = 0;
     std::uint16_t tx_descriptors = 0;
     std::uint32_t pool_packets = 0;
-    bool tx_checksum_offload = false;             ///< UDP
-    bool rx_checksum_offload = false;             ///< IPv4 and UDP
+    bool tx_checksum_offload = false;  ///< UDP
+    bool rx_checksum_offload = false;  ///< UDP, and on most devices IPv4
+    bool rx_timestamps = false;
+    std::string shared_interface;  ///< of a card in flow isolation: gets all that is not for our endpoints
     MemifRole memif_role = MemifRole::automatic;  ///< memif only: the resolved role
     std::vector<std::string> warnings;            ///< for the user: requested features that fall back to software
 };
@@ -127,6 +140,12 @@ public:
     [[nodiscard]] DeviceStats stats() const;
     /// See add_flow_rules().
     std::size_t sort_by_sender(std::uint16_t udp_port, std::span<const FlowRule> rules);
+    /// Replaces the endpoints whose datagrams a card takes from the kernel, if the two share it. Those that stay lose
+    /// no packet. ARP, ICMP and ICMPv6 reach both. Other devices receive everything anyway. Any thread; waits for the
+    /// driver. After an error, only the endpoints that the card has refused are missing.
+    Result<void> take_from_kernel(std::vector<UdpEndpoint> endpoints);
+    /// Any thread.
+    [[nodiscard]] const RxTimestamps& timestamps() const;
     /// Free packets in the pool, including those in caches. Slow: for tests and metrics.
     [[nodiscard]] std::uint32_t pool_available() const;
 

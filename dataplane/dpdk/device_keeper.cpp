@@ -168,6 +168,11 @@ std::size_t DeviceKeeper::sort_by_sender(std::uint16_t udp_port, std::vector<Flo
     return port_->have_port ? add_flow_rules(port_->port_id, udp_port_, rules_) : 0;
 }
 
+Result<void> DeviceKeeper::take_from_kernel(const std::vector<UdpEndpoint>& endpoints) {
+    port_->options.endpoints = endpoints;
+    return {};
+}
+
 LinkStatus DeviceKeeper::status() const {
     const std::lock_guard lock(mutex_);
     return published_;

@@ -18,7 +18,7 @@ namespace bowline::dataplane::dpdk {
 
 /// A port's failures, by cause. Written by the worker; any thread may read slightly stale values.
 struct PortCounters {
-    std::uint64_t rx_chained = 0;    ///< received packets spanning several buffers: larger than the MTU, dropped
+    std::uint64_t rx_chained = 0;    ///< received packets that do not fit one buffer, dropped
     std::uint64_t rx_short = 0;      ///< received packets shorter than an Ethernet header, dropped
     std::uint64_t alloc_failed = 0;  ///< the pool was empty
 };
@@ -47,7 +47,8 @@ public:
           port_id_(device.port_id()),
           queue_(queue),
           tx_checksum_(device.info().tx_checksum_offload),
-          rx_checksum_(device.info().rx_checksum_offload) {}
+          rx_checksum_(device.info().rx_checksum_offload),
+          rx_timestamps_(device.info().rx_timestamps) {}
 
     std::uint16_t rx_burst(Packet** packets, std::uint16_t count) {
         if (!gate_->open()) [[unlikely]] {
@@ -88,13 +89,15 @@ public:
         const rte_mbuf* m = mbuf(p);
         RxFrame frame{rte_pktmbuf_mtod(m, std::byte*), m->data_len, RxChecksum::unknown, RxChecksum::unknown};
         if (rx_checksum_) {
-            frame.ip_checksum = verdict(m->ol_flags, RTE_MBUF_F_RX_IP_CKSUM_MASK, RTE_MBUF_F_RX_IP_CKSUM_GOOD,
-                                        RTE_MBUF_F_RX_IP_CKSUM_BAD);
-            frame.udp_checksum = verdict(m->ol_flags, RTE_MBUF_F_RX_L4_CKSUM_MASK, RTE_MBUF_F_RX_L4_CKSUM_GOOD,
-                                         RTE_MBUF_F_RX_L4_CKSUM_BAD);
+            frame.ip_checksum = verdict(m->ol_flags, RTE_MBUF_F_RX_IP_CKSUM_GOOD, RTE_MBUF_F_RX_IP_CKSUM_BAD);
+            frame.udp_checksum = verdict(m->ol_flags, RTE_MBUF_F_RX_L4_CKSUM_GOOD, RTE_MBUF_F_RX_L4_CKSUM_BAD);
         }
         return frame;
     }
+
+    [[nodiscard]] bool has_timestamps() const { return rx_timestamps_; }
+    /// How long a received packet lay in the device before rx_burst() took it; 0: unknown. Needs has_timestamps().
+    static std::uint32_t waited_ns(Packet* p);
 
     std::byte* payload(Packet* p) { return static_cast<std::byte*>(mbuf(p)->buf_addr) + kTxHeadroom; }
     [[nodiscard]] std::uint32_t payload_capacity() const { return payload_capacity_; }
@@ -130,19 +133,18 @@ private:
     static rte_mbuf* mbuf(Packet* p) { return reinterpret_cast<rte_mbuf*>(p); }
     static Packet* packet(rte_mbuf* m) { return reinterpret_cast<Packet*>(m); }
     static rte_mbuf** mbufs(Packet** p) { return reinterpret_cast<rte_mbuf**>(p); }
-    static RxChecksum verdict(std::uint64_t flags, std::uint64_t mask, std::uint64_t good, std::uint64_t bad) {
-        const std::uint64_t said = flags & mask;
-        return said == good ? RxChecksum::good : said == bad ? RxChecksum::bad : RxChecksum::unknown;
+    /// Both flags together (CKSUM_NONE) mean intact data whose checksum a hypervisor has not bothered to fill in.
+    static RxChecksum verdict(std::uint64_t flags, std::uint64_t good, std::uint64_t bad) {
+        return (flags & good) != 0 ? RxChecksum::good : (flags & bad) != 0 ? RxChecksum::bad : RxChecksum::unknown;
     }
     /// Frees and counts an unacceptable packet.
     bool acceptable(rte_mbuf* m) {
         if (m->nb_segs == 1 && m->data_len >= RTE_ETHER_HDR_LEN) [[likely]] {
             return true;
         }
-        refuse(m);
-        return false;
+        return join_or_refuse(m);
     }
-    [[gnu::cold]] void refuse(rte_mbuf* m);
+    [[gnu::cold]] bool join_or_refuse(rte_mbuf* m);
 
     PortGate* gate_;
     rte_mempool* pool_;
@@ -151,6 +153,7 @@ private:
     std::uint16_t queue_;
     bool tx_checksum_;
     bool rx_checksum_;
+    bool rx_timestamps_;
     PortCounters counters_;
 };
 

@@ -25,6 +25,7 @@
 #include "dataplane/dpdk/memif_socket.hpp"
 #include "dataplane/dpdk/packet_pool.hpp"
 #include "dataplane/dpdk/process_limits.hpp"
+#include "dataplane/dpdk/receive_filters.hpp"
 #include "dataplane/dpdk/ring_pair.hpp"
 #include "dataplane/dpdk/xdp_memory.hpp"
 #include "dataplane/port.hpp"
@@ -189,7 +190,9 @@ Result<void> DriverPort::try_open() {
             ++gates.front()->openings;  // the gate has opened already
         }
     }
-    if (!done) {
+    if (done) {
+        join_groups();  // after attach(), which would take the socket for the driver's
+    } else {
         // After such a failure the driver writes to the UMEM record that it has just freed, and DPDK relies on free
         // memory being zero. This takes the record's place, and is cleared when it is freed.
         void* const stand_in = xdp_refused_ ? rte_malloc(nullptr, RTE_CACHE_LINE_SIZE, 0) : nullptr;
@@ -230,6 +233,20 @@ void DriverPort::close() {
     }
     memif.reset();
     interface.reset();
+    groups_.reset();
+}
+
+void DriverPort::join_groups() {
+    const std::string device = "device '" + spec.text + "' ";
+    if (spec.on_pci() || spec.kind == DeviceKind::vdev || spec.kind == DeviceKind::tap) {
+        for (const std::string& missing : open_receive_filters(port_id, options)) {
+            info.warnings.push_back(device + missing);
+        }
+    } else if (spec.on_interface() && (options.all_multicast || !options.multicast.empty()) &&
+               !groups_.emplace(spec.target).join(options)) {
+        info.warnings.push_back(device + "cannot join multicast groups (" + std::strerror(errno) +
+                                "): if IPv6 peers do not find this node, give them its 'mac'");
+    }
 }
 
 Result<void> DriverPort::check() {
@@ -436,7 +453,8 @@ Result<void> DriverPort::configure() {
         conf.txmode.offloads |= RTE_ETH_TX_OFFLOAD_UDP_CKSUM;
     }
     const std::uint16_t queues = options.queue_pairs;
-    constexpr std::uint64_t kHashed = RTE_ETH_RSS_IPV4 | RTE_ETH_RSS_NONFRAG_IPV4_UDP;
+    constexpr std::uint64_t kHashed =
+        RTE_ETH_RSS_IPV4 | RTE_ETH_RSS_NONFRAG_IPV4_UDP | RTE_ETH_RSS_IPV6 | RTE_ETH_RSS_NONFRAG_IPV6_UDP;
     if (queues > 1 && (dev.flow_type_rss_offloads & kHashed) != 0) {
         conf.rxmode.mq_mode = RTE_ETH_MQ_RX_RSS;  // otherwise everything arrives on the first queue
         conf.rx_adv_conf.rss_conf.rss_hf = dev.flow_type_rss_offloads & kHashed;

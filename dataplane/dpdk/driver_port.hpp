@@ -9,6 +9,7 @@
 #include "bowline/result.hpp"
 #include "dataplane/dpdk/device.hpp"
 #include "dataplane/dpdk/interface_watch.hpp"
+#include "dataplane/dpdk/kernel_socket.hpp"
 #include "dataplane/dpdk/memif_link.hpp"
 #include "dataplane/dpdk/ring_pair.hpp"
 
@@ -60,10 +61,12 @@ private:
     Result<void> make_queues(const rte_eth_dev_info& dev, const rte_eth_conf& conf);
     Result<void> identify();
     Result<void> start();
+    void join_groups();
 
     RingEnd ring_;
-    std::string vdev_name_;  ///< the vdev we created; empty: none
-    std::string mac_;        ///< for a device that has none of its own
+    std::optional<KernelSocket> groups_;  ///< keeps a kernel interface in our multicast groups
+    std::string vdev_name_;               ///< the vdev we created; empty: none
+    std::string mac_;                     ///< for a device that has none of its own
     std::uint32_t mtu_wanted_;
     bool started_ = false;
     bool xdp_refused_ = false;  ///< the last attempt could not set up an AF_XDP socket

@@ -1,6 +1,8 @@
 #include "dataplane/dpdk/flow_rules.hpp"
 
-#include <array>
+#include <algorithm>
+#include <numeric>
+#include <vector>
 
 #include <rte_byteorder.h>
 #include <rte_flow.h>
@@ -8,45 +10,78 @@
 namespace bowline::dataplane::dpdk {
 namespace {
 
-/// Steers to the rule's queue: Ethernet (VLAN tag handling is up to the device), IPv4 from the sender, UDP to the port.
-bool add(std::uint16_t port_id, std::uint16_t udp_port, const FlowRule& rule) {
+enum class MatchedAddress : std::uint8_t { source, destination };
+
+/// Matches Ethernet (VLAN tag handling is up to the device), one of the IP addresses, and UDP to the port.
+Result<rte_flow*> add_rule(std::uint16_t port_id, MatchedAddress which, const UdpEndpoint& match,
+                           const rte_flow_action& action) {
+    const bool by_source = which == MatchedAddress::source;
     rte_flow_attr attributes{};
     attributes.ingress = 1;
+    attributes.priority = by_source ? 0 : 1;
     rte_flow_item_ipv4 ip{};
     rte_flow_item_ipv4 ip_mask{};
-    ip.hdr.src_addr = rte_cpu_to_be_32(rule.src_ip);
-    ip_mask.hdr.src_addr = UINT32_MAX;
+    rte_flow_item_ipv6 ip6{};
+    rte_flow_item_ipv6 ip6_mask{};
+    if (match.ip6) {
+        std::ranges::copy(*match.ip6, by_source ? ip6.hdr.src_addr : ip6.hdr.dst_addr);
+        std::ranges::fill(by_source ? ip6_mask.hdr.src_addr : ip6_mask.hdr.dst_addr, UINT8_MAX);
+    } else if (by_source) {
+        ip.hdr.src_addr = rte_cpu_to_be_32(match.ip);
+        ip_mask.hdr.src_addr = UINT32_MAX;
+    } else {
+        ip.hdr.dst_addr = rte_cpu_to_be_32(match.ip);
+        ip_mask.hdr.dst_addr = UINT32_MAX;
+    }
     rte_flow_item_udp udp{};
     rte_flow_item_udp udp_mask{};
-    udp.hdr.dst_port = rte_cpu_to_be_16(udp_port);
+    udp.hdr.dst_port = rte_cpu_to_be_16(match.port);
     udp_mask.hdr.dst_port = UINT16_MAX;
-    std::array<rte_flow_item, 4> pattern{};
-    pattern[0].type = RTE_FLOW_ITEM_TYPE_ETH;
-    pattern[1].type = RTE_FLOW_ITEM_TYPE_IPV4;
-    pattern[1].spec = &ip;
-    pattern[1].mask = &ip_mask;
-    pattern[2].type = RTE_FLOW_ITEM_TYPE_UDP;
-    pattern[2].spec = &udp;
-    pattern[2].mask = &udp_mask;
-    pattern[3].type = RTE_FLOW_ITEM_TYPE_END;
-    rte_flow_action_queue queue{};
-    queue.index = rule.queue;
-    std::array<rte_flow_action, 2> actions{};
-    actions[0].type = RTE_FLOW_ACTION_TYPE_QUEUE;
-    actions[0].conf = &queue;
-    actions[1].type = RTE_FLOW_ACTION_TYPE_END;
+    const rte_flow_item pattern[] = {
+        {RTE_FLOW_ITEM_TYPE_ETH, nullptr, nullptr, nullptr},
+        match.ip6 ? rte_flow_item{RTE_FLOW_ITEM_TYPE_IPV6, &ip6, nullptr, &ip6_mask}
+                  : rte_flow_item{RTE_FLOW_ITEM_TYPE_IPV4, &ip, nullptr, &ip_mask},
+        {RTE_FLOW_ITEM_TYPE_UDP, &udp, nullptr, &udp_mask},
+        {RTE_FLOW_ITEM_TYPE_END, nullptr, nullptr, nullptr},
+    };
+    const rte_flow_action actions[] = {action, {RTE_FLOW_ACTION_TYPE_END, nullptr}};
     rte_flow_error error{};
-    return rte_flow_create(port_id, &attributes, pattern.data(), actions.data(), &error) != nullptr;
+    if (rte_flow* const rule = rte_flow_create(port_id, &attributes, pattern, actions, &error)) {
+        return rule;
+    }
+    return Error{Error::Kind::system, error.message != nullptr ? error.message : "no reason given"};
 }
 
 }  // namespace
 
 std::size_t add_flow_rules(std::uint16_t port_id, std::uint16_t udp_port, std::span<const FlowRule> rules) {
     std::size_t taken = 0;
-    while (taken < rules.size() && add(port_id, udp_port, rules[taken])) {
+    for (const FlowRule& rule : rules) {
+        const rte_flow_action_queue queue{rule.queue};
+        if (!add_rule(port_id, MatchedAddress::source, {rule.src_ip, rule.src_ip6, udp_port},
+                      {RTE_FLOW_ACTION_TYPE_QUEUE, &queue})) {
+            break;
+        }
         ++taken;
     }
     return taken;
+}
+
+Result<rte_flow*> add_endpoint_rule(std::uint16_t port_id, const UdpEndpoint& endpoint, std::uint16_t queues) {
+    if (queues > 1) {
+        std::vector<std::uint16_t> all(queues);
+        std::iota(all.begin(), all.end(), std::uint16_t{0});
+        rte_flow_action_rss rss{};
+        rss.queue_num = queues;
+        rss.queue = all.data();
+        // mlx4 spreads only over a power of two. Then the first worker hands the packets over.
+        if (Result<rte_flow*> rule =
+                add_rule(port_id, MatchedAddress::destination, endpoint, {RTE_FLOW_ACTION_TYPE_RSS, &rss})) {
+            return rule;
+        }
+    }
+    const rte_flow_action_queue first{0};
+    return add_rule(port_id, MatchedAddress::destination, endpoint, {RTE_FLOW_ACTION_TYPE_QUEUE, &first});
 }
 
 }  // namespace bowline::dataplane::dpdk

@@ -44,6 +44,10 @@ struct [[gnu::abi_tag("v2")]] Config {
     enum class LogLevel { error, warning, info, debug };
     /// Whether a network card wakes a thread that waits in inline mode.
     enum class RxInterrupts { off, on };
+    /// Whether to use a network card's receive timestamps. `auto_`: with Congestion::swift.
+    enum class RxTimestamps { auto_, on, off };
+    /// Whether a network card computes the UDP checksums of the packets that it sends.
+    enum class TxChecksumOffload { off, on };
     /// DPDK's telemetry socket, which serves the `/bowline/...` commands.
     enum class Telemetry { off, on };
     /// How view membership is decided.
@@ -140,6 +144,8 @@ struct [[gnu::abi_tag("v2")]] Config {
     /// Called from any thread but a dedicated worker, one call at a time, until the engine has stopped. It must return
     /// quickly and not call the engine. Engine::reload() keeps the callback that the engine started with.
     std::function<void(LogLevel level, std::string_view line)> on_log = {};
+    RxTimestamps rx_timestamps = RxTimestamps::auto_;
+    TxChecksumOffload tx_checksum_offload = TxChecksumOffload::on;
 
     // The `_ns` fields as std::chrono durations.
     [[nodiscard]] std::chrono::nanoseconds idle_sleep() const { return std::chrono::nanoseconds(idle_sleep_ns); }

@@ -1,0 +1,35 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <span>
+#include <string>
+
+#include "dataplane/dpdk/device.hpp"
+
+namespace bowline::dataplane::dpdk {
+
+/// A packet socket beside the driver, on an interface that the kernel runs. Whatever it asks of the interface ends with
+/// it, even after kill -9. Functions that return false leave the reason in errno.
+///
+/// Thread: the device's.
+class KernelSocket {
+public:
+    explicit KernelSocket(const std::string& interface);
+    ~KernelSocket();
+    KernelSocket(const KernelSocket&) = delete;
+    KernelSocket& operator=(const KernelSocket&) = delete;
+
+    /// Opens the interface's address filter as the options say.
+    [[nodiscard]] bool join(const DeviceOptions& options) const;
+    /// Asks for copies of the ARP, ICMP and ICMPv6 frames that arrive.
+    [[nodiscard]] bool listen() const;
+    /// Reads the next copy as it was on the wire, and returns its length; 0: none is waiting, or it did not fit.
+    [[nodiscard]] std::size_t receive(std::span<std::uint8_t> frame) const;
+
+private:
+    int index_;
+    int fd_;
+};
+
+}  // namespace bowline::dataplane::dpdk
