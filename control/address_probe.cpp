@@ -15,8 +15,7 @@ void AddressProbe::start(Time at) {
 bool AddressProbe::conflicts(const wire::Arp& arp, const OwnAddress& own) {
     // Our own MAC is an echo of our probe, or a proxy that remembers this node's previous run.
     if (arp.sender_mac == own.mac || arp.sender_mac.is_zero() || arp.sender_mac.is_multicast()) return false;
-    const bool is_probe = arp.operation == wire::ArpOperation::request && arp.sender_ip.value == 0;
-    return (is_probe ? arp.target_ip : arp.sender_ip) == own.ip;
+    return own.has(arp.is_probe() ? arp.target_ip : arp.sender_ip);
 }
 
 AddressProbe::Step AddressProbe::poll(Time now) {
@@ -28,7 +27,7 @@ AddressProbe::Step AddressProbe::poll(Time now) {
     return Step::send_probe;
 }
 
-std::string address_taken_text(wire::Ipv4Address ip, wire::MacAddress holder) {
+std::string address_taken_text(wire::IpAddress ip, wire::MacAddress holder) {
     return fmt::format("address {} is already in use by {}: stop that host, or give this node another `address`",
                        ip.to_string(), holder.to_string());
 }

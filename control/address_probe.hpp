@@ -3,7 +3,7 @@
 #include <cstdint>
 #include <string>
 
-#include "control/neighbours.hpp"
+#include "control/own_address.hpp"
 #include "protocol/time.hpp"
 #include "protocol/wire/address.hpp"
 #include "protocol/wire/ethernet.hpp"
@@ -12,13 +12,18 @@ namespace bowline::control {
 
 /// Whether the node may use its address. Small enough to be a lock-free atomic.
 struct alignas(8) AddressStatus {
-    enum class State : std::uint16_t { ours, probing, taken };
+    enum class State : std::uint8_t { ours, probing, taken };
     State state = State::ours;
+    bool is_ipv6 = false;                 ///< if taken: which of the node's addresses
     protocol::wire::MacAddress holder{};  ///< if taken
+
+    [[nodiscard]] protocol::wire::IpAddress taken_of(const OwnAddress& own) const {
+        return (is_ipv6 ? own.subnets.back() : own.subnets.front()).ip;
+    }
 };
 
-/// Finds out whether another host has an address before it is used (RFC 5227 §2.1.1), on a shorter time scale than the
-/// RFC's several seconds. After a conflict it starts over, until the address is free. Sans-IO; one thread.
+/// Finds out whether another host has an address before it is used (RFC 5227 §2.1.1, RFC 4862 §5.4), on a shorter time
+/// scale than the RFCs' seconds. After a conflict it starts over, until the address is free. Sans-IO; one thread.
 class AddressProbe {
 public:
     static constexpr protocol::Duration kRetryAfter = protocol::Duration::s(2);
@@ -41,6 +46,6 @@ private:
 };
 
 /// What to tell the user of an address that another host has.
-[[nodiscard]] std::string address_taken_text(protocol::wire::Ipv4Address ip, protocol::wire::MacAddress holder);
+[[nodiscard]] std::string address_taken_text(protocol::wire::IpAddress ip, protocol::wire::MacAddress holder);
 
 }  // namespace bowline::control

@@ -17,6 +17,9 @@ namespace {
 
 constexpr protocol::Duration kPeerAckDelayMax = protocol::Duration::s(1);
 
+static_assert(wire::HeaderTemplate::kWriteBytes + wire::kHeaderBytes + wire::kHelloBytesMax <= ControlFrame::kBytesMax);
+static_assert(wire::kDiscoveryFrameMax <= ControlFrame::kBytesMax);
+
 /// Builds a complete frame; `write_body` writes the body after the Bowline header.
 template <typename WriteBody>
 ControlFrame make_frame(const wire::Header& header, const wire::Endpoints& endpoints, WriteBody write_body) {
@@ -64,8 +67,20 @@ ControlFrame make_reset_frame(std::uint16_t slot, std::uint32_t tag, const wire:
 
 ControlFrame make_arp_frame(const wire::Arp& arp, wire::MacAddress to, std::uint16_t vlan) {
     ControlFrame frame;
+    if (arp.target_ip.is_v6()) {
+        frame.length = static_cast<std::uint16_t>(wire::encode_neighbour_discovery(arp, to, vlan, frame.bytes.data()));
+        return frame;
+    }
     frame.length = static_cast<std::uint16_t>(wire::encode_arp_frame(arp, vlan, frame.bytes.data()));
     to.store(frame.bytes.data());
+    return frame;
+}
+
+ControlFrame make_listener_frame(wire::ListenerReport report, wire::MacAddress own_mac, wire::IpAddress own_ip,
+                                 std::uint16_t vlan) {
+    ControlFrame frame;
+    frame.length =
+        static_cast<std::uint16_t>(wire::encode_listener_report(report, own_mac, own_ip, vlan, frame.bytes.data()));
     return frame;
 }
 

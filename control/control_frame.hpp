@@ -7,6 +7,7 @@
 #include "protocol/wire/address.hpp"
 #include "protocol/wire/ethernet.hpp"
 #include "protocol/wire/header_template.hpp"
+#include "protocol/wire/ipv6.hpp"
 
 /// Builds the frames that the worker sends for the control thread. Pure functions.
 namespace bowline::control {
@@ -21,9 +22,14 @@ namespace bowline::control {
 [[nodiscard]] dataplane::ControlFrame make_reset_frame(std::uint16_t slot, std::uint32_t tag,
                                                        const protocol::wire::Endpoints& endpoints);
 
-/// Builds an ARP frame addressed to `to`.
+/// Builds an ARP or neighbour discovery frame addressed to `to`. In IPv6, broadcast means the proper group.
 [[nodiscard]] dataplane::ControlFrame make_arp_frame(const protocol::wire::Arp& arp, protocol::wire::MacAddress to,
                                                      std::uint16_t vlan);
+
+/// Builds an MLD report for the solicited-node group of `own_ip`.
+[[nodiscard]] dataplane::ControlFrame make_listener_frame(protocol::wire::ListenerReport report,
+                                                          protocol::wire::MacAddress own_mac,
+                                                          protocol::wire::IpAddress own_ip, std::uint16_t vlan);
 
 /// Converts a handshake result to the worker's type. `max_packet` is the largest UDP payload we accept.
 [[nodiscard]] dataplane::Association make_association(const protocol::Agreement& agreement, std::uint16_t max_packet);

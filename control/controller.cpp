@@ -88,8 +88,8 @@ Controller::Controller(const protocol::Settings& settings, const LocalNode& loca
 // — start and stop —
 
 void Controller::start(Time now) {
-    if (probe_) return probe_->start(now);
-    broadcast(neighbours_.announcement());
+    claim_addresses(now);
+    if (probe_) return;
     for (std::size_t i = 0; i < peers_.size(); ++i) {
         if (!peers_[i].configured) continue;
         look_for_way(static_cast<PeerIndex>(i));
@@ -109,8 +109,8 @@ void Controller::set_own_mac(wire::MacAddress mac) {
 }
 
 void Controller::on_link_back(Time now) {
-    if (probe_) return probe_->start(now);
-    broadcast(neighbours_.announcement());
+    claim_addresses(now);
+    if (probe_) return;
     neighbours_.expire_all(now);
     for (std::size_t i = 0; i < peers_.size(); ++i) {
         if (!peers_[i].configured) continue;
@@ -136,12 +136,13 @@ void Controller::begin_stop(Time now) {
 
 Time Controller::next_deadline() const {
     if (is_view_due()) return Time();
-    const Time arp = probe_ ? probe_->next_deadline() : neighbours_.next_deadline();
+    const Time arp = earlier(probe_ ? probe_->next_deadline() : neighbours_.next_deadline(), listener_.next_deadline());
     return earlier(earlier(due_.next(), idle_.next()), earlier(arp, liveness_.next_deadline()));
 }
 
 void Controller::on_deadline(Time now) {
     // Work that does not fit in the command queue stays due.
+    if (has_room_for_deadline()) report_group(now);
     if (probe_ && has_room_for_deadline()) continue_probing(now);
 
     Liveness::Due verdict;
@@ -380,9 +381,8 @@ void Controller::transmit_handshake(Time now, PeerIndex index) {
 void Controller::on_unreached(Time now, const Notice& notice) {
     BOWLINE_CHECK(notice.peer < peers_.size());
     Peer& peer = peers_[notice.peer];
-    constexpr std::uint32_t passes_everywhere = 576;  // RFC 791: up to this, size is not the problem
     const bool is_said = peer.unreached_said != Time() && now - peer.unreached_said < kUnreachedInterval;
-    if (is_said || notice.number <= passes_everywhere) return;
+    if (is_said || notice.number <= wire::least_mtu(peer.ip.is_v6())) return;
     peer.unreached_said = now;
     warn(now, fmt::format("peer '{}' answers, but packets of {} bytes do not reach it, despite retransmissions: the "
                           "path MTU may be too small. Lower `mtu` on one of the two nodes",
@@ -401,9 +401,9 @@ void Controller::on_hop_changed(Time now, Neighbours::Hop hop) {
         peers_[index].endpoints_due = true;
         due_.hasten(index, now);
     };
-    // Only the gateway serves more than one peer.
-    const wire::Ipv4Address ip = neighbours_.ip_of(hop);
-    if (ip != local_.address.gateway) return redirect(find_peer(ip));
+    // Only a gateway serves more than one peer.
+    const wire::IpAddress ip = neighbours_.ip_of(hop);
+    if (ip != local_.address.subnet_for(ip)->gateway) return redirect(find_peer(ip));
     for (std::size_t i = 0; i < peers_.size(); ++i) redirect(static_cast<PeerIndex>(i));
 }
 
@@ -413,16 +413,16 @@ bool Controller::is_own_hop(PeerIndex index) const {
     return hop != Neighbours::kNoHop && neighbours_.ip_of(hop) == peers_[index].ip && !neighbours_.is_static(hop);
 }
 
-PeerIndex Controller::find_peer(wire::Ipv4Address ip) const {
+PeerIndex Controller::find_peer(wire::IpAddress ip) const {
     const auto ip_of = [this](PeerIndex index) { return peers_[index].ip; };
     const auto at = std::ranges::lower_bound(by_ip_, ip, {}, ip_of);
     return at != by_ip_.end() && ip_of(*at) == ip ? *at : dataplane::kNoPeer;
 }
 
-wire::Endpoints Controller::endpoints_to(wire::Ipv4Address ip, wire::MacAddress mac) const {
+wire::Endpoints Controller::endpoints_to(wire::IpAddress ip, wire::MacAddress mac) const {
     return {.src_mac = local_.address.mac,
             .dst_mac = mac,
-            .src_ip = local_.address.ip,
+            .src_ip = local_.address.source_for(ip),
             .dst_ip = ip,
             .src_port = local_.udp_port,
             .dst_port = local_.udp_port,

@@ -12,6 +12,7 @@
 #include "control/address_probe.hpp"
 #include "control/counters.hpp"
 #include "control/deadline_queue.hpp"
+#include "control/group_listener.hpp"
 #include "control/liveness.hpp"
 #include "control/log.hpp"
 #include "control/neighbours.hpp"
@@ -154,7 +155,7 @@ private:
         std::uint64_t data_packets = 0;              ///< count at the last idle check
         protocol::Time busy_at{};                    ///< when data_packets last changed
         protocol::Time changed_at{};
-        protocol::wire::Ipv4Address ip;
+        protocol::wire::IpAddress ip;
         /// Source MAC of the HELLO being answered, where the reply goes; zero if none.
         protocol::wire::MacAddress greeted_from{};
         bool configured = false;    ///< false: no handshake is started or answered
@@ -195,6 +196,9 @@ private:
                 const protocol::wire::Hello& hello);
 
     // — our address —
+    void claim_addresses(protocol::Time now);
+    void on_listener_query(protocol::Time now, const protocol::wire::ParsedFrame& frame);
+    void report_group(protocol::Time now);
     void continue_probing(protocol::Time now);
     void on_arp_while_probing(protocol::Time now, const protocol::wire::Arp& arp);
     void defend_address(protocol::Time now, const protocol::wire::Arp& arp);
@@ -237,8 +241,8 @@ private:
     void transmit_handshake(protocol::Time now, dataplane::PeerIndex index);
     void on_liveness(protocol::Time now, const Liveness::Due& due);
     [[nodiscard]] bool is_own_hop(dataplane::PeerIndex index) const;
-    [[nodiscard]] dataplane::PeerIndex find_peer(protocol::wire::Ipv4Address ip) const;
-    [[nodiscard]] protocol::wire::Endpoints endpoints_to(protocol::wire::Ipv4Address ip,
+    [[nodiscard]] dataplane::PeerIndex find_peer(protocol::wire::IpAddress ip) const;
+    [[nodiscard]] protocol::wire::Endpoints endpoints_to(protocol::wire::IpAddress ip,
                                                          protocol::wire::MacAddress mac) const;
 
     // — output —
@@ -268,6 +272,7 @@ private:
     std::optional<AddressProbe> probe_;  ///< until the address is ours
     std::atomic<AddressStatus> address_status_{AddressStatus{}};
     TokenBucket defences_{protocol::Duration::s(10), 1};  ///< DEFEND_INTERVAL of RFC 5227
+    GroupListener listener_;
     TokenBucket echoes_;
     TokenBucket arp_replies_;
     WarningFilter warnings_;

@@ -5,6 +5,7 @@
 #include "control/control_frame.hpp"
 #include "control/controller.hpp"
 #include "protocol/check.hpp"
+#include "protocol/mutant.hpp"
 
 namespace bowline::control {
 
@@ -40,14 +41,14 @@ bool Controller::parse_ours(const Notice& notice, ParsedFrame& frame) {
         counters_.add(Counter::wrong_vlan);
         return false;
     }
-    if (frame.kind == FrameClass::arp) return true;
+    if (frame.kind == FrameClass::arp || frame.kind == FrameClass::listener_query) return true;
     const bool ours =
-        frame.dst_ip == local_.address.ip && (frame.kind != FrameClass::udp || frame.dst_port == local_.udp_port);
+        local_.address.has(frame.dst_ip) && (frame.kind != FrameClass::udp || frame.dst_port == local_.udp_port);
     if (!ours || probe_) {
         counters_.add(Counter::not_for_us);
         return false;
     }
-    if (frame.src_mac == local_.address.mac || frame.src_ip == local_.address.ip) {
+    if (frame.src_mac == local_.address.mac || local_.address.has(frame.src_ip)) {
         counters_.add(Counter::own_frame);
         return false;
     }
@@ -84,6 +85,9 @@ Controller::ReplyBytes Controller::on_frame(Time now, const Notice& notice) {
             break;
         case FrameClass::icmp_echo_request:
             return on_echo_request(now, notice);
+        case FrameClass::listener_query:
+            on_listener_query(now, frame);
+            break;
         case FrameClass::udp:
             on_greeting(now, frame);
             break;
@@ -104,11 +108,11 @@ Controller::ReplyBytes Controller::on_echo_request(Time now, const Notice& notic
 }
 
 void Controller::on_arp(Time now, const ParsedFrame& frame) {
-    const std::optional<wire::Arp> arp = wire::parse_arp(frame.payload);
+    const std::optional<wire::Arp> arp = wire::parse_arp(frame);
     if (!arp) return counters_.add(wire::Stray::bad_arp);
     if (probe_) return on_arp_while_probing(now, *arp);
     const Neighbours::Outcome outcome = neighbours_.on_arp(now, *arp);
-    if (outcome.conflict || (outcome.reply && arp->sender_ip.value == 0)) defend_address(now, *arp);
+    if (outcome.conflict || (outcome.reply && arp->is_probe())) defend_address(now, *arp);
     if (outcome.changed != Neighbours::kNoHop) on_hop_changed(now, outcome.changed);
     if (!outcome.reply) return;
     if (!arp_replies_.try_take(now)) return counters_.add(Counter::arp_rate_limited);
@@ -118,6 +122,7 @@ void Controller::on_arp(Time now, const ParsedFrame& frame) {
 
 /// Handles a datagram that the worker cannot match by tag. Only handshake packets are accepted.
 void Controller::on_greeting(Time now, const ParsedFrame& frame) {
+    if (mutated(protocol::Mutant::greeted_in_one_family) && frame.dst_ip != local_.address.subnets.front().ip) return;
     const wire::Decoded<wire::Segment> segment = wire::decode(frame.payload);
     if (!segment) return counters_.add(segment.error());
     const wire::Type type = segment->header.type;

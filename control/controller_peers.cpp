@@ -41,10 +41,15 @@ void Controller::index_addresses() {
 void Controller::look_for_way(PeerIndex index) {
     if (neighbours_.hop_of(index) != Neighbours::kNoHop) return;
     const Peer& peer = peers_[index];
+    const Subnet* const subnet = local_.address.subnet_for(peer.ip);
+    if (subnet == nullptr) {
+        return log(LogLevel::error, fmt::format("peer '{}' at {} cannot be reached: add an {} address to `address`",
+                                                peer.name(), peer.ip.to_string(), peer.ip.family()));
+    }
     log(LogLevel::error,
-        fmt::format("peer '{}' at {} cannot be reached: the address is outside {}/{} and no gateway is configured; set "
+        fmt::format("peer '{}' at {} cannot be reached: the address is outside {} and no gateway is configured; set "
                     "`gateway`, or give the peer's `mac`",
-                    peer.name(), peer.ip.to_string(), local_.address.ip.to_string(), local_.address.prefix_bits));
+                    peer.name(), peer.ip.to_string(), subnet->to_string()));
 }
 
 void Controller::change_peers(Time now, std::span<const PeerChange> changes) {

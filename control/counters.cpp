@@ -23,7 +23,7 @@ const char* name_of(Counter counter) {
         "rotations_asked",     "peers_forgotten",
         "heartbeats",          "probes",
         "suspicions",          "suspicions_refuted",
-        "warnings_suppressed",
+        "mld_reports_sent",    "warnings_suppressed",
     };
     static_assert(names.size() == kCounters);
     return names[static_cast<std::size_t>(counter)];

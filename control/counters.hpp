@@ -51,6 +51,7 @@ enum class Counter : std::uint8_t {
     probes,
     suspicions,
     suspicions_refuted,
+    mld_reports_sent,
     warnings_suppressed,
 };
 inline constexpr std::size_t kCounters = static_cast<std::size_t>(Counter::warnings_suppressed) + 1;

@@ -12,13 +12,18 @@ namespace bowline::control {
 struct MemberEntry {
     std::string name;
     std::uint64_t incarnation = 0;
-    protocol::wire::Ipv4Address ip{};
+    protocol::wire::IpAddress ip{};
+    std::optional<protocol::wire::IpAddress> ip6{};  ///< of a node with both families, whose `ip` is IPv4
     std::uint16_t port = 0;
     std::optional<protocol::wire::MacAddress> mac{};  ///< to be used instead of ARP
     std::int64_t created = 0;                         ///< the store's revision at the first write
     std::int64_t modified = 0;                        ///< and at the latest
     bool readable = true;                             ///< if not, `name` is the entry's key, escaped
 
+    [[nodiscard]] bool has(protocol::wire::IpAddress address) const { return address == ip || address == ip6; }
+    [[nodiscard]] bool shares_address(const MemberEntry& other) const {
+        return other.has(ip) || (ip6 && other.has(*ip6));
+    }
     bool operator==(const MemberEntry&) const = default;
 };
 

@@ -27,13 +27,19 @@ Membership::Membership(Controller& controller, std::span<const PeerSpec> configu
                        LogSink log)
     : controller_(controller), linger_(linger), slot_of_(std::move(slot_of)), log_(std::move(log)) {
     controller.expect_discovery();
-    fixed_holders_.emplace(controller.local().address.ip, controller.local().name.view());
+    for (const Subnet& subnet : controller.local().address.subnets) {
+        fixed_holders_.emplace(subnet.ip, controller.local().name.view());
+    }
     for (const PeerSpec& peer : configured) fixed_holders_.emplace(peer.ip, peer.name.view());
     for (const auto& [ip, name] : fixed_holders_) fixed_names_.insert(name);
 }
 
 void Membership::set_entries(std::vector<MemberEntry> entries) {
     entries_ = std::move(entries);
+    // Both ends must choose the same family: IPv4 if both have it.
+    for (MemberEntry& entry : entries_) {
+        if (entry.ip6 && controller_.local().address.subnet_for(entry.ip) == nullptr) entry.ip = *entry.ip6;
+    }
     std::ranges::stable_sort(entries_, std::greater(), &MemberEntry::modified);
     if (mutated(Mutant::members_oldest_wins)) std::ranges::reverse(entries_);
     std::map<std::uint64_t, MemberEntry> unchanged;
@@ -131,9 +137,11 @@ std::string Membership::objection_to(const MemberEntry& entry, const Plan& plan)
     if (const auto holder = plan.holders.find(entry.ip); holder != plan.holders.end()) {
         return fmt::format("its address {} belongs to '{}'", entry.ip.to_string(), holder->second);
     }
-    const bool on_link =
-        std::uint64_t{entry.ip.value ^ local.address.ip.value} >> (32U - local.address.prefix_bits) == 0;
-    if (!on_link && !local.address.gateway && !entry.mac) {
+    if (local.address.subnet_for(entry.ip) == nullptr) {
+        return fmt::format("it has only an {} address, {}; add one of that family to `address`", entry.ip.family(),
+                           entry.ip.to_string());
+    }
+    if (!local.address.next_hop(entry.ip, entry.mac.has_value())) {
         return fmt::format("its address {} is outside this node's network; set `gateway`", entry.ip.to_string());
     }
     return {};

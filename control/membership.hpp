@@ -61,7 +61,7 @@ private:
 
         Members members;
         Refusals refusals;
-        std::map<protocol::wire::Ipv4Address, std::string> holders;
+        std::map<protocol::wire::IpAddress, std::string> holders;
     };
 
     void consider(protocol::Time now, const MemberEntry& entry, Plan& plan);
@@ -75,7 +75,7 @@ private:
     SlotOf slot_of_;
     LogSink log_;
     std::set<std::string> fixed_names_;  ///< of this node and its configured peers
-    std::map<protocol::wire::Ipv4Address, std::string> fixed_holders_;
+    std::map<protocol::wire::IpAddress, std::string> fixed_holders_;
 
     std::vector<MemberEntry> entries_;                 ///< the one written last first
     std::map<std::uint64_t, MemberEntry> superseded_;  ///< listed entries whose successor has answered, by incarnation

@@ -11,7 +11,7 @@ using protocol::Duration;
 using protocol::Time;
 using protocol::wire::Arp;
 using protocol::wire::ArpOperation;
-using protocol::wire::Ipv4Address;
+using protocol::wire::IpAddress;
 using protocol::wire::MacAddress;
 
 namespace {
@@ -40,15 +40,15 @@ Neighbours::Neighbours(const OwnAddress& own, std::size_t peers, protocol::Rando
       deadlines_(peers),
       requests_(request_spacing(peers), kBurst),
       quick_retries_(kQuickRetryRefill, kBurst) {
-    BOWLINE_CHECK(peers < kNoHop && own.prefix_bits <= 32);
+    BOWLINE_CHECK(peers < kNoHop && !own.subnets.empty());
     entries_.reserve(peers);
 }
 
 void Neighbours::set(std::size_t peer, const Wanted& wanted) {
     unset(peer);
-    const bool is_direct = wanted.static_mac || is_on_link(wanted.ip);
-    if (!is_direct && !own_.gateway) return;
-    const Hop hop = hop_to(is_direct ? wanted.ip : *own_.gateway);
+    const std::optional<IpAddress> next_hop = own_.next_hop(wanted.ip, wanted.static_mac.has_value());
+    if (!next_hop) return;
+    const Hop hop = hop_to(*next_hop);
     Entry& entry = entries_[hop];
     ++entry.peers;
     hop_of_peer_[peer] = hop;
@@ -70,13 +70,8 @@ void Neighbours::unset(std::size_t peer) {
     free_.push_back(hop);
 }
 
-bool Neighbours::is_on_link(Ipv4Address ip) const {
-    const std::uint32_t mask = own_.prefix_bits == 0 ? 0 : ~std::uint32_t{0} << (32U - own_.prefix_bits);
-    return ((ip.value ^ own_.ip.value) & mask) == 0;
-}
-
 /// Finds or creates the hop with this address.
-Neighbours::Hop Neighbours::hop_to(Ipv4Address ip) {
+Neighbours::Hop Neighbours::hop_to(IpAddress ip) {
     if (const Hop known = find(ip); known != kNoHop) return known;
     auto hop = static_cast<Hop>(entries_.size());
     if (free_.empty()) {
@@ -91,15 +86,16 @@ Neighbours::Hop Neighbours::hop_to(Ipv4Address ip) {
     return hop;
 }
 
-Neighbours::Hop Neighbours::find(Ipv4Address ip) const {
+Neighbours::Hop Neighbours::find(IpAddress ip) const {
     Hop hop = buckets_[bucket_of(ip)];
     while (hop != kNoHop && entries_[hop].ip != ip) hop = entries_[hop].next;
     return hop;
 }
 
 /// Fibonacci hashing, which spreads evenly spaced addresses well.
-std::size_t Neighbours::bucket_of(Ipv4Address ip) const {
-    const std::uint32_t hash = ip.value * 0x9E37'79B9U;
+std::size_t Neighbours::bucket_of(IpAddress ip) const {
+    std::uint32_t hash = 0;
+    for (const std::uint32_t word : ip.words()) hash = (hash + word) * 0x9E37'79B9U;
     return (hash * buckets_.size()) >> 32U;
 }
 
@@ -165,13 +161,13 @@ Neighbours::Outcome Neighbours::on_arp(Time now, const Arp& arp) {
         counters_->add(Counter::own_frame);
         return outcome;
     }
-    if (arp.sender_ip == own_.ip) {
+    if (own_.has(arp.sender_ip)) {
         counters_->add(Counter::duplicate_address);
         outcome.conflict = true;
         return outcome;
     }
     learn_from(now, arp, outcome);
-    if (arp.operation == ArpOperation::request && arp.target_ip == own_.ip) {
+    if (arp.operation == ArpOperation::request && own_.has(arp.target_ip)) {
         outcome.reply = protocol::wire::make_arp_reply(arp, own_.mac);
     }
     return outcome;
@@ -180,8 +176,8 @@ Neighbours::Outcome Neighbours::on_arp(Time now, const Arp& arp) {
 void Neighbours::learn_from(Time now, const Arp& arp, Outcome& outcome) {
     const Hop hop = find(arp.sender_ip);
     if (hop == kNoHop) {
-        // Sender 0.0.0.0 is an address probe (RFC 5227 §2.1); there is nothing to learn from it.
-        if (arp.sender_ip.value != 0) counters_->add(Counter::arp_unknown_sender);
+        // A probe has no sender.
+        if (!arp.sender_ip.is_unspecified()) counters_->add(Counter::arp_unknown_sender);
         return;
     }
     if (entries_[hop].is_static) {
@@ -189,6 +185,7 @@ void Neighbours::learn_from(Time now, const Arp& arp, Outcome& outcome) {
         return;
     }
     Entry& entry = entries_[hop];
+    if (!arp.overrides && entry.known && entry.mac != arp.sender_mac && entry.expires > now) return;
     const bool is_previous = arp.sender_mac == entry.previous;
     if (is_previous && entry.defended && entry.expires > now) {
         // The holder may defend only every 10 s, so we side with it in between, as long as it answers when asked.
@@ -203,11 +200,6 @@ void Neighbours::learn_from(Time now, const Arp& arp, Outcome& outcome) {
     }
 }
 
-Arp Neighbours::announcement() const {
-    // RFC 5227 §3: an announcement is a request for our own address.
-    return protocol::wire::make_arp_request(own_.mac, own_.ip, own_.ip);
-}
-
 /// RFC 1122 §2.3.2.1 recommends one request a second for each address. The first few come sooner, so that one lost
 /// frame does not cost a second.
 Duration Neighbours::retry_interval(Time now, std::uint32_t asked) {
@@ -220,7 +212,7 @@ bool Neighbours::poll_request(Time now, Request& request) {
     if (deadlines_.next() > now || !requests_.try_take(now) || !deadlines_.pop_due(now, thing)) return false;
     Entry& entry = entries_[thing];
     const bool is_fresh = entry.known && entry.expires > now;
-    request.arp = protocol::wire::make_arp_request(own_.mac, own_.ip, entry.ip);
+    request.arp = protocol::wire::make_arp_request(own_.mac, own_.source_for(entry.ip), entry.ip);
     if (is_fresh) {
         request.to = entry.mac;
         deadlines_.set(thing, earlier(now + kRetryMax, entry.expires));

@@ -9,6 +9,7 @@
 
 #include "control/counters.hpp"
 #include "control/deadline_queue.hpp"
+#include "control/own_address.hpp"
 #include "control/token_bucket.hpp"
 #include "protocol/random.hpp"
 #include "protocol/time.hpp"
@@ -17,16 +18,9 @@
 
 namespace bowline::control {
 
-/// This node's network addresses.
-struct OwnAddress {
-    protocol::wire::MacAddress mac;
-    protocol::wire::Ipv4Address ip;
-    std::uint8_t prefix_bits = 24;                       ///< 0..32
-    std::optional<protocol::wire::Ipv4Address> gateway;  ///< next hop outside the subnet
-};
-
-/// The ARP table (RFC 826) of the peers' next hops: the peer itself, or the gateway if the peer is outside the subnet.
-/// No other address is learned, so the configuration bounds the table and unknown hosts cannot fill it.
+/// The ARP table (RFC 826) and IPv6 neighbour cache (RFC 4861) of the peers' next hops: the peer itself, or the gateway
+/// if the peer is outside the subnet. No other address is learned, so the configuration bounds the table and unknown
+/// hosts cannot fill it.
 ///
 /// Owner: the control thread. Sans-IO: ARP packets in and out, no frames.
 class Neighbours {
@@ -40,7 +34,7 @@ public:
     static constexpr protocol::Duration kRefreshBefore = protocol::Duration::s(5);
 
     struct Wanted {
-        protocol::wire::Ipv4Address ip;
+        protocol::wire::IpAddress ip;
         /// A fixed MAC address that ARP never queries or changes. Needs no gateway.
         std::optional<protocol::wire::MacAddress> static_mac;
     };
@@ -52,12 +46,12 @@ public:
     /// Removes the peer, and its next hop if no other peer uses it.
     void unset(std::size_t peer);
 
-    /// Returns kNoHop if the peer is outside the subnet and there is no gateway.
+    /// Returns kNoHop if there is no route to the peer.
     [[nodiscard]] Hop hop_of(std::size_t peer) const { return hop_of_peer_[peer]; }
     [[nodiscard]] std::size_t hops() const { return entries_.size() - free_.size(); }
-    [[nodiscard]] protocol::wire::Ipv4Address ip_of(Hop hop) const { return entries_[hop].ip; }
+    [[nodiscard]] protocol::wire::IpAddress ip_of(Hop hop) const { return entries_[hop].ip; }
     /// Returns the hop with exactly this address, or kNoHop. Peers behind a gateway do not match.
-    [[nodiscard]] Hop find(protocol::wire::Ipv4Address ip) const;
+    [[nodiscard]] Hop find(protocol::wire::IpAddress ip) const;
     [[nodiscard]] bool is_static(Hop hop) const { return entries_[hop].is_static; }
     /// Returns nullopt until the hop is resolved. The address is then kept until another replaces it.
     [[nodiscard]] std::optional<protocol::wire::MacAddress> mac_of(Hop hop) const;
@@ -81,9 +75,6 @@ public:
     /// Adopts a frame's unverified source MAC if `hop` has no address yet. Returns true if it does so.
     [[nodiscard]] bool on_heard(protocol::Time now, Hop hop, protocol::wire::MacAddress mac);
 
-    /// A gratuitous ARP to send at start-up, so that neighbours replace any stale MAC for our address.
-    [[nodiscard]] protocol::wire::Arp announcement() const;
-
     struct Request {
         protocol::wire::Arp arp;
         protocol::wire::MacAddress to;  ///< broadcast, or the neighbour being refreshed
@@ -94,7 +85,7 @@ public:
 
 private:
     struct Entry {
-        protocol::wire::Ipv4Address ip;
+        protocol::wire::IpAddress ip;
         protocol::wire::MacAddress mac;
         protocol::wire::MacAddress previous;  ///< what `mac` was until changed_at
         Hop next = kNoHop;                    ///< in its bucket
@@ -107,9 +98,8 @@ private:
         protocol::Time expires;  ///< if unconfirmed by then, requests are broadcast again
     };
 
-    [[nodiscard]] bool is_on_link(protocol::wire::Ipv4Address ip) const;
-    [[nodiscard]] std::size_t bucket_of(protocol::wire::Ipv4Address ip) const;
-    [[nodiscard]] Hop hop_to(protocol::wire::Ipv4Address ip);
+    [[nodiscard]] std::size_t bucket_of(protocol::wire::IpAddress ip) const;
+    [[nodiscard]] Hop hop_to(protocol::wire::IpAddress ip);
     [[nodiscard]] protocol::Duration retry_interval(protocol::Time now, std::uint32_t asked);
     void learn_from(protocol::Time now, const protocol::wire::Arp& arp, Outcome& outcome);
     [[nodiscard]] bool learn(protocol::Time now, Hop hop, protocol::wire::MacAddress mac);

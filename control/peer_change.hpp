@@ -12,7 +12,7 @@ namespace bowline::control {
 /// index is never reassigned.
 struct PeerSpec {
     protocol::wire::NodeName name;
-    protocol::wire::Ipv4Address ip;
+    protocol::wire::IpAddress ip;
     std::optional<protocol::wire::MacAddress> static_mac;
 };
 

@@ -10,7 +10,7 @@ Registration::Action Registration::decide(Time now, std::span<const MemberEntry>
     const MemberEntry* own = nullptr;
     const MemberEntry* rival = nullptr;  // the one written last
     for (const MemberEntry& entry : entries) {
-        if (!entry.readable || (entry.name != self_.name && entry.ip != self_.ip)) continue;
+        if (!entry.readable || (entry.name != self_.name && !entry.shares_address(self_))) continue;
         if (entry.name == self_.name && entry.incarnation == self_.incarnation) {
             own = &entry;
         } else if (rival == nullptr || entry.modified > rival->modified) {
@@ -22,7 +22,10 @@ Registration::Action Registration::decide(Time now, std::span<const MemberEntry>
         state_ = State::joining;
         join_at_ = Time::never();
     }
-    if (own == nullptr || own->ip != self_.ip || own->port != self_.port || own->mac != self_.mac) return Action::write;
+    if (own == nullptr || own->ip != self_.ip || own->ip6 != self_.ip6 || own->port != self_.port ||
+        own->mac != self_.mac) {
+        return Action::write;
+    }
 
     join_at_ = earlier(join_at_, now + kDefenceWithin);
     if (rival == nullptr || join_at_ <= now) state_ = State::member;
@@ -38,7 +41,8 @@ Registration::Action Registration::contest(Time now, const MemberEntry& own, con
     const bool same_name = rival.name == self_.name;
     conflict_ = same_name
                     ? fmt::format("the name '{}' is also used by the node at {}", self_.name, rival.ip.to_string())
-                    : fmt::format("the address {} is also used by node '{}'", self_.ip.to_string(), rival.name);
+                    : fmt::format("the address {} is also used by node '{}'",
+                                  (rival.has(self_.ip) ? self_.ip : *self_.ip6).to_string(), rival.name);
     conflict_ += fmt::format("; this node {}. Give one of them another `{}`", gives_way ? "gives way" : "stays",
                              same_name ? "name" : "address");
     if (gives_way) {

@@ -49,7 +49,7 @@ struct Association {
 /// A frame that the worker sends for the control thread. Complete from the Ethernet header on, except for fields that
 /// only the worker knows.
 struct ControlFrame {
-    static constexpr std::size_t kBytesMax = 320;
+    static constexpr std::size_t kBytesMax = 344;
     std::uint16_t length = 0;
     std::uint16_t udp_payload_at = 0;  ///< offset of the Bowline header; 0: not UDP, send unchanged
     std::uint16_t hello_at =

@@ -65,7 +65,7 @@ Result<void> start_control_and_check_address(detail::EngineState& state) {
     }
     if (const AddressStatus status = state.controller->address_status(); status.state == AddressStatus::State::taken) {
         return Error{Error::Kind::system,
-                     control::address_taken_text(Ipv4Network::parse(state.config.address)->address, status.holder)};
+                     control::address_taken_text(status.taken_of(own_address(state.config)), status.holder)};
     }
     return {};
 }

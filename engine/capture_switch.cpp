@@ -36,7 +36,7 @@ Result<void> CaptureSwitch::start(const std::string& path, std::string_view peer
         if (!index) {
             return index.error();
         }
-        filter.peer_ip = roster_->ip(*index).value;
+        filter.peer_ip = roster_->ip(*index);
     }
     running_.reset();
     auto capture = dataplane::dpdk::PacketCapture::start(*device_, path, filter);

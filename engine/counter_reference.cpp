@@ -66,13 +66,13 @@ constexpr Meaning kStreams[] = {
 };
 
 constexpr Meaning kControl[] = {
-    {"control_arp_requests_sent", "ARP requests sent."},
-    {"control_arp_replies_sent", "ARP replies sent."},
+    {"control_arp_requests_sent", "ARP requests and neighbour solicitations sent."},
+    {"control_arp_replies_sent", "ARP replies and solicited neighbour advertisements sent."},
     {"control_arp_learned", "MAC addresses learned or changed."},
-    {"control_arp_unknown_sender", "ARP packets from neither a peer nor the gateway."},
+    {"control_arp_unknown_sender", "ARP or neighbour discovery packets from neither a peer nor the gateway."},
     {"control_bad_source_mac", "Frames from a multicast or all-zero MAC address."},
-    {"control_arp_static_ignored", "ARP packets that contradict a configured `mac`."},
-    {"control_arp_rate_limited", "ARP requests left unanswered by the rate limit."},
+    {"control_arp_static_ignored", "ARP or neighbour discovery packets that contradict a configured `mac`."},
+    {"control_arp_rate_limited", "ARP requests and neighbour solicitations left unanswered by the rate limit."},
     {"control_address_defended", "Probes for this node's address that it answered, and claims that it contested."},
     {"control_duplicate_address", "Frames from another machine that uses this node's IP address."},
     {"control_own_frame", "Frames of this node that came back to it."},
@@ -104,6 +104,7 @@ constexpr Meaning kControl[] = {
     {"control_probes", "Probes sent to suspected peers."},
     {"control_suspicions", "Times a peer was silent for `suspect_after`."},
     {"control_suspicions_refuted", "Times a suspected peer answered."},
+    {"control_mld_reports_sent", "Reports that ask switches for this node's IPv6 neighbour solicitations."},
     {"control_warnings_suppressed", "Warnings kept out of the log by its rate limit."},
     {"control_requests_refused", "Requests refused because the control thread's queue was full."},
 };
@@ -123,14 +124,15 @@ constexpr Meaning kHandshakes[] = {
 };
 
 constexpr Meaning kStrays[] = {
-    {"stray_truncated", "Frames that end within a header or before their IPv4 length."},
-    {"stray_other_ethertype", "Frames that are neither IPv4 nor ARP."},
-    {"stray_bad_arp", "ARP packets not for Ethernet and IPv4, or with an unknown operation."},
+    {"stray_truncated", "Frames that end within a header or before their IP length."},
+    {"stray_other_ethertype", "Frames that are neither IP nor ARP, or IPv6 on a node without it."},
+    {"stray_bad_arp",
+     "ARP packets not for Ethernet and IPv4, or with an unknown operation; invalid neighbour discovery."},
     {"stray_bad_ip_header", "IP headers with a wrong version or header length."},
-    {"stray_bad_length", "Packets whose IPv4 and UDP lengths disagree."},
+    {"stray_bad_length", "Packets whose IP and UDP lengths disagree."},
     {"stray_bad_ip_checksum", "Packets with a wrong IPv4 checksum."},
-    {"stray_fragment", "IPv4 fragments, which Bowline neither sends nor reassembles."},
-    {"stray_other_protocol", "IPv4 packets that are neither UDP nor an ICMP echo request."},
+    {"stray_fragment", "IP fragments, which Bowline neither sends nor reassembles."},
+    {"stray_other_protocol", "IP packets other than UDP, echo requests, neighbour discovery and MLD queries."},
     {"stray_bad_icmp_checksum", "Packets with a wrong ICMP checksum."},
     {"stray_bad_udp_checksum", "Packets with a wrong UDP checksum."},
     {"stray_no_udp_checksum", "Packets without the UDP checksum that `integrity` requires."},

@@ -36,7 +36,8 @@ control::LogSink log_of(EngineState& state) {
 control::MemberEntry entry_of(const control::LocalNode& local) {
     return {.name = std::string(local.name.view()),
             .incarnation = local.incarnation,
-            .ip = local.address.ip,
+            .ip = local.address.subnets.front().ip,
+            .ip6 = local.address.subnets.size() > 1 ? local.address.ipv6() : std::nullopt,
             .port = local.udp_port};
 }
 

@@ -22,7 +22,7 @@ using detail::EngineState;
 control::PeerSpec detail::peer_spec(const PeerConfig& peer) {
     control::PeerSpec spec;
     spec.name = *protocol::wire::NodeName::make(peer.name);
-    spec.ip = *protocol::wire::Ipv4Address::parse(peer.address);
+    spec.ip = *protocol::wire::IpAddress::parse(peer.address);
     if (!peer.mac.empty()) {
         spec.static_mac = *protocol::wire::MacAddress::parse(peer.mac);
     }
@@ -33,7 +33,9 @@ namespace {
 
 Error configuration_error(std::string message) { return {Error::Kind::configuration, std::move(message)}; }
 
-bool is_same(const PeerConfig& a, const PeerConfig& b) { return a.address == b.address && a.mac == b.mac; }
+bool is_same(const PeerConfig& a, const PeerConfig& b) {
+    return protocol::wire::IpAddress::parse(a.address) == protocol::wire::IpAddress::parse(b.address) && a.mac == b.mac;
+}
 
 /// Returns the peer changes, removals first. Error: no peer number is left for a new peer.
 Result<std::vector<control::PeerChange>> changes_of(const EngineState& engine, const std::vector<PeerConfig>& wanted) {

@@ -37,7 +37,7 @@ Roster::Roster(const Config& config)
     for (const PeerConfig& peer : config.peers) {
         Place& place = places_[count];
         place.name = peer.name;
-        place.ip = protocol::wire::Ipv4Address::parse(peer.address).value_or(protocol::wire::Ipv4Address()).value;
+        place.ip = protocol::wire::IpAddress::parse(peer.address).value_or(protocol::wire::IpAddress());
         place.configured = true;
         add_to_index(count++);
     }
@@ -45,7 +45,7 @@ Roster::Roster(const Config& config)
 }
 
 std::optional<PeerIndex> Roster::reserve(std::string_view name) {
-    const std::lock_guard lock(reserving_);
+    const std::lock_guard lock(mutex_);
     if (const std::optional<PeerIndex> known = number_of(name); known || size() == capacity()) {
         return known;
     }
@@ -56,15 +56,16 @@ std::optional<PeerIndex> Roster::reserve(std::string_view name) {
     return number;
 }
 
-void Roster::configure(PeerIndex peer, protocol::wire::Ipv4Address ip) {
-    places_[peer].ip.store(ip.value, std::memory_order_relaxed);
+void Roster::configure(PeerIndex peer, protocol::wire::IpAddress ip) {
+    const std::lock_guard lock(mutex_);
+    places_[peer].ip = ip;
     places_[peer].configured.store(true, std::memory_order_release);
 }
 
 std::optional<PeerIndex> Roster::put(const PeerConfig& peer) {
     const std::optional<PeerIndex> number = reserve(peer.name);
     if (number) {
-        configure(*number, *protocol::wire::Ipv4Address::parse(peer.address));
+        configure(*number, *protocol::wire::IpAddress::parse(peer.address));
     }
     return number;
 }

@@ -31,7 +31,7 @@ public:
 
     /// Assigns the peer its previous number, or the next free one. Returns nullopt if none is left.
     std::optional<dataplane::PeerIndex> reserve(std::string_view name);
-    void configure(dataplane::PeerIndex peer, protocol::wire::Ipv4Address ip);
+    void configure(dataplane::PeerIndex peer, protocol::wire::IpAddress ip);
     /// reserve() and configure().
     std::optional<dataplane::PeerIndex> put(const PeerConfig& peer);
     void remove(dataplane::PeerIndex peer) { places_[peer].configured.store(false, std::memory_order_relaxed); }
@@ -41,8 +41,9 @@ public:
     [[nodiscard]] std::size_t size() const { return size_.load(std::memory_order_acquire); }
     /// Requires `peer` < size(). The reference stays valid.
     [[nodiscard]] const std::string& name(std::size_t peer) const { return places_[peer].name; }
-    [[nodiscard]] protocol::wire::Ipv4Address ip(std::size_t peer) const {
-        return {places_[peer].ip.load(std::memory_order_relaxed)};
+    [[nodiscard]] protocol::wire::IpAddress ip(std::size_t peer) const {
+        const std::lock_guard lock(mutex_);
+        return places_[peer].ip;
     }
     [[nodiscard]] bool is_configured(std::size_t peer) const {
         return peer < size() && places_[peer].configured.load(std::memory_order_acquire);
@@ -61,7 +62,7 @@ public:
 private:
     struct Place {
         std::string name;  ///< written before size_ publishes the slot
-        std::atomic<std::uint32_t> ip{0};
+        protocol::wire::IpAddress ip;
         std::atomic<bool> configured{false};
     };
 
@@ -70,7 +71,7 @@ private:
 
     std::string own_name_;
     Config::Views views_;
-    std::mutex reserving_;
+    mutable std::mutex mutex_;  ///< for reserving, and for the addresses
     std::vector<Place> places_;
     /// Hash table of names with linear probing, at most half full: a peer's number plus one, or 0. Entries are only
     /// ever added, so readers need no lock.

@@ -34,7 +34,6 @@ namespace {
 constexpr std::size_t kCommands = 1024;
 constexpr std::size_t kFrameNotices = 1024;  // maximum frames queued for the control thread
 constexpr std::size_t kInboxBytes = 1U << 18U;
-constexpr std::uint32_t kIpUdpBytes = wire::kIpv4Bytes + wire::kUdpBytes;
 
 std::uint64_t entropy() {
     std::uint64_t value = 0;
@@ -135,14 +134,17 @@ dataplane::WorkerConfig worker_config(const EngineState& state, const dataplane:
     out.spare_peers = static_cast<std::uint16_t>(state.roster.capacity() - config.peers.size());
     out.workers = config.workers;
     out.incarnation = incarnation;
-    out.ip = engine::Ipv4Network::parse(config.address)->address;
+    for (const control::Subnet& subnet : engine::parse_subnets(config.address)) {
+        out.add_address(subnet.ip);
+    }
     out.udp_port = config.port;
     out.vlan = config.vlan == 0 ? wire::kNoVlan : config.vlan;
     out.write_checksums = checksums;
     out.verify_checksums = checksums;
     const std::uint32_t room = payload_capacity + wire::kHeaderBytes;
-    out.packet_bytes_max =
-        static_cast<std::uint16_t>(std::min({state.device->info().mtu - kIpUdpBytes, room, 65'507U}));
+    // One size for all peers, since a peer may move to IPv6 with packets in its window.
+    const std::uint32_t headers = wire::ip_udp_bytes(out.ip6.has_value());
+    out.packet_bytes_max = static_cast<std::uint16_t>(std::min({state.device->info().mtu - headers, room, 65'507U}));
     // Messages to self use the reserve, so they do not reduce any peer's share.
     out.data_packets_max = state.sizing.shares.data_pkts_max + dataplane::kOwnPackets;
     out.received_packets_max = state.sizing.shares.received_pkts_max + dataplane::kOwnWindow;
@@ -160,16 +162,10 @@ Error no_address_space(const Config& config) {
 void make_controller(EngineState& state, const dataplane::WorkerConfig& worker, std::uint64_t incarnation,
                      control::LogSink log) {
     const Config& config = state.config;
-    const engine::Ipv4Network network = *engine::Ipv4Network::parse(config.address);
     control::LocalNode local;
     local.name = *wire::NodeName::make(config.name);
     local.incarnation = incarnation;
-    local.address.mac = wire::MacAddress{state.device->info().mac};
-    local.address.ip = network.address;
-    local.address.prefix_bits = static_cast<std::uint8_t>(std::popcount(network.mask));
-    if (!config.gateway.empty()) {
-        local.address.gateway = *wire::Ipv4Address::parse(config.gateway);
-    }
+    local.address = engine::own_address(config, wire::MacAddress{state.device->info().mac});
     local.udp_port = config.port;
     local.vlan = config.vlan == 0 ? wire::kNoVlan : config.vlan;
     local.max_packet = worker.packet_bytes_max;
@@ -185,8 +181,14 @@ void make_controller(EngineState& state, const dataplane::WorkerConfig& worker, 
 void sort_by_worker(const EngineState& state, spdlog::logger& logger) {
     std::vector<dataplane::dpdk::FlowRule> rules;
     for (std::size_t i = 0; i < state.config.peers.size(); ++i) {
-        rules.push_back({.src_ip = wire::Ipv4Address::parse(state.config.peers[i].address)->value,
-                         .queue = state.spread.owner(static_cast<dataplane::PeerIndex>(i))});
+        const wire::IpAddress ip = *wire::IpAddress::parse(state.config.peers[i].address);
+        dataplane::dpdk::FlowRule& rule = rules.emplace_back();
+        rule.queue = state.spread.owner(static_cast<dataplane::PeerIndex>(i));
+        if (ip.is_v6()) {
+            ip.store(reinterpret_cast<std::byte*>(rule.src_ip6.emplace().data()));
+        } else {
+            rule.src_ip = ip.v4().value;
+        }
     }
     const std::size_t taken = state.device->sort_by_sender(state.config.port, rules);
     logger.info("the device steers the packets of {} of {} peers to their worker's queue", taken, rules.size());
@@ -308,6 +310,7 @@ Result<Engine> engine::start_engine(const Config& config, const Serving& serving
     state->fork_guard.emplace(*spec);
     dataplane::dpdk::DeviceOptions options;
     options.mtu = sized.mtu;
+    options.multicast = engine::multicast_groups(config);
     options.rx_interrupts = config.rx_interrupts == Config::RxInterrupts::on;
     options.queue_pairs = config.workers;
     options.pool_packets = state->sizing.shares.pool_pkts;

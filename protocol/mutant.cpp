@@ -42,6 +42,7 @@ const char* name_of(Mutant mutant) {
         "r9_never_give_up",
         "r9_any_ack_is_progress",
         "r10_no_window_bound",
+        "greeted_in_one_family",
         "members_obey_source",
         "members_oldest_wins",
         "members_move_in_use",

@@ -53,6 +53,8 @@ enum class Mutant : std::uint8_t {
     r9_any_ack_is_progress,     ///< any ack resets the give-up time, even if no data gets through
     // R10: bounds
     r10_no_window_bound,  ///< both sender and receiver ignore the receive window
+    // Addresses
+    greeted_in_one_family,  ///< a node with two addresses takes handshakes only at the first
     // Membership (docs/MEMBERSHIP.md)
     members_obey_source,  ///< a peer that answers is moved or removed on the source's word
     members_oldest_wins,  ///< the entry of a dead incarnation hides that of its successor

@@ -57,6 +57,7 @@ public:
         }
         set_congestion();
         set_sharing();
+        set_families();
         for (NodeId from = 0; from < size; ++from) {
             for (NodeId to = 0; to < size; ++to) {
                 if (from != to) {
@@ -128,6 +129,17 @@ private:
         set(node, "pool_packets",
             window * (scenario_.nodes.size() - 1) + 130 + data +
                 (chance(random_, 80) ? 400 : between(random_, 16, 100)));
+    }
+
+    /// A quarter of the seeds have IPv6: half of them on all nodes, the others on most.
+    void set_families() {
+        Random random(scenario_.seed ^ 0x49507636);  // "IPv6"
+        const std::uint64_t percent = !chance(random, 25) ? 0 : chance(random, 50) ? 100 : 70;
+        for (NodeId node = 0; node < scenario_.nodes.size(); ++node) {
+            if (chance(random, percent)) {
+                set(node, "ipv6", "on");
+            }
+        }
     }
 
     /// Limits full windows and receive buffers so that peers must share them. Does not apply with a single peer.

@@ -38,12 +38,17 @@ const char* name_of(Outcome outcome) {
     return "unknown";
 }
 
+std::size_t bowline_at(std::span<const std::byte> frame) {
+    return wire::kEthernetBytes + wire::ip_udp_bytes(wire::load_be16(frame.data() + 12) == wire::kEtherTypeIpv6);
+}
+
 std::size_t bowline_type(std::span<const std::byte> frame) {
-    if (frame.size() < kBowlineAt + wire::kHeaderBytes || wire::load_be16(frame.data() + 12) != wire::kEtherTypeIpv4 ||
-        wire::load_u8(frame.data() + kBowlineAt) != wire::kMagicVersion) {
+    // ARP, neighbour discovery and MLD are all shorter.
+    if (frame.size() < bowline_at(frame) + wire::kHeaderBytes ||
+        wire::load_u8(frame.data() + bowline_at(frame)) != wire::kMagicVersion) {
         return 0;
     }
-    const std::size_t type = wire::load_u8(frame.data() + kBowlineAt + 1);
+    const std::size_t type = wire::load_u8(frame.data() + bowline_at(frame) + 1);
     return type < Network::kTypes ? type : 0;
 }
 
@@ -53,13 +58,16 @@ Network::Network(Clock& clock, protocol::Random random, std::size_t nodes)
       nodes_(nodes),
       links_(nodes * nodes),
       sent_(nodes * nodes),
-      sinks_(nodes, nullptr) {
+      sinks_(nodes, nullptr),
+      ipv6_(nodes) {
     BOWLINE_CHECK(nodes > 0 && nodes < 200);
 }
 
 wire::MacAddress Network::mac_of(NodeId node) { return {{0x02, 0, 0, 0, 0, static_cast<std::uint8_t>(node + 1)}}; }
 
-wire::Ipv4Address Network::ip_of(NodeId node) { return {0x0A000001U + node}; }
+wire::IpAddress Network::ip_of(NodeId node, bool ipv6) {
+    return ipv6 ? wire::IpAddress::from_words({0xFD00'0000, 0, 0, 1U + node}) : wire::Ipv4Address{0x0A00'0001U + node};
+}
 
 BottleneckId Network::add_bottleneck(const Bottleneck::Config& config) {
     BOWLINE_CHECK(bottlenecks_.size() < kNoBottleneck);
@@ -94,7 +102,7 @@ void Network::send_on(NodeId from, NodeId to, std::span<const std::byte> frame) 
     if (filter_) {
         FrameInfo info{.from = from, .to = to, .bytes = frame, .header = std::nullopt};
         if (bowline_type(frame) != 0) {
-            info.header = wire::load_header(frame.data() + kBowlineAt);
+            info.header = wire::load_header(frame.data() + bowline_at(frame));
         }
         verdict = filter_(info);
     }
@@ -144,7 +152,7 @@ void Network::launch(NodeId from, NodeId to, std::span<const std::byte> frame, D
     // would drop it on the FCS. Other corrupt frames are delivered, and their checksums must catch it.
     if (corrupt) {
         ++corrupted_;
-        if (wire::load_be16(frame.data() + 12) != wire::kEtherTypeIpv4) {
+        if (wire::load_be16(frame.data() + 12) == wire::kEtherTypeArp) {
             return drop(subject);
         }
         const std::size_t at = wire::kEthernetBytes + random_.below(frame.size() - wire::kEthernetBytes);
@@ -198,13 +206,13 @@ void Network::note(NodeId from, NodeId to, std::span<const std::byte> frame, Out
     mix(std::uint64_t{from} << 48U | std::uint64_t{to} << 32U | static_cast<std::uint64_t>(outcome) << 24U |
         frame.size());
     // The UDP checksum covers the packet's contents.
-    if (frame.size() >= kBowlineAt) {
-        mix(wire::load_le16(frame.data() + kBowlineAt - 2));
+    if (frame.size() >= bowline_at(frame)) {
+        mix(wire::load_le16(frame.data() + bowline_at(frame) - 2));
     }
     if (observer_) {
         FrameInfo info{.from = from, .to = to, .bytes = frame, .header = std::nullopt};
         if (bowline_type(frame) != 0) {
-            info.header = wire::load_header(frame.data() + kBowlineAt);
+            info.header = wire::load_header(frame.data() + bowline_at(frame));
         }
         observer_(info, outcome);
     }

@@ -93,7 +93,10 @@ public:
     Network(Clock& clock, protocol::Random random, std::size_t nodes);
 
     [[nodiscard]] static protocol::wire::MacAddress mac_of(NodeId node);
-    [[nodiscard]] static protocol::wire::Ipv4Address ip_of(NodeId node);
+    [[nodiscard]] static protocol::wire::IpAddress ip_of(NodeId node, bool ipv6 = false);
+    /// Two nodes talk IPv6 if both have it, else IPv4. Set before the nodes are made.
+    void enable_ipv6(NodeId node) { ipv6_[node] = true; }
+    [[nodiscard]] bool talk_ipv6(NodeId a, NodeId b) const { return ipv6_[a] && ipv6_[b]; }
     void attach(NodeId node, FrameSink& sink) { sinks_[node] = &sink; }
 
     [[nodiscard]] Link& link(NodeId from, NodeId to) { return links_[from * nodes_ + to]; }
@@ -155,6 +158,7 @@ private:
     std::vector<Bottleneck> bottlenecks_;
     std::vector<std::array<std::uint64_t, kTypes>> sent_;
     std::vector<FrameSink*> sinks_;
+    std::vector<bool> ipv6_;
     std::vector<std::unique_ptr<Stored>> stored_;
     std::vector<std::uint32_t> free_;
     Filter filter_;
@@ -167,6 +171,6 @@ private:
 /// Type of the Bowline packet in a frame, or 0.
 [[nodiscard]] std::size_t bowline_type(std::span<const std::byte> frame);
 /// Offset of the Bowline header in simulated frames, which have no VLAN tag or IP options.
-inline constexpr std::size_t kBowlineAt = 42;
+[[nodiscard]] std::size_t bowline_at(std::span<const std::byte> frame);
 
 }  // namespace bowline::sim

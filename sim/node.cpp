@@ -27,14 +27,37 @@ protocol::wire::NodeName name_of(const std::string& text) {
     return *name;
 }
 
-std::vector<control::PeerSpec> specs_of(NodeId self, const std::vector<std::string>& names) {
+std::vector<control::PeerSpec> specs_of(NodeId self, const std::vector<std::string>& names, const Network& network) {
     std::vector<control::PeerSpec> specs;
     for (NodeId node = 0; node < names.size(); ++node) {
         if (node != self) {
-            specs.push_back({.name = name_of(names[node]), .ip = Network::ip_of(node), .static_mac = std::nullopt});
+            specs.push_back({.name = name_of(names[node]),
+                             .ip = Network::ip_of(node, network.talk_ipv6(self, node)),
+                             .static_mac = std::nullopt});
         }
     }
     return specs;
+}
+
+bool has_ipv4(const NodeConfig& config, std::span<const control::PeerSpec> peers) {
+    return !config.ipv6 || std::ranges::any_of(peers, [](const control::PeerSpec& peer) { return !peer.ip.is_v6(); });
+}
+
+control::OwnAddress address_of(NodeId node, const NodeConfig& config, std::span<const control::PeerSpec> peers) {
+    control::OwnAddress own{.mac = Network::mac_of(node), .subnets = {}};
+    if (has_ipv4(config, peers)) {
+        own.subnets.push_back({.ip = Network::ip_of(node), .prefix_bits = 24});
+    }
+    if (config.ipv6) {
+        own.subnets.push_back({.ip = Network::ip_of(node, true), .prefix_bits = 64});
+    }
+    return own;
+}
+
+std::uint16_t packet_bytes_of(const NodeConfig& config) {
+    const std::size_t less = config.ipv6 ? protocol::wire::kIpv6Bytes - protocol::wire::kIpv4Bytes : 0;
+    return static_cast<std::uint16_t>(
+        std::max<std::size_t>(config.packet_bytes_max - less, protocol::Handshake::kPacketBytesMin));
 }
 
 }  // namespace
@@ -48,13 +71,10 @@ Node::Process::Process(const Node& node, std::uint64_t incarnation_of_it, SimPor
       controller(node.config_.settings,
                  {.name = name_of(node.config_.name),
                   .incarnation = incarnation,
-                  .address = {.mac = Network::mac_of(node.id_),
-                              .ip = Network::ip_of(node.id_),
-                              .prefix_bits = 24,
-                              .gateway = std::nullopt},
+                  .address = address_of(node.id_, node.config_, peers),
                   .udp_port = kUdpPort,
                   .vlan = protocol::wire::kNoVlan,
-                  .max_packet = node.config_.packet_bytes_max},
+                  .max_packet = packet_bytes_of(node.config_)},
                  node.config_.discovers ? peers.first(0) : peers, protocol::Random(incarnation ^ 0xC0), activity,
                  [&node](control::LogLevel level, const std::string& text) {
                      if (node.log_) {
@@ -66,12 +86,13 @@ Node::Process::Process(const Node& node, std::uint64_t incarnation_of_it, SimPor
               .peers = static_cast<std::uint16_t>(peers.size()),
               .spare_peers = static_cast<std::uint16_t>(node.config_.discovers ? peers.size() : 0),
               .incarnation = incarnation,
-              .ip = Network::ip_of(node.id_),
+              .ip = has_ipv4(node.config_, peers) ? Network::ip_of(node.id_).v4() : protocol::wire::Ipv4Address(),
+              .ip6 = controller.local().address.ipv6(),
               .udp_port = kUdpPort,
               .write_checksums = true,
               .verify_checksums = true,
               .short_cuts = node.id_ % 2 == 0,  // off on odd nodes: behaviour must be identical
-              .packet_bytes_max = node.config_.packet_bytes_max,
+              .packet_bytes_max = packet_bytes_of(node.config_),
               .data_packets_max = node.config_.data_packets_max,
               .received_packets_max = node.config_.received_packets_max,
               .full_windows = node.config_.full_windows},
@@ -88,7 +109,7 @@ Node::Node(const NodeConfig& config, NodeId id, const std::vector<std::string>& 
       random_(random),
       port_(config.port, pool, network, id),
       application_(config.application, id, names.size(), oracle, protocol::Random(random_.next())),
-      peers_(specs_of(id, names)) {
+      peers_(specs_of(id, names, network)) {
     pool.reset(config.pool_packets);
     network_.attach(id, *this);
     oracle.set_resends(id, config.settings.on_uncertain == protocol::OnUncertain::resend);

@@ -27,7 +27,7 @@ struct NodeConfig {
     protocol::Settings settings;
     ApplicationConfig application;
     SimPortConfig port;
-    std::uint16_t packet_bytes_max = 1472;  ///< UDP payload
+    std::uint16_t packet_bytes_max = 1472;  ///< UDP payload; 20 less with `ipv6`, as the same MTU allows
     std::uint32_t pool_packets = 4096;
     std::uint32_t data_packets_max = 2048;
     std::uint32_t received_packets_max = UINT32_MAX;
@@ -36,6 +36,7 @@ struct NodeConfig {
     Duration clock_offset;              ///< node clock minus simulation clock
     Duration grain = Duration::ns(1);   ///< turns start at multiples of this
     bool discovers = false;             ///< starts without peers and learns them from set_members()
+    bool ipv6 = false;                  ///< with the peers that have it too; it keeps IPv4 if others need that
 };
 
 /// A process on a simulated machine: the production worker and controller, the rings between them, an application and a

@@ -38,6 +38,11 @@ Simulation::Simulation(std::uint64_t seed, std::span<const NodeConfig> nodes, Ar
         arena.pools.push_back(std::make_unique<PacketPool>());
     }
     for (NodeId id = 0; id < nodes.size(); ++id) {
+        if (nodes[id].ipv6) {
+            network_.enable_ipv6(id);
+        }
+    }
+    for (NodeId id = 0; id < nodes.size(); ++id) {
         nodes_.push_back(std::make_unique<Node>(nodes[id], id, names_, clock_, network_, oracle_, *arena.pools[id],
                                                 protocol::Random(random.next())));
         nodes_.back()->set_observer([this](NodeId node) { observe(node); });

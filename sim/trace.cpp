@@ -36,7 +36,7 @@ std::string describe(Time now, const FrameInfo& frame, Outcome outcome, const st
         line += fmt::format("{} tag={:08x} conn={} seq={}", upper(wire::name_of(header.type)), header.tag,
                             header.conn_id, header.seqno);
         if (header.has(wire::kFlagFirst)) {
-            const std::byte* const first = frame.bytes.data() + kBowlineAt + wire::kHeaderBytes;
+            const std::byte* const first = frame.bytes.data() + bowline_at(frame.bytes) + wire::kHeaderBytes;
             line += fmt::format(" first={} message={}", wire::load_le64(first), wire::load_le64(first + 8));
         }
         if (header.has(wire::kFlagAck)) {

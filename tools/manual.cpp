@@ -75,10 +75,10 @@ table is a peer:
 The peer's name, as set in its own configuration.
 .TP
 .B address
-A.B.C.D
+An IPv4 or IPv6 address.
 .TP
 .B mac
-aa:bb:cc:dd:ee:ff. If omitted, it is resolved by ARP.
+aa:bb:cc:dd:ee:ff. If omitted, it is resolved by ARP or neighbour discovery.
 .SH SEE ALSO
 .BR bowline (1)
 )";

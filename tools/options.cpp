@@ -92,8 +92,8 @@ void bind_common(Command& command, CommonOptions& options) {
                     "device to run on: memif:PATH, af_packet:IFACE, ... (see `bowline devices`)")
         .type_name("DEVICE")
         .group(group);
-    command.add_option("--address", options.address, "this node's IPv4 address and its network's prefix length")
-        .type_name("A.B.C.D/N")
+    command.add_option("--address", options.address, "this node's address and prefix length: IPv4, IPv6 or both")
+        .type_name("IP/N[,IP/N]")
         .group(group);
     command.add_option("--peer", options.peers, "a peer; may be repeated")
         .type_name("NAME=ADDRESS[,MAC]")

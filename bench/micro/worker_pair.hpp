@@ -131,14 +131,14 @@ static_assert(dataplane::Port<BenchPort>);
 template <dataplane::Port P>
 class WorkerPairOn {
 public:
-    explicit WorkerPairOn(std::uint16_t peers = 1) {
+    explicit WorkerPairOn(std::uint16_t peers = 1, bool ipv6 = false) : ipv6_(ipv6) {
         ports_[0].join(ports_[1]);
         ports_[1].join(ports_[0]);
         for (std::size_t i = 0; i < 2; ++i) {
             dataplane::WorkerConfig config;
             config.peers = peers;
             config.incarnation = 100 + i;
-            config.ip = {static_cast<std::uint32_t>(0x0A000001U + i)};
+            config.add_address(address_of(i));
             config.udp_port = 7727;
             config.write_checksums = config.verify_checksums = false;
             activity_[i] = std::vector<dataplane::PeerActivity>(peers);
@@ -190,12 +190,18 @@ public:
     }
 
 private:
+    [[nodiscard]] protocol::wire::IpAddress address_of(std::size_t node) const {
+        const auto host = static_cast<std::uint32_t>(node + 1);
+        return ipv6_ ? protocol::wire::IpAddress::from_words({0xFD00'0000, 0, 0, host})
+                     : protocol::wire::Ipv4Address{0x0A00'0000 + host};
+    }
+
     void associate(std::size_t i, std::uint16_t peer) {
         Command command;
         command.kind = Command::Kind::set_endpoints;
         command.peer = peer;
-        command.endpoints.src_ip = {static_cast<std::uint32_t>(0x0A000001U + i)};
-        command.endpoints.dst_ip = {static_cast<std::uint32_t>(0x0A000002U - i)};
+        command.endpoints.src_ip = address_of(i);
+        command.endpoints.dst_ip = address_of(1 - i);
         command.endpoints.src_port = command.endpoints.dst_port = 7727;
         static_cast<void>(commands_[i].try_push(command));
         command.kind = Command::Kind::associate;
@@ -220,6 +226,7 @@ private:
     std::array<std::unique_ptr<dataplane::FlightRecorder>, 2> recorders_;
     Time now_ = Time::at_ns(1'000'000);
     std::array<std::unique_ptr<Worker<P>>, 2> workers_;
+    bool ipv6_;
 };
 using WorkerPair = WorkerPairOn<BenchPort>;
 

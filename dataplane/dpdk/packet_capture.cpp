@@ -37,7 +37,7 @@ struct Tap {
     rte_mempool* pool = nullptr;
     std::uint16_t room = 0;  // buffer size of a copy in the pool
     std::atomic<bool> open{false};
-    std::atomic<std::uint32_t> peer_ip{0};
+    std::array<std::atomic<std::uint32_t>, 4> peer_ip{};  // IpAddress::words()
     std::atomic<std::uint32_t> types{0};
     std::atomic<std::uint64_t> missed{0};
 };
@@ -78,18 +78,18 @@ Result<void> set_up_tap(const Device& device) {
 }
 
 bool passes(const Tap& t, const rte_mbuf* packet) {
-    const std::uint32_t peer = t.peer_ip.load(std::memory_order_relaxed);
+    const wire::IpAddress peer = wire::IpAddress::from_words({t.peer_ip[0], t.peer_ip[1], t.peer_ip[2], t.peer_ip[3]});
     const std::uint32_t types = t.types.load(std::memory_order_relaxed);
-    if (peer == 0 && types == 0) {
+    if (peer.is_unspecified() && types == 0) {
         return true;
     }
     constexpr wire::Verify nothing = {.ip_checksum = false, .udp_checksum = false, .demand_udp_checksum = false};
     const wire::ParsedFrame frame =
         wire::parse_frame({rte_pktmbuf_mtod(packet, const std::byte*), packet->data_len}, nothing);
-    if (peer != 0) {
-        const auto arp = frame.kind == wire::FrameClass::arp ? wire::parse_arp(frame.payload) : std::nullopt;
-        const bool is_peers = arp ? arp->sender_ip.value == peer || arp->target_ip.value == peer
-                                  : frame.src_ip.value == peer || frame.dst_ip.value == peer;
+    if (!peer.is_unspecified()) {
+        const std::optional<wire::Arp> arp = wire::parse_arp(frame);
+        const bool is_peers =
+            arp ? arp->sender_ip == peer || arp->target_ip == peer : frame.src_ip == peer || frame.dst_ip == peer;
         if (!is_peers) {
             return false;
         }
@@ -184,7 +184,7 @@ Result<std::unique_ptr<PacketCapture>> PacketCapture::start(Device& device, cons
         return unwritable(std::strerror(errno));
     }
     Tap& t = tap();
-    t.peer_ip.store(filter.peer_ip, std::memory_order_relaxed);
+    std::copy(filter.peer_ip.words().begin(), filter.peer_ip.words().end(), t.peer_ip.begin());
     t.types.store(filter.types, std::memory_order_relaxed);
     t.missed.store(0, std::memory_order_relaxed);
     t.open.store(true, std::memory_order_release);

@@ -10,6 +10,7 @@
 
 #include "bowline/result.hpp"
 #include "dataplane/dpdk/device.hpp"
+#include "protocol/wire/address.hpp"
 
 struct rte_pcapng;
 
@@ -17,8 +18,8 @@ namespace bowline::dataplane::dpdk {
 
 /// Selects packets to capture: those to or from the peer that have one of the types.
 struct CaptureFilter {
-    std::uint32_t peer_ip = 0;  ///< first dotted octet in the most significant byte; 0: any peer
-    std::uint32_t types = 0;    ///< one bit per wire::Type; 0: all types and non-Bowline packets (ARP, ICMP)
+    protocol::wire::IpAddress peer_ip;  ///< unspecified: any peer
+    std::uint32_t types = 0;            ///< one bit per wire::Type; 0: all types and non-Bowline packets (ARP, ICMP)
 };
 
 struct CaptureFigures {

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 
 #include "protocol/settings.hpp"
 #include "protocol/wire/address.hpp"
@@ -21,7 +22,8 @@ struct WorkerConfig {
     std::uint16_t workers = 1;       ///< workers sharing the device; see Spread
     std::uint16_t number = 0;        ///< this worker's index, from 0
     std::uint64_t incarnation = 0;   ///< identifies this process
-    protocol::wire::Ipv4Address ip;  ///< local address
+    protocol::wire::Ipv4Address ip;  ///< local address; 0.0.0.0: none
+    std::optional<protocol::wire::IpAddress> ip6{};
     std::uint16_t udp_port = 0;
     std::uint16_t vlan = protocol::wire::kNoVlan;  ///< the only VLAN accepted
     bool write_checksums = true;                   ///< UDP: false only where processes share memory
@@ -31,6 +33,17 @@ struct WorkerConfig {
     std::uint32_t data_packets_max = 4096;            ///< pool budget for data; leaves some for acks and control
     std::uint32_t received_packets_max = UINT32_MAX;  ///< pool budget for receive rings
     std::uint16_t full_windows = 64;                  ///< per direction, for peers that need one concurrently
+
+    void add_address(protocol::wire::IpAddress address) {
+        if (address.is_v6()) {
+            ip6 = address;
+        } else {
+            ip = address.v4();
+        }
+    }
+    [[nodiscard]] bool has_address(const protocol::wire::IpAddress& address) const {
+        return address.is_v6() ? address == ip6 : address.v4() == ip && ip.value != 0;
+    }
 };
 
 /// A worker's counters other than its streams'. Every refusal has a counter here (R10).

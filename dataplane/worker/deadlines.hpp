@@ -99,7 +99,7 @@ void Worker<P>::look_for_progress(protocol::Time now, const Peer& peer) {
     Notice notice;
     notice.kind = Notice::Kind::unreached;
     notice.peer = peer.index;
-    notice.number = protocol::wire::kIpv4Bytes + protocol::wire::kUdpBytes + protocol::wire::kHeaderBytes +
+    notice.number = protocol::wire::ip_udp_bytes(peer.headers.is_v6()) + std::uint32_t{protocol::wire::kHeaderBytes} +
                     peer.send.packet(peer.send.window().una()).payload_bytes;
     static_cast<void>(notices_.try_push(notice));  // the next timeout retries
 }

@@ -39,12 +39,12 @@ template <Port P>
     __builtin_prefetch(activity_.data() + index, 1);
 }
 
-/// Reads the slot at its offset without a VLAN tag or IP options. For other packets the prefetch is useless but
-/// harmless.
+/// Reads the slot at its offset without a VLAN tag or IP options, in IPv4 if the node has it. For other packets the
+/// prefetch is useless but harmless.
 template <Port P>
 [[gnu::always_inline]] inline void Worker<P>::prefetch_peer_of(Packet* packet) {
     namespace wire = protocol::wire;
-    constexpr std::size_t slot_at = wire::kEthernetBytes + wire::kIpv4Bytes + wire::kUdpBytes + wire::offset::kSlot;
+    const std::size_t slot_at = wire::kEthernetBytes + usual_ip_udp_bytes_ + wire::offset::kSlot;
     const RxFrame frame = port_.rx_frame(packet);
     if (frame.length >= slot_at + 2) {
         const std::uint16_t slot = wire::load_le16(frame.data + slot_at);

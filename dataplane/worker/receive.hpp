@@ -61,10 +61,11 @@ void Worker<P>::receive_packet(protocol::Time now, Packet* packet) {
         .ip_checksum = config_.verify_checksums && frame.ip_checksum != RxChecksum::good,
         .udp_checksum = config_.verify_checksums && frame.udp_checksum != RxChecksum::good,
         .demand_udp_checksum = config_.verify_checksums,
+        .takes_ipv6 = config_.ip6.has_value(),
     };
     const wire::ParsedFrame parsed = wire::parse_frame({frame.data, frame.length}, verify);
     if (parsed.kind == wire::FrameClass::udp) [[likely]] {
-        if (parsed.dst_port != config_.udp_port || !(parsed.dst_ip == config_.ip)) {
+        if (parsed.dst_port != config_.udp_port || !config_.has_address(parsed.dst_ip)) {
             ++counters_.rx_other_address;
         } else if ((parsed.vlan == 0 ? wire::kNoVlan : parsed.vlan) != config_.vlan) {
             ++counters_.rx_wrong_vlan;  // a tag with id 0 carries a priority and no VLAN (IEEE 802.1Q)

@@ -187,11 +187,9 @@ void Worker<P>::transmit_frame(protocol::Time now, const ControlFrame& frame) {
     }
     if (frame.udp_payload_at != 0 && config_.write_checksums) {
         std::byte* const datagram = bytes + frame.udp_payload_at - wire::kUdpBytes;
-        const std::byte* const ip = datagram - wire::kIpv4Bytes;
         const std::size_t size = static_cast<std::size_t>(bytes + frame.length - datagram);
         wire::store_be16(datagram + 6, 0);
-        const std::uint64_t pseudo =
-            wire::pseudo_header_sum({wire::load_be32(ip + 12)}, {wire::load_be32(ip + 16)}, size);
+        const std::uint64_t pseudo = wire::pseudo_header_sum(bytes + wire::ip_offset(bytes), size);
         const auto sum = static_cast<std::uint16_t>(~wire::checksum_fold(wire::checksum_add(pseudo, {datagram, size})));
         wire::store_le16(datagram + 6, sum == 0 ? std::uint16_t{0xFFFF} : sum);
     }

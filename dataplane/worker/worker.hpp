@@ -375,9 +375,10 @@ private:
     WorkerConfig config_;
     WorkerCounters counters_;
     bool short_cuts_ = config_.short_cuts && !protocol::any_mutant();
-    protocol::wire::PlainMatcher matcher_ = short_cuts_ && config_.vlan == protocol::wire::kNoVlan
-                                                ? protocol::wire::PlainMatcher(config_.ip, config_.udp_port)
-                                                : protocol::wire::PlainMatcher();
+    protocol::wire::PlainMatcher matcher_ =
+        short_cuts_ && config_.vlan == protocol::wire::kNoVlan
+            ? protocol::wire::PlainMatcher(config_.ip, config_.udp_port, config_.ip6)
+            : protocol::wire::PlainMatcher();
     SpscRing<Command>& commands_;
     SpscRing<Notice>& notices_;
     std::span<PeerActivity> activity_;
@@ -388,6 +389,7 @@ private:
     WindowLender own_windows_;             ///< windows for messages to self
     PeerIndex latest_peer_ = kNoPeer;      ///< sent to or heard from, and so in the cache
     bool has_application_thread_ = false;  ///< the application runs on another thread
+    std::uint32_t usual_ip_udp_bytes_ = protocol::wire::ip_udp_bytes(config_.ip.value == 0);
     PeerMemory peer_memory_;
     std::vector<PeerMemory::Pointer> peers_;  ///< by peer index; null for other workers' peers
     std::vector<Peer*> own_peers_;            ///< this worker's peers

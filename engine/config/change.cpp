@@ -3,6 +3,7 @@
 #include <string_view>
 #include <unordered_map>
 
+#include "engine/config/address.hpp"
 #include "engine/config/keys.hpp"
 #include "protocol/printable.hpp"
 
@@ -52,7 +53,7 @@ std::vector<ConfigChange> compare_configs(const Config& running, const Config& w
             continue;
         }
         const PeerConfig* const now = match.mapped();
-        if (now->address != peer.address) {
+        if (canonical_address(now->address) != canonical_address(peer.address)) {
             changes.push_back({from_to(named + ": address", peer.address, now->address)});
         }
         if (now->mac != peer.mac) {

@@ -30,7 +30,7 @@ constexpr std::array kLogFormats = {"plain"sv, "json"sv};
 constexpr std::array kLogLevels = {"error"sv, "warning"sv, "info"sv, "debug"sv};
 
 bool is_device(std::string_view text) { return !text.empty() && text.find_first_of(" \t\n") == std::string_view::npos; }
-bool is_gateway(std::string_view text) { return text.empty() || Ipv4Address::parse(text).has_value(); }
+bool is_gateway(std::string_view text) { return text.empty() || !parse_gateways(text).empty(); }
 bool is_control_socket(std::string_view text) {
     const bool is_path = text.find('/') != std::string_view::npos && text.back() != '/' && text.size() <= 107 &&
                          std::all_of(text.begin(), text.end(), [](char c) { return c >= ' ' && c != '\x7f'; });
@@ -45,7 +45,7 @@ bool is_metrics(std::string_view text) {
     return Ipv4Address::parse(text.substr(0, colon)).has_value() && port && *port >= 1 && *port <= 65535;
 }
 bool is_cpu_list(std::string_view text) { return parse_cpu_list(text).has_value(); }
-bool is_network(std::string_view text) { return Ipv4Network::parse(text).has_value(); }
+bool is_network(std::string_view text) { return !parse_subnets(text).empty(); }
 
 struct Range {
     std::int64_t min;
@@ -91,11 +91,12 @@ const std::array kKeys = {
          "`pcap:IFACE`, `ring:NAME`, `null`, `pci:0000:3b:00.0`, or any DPDK device string. `bowline devices` "
          "lists what this machine has."),
     text("address", &Config::address, is_network,
-         "an address with the length of its network's prefix such as '10.0.0.1/24'",
-         "This node's IPv4 address and network."),
-    text("gateway", &Config::gateway, is_gateway, "empty or an address such as '10.0.0.254'",
+         "an address with the length of its network's prefix such as '10.0.0.1/24' or 'fd00::1/64', or one of each",
+         "This node's address and network: IPv4, [IPv6](IPV6.md), or both with a comma between."),
+    text("gateway", &Config::gateway, is_gateway,
+         "empty or an address such as '10.0.0.254' or 'fe80::1', or one of each",
          "The router through which peers outside this node's network are reached. It lies in that network, or anywhere "
-         "on the link if the address is a /32."),
+         "on the link if the address is a /32 or /128. In IPv6 it may be link-local."),
     number("port", &Config::port, {1, 65535}, "UDP port, the same on all nodes."),
     or_auto(shared(
         keys::kMtu, &Config::mtu,
@@ -467,7 +468,8 @@ std::string configuration_reference() {
                 allowed_text(key) + " | " + std::string(key.help) + " |\n";
     }
     page +=
-        "\nEach `[[peer]]` table has `name`, `address` (`A.B.C.D`) and, to bypass ARP, `mac`.\n"
+        "\nEach `[[peer]]` table has `name`, `address` (IPv4 or IPv6) and, to bypass ARP or neighbour discovery, "
+        "`mac`.\n"
         "On the command line a peer is `--peer NAME=ADDRESS[,MAC]` or `-o peer=NAME=ADDRESS[,MAC]`.\n";
     return page;
 }

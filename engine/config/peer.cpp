@@ -10,7 +10,7 @@ namespace bowline::engine {
 
 namespace {
 
-bool is_address(std::string_view text) { return Ipv4Address::parse(text).has_value(); }
+bool is_address(std::string_view text) { return IpAddress::parse(text).has_value(); }
 
 bool is_unicast_mac(std::string_view text) {
     const auto mac = protocol::wire::MacAddress::parse(text);
@@ -19,16 +19,17 @@ bool is_unicast_mac(std::string_view text) {
 
 constexpr std::array<PeerField, 3> kPeerFields = {{
     {"name", &PeerConfig::name, true, is_legal_name, "1 to 63 printable ASCII characters without space"},
-    {"address", &PeerConfig::address, true, is_address, "an address such as '10.0.0.2'"},
+    {"address", &PeerConfig::address, true, is_address, "an address such as '10.0.0.2' or 'fd00::2'"},
     {"mac", &PeerConfig::mac, false, is_unicast_mac, "the MAC address of a node such as '02:00:00:00:00:02'"},
 }};
 
 std::optional<std::string> clash(std::span<const PeerConfig> peers, const PeerConfig& added) {
+    const std::string address = canonical_address(added.address);
     for (const PeerConfig& peer : peers) {
         if (peer.name == added.name) {
             return "peer '" + added.name + "' is configured twice";
         }
-        if (peer.address == added.address) {
+        if (canonical_address(peer.address) == address) {
             return "peers '" + peer.name + "' and '" + added.name + "' have the same address " + added.address;
         }
     }
@@ -38,7 +39,7 @@ std::optional<std::string> clash(std::span<const PeerConfig> peers, const PeerCo
 std::size_t name_hash(const PeerConfig& peer) { return std::hash<std::string>()(peer.name); }
 
 // Inverted, because a peer may be named after an address.
-std::size_t address_hash(const PeerConfig& peer) { return ~std::hash<std::string>()(peer.address); }
+std::size_t address_hash(const PeerConfig& peer) { return ~std::hash<std::string>()(canonical_address(peer.address)); }
 
 }  // namespace
 

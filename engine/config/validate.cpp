@@ -12,6 +12,7 @@
 #include "engine/roster.hpp"
 #include "protocol/printable.hpp"
 #include "protocol/settings_text.hpp"
+#include "protocol/wire/ethernet.hpp"
 
 // Config::validate: cross-key checks. Also rechecks every key, because a program may have filled in the struct
 // directly.
@@ -44,32 +45,59 @@ Problem check_keys(const Config& config) {
     return std::nullopt;
 }
 
-Problem check_own_address(const Config& config, const engine::Ipv4Network& network) {
-    if (!engine::is_unicast(network.address)) {
-        return "key 'address': " + config.address + " is not an address that a node can have";
+Problem check_subnet(const control::Subnet& subnet) {
+    const std::string address = subnet.to_string();
+    if (!engine::is_unicast(subnet.ip)) {
+        return "key 'address': " + address + " is not an address that a node can have";
     }
-    if (network.is_network_address(network.address)) {
-        return "key 'address': " + config.address + " is the network's own address: take another one of it";
+    if (engine::is_network_address(subnet, subnet.ip)) {
+        return "key 'address': " + address + " is the network's own address: take another one of it";
     }
-    if (network.is_broadcast(network.address)) {
-        return "key 'address': " + config.address + " is the network's broadcast address: take another one of it";
+    if (engine::is_broadcast(subnet, subnet.ip)) {
+        return "key 'address': " + address + " is the network's broadcast address: take another one of it";
     }
-    if (config.gateway.empty()) {
+    if (!subnet.gateway) {
         return std::nullopt;
     }
-    const engine::Ipv4Address gateway = *engine::Ipv4Address::parse(config.gateway);
-    if (gateway == network.address) {
-        return "key 'gateway': " + config.gateway + " is this node's own address";
+    const engine::IpAddress gateway = *subnet.gateway;
+    if (gateway == subnet.ip) {
+        return "key 'gateway': " + gateway.to_string() + " is this node's own address";
     }
-    // A /32 has no room for a gateway, which is then taken to be on the link (as with `ip route ... onlink`).
-    const bool is_on_link = network.mask == 0xFFFFFFFFU ? engine::is_unicast(gateway) : network.contains(gateway);
-    if (!is_on_link || network.is_network_address(gateway) || network.is_broadcast(gateway)) {
-        return "key 'gateway': " + config.gateway + " is not a node's address in the network of " + config.address;
+    // A /32 or /128 has no room for a gateway, which is then taken to be on the link (as with `ip route ... onlink`).
+    const bool is_on_link =
+        subnet.prefix_bits == subnet.ip.bits() ? engine::is_unicast(gateway) : subnet.is_on_link(gateway);
+    if (!is_on_link || engine::is_network_address(subnet, gateway) || engine::is_broadcast(subnet, gateway)) {
+        return "key 'gateway': " + gateway.to_string() + " is not a node's address in the network of " + address;
     }
     return std::nullopt;
 }
 
-Problem check_peer(const Config& config, const engine::Ipv4Network& network, const PeerConfig& peer) {
+std::string lacks_family(engine::IpAddress address) {
+    return address.to_string() + " is " + address.family() +
+           ", which this node lacks: add such an address to 'address'";
+}
+
+Problem check_own_address(const Config& config, const control::OwnAddress& own) {
+    for (const control::Subnet& subnet : own.subnets) {
+        if (Problem wrong = check_subnet(subnet)) {
+            return wrong;
+        }
+    }
+    for (const engine::IpAddress gateway : engine::parse_gateways(config.gateway)) {
+        if (own.subnet_for(gateway) == nullptr) {
+            return "key 'gateway': " + lacks_family(gateway);
+        }
+    }
+    if (own.ipv6() && config.mtu != 0 && config.mtu < protocol::wire::least_mtu(true)) {
+        return "key 'mtu': " + std::to_string(config.mtu) + " is less than the 1280 that IPv6 requires";
+    }
+    if (own.ipv6() && config.integrity == Config::Integrity::never && !shares_memory(config.device)) {
+        return "key 'integrity': IPv6 requires UDP checksums on '" + config.device + "': use 'auto'";
+    }
+    return std::nullopt;
+}
+
+Problem check_peer(const Config& config, const control::OwnAddress& own, const PeerConfig& peer) {
     const std::string who = "peer '" + protocol::excerpt(peer.name) + "': ";
     for (const engine::PeerField& field : engine::peer_fields()) {
         const std::string& text = peer.*field.field;
@@ -80,21 +108,26 @@ Problem check_peer(const Config& config, const engine::Ipv4Network& network, con
     if (peer.name == config.name) {
         return who + "this is this node's own name; names are unique in a cluster";
     }
-    const engine::Ipv4Address address = *engine::Ipv4Address::parse(peer.address);
-    if (address == network.address) {
+    const engine::IpAddress address = *engine::IpAddress::parse(peer.address);
+    const control::Subnet* const subnet = own.subnet_for(address);
+    if (subnet == nullptr) {
+        return who + "address " + lacks_family(address);
+    }
+    if (address == subnet->ip) {
         return who + "address " + peer.address + " is this node's own";
     }
-    if (!engine::is_unicast(address) || network.is_network_address(address) || network.is_broadcast(address)) {
+    if (!engine::is_unicast(address) || engine::is_network_address(*subnet, address) ||
+        engine::is_broadcast(*subnet, address)) {
         return who + "address " + peer.address + " is not one that a node can have";
     }
-    if (!network.contains(address) && config.gateway.empty()) {
-        return who + "address " + peer.address + " is outside this node's network " + config.address +
-               ", and there is no 'gateway'";
+    if (!subnet->is_on_link(address) && !subnet->gateway) {
+        return who + "address " + peer.address + " is outside this node's network " + subnet->to_string() +
+               ", and there is no 'gateway'" + (config.gateway.empty() ? "" : " of its family");
     }
     return std::nullopt;
 }
 
-Problem check_peers(const Config& config, const engine::Ipv4Network& network) {
+Problem check_peers(const Config& config, const control::OwnAddress& own) {
     const std::span<const PeerConfig> peers = config.peers;
     if (peers.size() > engine::kPeersMax) {
         return engine::too_many_peers();
@@ -105,7 +138,7 @@ Problem check_peers(const Config& config, const engine::Ipv4Network& network) {
     }
     engine::PeerListCheck list;
     for (std::size_t i = 0; i < peers.size(); ++i) {
-        if (Problem wrong = check_peer(config, network, peers[i])) {
+        if (Problem wrong = check_peer(config, own, peers[i])) {
             return wrong;
         }
         if (Problem wrong = list.refusal(peers.first(i), peers[i])) {
@@ -168,11 +201,11 @@ Problem check_config(const Config& config) {
     if (Problem wrong = check_keys(config)) {
         return wrong;
     }
-    const engine::Ipv4Network network = *engine::Ipv4Network::parse(config.address);
-    if (Problem wrong = check_own_address(config, network)) {
+    const control::OwnAddress own = engine::own_address(config);
+    if (Problem wrong = check_own_address(config, own)) {
         return wrong;
     }
-    if (Problem wrong = check_peers(config, network)) {
+    if (Problem wrong = check_peers(config, own)) {
         return wrong;
     }
     if (config.mtu > 9216 && !shares_memory(config.device)) {

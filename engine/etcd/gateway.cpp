@@ -75,14 +75,17 @@ EntryChange read_pair(const std::string& prefix, const Json& pair) {
     MemberEntry entry;
     entry.name = text(value, "name");
     entry.incarnation = number<std::uint64_t>(value, "incarnation", 16);
-    entry.ip = Ipv4Address::parse(text(value, "address")).value_or(Ipv4Address());
+    entry.ip = IpAddress::parse(text(value, "address")).value_or(IpAddress());
+    entry.ip6 = IpAddress::parse(text(value, "address6"));
+    const bool ip6_is_good = entry.ip6 ? entry.ip6->is_v6() && is_unicast(*entry.ip6) && !entry.ip.is_v6()
+                                       : field(value, "address6").is_null();
     entry.port =
         port.is_number_unsigned() && port.get<std::uint64_t>() <= 0xFFFF ? port.get<std::uint16_t>() : std::uint16_t{0};
     entry.mac = protocol::wire::MacAddress::parse(text(value, "mac"));
     const bool mac_is_good =
         entry.mac ? !entry.mac->is_zero() && !entry.mac->is_multicast() : field(value, "mac").is_null();
     if (!is_legal_name(entry.name) || key != key_of(prefix, entry) || !is_unicast(entry.ip) || entry.port == 0 ||
-        !mac_is_good) {
+        !mac_is_good || !ip6_is_good) {
         entry = {.name = protocol::excerpt(key), .readable = false};
     }
     entry.created = number(pair, "create_revision");
@@ -237,6 +240,9 @@ Result<void> Gateway::put(const MemberEntry& entry, LeaseId lease) {
                   {"address", entry.ip.to_string()},
                   {"port", entry.port},
                   {"incarnation", fmt::format("{:016x}", entry.incarnation)}};
+    if (entry.ip6) {
+        value["address6"] = entry.ip6->to_string();
+    }
     if (entry.mac) {
         value["mac"] = entry.mac->to_string();
     }

@@ -14,7 +14,7 @@ namespace bowline {
 /// A manually configured peer.
 struct PeerConfig {
     std::string name = {};     ///< 1..63 printable characters, no spaces
-    std::string address = {};  ///< A.B.C.D
+    std::string address = {};  ///< IPv4 or IPv6
     std::string mac = {};      ///< aa:bb:cc:dd:ee:ff, or empty to resolve by ARP
 };
 
@@ -73,8 +73,8 @@ struct [[gnu::abi_tag("v2")]] Config {
 
     std::string name = {};
     std::string device = {};
-    std::string address = {};   ///< A.B.C.D/N
-    std::string gateway = {};   ///< A.B.C.D, or empty
+    std::string address = {};   ///< 10.0.0.1/24, fd00::1/64, or both with a comma between
+    std::string gateway = {};   ///< at most one address of each family, likewise
     std::uint16_t port = 7727;  ///< UDP
     std::uint32_t mtu = 1500;   ///< maximum IP packet size in bytes; 0: "auto", what the device takes
     std::uint16_t vlan = 0;     ///< 802.1Q id, 0: none

@@ -1,6 +1,9 @@
 #include "protocol/wire/address.hpp"
 
+#include <bit>
 #include <cstdio>
+
+#include <arpa/inet.h>
 
 namespace bowline::protocol::wire {
 
@@ -64,6 +67,37 @@ std::string Ipv4Address::to_string() const {
     std::snprintf(text.data(), text.size(), "%u.%u.%u.%u", value >> 24U, value >> 16U & 0xFFU, value >> 8U & 0xFFU,
                   value & 0xFFU);
     return text.data();
+}
+
+std::optional<IpAddress> IpAddress::parse(std::string_view text) {
+    if (const std::optional<Ipv4Address> address = Ipv4Address::parse(text)) return IpAddress(*address);
+    if (text.size() >= INET6_ADDRSTRLEN || text.find('\0') != std::string_view::npos) return std::nullopt;
+    std::array<std::byte, 16> bytes{};
+    if (inet_pton(AF_INET6, std::string(text).c_str(), bytes.data()) != 1) return std::nullopt;
+    const IpAddress address = load_v6(bytes.data());
+    return address.is_v6() ? std::optional(address) : std::nullopt;
+}
+
+void IpAddress::store(std::byte* to) const {
+    if (!is_v6()) return store_be32(to, v4().value);
+    for (std::size_t i = 0; i < words_.size(); ++i) store_be32(to + 4 * i, words_[i]);
+}
+
+std::string IpAddress::to_string() const {
+    if (!is_v6()) return v4().to_string();
+    std::array<std::byte, 16> bytes{};
+    store(bytes.data());
+    std::array<char, INET6_ADDRSTRLEN> text{};
+    inet_ntop(AF_INET6, bytes.data(), text.data(), INET6_ADDRSTRLEN);
+    return text.data();
+}
+
+bool IpAddress::shares_prefix(IpAddress other, unsigned prefix_bits) const {
+    unsigned common = 0;
+    for (std::size_t i = 0; i < words_.size() && common == 32 * i; ++i) {
+        common += static_cast<unsigned>(std::countl_zero(words_[i] ^ other.words_[i]));
+    }
+    return is_v6() == other.is_v6() && common >= 128 - bits() + prefix_bits;
 }
 
 }  // namespace bowline::protocol::wire

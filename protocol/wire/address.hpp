@@ -9,6 +9,8 @@
 #include <string>
 #include <string_view>
 
+#include "protocol/wire/bytes.hpp"
+
 namespace bowline::protocol::wire {
 
 /// An Ethernet address.
@@ -45,6 +47,52 @@ struct Ipv4Address {
     [[nodiscard]] constexpr bool is_multicast() const { return value >> 28U == 0xE; }
 
     constexpr auto operator<=>(const Ipv4Address&) const = default;
+};
+
+/// An address of either family; 0.0.0.0 by default. IPv4 is held as ::ffff:A.B.C.D (RFC 4291 §2.5.5.2), so that range
+/// is refused wherever IPv6 is read.
+class IpAddress {
+public:
+    using Words = std::array<std::uint32_t, 4>;  ///< most significant first, each in host order
+
+    constexpr IpAddress() = default;
+    // NOLINTNEXTLINE(google-explicit-constructor): every IPv4 address is an IP address
+    constexpr IpAddress(Ipv4Address address) : words_{0, 0, 0xFFFF, address.value} {}
+    [[nodiscard]] static constexpr IpAddress from_words(const Words& words) {
+        IpAddress address;
+        address.words_ = words;
+        return address;
+    }
+    /// Parses "10.0.0.1" or "fd00::1", without brackets or a zone. Returns nullopt otherwise.
+    [[nodiscard]] static std::optional<IpAddress> parse(std::string_view text);
+    /// Reads 16 bytes at `from`.
+    [[nodiscard]] static IpAddress load_v6(const std::byte* from) {
+        return from_words({load_be32(from), load_be32(from + 4), load_be32(from + 8), load_be32(from + 12)});
+    }
+    /// Writes 4 or 16 bytes.
+    void store(std::byte* to) const;
+    /// IPv6 in the canonical form of RFC 5952.
+    [[nodiscard]] std::string to_string() const;
+
+    [[nodiscard]] constexpr const Words& words() const { return words_; }
+    [[nodiscard]] constexpr bool is_v6() const { return words_[0] != 0 || words_[1] != 0 || words_[2] != 0xFFFF; }
+    [[nodiscard]] constexpr Ipv4Address v4() const { return {words_[3]}; }  ///< unless is_v6()
+    [[nodiscard]] constexpr const char* family() const { return is_v6() ? "IPv6" : "IPv4"; }
+    [[nodiscard]] constexpr unsigned bits() const { return is_v6() ? 128 : 32; }
+    /// 0.0.0.0 or ::, whichever is of this family.
+    [[nodiscard]] constexpr IpAddress unspecified() const { return is_v6() ? from_words({}) : IpAddress(); }
+    [[nodiscard]] constexpr bool is_unspecified() const { return *this == unspecified(); }
+    [[nodiscard]] constexpr bool is_multicast() const {
+        return is_v6() ? words_[0] >> 24U == 0xFF : v4().is_multicast();
+    }
+    [[nodiscard]] constexpr bool is_link_local() const { return (words_[0] & 0xFFC0'0000U) == 0xFE80'0000U; }  ///< IPv6
+    /// True if both are of one family and agree in their first `prefix_bits`.
+    [[nodiscard]] bool shares_prefix(IpAddress other, unsigned prefix_bits) const;
+
+    constexpr auto operator<=>(const IpAddress&) const = default;
+
+private:
+    Words words_ = {0, 0, 0xFFFF, 0};
 };
 
 }  // namespace bowline::protocol::wire

@@ -4,6 +4,7 @@
 #include <array>
 
 #include "protocol/check.hpp"
+#include "protocol/wire/ipv6.hpp"
 
 namespace bowline::protocol::wire {
 
@@ -48,6 +49,25 @@ void classify_icmp(ParsedFrame& frame) {
 
 }  // namespace detail
 
+std::byte* encode_ethernet(MacAddress dst, MacAddress src, std::uint16_t vlan, std::uint16_t ether_type,
+                           std::byte* out) {
+    dst.store(out);
+    src.store(out + 6);
+    std::byte* at = out + 12;
+    if (vlan != kNoVlan) {
+        store_be16(at, kEtherTypeVlan);
+        store_be16(at + 2, vlan);
+        at += kVlanBytes;
+    }
+    store_be16(at, ether_type);
+    return at + 2;
+}
+
+std::optional<Arp> parse_arp(const ParsedFrame& frame) {
+    if (frame.kind != FrameClass::arp) return std::nullopt;
+    return frame.dst_ip.is_v6() ? parse_neighbour_discovery(frame) : parse_arp(frame.payload);
+}
+
 std::optional<Arp> parse_arp(std::span<const std::byte> payload) {
     if (payload.size() < kArpBytes) return std::nullopt;
     const std::byte* const at = payload.data();
@@ -63,13 +83,13 @@ std::optional<Arp> parse_arp(std::span<const std::byte> payload) {
     return Arp{
         .operation = static_cast<ArpOperation>(operation),
         .sender_mac = MacAddress::load(at + 8),
-        .sender_ip = {load_be32(at + 14)},
+        .sender_ip = Ipv4Address{load_be32(at + 14)},
         .target_mac = MacAddress::load(at + 18),
-        .target_ip = {load_be32(at + 24)},
+        .target_ip = Ipv4Address{load_be32(at + 24)},
     };
 }
 
-Arp make_arp_request(MacAddress own_mac, Ipv4Address own_ip, Ipv4Address wanted) {
+Arp make_arp_request(MacAddress own_mac, IpAddress own_ip, IpAddress wanted) {
     return {.operation = ArpOperation::request,
             .sender_mac = own_mac,
             .sender_ip = own_ip,
@@ -77,7 +97,23 @@ Arp make_arp_request(MacAddress own_mac, Ipv4Address own_ip, Ipv4Address wanted)
             .target_ip = wanted};
 }
 
+Arp make_arp_probe(MacAddress own_mac, IpAddress wanted) {
+    return make_arp_request(own_mac, wanted.unspecified(), wanted);
+}
+
+Arp make_arp_announcement(MacAddress own_mac, IpAddress own_ip) {
+    // A request for our own address (RFC 5227 §3), or an unsolicited advertisement (RFC 4861 §7.2.6).
+    if (!own_ip.is_v6()) return make_arp_request(own_mac, own_ip, own_ip);
+    return {.operation = ArpOperation::reply,
+            .sender_mac = own_mac,
+            .sender_ip = own_ip,
+            .target_mac = multicast_mac(kAllNodes),
+            .target_ip = kAllNodes};
+}
+
 Arp make_arp_reply(const Arp& request, MacAddress own_mac) {
+    // Whoever probes has no address to reply to (RFC 4861 §7.2.4).
+    if (request.is_probe() && request.target_ip.is_v6()) return make_arp_announcement(own_mac, request.target_ip);
     return {.operation = ArpOperation::reply,
             .sender_mac = own_mac,
             .sender_ip = request.target_ip,
@@ -87,46 +123,36 @@ Arp make_arp_reply(const Arp& request, MacAddress own_mac) {
 
 std::size_t encode_arp_frame(const Arp& arp, std::uint16_t vlan, std::byte* out) {
     std::fill_n(out, kEthernetFrameMin, std::byte{0});
-    const bool is_request = arp.operation == ArpOperation::request;
-    (is_request ? MacAddress::broadcast() : arp.target_mac).store(out);
-    arp.sender_mac.store(out + 6);
-    std::byte* at = out + 12;
-    if (vlan != kNoVlan) {
-        store_be16(at, kEtherTypeVlan);
-        store_be16(at + 2, vlan);
-        at += kVlanBytes;
-    }
-    store_be16(at, kEtherTypeArp);
-    at += 2;
+    const MacAddress to = arp.operation == ArpOperation::request ? MacAddress::broadcast() : arp.target_mac;
+    std::byte* const at = encode_ethernet(to, arp.sender_mac, vlan, kEtherTypeArp, out);
     store_be16(at, kArpHardwareEthernet);
     store_be16(at + 2, kEtherTypeIpv4);
     store_u8(at + 4, 6);
     store_u8(at + 5, 4);
     store_be16(at + 6, static_cast<std::uint16_t>(arp.operation));
     arp.sender_mac.store(at + 8);
-    store_be32(at + 14, arp.sender_ip.value);
+    store_be32(at + 14, arp.sender_ip.v4().value);
     arp.target_mac.store(at + 18);
-    store_be32(at + 24, arp.target_ip.value);
+    store_be32(at + 24, arp.target_ip.v4().value);
     return kEthernetFrameMin;
 }
 
 std::size_t turn_into_echo_reply(std::span<std::byte> frame, MacAddress own_mac) {
-    const bool tagged = load_be16(frame.data() + 12) == kEtherTypeVlan;
-    const std::size_t ip_at = kEthernetBytes + (tagged ? kVlanBytes : 0);
+    const std::size_t ip_at = ip_offset(frame.data());
     BOWLINE_CHECK(frame.size() >= ip_at + kIpv4Bytes + kIcmpEchoBytes);
+    MacAddress::load(frame.data() + 6).store(frame.data());
+    own_mac.store(frame.data() + 6);
     std::byte* const ip = frame.data() + ip_at;
+    if (load_be16(ip - 2) == kEtherTypeIpv6) return ip_at + turn_into_icmpv6_echo_reply(frame.subspan(ip_at));
+
     const std::size_t ip_header_bytes = (load_u8(ip) & 0xFU) * std::size_t{4};
     const std::size_t total_bytes = load_be16(ip + 2);
     BOWLINE_CHECK(ip_header_bytes + kIcmpEchoBytes <= total_bytes && ip_at + total_bytes <= frame.size());
 
-    MacAddress::load(frame.data() + 6).store(frame.data());
-    own_mac.store(frame.data() + 6);
-
     const std::uint32_t asker = load_le32(ip + 12);
     store_le32(ip + 12, load_le32(ip + 16));
     store_le32(ip + 16, asker);
-    constexpr std::uint8_t ttl = 64;
-    store_u8(ip + 8, ttl);  // a fresh TTL, not the request's remainder
+    store_u8(ip + 8, kHopLimit);  // a fresh TTL, not the request's remainder
     store_le16(ip + 10, 0);
     store_le16(ip + 10, internet_checksum({ip, ip_header_bytes}));
 

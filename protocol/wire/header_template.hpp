@@ -18,16 +18,16 @@ namespace bowline::protocol::wire {
 struct Endpoints {
     MacAddress src_mac;
     MacAddress dst_mac;
-    Ipv4Address src_ip;
-    Ipv4Address dst_ip;
+    IpAddress src_ip;
+    IpAddress dst_ip;  ///< of the same family
     std::uint16_t src_port = 0;
     std::uint16_t dst_port = 0;
     std::uint16_t vlan = kNoVlan;  ///< VLAN id or kNoVlan
     std::uint8_t dscp = 0;         ///< differentiated services code point (RFC 2474), 0..63
 };
 
-/// Prebuilt Ethernet, 802.1Q (if any), IPv4 and UDP headers for one peer. They are copied in front of each packet,
-/// leaving only lengths and checksums to fill in. TTL is 64, don't-fragment is set, and the IP id is 0 (RFC 6864 §4.1
+/// Prebuilt Ethernet, 802.1Q (if any), IP and UDP headers for one peer. They are copied in front of each packet,
+/// leaving only lengths and checksums to fill in. In IPv4, don't-fragment is set and the id is 0 (RFC 6864 §4.1
 /// allows this for datagrams that are never fragmented).
 ///
 /// A plain value, built when the peer's address is resolved and used by the worker that owns the peer.
@@ -35,30 +35,40 @@ class HeaderTemplate {
 public:
     /// write() may overwrite this many bytes before the UDP payload, regardless of size(): a fixed-length copy is
     /// faster.
-    static constexpr std::size_t kWriteBytes = 48;
+    static constexpr std::size_t kWriteBytes = kEthernetBytes + kVlanBytes + kIpv6Bytes + kUdpBytes;
 
     HeaderTemplate() = default;
     explicit HeaderTemplate(const Endpoints& endpoints);
 
-    /// Total header size: 42 bytes, or 46 with a VLAN tag.
+    /// Total header size: 42 bytes with IPv4, 62 with IPv6, and 4 more with a VLAN tag.
     [[nodiscard]] std::size_t size() const { return size_; }
+    [[nodiscard]] bool is_v6() const { return size_ > kTailBytes; }
 
     /// Writes the headers directly before the UDP payload (the Bowline header), which is `udp_payload_bytes` long (at
     /// most 65507). Leaves the UDP checksum 0, meaning omitted. Returns the start of the frame.
     std::byte* write(std::byte* udp_payload, std::size_t udp_payload_bytes) const {
         BOWLINE_DCHECK(size_ != 0 && udp_payload_bytes <= kUdpPayloadMax);
         const auto udp_bytes = static_cast<std::uint16_t>(kUdpBytes + udp_payload_bytes);
-        const std::uint16_t ip_bytes = __builtin_bswap16(static_cast<std::uint16_t>(kIpv4Bytes + udp_bytes));
-        const std::uint32_t ip_sum = ip_sum_ + ip_bytes;  // two 16-bit values: one fold is enough
         std::byte* const frame = udp_payload - size_;
+        const bool ipv6 = is_v6();
         // In pieces: where GCC takes the caller for cold, it turns one copy of 48 bytes into a slow `rep movs`.
-        static_assert(kWriteBytes == 48);
-        std::memcpy(udp_payload - 48, bytes_.data(), 16);
-        std::memcpy(udp_payload - 32, bytes_.data() + 16, 16);
-        std::memcpy(udp_payload - 16, bytes_.data() + 32, 16);
-        store_le16(udp_payload - kIpFromEnd + 2, ip_bytes);
-        store_le16(udp_payload - kIpFromEnd + 10, static_cast<std::uint16_t>(~(ip_sum + (ip_sum >> 16U))));
+        static_assert(kTailBytes == 48);
+        std::memcpy(udp_payload - 48, &bytes_[kWriteBytes - 48], 16);
+        std::memcpy(udp_payload - 32, &bytes_[kWriteBytes - 32], 16);
+        std::memcpy(udp_payload - 16, &bytes_[kWriteBytes - 16], 16);
         store_be16(udp_payload - kUdpBytes + 4, udp_bytes);
+        if (ipv6) {
+            std::memcpy(udp_payload - kWriteBytes, bytes_.data(), 2);
+            std::memcpy(udp_payload - kWriteBytes + 2, &bytes_[2], 16);
+            store_be16(udp_payload - ip_udp_bytes(true) + 4, udp_bytes);
+        } else [[likely]] {
+            std::byte* const ip = udp_payload - ip_udp_bytes(false);
+            const std::uint16_t ip_bytes = __builtin_bswap16(static_cast<std::uint16_t>(kIpv4Bytes + udp_bytes));
+            std::uint16_t checksum = 0;
+            const bool borrow = __builtin_sub_overflow(ip_checksum_, ip_bytes, &checksum);  // RFC 1624, equation 4
+            store_le16(ip + 2, ip_bytes);
+            store_le16(ip + 10, static_cast<std::uint16_t>(checksum - borrow));
+        }
         return frame;
     }
 
@@ -84,7 +94,7 @@ public:
     static void skip_udp_checksum(std::byte* udp_payload) { store_le16(udp_payload - kUdpBytes + 6, 0); }
 
 private:
-    static constexpr std::size_t kIpFromEnd = kIpv4Bytes + kUdpBytes;
+    static constexpr std::size_t kTailBytes = 48;  ///< the end of bytes_, which is all that IPv4 needs
     static constexpr std::size_t kUdpPayloadMax = 65535 - kIpv4Bytes - kUdpBytes;
 
     [[nodiscard]] std::uint64_t pseudo_sum(std::size_t udp_payload_bytes) const {
@@ -92,9 +102,9 @@ private:
     }
 
     std::array<std::byte, kWriteBytes> bytes_{};  ///< the headers, right-aligned; IP total length and checksums are 0
-    std::uint64_t pseudo_sum_ = 0;                ///< pseudo-header sum, excluding UDP length
-    std::uint32_t ip_sum_ = 0;                    ///< folded IP header sum, excluding total length
+    std::uint16_t ip_checksum_ = 0;               ///< IPv4, for a total length of 0
     std::uint32_t size_ = 0;
+    std::uint64_t pseudo_sum_ = 0;  ///< pseudo-header sum, excluding UDP length
 };
 
 }  // namespace bowline::protocol::wire

@@ -5,4 +5,5 @@ wire_sources = files(
   'ethernet.cpp',
   'header.cpp',
   'header_template.cpp',
+  'ipv6.cpp',
 )

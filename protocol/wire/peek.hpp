@@ -29,9 +29,15 @@ inline constexpr std::uint32_t kNoSlot = 0xFFFF'FFFF;
         ether_type = load_be16(frame.data() + ip_at - 2);
     }
     const std::byte* const ip = frame.data() + ip_at;
-    const std::size_t ip_bytes = (load_u8(ip) & 0x0FU) * std::size_t{4};
-    const std::size_t bowline_at = ip_at + ip_bytes + kUdpBytes;
-    if (ether_type != kEtherTypeIpv4 || load_u8(ip + 9) != kIpProtocolUdp || frame.size() < bowline_at + kHeaderBytes) {
+    std::size_t bowline_at = ip_at + kUdpBytes;
+    if (ether_type == kEtherTypeIpv4 && load_u8(ip + 9) == kIpProtocolUdp) {
+        bowline_at += (load_u8(ip) & 0x0FU) * std::size_t{4};
+    } else if (ether_type == kEtherTypeIpv6 && load_u8(ip + 6) == kIpProtocolUdp) {
+        bowline_at += kIpv6Bytes;
+    } else {
+        return kNoSlot;
+    }
+    if (frame.size() < bowline_at + kHeaderBytes) {
         return kNoSlot;
     }
     const std::byte* const header = frame.data() + bowline_at;

@@ -16,7 +16,7 @@
 #include "protocol/wire/header.hpp"
 
 /// Plain packets are nearly all of the traffic: DATA or ACK without extensions, in untagged Ethernet and unfragmented
-/// IPv4 without options. They are recognized and read in wide words. What is accepted here agrees with
+/// IPv4 or IPv6 without options. They are recognized and read in wide words. What is accepted here agrees with
 /// parse_frame() and decode() in every field; a refusal implies nothing. Safe on any input.
 namespace bowline::protocol::wire {
 
@@ -50,13 +50,9 @@ private:
 /// A frame that PlainMatcher has passed, or none. It is valid if is_ack(), or if is_data() and content_holds().
 class PlainPacket {
 public:
-    static constexpr std::size_t kIpAt = kEthernetBytes;
-    static constexpr std::size_t kUdpAt = kIpAt + kIpv4Bytes;
-    static constexpr std::size_t kBowlineAt = kUdpAt + kUdpBytes;
-    static constexpr std::size_t kContentAt = kBowlineAt + kHeaderBytes;
-
     PlainPacket() = default;
-    PlainPacket(const std::byte* frame, std::uint32_t content_bytes) : frame_(frame), content_bytes_(content_bytes) {}
+    PlainPacket(const std::byte* frame, const std::byte* content, std::uint32_t content_bytes)
+        : frame_(frame), content_(content), content_bytes_(content_bytes) {}
     explicit operator bool() const { return frame_ != nullptr; }
 
     [[nodiscard]] bool is_data() const {
@@ -79,9 +75,11 @@ public:
     }
     /// True if there is a UDP checksum, and those that are computed are right.
     [[nodiscard]] bool checksums_hold(bool compute_ip, bool compute_udp) const {
-        return load_le16(frame_ + kUdpAt + 6) != 0 &&
-               (!compute_ip || internet_checksum({frame_ + kIpAt, kIpv4Bytes}) == 0) &&
-               (!compute_udp || udp_checksum_holds(frame_));
+        const std::byte* const ip = frame_ + kEthernetBytes;
+        const std::byte* const udp = header() - kUdpBytes;
+        return load_le16(udp + 6) != 0 &&
+               (!compute_ip || load_u8(ip) != 0x45 || internet_checksum({ip, kIpv4Bytes}) == 0) &&
+               (!compute_udp || udp_checksum_holds(ip, udp));
     }
 
     [[nodiscard]] std::uint16_t slot() const { return load_le16(header() + offset::kSlot); }
@@ -90,73 +88,122 @@ public:
     [[nodiscard]] std::uint32_t seqno() const { return load_le32(header() + offset::kSeqno); }
     [[nodiscard]] std::uint32_t timestamp() const { return load_le32(header() + offset::kTimestamp); }
     [[nodiscard]] PlainAck ack() const { return PlainAck(header()); }
-    [[nodiscard]] const std::byte* content() const { return frame_ + kContentAt; }
+    [[nodiscard]] const std::byte* content() const { return content_; }
     [[nodiscard]] std::uint32_t content_bytes() const { return content_bytes_; }
 
 private:
-    [[nodiscard]] const std::byte* header() const { return frame_ + kBowlineAt; }
+    [[nodiscard]] const std::byte* header() const { return content_ - kHeaderBytes; }
     [[nodiscard]] Type type() const { return static_cast<Type>(load_u8(header() + offset::kType)); }
     [[nodiscard]] std::uint8_t flags() const { return load_u8(header() + offset::kFlags); }
     [[nodiscard]] bool says_boundary() const { return (flags() & kFlagBoundary) != 0; }
-    [[nodiscard, gnu::noinline, gnu::flatten]] static bool udp_checksum_holds(const std::byte* frame) {
-        const std::size_t udp_bytes = load_be16(frame + kUdpAt + 4);
-        const std::uint64_t pseudo = pseudo_header_sum(Ipv4Address{load_be32(frame + kIpAt + 12)},
-                                                       Ipv4Address{load_be32(frame + kIpAt + 16)}, udp_bytes);
-        return checksum_fold(checksum_add(pseudo, {frame + kUdpAt, udp_bytes})) == 0xFFFF;
+    [[nodiscard, gnu::noinline, gnu::flatten]] static bool udp_checksum_holds(const std::byte* ip,
+                                                                              const std::byte* udp) {
+        const std::size_t udp_bytes = load_be16(udp + 4);
+        return checksum_fold(checksum_add(pseudo_header_sum(ip, udp_bytes), {udp, udp_bytes})) == 0xFFFF;
     }
 
     const std::byte* frame_ = nullptr;
+    const std::byte* content_ = nullptr;
     std::uint32_t content_bytes_ = 0;
 };
 
-/// Checks everything up to the Bowline header's magic and version, except checksums, with two masked comparisons.
+/// A masked comparison of the 16 bytes of a frame that begin at `From`.
+template <std::size_t From>
+class FramePattern {
+public:
+    /// Requires the big-endian word at offset `at` of the frame, under `mask`, to be `value`.
+    void expect(std::size_t at, std::uint16_t mask, std::uint16_t value) {
+        store_be16(&mask_[at - From], mask);
+        store_be16(&pattern_[at - From], value);
+    }
+    void match_nothing() { expect(From, 0, 1); }
+    /// All ones in each byte that matches.
+    [[nodiscard]] __m128i compare(const std::byte* frame) const {
+        return _mm_cmpeq_epi8(_mm_and_si128(detail::load<__m128i>(frame + From), aligned(mask_[0])),
+                              aligned(pattern_[0]));
+    }
+
+private:
+    static __m128i aligned(const std::byte& first) {
+        return _mm_load_si128(static_cast<const __m128i*>(static_cast<const void*>(&first)));
+    }
+
+    alignas(16) std::array<std::byte, 16> mask_{};
+    alignas(16) std::array<std::byte, 16> pattern_{};
+};
+
+/// Checks everything up to the Bowline header's magic and version, except checksums, with a few masked comparisons.
 class PlainMatcher {
 public:
     /// Matches nothing.
-    PlainMatcher() { pattern_[0] = std::byte{1}; }
-    PlainMatcher(Ipv4Address dst_ip, std::uint16_t dst_port) {
-        expect(PlainPacket::kIpAt - 2, 0xFFFF, kEtherTypeIpv4);
-        expect(PlainPacket::kIpAt, 0xFF00, 0x4500);  // version 4, no options
-        expect(PlainPacket::kIpAt + 6, 0x3FFF, 0);   // not a fragment
-        expect(PlainPacket::kIpAt + 8, 0x00FF, kIpProtocolUdp);
-        expect(PlainPacket::kIpAt + 16, 0xFFFF, static_cast<std::uint16_t>(dst_ip.value >> 16U));
-        expect(PlainPacket::kIpAt + 18, 0xFFFF, static_cast<std::uint16_t>(dst_ip.value));
-        expect(PlainPacket::kUdpAt + 2, 0xFFFF, dst_port);
-        expect(PlainPacket::kBowlineAt, 0xFF00, kMagicVersion << 8U);
+    PlainMatcher() : PlainMatcher({}, 0) {}
+    /// `dst_ip` is 0.0.0.0 on a node without IPv4.
+    PlainMatcher(Ipv4Address dst_ip, std::uint16_t dst_port, const std::optional<IpAddress>& dst_ip6 = {}) {
+        dst_ip.value != 0 ? expect_v4(dst_ip, dst_port) : v4_head_.match_nothing();
+        dst_ip6 ? expect_v6(*dst_ip6, dst_port) : v6_head_.match_nothing();
     }
 
     [[nodiscard]] PlainPacket match(std::span<const std::byte> frame) const {
         const std::byte* const at = frame.data();
-        if (frame.size() < PlainPacket::kContentAt ||
-            _mm_movemask_epi8(_mm_and_si128(compare(at, 0), compare(at, 16))) != 0xFFFF) [[unlikely]] {
+        if (frame.size() < kUdp4At + kUdpBytes + kHeaderBytes) [[unlikely]] {
             return {};
         }
-        const std::size_t udp_bytes = load_be16(at + PlainPacket::kUdpAt + 4);
-        const std::size_t content_bytes = udp_bytes - kUdpBytes - kHeaderBytes;  // wraps if too short
-        if (content_bytes > frame.size() - PlainPacket::kContentAt ||
-            load_be16(at + PlainPacket::kIpAt + 2) != udp_bytes + kIpv4Bytes) [[unlikely]] {
+        if (all_match(v4_head_.compare(at), v4_tail_.compare(at))) [[likely]] {
+            // Too small a total length wraps to more than any frame holds.
+            return if_lengths_agree(frame, kUdp4At, static_cast<std::uint16_t>(load_be16(at + kIpAt + 2) - kIpv4Bytes));
+        }
+        // A source in ::/16 might be IPv4-mapped, which parse_frame() refuses.
+        if (frame.size() < kUdp6At + kUdpBytes + kHeaderBytes || load_le16(at + kIpAt + 8) == 0 ||
+            !all_match(v6_head_.compare(at), _mm_and_si128(v6_address_.compare(at), v6_tail_.compare(at)))) {
             return {};
         }
-        return {at, static_cast<std::uint32_t>(content_bytes)};
+        return if_lengths_agree(frame, kUdp6At, load_be16(at + kIpAt + 4));
     }
 
 private:
-    static constexpr std::size_t kFrom = PlainPacket::kIpAt - 2;
+    static constexpr std::size_t kIpAt = kEthernetBytes;
+    static constexpr std::size_t kUdp4At = kIpAt + kIpv4Bytes;
+    static constexpr std::size_t kUdp6At = kIpAt + kIpv6Bytes;
 
-    void expect(std::size_t at, std::uint16_t mask, std::uint16_t value) {
-        store_be16(&mask_[at - kFrom], mask);
-        store_be16(&pattern_[at - kFrom], value);
+    void expect_v4(Ipv4Address dst_ip, std::uint16_t dst_port) {
+        v4_head_.expect(kIpAt - 2, 0xFFFF, kEtherTypeIpv4);
+        v4_head_.expect(kIpAt, 0xFF00, 0x4500);  // version 4, no options
+        v4_head_.expect(kIpAt + 6, 0x3FFF, 0);   // not a fragment
+        v4_head_.expect(kIpAt + 8, 0x00FF, kIpProtocolUdp);
+        v4_tail_.expect(kIpAt + 16, 0xFFFF, static_cast<std::uint16_t>(dst_ip.value >> 16U));
+        v4_tail_.expect(kIpAt + 18, 0xFFFF, static_cast<std::uint16_t>(dst_ip.value));
+        v4_tail_.expect(kUdp4At + 2, 0xFFFF, dst_port);
+        v4_tail_.expect(kUdp4At + kUdpBytes, 0xFF00, kMagicVersion << 8U);
     }
-    static __m128i aligned(const std::byte& first) {
-        return _mm_load_si128(static_cast<const __m128i*>(static_cast<const void*>(&first)));
-    }
-    [[nodiscard]] __m128i compare(const std::byte* frame, std::size_t at) const {
-        const __m128i masked = _mm_and_si128(detail::load<__m128i>(frame + kFrom + at), aligned(mask_[at]));
-        return _mm_cmpeq_epi8(masked, aligned(pattern_[at]));
+    void expect_v6(IpAddress dst_ip, std::uint16_t dst_port) {
+        v6_head_.expect(kIpAt - 2, 0xFFFF, kEtherTypeIpv6);
+        v6_head_.expect(kIpAt, 0xF000, 0x6000);
+        v6_head_.expect(kIpAt + 6, 0xFF00, kIpProtocolUdp << 8U);
+        for (std::size_t i = 0; i < dst_ip.words().size(); ++i) {
+            v6_address_.expect(kIpAt + 24 + 4 * i, 0xFFFF, static_cast<std::uint16_t>(dst_ip.words()[i] >> 16U));
+            v6_address_.expect(kIpAt + 26 + 4 * i, 0xFFFF, static_cast<std::uint16_t>(dst_ip.words()[i]));
+        }
+        v6_tail_.expect(kUdp6At + 2, 0xFFFF, dst_port);
+        v6_tail_.expect(kUdp6At + kUdpBytes, 0xFF00, kMagicVersion << 8U);
     }
 
-    alignas(16) std::array<std::byte, 32> mask_{};
-    alignas(16) std::array<std::byte, 32> pattern_{};
+    static bool all_match(__m128i a, __m128i b) { return _mm_movemask_epi8(_mm_and_si128(a, b)) == 0xFFFF; }
+    static PlainPacket if_lengths_agree(std::span<const std::byte> frame, std::size_t udp_at,
+                                        std::uint16_t ip_payload_bytes) {
+        const std::size_t content_at = udp_at + kUdpBytes + kHeaderBytes;
+        const std::uint16_t udp_bytes = load_be16(frame.data() + udp_at + 4);
+        const std::size_t content_bytes = udp_bytes - kUdpBytes - kHeaderBytes;  // wraps if too short
+        if (content_bytes > frame.size() - content_at || ip_payload_bytes != udp_bytes) [[unlikely]] {
+            return {};
+        }
+        return {frame.data(), frame.data() + content_at, static_cast<std::uint32_t>(content_bytes)};
+    }
+
+    FramePattern<kIpAt - 2> v4_head_;
+    FramePattern<kIpAt + 14> v4_tail_;
+    FramePattern<kIpAt - 6> v6_head_;  ///< not the same bytes as v4_head_, or GCC would keep a copy of them
+    FramePattern<kIpAt + 24> v6_address_;
+    FramePattern<kUdp6At> v6_tail_;
 };
 
 }  // namespace bowline::protocol::wire

@@ -364,7 +364,7 @@ void add_oracle(StateHash& hash, const Oracle& oracle) { Inspector::add(hash, or
 std::uint64_t outcome_of(const Oracle& oracle) { return Inspector::outcome(oracle); }
 
 void add_frame(StateHash& hash, std::span<const std::byte> frame, const Node& from, const Node& to) {
-    Inspector::add(hash, frame.subspan(kBowlineAt), from, to);
+    Inspector::add(hash, frame.subspan(bowline_at(frame)), from, to);
 }
 
 }  // namespace bowline::sim

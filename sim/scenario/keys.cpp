@@ -28,6 +28,7 @@ constexpr std::int64_t kDay = 86'400 * kSecond;
 /// The capacity of a simulated frame, minus its Ethernet header.
 constexpr std::int64_t kMtuMax = 2000;
 constexpr std::int64_t kIpAndUdpBytes = 28;
+constexpr std::array<std::string_view, 2> kOffOn = {"off", "on"};
 
 using Setter = void (*)(NodeSettings& settings, std::int64_t value);
 
@@ -126,6 +127,8 @@ constexpr std::array kKeys = {
             [](NodeSettings& settings, std::int64_t value) {
                 settings.config.packet_bytes_max = static_cast<std::uint16_t>(value);
             }),
+    Key{{.name = "ipv6", .kind = Kind::choice, .choices = kOffOn},
+        [](NodeSettings& settings, std::int64_t value) { settings.config.ipv6 = value != 0; }},
     sim_key("rx_ring", Kind::number, 1, 65536,
             [](NodeSettings& settings, std::int64_t value) {
                 settings.config.port.rx_ring = static_cast<std::uint32_t>(value);

@@ -36,8 +36,8 @@ AppEvent event_of(PeerEvent::Kind kind) {
 
 /// Returns the frames of a DATA packet.
 std::span<const std::byte> frames_of(const FrameInfo& frame) {
-    const std::size_t header =
-        kBowlineAt + wire::kHeaderBytes + (frame.header->has(wire::kFlagFirst) ? wire::kFirstExtensionBytes : 0);
+    const std::size_t header = bowline_at(frame.bytes) + wire::kHeaderBytes +
+                               (frame.header->has(wire::kFlagFirst) ? wire::kFirstExtensionBytes : 0);
     return frame.bytes.subspan(std::min(header, frame.bytes.size()));
 }
 

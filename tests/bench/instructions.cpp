@@ -1,5 +1,5 @@
-// Runs two workers without a device, for instructions_test.py to count. Usage: instructions round-trip|many-peers|flood
-// MESSAGES
+// Runs two workers without a device, for instructions_test.py to count.
+// Usage: instructions round-trip[-ipv6]|many-peers|flood[-ipv6] MESSAGES
 #include <cstdlib>
 #include <memory>
 #include <string_view>
@@ -64,9 +64,10 @@ int main(int argc, char** argv) {
     const std::vector<std::byte> message(size);
     const std::size_t count = std::strtoul(argv[2], nullptr, 10);
     const std::string_view pattern = argv[1];
-    const auto pair = std::make_unique<bench::WorkerPair>(pattern == "many-peers" ? bench::kManyPeers : 1);
-    const auto run = pattern == "flood"        ? bench::flood
-                     : pattern == "many-peers" ? bench::many_peers
-                                               : bench::round_trips;
+    const auto pair = std::make_unique<bench::WorkerPair>(pattern == "many-peers" ? bench::kManyPeers : 1,
+                                                          pattern.ends_with("-ipv6"));
+    const auto run = pattern.starts_with("flood") ? bench::flood
+                     : pattern == "many-peers"    ? bench::many_peers
+                                                  : bench::round_trips;
     return run(*pair, message, count) == count ? 0 : 1;
 }

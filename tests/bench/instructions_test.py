@@ -7,7 +7,8 @@ import subprocess
 import sys
 
 # For the release build of g++ 12, with 3% to spare for the C library's choice of memcpy. Lower them with every gain.
-BOUNDS = {"round-trip": 2280, "waited for": 1040, "many-peers": 3900, "flood": 130}
+BOUNDS = {"round-trip": 2280, "waited for": 1040, "many-peers": 3900, "flood": 130,
+          "round-trip-ipv6": 2320, "flood-ipv6": 130}
 MESSAGES = 12800
 
 

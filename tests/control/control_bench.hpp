@@ -30,14 +30,14 @@ using protocol::Time;
 using Bytes = std::vector<std::byte>;
 
 inline wire::MacAddress mac(std::uint8_t last) { return {{0x02, 0, 0, 0, 0, last}}; }
-inline wire::Ipv4Address ip(const char* text) { return *wire::Ipv4Address::parse(text); }
+inline wire::IpAddress ip(const char* text) { return *wire::IpAddress::parse(text); }
 inline wire::NodeName name(const std::string& text) { return *wire::NodeName::make(text); }
 
 inline LocalNode node(const char* own_name, const char* own_ip, std::uint8_t own_mac) {
     LocalNode local;
     local.name = name(own_name);
     local.incarnation = 1'000U + own_mac;
-    local.address = {.mac = mac(own_mac), .ip = ip(own_ip), .prefix_bits = 24, .gateway = std::nullopt};
+    local.address = {.mac = mac(own_mac), .subnets = {{.ip = ip(own_ip)}}};
     local.max_packet = 1472;
     return local;
 }
@@ -60,7 +60,7 @@ inline SentFrame take_apart(Bytes frame) {
     sent.bytes = std::make_unique<Bytes>(std::move(frame));
     sent.parsed = wire::parse_frame(*sent.bytes, {});
     EXPECT_NE(sent.parsed.kind, wire::FrameClass::stray) << wire::name_of(sent.parsed.stray);
-    if (sent.parsed.kind == wire::FrameClass::arp) sent.arp = wire::parse_arp(sent.parsed.payload);
+    sent.arp = wire::parse_arp(sent.parsed);
     if (sent.parsed.kind != wire::FrameClass::udp) return sent;
     const auto segment = wire::decode(sent.parsed.payload);
     EXPECT_TRUE(segment) << wire::name_of(segment.error());
@@ -197,7 +197,7 @@ public:
         return {.src_mac = mac(peer_mac),
                 .dst_mac = local_.address.mac,
                 .src_ip = peers_[peer].ip,
-                .dst_ip = local_.address.ip,
+                .dst_ip = local_.address.source_for(peers_[peer].ip),
                 .src_port = local_.udp_port,
                 .dst_port = local_.udp_port,
                 .vlan = local_.vlan,
@@ -260,7 +260,7 @@ public:
                 .sender_mac = mac(peer_mac),
                 .sender_ip = peers_[peer].ip,
                 .target_mac = local_.address.mac,
-                .target_ip = local_.address.ip};
+                .target_ip = local_.address.source_for(peers_[peer].ip)};
     }
     /// An ICMP echo request with `bytes` bytes of data.
     [[nodiscard]] Bytes echo_request(const char* src_ip, std::size_t bytes) const {
@@ -273,8 +273,8 @@ public:
         wire::store_be16(header + 2, static_cast<std::uint16_t>(wire::kIpv4Bytes + 8 + bytes));
         wire::store_u8(header + 8, 64);
         wire::store_u8(header + 9, wire::kIpProtocolIcmp);
-        wire::store_be32(header + 12, ip(src_ip).value);
-        wire::store_be32(header + 16, local_.address.ip.value);
+        wire::store_be32(header + 12, ip(src_ip).v4().value);
+        wire::store_be32(header + 16, local_.address.subnets[0].ip.v4().value);
         wire::store_le16(header + 10, wire::internet_checksum({header, wire::kIpv4Bytes}));
         std::byte* const icmp = header + wire::kIpv4Bytes;
         wire::store_u8(icmp, 8);

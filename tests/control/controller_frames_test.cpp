@@ -73,7 +73,7 @@ TEST_F(ControllerFramesTest, AnswersEchoOfAnySizeInPlace) {
         ASSERT_EQ(reply.size(), request.size());
         EXPECT_EQ(wire::MacAddress::load(reply.data()), mac(0x77));
         EXPECT_EQ(wire::MacAddress::load(reply.data() + 6), mac(1));
-        EXPECT_EQ(wire::load_be32(reply.data() + 14 + 16), ip("10.0.0.7").value);
+        EXPECT_EQ(wire::load_be32(reply.data() + 14 + 16), ip("10.0.0.7").v4().value);
         EXPECT_EQ(wire::load_u8(reply.data() + 34), 0U) << "echo reply";
         EXPECT_EQ(wire::internet_checksum(std::span(reply).subspan(34)), 0U);
         EXPECT_EQ(wire::internet_checksum(std::span(reply).subspan(14, 20)), 0U);

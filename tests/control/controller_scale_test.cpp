@@ -16,14 +16,16 @@ using namespace test;
 
 LocalNode hub() {
     LocalNode local = node("z", "10.0.0.1", 1);
-    local.address.prefix_bits = 8;
+    local.address.subnets[0].prefix_bits = 8;
     return local;
 }
 
 std::vector<PeerSpec> many_peers(std::uint32_t count) {
     std::vector<PeerSpec> peers;
     for (std::uint32_t i = 0; i < count; ++i) {
-        peers.push_back({.name = name("p" + std::to_string(i)), .ip = {ip("10.2.0.0").value - i}, .static_mac = {}});
+        peers.push_back({.name = name("p" + std::to_string(i)),
+                         .ip = wire::Ipv4Address{ip("10.2.0.0").v4().value - i},
+                         .static_mac = {}});
     }
     return peers;
 }
@@ -57,7 +59,7 @@ TEST(ControllerScale, AbsentPeersAreAskedForOnceASecondAndNotAllAtOnce) {
     bench.controller().start(bench.now);
     bench.drain();
     for (int second = 0; second < 3; ++second) {
-        std::set<wire::Ipv4Address> asked;
+        std::set<wire::IpAddress> asked;
         std::size_t total = 0;
         for (int slice = 0; slice < 100; ++slice) {
             bench.clear();

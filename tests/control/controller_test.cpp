@@ -351,7 +351,7 @@ TEST_F(ControllerTest, AStopTellsAssociatedPeersAndThenNobodyAnything) {
 
 TEST_F(ControllerTest, PeersBehindAGatewayShareItsMac) {
     LocalNode local = node("b", "10.0.0.1", 1);
-    local.address.gateway = ip("10.0.0.254");
+    local.address.subnets[0].gateway = ip("10.0.0.254");
     Bench bench(local, {{.name = name("far"), .ip = ip("10.9.0.2"), .static_mac = {}},
                         {.name = name("further"), .ip = ip("10.8.0.2"), .static_mac = {}}});
     bench.controller().start(bench.now);
@@ -384,11 +384,11 @@ TEST_F(ControllerTest, CommandsAreBoundedAndNothingIsLostThatFindsNoRoom) {
     std::vector<PeerSpec> many;
     for (std::uint32_t i = 0; i < 2'000; ++i) {
         many.push_back({.name = name("n" + std::to_string(i)),
-                        .ip = {(10U << 24U) + 0x0100 + i},
+                        .ip = wire::Ipv4Address{(10U << 24U) + 0x0100 + i},
                         .static_mac = mac(static_cast<std::uint8_t>(2 + i % 200))});
     }
     LocalNode local = node("b", "10.0.0.1", 1);
-    local.address.prefix_bits = 8;
+    local.address.subnets[0].prefix_bits = 8;
     Bench bench(local, many);
     Controller& controller = bench.controller();
     controller.start(bench.now);

@@ -61,10 +61,18 @@ TEST(RetryPace, SpreadsNodesOutFromTheFirstReadAndIsBounded) {
 class Rivals : public testing::Test {
 protected:
     static MemberEntry own(std::int64_t created, std::int64_t modified) {
-        return {.name = "a", .incarnation = 1, .ip = {0x0A000001}, .created = created, .modified = modified};
+        return {.name = "a",
+                .incarnation = 1,
+                .ip = protocol::wire::Ipv4Address{0x0A000001},
+                .created = created,
+                .modified = modified};
     }
     static MemberEntry rival(std::int64_t created, std::int64_t modified) {
-        return {.name = "a", .incarnation = 2, .ip = {0x0A000002}, .created = created, .modified = modified};
+        return {.name = "a",
+                .incarnation = 2,
+                .ip = protocol::wire::Ipv4Address{0x0A000002},
+                .created = created,
+                .modified = modified};
     }
     Action decide(const std::vector<MemberEntry>& entries, Peers peers = Peers::none) {
         return node_.decide(now_, entries, peers);

@@ -25,7 +25,7 @@ protected:
     static constexpr std::size_t kFar2 = 2;    // also behind the gateway
     static constexpr std::size_t kStatic = 3;  // static MAC
     static OwnAddress own() {
-        return {.mac = mac(1), .ip = ip("10.0.0.1"), .prefix_bits = 24, .gateway = ip("10.0.0.254")};
+        return {.mac = mac(1), .subnets = {{.ip = ip("10.0.0.1"), .prefix_bits = 24, .gateway = ip("10.0.0.254")}}};
     }
     static std::vector<Neighbours::Wanted> wanted() {
         return {{.ip = ip("10.0.0.2"), .static_mac = {}},
@@ -76,7 +76,7 @@ TEST_F(NeighboursTest, FindsTheNextHop) {
     EXPECT_EQ(neighbours_.find(ip("10.1.0.2")), Neighbours::kNoHop);
 
     OwnAddress alone = own();
-    alone.gateway.reset();
+    alone.subnets[0].gateway.reset();
     const Neighbours without = made(alone, wanted());
     EXPECT_EQ(without.hop_of(kFar), Neighbours::kNoHop);
     EXPECT_NE(without.hop_of(kB), Neighbours::kNoHop);
@@ -96,7 +96,7 @@ TEST_F(NeighboursTest, OfAPeerThatGoesOnlyTheHopOfOthersStays) {
     EXPECT_FALSE(neighbours_.mac_of(neighbours_.hop_of(kB)).has_value());
     // However often addresses change, there are never more hops than peers.
     for (std::uint8_t i = 10; i < 100; ++i) {
-        neighbours_.set(kB, {.ip = {ip("10.0.0.0").value + i}, .static_mac = {}});
+        neighbours_.set(kB, {.ip = Ipv4Address{ip("10.0.0.0").value + i}, .static_mac = {}});
     }
     EXPECT_EQ(neighbours_.hops(), 3U);
     EXPECT_LT(neighbours_.hop_of(kB), 4U);
@@ -108,8 +108,8 @@ TEST_F(NeighboursTest, OfAPeerThatGoesOnlyTheHopOfOthersStays) {
 TEST_F(NeighboursTest, PrefixesOfAnyLengthCount) {
     for (std::uint8_t bits = 0; bits <= 32; ++bits) {
         OwnAddress address = own();
-        address.prefix_bits = bits;
-        address.gateway.reset();
+        address.subnets[0].prefix_bits = bits;
+        address.subnets[0].gateway.reset();
         // 10.0.0.1 and 10.0.0.2 differ in their last two bits.
         const Neighbours some = made(address, {{.ip = ip("10.0.0.2"), .static_mac = {}}});
         EXPECT_EQ(some.hop_of(0) != Neighbours::kNoHop, bits <= 30) << int{bits};
@@ -218,7 +218,7 @@ TEST_F(NeighboursTest, NoticesAnotherWithItsAddressAndItsOwnEcho) {
     EXPECT_TRUE(conflict.conflict);
     EXPECT_FALSE(conflict.reply);
     EXPECT_EQ(counters_.get(Counter::duplicate_address), 1U);
-    EXPECT_FALSE(neighbours_.on_arp(now_, neighbours_.announcement()).conflict);
+    EXPECT_FALSE(neighbours_.on_arp(now_, protocol::wire::make_arp_announcement(mac(1), ip("10.0.0.1"))).conflict);
     EXPECT_EQ(counters_.get(Counter::own_frame), 1U);
 }
 

@@ -15,6 +15,7 @@ e2e_seconds = {
   'idle': 60,
   'install': 400,
   'interface_returns': 240,
+  'ipv6': 240,
   'kernel_devices': 180,
   'kernel_neighbour': 180,
   'market_data': 120,

@@ -56,7 +56,7 @@ public:
         for (NodeId id = 0; id < kNodes; ++id) {
             // Each node has died at another address before, and that entry is still there.
             truth_.push_back(entry_of(sim_, id, ++revision_));
-            truth_.back().ip.value += 100;
+            truth_.back().ip = protocol::wire::Ipv4Address{truth_.back().ip.v4().value + 100};
             truth_.back().incarnation = random_.next();
             enrol(id);
         }
@@ -159,7 +159,7 @@ private:
     void say_that_all_have_moved() {
         std::vector<MemberEntry> told = truth_;
         for (MemberEntry& entry : told) {
-            entry.ip.value += 50;
+            entry.ip = protocol::wire::Ipv4Address{entry.ip.v4().value + 50};
         }
         sim_.node(0).set_members(told);
         sim_.run_for(kSuspectAfter * 2);

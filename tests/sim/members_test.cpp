@@ -42,7 +42,7 @@ TEST(Members, AHundredJoinLeaveMoveRestartAndDie) {
     for (NodeId id = 0; id < sim.size(); ++id) {
         enrol(id);
         if (id < 5) {  // died elsewhere, and will come back at its address in the simulation
-            entries.back().ip.value += 100;
+            entries.back().ip = protocol::wire::Ipv4Address{entries.back().ip.v4().value + 100};
             sim.node(id).crash();
         }
     }

@@ -95,17 +95,26 @@ void look_at_machine(const Config& config, const DoctorOptions& options, const D
     diagnosis.add(check_clock_source(""));
 }
 
+std::optional<engine::IpAddress> ip_of(const sockaddr& address) {
+    if (address.sa_family == AF_INET) {
+        return engine::Ipv4Address{ntohl(reinterpret_cast<const sockaddr_in*>(&address)->sin_addr.s_addr)};
+    }
+    if (address.sa_family == AF_INET6) {
+        const in6_addr& ip = reinterpret_cast<const sockaddr_in6*>(&address)->sin6_addr;
+        return engine::IpAddress::load_v6(reinterpret_cast<const std::byte*>(&ip));
+    }
+    return std::nullopt;
+}
+
 /// Returns the kernel interface with this IPv4 address, or an empty string.
-std::string kernel_holder(const std::string& address) {
-    in_addr wanted{};
+std::string kernel_holder(engine::IpAddress address) {
     ifaddrs* list = nullptr;
-    if (inet_pton(AF_INET, address.c_str(), &wanted) != 1 || getifaddrs(&list) != 0) {
+    if (getifaddrs(&list) != 0) {
         return {};
     }
     const std::unique_ptr<ifaddrs, decltype(&freeifaddrs)> owned(list, freeifaddrs);
     for (const ifaddrs* at = list; at != nullptr; at = at->ifa_next) {
-        if (at->ifa_addr != nullptr && at->ifa_addr->sa_family == AF_INET &&
-            reinterpret_cast<const sockaddr_in*>(at->ifa_addr)->sin_addr.s_addr == wanted.s_addr) {
+        if (at->ifa_addr != nullptr && ip_of(*at->ifa_addr) == address) {
             return at->ifa_name;
         }
     }
@@ -130,8 +139,9 @@ void look_at_device(const Config& config, const DoctorOptions& options, const De
             return;
         }
         diagnosis.add(check_interface_mtu(facts, config.mtu));
-        const std::string address = config.address.substr(0, config.address.find('/'));
-        diagnosis.add(check_own_address(address, kernel_holder(address)));
+        for (const control::Subnet& subnet : engine::parse_subnets(config.address)) {
+            diagnosis.add(check_own_address(subnet.ip.to_string(), kernel_holder(subnet.ip)));
+        }
         if (spec.kind != DeviceKind::af_xdp) {  // which takes its packets before the kernel routes
             diagnosis.add(check_forwarding("", spec.target));
         }
@@ -173,6 +183,7 @@ std::unique_ptr<dataplane::dpdk::Device> open_device(const Config& config, const
     }
     dataplane::dpdk::DeviceOptions options;
     options.mtu = config.mtu;
+    options.multicast = engine::multicast_groups(config);
     options.pool_packets = sizing->shares.pool_pkts;
     auto device = dataplane::dpdk::Device::open(spec, options);
     if (!device) {

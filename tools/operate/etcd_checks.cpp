@@ -49,23 +49,29 @@ void check_server(const Config& config, const std::string& endpoint, const Gatew
 
 void check_members(const Config& config, bool runs, const std::vector<control::MemberEntry>& entries,
                    Findings& findings) {
-    const engine::Ipv4Address own = engine::Ipv4Network::parse(config.address)->address;
+    const control::OwnAddress own = engine::own_address(config);
     std::set<std::string> names;
     for (const PeerConfig& peer : config.peers) {
         names.insert(peer.name);
     }
     for (const control::MemberEntry& entry : entries) {
+        const bool has_our_address = own.has(entry.ip) || (entry.ip6 && own.has(*entry.ip6));
         if (!entry.readable) {
             findings.push_back(
                 {"etcd members", Verdict::unreachable, entry.name + " is unreadable", "delete that key"});
-        } else if (entry.name != config.name && entry.ip != own) {
+        } else if (entry.name != config.name && !has_our_address) {
             names.insert(entry.name);
+            if (!entry.ip6 && own.subnet_for(entry.ip) == nullptr) {
+                findings.push_back({"etcd members", Verdict::unreachable,
+                                    fmt::format("'{}' has only an {} address", entry.name, entry.ip.family()),
+                                    "add one of that family to `address`"});
+            }
             if (entry.port != config.port) {
                 findings.push_back({"etcd members", Verdict::unreachable,
                                     fmt::format("'{}' uses port {}", entry.name, entry.port),
                                     "give all nodes the same `port`"});
             }
-        } else if (!runs || entry.name != config.name || entry.ip != own) {
+        } else if (!runs || entry.name != config.name || !has_our_address) {
             findings.push_back(
                 {"etcd members", Verdict::slows,
                  fmt::format("'{}' at {} has this node's name or address", entry.name, entry.ip.to_string()),

@@ -1,8 +1,6 @@
 #include "tools/operate/peer_check.hpp"
 
 #include <algorithm>
-#include <array>
-#include <bit>
 #include <utility>
 
 #include <fmt/format.h>
@@ -22,67 +20,70 @@ using Verdict = Finding::Verdict;
 namespace {
 
 constexpr std::uint32_t kIcmpHeaderBytes = 8;
-constexpr std::uint32_t kIpUdpBytes = wire::kIpv4Bytes + wire::kUdpBytes;
-constexpr std::uint32_t kMtuLeast = 576;  // RFC 791: every host must accept this
 constexpr std::uint32_t kSmallEcho = 84;  // as ping(8) sends it
 // For an echo that the peer has already answered at another size; two losses in a row are unlikely.
 constexpr Duration kEchoPatience = Duration::ms(120);
 constexpr Duration kRepeat = Duration::ms(50);
 constexpr Duration kArpRepeatMax = Duration::s(1);  // RFC 1122 §2.3.2.1
 
-/// Builds an ICMP echo request in an IP packet of `ip_bytes` bytes (at least 28), with Don't Fragment set.
+/// Builds an ICMP echo request in an IP packet of `ip_bytes` bytes (at least 48) that no router fragments.
 std::vector<std::byte> make_echo_request(const wire::Endpoints& endpoints, std::uint16_t id, std::uint16_t number,
                                          std::uint32_t ip_bytes) {
     const bool tagged = endpoints.vlan != wire::kNoVlan;
     const std::size_t ip_at = wire::kEthernetBytes + (tagged ? wire::kVlanBytes : 0);
     std::vector<std::byte> frame(std::max(ip_at + ip_bytes, wire::kEthernetFrameMin));
-    endpoints.dst_mac.store(frame.data());
-    endpoints.src_mac.store(frame.data() + 6);
-    if (tagged) {
-        wire::store_be16(frame.data() + 12, wire::kEtherTypeVlan);
-        wire::store_be16(frame.data() + 14, endpoints.vlan);
+    const bool ipv6 = endpoints.dst_ip.is_v6();
+    std::byte* const ip = wire::encode_ethernet(endpoints.dst_mac, endpoints.src_mac, endpoints.vlan,
+                                                ipv6 ? wire::kEtherTypeIpv6 : wire::kEtherTypeIpv4, frame.data());
+    const std::span<std::byte> icmp = std::span(ip, ip_bytes).subspan(ipv6 ? wire::kIpv6Bytes : wire::kIpv4Bytes);
+    constexpr std::uint8_t echo_request = 8;
+    wire::store_u8(icmp.data(), ipv6 ? wire::kIcmpv6EchoRequest : echo_request);
+    wire::store_be16(icmp.data() + 4, id);
+    wire::store_be16(icmp.data() + 6, number);
+    if (ipv6) {
+        wire::encode_ipv6({.src = endpoints.src_ip, .dst = endpoints.dst_ip, .payload_bytes = icmp.size()}, ip);
+        wire::fill_icmpv6_checksum(ip, icmp);
+        return frame;
     }
-    std::byte* const ip = frame.data() + ip_at;
-    wire::store_be16(ip - 2, wire::kEtherTypeIpv4);
     constexpr std::uint8_t version_and_words = 0x45;
     constexpr std::uint16_t do_not_fragment = 0x4000;
-    constexpr std::uint8_t ttl = 64;
     wire::store_u8(ip, version_and_words);
     wire::store_be16(ip + 2, static_cast<std::uint16_t>(ip_bytes));
     wire::store_be16(ip + 6, do_not_fragment);
-    wire::store_u8(ip + 8, ttl);
+    wire::store_u8(ip + 8, wire::kHopLimit);
     wire::store_u8(ip + 9, wire::kIpProtocolIcmp);
-    wire::store_be32(ip + 12, endpoints.src_ip.value);
-    wire::store_be32(ip + 16, endpoints.dst_ip.value);
+    endpoints.src_ip.store(ip + 12);
+    endpoints.dst_ip.store(ip + 16);
     wire::store_le16(ip + 10, wire::internet_checksum({ip, wire::kIpv4Bytes}));
-    std::byte* const icmp = ip + wire::kIpv4Bytes;
-    constexpr std::uint8_t echo_request = 8;
-    wire::store_u8(icmp, echo_request);
-    wire::store_be16(icmp + 4, id);
-    wire::store_be16(icmp + 6, number);
-    wire::store_le16(icmp + 2, wire::internet_checksum({icmp, ip_bytes - wire::kIpv4Bytes}));
+    wire::store_le16(icmp.data() + 2, wire::internet_checksum(icmp));
     return frame;
 }
 
 }  // namespace
+
+void PeerCheck::Context::send_arp(const wire::Arp& arp) const {
+    const bool is_request = arp.operation == wire::ArpOperation::request;
+    const dataplane::ControlFrame frame =
+        control::make_arp_frame(arp, is_request ? wire::MacAddress::broadcast() : arp.target_mac, vlan);
+    send({frame.bytes.data(), frame.length});
+}
 
 PeerCheck::PeerCheck(Context& context, const PeerConfig& peer, Time now)
     : context_(context),
       config_(context.config),
       peer_(peer),
       echo_id_(static_cast<std::uint16_t>(context.random.next())),
-      echo_bytes_(kSmallEcho),
-      passes_(kMtuLeast) {
-    to_.src_mac = context.mac;
-    to_.src_ip = context.network.address;
-    to_.dst_ip = *wire::Ipv4Address::parse(peer.address);
+      echo_bytes_(kSmallEcho) {
+    to_.src_mac = context.own.mac;
+    to_.dst_ip = *wire::IpAddress::parse(peer.address);
+    to_.src_ip = context.own.source_for(to_.dst_ip);
+    passes_ = wire::least_mtu(to_.dst_ip.is_v6());
     to_.src_port = to_.dst_port = config_.port;
     to_.vlan = context.vlan;
-    const bool direct = context.network.contains(to_.dst_ip) || config_.gateway.empty();
-    next_hop_ = direct ? to_.dst_ip : *wire::Ipv4Address::parse(config_.gateway);
+    next_hop_ = context.own.next_hop(to_.dst_ip, false).value_or(to_.dst_ip);
     if (!peer.mac.empty() && next_hop_ == to_.dst_ip) {
         to_.dst_mac = *wire::MacAddress::parse(peer.mac);
-        report("arp", Verdict::good, fmt::format("not needed: mac = {}", peer.mac));
+        report(resolution(), Verdict::good, fmt::format("not needed: mac = {}", peer.mac));
         begin(Step::echo, now);
     } else {
         begin(Step::arp, now);
@@ -120,9 +121,7 @@ void PeerCheck::begin(Step step, Time now) {
 
 void PeerCheck::ask() {
     if (step_ == Step::arp) {
-        std::array<std::byte, wire::kEthernetFrameMin> frame{};
-        wire::encode_arp_frame(wire::make_arp_request(to_.src_mac, to_.src_ip, next_hop_), to_.vlan, frame.data());
-        context_.send(frame);
+        context_.send_arp(wire::make_arp_request(to_.src_mac, to_.src_ip, next_hop_));
     } else if (step_ == Step::handshake) {
         context_.send(greeting_);
     } else {
@@ -139,7 +138,7 @@ void PeerCheck::make_greeting(Time now) {
     protocol::OwnTerms own;
     own.name = *wire::NodeName::make(config_.name);
     own.incarnation = context_.random.next() | 1U;
-    own.max_packet = static_cast<std::uint16_t>(config_.mtu - kIpUdpBytes);
+    own.max_packet = static_cast<std::uint16_t>(config_.mtu - wire::ip_udp_bytes(context_.own.ipv6().has_value()));
     own.message_max = static_cast<std::uint32_t>(config_.message_max);
     protocol::Handshake handshake(own, *wire::NodeName::make(peer_.name), 0, context_.random);
     handshake.greet(now);
@@ -156,7 +155,7 @@ void PeerCheck::make_greeting(Time now) {
 
 PeerCheck::Step PeerCheck::finish_arp() {
     if (!mac_) {
-        report("arp", Verdict::unreachable,
+        report(resolution(), Verdict::unreachable,
                fmt::format("nobody on {} has the address {}{}: the peer is not running, is on another "
                            "network or VLAN, or has another address",
                            config_.device, next_hop_.to_string(), next_hop_ == to_.dst_ip ? "" : " (gateway)"),
@@ -164,7 +163,7 @@ PeerCheck::Step PeerCheck::finish_arp() {
         return Step::done;
     }
     to_.dst_mac = *mac_;
-    report("arp", Verdict::good, fmt::format("{} is at {}", next_hop_.to_string(), mac_->to_string()));
+    report(resolution(), Verdict::good, fmt::format("{} is at {}", next_hop_.to_string(), mac_->to_string()));
     return Step::echo;
 }
 
@@ -239,12 +238,17 @@ void PeerCheck::report(const char* layer, Verdict verdict, std::string reason, s
 std::string PeerCheck::command_there(const char* subcommand) const {
     const std::string device = config_.device.substr(0, config_.device.find(','));
     return fmt::format("there: bowline {} --name {} --address {}/{} --peer {}={} --device {}", subcommand, peer_.name,
-                       peer_.address, std::popcount(context_.network.mask), config_.name,
-                       context_.network.address.to_string(),
-                       device.starts_with("memif:") ? device : "af_packet:INTERFACE");
+                       peer_.address, context_.own.subnet_for(to_.dst_ip)->prefix_bits, config_.name,
+                       to_.src_ip.to_string(), device.starts_with("memif:") ? device : "af_packet:INTERFACE");
 }
 
-std::uint32_t PeerCheck::peer_mtu() const { return hello_ ? hello_->max_packet + kIpUdpBytes : config_.mtu; }
+std::uint32_t PeerCheck::peer_mtu() const {
+    // A peer with both families leaves room for IPv6's header in IPv4, too.
+    if (!hello_ || hello_->max_packet + wire::ip_udp_bytes(true) == config_.mtu) {
+        return config_.mtu;
+    }
+    return hello_->max_packet + wire::ip_udp_bytes(to_.dst_ip.is_v6());
+}
 
 // — what arrives —
 
@@ -275,8 +279,8 @@ void PeerCheck::on_icmp(std::span<const std::byte> message) {
     if (message.size() < kIcmpHeaderBytes) {
         return;
     }
-    constexpr std::uint16_t echo_reply = 0x0000;  // type and code
-    constexpr std::uint16_t port_unreachable = 0x0303;
+    const std::uint16_t echo_reply = to_.dst_ip.is_v6() ? 0x8100 : 0x0000;  // type and code
+    const std::uint16_t port_unreachable = to_.dst_ip.is_v6() ? 0x0104 : 0x0303;
     const std::uint16_t kind = wire::load_be16(message.data());
     if (kind == echo_reply && wire::load_be16(message.data() + 4) == echo_id_) {
         echoed_ = echoed_ || wire::load_be16(message.data() + 6) == echo_number_;

@@ -29,13 +29,15 @@ public:
     /// What the checks of all peers share; it outlives them.
     struct Context {
         const Config& config;  ///< valid
-        engine::Ipv4Network network;
-        protocol::wire::MacAddress mac;
+        control::OwnAddress own;
         std::uint16_t vlan;
         protocol::Duration patience;  ///< for each answer
         protocol::Random random;
         std::function<void(std::span<const std::byte>)> send;
         std::function<void(const Finding&)> on_finding;
+
+        /// Sends a request to all whom it may concern, a reply to its target.
+        void send_arp(const protocol::wire::Arp& arp) const;
     };
 
     PeerCheck(Context& context, const PeerConfig& peer, protocol::Time now);
@@ -69,12 +71,13 @@ private:
     /// Returns the command to run on the peer's machine.
     [[nodiscard]] std::string command_there(const char* subcommand) const;
     [[nodiscard]] std::uint32_t peer_mtu() const;
+    [[nodiscard]] const char* resolution() const { return to_.dst_ip.is_v6() ? "ndp" : "arp"; }
 
     Context& context_;
     const Config& config_;
     const PeerConfig& peer_;
     protocol::wire::Endpoints to_;
-    protocol::wire::Ipv4Address next_hop_;
+    protocol::wire::IpAddress next_hop_;
     Findings findings_;
 
     Step step_ = Step::arp;

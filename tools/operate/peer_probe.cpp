@@ -7,6 +7,7 @@
 
 #include <fmt/format.h>
 
+#include "control/control_frame.hpp"
 #include "tools/stop_flag.hpp"
 
 namespace bowline::tools {
@@ -34,8 +35,7 @@ PeerProbe::PeerProbe(const Config& config, dataplane::dpdk::Device& device, Dura
                      std::function<void(const Finding&)> on_finding)
     : port_(device),
       context_{.config = config,
-               .network = *engine::Ipv4Network::parse(config.address),
-               .mac = wire::MacAddress{device.info().mac},
+               .own = engine::own_address(config, wire::MacAddress{device.info().mac}),
                .vlan = config.vlan == 0 ? wire::kNoVlan : config.vlan,
                .patience = patience,
                .random = protocol::Random(std::random_device()()),
@@ -43,7 +43,10 @@ PeerProbe::PeerProbe(const Config& config, dataplane::dpdk::Device& device, Dura
                .on_finding = std::move(on_finding)} {}
 
 Findings PeerProbe::run() {
-    const std::string address = context_.network.address.to_string();
+    std::string address;
+    for (const control::Subnet& subnet : context_.own.subnets) {
+        address += (address.empty() ? "" : " or ") + subnet.ip.to_string();
+    }
     Findings findings;
     probe_own_address();
     if (may_go_on()) {
@@ -55,7 +58,7 @@ Findings PeerProbe::run() {
         // If the holder has shown up late, what was found meanwhile is unreliable.
         findings = {{"address", Verdict::stops,
                      fmt::format("{} has the address {}, too; peers are not probed, which would cut it off",
-                                 holder_->to_string(), address),
+                                 holder_->to_string(), held_.to_string()),
                      "--address with one that is free, here and in the peers' configuration"}};
         context_.on_finding(findings.front());
     }
@@ -64,16 +67,20 @@ Findings PeerProbe::run() {
 
 bool PeerProbe::may_go_on() const { return !holder_ && !stop_requested(); }
 
-// An ARP probe (RFC 5227 §2.1.1) has no sender IP address, so it changes no ARP cache.
+// A probe has no sender IP address, so it changes no neighbour's cache.
 void PeerProbe::probe_own_address() {
-    std::array<std::byte, wire::kEthernetFrameMin> frame{};
-    wire::encode_arp_frame(wire::make_arp_request(context_.mac, {}, context_.network.address), context_.vlan,
-                           frame.data());
+    if (const std::optional<wire::IpAddress> ip = context_.own.ipv6()) {
+        const dataplane::ControlFrame report =
+            control::make_listener_frame(wire::ListenerReport::joined, context_.own.mac, *ip, context_.vlan);
+        send({report.bytes.data(), report.length});
+    }
     Time next = clock_.now();
     const Time end = next + std::clamp(context_.patience, kProbePatienceMin, kProbePatienceMax);
     for (Time now = next; now < end && may_go_on(); now = clock_.now()) {
         if (now >= next) {
-            send(frame);
+            for (const control::Subnet& subnet : context_.own.subnets) {
+                context_.send_arp(wire::make_arp_probe(context_.own.mac, subnet.ip));
+            }
             next = now + kProbeRepeat;
         }
         receive();
@@ -130,10 +137,8 @@ void PeerProbe::on_frame(std::span<const std::byte> bytes) {
     if ((frame.vlan == 0 ? wire::kNoVlan : frame.vlan) != context_.vlan) {
         return;
     }
-    if (frame.kind == wire::FrameClass::arp) {
-        if (const std::optional<wire::Arp> arp = wire::parse_arp(frame.payload)) {
-            on_arp(*arp);
-        }
+    if (const std::optional<wire::Arp> arp = wire::parse_arp(frame)) {
+        on_arp(*arp);
         return;
     }
     for (PeerCheck& check : checks_) {
@@ -142,9 +147,10 @@ void PeerProbe::on_frame(std::span<const std::byte> bytes) {
 }
 
 void PeerProbe::on_arp(const wire::Arp& arp) {
-    if (arp.sender_ip == context_.network.address) {
-        if (arp.sender_mac != context_.mac) {
+    if (context_.own.has(arp.sender_ip)) {
+        if (arp.sender_mac != context_.own.mac) {
             holder_ = arp.sender_mac;
+            held_ = arp.sender_ip;
         }
         return;
     }
@@ -152,11 +158,9 @@ void PeerProbe::on_arp(const wire::Arp& arp) {
         check.on_arp(arp);
     }
     // Peers must be able to answer. A probe gets no reply: that would keep the address's real node from starting.
-    if (!checks_.empty() && arp.operation == wire::ArpOperation::request && arp.target_ip == context_.network.address &&
-        arp.sender_ip.value != 0) {
-        std::array<std::byte, wire::kEthernetFrameMin> reply{};
-        wire::encode_arp_frame(wire::make_arp_reply(arp, context_.mac), context_.vlan, reply.data());
-        send(reply);
+    if (!checks_.empty() && arp.operation == wire::ArpOperation::request && context_.own.has(arp.target_ip) &&
+        !arp.is_probe()) {
+        context_.send_arp(wire::make_arp_reply(arp, context_.own.mac));
     }
 }
 

@@ -45,6 +45,7 @@ private:
     PeerCheck::Context context_;
     std::deque<PeerCheck> checks_;                      ///< from the oldest that is under way
     std::optional<protocol::wire::MacAddress> holder_;  ///< who else has our address
+    protocol::wire::IpAddress held_;                    ///< and which
 };
 
 }  // namespace bowline::tools

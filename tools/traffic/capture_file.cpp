@@ -9,7 +9,7 @@
 #include <pcap/pcap.h>
 
 #include "protocol/wire/bytes.hpp"
-#include "protocol/wire/checksum.hpp"
+#include "protocol/wire/header_template.hpp"
 
 namespace bowline::tools {
 
@@ -17,8 +17,6 @@ namespace wire = protocol::wire;
 
 namespace {
 
-constexpr std::size_t kIpBytes = 20;
-constexpr std::size_t kUdpBytes = 8;
 constexpr std::uint16_t kLinkRawIp = 101;
 
 Error failed(const std::string& path, std::string_view why) {
@@ -230,27 +228,24 @@ void CaptureWriter::write(std::int64_t time_ns, const Flow& flow, std::span<cons
     append_u32(block_, 0);  // interface
     append_u32(block_, static_cast<std::uint32_t>(time >> 32U));
     append_u32(block_, static_cast<std::uint32_t>(time));
-    append_u32(block_, static_cast<std::uint32_t>(kIpBytes + kUdpBytes + kept.size()));
-    append_u32(block_, static_cast<std::uint32_t>(kIpBytes + kUdpBytes + payload.size()));
+    const std::size_t header_bytes = wire::ip_udp_bytes(flow.dst_ip.is_v6());
+    append_u32(block_, static_cast<std::uint32_t>(header_bytes + kept.size()));
+    append_u32(block_, static_cast<std::uint32_t>(header_bytes + payload.size()));
 
-    std::array<std::byte, kIpBytes + kUdpBytes> headers{};
-    std::byte* const ip = headers.data();
-    std::byte* const udp = ip + kIpBytes;
-    constexpr std::uint8_t version_and_words = 0x45;
-    constexpr std::uint8_t ttl = 64;
-    constexpr std::uint8_t protocol_udp = 17;
-    wire::store_u8(ip, version_and_words);
-    wire::store_be16(ip + 2, static_cast<std::uint16_t>(headers.size() + kept.size()));
-    wire::store_u8(ip + 8, ttl);
-    wire::store_u8(ip + 9, protocol_udp);
-    wire::store_be32(ip + 12, flow.src_ip);
-    wire::store_be32(ip + 16, flow.dst_ip);
-    wire::store_le16(ip + 10, wire::internet_checksum({ip, kIpBytes}));
-    wire::store_be16(udp, flow.port);
-    wire::store_be16(udp + 2, flow.port);
-    wire::store_be16(udp + 4, static_cast<std::uint16_t>(kUdpBytes + kept.size()));  // no checksum
-    block_.insert(block_.end(), headers.begin(), headers.end());
+    const wire::HeaderTemplate headers({.src_mac = {},
+                                        .dst_mac = {},
+                                        .src_ip = flow.src_ip,
+                                        .dst_ip = flow.dst_ip,
+                                        .src_port = flow.port,
+                                        .dst_port = flow.port});
+    std::array<std::byte, wire::HeaderTemplate::kWriteBytes> written{};
+    std::byte* const end = written.data() + written.size();
+    headers.write(end, kept.size());
+    block_.insert(block_.end(), end - header_bytes, end);  // without Ethernet
     block_.insert(block_.end(), kept.begin(), kept.end());
+    if (headers.is_v6()) {  // where the checksum is mandatory
+        headers.fill_udp_checksum(block_.data() + block_.size() - kept.size(), kept.size());
+    }
     end_block(block_);
     write_block();
 }

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "bowline/result.hpp"
+#include "protocol/wire/address.hpp"
 #include "tools/traffic/ip_reassembly.hpp"
 #include "tools/traffic/packet_source.hpp"
 #include "tools/traffic/udp_payload.hpp"
@@ -47,13 +48,13 @@ private:
     std::uint64_t skipped_[4] = {};
 };
 
-/// Writes messages as UDP datagrams over IPv4 into a pcapng file (draft-ietf-opsawg-pcapng), with times in nanoseconds.
+/// Writes messages as UDP datagrams into a pcapng file (draft-ietf-opsawg-pcapng), with times in nanoseconds.
 class CaptureWriter {
 public:
     struct Flow {
-        std::uint32_t src_ip = 0;  ///< first octet in the most significant byte
-        std::uint32_t dst_ip = 0;
-        std::uint16_t port = 0;  ///< source and destination
+        protocol::wire::IpAddress src_ip;
+        protocol::wire::IpAddress dst_ip;  ///< of the same family
+        std::uint16_t port = 0;            ///< source and destination
     };
     /// Maximum UDP payload; longer messages are truncated.
     static constexpr std::size_t kPayloadMax = 65507;

@@ -57,9 +57,10 @@ public:
         if (event.kind == Event::Kind::peer_up && event.peer == peer_) {
             // A peer from etcd has no address in the configuration.
             for (const ViewMember& member : session_.engine.view().members) {
-                if (const auto address = engine::Ipv4Address::parse(member.address);
+                if (const auto address = engine::IpAddress::parse(member.address);
                     address && member.name == peer_.name()) {
-                    flow_.src_ip = address->value;
+                    flow_.src_ip = *address;
+                    flow_.dst_ip = engine::own_address(session_.config).source_for(*address);
                 }
             }
         }
@@ -108,13 +109,15 @@ private:
 
 CaptureWriter::Flow flow_of(const Config& config, const RecordOptions& options) {
     CaptureWriter::Flow flow;
-    flow.dst_ip = engine::Ipv4Network::parse(config.address)->address.value;
+    const control::OwnAddress own = engine::own_address(config);
+    flow.src_ip = own.subnets.front().ip.unspecified();
     flow.port = options.udp_port;
     for (const PeerConfig& peer : config.peers) {
         if (peer.name == options.peer) {
-            flow.src_ip = engine::Ipv4Address::parse(peer.address)->value;
+            flow.src_ip = *engine::IpAddress::parse(peer.address);
         }
     }
+    flow.dst_ip = own.source_for(flow.src_ip);
     return flow;
 }
 

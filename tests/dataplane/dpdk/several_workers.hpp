@@ -62,8 +62,8 @@ public:
         Command command;
         command.peer = own;
         command.kind = Command::Kind::set_endpoints;
-        command.endpoints.src_ip = {0x0A00'0000U + host_};
-        command.endpoints.dst_ip = {0x0A00'0000U + other_host};
+        command.endpoints.src_ip = protocol::wire::Ipv4Address{0x0A00'0000U + host_};
+        command.endpoints.dst_ip = protocol::wire::Ipv4Address{0x0A00'0000U + other_host};
         command.endpoints.src_port = command.endpoints.dst_port = kUdpPort;
         ASSERT_TRUE(commands_[owner]->try_push(command));
         command.kind = Command::Kind::associate;

@@ -479,14 +479,14 @@ TEST_F(WorkerCommands, AGreetingLeavesWithTheStateThatOnlyTheWorkerKnows) {
     ASSERT_TRUE(settle());
     const wire::HeaderTemplate headers(a().endpoints());
     const auto bowline_at = static_cast<std::uint16_t>(headers.size());
-    std::array<std::byte, ControlFrame::kBytesMax + 64> scratch{};
+    std::array<std::byte, ControlFrame::kBytesMax + wire::HeaderTemplate::kWriteBytes> scratch{};
     wire::Hello hello;
     hello.nonce = 5;
     hello.tag = 9;
     hello.max_packet = kTestPacketBytes;
     hello.from = *wire::NodeName::make("a");
     hello.to = *wire::NodeName::make("b");
-    std::byte* const bowline = scratch.data() + 64;
+    std::byte* const bowline = scratch.data() + wire::HeaderTemplate::kWriteBytes;
     wire::Header header;
     header.type = wire::Type::hello;
     wire::encode(header, bowline);

@@ -53,10 +53,9 @@ protected:
         const std::size_t udp = wire::kEthernetBytes + wire::kIpv4Bytes;
         std::byte* const datagram = frame.data() + udp;
         wire::store_be16(datagram + 6, 0);
-        const std::uint64_t sum = wire::checksum_add(
-            wire::pseudo_header_sum({wire::load_be32(frame.data() + wire::kEthernetBytes + 12)},
-                                    {wire::load_be32(frame.data() + wire::kEthernetBytes + 16)}, frame.size() - udp),
-            {datagram, frame.size() - udp});
+        const std::uint64_t sum =
+            wire::checksum_add(wire::pseudo_header_sum(frame.data() + wire::kEthernetBytes, frame.size() - udp),
+                               {datagram, frame.size() - udp});
         wire::store_le16(datagram + 6, static_cast<std::uint16_t>(~wire::checksum_fold(sum)));
     }
     static constexpr std::size_t kBowlineAt = wire::kEthernetBytes + wire::kIpv4Bytes + wire::kUdpBytes;

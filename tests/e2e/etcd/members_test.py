@@ -32,6 +32,16 @@ class Members(Cluster):
         a.sees("")
         self.assertTrue(a.members()["c"]["listed"], "heartbeats noticed the death, not the lease")
 
+    def test_a_node_with_both_families_joins_nodes_of_either(self):
+        both = self.node("a", 1, address="10.0.0.1/24,fd00::1/64")
+        four = self.node("b", 2)
+        six = self.node("c", 3, address="fd00::3/64")
+        both.sees("bc")
+        for node, address in ((four, "10.0.0.1"), (six, "fd00::1")):
+            node.sees("a")
+            self.assertEqual(node.members()["a"]["address"], address)
+        four.says("it has only an IPv6 address")
+
     def test_a_crowd_ends_up_with_one_view(self):
         def join(name, host):
             nodes[name] = self.node(name, host, None, {"PROGRAM_IS_QUIET": "1"}, peers_max=count, window=8, send_queue=8,

@@ -111,7 +111,7 @@ TEST(ParseFrame, RefusesEveryTruncation) {
 }
 
 TEST(ParseFrame, NamesOtherEthertypes) {
-    for (const std::uint16_t type : std::initializer_list<std::uint16_t>{0x86DD, 0x88CC, 0x0026, 0x88A8}) {
+    for (const std::uint16_t type : std::initializer_list<std::uint16_t>{0x8847, 0x88CC, 0x0026, 0x88A8}) {
         Bytes bytes = from_hex(kUdpFrame);
         store_be16(bytes.data() + 12, type);
         EXPECT_EQ(parse_frame(bytes, {}).stray, Stray::other_ethertype);

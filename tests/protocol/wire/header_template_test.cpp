@@ -11,14 +11,14 @@ namespace bowline::protocol::wire {
 namespace {
 
 /// Headroom, filled with a pattern to show which bytes write() touches.
-constexpr std::size_t kRoom = 64;
+constexpr std::size_t kRoom = 80;
 constexpr std::byte kUntouched{0xEE};
 
 Endpoints endpoints() {
     return {.src_mac = {{2, 0, 0, 0, 0, 1}},
             .dst_mac = {{2, 0, 0, 0, 0, 2}},
-            .src_ip = {0x0A00'0001},
-            .dst_ip = {0x0A00'0002},
+            .src_ip = Ipv4Address{0x0A00'0001},
+            .dst_ip = Ipv4Address{0x0A00'0002},
             .src_port = 0xB01E,
             .dst_port = 0xB01F};
 }
@@ -122,8 +122,8 @@ TEST(HeaderTemplate, WritesWhatTheParserReads) {
         Endpoints ends;
         for (std::uint8_t& b : ends.src_mac.bytes) b = static_cast<std::uint8_t>(random.next());
         for (std::uint8_t& b : ends.dst_mac.bytes) b = static_cast<std::uint8_t>(random.next());
-        ends.src_ip.value = static_cast<std::uint32_t>(random.next());
-        ends.dst_ip.value = static_cast<std::uint32_t>(random.next());
+        ends.src_ip = Ipv4Address{static_cast<std::uint32_t>(random.next())};
+        ends.dst_ip = Ipv4Address{static_cast<std::uint32_t>(random.next())};
         ends.src_port = static_cast<std::uint16_t>(random.next());
         ends.dst_port = static_cast<std::uint16_t>(random.next());
         ends.vlan = random.below(2) == 0 ? kNoVlan : static_cast<std::uint16_t>(random.below(kVlanIdMax + 1));

@@ -17,8 +17,8 @@ using Frame = std::vector<std::byte>;
 Endpoints endpoints(std::uint16_t vlan) {
     return {.src_mac = {{2, 0, 0, 0, 0, 1}},
             .dst_mac = {{2, 0, 0, 0, 0, 2}},
-            .src_ip = {0x0A00'0001},
-            .dst_ip = {0x0A00'0002},
+            .src_ip = Ipv4Address{0x0A00'0001},
+            .dst_ip = Ipv4Address{0x0A00'0002},
             .src_port = 7727,
             .dst_port = 7727,
             .vlan = vlan,

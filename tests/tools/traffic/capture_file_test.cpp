@@ -88,7 +88,8 @@ TEST(CaptureFile, WhatIsWrittenIsRead) {
     {
         Result<CaptureWriter> writer = CaptureWriter::create(path);
         ASSERT_TRUE(writer) << writer.error().message;
-        writer->write(at, {0x0A000001, 0x0A000002, 9}, bytes({1, 2, 3}));
+        writer->write(at, {protocol::wire::Ipv4Address{0x0A000001}, protocol::wire::Ipv4Address{0x0A000002}, 9},
+                      bytes({1, 2, 3}));
         writer->write(at + 1, {}, {});
         writer->write(at + 2, {}, longest);
         ASSERT_TRUE(writer->close());
