@@ -59,6 +59,8 @@ inline SentFrame take_apart(Bytes frame) {
     SentFrame sent;
     sent.bytes = std::make_unique<Bytes>(std::move(frame));
     sent.parsed = wire::parse_frame(*sent.bytes, {});
+    // A node has no use for the MLD reports of others, so parse_frame() has no class for them.
+    if (sent.parsed.stray == wire::Stray::other_protocol && sent.parsed.dst_ip.is_multicast()) return sent;
     EXPECT_NE(sent.parsed.kind, wire::FrameClass::stray) << wire::name_of(sent.parsed.stray);
     sent.arp = wire::parse_arp(sent.parsed);
     if (sent.parsed.kind != wire::FrameClass::udp) return sent;

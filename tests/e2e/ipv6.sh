@@ -116,3 +116,29 @@ expect '^Ip6OutForwDatagrams\s+[0-9]{3}' in_ns s cat /proc/net/snmp6
 step "a node with both families talks IPv4 to one without IPv6"
 own[b]=$address_b/24 peer[a]=b=$address_b peer[b]=a=$address_a
 transfer on_ipv6 "$work/file" 60
+
+step "a reload moves two peers to IPv6 without either going down"
+own[b]=$address_b/24,fd77::b/64
+# name_peer NODE PEER ADDRESS
+name_peer() {
+    printf '%s\n' "[[peer]]" "name = '$2'" "address = '$3'" >"$work/$1.toml"
+}
+name_peer a b "$address_b"
+name_peer b a "$address_a"
+for node in a b; do
+    peer[$node]=absent=fd77::c
+    start "$node" on_ipv6 "$node" node --json --config "$work/$node.toml" -o suspect_after=30s
+done
+for node in a b; do
+    wait_for 20 "the peer of $node" says "$node" '"event":"PeerUp"'
+    net_watch "heartbeat_$node" "ip6 saddr fd77::$node udp dport 7727 @th,72,8 9"
+done
+name_peer a b fd77::b
+name_peer b a fd77::a
+kill -HUP "${pids[a]}" "${pids[b]}"
+for node in a b; do
+    wait_for 20 "heartbeats of $node in IPv6" prints '^[1-9]' net_watched "heartbeat_$node"
+    if says "$node" '"event":"PeerDown"'; then
+        fail "$node has lost its peer"
+    fi
+done

@@ -7,6 +7,7 @@ wire_tests = files(
   'frame_test.cpp',
   'header_template_test.cpp',
   'header_test.cpp',
+  'ipv6_test.cpp',
   'peek_test.cpp',
   'plain_packet_test.cpp',
   'sack_test.cpp',

@@ -10,11 +10,12 @@ namespace bowline::protocol::wire {
 namespace {
 
 constexpr Ipv4Address kOurs{0x0A000002};
+constexpr IpAddress kOurs6 = IpAddress::from_words({0xFD00'0000, 0, 0, 2});
 constexpr std::uint16_t kPort = 7727;
 constexpr std::uint32_t kMessageMax = 20;
 
 /// DATA with that many messages of 8 bytes, or an ACK.
-std::vector<std::byte> frame_with(std::size_t messages) {
+std::vector<std::byte> frame_with(std::size_t messages, IpAddress to = kOurs) {
     std::vector<std::byte> buffer(HeaderTemplate::kWriteBytes + kHeaderBytes + 10 * messages);
     std::byte* const bowline = buffer.data() + HeaderTemplate::kWriteBytes;
     Header header;
@@ -25,13 +26,16 @@ std::vector<std::byte> frame_with(std::size_t messages) {
         encode_whole_frame(bowline + kHeaderBytes + 10 * i, 8);
     }
     Endpoints endpoints;
-    endpoints.dst_ip = kOurs;
+    if (to.is_v6()) {
+        endpoints.src_ip = IpAddress::from_words({0xFD00'0000, 0, 0xFFFF, 1});  // one byte from IPv4-mapped
+    }
+    endpoints.dst_ip = to;
     endpoints.dst_port = kPort;
     return {HeaderTemplate(endpoints).write(bowline, kHeaderBytes + 10 * messages), buffer.data() + buffer.size()};
 }
 
 PlainPacket accepted(std::span<const std::byte> frame) {
-    const PlainPacket plain = PlainMatcher(kOurs, kPort).match(frame);
+    const PlainPacket plain = PlainMatcher(kOurs, kPort, kOurs6).match(frame);
     std::uint32_t each = 0;
     return plain && (plain.is_ack() || (plain.is_data() && plain.content_holds(kMessageMax, each))) ? plain
                                                                                                     : PlainPacket();
@@ -40,7 +44,8 @@ PlainPacket accepted(std::span<const std::byte> frame) {
 bool agrees_with_decode(const PlainPacket& plain, std::span<const std::byte> frame) {
     const ParsedFrame parsed =
         parse_frame(frame, {.ip_checksum = false, .udp_checksum = false, .demand_udp_checksum = false});
-    if (parsed.kind != FrameClass::udp || parsed.dst_ip != kOurs || parsed.dst_port != kPort) {
+    if (parsed.kind != FrameClass::udp || (parsed.dst_ip != kOurs && parsed.dst_ip != kOurs6) ||
+        parsed.dst_port != kPort) {
         return false;
     }
     const Decoded<Segment> segment = decode(parsed.payload, kMessageMax);
@@ -59,8 +64,8 @@ bool agrees_with_decode(const PlainPacket& plain, std::span<const std::byte> fra
 }
 
 TEST(PlainPacket, WhateverItAcceptsDecodesTheSame) {
-    for (const std::size_t messages : {0U, 1U, 3U}) {
-        const std::vector<std::byte> good = frame_with(messages);
+    for (const std::vector<std::byte>& good :
+         {frame_with(0), frame_with(1), frame_with(3), frame_with(0, kOurs6), frame_with(3, kOurs6)}) {
         ASSERT_TRUE(accepted(good));
         for (std::size_t at = 0; at < good.size(); ++at) {
             EXPECT_FALSE(accepted(std::vector(good.data(), good.data() + at))) << "cut at " << at;
@@ -76,6 +81,7 @@ TEST(PlainPacket, WhateverItAcceptsDecodesTheSame) {
 
 TEST(PlainPacket, TheDefaultMatcherMatchesNothing) {
     EXPECT_FALSE(PlainMatcher().match(frame_with(1)));
+    EXPECT_FALSE(PlainMatcher().match(frame_with(1, kOurs6)));
     EXPECT_FALSE(PlainMatcher().match(std::vector<std::byte>(100)));
 }
 
