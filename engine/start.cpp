@@ -16,6 +16,7 @@
 #include "engine/capture_switch.hpp"
 #include "engine/config/address.hpp"
 #include "engine/config/cpu_list.hpp"
+#include "engine/device_options.hpp"
 #include "engine/etcd/credentials.hpp"
 #include "engine/log.hpp"
 #include "engine/standard_descriptors.hpp"
@@ -121,6 +122,8 @@ std::string describe_state(const EngineState& state, const dataplane::dpdk::EalI
         (eal.hugepages ? "hugepages" : "no hugepages") + ", " +
         (state.config.workers > 1 ? std::to_string(state.config.workers) + " workers, " : "") + "UDP checksums ";
     text += !checksums ? "skipped" : info.tx_checksum_offload ? "by the device" : "in software";
+    text += info.rx_timestamps ? ", timestamps by the device" : "";
+    text += info.shared_interface.empty() ? "" : ", shared with " + info.shared_interface;
     return text + ", window " + std::to_string(state.sizing.shares.window_pkts) + " packets)";
 }
 
@@ -308,12 +311,7 @@ Result<Engine> engine::start_engine(const Config& config, const Serving& serving
     logger->info("EAL: {}", eal->line);
 
     state->fork_guard.emplace(*spec);
-    dataplane::dpdk::DeviceOptions options;
-    options.mtu = sized.mtu;
-    options.multicast = engine::multicast_groups(config);
-    options.rx_interrupts = config.rx_interrupts == Config::RxInterrupts::on;
-    options.queue_pairs = config.workers;
-    options.pool_packets = state->sizing.shares.pool_pkts;
+    const dataplane::dpdk::DeviceOptions options = engine::device_options(config, state->sizing);
     Result<std::unique_ptr<dataplane::dpdk::Device>> device = dataplane::dpdk::Device::open(*spec, options);
     if (!device) {
         return escaped(device.error());

@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include "dataplane/dpdk/slow_start.hpp"
 #include "engine/standard_descriptors.hpp"
 #include "protocol/printable.hpp"
 #include "tools/standard_error.hpp"
@@ -46,6 +47,7 @@ int run(std::initializer_list<AddCommand> subcommands, int argc, char** argv) {
         return kDone;
     }
     catch_stop_signals();
+    dataplane::dpdk::abandon_slow_starts_when(stop_requested);
     const Result<void> done = chosen();
     if (done) {
         // Unwritten output (a full disk, a closed pipe) is a failure.

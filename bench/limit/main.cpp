@@ -81,6 +81,7 @@ int run_on_device(const LimitOptions& options, const dpdk::DeviceSpec& spec) {
     device_options.mtu = options.mtu;
     device_options.rx_descriptors = static_cast<std::uint16_t>(options.descriptors);
     device_options.tx_descriptors = static_cast<std::uint16_t>(options.descriptors);
+    device_options.endpoints = {{.ip = 0xC612'0002, .port = 0xB17A}};  // as in FrameHeaders
     auto device = dpdk::Device::open(spec, device_options);
     if (!device) {
         return complain(device.error());

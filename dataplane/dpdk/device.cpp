@@ -8,6 +8,7 @@
 #include "dataplane/dpdk/device_keeper.hpp"
 #include "dataplane/dpdk/driver_thread.hpp"
 #include "dataplane/dpdk/eal.hpp"
+#include "dataplane/dpdk/slow_start.hpp"
 
 namespace bowline::dataplane::dpdk {
 namespace {
@@ -31,12 +32,15 @@ struct Device::State {
     std::shared_ptr<DeviceKeeper> keeper = std::make_shared<DeviceKeeper>();
     DriverThread thread;
     bool said_stuck = false;
+    bool never_opened = false;
 
     /// If the driver does not return in time, the thread closes the device whenever it does.
     ~State() {
         thread.repeat({});
         const bool responds = thread.call([] {}, kStepTimeout - thread.busy_for());
-        const seconds timeout = spec.on_pci() ? kCardCloseTimeout : responds ? kCloseTimeout : seconds(0);
+        const seconds timeout = spec.on_pci() && !never_opened ? kCardCloseTimeout
+                                : responds                     ? kCloseTimeout
+                                                               : seconds(0);
         thread.call([kept = keeper] { kept->close(); }, timeout);
     }
 
@@ -59,10 +63,10 @@ Result<std::unique_ptr<Device>> Device::open(const DeviceSpec& spec, const Devic
     state->spec = spec;
     const std::shared_ptr<DeviceKeeper> keeper = state->keeper;
     const auto opened = std::make_shared<Result<void>>();
-    if (!state->thread.call([=] { *opened = keeper->open(spec, options); }, kOpenTimeout)) {
-        return Error{Error::Kind::system, "device '" + spec.text + "': its driver has not opened it within " +
-                                              std::to_string(kOpenTimeout.count()) +
-                                              " s: see the kernel's log (dmesg)"};
+    const auto open = [=] { *opened = keeper->open(spec, options); };
+    if (const Result<void> ended = run_start_step(state->thread, open, "the device's driver", kOpenTimeout); !ended) {
+        state->never_opened = true;
+        return Error{Error::Kind::system, "device '" + spec.text + "': " + ended.error().message};
     }
     if (!*opened) {
         return opened->error();
@@ -93,6 +97,7 @@ Result<void> Device::take_from_kernel(std::vector<UdpEndpoint> endpoints) {
 
 const DeviceInfo& Device::info() const { return state_->info; }
 const DeviceSpec& Device::spec() const { return state_->spec; }
+const RxTimestamps& Device::timestamps() const { return state_->keeper->port().timestamps; }
 std::uint16_t Device::port_id() const { return state_->port_id; }
 rte_mempool* Device::pool() const { return state_->keeper->port().pool; }
 PortGate& Device::gate(std::uint16_t queue) { return *state_->keeper->port().gates.at(queue); }

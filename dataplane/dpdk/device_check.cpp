@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
-#include <filesystem>
 
 #include <net/if.h>
 #include <net/if_arp.h>
@@ -11,6 +10,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "dataplane/dpdk/pci_device.hpp"
 #include "dataplane/dpdk/process_limits.hpp"
 
 namespace bowline::dataplane::dpdk {
@@ -84,34 +84,23 @@ Result<void> check_tap(const DeviceSpec& spec) {
 }
 
 Result<void> check_pci(const DeviceSpec& spec) {
-    namespace fs = std::filesystem;
-    const fs::path device = fs::path("/sys/bus/pci/devices") / spec.target;
-    std::error_code ignored;
-    if (!fs::exists(device, ignored)) {
+    const PciDevice pci = PciDevice::read(spec.target);
+    if (!pci.exists) {
         return failed(spec, "there is no PCI device " + spec.target + "; 'bowline devices' lists the available ones");
     }
-    const std::string driver = fs::read_symlink(device / "driver", ignored).filename().string();
-    // Mellanox and Microsoft devices keep their kernel driver; all others must be unbound from it.
-    const bool usable =
-        driver == "vfio-pci" || driver == "uio_pci_generic" || driver == "igb_uio" || driver.starts_with("mlx");
-    if (!usable) {
-        std::string interface;
-        for (const auto& entry : fs::directory_iterator(device / "net", ignored)) {
-            interface = entry.path().filename().string();
-        }
-        return failed(spec, (driver.empty() ? std::string("it is not bound to a driver")
-                                            : "it is bound to the kernel's driver " + driver) +
-                                ": run 'dpdk-devbind.py --bind=vfio-pci " + spec.target + "' from the package dpdk" +
-                                (interface.empty() ? ""
-                                                   : " (this takes interface " + interface +
-                                                         " away from the kernel), or use af_packet:" + interface));
+    if (!pci.usable()) {
+        return failed(spec, (pci.driver.empty() ? std::string("it is not bound to a driver")
+                                                : "it is bound to the kernel's driver " + pci.driver) +
+                                ": run '" + pci.bind_command() + "' from the package dpdk" +
+                                (pci.interfaces.empty()
+                                     ? ""
+                                     : " (this takes interface " + pci.interfaces.front() +
+                                           " away from the kernel), or use af_packet:" + pci.interfaces.front()));
     }
-    if (driver == "vfio-pci") {
-        const std::string group = fs::read_symlink(device / "iommu_group", ignored).filename().string();
-        const std::string node = "/dev/vfio/" + group;
-        if (!group.empty() && fs::exists(node, ignored) && access(node.c_str(), R_OK | W_OK) != 0) {
-            return failed(spec, "no permission for " + node + ": run as root, or 'chown' it to this user");
-        }
+    const std::string node = "/dev/vfio/" + pci.iommu_group;
+    if (pci.driver == "vfio-pci" && !pci.iommu_group.empty() && access(node.c_str(), R_OK | W_OK) != 0 &&
+        errno != ENOENT) {
+        return failed(spec, "no permission for " + node + ": run as root, or 'chown' it to this user");
     }
     return {};
 }
@@ -174,7 +163,11 @@ std::uint32_t choose_mtu(const std::string& device, std::uint32_t configured) {
     }
     const bool on_interface = spec && (spec->kind == DeviceKind::af_packet || spec->kind == DeviceKind::af_xdp ||
                                        spec->kind == DeviceKind::pcap);
-    const InterfaceState state = on_interface ? interface_state(spec->target) : InterfaceState();
+    InterfaceState state = on_interface ? interface_state(spec->target) : InterfaceState();
+    if (spec && spec->kind == DeviceKind::pci) {
+        const PciDevice pci = PciDevice::read(spec->target);
+        state = pci.interfaces.empty() ? state : interface_state(pci.interfaces.front());
+    }
     return state.exists ? std::clamp(state.mtu, 576U, 9216U) : 1500;
 }
 

@@ -15,7 +15,8 @@ namespace bowline::dataplane::dpdk {
 Result<void> check_device(const DeviceSpec& spec, std::uint32_t mtu);
 
 /// `configured`, or for 0 ("auto") the largest MTU that is known to work: 9000 in shared memory, where longer packets
-/// gain nothing, and that of a kernel interface. A card cannot tell what its switch takes, so it gets 1500.
+/// gain nothing, and that of a kernel interface, a shared card's included. Any other card cannot tell what its switch
+/// takes, so it gets 1500, or its own limit once it is open (DeviceOptions::mtu_may_shrink).
 std::uint32_t choose_mtu(const std::string& device, std::uint32_t configured);
 
 /// An interface's kernel state, in the caller's network namespace.

@@ -17,6 +17,7 @@ using std::chrono::steady_clock;
 constexpr milliseconds kPauseUp{100};
 constexpr milliseconds kPauseDown{10};
 constexpr milliseconds kPauseConnecting{1};  // a memif's peer is waiting
+constexpr milliseconds kPauseShared{10};     // neighbours are waiting for answers
 constexpr milliseconds kPauseAfterFailure{1000};
 constexpr std::size_t kNewsKept = 16;
 
@@ -45,13 +46,30 @@ milliseconds DeviceKeeper::step() {
     } else if (port_->interface) {
         look_at_interface();
     } else {
-        rte_eth_link link{};
-        link_.up = rte_eth_link_get_nowait(port_->port_id, &link) != 0 || link.link_status == RTE_ETH_LINK_UP;
-        // A card takes seconds to negotiate its first link, which is no cause for a warning.
-        link_.trouble = link_.up || link_.epoch == 0 ? "" : "the link is down: check the cable and the switch";
+        look_at_card();
+    }
+    if (port_->have_port && !retiring_) {
+        port_->tend();
     }
     publish();
+    if (!port_->info.shared_interface.empty()) {
+        return kPauseShared;
+    }
     return link_.up ? kPauseUp : port_->memif ? kPauseConnecting : kPauseDown;
+}
+
+void DeviceKeeper::look_at_card() {
+    if (std::optional<CardEvents>& events = port_->events; events && (events->removed() || events->wants_reset())) {
+        retiring_ = true;
+        link_.up = false;
+        link_.trouble = events->removed() ? "the card has been removed: waiting for it to come back"
+                                          : "the card's driver asks for a reset";
+        return;
+    }
+    rte_eth_link link{};
+    link_.up = rte_eth_link_get_nowait(port_->port_id, &link) != 0 || link.link_status == RTE_ETH_LINK_UP;
+    // A card takes seconds to negotiate its first link, which is no cause for a warning.
+    link_.trouble = link_.up || link_.epoch == 0 ? "" : "the link is down: check the cable and the switch";
 }
 
 void DeviceKeeper::look_at_memif() {
@@ -114,7 +132,11 @@ void DeviceKeeper::retire_port() {
         earlier_ = total;
         open_port_.reset();
     }
-    port_->close();
+    if (port_->events && !port_->events->removed() && port_->reset()) {
+        resume();
+    } else {
+        port_->close();
+    }
     retiring_ = false;
 }
 
@@ -134,6 +156,10 @@ void DeviceKeeper::reopen_port() {
         retry_at_ = steady_clock::now() + kPauseAfterFailure;
         return;
     }
+    resume();
+}
+
+void DeviceKeeper::resume() {
     if (!rules_.empty()) {
         sort_by_sender(udp_port_, rules_);
     }
@@ -169,8 +195,7 @@ std::size_t DeviceKeeper::sort_by_sender(std::uint16_t udp_port, std::vector<Flo
 }
 
 Result<void> DeviceKeeper::take_from_kernel(const std::vector<UdpEndpoint>& endpoints) {
-    port_->options.endpoints = endpoints;
-    return {};
+    return port_->take_from_kernel(endpoints);
 }
 
 LinkStatus DeviceKeeper::status() const {

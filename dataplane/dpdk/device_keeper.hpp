@@ -11,7 +11,8 @@
 
 namespace bowline::dataplane::dpdk {
 
-/// Keeps a device working: follows its link, and replaces the port when the interface under it has been replaced.
+/// Keeps a device working: follows its link, resets a card that asks for it, and replaces the port when the card or
+/// the interface under it has been replaced.
 ///
 /// Thread: the device's, except where noted. The lock is never held across a call that can block.
 class DeviceKeeper {
@@ -31,10 +32,12 @@ public:
     [[nodiscard]] std::vector<std::string> take_news();
 
 private:
+    void look_at_card();
     void look_at_memif();
     void look_at_interface();
     void retire_port();
     void reopen_port();
+    void resume();
     void publish();
 
     std::optional<DriverPort> port_;

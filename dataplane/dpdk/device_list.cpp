@@ -7,6 +7,8 @@
 
 #include <unistd.h>
 
+#include "dataplane/dpdk/pci_device.hpp"
+
 namespace bowline::dataplane::dpdk {
 namespace {
 
@@ -93,14 +95,13 @@ void list_pci(const fs::path& root, std::vector<DeviceListing>& out) {
         listing.link = "-";
         listing.offloads = "probed";
         listing.numa_node = read_int(device / "numa_node", -1);
-        const std::vector<std::string> nets = names_in(device / "net");
-        // A bifurcated driver (mlx) serves both the kernel and DPDK; other devices are taken from the kernel.
-        listing.usable = listing.driver == "vfio-pci" || listing.driver == "uio_pci_generic" ||
-                         listing.driver == "igb_uio" || listing.driver.starts_with("mlx");
+        const PciDevice pci = PciDevice::read(address, device.parent_path());
+        const std::vector<std::string>& nets = pci.interfaces;
+        listing.usable = pci.usable();
         if (listing.usable) {
-            listing.note = "bound for DPDK";
+            listing.note = pci.bifurcated() ? "keeps its kernel driver" : "bound for DPDK";
         } else {
-            listing.note = "dpdk-devbind.py --bind=vfio-pci " + address;
+            listing.note = pci.bind_command();
             if (!nets.empty()) {
                 listing.note += " (takes " + nets.front() + " from the kernel)";
             }

@@ -109,6 +109,15 @@ void set_dpdk_log_writer(DpdkLogWriter writer) {
     sink().writer = std::move(writer);
 }
 
+void warn_in_dpdk_log(const std::string& line) {
+    const std::lock_guard lock(sink().mutex);
+    if (sink().writer) {
+        sink().writer(DpdkLogLevel::warning, line);
+    } else {
+        std::fprintf(stderr, "%s\n", line.c_str());
+    }
+}
+
 DpdkLogCapture::DpdkLogCapture() {
     const std::lock_guard lock(sink().mutex);
     if (sink().captures++ == 0) {

@@ -22,6 +22,9 @@ using DpdkLogWriter = std::function<void(DpdkLogLevel, std::string_view)>;
 /// Sets the writer for log lines. Without one, they go to standard error unchanged. Any thread.
 void set_dpdk_log_writer(DpdkLogWriter writer);
 
+/// Writes a warning of ours, even during a capture. Any thread.
+void warn_in_dpdk_log(const std::string& line);
+
 /// While an instance exists, DPDK's log lines are buffered instead of printed: they explain a failure but are otherwise
 /// noise.
 class DpdkLogCapture {

@@ -1,6 +1,10 @@
 #include "dataplane/dpdk/dpdk_port.hpp"
 
+#include "dataplane/dpdk/rx_timestamps.hpp"
+
 namespace bowline::dataplane::dpdk {
+
+std::uint32_t DpdkPort::waited_ns(Packet* p) { return RxTimestamps::waited_ns(mbuf(p)); }
 
 bool DpdkPort::join_or_refuse(rte_mbuf* m) {
     // A driver that uses only part of each buffer chains packets that would fit one.

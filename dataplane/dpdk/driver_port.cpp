@@ -40,6 +40,7 @@ constexpr std::uint32_t kBufferLeast = 2048;  // some drivers refuse less
 constexpr std::uint32_t kSlotMost = 32'768;
 constexpr std::uint32_t kXdpSafeMtu = 3000;  // above about a page, many kernel drivers refuse XDP
 constexpr std::uint16_t kDescriptorsLeast = 64;
+constexpr const char* kPortNumberTaken = "another device of this process has taken its port number: close that one";
 
 /// The largest frame plus headroom for any header, rounded up to whole cache lines.
 std::uint32_t buffer_bytes_for(const DeviceSpec& spec, std::uint32_t mtu) {
@@ -59,25 +60,6 @@ std::uint32_t driver_mtu(DeviceKind kind) {
     return kind == DeviceKind::af_xdp ? kXdpBufferMost - kXdpHeadroom - kEthernetBytes
            : kind == DeviceKind::tap  ? RTE_ETHER_MTU
                                       : kMtuMost;
-}
-
-/// A device with no MTU of its own, limited only by our buffers.
-bool software_device(DeviceKind kind) { return kind != DeviceKind::pci && kind != DeviceKind::mac; }
-
-/// Whether the driver holds our packets in its rings, which requires a larger pool.
-bool holds_packets(const DeviceSpec& spec) {
-    switch (spec.kind) {
-        case DeviceKind::af_packet:
-        case DeviceKind::null:
-        case DeviceKind::pcap:
-            return false;
-        case DeviceKind::memif: {
-            const std::string* zero_copy = spec.option("zero-copy");
-            return zero_copy != nullptr && *zero_copy == "yes";
-        }
-        default:
-            return true;
-    }
 }
 
 /// Open devices in this process. A memif may hold DPDK's interrupt thread only if it is the sole device.
@@ -203,6 +185,9 @@ Result<void> DriverPort::try_open() {
 }
 
 void DriverPort::close() {
+    hooks_.reset();
+    isolation_.reset();
+    events.reset();
     if (!gates.empty()) {
         gates.front()->packet_socket = -1;
     }
@@ -217,7 +202,12 @@ void DriverPort::close() {
             }
         }
         const DpdkLogCapture capture;
-        const InterruptHold still;  // a driver's handler must not see a half-closed device
+        // A virtual driver's handler must not see a half-closed device. Cards (ena, iavf) need theirs in order to
+        // close.
+        std::optional<InterruptHold> still;
+        if (!spec.on_pci()) {
+            still.emplace();
+        }
         if (std::exchange(started_, false) || (memif && memif->started())) {
             rte_eth_dev_stop(port_id);
         }
@@ -237,6 +227,9 @@ void DriverPort::close() {
 }
 
 void DriverPort::join_groups() {
+    if (isolation_) {
+        return;  // the filters are the kernel's
+    }
     const std::string device = "device '" + spec.text + "' ";
     if (spec.on_pci() || spec.kind == DeviceKind::vdev || spec.kind == DeviceKind::tap) {
         for (const std::string& missing : open_receive_filters(port_id, options)) {
@@ -324,34 +317,27 @@ Result<void> DriverPort::create_vdev() {
     }
     if (pool != nullptr && new_id != port_id) {
         rte_vdev_uninit(name.c_str());
-        return failed("another device of this process has taken its port number: close that one");
+        return failed(kPortNumberTaken);
     }
     port_id = new_id;
     have_port = true;
     return {};
 }
 
-Result<void> DriverPort::find_by_mac() {
-    find_closed_ports();
-    std::string found;
-    for (std::uint16_t port = 0; port < RTE_MAX_ETHPORTS; ++port) {
-        rte_ether_addr mac{};
-        char text[RTE_ETHER_ADDR_FMT_SIZE] = {};
-        if (rte_eth_dev_is_valid_port(port) != 0 && rte_eth_macaddr_get(port, &mac) == 0) {
-            rte_ether_format_addr(text, sizeof(text), &mac);
-            std::string lower = text;
-            std::ranges::transform(lower, lower.begin(),
-                                   [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
-            if (lower == spec.target) {
-                port_id = port;
-                have_port = true;
-                return {};
-            }
-            found += (found.empty() ? "" : ", ") + lower;
-        }
+Result<void> DriverPort::find_card() {
+    const LowerPorts lower(port_id);
+    const Result<std::uint16_t> found =
+        spec.kind == DeviceKind::mac ? find_port_with(spec.target) : find_port_of(spec.target, spec.vdev(0, {}));
+    if (!found) {
+        return failed(found.error().message);
     }
-    return failed("no device that DPDK can use has this address; available: " + (found.empty() ? "none" : found) +
-                  "; is it bound to vfio-pci? (see 'bowline devices')");
+    if (pool != nullptr && *found != port_id) {
+        close_found_port(*found);
+        return failed(kPortNumberTaken);
+    }
+    port_id = *found;
+    have_port = true;
+    return {};
 }
 
 Result<void> DriverPort::find_port() {
@@ -370,14 +356,8 @@ Result<void> DriverPort::find_port() {
             return {};
         }
         case DeviceKind::mac:
-            return find_by_mac();
         case DeviceKind::pci:
-            if (!find_port_of(spec.target, spec.vdev(0, {}), port_id)) {
-                return failed(
-                    "DPDK found no driver for it, or the driver failed: see the log with log_level = \"debug\"");
-            }
-            have_port = true;
-            return {};
+            return find_card();
         case DeviceKind::memif: {
             if (options.queue_pairs > 1) {
                 // If the other end has fewer queue pairs, the driver writes to nonexistent memory, and it does not
@@ -397,134 +377,6 @@ Result<void> DriverPort::find_port() {
         default:
             return create_vdev();
     }
-}
-
-/// Clamps the options to the device's capabilities, or fails with the requested and supported values.
-Result<void> DriverPort::fit(const rte_eth_dev_info& dev) {
-    const std::uint16_t queues_most = std::min(dev.max_rx_queues, dev.max_tx_queues);
-    if (options.queue_pairs > queues_most) {
-        return failed(std::to_string(options.queue_pairs) +
-                          " workers need a queue pair each, but the device has only " + std::to_string(queues_most) +
-                          ": lower 'workers'",
-                      Error::Kind::configuration);
-    }
-    if (!software_device(spec.kind) && (options.mtu < dev.min_mtu || options.mtu > dev.max_mtu)) {
-        return failed("mtu = " + std::to_string(options.mtu) + " is out of this device's range: use " +
-                          std::to_string(dev.min_mtu) + " to " + std::to_string(dev.max_mtu),
-                      Error::Kind::configuration);
-    }
-    constexpr std::uint64_t kRxChecksums = RTE_ETH_RX_OFFLOAD_IPV4_CKSUM | RTE_ETH_RX_OFFLOAD_UDP_CKSUM;
-    info.rx_checksum_offload = options.checksum_offload && (dev.rx_offload_capa & kRxChecksums) == kRxChecksums;
-    info.tx_checksum_offload = options.checksum_offload && (dev.tx_offload_capa & RTE_ETH_TX_OFFLOAD_UDP_CKSUM) != 0;
-    if (options.checksum_offload && !spec.shares_memory() && spec.kind != DeviceKind::null &&
-        !(info.rx_checksum_offload && info.tx_checksum_offload)) {
-        info.warnings.push_back("device '" + spec.text + "' computes no UDP checksums" +
-                                (info.tx_checksum_offload   ? " on receive"
-                                 : info.rx_checksum_offload ? " on transmit"
-                                                            : "") +
-                                ": done in software");
-    }
-    return {};
-}
-
-Result<void> DriverPort::configure() {
-    if (spec.kind == DeviceKind::memif && holds_packets(spec)) {
-        // On disconnect the driver closes the file that backs DPDK's own memory (as of DPDK 22.11).
-        info.warnings.push_back(
-            "device '" + spec.text +
-            "': zero-copy=yes connects once: when the other end has gone, or is not ready yet, this "
-            "process must be restarted too");
-    }
-    rte_eth_dev_info dev{};
-    if (const int result = rte_eth_dev_info_get(port_id, &dev); result != 0) {
-        return failed_with_log("cannot get device information from the driver", result);
-    }
-    if (auto fits = fit(dev); !fits) {
-        return fits;
-    }
-    rte_eth_conf conf{};
-    conf.rxmode.mtu = software_device(spec.kind) ? 0 : options.mtu;
-    conf.rxmode.mq_mode = RTE_ETH_MQ_RX_NONE;
-    conf.intr_conf.rxq = options.rx_interrupts && spec.on_pci() ? 1U : 0U;
-    if (info.rx_checksum_offload) {
-        conf.rxmode.offloads |= RTE_ETH_RX_OFFLOAD_IPV4_CKSUM | RTE_ETH_RX_OFFLOAD_UDP_CKSUM;
-    }
-    if (info.tx_checksum_offload) {
-        conf.txmode.offloads |= RTE_ETH_TX_OFFLOAD_UDP_CKSUM;
-    }
-    const std::uint16_t queues = options.queue_pairs;
-    constexpr std::uint64_t kHashed =
-        RTE_ETH_RSS_IPV4 | RTE_ETH_RSS_NONFRAG_IPV4_UDP | RTE_ETH_RSS_IPV6 | RTE_ETH_RSS_NONFRAG_IPV6_UDP;
-    if (queues > 1 && (dev.flow_type_rss_offloads & kHashed) != 0) {
-        conf.rxmode.mq_mode = RTE_ETH_MQ_RX_RSS;  // otherwise everything arrives on the first queue
-        conf.rx_adv_conf.rss_conf.rss_hf = dev.flow_type_rss_offloads & kHashed;
-    }
-    if (const int result = rte_eth_dev_configure(port_id, queues, queues, &conf); result != 0) {
-        return failed_with_log(
-            "the driver refuses " + std::to_string(queues) + " queue pairs with MTU " + std::to_string(options.mtu),
-            result);
-    }
-    return make_queues(dev, conf);
-}
-
-Result<void> DriverPort::make_pool() {
-    const bool xdp = spec.kind == DeviceKind::af_xdp;
-    const std::uint32_t in_rings = options.queue_pairs * (std::uint32_t{info.rx_descriptors} + info.tx_descriptors);
-    info.pool_packets = options.pool_packets + (holds_packets(spec) ? in_rings : 0U);
-    const std::uint32_t trimmed = xdp ? info.pool_packets / 60 : 0;  // gaps take up to a 64th of a pool
-    Result<rte_mempool*> made =
-        make_packet_pool("bl_pool_" + std::to_string(next_number()), info.pool_packets + trimmed, buffer_bytes,
-                         rte_eth_dev_socket_id(port_id));
-    if (!made) {
-        return failed(made.error().message);
-    }
-    pool = *made;
-    for (std::uint16_t queue = 0; queue < options.queue_pairs; ++queue) {
-        gates.push_back(std::make_unique<PortGate>());
-    }
-    if (xdp) {
-        trim_pool_to_umem(pool);
-        const std::uint64_t bytes =
-            std::uint64_t{pool->size} * (pool->header_size + pool->elt_size + pool->trailer_size);
-        if (const std::string shortage = locked_memory_shortage(bytes); !shortage.empty()) {
-            return failed(shortage);
-        }
-    }
-    return {};
-}
-
-Result<void> DriverPort::make_queues(const rte_eth_dev_info& dev, const rte_eth_conf& conf) {
-    std::uint16_t rx = options.rx_descriptors;
-    std::uint16_t tx = options.tx_descriptors;
-    if (const int result = rte_eth_dev_adjust_nb_rx_tx_desc(port_id, &rx, &tx); result != 0) {
-        return failed_with_log("the driver refuses rings of " + std::to_string(options.rx_descriptors) + " and " +
-                                   std::to_string(options.tx_descriptors) + " descriptors",
-                               result);
-    }
-    info.rx_descriptors = rx;
-    info.tx_descriptors = tx;
-    info.queue_pairs = options.queue_pairs;
-    if (Result<void> made = pool == nullptr ? make_pool() : Result<void>(); !made) {
-        return made;
-    }
-    rte_eth_rxconf rx_conf = dev.default_rxconf;
-    rx_conf.offloads = conf.rxmode.offloads;
-    rte_eth_txconf tx_conf = dev.default_txconf;
-    // Never MBUF_FAST_FREE: the send window keeps a reference to packets that the device holds.
-    tx_conf.offloads = conf.txmode.offloads;
-    for (std::uint16_t queue = 0; queue < options.queue_pairs; ++queue) {
-        const auto socket = static_cast<unsigned>(rte_eth_dev_socket_id(port_id));
-        const auto set_up = [&] { return rte_eth_rx_queue_setup(port_id, queue, rx, socket, &rx_conf, pool); };
-        if (const int result = spec.kind == DeviceKind::af_xdp ? set_up_without_leak(pool, set_up) : set_up();
-            result != 0) {
-            xdp_refused_ = spec.kind == DeviceKind::af_xdp;
-            return failed_with_log("receive queue of " + std::to_string(rx) + " descriptors", result);
-        }
-        if (const int result = rte_eth_tx_queue_setup(port_id, queue, tx, socket, &tx_conf); result != 0) {
-            return failed_with_log("transmit queue of " + std::to_string(tx) + " descriptors", result);
-        }
-    }
-    return {};
 }
 
 /// After the start, which sets a tap's address again.
@@ -570,7 +422,10 @@ Result<void> DriverPort::start() {
         return failed_with_log("failed to start", result);
     }
     started_ = true;
-    if (options.promiscuous && rte_eth_promiscuous_enable(port_id) != 0) {
+    if (Result<void> added = add_hooks(); !added) {
+        return added;
+    }
+    if (options.promiscuous && !isolation_ && rte_eth_promiscuous_enable(port_id) != 0) {
         info.warnings.push_back("device '" + spec.text +
                                 "' has no promiscuous mode: frames to other addresses are lost");
     }

@@ -7,11 +7,17 @@
 #include <vector>
 
 #include "bowline/result.hpp"
+#include "dataplane/dpdk/card_events.hpp"
+#include "dataplane/dpdk/card_traits.hpp"
 #include "dataplane/dpdk/device.hpp"
+#include "dataplane/dpdk/eal.hpp"
+#include "dataplane/dpdk/flow_isolation.hpp"
 #include "dataplane/dpdk/interface_watch.hpp"
 #include "dataplane/dpdk/kernel_socket.hpp"
 #include "dataplane/dpdk/memif_link.hpp"
+#include "dataplane/dpdk/queue_hooks.hpp"
 #include "dataplane/dpdk/ring_pair.hpp"
+#include "dataplane/dpdk/rx_timestamps.hpp"
 
 struct rte_eth_conf;
 struct rte_eth_dev_info;
@@ -32,6 +38,12 @@ struct DriverPort {
     Result<void> open();
     /// No worker may be using the port.
     void close();
+    /// Resets a card and starts it again. No worker may be using the port. False: it must be closed instead.
+    [[nodiscard]] bool reset();
+    /// The periodic work of an open port.
+    void tend();
+    /// See Device::take_from_kernel().
+    Result<void> take_from_kernel(const std::vector<UdpEndpoint>& endpoints);
 
     DeviceSpec spec;
     DeviceOptions options;
@@ -44,6 +56,8 @@ struct DriverPort {
     std::string fallback;                     ///< for the log: why open() has taken another driver than was asked for
     std::optional<MemifLink> memif;           ///< while a memif is open
     std::optional<InterfaceWatch> interface;  ///< while a port on a kernel interface is open
+    std::optional<CardEvents> events;         ///< while a card is open
+    RxTimestamps timestamps;
 
 private:
     [[nodiscard]] Error failed(const std::string& what, Error::Kind kind = Error::Kind::system) const;
@@ -54,7 +68,7 @@ private:
     Result<void> check();
     Result<void> find_port();
     Result<void> create_vdev();
-    Result<void> find_by_mac();
+    Result<void> find_card();
     Result<void> fit(const rte_eth_dev_info& dev);
     Result<void> configure();
     Result<void> make_pool();
@@ -62,6 +76,20 @@ private:
     Result<void> identify();
     Result<void> start();
     void join_groups();
+
+    Result<void> prepare_card(const rte_eth_dev_info& dev);
+    Result<void> isolate_from(const std::string& name);
+    Result<void> fit_card_mtu(const rte_eth_dev_info& dev);
+    void configure_card(const rte_eth_dev_info& dev, rte_eth_conf& conf) const;
+    void announce_mtu();
+    Result<void> add_hooks();
+
+    CardTraits traits_;
+    std::uint32_t card_mtu_ = 0;  ///< of a shared card: the kernel's, since the driver would give it ours
+    bool offloads_tx_checksums_ = false;
+    std::optional<WorkerThread> timer_thread_;
+    std::optional<FlowIsolation> isolation_;
+    std::optional<QueueHooks> hooks_;
 
     RingEnd ring_;
     std::optional<KernelSocket> groups_;  ///< keeps a kernel interface in our multicast groups

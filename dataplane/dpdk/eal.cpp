@@ -9,8 +9,10 @@
 #include <mutex>
 #include <optional>
 
+#include <glob.h>
 #include <rte_eal.h>
 #include <rte_errno.h>
+#include <rte_hypervisor.h>
 #include <rte_lcore.h>
 #include <rte_log.h>
 #include <rte_version.h>
@@ -22,7 +24,10 @@
 #include "dataplane/dpdk/dpdk_log.hpp"
 #include "dataplane/dpdk/driver_thread.hpp"
 #include "dataplane/dpdk/eal_reuse.hpp"
+#include "dataplane/dpdk/found_port.hpp"
 #include "dataplane/dpdk/hugepage_info.hpp"
+#include "dataplane/dpdk/port_io.hpp"
+#include "dataplane/dpdk/slow_start.hpp"
 #include "dataplane/dpdk/telemetry_socket.hpp"
 
 namespace bowline::dataplane::dpdk {
@@ -140,10 +145,6 @@ std::string shell_line(const std::vector<std::string>& arguments) {
 /// Derives the cause and a suggested fix from the captured log.
 std::string mend(const std::string& log, int error, bool hugepages) {
     const auto said = [&log](const char* text) { return log.find(text) != std::string::npos; };
-    if (error == ETIMEDOUT) {
-        return "a driver has not returned within " + std::to_string(kStartTimeout.count()) +
-               " s: see the kernel's log (dmesg)";
-    }
     if (error == EMFILE || said("Too many open files")) {
         return "not enough file descriptors: raise the limit (ulimit -n)";
     }
@@ -179,14 +180,28 @@ Result<void> check_address_space(std::uint32_t memory_mb) {
 
 /// DPDK's error number, or nothing if it has started. rte_eal_init() pins its caller, makes it an lcore and may hang in
 /// a card's driver, so it does not run on the application's thread.
-std::optional<int> initialize(Process& p) {
+Result<std::optional<int>> initialize(Process& p) {
     const auto error = std::make_shared<std::optional<int>>();
     const auto start = [&p, error] {
         if (rte_eal_init(static_cast<int>(p.arguments.size()), p.argv.data()) < 0) {
             *error = rte_errno;
         }
     };
-    return DriverThread().call(start, kStartTimeout) ? *error : ETIMEDOUT;
+    DriverThread thread;
+    if (const Result<void> ended = run_start_step(thread, start, "DPDK and its drivers", kStartTimeout); !ended) {
+        return ended.error();
+    }
+    return *error;
+}
+
+/// On Hyper-V this driver starts unasked, and takes every NetVSC interface that has no route, with its virtual
+/// function. Naming it where it is not installed would keep DPDK from starting.
+bool netvsc_would_intrude() {
+    glob_t found{};
+    const bool would = rte_hypervisor_get() == RTE_HYPERVISOR_HYPERV &&
+                       glob(RTE_EAL_PMD_PATH "/librte_net_vdev_netvsc.so*", 0, nullptr, &found) == 0;
+    globfree(&found);
+    return would;
 }
 
 unsigned dpdk_level(EalOptions::LogLevel level) {
@@ -241,6 +256,9 @@ std::vector<std::string> eal_arguments(const EalOptions& options, std::span<cons
                 args.insert(args.end(), {"-a", allowed});
             }
         }
+    }
+    if (netvsc_would_intrude()) {
+        args.emplace_back("--vdev=net_vdev_netvsc_off,ignore=1");
     }
     args.insert(args.end(), options.extra_args.begin(), options.extra_args.end());
     return args;
@@ -297,7 +315,12 @@ Result<EalInfo> start_eal(const EalOptions& options, std::span<const DeviceSpec>
         const RuntimeDirectory directory(options.telemetry);
         const TelemetrySocketKeeper keeper;
         const DpdkLogCapture capture;
-        error = initialize(p);
+        const Result<std::optional<int>> ended = initialize(p);
+        if (!ended) {
+            p.failure = ended.error().message;
+            return Error{Error::Kind::system, "DPDK did not start: " + p.failure};
+        }
+        error = *ended;
         log = DpdkLogCapture::text();
     }
     if (error) {
@@ -306,6 +329,7 @@ Result<EalInfo> start_eal(const EalOptions& options, std::span<const DeviceSpec>
         return Error{Error::Kind::system, "DPDK did not start: " + p.failure};
     }
     set_dpdk_log_level(dpdk_level(options.log_level));
+    keep_probe_log(log);
     p.footprint = {.hugepages = pages.hugepages,
                    .memory_mb = memory_mb,
                    .telemetry = options.telemetry,
@@ -332,6 +356,7 @@ WorkerThread::WorkerThread() {
     if (!eal_running()) {
         return;
     }
+    allow_port_io();
     if (rte_lcore_id() == LCORE_ID_ANY) {
         const DpdkLogCapture capture;
         registered_ = rte_thread_register() == 0;

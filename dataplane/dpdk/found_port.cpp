@@ -1,10 +1,16 @@
 #include "dataplane/dpdk/found_port.hpp"
 
+#include <algorithm>
+#include <optional>
 #include <set>
+#include <utility>
+#include <vector>
 
 #include <rte_dev.h>
 #include <rte_devargs.h>
 #include <rte_ethdev.h>
+
+#include "dataplane/dpdk/dpdk_log.hpp"
 
 namespace bowline::dataplane::dpdk {
 namespace {
@@ -13,6 +19,39 @@ namespace {
 std::set<std::string>& closed() {
     static auto* all = new std::set<std::string>;
     return *all;
+}
+
+std::string& probe_log() {
+    static auto* log = new std::string;
+    return *log;
+}
+
+Error not_found(const std::string& what) {
+    const std::string again = DpdkLogCapture::text();
+    const std::string& log = again.empty() ? probe_log() : again;
+    return {Error::Kind::system, what + (log.empty() ? "" : " (" + log + ")")};
+}
+
+/// Without those that another port drives, like the virtual function under a NetVSC, which has the same address.
+std::vector<std::uint16_t> unowned_ports() {
+    std::vector<std::uint16_t> ports;
+    for (std::uint16_t port = 0; port < RTE_MAX_ETHPORTS; ++port) {
+        if (rte_eth_find_next_owned_by(port, RTE_ETH_DEV_NO_OWNER) == port) {
+            ports.push_back(port);
+        }
+    }
+    return ports;
+}
+
+/// Not by the port's name, which some drivers (mana, mlx4) make up.
+std::optional<std::uint16_t> first_port_of(const std::string& name) {
+    for (const std::uint16_t port : unowned_ports()) {
+        rte_eth_dev_info info{};
+        if (rte_eth_dev_info_get(port, &info) == 0 && info.device != nullptr && name == rte_dev_name(info.device)) {
+            return port;
+        }
+    }
+    return std::nullopt;
 }
 
 }  // namespace
@@ -34,18 +73,38 @@ void close_found_port(std::uint16_t port_id) {
     }
 }
 
-void find_closed_ports() {
-    for (const std::string& device : closed()) {
-        rte_dev_probe(device.c_str());
+void keep_probe_log(std::string log) { probe_log() = std::move(log); }
+
+Result<std::uint16_t> find_port_of(const std::string& name, const std::string& arguments) {
+    if (!first_port_of(name)) {
+        rte_dev_probe(arguments.c_str());
     }
-    closed().clear();
+    if (const std::optional<std::uint16_t> port = first_port_of(name)) {
+        return *port;
+    }
+    return not_found(
+        "DPDK's driver for it has failed, or is not installed: 'apt-get install librte-meta-allpmds' brings them all");
 }
 
-bool find_port_of(const std::string& name, const std::string& arguments, std::uint16_t& port_id) {
-    if (rte_eth_dev_get_port_by_name(name.c_str(), &port_id) == 0) {
-        return true;
+Result<std::uint16_t> find_port_with(const std::string& mac) {
+    std::erase_if(closed(), [](const std::string& device) {
+        const int result = rte_dev_probe(device.c_str());
+        return result == 0 || result == -EEXIST;
+    });
+    std::string found;
+    for (const std::uint16_t port : unowned_ports()) {
+        rte_ether_addr address{};
+        char text[RTE_ETHER_ADDR_FMT_SIZE] = {};
+        rte_eth_macaddr_get(port, &address);
+        rte_ether_format_addr(text, sizeof(text), &address);
+        std::ranges::transform(text, text, [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
+        if (text == mac) {
+            return port;
+        }
+        found += (found.empty() ? "" : ", ") + std::string(text);
     }
-    return rte_dev_probe(arguments.c_str()) == 0 && rte_eth_dev_get_port_by_name(name.c_str(), &port_id) == 0;
+    return not_found("no device that DPDK can use has this address; available: " + (found.empty() ? "none" : found) +
+                     "; is it bound to vfio-pci? See 'bowline devices'");
 }
 
 }  // namespace bowline::dataplane::dpdk

@@ -23,7 +23,7 @@ namespace keys = protocol::keys;
 
 constexpr std::array kModes = {"inline"sv, "dedicated"sv};
 constexpr std::array kIntegrities = {"auto"sv, "always"sv, "never"sv};
-constexpr std::array kHugepages = {"auto"sv, "on"sv, "off"sv};
+constexpr std::array kAutoOnOff = {"auto"sv, "on"sv, "off"sv};
 constexpr std::array kOffOn = {"off"sv, "on"sv};
 constexpr std::array kViews = {"static"sv, "external"sv, "etcd"sv};
 constexpr std::array kLogFormats = {"plain"sv, "json"sv};
@@ -98,10 +98,11 @@ const std::array kKeys = {
          "The router through which peers outside this node's network are reached. It lies in that network, or anywhere "
          "on the link if the address is a /32 or /128. In IPv6 it may be link-local."),
     number("port", &Config::port, {1, 65535}, "UDP port, the same on all nodes."),
-    or_auto(shared(
-        keys::kMtu, &Config::mtu,
-        "The largest IP packet in bytes; two peers use the smaller of theirs. Above 9216 only on devices that "
-        "share memory (memif, ring). `auto`: 9000 on those, the interface's MTU on a kernel interface, else 1500.")),
+    or_auto(
+        shared(keys::kMtu, &Config::mtu,
+               "The largest IP packet in bytes; two peers use the smaller of theirs. Above 9216 only on devices that "
+               "share memory (memif, ring). `auto`: 9000 on those, the interface's MTU on a kernel interface or a card "
+               "shared with one, else 1500 or the card's limit if that is lower.")),
     number("vlan", &Config::vlan, {0, 4094}, "802.1Q id of sent packets, and the only one accepted. 0: untagged."),
     number("peers_max", &Config::peers_max, {0, 32767},
            "Peer capacity, with packets reserved for each, including peers that a reload adds "
@@ -121,7 +122,7 @@ const std::array kKeys = {
              "work waits up to that long. 0: they spin."),
     choice("integrity", &Config::integrity, kIntegrities,
            "UDP checksums. `auto`: on, except for shared-memory devices (memif, ring)."),
-    choice("hugepages", &Config::hugepages, kHugepages,
+    choice("hugepages", &Config::hugepages, kAutoOnOff,
            "Memory from hugepages. `auto`: if any are free; `on`: required; `off`: ordinary pages, which "
            "need no preparation and cost some speed."),
     or_zero(in_steps_of(kMiB, size("memory", &Config::memory_mb, {16 * kMiB, 65536 * kMiB},
@@ -146,6 +147,12 @@ const std::array kKeys = {
     choice("rx_interrupts", &Config::rx_interrupts, kOffOn,
            "Whether a network card wakes a program that waits in inline mode. Otherwise it is polled every "
            "millisecond. Needs vfio-pci and a driver with receive interrupts."),
+    choice("rx_timestamps", &Config::rx_timestamps, kAutoOnOff,
+           "Whether to use a network card's receive timestamps, if it has them. `auto`: with `congestion = swift`, and "
+           "in `bowline ping`."),
+    choice("tx_checksum_offload", &Config::tx_checksum_offload, kOffOn,
+           "Whether a network card computes the checksums of what it sends. Some drivers (ixgbe, i40e, bnxt) have a "
+           "faster path for small packets without it: measure both."),
     choice("telemetry", &Config::telemetry, kOffOn,
            "DPDK's telemetry socket, for `dpdk-telemetry.py -f NAME` (this node's name), with `/bowline/peers` and the "
            "like among its commands."),

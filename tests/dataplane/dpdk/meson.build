@@ -16,6 +16,26 @@ if get_option('b_sanitize') == 'none'
     implicit_include_directories: false)
   test('dpdk', dpdk_tests, suite: 'dpdk', is_parallel: false, timeout: 120)
 
+  # fake_card.cpp stands between our code and these functions of DPDK.
+  faked = []
+  foreach name : [
+    'dev_name', 'dev_probe', 'eth_allmulticast_enable', 'eth_dev_configure', 'eth_dev_info_get', 'eth_dev_reset',
+    'eth_dev_set_mc_addr_list', 'eth_dev_set_mtu', 'eth_dev_start', 'eth_dev_stop', 'eth_dev_vlan_filter',
+    'eth_promiscuous_enable', 'eth_read_clock', 'eth_rx_queue_setup', 'eth_tx_queue_setup', 'flow_create',
+    'flow_destroy', 'flow_isolate', 'hypervisor_get',
+  ]
+    faked += '-Wl,--wrap=rte_' + name
+  endforeach
+  card_tests = executable('card-tests',
+    files('card_test.cpp', 'fake_card.cpp', 'shared_card_test.cpp'),
+    dependencies: [dpdk_port_dep, dataplane_dep, protocol, gtest],
+    include_directories: include_directories('../../..'),
+    cpp_args: dataplane_args + isa_args + ['-DALLOW_EXPERIMENTAL_API'],
+    link_args: faked,
+    override_options: ['optimization=0'],
+    implicit_include_directories: false)
+  test('fake-cards', card_tests, suite: 'dpdk', is_parallel: false, timeout: 180)
+
   workers_scale = executable('workers-scale',
     files('workers_scale.cpp'),
     dependencies: [dpdk_port_dep, dataplane_dep, protocol, gtest, threads],

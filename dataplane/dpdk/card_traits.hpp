@@ -1,0 +1,30 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+struct rte_eth_dev_info;
+
+namespace bowline::dataplane::dpdk {
+
+/// What a card's driver needs but does not say through DPDK's interface, read from its source as of DPDK 22.11.
+struct CardTraits {
+    /// What part of a receive buffer the card uses.
+    enum class Buffers : std::uint8_t { all, whole_kib, power_of_two };
+
+    Buffers buffers = Buffers::all;
+    std::uint32_t mtu_max = 0;
+    std::uint32_t rx_rings = 1;        ///< that each receive queue fills with packets
+    bool blocks_other_queues = false;  ///< a full receive queue stalls the others, unless it is told to drop
+    bool needs_timers = false;         ///< its watchdog runs on rte_timer
+    bool port_io = false;              ///< under uio it may use I/O ports
+    bool partial_checksums = false;    ///< packets from the same host arrive with their checksum unfinished
+    std::string refusal;               ///< why it must not be started; empty: it may
+
+    static CardTraits of(const rte_eth_dev_info& dev);
+
+    /// The smallest buffer into which the card receives a packet of `mtu` bytes in one piece.
+    [[nodiscard]] std::uint32_t buffer_bytes(std::uint32_t mtu) const;
+};
+
+}  // namespace bowline::dataplane::dpdk

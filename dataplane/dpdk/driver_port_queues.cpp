@@ -1,0 +1,186 @@
+// Part of DriverPort: configuring the port, its pool and its queues.
+#include <algorithm>
+#include <atomic>
+
+#include <rte_ethdev.h>
+#include <rte_mempool.h>
+
+#include "dataplane/dpdk/driver_port.hpp"
+#include "dataplane/dpdk/packet_pool.hpp"
+#include "dataplane/dpdk/process_limits.hpp"
+#include "dataplane/dpdk/xdp_memory.hpp"
+
+namespace bowline::dataplane::dpdk {
+namespace {
+
+std::atomic<unsigned> pools_made{0};
+
+/// Whether the driver holds our packets in its rings, which requires a larger pool.
+bool holds_packets(const DeviceSpec& spec) {
+    switch (spec.kind) {
+        case DeviceKind::af_packet:
+        case DeviceKind::null:
+        case DeviceKind::pcap:
+            return false;
+        case DeviceKind::memif: {
+            const std::string* zero_copy = spec.option("zero-copy");
+            return zero_copy != nullptr && *zero_copy == "yes";
+        }
+        default:
+            return true;
+    }
+}
+
+}  // namespace
+
+/// Clamps the options to the device's capabilities, or fails with the requested and supported values.
+Result<void> DriverPort::fit(const rte_eth_dev_info& dev) {
+    const std::uint16_t queues_most = std::min(dev.max_rx_queues, dev.max_tx_queues);
+    if (options.queue_pairs > queues_most) {
+        return failed(std::to_string(options.queue_pairs) +
+                          " workers need a queue pair each, but the device has only " + std::to_string(queues_most) +
+                          ": lower 'workers'",
+                      Error::Kind::configuration);
+    }
+    const bool tx_wanted = options.checksum_offload && options.tx_checksum_offload;
+    offloads_tx_checksums_ = tx_wanted && (dev.tx_offload_capa & RTE_ETH_TX_OFFLOAD_UDP_CKSUM) != 0;
+    if (pool == nullptr) {  // workers keep these, whatever a later port can do
+        info.rx_checksum_offload =
+            options.checksum_offload && (dev.rx_offload_capa & RTE_ETH_RX_OFFLOAD_UDP_CKSUM) != 0;
+        info.tx_checksum_offload = offloads_tx_checksums_;
+        info.rx_timestamps = options.rx_timestamps && (dev.rx_offload_capa & RTE_ETH_RX_OFFLOAD_TIMESTAMP) != 0 &&
+                             RxTimestamps::reserve_field();
+    }
+    if (tx_wanted && !spec.shares_memory() && spec.kind != DeviceKind::null &&
+        !(info.rx_checksum_offload && info.tx_checksum_offload)) {
+        info.warnings.push_back("device '" + spec.text + "' computes no UDP checksums" +
+                                (info.tx_checksum_offload   ? " on receive"
+                                 : info.rx_checksum_offload ? " on transmit"
+                                                            : "") +
+                                ": done in software");
+    }
+    return {};
+}
+
+Result<void> DriverPort::configure() {
+    if (spec.kind == DeviceKind::memif && holds_packets(spec)) {
+        // On disconnect the driver closes the file that backs DPDK's own memory (as of DPDK 22.11).
+        info.warnings.push_back(
+            "device '" + spec.text +
+            "': zero-copy=yes connects once: when the other end has gone, or is not ready yet, this "
+            "process must be restarted too");
+    }
+    rte_eth_dev_info dev{};
+    if (const int result = rte_eth_dev_info_get(port_id, &dev); result != 0) {
+        return failed_with_log("cannot get device information from the driver", result);
+    }
+    if (Result<void> prepared = spec.on_pci() ? prepare_card(dev) : Result<void>(); !prepared) {
+        return prepared;
+    }
+    if (auto fits = fit(dev); !fits) {
+        return fits;
+    }
+    rte_eth_conf conf{};
+    conf.rxmode.mq_mode = RTE_ETH_MQ_RX_NONE;
+    if (spec.on_pci()) {
+        configure_card(dev, conf);
+    }
+    if (info.rx_checksum_offload) {
+        conf.rxmode.offloads |= dev.rx_offload_capa & (RTE_ETH_RX_OFFLOAD_IPV4_CKSUM | RTE_ETH_RX_OFFLOAD_UDP_CKSUM);
+    }
+    if (info.rx_timestamps) {
+        conf.rxmode.offloads |= dev.rx_offload_capa & RTE_ETH_RX_OFFLOAD_TIMESTAMP;
+    }
+    if (offloads_tx_checksums_) {
+        conf.txmode.offloads |= RTE_ETH_TX_OFFLOAD_UDP_CKSUM;
+    }
+    const std::uint16_t queues = options.queue_pairs;
+    constexpr std::uint64_t kHashed =
+        RTE_ETH_RSS_IPV4 | RTE_ETH_RSS_NONFRAG_IPV4_UDP | RTE_ETH_RSS_IPV6 | RTE_ETH_RSS_NONFRAG_IPV6_UDP;
+    if (queues > 1 && (dev.flow_type_rss_offloads & kHashed) != 0) {
+        conf.rxmode.mq_mode = RTE_ETH_MQ_RX_RSS;  // otherwise everything arrives on the first queue
+        conf.rx_adv_conf.rss_conf.rss_hf = dev.flow_type_rss_offloads & kHashed;
+    }
+    if (const int result = rte_eth_dev_configure(port_id, queues, queues, &conf); result != 0) {
+        return failed_with_log(
+            "the driver refuses " + std::to_string(queues) + " queue pairs with MTU " + std::to_string(options.mtu),
+            result);
+    }
+    if (spec.on_pci()) {
+        announce_mtu();
+    }
+    return make_queues(dev, conf);
+}
+
+Result<void> DriverPort::make_pool() {
+    const bool xdp = spec.kind == DeviceKind::af_xdp;
+    const std::uint32_t in_rings = options.queue_pairs * (traits_.rx_rings * info.rx_descriptors + info.tx_descriptors);
+    info.pool_packets = options.pool_packets + (holds_packets(spec) ? in_rings : 0U);
+    const std::uint32_t trimmed = xdp ? info.pool_packets / 60 : 0;  // gaps take up to a 64th of a pool
+    const auto make = [&](std::uint32_t bytes) {
+        return make_packet_pool("bl_pool_" + std::to_string(pools_made++), info.pool_packets + trimmed, bytes,
+                                rte_eth_dev_socket_id(port_id));
+    };
+    const bool rounds = traits_.buffers != CardTraits::Buffers::all && traits_.buffer_bytes(options.mtu) > buffer_bytes;
+    Result<rte_mempool*> made = make(rounds ? traits_.buffer_bytes(options.mtu) : buffer_bytes);
+    if (!made && rounds) {
+        info.warnings.push_back(
+            failed("long packets arrive in pieces and are copied, for want of a " + made.error().message).message);
+        made = make(buffer_bytes);
+    }
+    if (!made) {
+        return failed(made.error().message);
+    }
+    pool = *made;
+    for (std::uint16_t queue = 0; queue < options.queue_pairs; ++queue) {
+        gates.push_back(std::make_unique<PortGate>());
+    }
+    if (xdp) {
+        trim_pool_to_umem(pool);
+        const std::uint64_t bytes =
+            std::uint64_t{pool->size} * (pool->header_size + pool->elt_size + pool->trailer_size);
+        if (const std::string shortage = locked_memory_shortage(bytes); !shortage.empty()) {
+            return failed(shortage);
+        }
+    }
+    return {};
+}
+
+Result<void> DriverPort::make_queues(const rte_eth_dev_info& dev, const rte_eth_conf& conf) {
+    std::uint16_t rx = options.rx_descriptors;
+    std::uint16_t tx = options.tx_descriptors;
+    if (const int result = rte_eth_dev_adjust_nb_rx_tx_desc(port_id, &rx, &tx); result != 0) {
+        return failed_with_log("the driver refuses rings of " + std::to_string(options.rx_descriptors) + " and " +
+                                   std::to_string(options.tx_descriptors) + " descriptors",
+                               result);
+    }
+    info.rx_descriptors = rx;
+    info.tx_descriptors = tx;
+    info.queue_pairs = options.queue_pairs;
+    if (Result<void> made = pool == nullptr ? make_pool() : Result<void>(); !made) {
+        return made;
+    }
+    rte_eth_rxconf rx_conf = dev.default_rxconf;
+    rx_conf.offloads = conf.rxmode.offloads;
+    if (traits_.blocks_other_queues && options.queue_pairs > 1) {
+        rx_conf.rx_drop_en = 1;
+    }
+    rte_eth_txconf tx_conf = dev.default_txconf;
+    // Never MBUF_FAST_FREE: the send window keeps a reference to packets that the device holds.
+    tx_conf.offloads = conf.txmode.offloads;
+    for (std::uint16_t queue = 0; queue < options.queue_pairs; ++queue) {
+        const auto socket = static_cast<unsigned>(rte_eth_dev_socket_id(port_id));
+        const auto set_up = [&] { return rte_eth_rx_queue_setup(port_id, queue, rx, socket, &rx_conf, pool); };
+        if (const int result = spec.kind == DeviceKind::af_xdp ? set_up_without_leak(pool, set_up) : set_up();
+            result != 0) {
+            xdp_refused_ = spec.kind == DeviceKind::af_xdp;
+            return failed_with_log("receive queue of " + std::to_string(rx) + " descriptors", result);
+        }
+        if (const int result = rte_eth_tx_queue_setup(port_id, queue, tx, socket, &tx_conf); result != 0) {
+            return failed_with_log("transmit queue of " + std::to_string(tx) + " descriptors", result);
+        }
+    }
+    return {};
+}
+
+}  // namespace bowline::dataplane::dpdk

@@ -1,0 +1,31 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+namespace bowline::dataplane::dpdk {
+
+/// What /sys says about a PCI device.
+struct PciDevice {
+    std::string address;
+    bool exists = false;
+    std::uint32_t vendor = 0;
+    std::uint32_t product = 0;
+    bool has_interrupt_line = true;       ///< virtual functions have only MSI-X
+    std::string driver;                   ///< the kernel's; empty: none
+    std::string iommu_group;              ///< empty: it is not behind an IOMMU
+    std::vector<std::string> interfaces;  ///< the kernel's, sorted
+
+    /// `folder` holds the devices. Empty: where DPDK looks for them.
+    static PciDevice read(const std::string& address, const std::string& folder = "");
+
+    /// Mellanox's and Microsoft's cards keep their kernel driver, which serves DPDK too.
+    [[nodiscard]] bool bifurcated() const { return driver.starts_with("mlx") || driver == "mana"; }
+    [[nodiscard]] bool on_uio() const { return driver == "uio_pci_generic" || driver == "igb_uio"; }
+    [[nodiscard]] bool usable() const { return driver == "vfio-pci" || on_uio() || bifurcated(); }
+    /// The command that makes it usable.
+    [[nodiscard]] std::string bind_command() const;
+};
+
+}  // namespace bowline::dataplane::dpdk

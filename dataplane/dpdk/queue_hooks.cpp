@@ -1,0 +1,34 @@
+#include "dataplane/dpdk/queue_hooks.hpp"
+
+#include <algorithm>
+
+#include <rte_ethdev.h>
+#include <rte_malloc.h>
+
+namespace bowline::dataplane::dpdk {
+
+QueueHooks::~QueueHooks() {
+    for (const Added& added : added_) {
+        const int result = added.receives ? rte_eth_remove_rx_callback(port_id_, added.queue, added.callback)
+                                          : rte_eth_remove_tx_callback(port_id_, added.queue, added.callback);
+        if (result == 0) {
+            rte_free(const_cast<rte_eth_rxtx_callback*>(added.callback));
+        }
+    }
+}
+
+void QueueHooks::after_receiving(Rx hook, void* context) {
+    for (std::uint16_t queue = 0; queue < queues_; ++queue) {
+        added_.push_back({rte_eth_add_rx_callback(port_id_, queue, hook, context), queue, true});
+    }
+}
+
+void QueueHooks::before_sending(Tx hook) {
+    for (std::uint16_t queue = 0; queue < queues_; ++queue) {
+        added_.push_back({rte_eth_add_tx_callback(port_id_, queue, hook, nullptr), queue, false});
+    }
+}
+
+bool QueueHooks::complete() const { return std::ranges::count(added_, nullptr, &Added::callback) == 0; }
+
+}  // namespace bowline::dataplane::dpdk
