@@ -50,6 +50,7 @@ bowline_sources = files(
   'keys.cpp',
   'main.cpp',
   'operate/capture.cpp',
+  'operate/cloud_checks.cpp',
   'operate/config_reader.cpp',
   'operate/ctl.cpp',
   'operate/devices.cpp',

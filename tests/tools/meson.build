@@ -1,5 +1,7 @@
 tools_tests = executable('tools-tests',
   files(
+    '../../dataplane/dpdk/pci_device.cpp',
+    '../../tools/operate/cloud_checks.cpp',
     'capture_formats_test.cpp',
     'child_process_test.cpp',
     'command_line_test.cpp',

@@ -17,11 +17,14 @@
 #include "dataplane/dpdk/device_list.hpp"
 #include "dataplane/dpdk/eal.hpp"
 #include "dataplane/dpdk/hugepage_info.hpp"
+#include "engine/device_options.hpp"
 #include "engine/operate/ctl_call.hpp"
 #include "engine/operate/ctl_socket.hpp"
 #include "engine/sizing.hpp"
+#include "protocol/settings_text.hpp"
 #include "tools/command.hpp"
 #include "tools/cpu.hpp"
+#include "tools/operate/cloud_checks.hpp"
 #include "tools/operate/diagnosis.hpp"
 #include "tools/operate/etcd_checks.hpp"
 #include "tools/operate/machine_checks.hpp"
@@ -30,6 +33,7 @@
 #include "tools/operate/stale_files.hpp"
 #include "tools/options.hpp"
 #include "tools/session.hpp"
+#include "tools/standard_error.hpp"
 
 namespace bowline::tools {
 
@@ -48,6 +52,11 @@ struct DoctorOptions {
 
 bool on_interface(DeviceKind kind) {
     return kind == DeviceKind::af_packet || kind == DeviceKind::af_xdp || kind == DeviceKind::pcap;
+}
+
+Result<engine::Sizing> size_for(Config config) {
+    config.mtu = dataplane::dpdk::choose_mtu(config.device, config.mtu);
+    return engine::size_engine(config);
 }
 
 // DPDK's memory requirement: the engine's estimate, but at least what EAL needs to start.
@@ -77,7 +86,7 @@ Finding look_for_stale_files(bool remove) {
 /// `runs`: the node is running, so it already has its resources.
 void look_at_machine(const Config& config, const DoctorOptions& options, const DeviceSpec& spec, bool runs,
                      Diagnosis& diagnosis) {
-    const Result<engine::Sizing> sizing = engine::size_engine(config);
+    const Result<engine::Sizing> sizing = size_for(config);
     if (!sizing) {
         diagnosis.add({"memory", Verdict::stops, sizing.error().message, ""});
         return;
@@ -93,6 +102,9 @@ void look_at_machine(const Config& config, const DoctorOptions& options, const D
     diagnosis.add(check_cores("", cpu, allowed_cpus()));
     diagnosis.add(check_governor("", cpu));
     diagnosis.add(check_clock_source(""));
+    for (const Finding& finding : check_cloud("", spec.kind == DeviceKind::pci ? spec.target : "")) {
+        diagnosis.add(finding);
+    }
 }
 
 std::optional<engine::IpAddress> ip_of(const sockaddr& address) {
@@ -138,7 +150,7 @@ void look_at_device(const Config& config, const DoctorOptions& options, const De
         if (!state.exists) {
             return;
         }
-        diagnosis.add(check_interface_mtu(facts, config.mtu));
+        diagnosis.add(check_interface_mtu(facts, dataplane::dpdk::choose_mtu(config.device, config.mtu)));
         for (const control::Subnet& subnet : engine::parse_subnets(config.address)) {
             diagnosis.add(check_own_address(subnet.ip.to_string(), kernel_holder(subnet.ip)));
         }
@@ -165,7 +177,7 @@ void look_at_device(const Config& config, const DoctorOptions& options, const De
 /// Opens the device as an engine would. On failure, adds a finding and returns nullptr.
 std::unique_ptr<dataplane::dpdk::Device> open_device(const Config& config, const DeviceSpec& spec,
                                                      Diagnosis& diagnosis) {
-    const Result<engine::Sizing> sizing = engine::size_engine(config);
+    const Result<engine::Sizing> sizing = size_for(config);
     dataplane::dpdk::EalOptions eal;
     using Pages = dataplane::dpdk::EalOptions::Hugepages;
     eal.hugepages = config.hugepages == Config::Hugepages::on    ? Pages::on
@@ -181,10 +193,8 @@ std::unique_ptr<dataplane::dpdk::Device> open_device(const Config& config, const
     if (const auto started = dataplane::dpdk::start_eal(eal, {&spec, 1}); !started) {
         return fails(started.error());
     }
-    dataplane::dpdk::DeviceOptions options;
-    options.mtu = config.mtu;
-    options.multicast = engine::multicast_groups(config);
-    options.pool_packets = sizing->shares.pool_pkts;
+    dataplane::dpdk::DeviceOptions options = engine::device_options(config, *sizing);
+    options.queue_pairs = 1;  // the probe polls only one
     auto device = dataplane::dpdk::Device::open(spec, options);
     if (!device) {
         return fails(device.error());
@@ -192,11 +202,16 @@ std::unique_ptr<dataplane::dpdk::Device> open_device(const Config& config, const
     const dataplane::dpdk::DeviceInfo& info = (*device)->info();
     diagnosis.add({"start", Verdict::good, fmt::format("DPDK runs, and {} opens", info.driver), ""});
     const bool both = info.tx_checksum_offload && info.rx_checksum_offload;
-    diagnosis.add({"offloads", both || !spec.on_pci() ? Verdict::good : Verdict::slows,
+    diagnosis.add({"offloads", both || !spec.on_pci() || !options.tx_checksum_offload ? Verdict::good : Verdict::slows,
                    spec.shares_memory() ? "packets stay in memory: there are no checksums to compute"
                    : both               ? "the device computes UDP checksums"
                                         : "UDP checksums are computed in software",
                    ""});
+    if (!info.shared_interface.empty()) {
+        diagnosis.add({"isolation", Verdict::good,
+                       fmt::format("only UDP port {} is taken from interface '{}'", config.port, info.shared_interface),
+                       ""});
+    }
     return *std::move(device);
 }
 
@@ -212,9 +227,25 @@ bool wait_for_link(dataplane::dpdk::Device& device, Duration patience) {
     return true;
 }
 
+/// A card negotiates anew whenever it is started, which takes up to nine seconds.
+bool wait_for_card(dataplane::dpdk::Device& device, const DoctorOptions& options, Diagnosis& diagnosis) {
+    if (wait_for_link(device, Duration::s(1))) {
+        return true;
+    }
+    const Duration patience = std::max(options.wait, Duration::s(10));
+    const std::string time = protocol::format_duration(patience);
+    say("waiting up to {} for the card to negotiate its link\n", time);
+    if (wait_for_link(device, patience)) {
+        return true;
+    }
+    diagnosis.add(
+        {"link", Verdict::unreachable, "the card has no link after " + time + ": check the cable and the switch", ""});
+    return false;
+}
+
 void look_at_peers(const Config& config, const DoctorOptions& options, const DeviceSpec& spec, Diagnosis& diagnosis) {
     const std::unique_ptr<dataplane::dpdk::Device> device = open_device(config, spec, diagnosis);
-    if (device == nullptr) {
+    if (device == nullptr || (spec.on_pci() && !wait_for_card(*device, options, diagnosis))) {
         return;
     }
     if (!wait_for_link(*device, options.wait)) {
@@ -226,7 +257,7 @@ void look_at_peers(const Config& config, const DoctorOptions& options, const Dev
     }
     const dataplane::dpdk::WorkerThread known_to_dpdk;
     Config usable = config;
-    usable.mtu = std::min<std::uint32_t>(config.mtu, device->info().mtu);  // as an engine does on tap and af_xdp
+    usable.mtu = device->info().mtu;
     PeerProbe probe(usable, *device, options.wait, [&](const Finding& finding) { diagnosis.show(finding); });
     diagnosis.keep(probe.run());
 }
@@ -322,7 +353,6 @@ Result<void> run(const DoctorOptions& options) {
     if (!config) {
         return config.error();
     }
-    config->mtu = dataplane::dpdk::choose_mtu(config->device, config->mtu);
     const Result<DeviceSpec> spec = dataplane::dpdk::parse_device_spec(config->device);
     if (!spec) {
         return spec.error();

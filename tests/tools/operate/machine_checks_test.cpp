@@ -6,6 +6,7 @@
 #include <gtest/gtest.h>
 
 #include "../scratch_folder.hpp"
+#include "tools/operate/cloud_checks.hpp"
 
 namespace bowline::tools {
 
@@ -120,6 +121,26 @@ TEST(MachineChecks, TellsTheWaysApartInWhichALinkIsDown) {
     EXPECT_EQ(check_link(eth0).verdict, Verdict::good);
     EXPECT_EQ(check_interface_mtu(eth0, 1500).verdict, Verdict::good);
     EXPECT_EQ(check_interface_mtu(eth0, 9000).verdict, Verdict::stops);
+}
+
+TEST(MachineChecks, KnowsCloudsByTheirDevices) {
+    MadeUpMachine machine;
+    const std::string card = "sys/bus/pci/devices/0000:00:06.0/";
+    const auto advice_with = [&](const char* vendor, const char* product) {
+        machine.write(card + "vendor", vendor);
+        machine.write(card + "device", product);
+        const Findings findings = check_cloud(machine.root(), "");
+        return findings.empty() ? "" : findings.back().reason.substr(0, findings.back().reason.find(':'));
+    };
+    EXPECT_EQ(advice_with("0x15b3", "0x1016"), "");
+    EXPECT_EQ(advice_with("0x1ae0", "0x0042"), "Google Cloud (gVNIC)");
+    EXPECT_EQ(advice_with("0x1d0f", "0xec20"), "AWS (ENA)");
+    std::filesystem::create_symlink("vfio-pci", machine.root() + "/" + card + "driver");
+    EXPECT_EQ(check_cloud(machine.root(), "0000:00:06.0").back().check, "write combining");
+    machine.write("sys/bus/vmbus/devices/one/class_id", "{f8615163-df3e-46c5-913f-f2d2f965ed0e}");
+    EXPECT_EQ(advice_with("0x8086", "0x7110"), "Azure or Hyper-V (NetVSC alone)");
+    EXPECT_EQ(advice_with("0x15b3", "0x1016"), "Azure or Hyper-V (NetVSC with a virtual function)");
+    EXPECT_EQ(advice_with("0x1414", "0x00ba"), "Azure (MANA)");
 }
 
 }  // namespace bowline::tools
