@@ -163,7 +163,7 @@ Result<Session> start_session(const CommonOptions& options, Config config, CtlSo
 }
 
 Result<Session> start_session(const CommonOptions& options, const std::string& name, std::uint64_t size,
-                              std::uint64_t overhead) {
+                              std::uint64_t overhead, void (*adjust)(Config&)) {
     Result<Config> config = options.config();
     if (!config) {
         return config.error();
@@ -176,6 +176,9 @@ Result<Session> start_session(const CommonOptions& options, const std::string& n
             fmt::format("--size {}: must be at most {}, because message_max is {}; raise it with -o "
                         "message_max=SIZE, on both nodes",
                         size, config->message_max - overhead, config->message_max));
+    }
+    if (adjust != nullptr) {
+        adjust(*config);
     }
     Result<Session> session = start(options, *std::move(config));
     if (session) {

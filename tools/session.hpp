@@ -36,9 +36,10 @@ Result<Session> start_session(const CommonOptions& options, CtlSocket control = 
 Result<Session> start_session(const CommonOptions& options, Config config, CtlSocket control);
 
 /// Overload for a subcommand that sends peer `name` messages of up to `size` (its --size option) plus `overhead` bytes.
-/// Before starting anything, checks that the peer is configured and that message_max allows the size.
+/// Before starting anything, checks that the peer is configured and that message_max allows the size. `adjust` sets the
+/// subcommand's own defaults.
 Result<Session> start_session(const CommonOptions& options, const std::string& name, std::uint64_t size = 0,
-                              std::uint64_t overhead = 0);
+                              std::uint64_t overhead = 0, void (*adjust)(Config&) = nullptr);
 
 /// Error for a command interrupted by SIGINT or SIGTERM.
 Error interrupted_error(std::string_view what);
@@ -79,11 +80,12 @@ struct IgnoringHandler {
 
 /// Runs a `Measurement` (ping, flood) against `options.peer` on an engine of its own, and prints the result.
 template <typename Measurement, typename Options>
-Result<void> measure(const Options& options, void (*print)(const Measurement&, const Options&)) {
+Result<void> measure(const Options& options, void (*print)(const Measurement&, const Options&),
+                     void (*adjust)(Config&) = nullptr) {
     if (options.count == 0 && options.time.ns() == 0) {
         return usage_error("--time 0s: must be above 0, or nothing is measured");
     }
-    Result<Session> session = start_session(options.common, options.peer, options.size);
+    Result<Session> session = start_session(options.common, options.peer, options.size, 0, adjust);
     if (!session) {
         return session.error();
     }

@@ -21,6 +21,7 @@ e2e_seconds = {
   'market_data': 120,
   'memif_cat': 300,
   'memif_faults': 120,
+  'moody_card': 180,
   'narrow_path': 120,
   'observe': 180,
   'packages': 180,

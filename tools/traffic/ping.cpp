@@ -7,7 +7,9 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
+#include "dataplane/dpdk/rx_timestamps.hpp"
 #include "engine/cycle_clock.hpp"
+#include "engine/state.hpp"
 #include "protocol/settings_text.hpp"
 #include "tools/command.hpp"
 #include "tools/little_endian.hpp"
@@ -22,7 +24,7 @@ namespace {
 // A ping holds its number, its send time (with --rate: its scheduled time) and a pattern.
 constexpr std::size_t kHeader = 16;
 // Warm-up round trips, capped at half a second. They warm caches and branch predictors, and cycle through the device's
-// ring buffers several times.
+// ring buffers several times. A card's clock takes the whole half second to measure.
 constexpr std::uint64_t kWarmUp = 20'000;
 constexpr double kWarmUpMaxNs = 500e6;
 constexpr unsigned kPingsPerTurn = 64;
@@ -39,6 +41,14 @@ struct PingOptions {
     Duration wait = Duration::s(10);
 };
 
+/// Null unless the device's latest timestamp is that of the answer in hand: one queue, and one ping at a time.
+const dataplane::dpdk::RxTimestamps* timestamps_of(const Session& session, const PingOptions& options) {
+    const dataplane::dpdk::Device* const device = detail::Access::state(session.engine).device.get();
+    const bool usable =
+        device != nullptr && device->info().rx_timestamps && session.config.workers == 1 && options.rate == 0;
+    return usable ? &device->timestamps() : nullptr;
+}
+
 class Pinger {
 public:
     Pinger(Session& session, Peer peer, const PingOptions& options)
@@ -47,6 +57,7 @@ public:
           options_(options),
           watch_(peer),
           clock_(engine::CycleClock::calibrate()),
+          card_(timestamps_of(session, options)),
           ping_(options.size),
           patience_ticks_(clock_.to_ticks(static_cast<double>(options.wait.ns()))) {
         for (std::size_t i = kHeader; i < ping_.size(); ++i) {
@@ -59,11 +70,12 @@ public:
             return up;
         }
         const double warm_up_ns = std::min(kWarmUpMaxNs, static_cast<double>(options_.time.ns()));
-        if (Result<void> warm = closed_loop(kWarmUp, warm_up_ns); !warm) {
+        if (Result<void> warm = closed_loop(card_ != nullptr ? ~std::uint64_t{0} : kWarmUp, warm_up_ns); !warm) {
             return warm;
         }
         warm_up_ = histogram_.count();
         histogram_ = Histogram();
+        to_card_ = Histogram();
         before_ = peer_.status();
         if (options_.rate > 0) {
             return open_loop();
@@ -87,15 +99,29 @@ public:
         const std::uint64_t now = clock_.ticks_after_reading();
         const std::uint64_t sent = load_u64(bytes.data() + 8);
         histogram_.record(clock_.to_ns(engine::CycleClock::elapsed(sent, now)));
+        if (card_ != nullptr) [[unlikely]] {
+            record_arrival(sent);
+        }
         last_answer_ = now;
         ++answered_;
     }
 
     [[nodiscard]] const Histogram& histogram() const { return histogram_; }
+    [[nodiscard]] const Histogram& to_card() const { return to_card_; }
+    /// Null if no answer was timed by the card.
+    [[nodiscard]] const dataplane::dpdk::RxTimestamps* card() const { return to_card_.count() != 0 ? card_ : nullptr; }
     [[nodiscard]] std::uint64_t warm_up() const { return warm_up_; }
     [[nodiscard]] std::uint64_t retransmits() const { return peer_.status().retransmits - before_.retransmits; }
 
 private:
+    void record_arrival(std::uint64_t sent) {
+        const std::optional<std::int64_t> since = card_->ns_since_arrival();
+        const auto rtt = static_cast<std::int64_t>(clock_.to_ns(engine::CycleClock::elapsed(sent, clock_.ticks())));
+        if (since && *since < rtt) {
+            to_card_.record(static_cast<std::uint64_t>(rtt - *since));
+        }
+    }
+
     // Replies arrive in order, so every byte of the next one is predictable.
     [[nodiscard]] bool is_expected(std::span<const std::byte> bytes) const {
         return bytes.size() == ping_.size() && load_u64(bytes.data()) == answered_ && answered_ < next_ &&
@@ -207,7 +233,9 @@ private:
     const PingOptions& options_;
     PeerWatch watch_;
     engine::CycleClock clock_;
+    const dataplane::dpdk::RxTimestamps* card_;
     Histogram histogram_;
+    Histogram to_card_;  // until the answer reached the card
     std::vector<std::byte> ping_;
     std::uint64_t patience_ticks_;
     std::uint64_t next_ = 0;      // number of the next ping
@@ -226,6 +254,8 @@ private:
 
 void print(const Pinger& pinger, const PingOptions& options) {
     const Histogram& rtt = pinger.histogram();
+    const dataplane::dpdk::RxTimestamps* const card = pinger.card();
+    const std::optional<double> drift = card != nullptr ? card->drift_ppm() : std::nullopt;
     if (options.common.json) {
         nlohmann::ordered_json json = {{"count", rtt.count()}, {"size", options.size}};
         json["rtt_ns"] = percentiles(rtt);
@@ -233,14 +263,28 @@ void print(const Pinger& pinger, const PingOptions& options) {
         json["warm_up"] = pinger.warm_up();
         json["rate"] = options.rate;
         json["retransmits"] = pinger.retransmits();
+        json["timestamps"] = card != nullptr ? "card" : "software";
+        if (card != nullptr) {
+            json["card"] = {{"count", pinger.to_card().count()},
+                            {"rtt_ns", percentiles(pinger.to_card())},
+                            {"clock_hz", card->card_hz()},
+                            {"drift_ppm", drift ? nlohmann::ordered_json(*drift) : nlohmann::ordered_json()}};
+        }
         fmt::print("{}\n", json.dump());
         return;
     }
-    fmt::print("{} round trips of {} bytes with '{}'{}; {} before them warmed up and are not counted\n", rtt.count(),
-               options.size, options.peer,
-               options.rate > 0 ? fmt::format(" at {}/s, timed from the intended send", human_count(options.rate)) : "",
-               pinger.warm_up());
+    fmt::print(
+        "{} round trips of {} bytes with '{}'{}; {} before them warmed up and are not counted; timed in software\n",
+        rtt.count(), options.size, options.peer,
+        options.rate > 0 ? fmt::format(" at {}/s, timed from the intended send", human_count(options.rate)) : "",
+        pinger.warm_up());
     fmt::print("{}\n", percentiles_text(rtt));
+    if (card != nullptr) {
+        fmt::print(
+            "{} of them until the card's timestamp; against this host's, its clock {}\n{}\n", pinger.to_card().count(),
+            drift ? fmt::format("drifts by {:+.1f} ppm", *drift) : fmt::format("runs at {:.0f} Hz", card->card_hz()),
+            percentiles_text(pinger.to_card()));
+    }
 }
 
 Result<void> run(const PingOptions& options) {
@@ -248,7 +292,11 @@ Result<void> run(const PingOptions& options) {
         return usage_error(fmt::format("--size {}: must be at least {}, to hold a sequence number and a timestamp",
                                        options.size, kHeader));
     }
-    return measure<Pinger>(options, print);
+    return measure<Pinger>(options, print, [](Config& config) {
+        if (config.rx_timestamps == Config::RxTimestamps::auto_) {
+            config.rx_timestamps = Config::RxTimestamps::on;
+        }
+    });
 }
 
 void bind(Command& command, PingOptions& options) {
