@@ -9,7 +9,7 @@ declare -A deps=(
     [demo]="iproute2 nftables ethtool"
     [test]="clang-14 libclang-rt-14-dev iputils-ping tshark dpdk-dev curl debhelper man-db systemd
             valgrind libgtest-dev libgmock-dev librapidcheck-dev libbenchmark-dev etcd-server openssl libfaketime
-            cmake libasio-dev mypy python3-pip python3-setuptools python3-wheel"
+            cmake libasio-dev mypy python3-pip python3-setuptools python3-wheel qemu-system-x86"
     [bench]="libacl1-dev libenet-dev libfabric-dev libiceoryx-posh-dev libucx-dev libzmq3-dev"
     [lint]="clang-format-14 clang-tidy-14 libclang-14-dev llvm-14-dev shellcheck"
 )

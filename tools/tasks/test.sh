@@ -1,11 +1,12 @@
 #!/usr/bin/env bash
-# `./run test`: five stages, each a meson run in the appropriate build, and one summary.
+# `./run test`: six stages, each a meson run in the appropriate build, and one summary.
 #
 #   unit     all tests that need no device, with AddressSanitizer, UBSan and all assertions
 #   tsan     threading tests, with ThreadSanitizer
 #   mutants  breaks each protocol rule in turn, which simulation must detect; explores all event orders
 #   dpdk     tests that start DPDK, in the release build
 #   e2e      whole processes (tests/e2e), in the release build
+#   cards    guests with emulated network cards (tests/cards), with the release build
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 source tools/tasks/build.sh
@@ -20,15 +21,15 @@ report_options=()
 while (($# > 0)); do
     case $1 in
         --require-all) export BOWLINE_REQUIRE_ALL=1 ;;
-        unit | tsan | mutants | dpdk | e2e) stages+=("$1") ;;
+        unit | tsan | mutants | dpdk | e2e | cards) stages+=("$1") ;;
         *)
-            printf './run test: unknown argument "%s" (known: --require-all unit tsan mutants dpdk e2e)\n' "$1" >&2
+            printf './run test: unknown argument "%s" (known: --require-all unit tsan mutants dpdk e2e cards)\n' "$1" >&2
             exit 2
             ;;
     esac
     shift
 done
-((${#stages[@]} > 0)) || stages=(unit tsan mutants dpdk e2e)
+((${#stages[@]} > 0)) || stages=(unit tsan mutants dpdk e2e cards)
 [[ ${BOWLINE_REQUIRE_ALL:-} != 1 ]] || report_options+=(--require-all)
 
 trap hugepages_restore EXIT
@@ -81,7 +82,7 @@ for stage in "${stages[@]}"; do
             configure_sanitized build-asan address,undefined
             export ASAN_OPTIONS=detect_leaks=1:detect_stack_use_after_return=1:strict_string_checks=1:abort_on_error=1
             export UBSAN_OPTIONS=halt_on_error=1:print_stacktrace=1
-            run_stage unit build-asan --no-suite dpdk --no-suite e2e --no-suite mutants
+            run_stage unit build-asan --no-suite dpdk --no-suite e2e --no-suite mutants --no-suite cards
             ;;
         tsan)
             configure_sanitized build-tsan thread
@@ -102,6 +103,10 @@ for stage in "${stages[@]}"; do
             borrow_hugepages
             configure_release
             run_stage e2e build --suite e2e --num-processes 1
+            ;;
+        cards)
+            configure_release
+            run_stage cards build --suite cards --num-processes 1
             ;;
     esac
 done

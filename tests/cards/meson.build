@@ -1,0 +1,12 @@
+# One guest with emulated cards for each script in cases/; run.py explains them.
+card_cases = [
+  'basics',
+  'frames',
+  'hypervisors',
+  'outages',
+  'without_iommu',
+  'workers',
+]
+foreach name : card_cases
+  test('cards-' + name, files('run.py'), args: [name, '--bowline', bowline], suite: 'cards', is_parallel: false, timeout: 1500)
+endforeach

@@ -1,0 +1,130 @@
+#!/usr/bin/env python3
+"""Runs one script of cases/ in a guest with emulated network cards. Needs neither root nor KVM.
+
+A case names its cards in a comment, `# cards: e1000e virtio`. The guest gets two of each, joined by a cable and bound to
+vfio-pci, and runs the script once for each pair, with the functions of lib.sh. With `# iommu: no` they are bound to
+uio_pci_generic instead. The variable QEMU names another emulator."""
+
+import argparse
+import json
+import os
+import pathlib
+import re
+import shlex
+import shutil
+import socket
+import subprocess
+import sys
+import tempfile
+
+import guest_image
+
+QEMU = shlex.split(os.environ.get("QEMU", "qemu-system-x86_64"))
+MODELS = {
+    "e1000": "e1000",
+    "e1000e": "e1000e",
+    "igb": "igb",  # from QEMU 8.0 on
+    "vmxnet3": "vmxnet3",
+    "virtio": "virtio-net-pci,disable-legacy=on,iommu_platform=on",
+    "virtio-1400": "virtio-net-pci,disable-legacy=on,iommu_platform=on,host_mtu=1400",
+    "virtio-legacy": "virtio-net-pci,disable-legacy=off,disable-modern=on",
+    "virtio-without-iommu": "virtio-net-pci,disable-legacy=on",
+}
+SECONDS_MAX = 1100
+
+
+class Monitor:
+    """Does what the guest asks for on its console: its hands on cables and slots."""
+
+    def __init__(self, connection, devices):
+        self.file = connection.makefile("rw")
+        self.devices = devices
+        self.call("qmp_capabilities", {})
+
+    def call(self, command, arguments):
+        print(json.dumps({"execute": command, "arguments": arguments}), file=self.file, flush=True)
+        for answer in map(json.loads, self.file):
+            if "return" in answer or "error" in answer:
+                return answer.get("return", answer.get("error"))
+        return "QEMU has ended"
+
+    def serve(self, request, address):
+        name, device = self.devices[address]
+        line = {"pull": f"set_link {name} off", "connect": f"set_link {name} on", "remove": f"device_del {name}",
+                "insert": f"device_add {device}"}[request]
+        return " ".join(str(self.call("human-monitor-command", {"command-line": line})).split()) or "done"
+
+
+def hardware(cards):
+    """Returns QEMU's options, and by PCI address each card's name and description. Each has a hot-plug slot."""
+    options, devices = [], {}
+    for pair, card in enumerate(cards):
+        for n in (2 * pair + 1, 2 * pair + 2):
+            device = f"{MODELS[card]},id=card{n},bus=slot{n},netdev=cable{n},mac=52:54:00:00:00:{n:02x},romfile="
+            devices[f"0000:{n:02x}:00.0"] = (f"card{n}", device)
+            options += ["-device", f"pcie-root-port,id=slot{n},chassis={n},addr={n:#x}",
+                        "-netdev", f"hubport,id=cable{n},hubid={pair}", "-device", device]
+    return options, devices
+
+
+def run_guest(work, bowline, case, cards, iommu):
+    """Shows the console, and returns the cards on which the case has passed."""
+    options, devices = hardware(cards)
+    addresses = list(devices)
+    driver = "vfio-pci" if iommu else "uio_pci_generic"
+    table = "".join(f"{card} {a} {b} {driver}\n" for card, a, b in zip(cards, addresses[::2], addresses[1::2]))
+    ours, theirs = socket.socketpair()
+    command = [
+        "timeout", "--foreground", str(SECONDS_MAX), *QEMU, "-machine", "q35", "-accel", "tcg,thread=multi",
+        "-cpu", "Nehalem", "-smp", "2", "-m", "2048", "-nodefaults", "-no-user-config", "-no-reboot",
+        "-display", "none", "-serial", "stdio",
+        "-chardev", f"socket,id=monitor,fd={theirs.fileno()}", "-mon", "monitor,mode=control",
+        "-kernel", guest_image.CACHE / "vmlinuz", "-initrd", guest_image.make_initramfs(work, bowline, case, table),
+        # no_timer_check and tsc=reliable: on a busy host the kernel would take its timers for broken.
+        "-append", "console=ttyS0 quiet panic=-1 mitigations=off cryptomgr.notests no_timer_check tsc=reliable "
+                   "init_on_alloc=0 intel_iommu=on hugepages=512",
+        *(["-device", "intel-iommu,intremap=on"] if iommu else []), *options]
+    passed = []
+    with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, errors="replace",
+                          pass_fds=[theirs.fileno()]) as qemu:
+        try:
+            theirs.close()
+            monitor = Monitor(ours, devices)
+            for line in qemu.stdout:
+                print(line, end="", flush=True)
+                if request := re.search(r"@host (\w+) (\S+);", line):
+                    print(monitor.serve(*request.groups()), file=qemu.stdin, flush=True)
+                passed += re.findall(r"@passed (\S+);", line)
+        finally:
+            qemu.terminate()
+    return passed
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("case", help="a name in cases/, or the path of a script")
+    parser.add_argument("--bowline", default=guest_image.HERE.parents[1] / "build/tools/bowline", type=pathlib.Path)
+    parser.add_argument("--card", action="append", choices=MODELS, help="instead of those that the case names")
+    options = parser.parse_args()
+    case = pathlib.Path(options.case) if options.case.endswith(".sh") else guest_image.HERE / f"cases/{options.case}.sh"
+    for file in (case, options.bowline):
+        if not file.is_file():
+            parser.error(f"there is no file {file}")
+    if not shutil.which(QEMU[0]) or not shutil.which("apt-get"):
+        print("left out: needs Debian, and its package qemu-system-x86")
+        return 77
+    settings = dict(re.findall(r"^# (cards|iommu): (.*)$", case.read_text(), re.MULTILINE))
+    cards = options.card or settings["cards"].split()
+    if not options.card and "igb" in cards and '"igb"' not in guest_image.output(*QEMU, "-device", "help"):
+        print("This QEMU has no igb.")
+        cards.remove("igb")
+    guest_image.fill_cache()
+    with tempfile.TemporaryDirectory(prefix="bowline-cards.") as work:
+        passed = run_guest(pathlib.Path(work), options.bowline, case, cards, settings.get("iommu") != "no")
+    if failed := [card for card in cards if card not in passed]:
+        print(f"FAILED: on {', '.join(failed)}")
+    return 1 if failed else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())
