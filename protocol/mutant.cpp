@@ -43,6 +43,7 @@ const char* name_of(Mutant mutant) {
         "r9_any_ack_is_progress",
         "r10_no_window_bound",
         "greeted_in_one_family",
+        "own_wait_is_congestion",
         "members_obey_source",
         "members_oldest_wins",
         "members_move_in_use",

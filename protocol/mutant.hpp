@@ -55,6 +55,8 @@ enum class Mutant : std::uint8_t {
     r10_no_window_bound,  ///< both sender and receiver ignore the receive window
     // Addresses
     greeted_in_one_family,  ///< a node with two addresses takes handshakes only at the first
+    // Receive timestamps
+    own_wait_is_congestion,  ///< the time that an ack lay in our own device counts as delay of the path
     // Membership (docs/MEMBERSHIP.md)
     members_obey_source,  ///< a peer that answers is moved or removed on the source's word
     members_oldest_wins,  ///< the entry of a dead incarnation hides that of its successor

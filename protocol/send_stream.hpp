@@ -24,7 +24,7 @@ struct AckInfo {
     std::uint32_t cum_ack = 0;
     std::uint32_t window_pkts = 0;
     std::optional<std::uint32_t> echo;
-    Duration delay;  ///< ack delay that the peer reports for the echoed packet, if any
+    Duration delay;  ///< ack delay that the peer reports for the echoed packet, plus any wait in our own device
     wire::SackView sack;
 };
 

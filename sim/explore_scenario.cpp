@@ -112,6 +112,7 @@ private:
         set(node, "turn", between(random_, Duration::ns(200), Duration::us(5)));
         if (chance(random_, 50)) {
             set(node, "tx_hold", between(random_, Duration::us(1), Duration::us(300)));
+            set(node, "card_clock", "1");
         }
         set(node, "tx_ring", chance(random_, 70) ? 256 : between(random_, 4, 64));
         set(node, "rx_ring", chance(random_, 70) ? 256 : between(random_, 8, 64));

@@ -238,7 +238,7 @@ void Node::set_exhausted(bool exhausted) {
 
 void Node::on_frame(std::span<const std::byte> frame) {
     if (alive()) {
-        port_.receive(frame);
+        port_.receive(frame, clock_.now());
         wake();
     }
 }

@@ -17,6 +17,7 @@ struct SimPacket {
     std::uint32_t refs = 0;       ///< 0: free
     std::uint32_t begin = 0;      ///< offset of the frame in the buffer
     std::uint32_t length = 0;
+    std::int64_t arrived_ns = 0;
 };
 
 inline SimPacket& sim_packet(Packet* packet) { return *reinterpret_cast<SimPacket*>(packet); }

@@ -53,6 +53,11 @@ dataplane::RxFrame SimPort::rx_frame(Packet* packet) {
             .udp_checksum = dataplane::RxChecksum::unknown};
 }
 
+std::uint32_t SimPort::waited_ns(Packet* packet) {
+    const std::int64_t waited = now_.ns() - pool_.checked(packet).arrived_ns;
+    return waited < Duration::s(1).ns() ? static_cast<std::uint32_t>(waited) : 0;  // as on a card
+}
+
 void SimPort::seal(Packet* packet, std::uint32_t header_bytes, std::uint32_t payload_bytes) {
     SimPacket& sealed = pool_.checked(packet);
     BOWLINE_CHECK(sealed.refs == 1);
@@ -76,7 +81,7 @@ void SimPort::release_oldest() {
     pool_.free(owned.packet);
 }
 
-void SimPort::receive(std::span<const std::byte> frame) {
+void SimPort::receive(std::span<const std::byte> frame, Time now) {
     Packet* const packet = rx_stored_ - rx_taken_ < rx_.size() ? pool_.alloc() : nullptr;
     if (packet == nullptr || frame.size() > PacketPool::kBufferBytes) {
         ++rx_dropped_;
@@ -87,6 +92,7 @@ void SimPort::receive(std::span<const std::byte> frame) {
     }
     SimPacket& received = sim_packet(packet);
     std::memcpy(received.buffer, frame.data(), frame.size());
+    received.arrived_ns = now.ns();
     received.begin = 0;
     received.length = static_cast<std::uint32_t>(frame.size());
     rx_[rx_stored_++ % rx_.size()] = packet;

@@ -17,6 +17,7 @@ struct SimPortConfig {
     std::uint32_t rx_ring = 1024;  ///< frames queued for the worker; any more are dropped
     std::uint32_t tx_ring = 256;   ///< maximum packets owned by the device
     Duration tx_hold{};            ///< how long the device owns a packet; 0: copied immediately
+    bool rx_timestamps = false;
 };
 
 /// A simulated node's device. Satisfies dataplane::Port, so the production worker runs on it. Never hands out a packet
@@ -46,13 +47,15 @@ public:
         seal(packet, header_bytes, payload_bytes);
     }
     [[nodiscard]] bool checksum_offload() const { return false; }
+    [[nodiscard]] bool has_timestamps() const { return config_.rx_timestamps; }
+    std::uint32_t waited_ns(Packet* packet);
 
     // — the simulation's side —
 
     /// Advances time and releases the packets whose hold time has expired.
     void advance(Time now);
     /// Called when a frame arrives from the network.
-    void receive(std::span<const std::byte> frame);
+    void receive(std::span<const std::byte> frame, Time now = Time());
     /// On process exit: drops all packets that the device holds, in both directions.
     void clear();
     [[nodiscard]] bool has_received() const { return rx_taken_ != rx_stored_; }

@@ -7,27 +7,29 @@
 namespace bowline::dataplane {
 
 template <Port P>
-void Worker<P>::on_ack(protocol::Time now, Peer& peer, const protocol::wire::Segment& segment) {
+void Worker<P>::on_ack(protocol::Time now, Peer& peer, const protocol::wire::Segment& segment,
+                       protocol::Duration waited) {
     const protocol::wire::Header& header = segment.header;
     const protocol::AckInfo ack{
         .conn_id = header.ack_conn_id,
         .cum_ack = header.cum_ack,
         .window_pkts = header.window,
         .echo = header.has(protocol::wire::kFlagEcho) ? std::optional(header.echo) : std::nullopt,
-        .delay = protocol::Duration::ns(protocol::wire::decode_ack_delay(header.ack_delay)),
+        .delay = protocol::Duration::ns(protocol::wire::decode_ack_delay(header.ack_delay)) + waited,
         .sack = segment.sack,
     };
     apply_ack(now, peer, ack);
 }
 
 template <Port P>
-void Worker<P>::apply_ack(protocol::Time now, Peer& peer, const protocol::wire::PlainAck& ack) {
+void Worker<P>::apply_ack(protocol::Time now, Peer& peer, const protocol::wire::PlainAck& ack,
+                          protocol::Duration waited) {
     apply_ack(now, peer,
               {.conn_id = ack.conn_id(),
                .cum_ack = ack.cum_ack(),
                .window_pkts = ack.window(),
                .echo = ack.echo(),
-               .delay = protocol::Duration::ns(ack.delay_ns()),
+               .delay = protocol::Duration::ns(ack.delay_ns()) + waited,
                .sack = {}});
 }
 

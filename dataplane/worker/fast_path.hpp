@@ -124,6 +124,9 @@ bool Worker<P>::receive_plain(protocol::Time now, Packet* packet) {
     enlist(peer);
     deferred_ack_ = plain.ack();
     ack_deferred_of_ = deferred_ack_.is_present() ? &peer : nullptr;
+    if (const protocol::Duration waited = device_wait(port_, packet); waited.ns() != 0 && deferred_ack_.is_present()) {
+        apply_ack(now, *std::exchange(ack_deferred_of_, nullptr), deferred_ack_, waited);
+    }
     if (!is_data) [[unlikely]] {
         ++counters_.rx_ack_only;
         port_.free(packet);

@@ -128,7 +128,7 @@ void Worker<P>::on_segment(protocol::Time now, Packet* packet, const RxFrame& fr
         note_heard_out_of_view(peer);
     }
     if (header.has(wire::kFlagAck)) {
-        on_ack(now, peer, segment);
+        on_ack(now, peer, segment, device_wait(port_, packet));
     }
     if (header.has(wire::kFlagDrained)) {
         peer.receive.on_drained(header.seqno);

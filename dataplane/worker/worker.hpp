@@ -21,6 +21,7 @@
 #include "dataplane/spread.hpp"
 #include "dataplane/spsc_ring.hpp"
 #include "dataplane/worker/config.hpp"
+#include "dataplane/worker/device_wait.hpp"
 #include "dataplane/worker/packet_budget.hpp"
 #include "dataplane/worker/tag_table.hpp"
 #include "dataplane/worker/tx_batch.hpp"
@@ -291,8 +292,9 @@ private:
     void send_discarded_ack(protocol::Time now, Peer& peer, const protocol::wire::Header& discarded);
 #endif
     [[gnu::flatten, gnu::noinline]] void apply_ack(protocol::Time now, Peer& peer, const protocol::AckInfo& ack);
-    [[gnu::noinline]] void apply_ack(protocol::Time now, Peer& peer, const protocol::wire::PlainAck& ack);
-    void on_ack(protocol::Time now, Peer& peer, const protocol::wire::Segment& segment);
+    [[gnu::noinline]] void apply_ack(protocol::Time now, Peer& peer, const protocol::wire::PlainAck& ack,
+                                     protocol::Duration waited = {});
+    void on_ack(protocol::Time now, Peer& peer, const protocol::wire::Segment& segment, protocol::Duration waited);
     void serve_acks(protocol::Time now, Peer& peer);
     [[gnu::flatten, gnu::noinline]] bool send_ack(protocol::Time now, Peer& peer);
     [[gnu::noinline]] void answer_probe(protocol::Time now, Peer& peer);

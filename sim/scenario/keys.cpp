@@ -139,6 +139,8 @@ constexpr std::array kKeys = {
             }),
     sim_key("tx_hold", Kind::duration, 0, kSecond,
             [](NodeSettings& settings, std::int64_t value) { settings.config.port.tx_hold = Duration::ns(value); }),
+    sim_key("card_clock", Kind::number, 0, 1,
+            [](NodeSettings& settings, std::int64_t value) { settings.config.port.rx_timestamps = value != 0; }),
     sim_key("pool_packets", Kind::number, 1, 16'777'216, set_own<&NodeSettings::pool_packets>),
     sim_key("data_packets", Kind::number, 1, 16'777'216, set_own<&NodeSettings::data_packets>),
     sim_key("received_packets", Kind::number, 4, 16'777'216, set_own<&NodeSettings::received_packets>),
