@@ -21,7 +21,6 @@ CardTraits CardTraits::of(const rte_eth_dev_info& dev) {
     } else if (driver == "net_vmxnet3") {
         traits.rx_rings = 2;
     } else if (driver == "net_virtio") {
-        traits.port_io = true;
         traits.partial_checksums = true;
     } else if (driver == "net_ena") {
         traits.needs_timers = true;

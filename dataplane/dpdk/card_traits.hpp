@@ -17,7 +17,6 @@ struct CardTraits {
     std::uint32_t rx_rings = 1;        ///< that each receive queue fills with packets
     bool blocks_other_queues = false;  ///< a full receive queue stalls the others, unless it is told to drop
     bool needs_timers = false;         ///< its watchdog runs on rte_timer
-    bool port_io = false;              ///< under uio it may use I/O ports
     bool partial_checksums = false;    ///< packets from the same host arrive with their checksum unfinished
     std::string refusal;               ///< why it must not be started; empty: it may
 

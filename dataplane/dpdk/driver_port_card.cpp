@@ -12,7 +12,6 @@
 #include "dataplane/dpdk/dpdk_log.hpp"
 #include "dataplane/dpdk/driver_port.hpp"
 #include "dataplane/dpdk/pci_device.hpp"
-#include "dataplane/dpdk/port_io.hpp"
 
 namespace bowline::dataplane::dpdk {
 namespace {
@@ -37,9 +36,6 @@ std::string kernel_interface_of(std::uint16_t port_id, const rte_eth_dev_info& d
 Result<void> DriverPort::prepare_card(const rte_eth_dev_info& dev) {
     traits_ = CardTraits::of(dev);
     const PciDevice pci = PciDevice::read(rte_dev_name(dev.device));
-    if (traits_.port_io && pci.on_uio()) {
-        require_port_io();
-    }
     if (!traits_.refusal.empty()) {
         return failed(traits_.refusal, Error::Kind::configuration);
     }

@@ -11,6 +11,7 @@
 #include <rte_ethdev.h>
 
 #include "dataplane/dpdk/dpdk_log.hpp"
+#include "dataplane/dpdk/port_io.hpp"
 
 namespace bowline::dataplane::dpdk {
 namespace {
@@ -37,6 +38,7 @@ std::vector<std::uint16_t> unowned_ports() {
     std::vector<std::uint16_t> ports;
     for (std::uint16_t port = 0; port < RTE_MAX_ETHPORTS; ++port) {
         if (rte_eth_find_next_owned_by(port, RTE_ETH_DEV_NO_OWNER) == port) {
+            note_port_io(port);
             ports.push_back(port);
         }
     }

@@ -16,6 +16,7 @@
 #include <unistd.h>
 
 #include "dataplane/dpdk/dpdk_log.hpp"
+#include "dataplane/dpdk/port_io.hpp"
 #include "protocol/wire/ethernet.hpp"
 #include "protocol/wire/header.hpp"
 
@@ -179,6 +180,7 @@ Result<std::unique_ptr<PacketCapture>> PacketCapture::start(Device& device, cons
     if (Result<void> ready = set_up_tap(device); !ready) {
         return ready.error();
     }
+    allow_port_io();  // the file begins with what the driver says about its port
     capture->file_ = rte_pcapng_fdopen(fd, nullptr, nullptr, "bowline", nullptr);
     if (capture->file_ == nullptr) {
         return unwritable(std::strerror(errno));

@@ -3,6 +3,9 @@
 #include <atomic>
 
 #include <rte_eal.h>
+#include <rte_ethdev.h>
+
+#include "dataplane/dpdk/pci_device.hpp"
 
 namespace bowline::dataplane::dpdk {
 namespace {
@@ -11,9 +14,14 @@ std::atomic<bool> port_io_required{false};
 
 }  // namespace
 
-void require_port_io() {
-    port_io_required = true;
-    allow_port_io();
+void note_port_io(std::uint16_t port_id) {
+    constexpr std::uint32_t kVirtioVendor = 0x1AF4;
+    char name[RTE_ETH_NAME_MAX_LEN] = {};
+    rte_eth_dev_get_name_by_port(port_id, name);
+    if (const PciDevice pci = PciDevice::read(name); pci.vendor == kVirtioVendor && pci.on_uio()) {
+        port_io_required = true;
+        allow_port_io();
+    }
 }
 
 void allow_port_io() {

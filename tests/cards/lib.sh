@@ -63,7 +63,12 @@ start_echo() {
     : >b.log
     bowline echo --config b.toml -o log_level=info "$@" >>b.log 2>&1 &
     echo_pid=$!
-    await grep -q 'b on pci:' b.log
+    await echo_has_started_or_died
+    kill -0 "$echo_pid"
+}
+
+echo_has_started_or_died() {
+    grep -q 'b on pci:' b.log || ! kill -0 "$echo_pid"
 }
 
 stop_echo() {
