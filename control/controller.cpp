@@ -77,6 +77,7 @@ Controller::Controller(const protocol::Settings& settings, const LocalNode& loca
         neighbours_.set(peers_.size(), {.ip = spec.ip, .static_mac = spec.static_mac});
         reserve_peer(spec.name);
         peers_.back().ip = spec.ip;
+        peers_.back().static_mac = spec.static_mac;
         peers_.back().configured = true;
         peers_.back().in_view = peers_.back().worker_has_in_view = is_static();
         if (is_static()) view_.peers.push_back(static_cast<PeerIndex>(peers_.size() - 1));
@@ -432,6 +433,7 @@ wire::Endpoints Controller::endpoints_to(wire::IpAddress ip, wire::MacAddress ma
 
 dataplane::Association Controller::association_of(PeerIndex index, const protocol::Agreement& agreement) const {
     dataplane::Association association = make_association(agreement, local_.max_packet);
+    if (is_on_host(index)) association.packet_bytes_max = peers_[index].host_link->max_packet;
     // A peer that answers rejoins a static view. Admitting it now saves the first message an extra exchange.
     association.admit = is_static() || peers_[index].in_view;
     return association;

@@ -41,6 +41,12 @@ struct LocalNode {
     std::uint16_t max_packet = 0;  ///< largest UDP payload we accept, bytes
 };
 
+/// Shared memory with the process that has this address.
+struct HostLink {
+    protocol::wire::IpAddress ip;
+    std::uint16_t max_packet = 0;  ///< replaces both ends' own, which are for the network
+};
+
 /// The control thread's decisions: notices in, commands out. Maintains an association with every configured peer that
 /// answers, by coordinating Handshake, Neighbours and Liveness.
 ///
@@ -105,6 +111,18 @@ public:
     /// Number of peers ever configured, each of which has an index.
     [[nodiscard]] std::size_t peer_count() const { return peers_.size(); }
 
+    // — peers on this machine; between notices —
+
+    /// Changes whenever address_of() may have.
+    [[nodiscard]] std::uint64_t peers_version() const { return peers_version_; }
+    /// Nullopt unless the peer is configured.
+    [[nodiscard]] std::optional<protocol::wire::IpAddress> address_of(dataplane::PeerIndex peer) const;
+    /// Sends the peer's packets to its wire::host_mac(). Returns the addresses that its own are to appear with.
+    protocol::wire::Endpoints on_host_link(protocol::Time now, dataplane::PeerIndex index, const HostLink& link);
+    /// After the notices of the link's last packets. Needs takes_notice().
+    void on_host_link_lost(protocol::Time now, dataplane::PeerIndex index);
+    [[nodiscard]] bool is_on_host(dataplane::PeerIndex peer) const;
+
     // — views, and an operator's word; between notices —
 
     /// Sets the view to this node and `peers`, in order, and starts a handshake with each new member. Existing
@@ -156,6 +174,8 @@ private:
         protocol::Time busy_at{};                    ///< when data_packets last changed
         protocol::Time changed_at{};
         protocol::wire::IpAddress ip;
+        std::optional<protocol::wire::MacAddress> static_mac{};
+        std::optional<HostLink> host_link{};
         /// Source MAC of the HELLO being answered, where the reply goes; zero if none.
         protocol::wire::MacAddress greeted_from{};
         bool configured = false;    ///< false: no handshake is started or answered
@@ -209,6 +229,7 @@ private:
     void remove_peer(protocol::Time now, dataplane::PeerIndex index);
     void say_configuration(dataplane::PeerIndex index);
     void index_addresses();
+    void choose_way(dataplane::PeerIndex index);
     void look_for_way(dataplane::PeerIndex index);
 
     // — views —
@@ -264,7 +285,8 @@ private:
     Liveness liveness_;
     std::vector<Peer> peers_;
     std::vector<dataplane::PeerIndex> by_ip_;  ///< configured peers, sorted by address
-    DeadlineQueue due_;                        ///< peers that need service()
+    std::uint64_t peers_version_ = 0;
+    DeadlineQueue due_;  ///< peers that need service()
 
     std::vector<dataplane::Command> command_storage_;
     protocol::RingQueue<dataplane::Command> commands_;

@@ -31,6 +31,7 @@ void Controller::reserve_peer(const protocol::wire::NodeName& name) {
 }
 
 void Controller::index_addresses() {
+    ++peers_version_;
     by_ip_.clear();
     for (std::size_t i = 0; i < peers_.size(); ++i) {
         if (peers_[i].configured) by_ip_.push_back(static_cast<PeerIndex>(i));
@@ -75,15 +76,16 @@ void Controller::put_peer(Time now, const PeerChange& change) {
     BOWLINE_CHECK(index < peers_.size() && peers_[index].handshake.peer_name() == change.spec->name);
     Peer& peer = peers_[index];
     peer.ip = change.spec->ip;
-    neighbours_.set(index, {.ip = peer.ip, .static_mac = change.spec->static_mac});
+    peer.static_mac = change.spec->static_mac;
+    const bool was_configured = std::exchange(peer.configured, true);
+    choose_way(index);
     look_for_way(index);
-    peer.endpoints_due = true;
-    if (peer.configured) {
+    if (was_configured) {
         // The handshake shows whether the same process is at the new address. Either way, nothing is lost or
         // duplicated.
         peer.handshake.greet(now);
     } else {
-        peer.configured = peer.adopt_due = true;
+        peer.adopt_due = true;
         peer.changed_at = now;
         if (discovers_) {
             peer.handshake.greet(now);

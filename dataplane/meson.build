@@ -16,3 +16,4 @@ dataplane_lib = static_library('bowline-dataplane',
 dataplane_dep = declare_dependency(link_with: dataplane_lib, dependencies: protocol)
 
 subdir('dpdk')
+subdir('host')

@@ -8,6 +8,7 @@
 #include <span>
 #include <vector>
 
+#include "dataplane/host/host_port.hpp"
 #include "dataplane/worker/worker.hpp"
 #include "protocol/inspector.hpp"
 #include "protocol/random.hpp"
@@ -18,7 +19,8 @@
 
 namespace bowline::sim {
 
-using SimWorker = dataplane::Worker<SimPort>;
+using NodePort = dataplane::host::HostPort<SimPort>;
+using SimWorker = dataplane::Worker<NodePort>;
 
 /// Messages for an application to send.
 struct SendJob {

@@ -70,6 +70,7 @@ public:
             disturb_process(node);
             disturb_peers(node);
         }
+        share_a_machine();
         mend();
         return std::move(scenario_);
     }
@@ -335,6 +336,24 @@ private:
         }
         if (chance(random_, 50)) {
             arm(node, peer);
+        }
+    }
+
+    /// In a fifth of the seeds most nodes are on one machine, where some write rubbish or fill a ring.
+    void share_a_machine() {
+        Random random(scenario_.seed ^ 0x486F7374);  // "Host"
+        const std::uint64_t percent = chance(random, 20) ? 85 : 0;
+        for (NodeId node = 0; node < scenario_.nodes.size(); ++node) {
+            if (!chance(random, percent)) {
+                continue;
+            }
+            set(node, "host", "on");
+            if (chance(random, 30)) {
+                act(moment(), Kind::scribble, node, other_than(node));
+            }
+            if (chance(random, 30)) {
+                act(moment(), Kind::send, node, other_than(node)).count = 200;
+            }
         }
     }
 

@@ -15,6 +15,7 @@ sim_lib = static_library('bowline-sim',
     'explore.cpp',
     'explore_scenario.cpp',
     'faults.cpp',
+    'host_end.cpp',
     'isolated.cpp',
     'network.cpp',
     'node.cpp',
@@ -34,9 +35,9 @@ sim_lib = static_library('bowline-sim',
     'simulation.cpp',
     'trace.cpp',
   ),
-  dependencies: [protocol, dataplane_dep, control_dep, fmt, tbb, threads],
+  dependencies: [protocol, dataplane_dep, host_dep, control_dep, fmt, tbb, threads],
   cpp_args: sim_args + isa_args + asan_args,
   implicit_include_directories: false)
 sim_dep = declare_dependency(
   link_with: sim_lib,
-  dependencies: [protocol, dataplane_dep, control_dep, fmt, tbb, threads])
+  dependencies: [protocol, dataplane_dep, host_dep, control_dep, fmt, tbb, threads])

@@ -62,7 +62,7 @@ std::uint16_t packet_bytes_of(const NodeConfig& config) {
 
 }  // namespace
 
-Node::Process::Process(const Node& node, std::uint64_t incarnation_of_it, SimPort& port,
+Node::Process::Process(const Node& node, std::uint64_t incarnation_of_it, NodePort& port,
                        std::span<const control::PeerSpec> peers, Time now)
     : incarnation(incarnation_of_it),
       activity(peers.size()),
@@ -110,7 +110,7 @@ Node::Node(const NodeConfig& config, NodeId id, const std::vector<std::string>& 
       port_(config.port, pool, network, id),
       application_(config.application, id, names.size(), oracle, protocol::Random(random_.next())),
       peers_(specs_of(id, names, network)) {
-    pool.reset(config.pool_packets);
+    pool.reset(config.pool_packets + (config.host ? dataplane::host::extra_packets(HostEnd::kBacklogPackets) : 0));
     network_.attach(id, *this);
     oracle.set_resends(id, config.settings.on_uncertain == protocol::OnUncertain::resend);
 }
@@ -134,6 +134,10 @@ void Node::start() {
     process_ = std::make_unique<Process>(*this, incarnation, port_, peers_, now);
     if (config_.discovers) {
         start_discovery();
+    }
+    if (config_.host) {
+        host_ = std::make_unique<HostEnd>(peers_.size(), config_.packet_bytes_max, [this] { wake(); });
+        port_.join(host_->board(), std::nullopt, HostEnd::kBacklogPackets);
     }
     process_->controller.start(now);
     if (config_.settings.views == protocol::ViewSource::external) {
@@ -179,6 +183,8 @@ void Node::crash() {
         process_->notices.pop();
     }
     process_.reset();
+    port_.leave();
+    host_.reset();
     port_.clear();
     BOWLINE_CHECK(pool_.in_use() == 0);
 }
@@ -236,6 +242,12 @@ void Node::set_exhausted(bool exhausted) {
     wake();
 }
 
+void Node::scribble(NodeId peer) {
+    if (host_ != nullptr) {
+        host_->scribble(peer_of(peer), random_);
+    }
+}
+
 void Node::on_frame(std::span<const std::byte> frame) {
     if (alive()) {
         port_.receive(frame, clock_.now());
@@ -268,7 +280,7 @@ void Node::on_wake(Time at) {
 void Node::turn() {
     ++turns_;
     const Time now = local(clock_.now());
-    const std::uint64_t sent_before = port_.transmitted();
+    const std::uint64_t sent_before = transmitted();
     const bool received = port_.has_received();
     next_turn_ = clock_.now() + config_.turn;
     port_.advance(clock_.now());
@@ -292,10 +304,11 @@ void Node::turn() {
     if (stop_ == Stop::done && end_when_stopped_) {
         return crash();  // nothing is left to lose
     }
-    more = more || port_.has_received() || !process_->commands.empty() || !process_->notices.empty() ||
-           stop_ == Stop::saying || stop_ == Stop::reporting || !orders_.empty() || orders_under_way_ ||
+    more = (host_ != nullptr && !host_->end_turn()) || more || port_.has_received() || !process_->commands.empty() ||
+           !process_->notices.empty() || stop_ == Stop::saying || stop_ == Stop::reporting || !orders_.empty() ||
+           orders_under_way_ ||
            (process_->worker.readable() && !application_.stalled());  // events raised by a deadline
-    plan_next(more, received || port_.transmitted() != sent_before);
+    plan_next(more, received || transmitted() != sent_before);
 }
 
 /// Issues due orders and messages. Each order waits until the earlier ones have taken effect.
@@ -355,6 +368,9 @@ void Node::run_control(Time local_now) {
         controller.on_notice(local_now, *notice);
         process_->notices.pop();
     }
+    if (host_ != nullptr) {
+        host_->tend(local_now, controller, process_->notices.empty());
+    }
     if (process_->membership != nullptr && stop_ == Stop::none && process_->membership->next_deadline() <= local_now) {
         controller.change_peers(local_now, process_->membership->decide(local_now));
     }
@@ -407,13 +423,13 @@ void Node::log_decision(const dataplane::Command& command) const {
 void Node::run_application(Time local_now) {
     // One packet per message: run the worker between offers, like a loop that sends one message at a time.
     for (int rounds = 0; rounds < 64; ++rounds) {
-        const std::uint64_t before = port_.transmitted();
+        const std::uint64_t before = transmitted();
         application_.offer(process_->worker, local_now, process_->incarnation);
         if (application_.packs() || application_.has_nothing_to_send()) {
             return;
         }
         process_->worker.send(local_now);
-        if (port_.transmitted() == before) {
+        if (transmitted() == before) {
             return;
         }
     }
@@ -440,6 +456,9 @@ void Node::plan_next(bool more, bool moved) {
     if (stop_ == Stop::draining) {
         next = protocol::earlier(next, local(stop_deadline_));
     }
+    if (port_.has_backlog()) {
+        next = protocol::earlier(next, local(clock_.now()) + Duration::ms(1));
+    }
     next = more ? clock_.now() : global(next);
     if (next > next_turn_) {
         idle_turns_ = 0;
@@ -464,7 +483,7 @@ const char* Node::busy_with() const {
     if (!application_.idle()) {
         return "unsent or held application messages";
     }
-    if (port_.has_received() || !process_->commands.empty() || !process_->notices.empty()) {
+    if (has_received() || !process_->commands.empty() || !process_->notices.empty()) {
         return "unprocessed input";
     }
     if (!process_->worker.drained()) {
@@ -492,7 +511,7 @@ bool Node::greets(NodeId node) const {
 
 const char* Node::owes() const {
     if (!paused_) {
-        if (!orders_.empty() || orders_under_way_ || port_.has_received() || !process_->commands.empty() ||
+        if (!orders_.empty() || orders_under_way_ || has_received() || !process_->commands.empty() ||
             !process_->notices.empty()) {
             return "unprocessed input";
         }

@@ -15,6 +15,7 @@
 #include "protocol/settings.hpp"
 #include "sim/application.hpp"
 #include "sim/clock.hpp"
+#include "sim/host_end.hpp"
 #include "sim/network.hpp"
 #include "sim/oracle.hpp"
 #include "sim/sim_port.hpp"
@@ -35,6 +36,7 @@ struct NodeConfig {
     Duration turn = Duration::ns(500);  ///< loop period, from one turn's start to the next
     Duration clock_offset;              ///< node clock minus simulation clock
     Duration grain = Duration::ns(1);   ///< turns start at multiples of this
+    bool host = false;                  ///< shares memory with the other nodes that have this
     bool discovers = false;             ///< starts without peers and learns them from set_members()
     bool ipv6 = false;                  ///< with the peers that have it too; it keeps IPv4 if others need that
 };
@@ -95,6 +97,9 @@ public:
 
     // — the simulation's side —
 
+    /// nullptr unless the node is running, with `host`.
+    [[nodiscard]] HostEnd* host() const { return host_.get(); }
+    void scribble(NodeId peer);
     void on_frame(std::span<const std::byte> frame) override;
     /// Handles this node's wake event scheduled for `at`.
     void on_wake(Time at);
@@ -129,7 +134,7 @@ public:
 private:
     friend struct bowline::Inspector;
     struct Process {
-        Process(const Node& node, std::uint64_t incarnation_of_it, SimPort& port,
+        Process(const Node& node, std::uint64_t incarnation_of_it, NodePort& port,
                 std::span<const control::PeerSpec> peers, Time now);
 
         std::uint64_t incarnation;
@@ -152,6 +157,10 @@ private:
 
     void start_discovery();
     void turn();
+    [[nodiscard]] bool has_received() const { return port_.has_received() || (host_ != nullptr && host_->has_input()); }
+    [[nodiscard]] std::uint64_t transmitted() const {
+        return port_.transmitted() + (host_ != nullptr ? host_->board().counters.tx_packets.get() : 0);
+    }
     void order(Order order);
     void give_orders(Time local);
     void give(Time local, const Order& order);
@@ -173,7 +182,8 @@ private:
     Oracle& oracle_;
     PacketPool& pool_;
     protocol::Random random_;
-    SimPort port_;
+    std::unique_ptr<HostEnd> host_;  ///< with `host`, while alive()
+    NodePort port_;
     Application application_;
     std::vector<control::PeerSpec> peers_;
     std::unique_ptr<Process> process_;

@@ -46,7 +46,10 @@ Simulation::Simulation(std::uint64_t seed, std::span<const NodeConfig> nodes, Ar
         nodes_.push_back(std::make_unique<Node>(nodes[id], id, names_, clock_, network_, oracle_, *arena.pools[id],
                                                 protocol::Random(random.next())));
         nodes_.back()->set_observer([this](NodeId node) { observe(node); });
-        at(Time(), [this, id] { node(id).start(); });
+        at(Time(), [this, id] {
+            node(id).start();
+            link_hosts();
+        });
     }
 }
 
@@ -54,6 +57,18 @@ void Simulation::set_links(const Link& link) {
     for (NodeId from = 0; from < size(); ++from) {
         for (NodeId to = 0; to < size(); ++to) {
             network_.link(from, to) = link;
+        }
+    }
+}
+
+void Simulation::link_hosts() {
+    for (NodeId a = 0; a < size(); ++a) {
+        for (NodeId b = 0; b < a && node(a).host() != nullptr; ++b) {
+            if (node(b).host() == nullptr || network_.link(a, b).cut || network_.link(b, a).cut) {
+                node(a).host()->hang_up(node(a).peer_of(b));
+            } else {
+                node(a).host()->link(node(a).peer_of(b), *node(b).host(), node(b).peer_of(a));
+            }
         }
     }
 }

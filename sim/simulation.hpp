@@ -45,6 +45,8 @@ public:
     [[nodiscard]] const std::string& name(NodeId id) const { return names_[id]; }
     /// Sets the link of every ordered pair.
     void set_links(const Link& link);
+    /// Links the running nodes with `host`, except where the network is cut. Call after a start, a cut or a healing.
+    void link_hosts();
     /// Receives every frame and control thread log message as a line of text. Set it before the first event.
     using Trace = std::function<void(const std::string&)>;
     void set_trace(const Trace& trace);

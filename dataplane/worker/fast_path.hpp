@@ -73,27 +73,16 @@ void Worker<P>::serve_dirty(protocol::Time now) {
 /// Sends a quiet peer's open packet, if it has one, past the queue. False, with nothing changed, if it cannot leave.
 template <Port P>
 bool Worker<P>::send_open(protocol::Time now, Peer& peer, bool flush) {
-    constexpr std::size_t kCopiedMost = 240;  // bytes; a larger packet costs more to copy than the driver's wait
     if (!peer.open.has_frames()) {
         return peer.open.packet == nullptr;
     }
     if (!peer.send.may_send_at_once() || !tx_.has_room()) [[unlikely]] {
         return false;
     }
-    Packet* const packet = peer.open.packet;
     const auto bytes = static_cast<std::size_t>(peer.open.at - peer.open.begin);
-    // The window keeps a copy. Dropping one of two references would cost the driver an atomic operation in
-    // mid-transmit, which stalls until all earlier writes reach the other core.
-    Packet* kept = bytes <= kCopiedMost ? port_.alloc() : nullptr;
-    if (kept != nullptr) [[likely]] {
-        copy_blocks(port_.payload(kept), peer.open.begin, bytes);
-    }
     const protocol::wire::Header header = make_header(now, peer, protocol::wire::Type::data);
-    finish_plain(peer, packet, header, true, bytes);
-    if (kept == nullptr) {
-        port_.ref(kept = packet);
-    }
-    flush ? tx_.send_now(packet) : tx_.push(packet);
+    Packet* const kept =
+        send_in_place(peer, header, bytes) ? peer.open.packet : send_to_device(peer, header, bytes, flush);
 
     note_sent(now, peer, header);
     peer.send.on_sent_at_once(now, kept, peer.next_message, static_cast<std::uint16_t>(bytes));
@@ -104,6 +93,24 @@ bool Worker<P>::send_open(protocol::Time now, Peer& peer, bool flush) {
     return true;
 }
 
+/// Returns the packet that the window keeps. A short one is a copy: dropping one of two references would cost the
+/// driver an atomic operation in mid-transmit, which stalls until all earlier writes reach the other core.
+template <Port P>
+[[gnu::always_inline]] inline Packet* Worker<P>::send_to_device(Peer& peer, const protocol::wire::Header& header,
+                                                                std::size_t bytes, bool flush) {
+    constexpr std::size_t kCopiedMost = 240;  // bytes; a larger packet costs more to copy than the driver's wait
+    Packet* const packet = peer.open.packet;
+    finish_plain(peer, packet, header, true, bytes);
+    Packet* kept = bytes <= kCopiedMost ? port_.alloc() : nullptr;
+    if (kept != nullptr) [[likely]] {
+        copy_blocks(port_.payload(kept), peer.open.begin, bytes);
+    } else {
+        port_.ref(kept = packet);
+    }
+    flush ? tx_.send_now(packet) : tx_.push(packet);
+    return kept;
+}
+
 /// Takes a plain ACK, or the next packet of an open connection. False, with nothing changed, for anything else.
 template <Port P>
 bool Worker<P>::receive_plain(protocol::Time now, Packet* packet) {
@@ -111,8 +118,8 @@ bool Worker<P>::receive_plain(protocol::Time now, Packet* packet) {
     const RxFrame frame = port_.rx_frame(packet);
     const protocol::wire::PlainPacket plain = matcher_.match({frame.data, frame.length});
     if (!plain || !tags_.is_in_use(plain.slot(), plain.tag()) ||
-        (config_.verify_checksums && !plain.checksums_hold(frame.ip_checksum != RxChecksum::good,
-                                                           frame.udp_checksum != RxChecksum::good))) [[unlikely]] {
+        (needs_checksums(frame) && !plain.checksums_hold(frame.ip_checksum != RxChecksum::good,
+                                                         frame.udp_checksum != RxChecksum::good))) [[unlikely]] {
         return false;
     }
     Peer& peer = prefetched(peer_of_slot(plain.slot()));

@@ -57,10 +57,11 @@ template <Port P>
 void Worker<P>::receive_packet(protocol::Time now, Packet* packet) {
     namespace wire = protocol::wire;
     const RxFrame frame = port_.rx_frame(packet);
+    const bool is_checked = needs_checksums(frame);
     const wire::Verify verify{
-        .ip_checksum = config_.verify_checksums && frame.ip_checksum != RxChecksum::good,
-        .udp_checksum = config_.verify_checksums && frame.udp_checksum != RxChecksum::good,
-        .demand_udp_checksum = config_.verify_checksums,
+        .ip_checksum = is_checked && frame.ip_checksum != RxChecksum::good,
+        .udp_checksum = is_checked && frame.udp_checksum != RxChecksum::good,
+        .demand_udp_checksum = is_checked,
         .takes_ipv6 = config_.ip6.has_value(),
     };
     const wire::ParsedFrame parsed = wire::parse_frame({frame.data, frame.length}, verify);

@@ -3,6 +3,7 @@
 // Part of Worker: writing a packet's headers and queueing it for the device.
 #include <cstring>
 
+#include "dataplane/copy_message.hpp"
 #include "dataplane/worker/worker.hpp"
 #include "protocol/wire/bytes.hpp"
 #include "protocol/wire_clock.hpp"
@@ -82,6 +83,27 @@ void Worker<P>::finish_plain(Peer& peer, Packet* packet, protocol::wire::Header 
     header.flags |= boundary ? wire::kFlagBoundary : std::uint8_t{0};
     wire::encode(header, bowline);
     finish_packet(peer, packet, bowline, wire::kHeaderBytes + bytes);
+}
+
+/// Writes a short open packet straight into the ring of a peer on this machine, if the port has such rings.
+template <Port P>
+[[gnu::always_inline]] inline bool Worker<P>::send_in_place(Peer& peer, protocol::wire::Header header,
+                                                            std::size_t bytes) {
+    namespace wire = protocol::wire;
+    if constexpr (requires { P::kInPlaceBytes; }) {
+        const auto write = [&](std::byte* to) {
+            copy_message(to + wire::kHeaderBytes, peer.open.begin, bytes);
+            header.flags |= wire::kFlagBoundary;
+            wire::encode(header, to);
+        };
+        const auto length = static_cast<std::uint32_t>(wire::kHeaderBytes + bytes);
+        if (peer.headers.stays_on_host() && length <= P::kInPlaceBytes && tx_.empty() &&
+            port_.send_in_place(peer.index, length, write)) {
+            ++counters_.tx_packets;
+            return true;
+        }
+    }
+    return false;
 }
 
 /// send_data() and on_sent_new() for the queued packets that may be sent now, whose headers differ only in their
@@ -203,7 +225,7 @@ void Worker<P>::finish_packet(Peer& peer, Packet* packet, std::byte* bowline, st
     const auto before = static_cast<std::uint32_t>(peer.headers.size() + header_bytes);
     const auto after = static_cast<std::uint32_t>(bowline_bytes - header_bytes);
     peer.headers.write(bowline, bowline_bytes);
-    if (!config_.write_checksums) {
+    if (!config_.write_checksums || peer.headers.stays_on_host()) {
         port_.seal(packet, before, after);
     } else if (port_.checksum_offload()) {
         peer.headers.fill_pseudo_header_sum(bowline, bowline_bytes);

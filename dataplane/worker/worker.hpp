@@ -31,6 +31,7 @@
 #include "protocol/time.hpp"
 #include "protocol/wire/control_body.hpp"
 #include "protocol/wire/header.hpp"
+#include "protocol/wire/host_mac.hpp"
 #include "protocol/wire/plain_packet.hpp"
 
 namespace bowline::dataplane {
@@ -195,6 +196,11 @@ private:
     [[nodiscard]] bool has_room_unchecked(protocol::Time now, Peer& peer, std::size_t size);
     [[gnu::flatten, gnu::noinline]] void serve_dirty(protocol::Time now);
     bool send_open(protocol::Time now, Peer& peer, bool flush);
+    Packet* send_to_device(Peer& peer, const protocol::wire::Header& header, std::size_t bytes, bool flush);
+    bool send_in_place(Peer& peer, protocol::wire::Header header, std::size_t bytes);
+    [[nodiscard]] bool needs_checksums(const RxFrame& frame) const {
+        return config_.verify_checksums && !protocol::wire::is_host_mac(frame.data + 6);
+    }
     bool receive_plain(protocol::Time now, Packet* packet);
     bool admit_next(protocol::Time now, Peer& peer, Packet* packet, protocol::wire::PlainPacket plain);
     void settle_ack() {

@@ -1,16 +1,17 @@
 #include "protocol/wire/header_template.hpp"
 
+#include "protocol/wire/host_mac.hpp"
 #include "protocol/wire/ipv6.hpp"
 
 namespace bowline::protocol::wire {
 
-HeaderTemplate::HeaderTemplate(const Endpoints& endpoints) {
+HeaderTemplate::HeaderTemplate(const Endpoints& endpoints) : stays_on_host_(is_host_mac(endpoints.dst_mac)) {
     const bool tagged = endpoints.vlan != kNoVlan;
     BOWLINE_CHECK(!tagged || endpoints.vlan <= kVlanIdMax);
     BOWLINE_CHECK(endpoints.dscp < 64);
     const bool ipv6 = endpoints.dst_ip.is_v6();
     BOWLINE_CHECK(endpoints.src_ip.is_v6() == ipv6);
-    size_ = static_cast<std::uint32_t>(kEthernetBytes + (tagged ? kVlanBytes : 0) + ip_udp_bytes(ipv6));
+    size_ = static_cast<std::uint16_t>(kEthernetBytes + (tagged ? kVlanBytes : 0) + ip_udp_bytes(ipv6));
 
     std::byte* const ip = encode_ethernet(endpoints.dst_mac, endpoints.src_mac, endpoints.vlan,
                                           ipv6 ? kEtherTypeIpv6 : kEtherTypeIpv4, &bytes_[kWriteBytes - size_]);

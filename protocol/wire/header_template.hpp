@@ -42,6 +42,8 @@ public:
 
     /// Total header size: 42 bytes with IPv4, 62 with IPv6, and 4 more with a VLAN tag.
     [[nodiscard]] std::size_t size() const { return size_; }
+    /// The packets go to a host_mac().
+    [[nodiscard]] bool stays_on_host() const { return stays_on_host_; }
     [[nodiscard]] bool is_v6() const { return size_ > kTailBytes; }
 
     /// Writes the headers directly before the UDP payload (the Bowline header), which is `udp_payload_bytes` long (at
@@ -103,7 +105,8 @@ private:
 
     std::array<std::byte, kWriteBytes> bytes_{};  ///< the headers, right-aligned; IP total length and checksums are 0
     std::uint16_t ip_checksum_ = 0;               ///< IPv4, for a total length of 0
-    std::uint32_t size_ = 0;
+    std::uint16_t size_ = 0;
+    bool stays_on_host_ = false;
     std::uint64_t pseudo_sum_ = 0;  ///< pseudo-header sum, excluding UDP length
 };
 

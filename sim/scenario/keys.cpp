@@ -127,6 +127,8 @@ constexpr std::array kKeys = {
             [](NodeSettings& settings, std::int64_t value) {
                 settings.config.packet_bytes_max = static_cast<std::uint16_t>(value);
             }),
+    Key{{.name = "host", .kind = Kind::choice, .choices = kOffOn},
+        [](NodeSettings& settings, std::int64_t value) { settings.config.host = value != 0; }},
     Key{{.name = "ipv6", .kind = Kind::choice, .choices = kOffOn},
         [](NodeSettings& settings, std::int64_t value) { settings.config.ipv6 = value != 0; }},
     sim_key("rx_ring", Kind::number, 1, 65536,

@@ -284,6 +284,7 @@ void Parser::action(Action& action) {
         case Kind::close:
         case Kind::forget:
         case Kind::rotate:
+        case Kind::scribble:
             action.node = node();
             action.peer = node("another node");
             if (!in_.failed() && action.node == action.peer) {

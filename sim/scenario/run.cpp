@@ -205,6 +205,7 @@ void Runner::schedule(const Statement& statement, const Action& action) {
     simulation_.at(at, [this, &action] {
         --pending_;
         perform(action);
+        simulation_.link_hosts();
     });
 }
 
@@ -305,6 +306,8 @@ void Runner::perform_on_node(const Action& action, Node& node) {
             return node.forget(action.peer);
         case Kind::rotate:
             return node.rotate(action.peer);
+        case Kind::scribble:
+            return node.scribble(action.peer);
         case Kind::pause:
         case Kind::resume:
             return node.set_paused(action.kind == Kind::pause);

@@ -82,6 +82,7 @@ std::string text_of(const Scenario& scenario, const Action& action) {
         case Kind::close:
         case Kind::forget:
         case Kind::rotate:
+        case Kind::scribble:
             return fmt::format("{} {} {}", name_of(action.kind), scenario.nodes[action.node],
                                scenario.nodes[action.peer]);
         case Kind::stop:

@@ -85,18 +85,19 @@ struct Action {
         drop,  ///< this and the next four: link, packet, nth, count, message
         dup,
         corrupt,
-        delay,    ///< also time_by
-        hold,     ///< also name
-        release,  ///< name, count: times
-        clear,    ///< link
-        cut,      ///< link
-        heal,     ///< link
-        link,     ///< change
-        view,     ///< node (kNoNode: every member), members
-        close,    ///< node, peer
-        forget,   ///< node, peer
-        rotate,   ///< node, peer
-        pause,    ///< this and all that follow: node
+        delay,     ///< also time_by
+        hold,      ///< also name
+        release,   ///< name, count: times
+        clear,     ///< link
+        cut,       ///< link
+        heal,      ///< link
+        link,      ///< change
+        view,      ///< node (kNoNode: every member), members
+        close,     ///< node, peer
+        forget,    ///< node, peer
+        rotate,    ///< node, peer
+        scribble,  ///< node, peer
+        pause,     ///< this and all that follow: node
         resume,
         stall,
         unstall,
@@ -125,10 +126,10 @@ struct Action {
     bool operator==(const Action&) const = default;
 };
 /// The action keywords in scenario files.
-inline constexpr std::array kActionWords = {"send",    "drop",   "dup",     "corrupt", "delay",   "hold",
-                                            "release", "clear",  "cut",     "heal",    "link",    "view",
-                                            "close",   "forget", "rotate",  "pause",   "resume",  "stall",
-                                            "unstall", "crash",  "restart", "stop",    "exhaust", "restore"};
+inline constexpr std::array kActionWords = {"send",    "drop",     "dup",     "corrupt", "delay", "hold",    "release",
+                                            "clear",   "cut",      "heal",    "link",    "view",  "close",   "forget",
+                                            "rotate",  "scribble", "pause",   "resume",  "stall", "unstall", "crash",
+                                            "restart", "stop",     "exhaust", "restore"};
 static_assert(kActionWords.size() == static_cast<std::size_t>(Action::Kind::restore) + 1);
 [[nodiscard]] inline const char* name_of(Action::Kind kind) { return kActionWords[static_cast<std::size_t>(kind)]; }
 

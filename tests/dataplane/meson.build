@@ -61,3 +61,4 @@ dataplane_allocation_tests = executable('dataplane-allocation-tests',
 test('dataplane-allocation', dataplane_allocation_tests, suite: 'unit', timeout: 300)
 
 subdir('dpdk')
+subdir('host')

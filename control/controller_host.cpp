@@ -1,0 +1,60 @@
+// Peers on this machine, which are reached through shared memory.
+
+#include <fmt/format.h>
+
+#include "control/controller.hpp"
+#include "protocol/mutant.hpp"
+#include "protocol/wire/host_mac.hpp"
+
+namespace bowline::control {
+
+using dataplane::PeerIndex;
+using protocol::Time;
+
+std::optional<protocol::wire::IpAddress> Controller::address_of(PeerIndex peer) const {
+    return peers_[peer].configured ? std::optional(peers_[peer].ip) : std::nullopt;
+}
+
+bool Controller::is_on_host(PeerIndex peer) const {
+    return peers_[peer].host_link && peers_[peer].host_link->ip == address_of(peer);
+}
+
+protocol::wire::Endpoints Controller::on_host_link(Time now, PeerIndex index, const HostLink& link) {
+    Peer& peer = peers_[index];
+    peer.host_link = link;
+    if (is_on_host(index)) {
+        choose_way(index);
+        // As after a move, the handshake shows whether this is the process that we knew.
+        if ((is_static() || peer.in_view) && !stopping_) peer.handshake.greet(now);
+        due_.hasten(index, now);
+    }
+    protocol::wire::Endpoints incoming = endpoints_to(link.ip, protocol::wire::host_mac(index));
+    std::swap(incoming.src_mac, incoming.dst_mac);
+    std::swap(incoming.src_ip, incoming.dst_ip);
+    return incoming;
+}
+
+void Controller::on_host_link_lost(Time now, PeerIndex index) {
+    Peer& peer = peers_[index];
+    const bool was_on_host = is_on_host(index);
+    peer.host_link.reset();
+    if (!was_on_host) return;
+    choose_way(index);
+    due_.hasten(index, now);
+    if (!peer.handshake.in_use() || stopping_ || mutated(protocol::Mutant::host_loss_waits)) return;
+    log(LogLevel::info, fmt::format("peer '{}' at {} has died or hung up", peer.name(), peer.ip.to_string()));
+    counters_.add(Counter::peers_silent);
+    // The process may live, and link again. So this counts as silence, which forgets nothing.
+    leave(now, index, dataplane::DownReason::silent);
+    if (mutated(protocol::Mutant::host_loss_forgets)) forget(now, index);
+}
+
+void Controller::choose_way(PeerIndex index) {
+    Peer& peer = peers_[index];
+    neighbours_.set(
+        index, {.ip = peer.ip, .static_mac = is_on_host(index) ? protocol::wire::host_mac(index) : peer.static_mac});
+    peer.endpoints_due = true;
+    if (is_on_host(index)) peer.greeted_from = {};
+}
+
+}  // namespace bowline::control

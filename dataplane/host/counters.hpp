@@ -1,0 +1,40 @@
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+
+namespace bowline::dataplane::host {
+
+/// Written by one thread, read by any.
+class Count {
+public:
+    void add(std::uint64_t more = 1) { value_.store(get() + more, std::memory_order_relaxed); }
+    [[nodiscard]] std::uint64_t get() const { return value_.load(std::memory_order_relaxed); }
+
+private:
+    std::atomic<std::uint64_t> value_{0};
+};
+
+/// One worker's traffic with the machine's other processes. docs/COUNTERS.md explains each.
+struct HostCounters {
+    Count rx_packets;
+    Count tx_packets;
+    Count tx_waited;
+    Count tx_dropped;
+    Count rx_forged;
+    Count links_broken;
+    Count wakes_sent;
+};
+
+struct NamedCount {
+    const char* name;
+    Count HostCounters::*value;
+};
+inline constexpr NamedCount kHostCounters[] = {
+    {"host_rx_packets", &HostCounters::rx_packets}, {"host_tx_packets", &HostCounters::tx_packets},
+    {"host_tx_waited", &HostCounters::tx_waited},   {"host_tx_dropped", &HostCounters::tx_dropped},
+    {"host_rx_forged", &HostCounters::rx_forged},   {"host_links_broken", &HostCounters::links_broken},
+    {"host_wakes_sent", &HostCounters::wakes_sent},
+};
+
+}  // namespace bowline::dataplane::host

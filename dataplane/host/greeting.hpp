@@ -1,0 +1,66 @@
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <initializer_list>
+#include <span>
+#include <string>
+#include <type_traits>
+#include <vector>
+
+#include "dataplane/host/descriptor.hpp"
+#include "protocol/wire/address.hpp"
+
+namespace bowline::dataplane::host {
+
+/// The socket of `bowline share` in a group's folder.
+inline constexpr const char* kShareSocket = "share";
+/// A member's, such as "10.0.0.1@7727".
+[[nodiscard]] std::string socket_name(const protocol::wire::IpAddress& address, std::uint16_t port);
+
+/// The one message each way that sets up a link (docs/PROTOCOL.md). Later versions may append fields.
+struct Greeting {
+    static constexpr std::uint32_t kMagic = 0x7473'6842;
+    static constexpr std::uint16_t kVersion = 1;
+    enum class Kind : std::uint16_t {
+        call = 1,           ///< with the caller's bells
+        accept = 2,         ///< with the callee's bells and the pair's memory
+        other_version = 3,  ///< a refusal, like the next two
+        not_a_peer = 4,
+        linked_already = 5,
+        knock = 6,  ///< `share` has started, and asks to be called
+    };
+
+    /// None for `share`.
+    [[nodiscard]] std::span<const protocol::wire::IpAddress> addresses() const {
+        return {address.data(), address_count};
+    }
+    /// The sender's sockets: at least one.
+    [[nodiscard]] std::vector<std::string> names() const;
+
+    std::uint32_t magic = kMagic;
+    std::uint16_t version = kVersion;
+    Kind kind = Kind::call;
+    std::uint32_t bell_class = 0;
+    std::uint32_t packet_bytes_max = 0;
+    std::uint16_t lane = 0;  ///< each worker of a member has its own link to `share`
+    std::uint16_t port = 0;
+    std::uint16_t address_count = 0;
+    protocol::wire::MacAddress mac;  ///< of the device behind `share`
+    std::array<protocol::wire::IpAddress, 2> address;
+};
+static_assert(sizeof(Greeting) == 60 && std::has_unique_object_representations_v<Greeting>);
+
+/// Never blocks. False, with errno, on failure.
+bool send_greeting(const Descriptor& socket, const Greeting& greeting, std::initializer_list<int> memories = {});
+
+struct ReceivedGreeting {
+    enum class Outcome : std::uint8_t { valid, not_yet, hung_up, malformed, other_version, no_descriptors };
+    Outcome outcome = Outcome::malformed;
+    Greeting greeting;
+    std::vector<Descriptor> memories;  ///< as many as the kind has
+};
+/// Never blocks. Safe on any input.
+[[nodiscard]] ReceivedGreeting receive_greeting(const Descriptor& socket);
+
+}  // namespace bowline::dataplane::host

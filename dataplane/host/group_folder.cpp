@@ -1,0 +1,215 @@
+#include "dataplane/host/group_folder.hpp"
+
+#include <algorithm>
+#include <cerrno>
+#include <chrono>
+#include <filesystem>
+#include <set>
+#include <thread>
+
+#include <fcntl.h>
+#include <sys/file.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/un.h>
+#include <unistd.h>
+
+#include "dataplane/host/greeting.hpp"
+#include "dataplane/host/group_name.hpp"
+
+namespace bowline::dataplane::host {
+namespace {
+
+namespace fs = std::filesystem;
+
+// Not $TMPDIR or $XDG_RUNTIME_DIR: a user's shells, cron jobs and services must agree.
+constexpr const char* kPrivateRoot = "/tmp";
+// Whoever holds the folder's lock for longer has been stopped, and is not waited for.
+constexpr std::chrono::milliseconds kLockPatience{250};
+
+std::string private_prefix() { return "bowline-host-" + std::to_string(::geteuid()) + "-"; }
+
+Descriptor open_folder(const std::string& path, int flags = 0) {
+    return Descriptor(::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC | flags));
+}
+
+/// A new socket on which bind() or connect() has succeeded. Empty, with errno, otherwise.
+Descriptor socket_at(const std::string& folder, const std::string& name, int (*call)(int, const sockaddr*, socklen_t)) {
+    sockaddr_un address{.sun_family = AF_UNIX, .sun_path = {}};
+    std::string path = folder + "/" + name;
+    Descriptor short_cut;
+    if (path.size() >= sizeof address.sun_path) {
+        if (short_cut = open_folder(folder); !short_cut) {
+            return {};
+        }
+        path = "/proc/self/fd/" + std::to_string(short_cut.get()) + "/" + name;
+    }
+    path.copy(address.sun_path, sizeof address.sun_path - 1);
+    Descriptor socket(::socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
+    const bool done = socket && call(socket.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0;
+    return done ? std::move(socket) : Descriptor();
+}
+
+/// 0 if there is no socket.
+ino_t socket_inode(const std::string& path) {
+    struct stat status {};
+    return ::lstat(path.c_str(), &status) == 0 && S_ISSOCK(status.st_mode) ? status.st_ino : 0;
+}
+
+std::vector<std::string> entries_of(const std::string& folder, std::error_code& error) {
+    std::vector<std::string> names;
+    for (fs::directory_iterator at(folder, error); !error && at != fs::directory_iterator(); at.increment(error)) {
+        names.push_back(at->path().filename());
+    }
+    return names;
+}
+
+/// The folder may be the user's, with other files in it.
+bool is_socket_name(const std::string& name) {
+    const std::size_t at = name.find('@');
+    return name == kShareSocket || (at != std::string::npos && protocol::wire::IpAddress::parse(name.substr(0, at)) &&
+                                    name.find_first_not_of("0123456789", at + 1) == std::string::npos);
+}
+
+}  // namespace
+
+pid_t pid_behind(const Descriptor& socket) {
+    ucred credentials{};
+    socklen_t bytes = sizeof credentials;
+    return ::getsockopt(socket.get(), SOL_SOCKET, SO_PEERCRED, &credentials, &bytes) == 0 ? credentials.pid : 0;
+}
+
+GroupFolder::GroupFolder(std::string_view group) {
+    std::error_code ignored;
+    path_ = is_group_path(group) ? fs::absolute(group, ignored) : fs::path(kCommonRoot) / group;
+    if (!is_group_path(group) && !fs::exists(path_, ignored)) {
+        path_ = fs::path(kPrivateRoot) / (private_prefix() + std::string(group));
+        is_private_ = true;
+    }
+}
+
+std::vector<std::string> GroupFolder::named_groups() {
+    std::set<std::string> groups;
+    for (const auto& [root, prefix] : {std::pair(kCommonRoot, std::string()), {kPrivateRoot, private_prefix()}}) {
+        std::error_code ignored;
+        for (const std::string& name : entries_of(root, ignored)) {
+            if (name.starts_with(prefix) && is_group(name.substr(prefix.size()))) {
+                groups.insert(name.substr(prefix.size()));
+            }
+        }
+    }
+    return {groups.begin(), groups.end()};
+}
+
+Error GroupFolder::failure(const std::string& what, int error) const {
+    const char* const remedy =
+        error == EACCES || error == EPERM ? "; to join, a user must be able to read and write that folder"
+        : error == ENOENT                 ? "; create its parent"
+        : error == ENOSPC || error == EROFS || error == ENOTDIR ? "; name another folder, as in host:/PATH"
+                                                                : "";
+    return {Error::Kind::system, "cannot " + what + " '" + path_ + "': " + explain_errno(error) + remedy};
+}
+
+/// The lock keeps two processes from both replacing a dead one's socket.
+Result<Descriptor> GroupFolder::create_and_lock() const {
+    const auto deadline = std::chrono::steady_clock::now() + kLockPatience;
+    for (;; std::this_thread::sleep_for(std::chrono::milliseconds(1))) {
+        const bool is_late = std::chrono::steady_clock::now() > deadline;
+        if (::mkdir(path_.c_str(), 0700) != 0 && errno != EEXIST) {
+            return failure("create the folder", errno);
+        }
+        Descriptor folder = open_folder(path_, is_private_ ? O_NOFOLLOW : 0);
+        if (!folder && (errno != ENOENT || is_late)) {
+            return failure("open the folder", errno);
+        }
+        struct stat status {};
+        const bool is_ready = ::flock(folder.get(), LOCK_EX | LOCK_NB) == 0;
+        // The last member may have removed it meanwhile.
+        if (::fstat(folder.get(), &status) != 0 || (!is_late && (!is_ready || status.st_nlink == 0))) {
+            continue;
+        }
+        if (is_private_ && status.st_uid != ::geteuid()) {
+            return Error{Error::Kind::system,
+                         "the folder '" + path_ + "' belongs to another user: remove it, or choose another group"};
+        }
+        return folder;
+    }
+}
+
+Result<GroupFolder::Listener> GroupFolder::listen(const std::string& name) const {
+    const Result<Descriptor> locked = create_and_lock();
+    if (!locked) {
+        return locked.error();
+    }
+    const std::string file = path_ + "/" + name;
+    if (const std::optional<Member> holder = holder_of(name)) {
+        const std::string who = holder->pid != 0 ? "process " + std::to_string(holder->pid) : "another process";
+        return Error{Error::Kind::system, name == kShareSocket
+                                              ? who + " already shares a device with '" + path_ + "': a group has one"
+                                              : who + " already has the address " + name.substr(0, name.find('@')) +
+                                                    " in '" + path_ + "': give each process its own"};
+    }
+    // A process that died before it could open its socket to other users refuses them with EACCES.
+    if ((errno == ECONNREFUSED || errno == EACCES) && socket_inode(file) != 0 && ::unlink(file.c_str()) != 0) {
+        return failure("replace the dead socket " + name + " in", errno);
+    }
+    Descriptor socket = socket_at(path_, name, ::bind);
+    if (!socket || ::listen(socket.get(), SOMAXCONN) != 0) {
+        return failure("create the socket " + name + " in", errno);
+    }
+    // The folder's rights decide, not the umask. A neighbour could have put a link in the socket's place by now.
+    if (::fchmodat(locked->get(), name.c_str(), 0666, AT_SYMLINK_NOFOLLOW) != 0 && !is_private_) {
+        return failure("set the rights of the socket " + name + " in", errno);
+    }
+    return Listener{name, std::move(socket), socket_inode(file)};
+}
+
+bool GroupFolder::has(const Listener& listener) const {
+    return socket_inode(path_ + "/" + listener.name) == listener.inode;
+}
+
+void GroupFolder::leave(const Listener& listener) const {
+    if (!has(listener)) {
+        return;
+    }
+    const Result<Descriptor> locked = create_and_lock();
+    ::unlink((path_ + "/" + listener.name).c_str());
+    for (const std::string& name : names().value_or(std::vector<std::string>())) {
+        if (connect(name) || errno != ECONNREFUSED || socket_inode(path_ + "/" + name) == 0) {
+            return;  // the last to leave tidies up
+        }
+        ::unlink((path_ + "/" + name).c_str());
+    }
+    if (is_private_) {
+        ::rmdir(path_.c_str());
+    }
+}
+
+Descriptor GroupFolder::connect(const std::string& name) const { return socket_at(path_, name, ::connect); }
+
+std::optional<std::vector<std::string>> GroupFolder::names() const {
+    std::error_code error;
+    std::vector<std::string> all = entries_of(path_, error);
+    std::erase_if(all, [](const std::string& name) { return !is_socket_name(name); });
+    errno = error.value();
+    return error ? std::nullopt : std::optional(all);
+}
+
+std::optional<GroupFolder::Member> GroupFolder::holder_of(const std::string& name) const {
+    const Descriptor socket = connect(name);
+    // EAGAIN: it has been stopped for so long that its queue of callers is full.
+    return socket || errno == EAGAIN ? std::optional(Member{name, pid_behind(socket)}) : std::nullopt;
+}
+
+std::vector<GroupFolder::Member> GroupFolder::members() const {
+    std::vector<Member> living;
+    for (const std::string& name : names().value_or(std::vector<std::string>())) {
+        if (const std::optional<Member> member = holder_of(name)) {
+            living.push_back(*member);
+        }
+    }
+    std::ranges::sort(living, {}, &Member::name);
+    return living;
+}
+
+}  // namespace bowline::dataplane::host

@@ -1,0 +1,159 @@
+#pragma once
+
+#include <algorithm>
+#include <array>
+#include <cstdint>
+#include <optional>
+#include <vector>
+
+#include "dataplane/control_messages.hpp"
+#include "dataplane/host/courier.hpp"
+#include "dataplane/port.hpp"
+#include "protocol/wire/host_mac.hpp"
+#include "protocol/wire/peek.hpp"
+
+namespace bowline::dataplane::host {
+
+/// A port that reaches peers on this machine through shared memory, and all others through the device P or through
+/// `bowline share`. A peer's link has the peer's number. A pass-through until join().
+///
+/// Thread: the worker's.
+template <Port P>
+class HostPort : public P {
+public:
+    using P::P;
+    ~HostPort() { leave(); }
+    HostPort(const HostPort&) = delete;
+    HostPort& operator=(const HostPort&) = delete;
+
+    static constexpr std::uint32_t kInPlaceBytes = kInlineBytes;
+
+    /// `uplink`: the id of the link to `bowline share`, if P is only a pool of packets.
+    void join(Switchboard& board, std::optional<std::uint32_t> uplink, std::uint32_t backlog_packets) {
+        courier_.emplace(*this, board, backlog_packets);
+        uplink_ = uplink;
+        spare_max_ = uplink ? kSparePackets : 0;
+        for_device_.reserve(uplink ? 0 : backlog_packets);
+    }
+    void leave() {
+        courier_.reset();
+        spare_max_ = 0;
+        P::free_bulk(spare_.data(), std::exchange(spare_count_, 0));
+        std::ranges::for_each(for_device_, [this](Packet* packet) { P::free(packet); });
+        for_device_.clear();
+    }
+    /// Packets wait for room, which nobody signals.
+    [[nodiscard]] bool has_backlog() const { return courier_ && (courier_->has_backlog() || !for_device_.empty()); }
+
+    std::uint16_t rx_burst(Packet** packets, std::uint16_t count) {
+        if (!courier_) {
+            return P::rx_burst(packets, count);
+        }
+        return uplink_ ? from_neighbours(packets, count) : from_both(packets, count);
+    }
+    std::uint16_t tx_burst(Packet** packets, std::uint16_t count) {
+        return courier_ ? route(packets, count) : P::tx_burst(packets, count);
+    }
+
+    /// Sends a peer on this machine a packet of up to kInPlaceBytes, which `write(bytes)` builds in the ring from the
+    /// Bowline header on. False if it has to go through tx_burst().
+    template <typename Write>
+    bool send_in_place(PeerIndex peer, std::uint32_t length, Write write) {
+        Link* const link = courier_ && courier_->board().tap() == nullptr ? courier_->board().find(peer) : nullptr;
+        return link != nullptr && courier_->send_in_place(*link, length, write);
+    }
+
+    /// Only a device stamps its packets.
+    std::uint32_t waited_ns(Packet* packet) {
+        return protocol::wire::is_host_mac(P::rx_frame(packet).data + 6) ? 0 : P::waited_ns(packet);
+    }
+
+    // No driver sees these packets, so they can be reused as they are.
+    Packet* alloc() { return spare_count_ != 0 ? spare_[--spare_count_] : P::alloc(); }
+    void free(Packet* packet) {
+        if (spare_count_ < spare_max_ && P::exclusive(packet)) {
+            spare_[spare_count_++] = packet;
+        } else {
+            P::free(packet);
+        }
+    }
+
+private:
+    /// A neighbour could try out another peer's tag at the speed of memory, so it may only name its own slots.
+    static bool speaks_for_itself(const Link& link, const std::byte* bytes, std::uint32_t length) {
+        namespace wire = protocol::wire;
+        const std::size_t before = link.headers.size();
+        if (peer_of_slot(wire::load_le16(bytes + wire::offset::kSlot)) == link.id || before == 0) [[likely]] {
+            return true;
+        }
+        return wire::peek_slot({bytes - before, before + length}) == wire::kNoSlot;
+    }
+
+    std::uint16_t from_neighbours(Packet** packets, std::uint16_t most) {
+        const std::uint16_t count =
+            courier_->receive(packets, most, [](const Link& link, const std::byte* bytes, std::uint32_t length) {
+                return speaks_for_itself(link, bytes, length);
+            });
+        if (const Switchboard::Tap tap = courier_->board().tap(); tap != nullptr) [[unlikely]] {
+            std::for_each_n(packets, count, [tap](Packet* packet) { tap(packet, false); });
+        }
+        return count;
+    }
+
+    [[gnu::noinline]] std::uint16_t from_both(Packet** packets, std::uint16_t most) {
+        flush_to_device();
+        const std::uint16_t count = from_neighbours(packets, static_cast<std::uint16_t>((most + 1) / 2));
+        return static_cast<std::uint16_t>(count +
+                                          P::rx_burst(packets + count, static_cast<std::uint16_t>(most - count)));
+    }
+
+    /// Takes every packet, since one that was refused would hold up those for other peers behind it.
+    [[gnu::noinline]] std::uint16_t route(Packet** packets, std::uint16_t count) {
+        Switchboard& board = courier_->board();
+        Link* written = nullptr;
+        for (Packet* const packet : std::span(packets, count)) {
+            const std::byte* const mac = P::rx_frame(packet).data;
+            const bool is_local = protocol::wire::is_host_mac(mac);
+            if (!is_local && for_device_.size() < for_device_.capacity()) {
+                for_device_.push_back(packet);
+                continue;
+            }
+            Link* const link =
+                board.find(is_local ? protocol::wire::peer_of_host_mac(mac) : uplink_.value_or(UINT32_MAX));
+            if (link == nullptr) [[unlikely]] {
+                board.counters.tx_dropped.add();
+                P::free(packet);
+                continue;
+            }
+            if (const Switchboard::Tap tap = board.tap(); tap != nullptr) [[unlikely]] {
+                tap(packet, true);
+            }
+            if (written != link && written != nullptr) {
+                board.notify(*written);
+            }
+            written = link;
+            courier_->send(*link, packet);
+        }
+        if (written != nullptr) {
+            board.notify(*written);
+        }
+        flush_to_device();
+        return count;
+    }
+
+    void flush_to_device() {
+        if (!for_device_.empty()) {
+            const auto count = static_cast<std::uint16_t>(std::min<std::size_t>(for_device_.size(), 256));
+            for_device_.erase(for_device_.begin(), for_device_.begin() + P::tx_burst(for_device_.data(), count));
+        }
+    }
+
+    std::uint32_t spare_count_ = 0;
+    std::uint32_t spare_max_ = 0;
+    std::optional<std::uint32_t> uplink_;
+    std::optional<Courier<HostPort>> courier_;
+    std::array<Packet*, kSparePackets> spare_{};
+    std::vector<Packet*> for_device_;  ///< what the device has not taken yet
+};
+
+}  // namespace bowline::dataplane::host

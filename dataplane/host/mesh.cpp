@@ -1,0 +1,405 @@
+#include "dataplane/host/mesh.hpp"
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+
+#include <poll.h>
+#include <sys/epoll.h>
+#include <sys/eventfd.h>
+#include <sys/socket.h>
+
+namespace bowline::dataplane::host {
+namespace {
+
+using Kind = Greeting::Kind;
+
+// Looking at the folder only mends what has gone wrong: a refused call, a removed socket.
+constexpr std::chrono::milliseconds kLookPauseMin{5};
+constexpr std::chrono::milliseconds kLookPauseMax{1000};
+constexpr std::size_t kSilentCallersMax = 32;
+constexpr std::size_t kReportsPerMinute = 32;
+
+bool has_hung_up(const Descriptor& socket) {
+    pollfd polled{.fd = socket.get(), .events = POLLRDHUP, .revents = 0};
+    return ::poll(&polled, 1, 0) > 0;
+}
+
+}  // namespace
+
+Result<SharedBells> SharedBells::make() {
+    Result<Descriptor> memory = make_shared_memory(sizeof(BellWord));
+    Result<Mapping> mapping = memory ? Mapping::map(*memory, sizeof(BellWord)) : memory.error();
+    if (!mapping) {
+        return mapping.error();
+    }
+    return SharedBells{*std::move(memory), *std::move(mapping)};
+}
+
+Connection::Connection(Descriptor connected, Mapping pair_memory, Mapping bell_memory, const Greeting& greeting)
+    : socket(std::move(connected)),
+      pair(std::move(pair_memory)),
+      bells(std::move(bell_memory)),
+      theirs(greeting),
+      link(pair.as<PairMemory>(), theirs.kind == Kind::call ? 0 : 1, bells.as<BellWord>(), theirs.bell_class,
+           socket.get()) {}
+
+// — other threads —
+
+Result<std::unique_ptr<Mesh>> Mesh::open(const GroupFolder& folder, Options options) {
+    std::unique_ptr<Mesh> mesh(new Mesh(folder, std::move(options)));
+    mesh->epoll_ = Descriptor(::epoll_create1(EPOLL_CLOEXEC));
+    mesh->nudge_ = Descriptor(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK));
+    if (!mesh->epoll_ || !mesh->nudge_ || !mesh->watch(mesh->nudge_, Source::nudge, 0, EPOLLIN | EPOLLET)) {
+        return Error{Error::Kind::system, explain_errno(errno)};
+    }
+    for (const std::string& name : mesh->options_.own.names()) {
+        Result<GroupFolder::Listener> listener = folder.listen(name);
+        if (!listener) {
+            return listener.error();
+        }
+        mesh->listeners_.push_back(*std::move(listener));
+    }
+    return mesh;
+}
+
+void Mesh::start() {
+    thread_ = std::thread([this] { run(); });
+}
+
+Mesh::~Mesh() {
+    if (thread_.joinable()) {
+        {
+            const std::lock_guard lock(mutex_);
+            ending_ = true;
+            look_soon({});
+        }
+        thread_.join();
+    }
+    for (const GroupFolder::Listener& listener : listeners_) {
+        folder_.leave(listener);
+    }
+}
+
+void Mesh::seat(std::uint32_t place, const Seat& seat) {
+    const std::lock_guard lock(mutex_);
+    if (const auto known = places_.find(place); known != places_.end()) {
+        if (known->second.seat == seat) {
+            return;
+        }
+        hang_up(place);
+        unseat(place);
+    }
+    if (!seat.name.empty()) {
+        places_[place].seat = seat;
+        by_name_.emplace(seat.name, place);
+        look_soon({});
+    }
+}
+
+void Mesh::start_over(protocol::wire::MacAddress mac) {
+    const std::lock_guard lock(mutex_);
+    options_.own.mac = mac;
+    for (const auto& [number, place] : places_) {
+        hang_up(number);
+    }
+}
+
+bool Mesh::await(std::uint32_t place, std::chrono::milliseconds patience) {
+    std::unique_lock lock(mutex_);
+    stepped_.wait_for(lock, patience, [&] { return has_looked_ && !places_.at(place).call; });
+    return places_.at(place).connection != nullptr;
+}
+
+Mesh::Changes Mesh::take_changes() {
+    const std::lock_guard lock(mutex_);
+    has_changes_ = false;
+    return std::exchange(changes_, {});
+}
+
+// — the mesh's thread —
+
+void Mesh::run() {
+    std::unique_lock lock(mutex_);
+    while (!ending_) {
+        if (look_at_ <= Clock::now()) {
+            look_around();
+        }
+        stepped_.notify_all();
+        const auto pause = std::chrono::ceil<std::chrono::milliseconds>(look_at_ - Clock::now());
+        std::array<epoll_event, 16> events{};
+        lock.unlock();
+        const int count =
+            ::epoll_wait(epoll_.get(), events.data(), events.size(), std::max(0, static_cast<int>(pause.count())));
+        lock.lock();
+        // An event may be stale by now, so each handler looks for itself.
+        for (const epoll_event& event : std::span(events.data(), static_cast<std::size_t>(std::max(count, 0)))) {
+            const auto source = static_cast<Source>(event.data.u64 >> 32U);
+            const auto number = static_cast<std::uint32_t>(event.data.u64);
+            if (source == Source::listener) {
+                accept_callers();
+            } else if (source == Source::caller) {
+                on_caller(static_cast<int>(number));
+            } else if (source == Source::place && places_.contains(number)) {
+                on_place(number);
+            }
+        }
+    }
+}
+
+bool Mesh::watch(const Descriptor& socket, Source source, std::uint32_t number, std::uint32_t events) const {
+    epoll_event event{.events = events, .data = {.u64 = static_cast<std::uint64_t>(source) << 32U | number}};
+    return ::epoll_ctl(epoll_.get(), EPOLL_CTL_MOD, socket.get(), &event) == 0 ||
+           ::epoll_ctl(epoll_.get(), EPOLL_CTL_ADD, socket.get(), &event) == 0;
+}
+
+void Mesh::look_soon(Clock::duration delay) {
+    look_pause_ = {};
+    if (const Clock::time_point at = Clock::now() + delay; at < look_at_) {
+        look_at_ = at;
+        ::eventfd_write(nudge_.get(), 1);
+    }
+}
+
+void Mesh::look_around() {
+    look_pause_ = std::clamp<Clock::duration>(4 * look_pause_, kLookPauseMin, kLookPauseMax);
+    look_at_ = Clock::now() + look_pause_;
+    keep_names();
+    const bool is_first = !std::exchange(has_looked_, true);
+    const std::optional<std::vector<std::string>> names = folder_.names();
+    if (!names) {
+        return report("cannot read '" + folder_.path() + "': " + explain_errno(errno));
+    }
+    for (const std::string& name : *names) {
+        if (options_.open_places == 0) {
+            const auto [first, last] = by_name_.equal_range(name);
+            std::for_each(first, last, [this](const auto& entry) { call(entry.second); });
+        } else if (is_first && name != kShareSocket) {
+            send_greeting(folder_.connect(name), greeting(Kind::knock, {}));
+        }
+    }
+}
+
+/// Cleaners of /tmp remove old sockets. This also resumes listening after a shortage of descriptors.
+void Mesh::keep_names() {
+    for (GroupFolder::Listener& listener : listeners_) {
+        if (!folder_.has(listener)) {
+            if (Result<GroupFolder::Listener> again = folder_.listen(listener.name)) {
+                listener = *std::move(again);
+            } else {
+                report("its socket has been removed, so new neighbours cannot call: " + again.error().message);
+            }
+        }
+        watch(listener.socket, Source::listener, 0, EPOLLIN);
+    }
+}
+
+Greeting Mesh::greeting(Kind kind, const Seat& seat) const {
+    Greeting ours = options_.own;
+    ours.kind = kind;
+    ours.bell_class = seat.link_id % kBellClasses;
+    ours.lane = seat.lane;
+    return ours;
+}
+
+void Mesh::call(std::uint32_t number) {
+    Place& place = places_.at(number);
+    if (place.call || place.connection != nullptr) {
+        return;
+    }
+    Descriptor socket = folder_.connect(place.seat.name);
+    if (socket && send_greeting(socket, greeting(Kind::call, place.seat), {place.seat.bells->memory.get()}) &&
+        watch(socket, Source::place, number, EPOLLIN)) {
+        place.call = std::move(socket);
+    } else if (errno != ECONNREFUSED && errno != ENOENT && errno != EPIPE && errno != ECONNRESET) {
+        report("cannot call " + place.seat.name + ": " + explain_errno(errno));
+    }
+}
+
+void Mesh::accept_callers() {
+    for (const GroupFolder::Listener& listener : listeners_) {
+        Descriptor socket(::accept4(listener.socket.get(), nullptr, nullptr, SOCK_CLOEXEC | SOCK_NONBLOCK));
+        if (socket && watch(socket, Source::caller, static_cast<std::uint32_t>(socket.get()), EPOLLIN)) {
+            if (callers_.size() == kSilentCallersMax) {
+                callers_.pop_front();
+            }
+            on_caller(callers_.emplace_back(std::move(socket)).get());
+        } else if (errno != EAGAIN && errno != ECONNABORTED) {
+            report("cannot take a neighbour's call: " + explain_errno(errno));
+            watch(listener.socket, Source::listener, 0, 0);
+        }
+    }
+}
+
+bool Mesh::is_usable(const ReceivedGreeting& received, const std::string& who) {
+    if (received.outcome == ReceivedGreeting::Outcome::other_version) {
+        report(who + " has version " + std::to_string(received.greeting.version) +
+               " of the shared memory and this process has " + std::to_string(Greeting::kVersion) +
+               ": upgrade the older one");
+    } else if (received.outcome == ReceivedGreeting::Outcome::malformed) {
+        report(who + " has sent something that is not a greeting");
+    } else if (received.outcome == ReceivedGreeting::Outcome::no_descriptors) {
+        report("cannot link with " + who + ": " + explain_errno(EMFILE));
+    }
+    return received.outcome == ReceivedGreeting::Outcome::valid;
+}
+
+void Mesh::on_caller(int fd) {
+    const auto caller = std::ranges::find(callers_, fd, &Descriptor::get);
+    if (caller == callers_.end()) {
+        return;
+    }
+    const ReceivedGreeting received = receive_greeting(*caller);
+    if (received.outcome == ReceivedGreeting::Outcome::not_yet) {
+        return;
+    }
+    Descriptor socket = std::move(*caller);
+    callers_.erase(caller);
+    if (received.outcome == ReceivedGreeting::Outcome::other_version) {
+        send_greeting(socket, greeting(Kind::other_version, {}));
+    }
+    if (!is_usable(received, "process " + std::to_string(pid_behind(socket)))) {
+        return;
+    }
+    if (received.greeting.kind == Kind::knock) {
+        look_soon(kLookPauseMin);
+    } else if (received.greeting.kind == Kind::call && received.greeting.address_count != 0) {
+        answer(std::move(socket), received);
+    }
+}
+
+std::optional<std::uint32_t> Mesh::place_for(const Greeting& caller) {
+    for (const std::string& name : caller.names()) {
+        for (auto [at, last] = by_name_.equal_range(name); at != last; ++at) {
+            if (places_.at(at->second).seat.lane == caller.lane) {
+                return at->second;
+            }
+        }
+    }
+    for (std::uint32_t number = 0; number < options_.open_places; ++number) {
+        if (places_[number].connection == nullptr) {
+            unseat(number);
+            places_[number].seat = {caller.names().front(), options_.open_bells, number, caller.lane};
+            return by_name_.emplace(caller.names().front(), number)->second;
+        }
+    }
+    return std::nullopt;
+}
+
+void Mesh::answer(Descriptor socket, const ReceivedGreeting& received) {
+    const std::string name = received.greeting.names().front();
+    const std::optional<std::uint32_t> number = place_for(received.greeting);
+    if (!number) {
+        send_greeting(socket, greeting(Kind::not_a_peer, {}));
+        if (options_.open_places != 0) {
+            report("no room for " + name + ": at most " + std::to_string(options_.open_places) +
+                   " workers share a device");
+        } else if (!options_.expects_strangers) {
+            report(name +
+                   " calls, which is the address of no configured peer. To accept it, add a peer with that address");
+        }
+        return;
+    }
+    on_place(*number);  // the caller's predecessor may have died a moment ago
+    Place& place = places_.at(*number);
+    // Of two calls that cross, the one from the lower name counts.
+    if (place.connection != nullptr || (place.call && listeners_.front().name < name)) {
+        send_greeting(socket, greeting(Kind::linked_already, {}));
+        return;
+    }
+    const Result<Descriptor> pair = make_shared_memory(sizeof(PairMemory));
+    if (!pair) {
+        return report("cannot link with " + name + ": " + pair.error().message);
+    }
+    establish(*number, std::move(socket), received, *pair);
+}
+
+void Mesh::on_place(std::uint32_t number) {
+    Place& place = places_.at(number);
+    if (place.connection != nullptr && has_hung_up(place.connection->socket)) {
+        hang_up(number);
+    }
+    if (!place.call) {
+        return;
+    }
+    const ReceivedGreeting received = receive_greeting(place.call);
+    if (received.outcome == ReceivedGreeting::Outcome::not_yet) {
+        return;
+    }
+    Descriptor socket = std::move(place.call);
+    if (!is_usable(received, place.seat.name)) {
+        return;
+    }
+    if (received.greeting.kind == Kind::accept) {
+        establish(number, std::move(socket), received, received.memories.back());
+    } else if (received.greeting.kind == Kind::not_a_peer && place.seat.name == kShareSocket) {
+        report("`bowline share` has no room for another process");
+    } else if (received.greeting.kind == Kind::not_a_peer && !options_.expects_strangers) {
+        report(place.seat.name + " does not have this node's address among its peers: add it there");
+    }
+}
+
+void Mesh::establish(std::uint32_t number, Descriptor socket, const ReceivedGreeting& received,
+                     const Descriptor& pair) {
+    Place& place = places_.at(number);
+    Result<Mapping> rings = Mapping::map(pair, sizeof(PairMemory));
+    Result<Mapping> bells = rings ? Mapping::map(received.memories.front(), sizeof(BellWord)) : rings.error();
+    if (!bells) {
+        return report("cannot link with " + place.seat.name + ": " + bells.error().message);
+    }
+    if (received.greeting.kind == Kind::call) {
+        std::ranges::for_each(rings->as<PairMemory>().towards, &RingMemory::format);
+        if (!send_greeting(socket, greeting(Kind::accept, place.seat), {place.seat.bells->memory.get(), pair.get()})) {
+            return;
+        }
+    }
+    watch(socket, Source::place, number, EPOLLRDHUP | EPOLLONESHOT);
+    place.call = {};
+    place.connection =
+        std::make_shared<Connection>(std::move(socket), *std::move(rings), *std::move(bells), received.greeting);
+    place.connection->link.id = place.seat.link_id;
+    place.connection->link.packet_bytes_max =
+        std::min({options_.own.packet_bytes_max, received.greeting.packet_bytes_max, kPacketBytesMax});
+    changes_.places[number] = place.connection;
+    announce_change();
+}
+
+void Mesh::hang_up(std::uint32_t number) {
+    Place& place = places_.at(number);
+    place.call = {};
+    if (const std::shared_ptr<Connection> ended = std::move(place.connection); ended != nullptr) {
+        if (ended->link.broken) {
+            report(place.seat.name +
+                   " has written rubbish into the memory that it shares with this process: linking anew");
+        }
+        ::shutdown(ended->socket.get(), SHUT_RDWR);  // it stays open until the worker lets go
+        changes_.places[number] = nullptr;
+        announce_change();
+        look_soon(kLookPauseMin);
+    }
+}
+
+void Mesh::unseat(std::uint32_t number) {
+    const auto [first, last] = by_name_.equal_range(places_.at(number).seat.name);
+    if (const auto at = std::find_if(first, last, [&](const auto& entry) { return entry.second == number; });
+        at != last) {
+        by_name_.erase(at);
+    }
+    places_.erase(number);
+}
+
+void Mesh::report(const std::string& text) {
+    const Clock::time_point now = Clock::now();
+    std::erase_if(reported_, [&](const auto& entry) { return now - entry.second > std::chrono::minutes(1); });
+    if (reported_.size() < kReportsPerMinute && reported_.emplace(text, now).second) {
+        changes_.news.push_back(text);
+        announce_change();
+    }
+}
+
+void Mesh::announce_change() {
+    has_changes_ = true;
+    options_.on_change();
+}
+
+}  // namespace bowline::dataplane::host

@@ -1,0 +1,135 @@
+#pragma once
+
+#include <atomic>
+#include <chrono>
+#include <condition_variable>
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <string>
+#include <thread>
+#include <vector>
+
+#include "bowline/result.hpp"
+#include "dataplane/host/greeting.hpp"
+#include "dataplane/host/group_folder.hpp"
+#include "dataplane/host/link.hpp"
+#include "dataplane/host/shared_memory.hpp"
+
+namespace bowline::dataplane::host {
+
+/// A worker's BellWord in memory that neighbours can map.
+struct SharedBells {
+    static Result<SharedBells> make();
+
+    Descriptor memory;
+    Mapping mapping;
+};
+
+/// A link with what keeps it alive.
+struct Connection {
+    Connection(Descriptor connected, Mapping pair_memory, Mapping bell_memory, const Greeting& greeting);
+
+    Descriptor socket;
+    Mapping pair;
+    Mapping bells;
+    Greeting theirs;
+    Link link;
+};
+
+/// Finds a process's neighbours in a group, sets up a link with each, and notices when one dies. Whoever starts later
+/// calls. It has a thread of its own, which never waits for a neighbour.
+///
+/// The caller numbers its neighbours by *place*. Thread: any.
+class Mesh {
+public:
+    /// Who may have a place.
+    struct Seat {
+        std::string name;  ///< of its socket; empty: nobody
+        const SharedBells* bells = nullptr;
+        std::uint32_t link_id = 0;
+        std::uint16_t lane = 0;
+
+        bool operator==(const Seat&) const = default;
+    };
+    struct Options {
+        Greeting own;
+        /// For `share`: any caller gets one of this many places, which is also its link's id.
+        std::uint32_t open_places = 0;
+        const SharedBells* open_bells = nullptr;
+        bool expects_strangers = false;           ///< members learn of each other at different times, so one is no news
+        std::function<void()> on_change = [] {};  ///< called with a lock held
+    };
+    struct Changes {
+        std::map<std::uint32_t, std::shared_ptr<Connection>> places;  ///< as they are now; nullptr: no link
+        std::vector<std::string> news;                                ///< warnings
+    };
+
+    /// Takes the process's names in the folder. Callers wait until start().
+    static Result<std::unique_ptr<Mesh>> open(const GroupFolder& folder, Options options);
+    ~Mesh();
+    void start();
+
+    /// Hangs up on whoever had the place before.
+    void seat(std::uint32_t place, const Seat& seat);
+    /// `share`: hangs up on everybody, who then call again and learn the address.
+    void start_over(protocol::wire::MacAddress mac);
+    /// Waits until the place has a link or nobody is there to answer. True if it has.
+    bool await(std::uint32_t place, std::chrono::milliseconds patience);
+
+    [[nodiscard]] bool has_changes() const { return has_changes_.load(); }
+    [[nodiscard]] Changes take_changes();
+
+private:
+    using Clock = std::chrono::steady_clock;
+    enum class Source : std::uint8_t { nudge, listener, caller, place };
+    struct Place {
+        Seat seat;
+        Descriptor call;  ///< ours, not answered yet
+        std::shared_ptr<Connection> connection;
+    };
+
+    Mesh(GroupFolder folder, Options options) : folder_(std::move(folder)), options_(std::move(options)) {}
+    void run();
+    bool watch(const Descriptor& socket, Source source, std::uint32_t number, std::uint32_t events) const;
+    void look_around();
+    void look_soon(Clock::duration delay);
+    void keep_names();
+    void call(std::uint32_t number);
+    void accept_callers();
+    void on_caller(int fd);
+    void answer(Descriptor socket, const ReceivedGreeting& received);
+    [[nodiscard]] std::optional<std::uint32_t> place_for(const Greeting& caller);
+    void on_place(std::uint32_t number);
+    [[nodiscard]] bool is_usable(const ReceivedGreeting& received, const std::string& who);
+    [[nodiscard]] Greeting greeting(Greeting::Kind kind, const Seat& seat) const;
+    void establish(std::uint32_t number, Descriptor socket, const ReceivedGreeting& received, const Descriptor& pair);
+    void hang_up(std::uint32_t number);
+    void unseat(std::uint32_t number);
+    void report(const std::string& text);
+    void announce_change();
+
+    const GroupFolder folder_;
+    std::mutex mutex_;  ///< for everything below
+    std::condition_variable stepped_;
+    Options options_;
+    Descriptor epoll_;
+    Descriptor nudge_;
+    std::vector<GroupFolder::Listener> listeners_;
+    std::deque<Descriptor> callers_;  ///< that have not said who they are; oldest first
+    std::map<std::uint32_t, Place> places_;
+    std::multimap<std::string, std::uint32_t> by_name_;
+    Clock::time_point look_at_;
+    Clock::duration look_pause_{};
+    bool has_looked_ = false;
+    Changes changes_;
+    std::map<std::string, Clock::time_point> reported_;
+    std::atomic<bool> has_changes_{false};
+    bool ending_ = false;
+    std::thread thread_;
+};
+
+}  // namespace bowline::dataplane::host

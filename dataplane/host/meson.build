@@ -1,0 +1,17 @@
+# Shared memory between the processes of one machine. It needs no DPDK, so the simulator and the sanitizers run it too.
+host_lib = static_library('bowline-host',
+  files(
+    'descriptor.cpp',
+    'greeting.cpp',
+    'group_folder.cpp',
+    'mesh.cpp',
+    'ring_copier.cpp',
+    'routes.cpp',
+    'shared_memory.cpp',
+    'switchboard.cpp',
+  ),
+  include_directories: public_include,
+  cpp_args: dataplane_args + isa_args,
+  implicit_include_directories: false,
+  dependencies: [protocol, threads])
+host_dep = declare_dependency(link_with: host_lib, include_directories: public_include, dependencies: [protocol, threads])

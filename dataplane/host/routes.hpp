@@ -1,0 +1,44 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <span>
+#include <vector>
+
+#include "protocol/wire/address.hpp"
+
+namespace bowline::dataplane::host {
+
+/// Which of the processes behind `bowline share` gets a frame, and what each may send. Pure; safe on any frame;
+/// allocates only in the constructor.
+class Routes {
+public:
+    struct Route {
+        protocol::wire::IpAddress ip;
+        std::uint16_t port = 0;
+        std::uint16_t lane = 0;  ///< only lane 0 receives
+        std::uint32_t link = 0;
+    };
+
+    explicit Routes(std::size_t capacity) {
+        routes_.reserve(capacity);
+        receivers_.reserve(capacity);
+    }
+
+    /// Ignored while another link has the same address, port and lane.
+    void add(const Route& route);
+    void remove(std::uint32_t link);
+
+    /// The links for a frame from the network; valid until the next call.
+    [[nodiscard]] std::span<const std::uint32_t> receivers(std::span<const std::byte> frame);
+    /// True for UDP, ICMP and neighbour discovery in the link's own name.
+    [[nodiscard]] bool may_send(std::uint32_t link, std::span<const std::byte> frame) const;
+
+private:
+    [[nodiscard]] std::span<const Route> holders(const protocol::wire::IpAddress& ip) const;
+
+    std::vector<Route> routes_;  ///< by address
+    std::vector<std::uint32_t> receivers_;
+};
+
+}  // namespace bowline::dataplane::host

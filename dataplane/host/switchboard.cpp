@@ -1,0 +1,195 @@
+#include "dataplane/host/switchboard.hpp"
+
+#include <array>
+#include <bit>
+#include <utility>
+
+#include <sys/epoll.h>
+#include <sys/socket.h>
+
+#include "protocol/mutant.hpp"
+
+namespace bowline::dataplane::host {
+
+using Attention = Link::Attention;
+
+Switchboard::Switchboard(std::size_t places, BellWord& bells)
+    : bells_(&bells), by_id_(places), post_(std::bit_ceil(2 * places)) {
+    watched_.reserve(places);
+    attached_.reserve(places);
+    detached_.reserve(places);
+}
+
+// — links come and go —
+
+void Switchboard::post(Link& link) {
+    const bool posted = post_.try_push(&link);
+    BOWLINE_CHECK(posted);
+    bells_->fetch_or(std::uint64_t{1} << kBellClasses, std::memory_order_release);
+}
+
+void Switchboard::take_post() {
+    while (Link* const* const posted = post_.front()) {
+        Link& link = **posted;
+        post_.pop();
+        if (by_id_[link.id] == nullptr) {
+            by_id_[link.id] = &link;
+            attached_.push_back(&link);
+            link.attention = Attention::belled;
+        } else {
+            by_id_[link.id] = nullptr;
+            std::erase(attached_, &link);
+            detached_.push_back(&link);
+            link.taken_at_detach = link.in.taken();
+            tend_within(1);
+        }
+        watch(link);
+    }
+}
+
+/// The control thread's first packet for a link may overtake the bell that announces it.
+Link* Switchboard::find_in_post(std::uint32_t id) {
+    take_post();
+    return id < by_id_.size() ? by_id_[id] : nullptr;
+}
+
+Link* Switchboard::take_finished() {
+    for (Link* const link : detached_) {
+        // A neighbour that writes on after hanging up is heard for one ring's worth.
+        if (mutated(protocol::Mutant::host_loss_overtakes) || link->attention == Attention::none ||
+            !link->has_packet() || link->in.taken() - link->taken_at_detach >= kSlots) {
+            std::erase(watched_, link);
+            std::erase(detached_, link);
+            link->attention = Attention::none;
+            return link;
+        }
+        watch(*link);
+        tend_within(1);
+    }
+    return nullptr;
+}
+
+void Switchboard::break_off(Link& link) {
+    std::erase(watched_, &link);
+    link.attention = Attention::none;
+    link.broken = true;
+    counters.links_broken.add();
+    if (link.socket >= 0) {
+        ::shutdown(link.socket, SHUT_RDWR);
+    }
+}
+
+// — attention —
+
+void Switchboard::watch(Link& link) {
+    if (link.attention == Attention::belled) {
+        watched_.insert(watched_.begin(), &link);
+    }
+    if (link.attention != Attention::none) {
+        link.attention = Attention::watched;
+    }
+}
+
+Link* Switchboard::move_to_back(Link*& link) {
+    Link* const moved = link;
+    std::copy(&link + 1, &watched_.back() + 1, &link);
+    return watched_.back() = moved;
+}
+
+void Switchboard::tend() {
+    if (turn_ == review_at_) {
+        review_at_ += kTurnsPerReview;
+        review();
+    }
+    tend_at_ = review_at_;
+    std::uint64_t rung =
+        bells_->load(std::memory_order_relaxed) != 0 ? bells_->exchange(0, std::memory_order_acquire) : 0;
+    take_post();
+    for (rung &= ~(std::uint64_t{1} << kBellClasses); rung != 0; rung &= rung - 1) {
+        for (auto id = static_cast<std::size_t>(std::countr_zero(rung)); id < by_id_.size(); id += kBellClasses) {
+            if (by_id_[id] != nullptr) {
+                watch(*by_id_[id]);
+            }
+        }
+    }
+}
+
+/// A link that was quiet since the last review is asked for the bell, and after one more is left to it.
+void Switchboard::review() {
+    const std::uint32_t lasting = std::exchange(has_slept_, false) ? Link::fence : 0U;
+    std::size_t behind = watched_.size();
+    for (Link* const link : watched_) {
+        const bool was_quiet = std::exchange(link->taken_at_review, link->in.taken()) == link->in.taken();
+        if (--behind < kAlwaysWatched || !was_quiet || link->has_packet()) {
+            link->attention = Attention::watched;
+            if (lasting == 0 && link->our_requests->load(std::memory_order_relaxed) != 0) {
+                link->our_requests->store(0, std::memory_order_relaxed);
+            }
+        } else if (link->attention == Attention::watched) {
+            link->attention = Attention::cooling;
+            link->our_requests->exchange(Link::ring_bell | lasting);
+        } else {
+            link->attention = Attention::belled;
+            belled_cannot_wake_ = true;
+        }
+    }
+    std::erase_if(watched_, [](const Link* link) { return link->attention == Attention::belled; });
+    sweep(8);
+}
+
+void Switchboard::sweep(std::size_t count) {
+    for (count = std::min(count, attached_.size()); count > 0; --count) {
+        Link& link = *attached_[++swept_ % attached_.size()];
+        if (link.attention != Attention::none && !link.in.is_sound() &&
+            !mutated(protocol::Mutant::host_rubbish_stays)) {
+            break_off(link);
+        } else if (link.attention == Attention::belled && link.has_packet()) {
+            watch(link);
+        }
+    }
+}
+
+void Switchboard::do_requests(Link& link) {
+    const std::uint32_t requests = link.their_requests->fetch_and(Link::fence);
+    if ((requests & Link::ring_bell) != 0) {
+        link.their_bells->fetch_or(link.their_bell, std::memory_order_release);
+    }
+    if ((requests & Link::wake) != 0 && link.socket >= 0) {
+        counters.wakes_sent.add();
+        // Not an eventfd: whoever shares one can make writing to it block.
+        const char wake_up = 0;
+        ::send(link.socket, &wake_up, 1, MSG_DONTWAIT | MSG_NOSIGNAL);
+    }
+}
+
+// — sleeping —
+
+bool Switchboard::prepare_to_sleep() {
+    has_slept_ = true;
+    take_post();
+    sweep(1);
+    if (std::exchange(belled_cannot_wake_, false)) {
+        std::ranges::for_each(attached_, [this](Link* link) { watch(*link); });
+    }
+    for (Link* const link : watched_) {
+        // A writer that had no reason to fence may miss this request while its packet is still on the way.
+        const bool writer_fences = link->our_requests->exchange(Link::fence | Link::ring_bell | Link::wake) != 0;
+        link->attention = writer_fences && !link->has_packet() ? Attention::belled : Attention::watched;
+    }
+    std::erase_if(watched_, [](const Link* link) { return link->attention == Attention::belled; });
+    return watched_.empty() && detached_.empty();
+}
+
+void Switchboard::take_wake_ups(int epoll) {
+    std::array<epoll_event, 32> events{};
+    const int count = ::epoll_wait(epoll, events.data(), events.size(), 0);
+    for (int i = 0; i < count; ++i) {
+        if (Link* const link = find(events[static_cast<std::size_t>(i)].data.u32); link != nullptr) {
+            std::array<char, 256> ignored{};
+            ::recv(link->socket, ignored.data(), ignored.size(), MSG_DONTWAIT);
+            watch(*link);
+        }
+    }
+}
+
+}  // namespace bowline::dataplane::host

@@ -1,0 +1,112 @@
+#pragma once
+
+#include <algorithm>
+#include <atomic>
+#include <cstdint>
+#include <vector>
+
+#include "dataplane/host/counters.hpp"
+#include "dataplane/host/link.hpp"
+#include "dataplane/spsc_ring.hpp"
+
+namespace bowline::dataplane::host {
+
+/// One worker's links, and which of them need a look. It polls the few that have spoken lately; the others ring a bell,
+/// so idle neighbours cost nothing. A slow sweep over all links finds what a lost bell would hide.
+///
+/// Thread: the worker's, unless noted. Allocates only in the constructor.
+class Switchboard {
+public:
+    /// Sees a packet as a whole frame, for a capture.
+    using Tap = void (*)(protocol::Packet* packet, bool outgoing);
+
+    /// This many links stay watched however quiet they are, which spares a sparse conversation the bell's crossing.
+    static constexpr std::size_t kAlwaysWatched = 3;
+    static constexpr std::uint32_t kTurnsPerReview = 1024;
+
+    /// Link ids are below `places`.
+    Switchboard(std::size_t places, BellWord& bells);
+
+    // — the control thread —
+
+    /// The link's place must be free: any link before it has been released.
+    void attach(Link& link) { post(link); }
+    /// The worker reads what the neighbour has left, then sets Link::released.
+    void detach(Link& link) { post(link); }
+
+    // — any thread —
+
+    void set_tap(Tap to) { tap_.store(to, std::memory_order_relaxed); }
+    [[nodiscard]] Tap tap() const { return tap_.load(std::memory_order_relaxed); }
+    HostCounters counters;
+
+    // — every turn —
+
+    [[nodiscard]] bool needs_tending() { return ++turn_ == tend_at_ || bells_->load(std::memory_order_relaxed) != 0; }
+    /// Answers the bells, and now and then reviews the links.
+    void tend();
+    void tend_within(std::uint32_t turns) { tend_at_ = turn_ + std::min(turns, tend_at_ - turn_); }
+    /// A detached link that has been read to its end, or nullptr. The caller sets Link::released.
+    [[nodiscard]] Link* take_finished();
+
+    /// The link with a packet that has waited longest for its turn, or nullptr.
+    [[nodiscard]] Link* next_ready(SlotWord& word) {
+        for (Link*& link : watched_) {
+            if (word = link->in.peek(); link->in.is_next(word)) {
+                return &link == &watched_.back() ? link : move_to_back(link);
+            }
+        }
+        return nullptr;
+    }
+    /// nullptr if there is no such link.
+    [[nodiscard]] Link* find(std::uint32_t id) {
+        Link* const link = id < by_id_.size() ? by_id_[id] : nullptr;
+        return link != nullptr ? link : find_in_post(id);
+    }
+    /// After writing to the link. Needs no fence: a reader keeps polling for a whole review after it has asked for the
+    /// bell, which is far longer than a store takes to arrive.
+    void notify(Link& link) {
+        if (link.their_requests->load(std::memory_order_relaxed) != 0) [[unlikely]] {
+            do_requests(link);
+        }
+    }
+    /// Stops reading a link and hangs up. Both ends then make a new one.
+    [[gnu::cold]] void break_off(Link& link);
+
+    // — sleeping —
+
+    /// Asks every neighbour for a wake-up through its socket; poll once more afterwards. False if there may be work
+    /// that wakes nobody, so that the sleep must be short.
+    [[nodiscard]] bool prepare_to_sleep();
+    /// Consumes the wake-ups of an edge-triggered epoll instance that has the links' sockets, by id.
+    void take_wake_ups(int epoll);
+
+    [[nodiscard]] std::size_t watched_count() const { return watched_.size(); }
+
+private:
+    void post(Link& link);
+    void take_post();
+    Link* find_in_post(std::uint32_t id);
+    Link* move_to_back(Link*& link);
+    void do_requests(Link& link);
+    void watch(Link& link);
+    void review();
+    void sweep(std::size_t count);
+
+    BellWord* bells_;
+    std::uint32_t turn_ = 0;
+    std::uint32_t tend_at_ = 1;
+    std::vector<Link*> watched_;  ///< least recently served first
+    std::vector<Link*> by_id_;
+    std::atomic<Tap> tap_{nullptr};
+
+    std::uint32_t review_at_ = kTurnsPerReview;
+    std::vector<Link*> attached_;
+    std::vector<Link*> detached_;
+    std::size_t swept_ = 0;
+    bool has_slept_ = false;           ///< since the last review
+    bool belled_cannot_wake_ = false;  ///< some link has been asked for the bell, but not for a wake-up
+    SpscRing<Link*> post_;             ///< each link comes twice: to be attached, and to be detached
+};
+
+}  // namespace bowline::dataplane::host

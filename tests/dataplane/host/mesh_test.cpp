@@ -1,0 +1,133 @@
+#include <filesystem>
+#include <fstream>
+
+#include <gtest/gtest.h>
+#include <sys/mman.h>
+#include <sys/socket.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "../../tools/scratch_folder.hpp"
+#include "station.hpp"
+
+namespace bowline::dataplane::host {
+namespace {
+
+class Group : public testing::Test {
+protected:
+    static bool talk(Member& a, Member& b) {
+        if (!turn_until({&a, &b},
+                        [&] { return a.links.contains(b.station.number) && b.links.contains(a.station.number); })) {
+            return false;
+        }
+        a.station.send(b.station.number);
+        return turn_until({&a, &b},
+                          [&] { return b.station.received[a.station.number] == a.station.sent[b.station.number]; });
+    }
+    /// Calls member 0 by hand, and returns what comes back.
+    [[nodiscard]] ReceivedGreeting call(const Greeting& greeting, int bells) const {
+        const Descriptor socket = GroupFolder(folder).connect(name_of(0));
+        EXPECT_TRUE(send_greeting(socket, greeting, {bells}));
+        ReceivedGreeting answer;
+        EXPECT_TRUE(turn_until(
+            {}, [&] { return (answer = receive_greeting(socket)).outcome != ReceivedGreeting::Outcome::not_yet; }));
+        return answer;
+    }
+
+    tools::ScratchFolder scratch;
+    std::string folder = scratch.path() + "/" + std::string(120, 'x');  // longer than a socket's address
+};
+
+TEST_F(Group, CallsThatCrossMakeOneLink) {
+    for (PeerIndex round = 0; round < 100; ++round) {
+        std::optional<Member> b;
+        std::thread other([&] { b.emplace(folder, 1, std::initializer_list<PeerIndex>{0}); });
+        Member a(folder, 0, {1});
+        other.join();
+        ASSERT_TRUE(talk(a, *b));
+        EXPECT_EQ(a.links_made + b->links_made, 2U);
+        EXPECT_EQ(a.news + b->news, "");
+    }
+    EXPECT_TRUE(std::filesystem::is_empty(folder));
+}
+
+TEST_F(Group, AnAddressHasOneHolder) {
+    const Member a(folder, 0, {});
+    const Result<std::unique_ptr<Mesh>> twin = Mesh::open(GroupFolder(folder), Member::options_of(0));
+    ASSERT_FALSE(twin);
+    EXPECT_TRUE(
+        twin.error().message.starts_with("process " + std::to_string(getpid()) + " already has the address 10.0.0.1 "));
+    EXPECT_EQ(GroupFolder(folder).members().size(), 1U);
+}
+
+TEST_F(Group, AFileInASocketsPlaceIsLeftAlone) {
+    std::filesystem::create_directory(folder);
+    std::ofstream(folder + "/" + name_of(0)) << "mine";
+    EXPECT_FALSE(Mesh::open(GroupFolder(folder), Member::options_of(0)));
+    { const Member other(folder, 1, {0}); }
+    EXPECT_EQ(std::filesystem::file_size(folder + "/" + name_of(0)), 4U);
+}
+
+TEST_F(Group, AStrangerIsRefusedOnBothSidesUntilItIsAPeer) {
+    Member a(folder, 0, {});
+    Member b(folder, 1, {0});
+    EXPECT_TRUE(
+        turn_until({&a, &b}, [&] { return a.says("10.0.0.2@7727 calls") && b.says("10.0.0.1@7727 does not have"); }));
+    a.mesh->seat(1, {name_of(1), &a.bells, 1});
+    EXPECT_TRUE(talk(a, b));
+    a.mesh->seat(1, {});
+    EXPECT_TRUE(turn_until({&a, &b}, [&] { return a.links.empty() && b.links.empty(); }));
+}
+
+TEST_F(Group, ARemovedFolderComesBack) {
+    Member a(folder, 0, {1});
+    std::filesystem::rename(folder, folder + ".old");
+    EXPECT_TRUE(turn_until({&a}, [&] { return GroupFolder(folder).members().size() == 1; }));
+}
+
+TEST_F(Group, WipedMemoryIsReplaced) {
+    Member a(folder, 0, {1});
+    Member b(folder, 1, {0});
+    ASSERT_TRUE(talk(a, b));
+    b.links.at(0)->pair.as<std::array<char, sizeof(PairMemory)>>().fill(0);
+    a.station.turns(Switchboard::kTurnsPerReview);
+    EXPECT_TRUE(turn_until({&a, &b}, [&] { return a.links_made == 2 && b.links_made == 2; }));
+    EXPECT_TRUE(a.says("10.0.0.2@7727 has written rubbish"));
+    EXPECT_TRUE(talk(b, a));
+}
+
+TEST_F(Group, BadCallersHinderNobody) {
+    Member a(folder, 0, {1});
+    const Greeting good = Member::options_of(1).own;
+    for (const int step : {-1, 1}) {
+        Greeting other = good;
+        other.version = static_cast<std::uint16_t>(Greeting::kVersion + step);
+        EXPECT_EQ(call(other, a.bells.memory.get()).greeting.kind, Greeting::Kind::other_version);
+    }
+    Greeting overlong = good;
+    overlong.address_count = 3;
+    EXPECT_EQ(call(overlong, a.bells.memory.get()).outcome, ReceivedGreeting::Outcome::hung_up);
+    const Descriptor shrinkable(memfd_create("test", 0));
+    ASSERT_EQ(ftruncate(shrinkable.get(), sizeof(BellWord)), 0);
+    EXPECT_EQ(call(good, shrinkable.get()).outcome, ReceivedGreeting::Outcome::hung_up);
+    std::vector<Descriptor> silent(200);
+    std::ranges::generate(silent, [&] { return GroupFolder(folder).connect(name_of(0)); });
+
+    Member b(folder, 1, {0});
+    EXPECT_TRUE(talk(a, b));
+    EXPECT_EQ(call(good, a.bells.memory.get()).greeting.kind, Greeting::Kind::linked_already);
+    EXPECT_TRUE(a.says("has version 0 of the shared memory") && a.says("not a greeting") && a.says("not sealed memory"))
+        << a.news;
+}
+
+TEST_F(Group, MemoryCannotBeCutFromUnderItsReader) {
+    const Member a(folder, 0, {1});
+    const ReceivedGreeting answer = call(Member::options_of(1).own, a.bells.memory.get());
+    ASSERT_EQ(answer.memories.size(), 2U);
+    for (const Descriptor& memory : answer.memories) {
+        EXPECT_EQ(ftruncate(memory.get(), 0), -1);
+    }
+}
+
+}  // namespace
+}  // namespace bowline::dataplane::host
