@@ -93,6 +93,10 @@ Result<OldConfig> narrow(const Result<Config>& config) {
         return Error{Error::Kind::configuration,
                      "this program was compiled against Bowline 0.1.0, which has no keys for etcd: compile it again"};
     }
+    if (!config->host.empty()) {
+        return Error{Error::Kind::configuration,
+                     "this program was compiled against Bowline 0.1.0, which has no key 'host': compile it again"};
+    }
     OldConfig old{};
     common_fields(old) = common_fields(*config);
     return old;

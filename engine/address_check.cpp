@@ -32,7 +32,8 @@ Result<Duration> probe_duration() {
 }
 
 bool may_have_other_hosts(const dataplane::dpdk::DeviceSpec& spec) {
-    return !spec.shares_memory() && spec.kind != dataplane::dpdk::DeviceKind::null && spec.option("rx_pcap") == nullptr;
+    return !spec.shares_memory() && spec.kind != dataplane::dpdk::DeviceKind::host &&
+           spec.kind != dataplane::dpdk::DeviceKind::null && spec.option("rx_pcap") == nullptr;
 }
 
 /// The application cannot poll yet. Nothing is read, so it misses no event.
@@ -49,7 +50,8 @@ Result<void> start_control_and_check_address(detail::EngineState& state) {
     if (!duration) {
         return duration.error();
     }
-    if (duration->ns() > 0 && may_have_other_hosts(state.device->spec())) {
+    const bool is_behind_share = state.host != nullptr && state.control->follow(*state.host);
+    if (duration->ns() > 0 && (is_behind_share || may_have_other_hosts(state.device->spec()))) {
         state.controller->probe_address_first(*duration);
     }
     state.control->start();

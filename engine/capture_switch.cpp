@@ -1,5 +1,7 @@
 #include "engine/capture_switch.hpp"
 
+#include "engine/host_group.hpp"
+
 namespace bowline::engine {
 
 namespace {
@@ -8,10 +10,11 @@ Error none() { return {Error::Kind::misuse, "no capture is running"}; }
 
 }  // namespace
 
-void CaptureSwitch::attach(dataplane::dpdk::Device& device, const Roster& roster) {
+void CaptureSwitch::attach(dataplane::dpdk::Device& device, const Roster& roster, HostGroup* host) {
     const std::lock_guard lock(mutex_);
     device_ = &device;
     roster_ = &roster;
+    host_ = host;
 }
 
 void CaptureSwitch::detach() {
@@ -44,6 +47,9 @@ Result<void> CaptureSwitch::start(const std::string& path, std::string_view peer
         return capture.error();
     }
     running_ = *std::move(capture);
+    if (host_ != nullptr) {
+        host_->set_tap(dataplane::dpdk::PacketCapture::add);
+    }
     return {};
 }
 
@@ -56,6 +62,9 @@ Result<CaptureSwitch::Figures> CaptureSwitch::stop() {
     const std::lock_guard lock(mutex_);
     if (running_ == nullptr) {
         return none();
+    }
+    if (host_ != nullptr) {
+        host_->set_tap(nullptr);
     }
     const Figures figures = running_->stop();
     running_.reset();

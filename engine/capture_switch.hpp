@@ -11,6 +11,8 @@
 
 namespace bowline::engine {
 
+class HostGroup;
+
 /// Operator control of the engine's single packet capture.
 ///
 /// Thread: any; calls are serialized. Capturing requires a running engine.
@@ -18,9 +20,9 @@ class CaptureSwitch {
 public:
     using Figures = dataplane::dpdk::CaptureFigures;
 
-    /// Called by the engine once the device is open, and before it closes. Both arguments must stay valid until
-    /// detach().
-    void attach(dataplane::dpdk::Device& device, const Roster& roster);
+    /// Called by the engine once the device is open, and before it closes. `host` may be nullptr. All must stay valid
+    /// until detach().
+    void attach(dataplane::dpdk::Device& device, const Roster& roster, HostGroup* host);
     void detach();
 
     /// Captures packets to and from `peer`, or all packets if it is empty. For `types` see CaptureFilter. Errors: a
@@ -33,6 +35,7 @@ public:
 private:
     std::mutex mutex_;
     dataplane::dpdk::Device* device_ = nullptr;
+    HostGroup* host_ = nullptr;
     const Roster* roster_ = nullptr;
     std::unique_ptr<dataplane::dpdk::PacketCapture> running_;
 };

@@ -7,6 +7,8 @@
 
 #include "engine/alarm.hpp"
 #include "engine/discovery.hpp"
+#include "engine/host_group.hpp"
+#include "protocol/wire/host_mac.hpp"
 
 namespace bowline::engine {
 
@@ -27,6 +29,17 @@ constexpr Duration kCommandWaits = Duration::us(50);
 // on every turn.
 constexpr Duration kSnapshot = Duration::us(200);
 
+/// A frame for a peer on this machine has to leave through the worker that has the link.
+dataplane::PeerIndex peer_of(const dataplane::Command& command) {
+    if (command.kind != dataplane::Command::Kind::transmit) {
+        return command.peer;
+    }
+    const std::byte* const mac = command.frame.bytes.data();
+    return command.frame.peer == dataplane::kNoPeer && protocol::wire::is_host_mac(mac)
+               ? protocol::wire::peer_of_host_mac(mac)
+               : command.frame.peer;
+}
+
 }  // namespace
 
 void ControlThread::run() {
@@ -42,6 +55,9 @@ void ControlThread::run() {
 /// Returns true if more work may be ready.
 bool ControlThread::step(Time now) {
     bool worked = false;
+    if (host_ != nullptr) {
+        follow_host(now);
+    }
     if (tend_at_ <= now) {
         follow_link(now);
         watchdog_.look(now);
@@ -71,7 +87,10 @@ bool ControlThread::step(Time now) {
 }
 
 void ControlThread::follow_link(Time now) {
-    const dataplane::dpdk::LinkStatus link = device_.link();
+    dataplane::dpdk::LinkStatus link = device_.link();
+    if (host_ != nullptr) {
+        host_->amend(link);
+    }
     tend_at_ = now + (link.up ? kTendUp : kTendDown);
     if (std::exchange(link_was_up_, link.up) != link.up) {
         wake_worker();
@@ -79,13 +98,29 @@ void ControlThread::follow_link(Time now) {
     for (const std::string& line : device_.take_news()) {
         log_(control::LogLevel::warning, "device '" + device_.spec().text + "': " + line);
     }
-    if (link.up && link.epoch != link_epoch_ && !stopping_ && controller_.takes_notice()) {
+    if ((link.up || host_ != nullptr) && link.epoch != link_epoch_ && !stopping_ && controller_.takes_notice()) {
         controller_.set_own_mac(protocol::wire::MacAddress{link.mac});
         link_epoch_ == 0 ? controller_.start(now) : controller_.on_link_back(now);
         link_epoch_ = link.epoch;
     }
     const std::lock_guard lock(view_mutex_);
     device_trouble_ = link.trouble;
+}
+
+bool ControlThread::follow(HostGroup& host) {
+    host_ = &host;
+    host.seat_peers(controller_);
+    return host.start([this] { parker_.wake(); });
+}
+
+void ControlThread::follow_host(Time now) {
+    if (all_obeyed() && controller_.next_deadline() > now) {
+        host_->seat_peers(controller_);
+    }
+    if (host_->tend(now, controller_, [this] { return !has_notices(); })) {
+        wake_worker();
+        tend_at_ = now;  // it may be `bowline share`, with a MAC address
+    }
 }
 
 void ControlThread::follow_members(Time now) {
@@ -99,6 +134,7 @@ void ControlThread::sleep(Time now) {
     parker_.prepare();
     const bool awaits_farewell = stopping_ && controller_.stop_said() && !farewell_said();
     const bool asked = end_.load(std::memory_order_seq_cst) || inbox_.has_posted() ||
+                       (host_ != nullptr && host_->has_news()) ||
                        (!stopping_ && stop_asked_.load(std::memory_order_seq_cst));
     if (has_command_ || awaits_farewell) {
         parker_.park(kCommandWaits);
@@ -106,7 +142,8 @@ void ControlThread::sleep(Time now) {
         parker_.cancel();
     } else {
         const Duration idle = std::max(std::min({controller_.next_deadline(), tend_at_, members_at_}) - now, kSleepMin);
-        parker_.park(snapshots_.awaited() ? std::min(idle, kSnapshot) : idle);
+        const bool awaits_link = host_ != nullptr && host_->is_waiting(controller_);
+        parker_.park(snapshots_.awaited() ? std::min(idle, kSnapshot) : awaits_link ? kSleepMin : idle);
     }
 }
 
@@ -151,8 +188,7 @@ void ControlThread::wake_worker() {
 /// take effect there before HELLO_DONE is sent. Commands without a peer go to the first worker.
 bool ControlThread::next_command() {
     if (controller_.poll_command(command_)) {
-        const bool is_frame = command_.kind == dataplane::Command::Kind::transmit;
-        to_worker_ = spread_.owner(is_frame ? command_.frame.peer : command_.peer);
+        to_worker_ = spread_.owner(peer_of(command_));
         has_command_ = true;
     } else if (snapshots_.poll_command(command_)) {
         to_worker_ = snapshots_.worker();

@@ -24,6 +24,7 @@ namespace bowline::engine {
 
 class Alarm;
 class Discovery;
+class HostGroup;
 
 /// The thread that drives the Controller: notices of the workers in, commands out, deadlines; follows the link; and
 /// does what the application and operators ask (post()). It sleeps when there is nothing to do, and whoever has
@@ -53,6 +54,8 @@ public:
 
     /// Before start(), with `views = "etcd"`.
     void follow(Discovery& discovery) { discovery_ = &discovery; }
+    /// Before start(). True if `bowline share` connects the group to a network.
+    bool follow(HostGroup& host);
     /// Before start(), in inline mode. `alarm` wakes the worker's thread, and `peek` makes a report without it.
     void serve_inline(Alarm& alarm, std::function<Report()> peek) {
         worker_alarm_ = &alarm;
@@ -105,6 +108,7 @@ private:
     void run();
     bool step(protocol::Time now);
     void follow_link(protocol::Time now);
+    void follow_host(protocol::Time now);
     void follow_members(protocol::Time now);
     void sleep(protocol::Time now);
     void do_requests(protocol::Time now);
@@ -142,6 +146,7 @@ private:
     std::uint64_t link_epoch_ = 0;  ///< that the controller knows; 0: it has not begun, since the link was never up
     bool stopping_ = false;
     protocol::Time tend_at_;
+    HostGroup* host_ = nullptr;
     Discovery* discovery_ = nullptr;
     protocol::Time members_at_ = protocol::Time::never();
     std::atomic<bool> stop_asked_{false};

@@ -152,6 +152,18 @@ constexpr Meaning kMalformed[] = {
     {"malformed_empty_data", "Data packets without a frame."},
 };
 
+constexpr Meaning kHost[] = {
+    {"host_links", "Peers that are reached through shared memory. A gauge."},
+    {"host_share_up", "1 while `bowline share` connects this node to a network, otherwise 0. A gauge."},
+    {"host_rx_packets", "Packets read from shared memory."},
+    {"host_tx_packets", "Packets written to shared memory."},
+    {"host_tx_waited", "Packets that had to wait for room in a ring."},
+    {"host_tx_dropped", "Packets dropped because nobody was there to take them, or too many were waiting."},
+    {"host_rx_forged", "Packets refused because a neighbour sent them in another peer's name."},
+    {"host_links_broken", "Links replaced because their memory held rubbish."},
+    {"host_wakes_sent", "System calls made to wake a sleeping neighbour."},
+};
+
 constexpr Meaning kDevice[] = {
     {"device_link_up", "1 while the link is up, otherwise 0. A gauge, which a reset leaves alone."},
     {"device_reopened", "Times the device was reopened, as after its interface had vanished."},
@@ -197,6 +209,7 @@ constexpr Section kSections[] = {
     {"Frames dropped below the protocol", kStrays, true},
     {"Malformed packets", kMalformed, true},
     {"Membership through etcd", kMembership},
+    {"Processes of this machine", kHost},
     {"Device", kDevice},
 };
 

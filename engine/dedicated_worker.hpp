@@ -11,13 +11,13 @@
 #include "dataplane/control_messages.hpp"
 #include "dataplane/doorbells.hpp"
 #include "dataplane/dpdk/device.hpp"
-#include "dataplane/dpdk/dpdk_port.hpp"
 #include "dataplane/questions.hpp"
 #include "dataplane/steering_port.hpp"
 #include "dataplane/worker/worker.hpp"
 #include "engine/alarm.hpp"
 #include "engine/clock.hpp"
 #include "engine/control_thread.hpp"
+#include "engine/engine_port.hpp"
 #include "engine/worker_link.hpp"
 
 namespace bowline::engine {
@@ -26,7 +26,7 @@ namespace bowline::engine {
 /// that application threads ring.
 class DedicatedWorker {
 public:
-    using Port = dataplane::SteeringPort<dataplane::dpdk::DpdkPort>;
+    using Port = dataplane::SteeringPort<EnginePort>;
     using Worker = dataplane::Worker<Port>;
 
     /// Reference arguments must outlive this object. `config.number` is also the queue pair index.
@@ -45,7 +45,7 @@ public:
 
     /// Use only before start() or after end(). The application side of its peers is accessible at any time.
     [[nodiscard]] Worker& worker() { return worker_; }
-    [[nodiscard]] const Port& port() const { return port_; }
+    [[nodiscard]] Port& port() { return port_; }
     /// Signals new work for a peer to the worker. Rung by whichever thread owns the peer.
     [[nodiscard]] dataplane::Doorbells& bells() { return bells_; }
     /// Any thread: see Questions. Doorbells triggered by the question have rung by the time ask() returns.

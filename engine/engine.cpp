@@ -275,7 +275,7 @@ void HeldMessage::release() {
     if (buffer_ == nullptr) {
         delete[] bytes_.data();
     } else if (engine.port != nullptr) {  // otherwise the engine has stopped and freed the pool
-        engine.port->free(static_cast<protocol::Packet*>(static_cast<void*>(buffer_)));
+        engine.port->DpdkPort::free(static_cast<protocol::Packet*>(static_cast<void*>(buffer_)));
     }
     peer_ = Peer();
 }

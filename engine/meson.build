@@ -71,6 +71,7 @@ engine_lib = static_library('bowline-engine',
     'etcd/http.cpp',
     'etcd/session.cpp',
     'group.cpp',
+    'host_group.cpp',
     'log.cpp',
     'names.cpp',
     'operate/capture_desk.cpp',
@@ -91,19 +92,20 @@ engine_lib = static_library('bowline-engine',
   ),
   link_with: report_lib,
   include_directories: public_include,
-  dependencies: [json, dataplane_dep, dpdk_port_dep, control_dep, config, crypto, curl, prometheus, spdlog, tbb, threads],
+  dependencies: [json, dataplane_dep, dpdk_port_dep, host_dep, control_dep, config, crypto, curl, prometheus, spdlog, tbb, threads],
   cpp_args: engine_args + isa_args + ['-DBOWLINE_VERSION="' + meson.project_version() + '"'],
   implicit_include_directories: false)
 engine_dep = declare_dependency(
   link_with: engine_lib,
   include_directories: public_include,
-  dependencies: [dataplane_dep, dpdk_port_dep, control_dep, config, crypto, curl, prometheus, spdlog, tbb, threads])
+  dependencies: [dataplane_dep, dpdk_port_dep, host_dep, control_dep, config, crypto, curl, prometheus, spdlog, tbb, threads])
 
 # The shared library: all layers in one file, exporting only the public functions. Bump the ABI version when programs
 # linked against an older library would no longer run.
 soversion = '1'
 library_map = meson.current_source_dir() / 'bowline.map'
-library_parts = [engine_lib, report_lib, config_lib, system_lib, control_lib, bowline_dpdk_lib, dataplane_lib, protocol_lib]
+library_parts = [engine_lib, report_lib, config_lib, system_lib, control_lib, bowline_dpdk_lib, host_lib,
+  dataplane_lib, protocol_lib]
 library_deps = [dpdk, dpdk_drivers, fmt, crypto, curl, prometheus, spdlog, tbb, threads]
 shared_lib = shared_library('bowline', 'abi_v1.cpp',
   include_directories: public_include,

@@ -22,6 +22,7 @@ struct PeerReport {
     std::uint64_t incarnation = 0;  ///< from the current association; 0: none
     bool in_view = false;
     bool associated = false;
+    bool on_host = false;  ///< reached through shared memory
     bool from_etcd = false;
     std::uint64_t back_pressured = 0;  ///< sends refused for lack of space
     // Only in reports with worker statistics:

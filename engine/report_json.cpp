@@ -123,6 +123,7 @@ Json peers_answer(const Report& report) {
         peers.push_back({{"name", peer.name},
                          {"address", peer.address},
                          {"in_view", peer.in_view},
+                         {"on_host", peer.on_host},
                          {"up", connection.up},
                          {"associated", peer.associated},
                          {"incarnation", incarnation_of(peer.incarnation)},

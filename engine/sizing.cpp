@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "dataplane/host/backlog.hpp"
 #include "engine/roster.hpp"
 
 namespace bowline::engine {
@@ -39,8 +40,14 @@ Result<Sizing> size_engine(const Config& config) {
                          " packets: using a window of " + std::to_string(shares.window_pkts) +
                          "; raise packet_pool to get the full window";
     }
+    if (has_host_device(config) || !config.host.empty()) {
+        sizing.backlog_pkts = 1024 + 2 * shares.window_pkts;
+        sizing.host_pkts = config.workers * dataplane::host::extra_packets(sizing.backlog_pkts);
+    }
+    // The pool of `host` lies outside DPDK's memory, which then only has to hold a capture's long packets.
+    const std::uint32_t pooled = has_host_device(config) ? kDevicePkts : shares.pool_pkts + sizing.host_pkts;
     const auto needed_mb = [&](bool hugepages) {
-        const std::uint64_t packets = shares.pool_pkts + std::uint64_t{kDevicePkts} * config.workers;
+        const std::uint64_t packets = pooled + std::uint64_t{kDevicePkts} * config.workers;
         const std::uint64_t buffer_bytes = std::max<std::uint64_t>(config.mtu + 18, 2048);
         const std::uint64_t bytes = dataplane::packet_memory_bytes(packets, buffer_bytes, hugepages);
         return config.memory_mb != 0 ? config.memory_mb : static_cast<std::uint32_t>((bytes + bytes / 8) >> 20U) + 48;

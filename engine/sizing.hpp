@@ -16,6 +16,8 @@ struct Sizing {
     dataplane::PoolShares shares;
     std::uint32_t memory_mb = 0;           ///< memory that DPDK needs
     std::uint32_t ordinary_memory_mb = 0;  ///< memory needed without hugepages
+    std::uint32_t backlog_pkts = 0;        ///< in a host group: what may wait for full rings, for each worker
+    std::uint32_t host_pkts = 0;           ///< what that adds to the pool
     std::optional<std::string> warning;    ///< set if the configured window does not fit
 };
 
@@ -24,5 +26,10 @@ Result<Sizing> size_engine(const Config& config);
 
 /// The protocol's part of the configuration.
 protocol::Settings protocol_settings(const Config& config, const Sizing& sizing);
+
+/// Whether the engine has no device but shared memory.
+inline bool has_host_device(const Config& config) {
+    return config.device == "host" || config.device.starts_with("host:");
+}
 
 }  // namespace bowline::engine

@@ -18,6 +18,7 @@
 #include "engine/config/cpu_list.hpp"
 #include "engine/device_options.hpp"
 #include "engine/etcd/credentials.hpp"
+#include "engine/host_group.hpp"
 #include "engine/log.hpp"
 #include "engine/standard_descriptors.hpp"
 #include "engine/state.hpp"
@@ -57,7 +58,7 @@ std::string run_directory_name(std::string name) {
 dataplane::dpdk::EalOptions eal_options(const Config& config, const engine::Sizing& sizing) {
     dataplane::dpdk::EalOptions options;
     options.hugepages = config.hugepages == Config::Hugepages::on ? dataplane::dpdk::EalOptions::Hugepages::on
-                        : config.hugepages == Config::Hugepages::off
+                        : config.hugepages == Config::Hugepages::off || engine::has_host_device(config)
                             ? dataplane::dpdk::EalOptions::Hugepages::off
                             : dataplane::dpdk::EalOptions::Hugepages::automatic;
     options.memory_mb = sizing.memory_mb;
@@ -116,6 +117,13 @@ bool write_checksums(const Config& config, const dataplane::dpdk::DeviceSpec& sp
 
 std::string describe_state(const EngineState& state, const dataplane::dpdk::EalInfo& eal, bool checksums) {
     const dataplane::dpdk::DeviceInfo& info = state.device->info();
+    const std::string group = state.host != nullptr ? "shared memory with the processes in " +
+                                                          protocol::printable(state.host->folder()) + ", "
+                                                    : "";
+    const std::string window = "window " + std::to_string(state.sizing.shares.window_pkts) + " packets)";
+    if (engine::has_host_device(state.config)) {
+        return state.config.name + " on " + state.config.device + " (" + group + window;
+    }
     std::string text =
         state.config.name + " on " + state.config.device + " (" + info.driver + ", MTU " + std::to_string(info.mtu) +
         ", " + std::to_string(info.rx_descriptors) + "/" + std::to_string(info.tx_descriptors) + " descriptors, " +
@@ -124,7 +132,7 @@ std::string describe_state(const EngineState& state, const dataplane::dpdk::EalI
     text += !checksums ? "skipped" : info.tx_checksum_offload ? "by the device" : "in software";
     text += info.rx_timestamps ? ", timestamps by the device" : "";
     text += info.shared_interface.empty() ? "" : ", shared with " + info.shared_interface;
-    return text + ", window " + std::to_string(state.sizing.shares.window_pkts) + " packets)";
+    return text + ", " + group + window;
 }
 
 dataplane::WorkerConfig worker_config(const EngineState& state, const dataplane::dpdk::DeviceSpec& spec,
@@ -232,6 +240,28 @@ void make_dedicated_workers(EngineState& state, const dataplane::WorkerConfig& c
     }
 }
 
+Result<void> join_host_group(EngineState& state, const dataplane::WorkerConfig& worker) {
+    const bool has_device = !engine::has_host_device(state.config);
+    if (has_device && state.config.host.empty()) {
+        return {};
+    }
+    Result<std::unique_ptr<engine::HostGroup>> group = engine::HostGroup::open(
+        state.config, state.spread,
+        {.group = has_device ? state.config.host : state.device->spec().target,
+         .has_device = has_device,
+         .packet_bytes_max = has_device ? worker.packet_bytes_max : state.port->payload_capacity(),
+         .log = engine::make_log_sink(state.logger)});
+    if (!group) {
+        return group.error();
+    }
+    state.host = *std::move(group);
+    for (std::uint16_t i = 0; i < state.config.workers; ++i) {
+        engine::EnginePort& port = state.workers.empty() ? *state.port : state.workers[i]->port();
+        port.join(state.host->board(i), state.host->uplink(), state.sizing.backlog_pkts);
+    }
+    return {};
+}
+
 /// Creates the owner's end of the rings to and from the workers.
 void make_conversation(EngineState& state) {
     state.conversation = std::make_unique<detail::Conversation>(state.lines(), state.peers, EngineState::kBatchMost);
@@ -328,7 +358,7 @@ Result<Engine> engine::start_engine(const Config& config, const Serving& serving
 
     const std::uint64_t incarnation = new_incarnation();
     const auto places = static_cast<std::uint16_t>(state->roster.capacity());
-    state->port = std::make_unique<dataplane::dpdk::DpdkPort>(*state->device);
+    state->port = std::make_unique<engine::EnginePort>(*state->device);
     for (std::uint16_t i = 0; i < config.workers; ++i) {
         state->links.push_back(std::make_unique<engine::WorkerLink>(
             kCommands, std::bit_ceil(kFrameNotices + dataplane::kNoticesPerPeer * places)));
@@ -348,6 +378,9 @@ Result<Engine> engine::start_engine(const Config& config, const Serving& serving
             std::make_unique<detail::EngineWorker>(*state->port, wconfig, link.commands, link.notices, state->activity,
                                                    protocol::Random(entropy()), state->now);
         state->worker->record_to(*state->recorders.front());
+    }
+    if (Result<void> joined = join_host_group(*state, wconfig); !joined) {
+        return joined.error();
     }
     // The last entry is this node.
     state->peers.reserve(places + std::size_t{1});
@@ -381,7 +414,7 @@ Result<Engine> engine::start_engine(const Config& config, const Serving& serving
     if (config.telemetry == Config::Telemetry::on) {
         state->telemetry = std::make_unique<dataplane::dpdk::Telemetry>(engine::telemetry_commands(*state->admin));
     }
-    engine::capture_switch().attach(*state->device, state->roster);
+    engine::capture_switch().attach(*state->device, state->roster, state->host.get());
     state->description = describe_state(*state, *eal, wconfig.write_checksums);
     logger->info(state->description);
 

@@ -4,11 +4,15 @@
 
 #include "dataplane/counter_names.hpp"
 #include "engine/capture_switch.hpp"
+#include "engine/host_group.hpp"
 #include "engine/log.hpp"
 
 namespace bowline::detail {
 
 using dataplane::PeerIndex;
+
+EngineState::EngineState(const Config& c)
+    : config(c), roster(c), spread(c.workers, static_cast<std::uint16_t>(roster.capacity())), batch(kBatchMost) {}
 
 EngineState::~EngineState() { tear_down(); }
 
@@ -252,6 +256,7 @@ void EngineState::tear_down() {
     worker_thread.reset();
     port.reset();
     engine::capture_switch().detach();
+    host.reset();
     telemetry.reset();
     crash_dump.reset();
     device.reset();
@@ -307,6 +312,7 @@ std::vector<Counter> EngineState::counters_with(const dataplane::WorkerSnapshot&
     counters.push_back({"turn_stalls", records->stalls()});
     counters.push_back({"peer_stalls", watchdog->stalls()});
     engine::Discovery::add_counters(discovery.get(), counters);
+    engine::HostGroup::add_counters(host.get(), counters);
     const dataplane::dpdk::DeviceStats stats = device->stats();
     counters.push_back({"device_rx_packets", stats.rx_packets});
     counters.push_back({"device_tx_packets", stats.tx_packets});
@@ -364,6 +370,7 @@ engine::Report EngineState::make_report(const dataplane::WorkerSnapshot* worker_
         peer.number = index;
         peer.name = roster.name(i);
         peer.address = roster.ip(i).to_string();
+        peer.on_host = controller->is_on_host(index);
         peer.in_view = controller->in_view(index);
         peer.from_etcd = discovery != nullptr && discovery->membership().members().contains(peer.name);
         peer.back_pressured = peers[i]->back_pressured.load(std::memory_order_relaxed);

@@ -43,14 +43,13 @@ class logger;
 
 namespace bowline::detail {
 
-using EngineWorker = dataplane::Worker<dataplane::dpdk::DpdkPort>;
+using EngineWorker = dataplane::Worker<engine::EnginePort>;
 
 /// The parts of an Engine, in construction order; destroyed in reverse.
 ///
 /// Thread: owner, unless noted otherwise.
 struct EngineState {
-    explicit EngineState(const Config& c)
-        : config(c), roster(c), spread(c.workers, static_cast<std::uint16_t>(roster.capacity())), batch(kBatchMost) {}
+    explicit EngineState(const Config& c);
     ~EngineState();
     EngineState(const EngineState&) = delete;
     EngineState& operator=(const EngineState&) = delete;
@@ -75,8 +74,9 @@ struct EngineState {
     engine::EngineSlot slot;
     std::optional<dataplane::dpdk::ForkGuard> fork_guard;
     std::unique_ptr<dataplane::dpdk::Device> device;
+    std::unique_ptr<engine::HostGroup> host;  ///< if the engine has joined one
     /// Inline mode: the worker's port. Otherwise used only for packet references, from any thread.
-    std::unique_ptr<dataplane::dpdk::DpdkPort> port;
+    std::unique_ptr<engine::EnginePort> port;
     dataplane::Spread spread;  ///< assigns peers to workers
     engine::ControlThread::Links links;
     std::vector<dataplane::PeerActivity> activity;

@@ -8,6 +8,7 @@
 #include <sys/epoll.h>
 #include <sys/timerfd.h>
 
+#include "engine/host_group.hpp"
 #include "engine/state.hpp"
 
 namespace bowline::detail {
@@ -36,7 +37,8 @@ Result<void> Waiter::open() {
     }
     if (opened && conversation_ == nullptr) {
         timer_ = engine::UniqueFd(timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC | TFD_NONBLOCK));
-        opened = timer_ && add_to_epoll(epoll_.get(), timer_.get());
+        opened = timer_ && add_to_epoll(epoll_.get(), timer_.get()) &&
+                 (engine_.host == nullptr || add_to_epoll(epoll_.get(), engine_.host->wake_ups()));
     }
     if (!opened) {
         return Error{Error::Kind::system, "cannot create a descriptor to wait for: " +
@@ -122,7 +124,12 @@ bool Waiter::arm() {
 
 bool Waiter::arm_worker() {
     EngineWorker& worker = *engine_.worker;
-    const bool device_wakes = device_->arm();
+    bool device_wakes = device_->arm();
+    if (engine_.host != nullptr) {
+        dataplane::host::Switchboard& board = engine_.host->board(0);
+        board.take_wake_ups(engine_.host->wake_ups());
+        device_wakes = board.prepare_to_sleep() && device_wakes && !engine_.port->has_backlog();
+    }
     const protocol::Time now = engine_.clock.now();
     if ((worker.fetch() || worker.due(now)) && !stuck_) {
         return false;

@@ -8,6 +8,8 @@
 #include <filesystem>
 #include <optional>
 
+#include "dataplane/host/group_name.hpp"
+
 namespace bowline::dataplane::dpdk {
 namespace {
 
@@ -29,6 +31,7 @@ constexpr std::array kPrefixes{
 };
 
 constexpr std::string_view kForms =
+    "host[:GROUP], "
     "pci:ADDRESS, af_packet:IFACE, af_xdp:IFACE, tap:IFACE, pcap:IFACE, memif:PATH[,role=server|client], ring:NAME, "
     "null, a DPDK device such as net_af_packet0,iface=eth0, a PCI address or a MAC address";
 
@@ -219,7 +222,10 @@ std::string_view to_string(DeviceKind kind) {
             return prefix.text;
         }
     }
-    return kind == DeviceKind::null ? "null" : kind == DeviceKind::mac ? "mac" : "vdev";
+    return kind == DeviceKind::host   ? "host"
+           : kind == DeviceKind::null ? "null"
+           : kind == DeviceKind::mac  ? "mac"
+                                      : "vdev";
 }
 
 const std::string* DeviceSpec::option(std::string_view key) const {
@@ -232,6 +238,7 @@ std::string DeviceSpec::driver_name(unsigned number) const {
         case DeviceKind::pci:
         case DeviceKind::vdev:
             return target;
+        case DeviceKind::host:
         case DeviceKind::null:
             return "net_null" + std::to_string(number);
         case DeviceKind::ring:
@@ -282,7 +289,7 @@ std::string DeviceSpec::driver_args(const DriverNeeds& needs) const {
         }
     } else if (kind == DeviceKind::af_xdp && needs.queue_pairs > 1) {
         add_default(args, "queue_count", std::to_string(needs.queue_pairs));
-    } else if (kind == DeviceKind::null && options.empty()) {
+    } else if (kind == DeviceKind::host || (kind == DeviceKind::null && options.empty())) {
         add_default(args, "no-rx", "1");  // otherwise the driver generates zero-filled packets on every poll
     }
     std::string joined;
@@ -302,6 +309,15 @@ Result<DeviceSpec> parse_device_spec(std::string_view text) {
     spec.text = std::string(text);
     if (text.empty()) {
         return wrong(text, "no device given; expected " + std::string(kForms));
+    }
+    if (text == "host" || text.starts_with("host:")) {
+        spec.kind = DeviceKind::host;
+        spec.target = text == "host" ? host::kDefaultGroup : text.substr(5);
+        return host::is_group(spec.target) ? Result<DeviceSpec>(spec)
+                                           : wrong(text, "after 'host:', expected " + std::string(host::kGroupForms));
+    }
+    if (text.starts_with("host,")) {
+        return wrong(text, "'host' takes no options");
     }
     const std::vector<std::string_view> parts = split(text, ',');
     for (std::size_t i = 1; i < parts.size(); ++i) {

@@ -10,7 +10,7 @@
 
 namespace bowline::dataplane::dpdk {
 
-enum class DeviceKind : std::uint8_t { pci, af_packet, af_xdp, tap, memif, ring, pcap, null, vdev, mac };
+enum class DeviceKind : std::uint8_t { pci, af_packet, af_xdp, tap, memif, ring, pcap, null, vdev, mac, host };
 
 /// This process's end of a memif. The roles differ only in which end listens and whose memory holds the rings.
 enum class MemifRole : std::uint8_t {
@@ -32,14 +32,15 @@ struct DriverNeeds {
 /// A parsed device specification. A plain value that does not need DPDK.
 ///
 ///   pci:0000:3b:00.0   af_packet:IFACE   af_xdp:IFACE   tap:IFACE   pcap:IFACE
-///   memif:PATH[,role=server|client]      ring:NAME      null
+///   memif:PATH[,role=server|client]      ring:NAME      null        host[:GROUP]
 ///   net_af_packet0,iface=eth0            0000:3b:00.0   aa:bb:cc:dd:ee:ff
 ///
-/// Each may be followed by `,key=value` pairs, which go to the driver unchanged and override our defaults.
+/// Each may be followed by `,key=value` pairs, which go to the driver unchanged and override our defaults. To DPDK,
+/// `host` is a null device with a pool; dataplane/host/ moves its packets.
 struct DeviceSpec {
     DeviceKind kind = DeviceKind::null;
     std::string text;    ///< as the user wrote it; for messages
-    std::string target;  ///< interface, socket path, ring name, PCI address, MAC or DPDK name; empty for null
+    std::string target;  ///< interface, socket path, ring, group, PCI address, MAC or DPDK name; empty for null
     MemifRole role = MemifRole::automatic;
     std::vector<std::pair<std::string, std::string>> options;  ///< for the driver, in the user's order
 

@@ -19,6 +19,7 @@ std::atomic<unsigned> pools_made{0};
 bool holds_packets(const DeviceSpec& spec) {
     switch (spec.kind) {
         case DeviceKind::af_packet:
+        case DeviceKind::host:
         case DeviceKind::null:
         case DeviceKind::pcap:
             return false;
@@ -118,8 +119,10 @@ Result<void> DriverPort::make_pool() {
     info.pool_packets = options.pool_packets + (holds_packets(spec) ? in_rings : 0U);
     const std::uint32_t trimmed = xdp ? info.pool_packets / 60 : 0;  // gaps take up to a 64th of a pool
     const auto make = [&](std::uint32_t bytes) {
-        return make_packet_pool("bl_pool_" + std::to_string(pools_made++), info.pool_packets + trimmed, bytes,
-                                rte_eth_dev_socket_id(port_id));
+        const std::string name = "bl_pool_" + std::to_string(pools_made++);
+        return spec.kind == DeviceKind::host
+                   ? make_host_pool(name, info.pool_packets, bytes)
+                   : make_packet_pool(name, info.pool_packets + trimmed, bytes, rte_eth_dev_socket_id(port_id));
     };
     const bool rounds = traits_.buffers != CardTraits::Buffers::all && traits_.buffer_bytes(options.mtu) > buffer_bytes;
     Result<rte_mempool*> made = make(rounds ? traits_.buffer_bytes(options.mtu) : buffer_bytes);

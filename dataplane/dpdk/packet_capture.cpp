@@ -38,6 +38,7 @@ struct Tap {
     rte_mempool* pool = nullptr;
     std::uint16_t room = 0;  // buffer size of a copy in the pool
     std::atomic<bool> open{false};
+    std::atomic<std::uint16_t> port{0};
     std::array<std::atomic<std::uint32_t>, 4> peer_ip{};  // IpAddress::words()
     std::atomic<std::uint32_t> types{0};
     std::atomic<std::uint64_t> missed{0};
@@ -188,6 +189,7 @@ Result<std::unique_ptr<PacketCapture>> PacketCapture::start(Device& device, cons
     Tap& t = tap();
     std::copy(filter.peer_ip.words().begin(), filter.peer_ip.words().end(), t.peer_ip.begin());
     t.types.store(filter.types, std::memory_order_relaxed);
+    t.port = device.port_id();
     t.missed.store(0, std::memory_order_relaxed);
     t.open.store(true, std::memory_order_release);
     if (Result<void> hooked = capture->hook(device.info().queue_pairs); !hooked) {
@@ -199,6 +201,11 @@ Result<std::unique_ptr<PacketCapture>> PacketCapture::start(Device& device, cons
 }
 
 PacketCapture::~PacketCapture() { stop(); }
+
+void PacketCapture::add(protocol::Packet* packet, bool outgoing) {
+    auto* mbuf = reinterpret_cast<rte_mbuf*>(packet);
+    copy(tap().port, 0, &mbuf, 1, outgoing ? RTE_PCAPNG_DIRECTION_OUT : RTE_PCAPNG_DIRECTION_IN);
+}
 
 Result<void> PacketCapture::hook(std::uint16_t queues) {
     remove_hooks(std::exchange(stranded_hooks(), {}));

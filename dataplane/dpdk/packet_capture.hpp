@@ -10,6 +10,7 @@
 
 #include "bowline/result.hpp"
 #include "dataplane/dpdk/device.hpp"
+#include "protocol/packet.hpp"
 #include "protocol/wire/address.hpp"
 
 struct rte_pcapng;
@@ -45,6 +46,9 @@ public:
     ~PacketCapture();
     PacketCapture(const PacketCapture&) = delete;
     PacketCapture& operator=(const PacketCapture&) = delete;
+
+    /// Worker: adds a packet that bypasses the device to the running capture, if there is one.
+    static void add(protocol::Packet* packet, bool outgoing);
 
     /// Also renews the lease.
     [[nodiscard]] CaptureFigures figures();

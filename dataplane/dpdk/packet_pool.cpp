@@ -9,6 +9,7 @@
 #include <rte_mbuf.h>
 #include <rte_mempool.h>
 
+#include "dataplane/dpdk/lazy_pool.hpp"
 #include "dataplane/pool_shares.hpp"
 
 namespace bowline::dataplane::dpdk {
@@ -49,6 +50,17 @@ Result<rte_mempool*> make_packet_pool(const std::string& name, std::uint32_t pac
                                               std::to_string((bytes >> 20U) + 1) +
                                               " MB in DPDK's memory: raise memory (and the hugepages reserved, with "
                                               "'hugepage-setup --apply'), or lower packet_pool"};
+    }
+    return pool;
+}
+
+Result<rte_mempool*> make_host_pool(const std::string& name, std::uint32_t packets, std::uint32_t buffer_bytes) {
+    rte_mempool* const pool = make_lazy_pool(name, packets, buffer_bytes);
+    if (pool == nullptr) {
+        return Error{Error::Kind::system, "cannot reserve " +
+                                              std::to_string(packet_memory_bytes(packets, buffer_bytes, true) >> 20U) +
+                                              " MB of address space for packets (" + rte_strerror(rte_errno) +
+                                              "): raise the limit (ulimit -v), or lower packet_pool"};
     }
     return pool;
 }

@@ -131,7 +131,7 @@ bool RxWake::arm() {
         find();
     }
     if (fd_ < 0) {
-        return false;
+        return device_.spec().kind == DeviceKind::host;  // where DPDK receives nothing
     }
     armed_ = true;
     if (memif_flags_ != nullptr) {

@@ -5,6 +5,7 @@
 #include <type_traits>
 #include <utility>
 
+#include "dataplane/host/group_name.hpp"
 #include "engine/config/address.hpp"
 #include "engine/config/cpu_list.hpp"
 #include "engine/config/etcd.hpp"
@@ -83,13 +84,19 @@ constexpr Key in_steps_of(std::int64_t unit, Key key) {
     return key;
 }
 
+bool is_host_group(std::string_view text) { return text.empty() || dataplane::host::is_group(text); }
+
 const std::array kKeys = {
     text("name", &Config::name, is_legal_name, "1 to 63 printable ASCII characters without space",
          "This node's name, by which its peers know it."),
     text("device", &Config::device, is_device, "a device such as 'af_packet:eth1' or 'memif:/run/a.sock'",
-         "The device to run on: `memif:PATH[,role=server]`, `af_packet:IFACE`, `af_xdp:IFACE`, `tap:IFACE`, "
+         "The device to run on: `host[:GROUP]` for the processes of this machine, "
+         "`memif:PATH[,role=server]`, `af_packet:IFACE`, `af_xdp:IFACE`, `tap:IFACE`, "
          "`pcap:IFACE`, `ring:NAME`, `null`, `pci:0000:3b:00.0`, or any DPDK device string. `bowline devices` "
          "lists what this machine has."),
+    text("host", &Config::host, is_host_group, "empty, a name such as 'default', or a folder's path",
+         "A group of this machine's processes to join beside `device`. Peers that are in it are reached through shared "
+         "memory, and all others through the device."),
     text("address", &Config::address, is_network,
          "an address with the length of its network's prefix such as '10.0.0.1/24' or 'fd00::1/64', or one of each",
          "This node's address and network: IPv4, [IPv6](IPV6.md), or both with a comma between."),

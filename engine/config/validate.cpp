@@ -10,6 +10,7 @@
 #include "engine/config/keys.hpp"
 #include "engine/config/peer.hpp"
 #include "engine/roster.hpp"
+#include "engine/sizing.hpp"
 #include "protocol/printable.hpp"
 #include "protocol/settings_text.hpp"
 #include "protocol/wire/ethernet.hpp"
@@ -207,6 +208,10 @@ Problem check_config(const Config& config) {
     }
     if (Problem wrong = check_peers(config, own)) {
         return wrong;
+    }
+    if (!config.host.empty() && engine::has_host_device(config)) {
+        return "key 'host' is for a node with a device of its own: leave it out, and name the group as device = "
+               "\"host:GROUP\"";
     }
     if (config.mtu > 9216 && !shares_memory(config.device)) {
         return "key 'mtu': " + std::to_string(config.mtu) + " is more than the 9216 that '" + config.device +

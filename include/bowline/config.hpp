@@ -139,6 +139,7 @@ struct [[gnu::abi_tag("v2")]] Config {
     std::int64_t etcd_timeout_ns = 2'000'000'000;
     PublishMac etcd_publish_mac = PublishMac::off;
 
+    std::string host = {};  ///< a group of this machine's processes, joined beside `device`; empty: none
     RxInterrupts rx_interrupts = RxInterrupts::off;
     /// Takes the log, DPDK's included, instead of standard error: one printable line per call, without a newline.
     /// Called from any thread but a dedicated worker, one call at a time, until the engine has stopped. It must return

@@ -1,0 +1,84 @@
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "bowline/engine.hpp"
+#include "control/controller.hpp"
+#include "dataplane/dpdk/device.hpp"
+#include "dataplane/host/mesh.hpp"
+#include "dataplane/host/patch_panel.hpp"
+#include "dataplane/spread.hpp"
+
+namespace bowline::engine {
+
+/// An engine's part in a group of processes on this machine: a link for each peer that is there and, if the engine has
+/// no device of its own, one from each worker to `bowline share`.
+class HostGroup {
+public:
+    struct Options {
+        std::string group;
+        bool has_device = false;
+        std::uint32_t packet_bytes_max = 0;
+        control::LogSink log;
+    };
+    /// Takes the node's addresses in the group. `config` outlives the result.
+    static Result<std::unique_ptr<HostGroup>> open(const Config& config, dataplane::Spread spread, Options options);
+    /// Starts linking. `wake` tells the control thread of news. True if `bowline share` is there.
+    bool start(std::function<void()> wake);
+
+    [[nodiscard]] dataplane::host::Switchboard& board(std::uint16_t worker) { return *boards_[worker]; }
+    /// See HostPort::join().
+    [[nodiscard]] std::optional<std::uint32_t> uplink() const;
+    /// Inline mode: see Switchboard::take_wake_ups().
+    [[nodiscard]] int wake_ups() const { return wake_ups_.get(); }
+
+    // — any thread —
+
+    [[nodiscard]] const std::string& folder() const { return folder_.path(); }
+    void set_tap(dataplane::host::Switchboard::Tap tap);
+    /// `group` may be nullptr.
+    static void add_counters(const HostGroup* group, std::vector<Counter>& counters);
+
+    // — the control thread —
+
+    /// Follows the controller's peers. Call when the workers have obeyed it, or a removed peer would miss its farewell.
+    void seat_peers(const control::Controller& controller);
+    /// Applies the mesh's news. `is_caught_up` says whether the workers' notices have all been taken. True if a worker
+    /// has been given something to do.
+    bool tend(protocol::Time now, control::Controller& controller, const std::function<bool()>& is_caught_up);
+    [[nodiscard]] bool has_news() const { return mesh_->has_changes(); }
+    /// Something is left to do that no wake-up will announce.
+    [[nodiscard]] bool is_waiting(const control::Controller& controller) const;
+    /// Makes the device's link that of the engine, which has begun whatever the device does.
+    void amend(dataplane::dpdk::LinkStatus& link) const;
+
+private:
+    HostGroup(const Config& config, dataplane::Spread spread, Options options);
+    dataplane::host::Switchboard& plug_uplink(std::uint16_t worker, const dataplane::host::Connection& connection);
+    void warn(const std::string& text) const;
+
+    const Config& config_;
+    dataplane::Spread spread_;
+    Options options_;
+    dataplane::host::GroupFolder folder_;
+    std::function<void()> wake_ = [] {};
+    std::vector<dataplane::host::SharedBells> bells_;
+    std::vector<std::unique_ptr<dataplane::host::Switchboard>> boards_;
+    dataplane::host::Descriptor wake_ups_;
+    std::vector<protocol::wire::IpAddress> seated_;  ///< by peer
+    std::optional<std::uint64_t> peers_version_;
+    std::optional<protocol::wire::MacAddress> share_mac_;
+    std::uint64_t share_epoch_ = 0;
+    std::atomic<std::uint64_t> links_{0};
+    std::atomic<bool> share_up_{false};
+    dataplane::host::PatchPanel<dataplane::host::Connection> panel_;
+    std::unique_ptr<dataplane::host::Mesh> mesh_;  ///< places: the peers, then each worker's uplink
+};
+
+}  // namespace bowline::engine
