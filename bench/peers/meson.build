@@ -14,6 +14,7 @@ peer_libraries = {
   'enet': [dependency('libenet', required: get_option('bench_peers'))],
   'fabric': [dependency('libfabric', required: get_option('bench_peers'))],
   'iceoryx': iceoryx,
+  'ring': [host_dep],
   'ucx': [dependency('ucx', required: get_option('bench_peers'))],
   'zeromq': [dependency('libzmq', required: get_option('bench_peers'))],
 }
@@ -24,7 +25,7 @@ peer_options = static_library('peer-options', 'options.cpp',
   implicit_include_directories: false,
   build_by_default: false)
 foreach name, libraries : peer_libraries
-  found = not get_option('bench_peers').disabled()
+  found = name == 'ring' or not get_option('bench_peers').disabled()  # that one is the raw limit of `host`
   foreach library : libraries
     found = found and library.found()
   endforeach

@@ -93,7 +93,7 @@ class BenchTest(unittest.TestCase):
         self.assertIn("fewer than 5 valid pairs", " ".join(report["warnings"]))
         self.assertGreater(report["scale"]["points"][-1]["active_ns"], 0)
         media = {result["medium"] for result in report["results"]}
-        self.assertIn("memif", media)
+        self.assertLessEqual({"host", "memif"}, media)
         if os.geteuid() == 0 and MUST_HAVE_ALL:
             self.assertLessEqual({"veth", "bridge"}, media, report["warnings"])
         if "veth" not in media:

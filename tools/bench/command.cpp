@@ -85,6 +85,7 @@ Ground prepare_ground(const BenchOptions& options, const BenchSetup& setup, std:
         ground.extent.mtu = setup.device.mtu;
         return ground;
     }
+    ground.extent.with_host = !setup.ring.empty();
     if (options.memif_only) {
         return ground;
     }
@@ -237,6 +238,7 @@ Result<void> run(const BenchOptions& options) {
     BenchSetup setup;
     setup.bowline = programs->bowline;
     setup.limit = programs->limit;
+    setup.ring = programs->ring;
     setup.folder = folder.path();
     setup.cpus[0] = cpus->first;
     setup.cpus[1] = cpus->second;
@@ -279,7 +281,7 @@ void bind(Command& command, BenchOptions& options) {
     add_duration(command, "--wait", options.wait, "between two hosts: how long to wait for the other host");
     bind_common(command, options.common);
     command.footer(
-        "Measures the engine and the raw device alternately, over memif and, as root, over veth in\n"
+        "Measures the engine and the raw device alternately, over host, memif and, as root, over veth in\n"
         "network namespaces of its own. Both CPUs should be otherwise idle.\n\n"
         "Between two hosts, each with its device, address and peer:\n"
         "  bowline bench --responder --device pci:0000:3b:00.0 --address 10.0.0.2/24 --peer a=10.0.0.1\n"

@@ -33,6 +33,8 @@ std::string device_of(const BenchCase& bench_case, const BenchSetup& setup) {
     switch (bench_case.medium) {
         case Medium::memif:
             return fmt::format("memif:{}/memif.sock", setup.folder);
+        case Medium::host:
+            return "host:" + setup.folder;
         case Medium::veth:
             return "af_packet:eth0";
         case Medium::bridge:
@@ -63,12 +65,19 @@ CommandLine node_options(int end, const BenchCase& bench_case, const BenchSetup&
 }  // namespace
 
 bool BenchPeer::takes_part_in(const BenchCase& bench_case) const {
-    const bool on_shared_memory = bench_case.medium == Medium::memif && bench_case.mtu == 1500;
+    const bool on_shared_memory =
+        bench_case.medium == Medium::host || (bench_case.medium == Medium::memif && bench_case.mtu == 1500);
     const bool on_wire = bench_case.medium == Medium::veth || (bench_case.medium == Medium::bridge && is_reliable);
     return (shares_memory ? on_shared_memory : on_wire) && bench_case.peers == 1 && bench_case.size <= size_max;
 }
 
 BenchCommands raw_commands(const BenchCase& bench_case, const BenchSetup& setup) {
+    if (bench_case.medium == Medium::host) {
+        BenchCase with_headers = bench_case;
+        with_headers.size = bench_case.raw_frame_bytes();
+        return peer_commands({.name = "", .program = setup.ring, .options = {}, .shares_memory = true}, with_headers,
+                             setup);
+    }
     const bool one_way = bench_case.kind == Kind::one_way;
     const bool is_remote = bench_case.medium == Medium::device;
     const auto command = [&](int end, const char* role) {

@@ -36,6 +36,7 @@ struct BenchDevice {
 struct BenchSetup {
     std::string bowline;           ///< this program
     std::string limit;             ///< bench/limit
+    std::string ring;              ///< bench/peers/ring.cpp
     std::string folder;            ///< existing directory shared by both ends
     std::string namespaces;        ///< virtual wires: name prefix; the ends add "-a" and "-b"
     int cpus[2] = {0, 1};          ///< polling CPUs: client, server

@@ -100,6 +100,9 @@ Cases idle_peers(bool quick) {
 bool BenchCase::is_one_packet() const { return kHeaderBytes + size <= mtu; }
 
 std::uint32_t BenchCase::raw_frame_bytes() const {
+    if (medium == Medium::host) {
+        return static_cast<std::uint32_t>(protocol::wire::kHeaderBytes + protocol::wire::kFrameHeaderBytes + size);
+    }
     return kEthernetBytes + (is_one_packet() ? kHeaderBytes + static_cast<std::uint32_t>(size) : mtu);
 }
 
@@ -125,6 +128,8 @@ const char* name_of(Medium medium) {
             return "bridge";
         case Medium::device:
             return "device";
+        case Medium::host:
+            return "host";
     }
     return "unknown";
 }
@@ -161,6 +166,13 @@ std::vector<BenchCase> bench_cases(const BenchExtent& extent) {
     if (extent.with_memif) {
         add(idle_peers(extent.quick));
         add(extent.quick ? Cases() : long_packets());
+    }
+    if (extent.with_host) {
+        add({make(Kind::round_trip, Medium::host, 64), make(Kind::one_way, Medium::host, 64)});
+    }
+    if (extent.with_host && !extent.quick) {
+        add({make(Kind::round_trip, Medium::host, 1344), make(Kind::one_way, Medium::host, 1344),
+             make(Kind::offered_rate, Medium::host, 64, 100'000)});
     }
     for (BenchCase& one : cases) {
         one.mtu = one.medium == Medium::device ? extent.mtu : one.mtu;

@@ -19,6 +19,7 @@ struct BenchCase {
         veth,    ///< af_packet on a pair of kernel interfaces
         bridge,  ///< veth through a bridge that may drop packets
         device,  ///< the user's device, to another host
+        host,    ///< `device = "host"`
     };
     Kind kind = Kind::round_trip;
     Medium medium = Medium::memif;
@@ -47,6 +48,7 @@ struct BenchCase {
 struct BenchExtent {
     bool quick = false;
     bool with_memif = true;
+    bool with_host = false;
     bool with_veth = false;
     bool with_bridge = false;
     bool with_device = false;

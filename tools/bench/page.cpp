@@ -272,8 +272,10 @@ std::string cards(const Json& report) {
     static constexpr Card kCards[] = {
         {"device", "round trip", 64, "Round trip, 64 B, between hosts"},
         {"device", "one way", 64, "One way, 64 B, between hosts"},
-        {"memif", "round trip", 64, "Round trip, 64 B, shared memory"},
-        {"memif", "one way", 64, "One way, 64 B, shared memory"},
+        {"host", "round trip", 64, "Round trip, 64 B, one machine"},
+        {"host", "one way", 64, "One way, 64 B, one machine"},
+        {"memif", "round trip", 64, "Round trip, 64 B, memif"},
+        {"memif", "one way", 64, "One way, 64 B, memif"},
         {"veth", "round trip", 64, "Round trip, 64 B, virtual wire"},
         {"veth", "one way", 64, "One way, 64 B, virtual wire"},
     };
@@ -328,6 +330,9 @@ std::string html_page(const Json& report) {
                            "This host's device and the responder's. The raw device moves packets of the "
                            "same size without any protocol: the difference is what Bowline costs.");
     html += cost_section(report);
+    html += medium_section(
+        report, "host", "One machine",
+        "Two processes on the device <code>host</code>. The raw limit is its bare ring, with one message a packet.");
     html +=
         medium_section(report, "memif", "Shared memory",
                        "Two processes on one machine over memif. A raw packet carries one message, or as much of it "

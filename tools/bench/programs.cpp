@@ -19,6 +19,7 @@ struct Helper {
     const char* built;
 };
 constexpr Helper kLimit = {"limit", "bench/limit/limit"};
+constexpr Helper kRing = {"peer-ring", "bench/peers/peer-ring"};
 constexpr Helper kScale = {"scale", "bench/scale/scale"};
 
 struct PeerProgram {
@@ -88,6 +89,7 @@ Result<BenchPrograms> find_programs(const std::string& limit) {
                                  "path with --limit",
                                  limit.empty() ? fmt::format("in {}", BOWLINE_HELPERS_DIR) : "at " + limit)};
     }
+    programs.ring = places.find(kRing);
     programs.scale = places.find(kScale);
     for (const PeerProgram& peer : peer_programs()) {
         if (const std::string path = places.find(peer.helper); !path.empty()) {
