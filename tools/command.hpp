@@ -20,6 +20,7 @@ void add_sink(Command& root, Run& chosen);
 void add_flood(Command& root, Run& chosen);
 void add_bench(Command& root, Run& chosen);
 void add_node(Command& root, Run& chosen);
+void add_share(Command& root, Run& chosen);
 void add_ctl(Command& root, Run& chosen);
 void add_stat(Command& root, Run& chosen);
 void add_doctor(Command& root, Run& chosen);

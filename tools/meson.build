@@ -57,6 +57,7 @@ bowline_sources = files(
   'operate/diagnosis.cpp',
   'operate/doctor.cpp',
   'operate/etcd_checks.cpp',
+  'operate/host_checks.cpp',
   'operate/node.cpp',
   'operate/node_printer.cpp',
   'operate/peer_check.cpp',
@@ -68,6 +69,8 @@ bowline_sources = files(
   'peer_watch.cpp',
   'program.cpp',
   'session.cpp',
+  'share/command.cpp',
+  'share/sharer.cpp',
   'sim_command.cpp',
   'traffic/cat.cpp',
   'traffic/cat_receive.cpp',
@@ -87,13 +90,13 @@ bowline = executable('bowline', bowline_sources,
   implicit_include_directories: false,
   install: true)
 
-# For `./run demo`: five subcommands in a unity build. Nearly all of a compile is spent on the same few headers, which a
+# For `./run demo`: six subcommands in a unity build. Nearly all of a compile is spent on the same few headers, which a
 # unity build reads once for many files. So these files, and those of one library, must not share a private name.
 if get_option('unity') == 'on'
   executable('bowline-demo',
     files(
       'command_line.cpp', 'cpu.cpp', 'demo_main.cpp', 'options.cpp', 'peer_watch.cpp', 'program.cpp',
-      'progress.cpp', 'session.cpp', 'stop_flag.cpp',
+      'progress.cpp', 'session.cpp', 'share/command.cpp', 'share/sharer.cpp', 'stop_flag.cpp',
       'traffic/cat.cpp', 'traffic/cat_frames.cpp', 'traffic/cat_receive.cpp', 'traffic/cat_send.cpp',
       'traffic/echo.cpp', 'traffic/flood.cpp', 'traffic/input_blocks.cpp', 'traffic/latency_report.cpp',
       'traffic/output_stream.cpp', 'traffic/ping.cpp', 'traffic/sink.cpp'),

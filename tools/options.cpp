@@ -88,8 +88,7 @@ void bind_common(Command& command, CommonOptions& options) {
         .group(group);
     command.add_option("--name", options.name, "this node's name").type_name("NAME").group(group);
     command
-        .add_option("--device", options.device,
-                    "device to run on: memif:PATH, af_packet:IFACE, ... (see `bowline devices`)")
+        .add_option("--device", options.device, "device to run on: host, af_packet:IFACE, ... (see `bowline devices`)")
         .type_name("DEVICE")
         .group(group);
     command.add_option("--address", options.address, "this node's address and prefix length: IPv4, IPv6 or both")

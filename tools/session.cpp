@@ -10,6 +10,7 @@
 #include "engine/config/keys.hpp"
 #include "engine/crash_dump.hpp"
 #include "engine/operate/serving.hpp"
+#include "engine/sizing.hpp"
 #include "protocol/settings_text.hpp"
 #include "tools/cpu.hpp"
 
@@ -109,6 +110,13 @@ Error absent_error(Session& session, Peer peer, Duration waited) {
     if (const std::string trouble = engine::admin_of(session.engine).device_trouble(); !trouble.empty()) {
         return system_error(fmt::format("peer '{}' ({}) did not come up within {} on {}: {}", peer.name(), address,
                                         text(waited), session.config.device, trouble));
+    }
+    if (engine::has_host_device(session.config)) {
+        return system_error(
+            fmt::format("peer '{}' ({}) did not come up within {}: {}. Is its process running, in the same folder, "
+                        "with this node among its "
+                        "peers? A peer on another machine needs `bowline share`",
+                        peer.name(), address, text(waited), session.engine.describe()));
     }
     const std::string seen = attempts(session);
     return system_error(fmt::format(

@@ -4,6 +4,7 @@ card_cases = [
   'frames',
   'hypervisors',
   'outages',
+  'share',
   'without_iommu',
   'workers',
 ]

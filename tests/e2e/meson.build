@@ -11,6 +11,7 @@ e2e_seconds = {
   'etcd': 600,
   'examples': 120,
   'goodput_under_loss': 1200,
+  'host': 400,
   'hugepage_setup': 60,
   'idle': 60,
   'install': 400,

@@ -24,6 +24,14 @@ on_memif() {
     exec env --default-signal=INT "$BOWLINE" "$subcommand" "${node_options[@]}" "$@"
 }
 
+# on_host a|b SUBCOMMAND ARGUMENTS…: runs the node in a group in $work.
+on_host() {
+    local node=$1 subcommand=$2 node_options
+    shift 2
+    "${node}_is" "host:$work/group"
+    exec env --default-signal=INT "$BOWLINE" "$subcommand" "${node_options[@]}" "$@"
+}
+
 # on_veth a|b SUBCOMMAND ARGUMENTS…: runs the node in its namespace.
 on_veth() {
     local node=$1 subcommand=$2 node_options

@@ -8,6 +8,7 @@
 
 #include "dataplane/dpdk/device_list.hpp"
 #include "tools/command.hpp"
+#include "tools/operate/host_checks.hpp"
 #include "tools/options.hpp"
 
 namespace bowline::tools {
@@ -73,7 +74,8 @@ void print_json(const std::vector<DeviceListing>& listings) {
 }
 
 Result<void> run(const DevicesOptions& options) {
-    const std::vector<DeviceListing> listings = dataplane::dpdk::list_devices();
+    std::vector<DeviceListing> listings = dataplane::dpdk::list_devices();
+    std::ranges::copy(list_host_groups(), std::back_inserter(listings));
     options.json ? print_json(listings) : print_table(listings);
     return {};
 }

@@ -27,6 +27,7 @@
 #include "tools/operate/cloud_checks.hpp"
 #include "tools/operate/diagnosis.hpp"
 #include "tools/operate/etcd_checks.hpp"
+#include "tools/operate/host_checks.hpp"
 #include "tools/operate/machine_checks.hpp"
 #include "tools/operate/node_client.hpp"
 #include "tools/operate/peer_probe.hpp"
@@ -92,7 +93,10 @@ void look_at_machine(const Config& config, const DoctorOptions& options, const D
         return;
     }
     const std::uint64_t needed = runs ? 0 : memory_mb(*sizing);
-    diagnosis.add(check_hugepages(config.hugepages, needed, dataplane::dpdk::hugepage_bytes_available("/sys") >> 20U));
+    if (spec.kind != DeviceKind::host || config.hugepages == Config::Hugepages::on) {
+        diagnosis.add(
+            check_hugepages(config.hugepages, needed, dataplane::dpdk::hugepage_bytes_available("/sys") >> 20U));
+    }
     diagnosis.add(look_for_stale_files(options.reclaim));
     rlimit limit{};
     getrlimit(RLIMIT_MEMLOCK, &limit);
@@ -321,10 +325,16 @@ void look_at_node(const Config& config, const DoctorOptions& options, const Devi
             diagnosis.add(finding);
         }
     }
+    const bool is_host = spec.kind == DeviceKind::host;
+    if (!running && (is_host || !config.host.empty())) {
+        for (const Finding& finding : check_host_group(config, is_host ? spec.target : config.host)) {
+            diagnosis.add(finding);
+        }
+    }
     if (running) {
         ask_running_node(*running, diagnosis);
-    } else if (!diagnosis.stops()) {
-        look_at_peers(config, options, spec, diagnosis);
+    } else if (!diagnosis.stops() && !is_host) {
+        look_at_peers(without_neighbours(config, config.host), options, spec, diagnosis);
     }
 }
 

@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# `./run demo`: sends a real file across a lossy network, then measures latency and message rate over shared memory.
+# `./run demo`: passes a real file through three processes of this machine and across a lossy network to a fourth, then
+# measures latency and message rate over shared memory.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 source tests/e2e/lib.sh
@@ -25,6 +26,24 @@ use_hugepages() {
         printf 'Continuing with the available pages.\n'
 }
 
+# first → second | a → b, where b is outside.
+pass_along() {
+    local group=(--device "host:$work/group")
+    start share ip netns exec "$net-a" "$BOWLINE" share --device af_packet:eth0 --host "$work/group" --sleep-after 50us
+    start receiver on_veth b cat --from a --json
+    mkfifo "$work/second.out"
+    input=$work/second.out start sender on_host a cat --to b --json
+    start second "$BOWLINE" cat --from first "${group[@]}" --name second --address 10.77.0.12/24 --peer first=10.77.0.11
+    input=$1 start first "$BOWLINE" cat --to second "${group[@]}" --name first --address 10.77.0.11/24 --peer second=10.77.0.12
+    local name
+    for name in first second sender receiver; do
+        finish_ok "$name" 60
+    done
+    kill -TERM "${pids[share]}"
+    finish_ok share 10
+    same_file "$1" "$work/receiver.out"
+}
+
 show_lossy_network() {
     local file dropped_a dropped_b passed
     file=$(demo_file)
@@ -32,10 +51,11 @@ show_lossy_network() {
         file=$work/file
         random_file "$file" $((8 << 20))
     fi
-    printf '\nTwo processes in two network namespaces, af_packet on veth, a bridge that drops %d%% of packets each way:\n\n' "$loss"
+    printf '\nThree processes of this machine, and a fourth in another network namespace:\n\n'
+    printf '  1 ─ shared memory ─ 2 | 3 ─ bowline share ─ af_packet ─ a bridge that drops %d%% each way ─ 4\n\n' "$loss"
     net_make
     net_loss "$loss"
-    transfer on_veth "$file" 60
+    pass_along "$file"
     dropped_a=$(net_count dropped_a)
     dropped_b=$(net_count dropped_b)
     passed=$(($(net_count passed_a) + $(net_count passed_b)))
@@ -44,7 +64,7 @@ show_lossy_network() {
     printf '  sha256 received %s\n' "$(sha256 "$work/receiver.out")"
     printf '  bridge          dropped %d packets from the sender and %d from the receiver; passed %d\n' \
         "$dropped_a" "$dropped_b" "$passed"
-    printf '  sender          %s packets, %s of them retransmitted\n' "$(figure sender packets)" "$(figure sender retransmits)"
+    printf '  process 3       %s packets, %s of them retransmitted\n' "$(figure sender packets)" "$(figure sender retransmits)"
     printf '  time            %s s\n' "$(figure sender seconds)"
     ((dropped_a + dropped_b > 0)) || fail "the bridge dropped nothing: this demo shows nothing"
 }
@@ -52,13 +72,13 @@ show_lossy_network() {
 # row SIZE: prints one table row, from a ping run and a flood run between two processes.
 row() {
     local size=$1
-    start echo on_memif b echo
-    start ping on_memif a ping b --size "$size" --time 3s --json
+    start echo on_host b echo
+    start ping on_host a ping b --size "$size" --time 1s --json
     finish_ok ping 30
     kill -TERM "${pids[echo]}"
     finish_ok echo 10
-    start sink on_memif b sink
-    start flood on_memif a flood b --size "$size" --time 3s --json
+    start sink on_host b sink
+    start flood on_host a flood b --size "$size" --time 1s --json
     finish_ok flood 30
     kill -TERM "${pids[sink]}"
     finish_ok sink 10
@@ -67,8 +87,8 @@ row() {
         awk '{ printf "  %6d B  %9.2f  %9.2f  %9.1f  %12.2f  %10.2f\n", $1, $2 / 1e3, $3 / 1e3, $4 / 1e3, $5 / 1e6, $6 / 1e9 }'
 }
 
-show_memif() {
-    printf '\nTwo processes over shared memory (memif):\n\n'
+show_speed() {
+    printf '\nTwo processes over shared memory:\n\n'
     printf '  message    RTT p50 µs     p99 µs     max µs   M messages/s    Gbit/s\n'
     row 64
     row 1024
@@ -83,5 +103,5 @@ if ((EUID == 0)); then
 else
     left_out="the transfer through a lossy network: it needs root (network namespaces, packet sockets). Try: sudo ./run demo"
 fi
-show_memif
+show_speed
 [[ -z $left_out ]] || printf '\nLeft out: %s\n' "$left_out"

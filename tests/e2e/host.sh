@@ -1,0 +1,14 @@
+#!/usr/bin/env bash
+# Many processes on `device = "host"`, and `bowline share`. Arguments go to unittest, such as `-k killed`.
+source "$(dirname "$0")/lib.sh"
+need_bowline
+need_root "namespaces, packet sockets and other users"
+need_command ip unshare setpriv ping python3 tshark
+unshare --net true || leave_out "needs network namespaces, which this kernel or container refuses"
+
+export BOWLINE TMPDIR=$work PYTHONPATH=$source_root/python:$source_root/tests/e2e/etcd
+chmod 755 "$work"
+# /dev/shm has no room at all. With a PID namespace, no process outlives the test.
+unshare --net --pid --mount-proc --kill-child \
+    sh -c 'mount -t tmpfs -o ro tmpfs /dev/shm && mount -t tmpfs tmpfs /run && exec "$@"' sh \
+    python3 -B -m unittest discover -v --buffer -s "$source_root/tests/e2e/host" -p '*_test.py' "$@"
