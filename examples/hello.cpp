@@ -19,7 +19,7 @@ int main(int argc, char** argv) {
     config.name = is_a ? "a" : "b";
     config.address = is_a ? "10.0.0.1/24" : "10.0.0.2/24";
     config.peers = {is_a ? bowline::PeerConfig{"b", "10.0.0.2", ""} : bowline::PeerConfig{"a", "10.0.0.1", ""}};
-    config.device = argc > 2 ? argv[2] : "memif:/tmp/bowline-hello.sock";
+    config.device = argc > 2 ? argv[2] : "host:hello";
 
     auto engine = bowline::Engine::start(config);
     if (!engine) {

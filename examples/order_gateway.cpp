@@ -109,7 +109,7 @@ int main(int argc, char** argv) {
     config.address = is_exchange ? "10.0.0.1/24" : "10.0.0.2/24";
     config.peers = {is_exchange ? bowline::PeerConfig{"gateway", "10.0.0.2"}
                                 : bowline::PeerConfig{"exchange", "10.0.0.1"}};
-    config.device = argc > 3 ? argv[3] : "memif:/tmp/bowline-orders.sock";
+    config.device = argc > 3 ? argv[3] : "host:orders";
     auto engine = bowline::Engine::start(config);
     if (!engine) {
         std::fprintf(stderr, "order_gateway: %s\n", engine.error().message.c_str());

@@ -138,7 +138,7 @@ int main(int argc, char** argv) {
     config.name = name;
     config.address = name == "a" ? "10.0.0.1/24" : "10.0.0.2/24";
     config.peers = {name == "a" ? bowline::PeerConfig{"b", "10.0.0.2"} : bowline::PeerConfig{"a", "10.0.0.1"}};
-    config.device = argc > 3 ? argv[3] : "memif:/tmp/bowline-loop.sock";
+    config.device = argc > 3 ? argv[3] : "host:loop";
     auto engine = bowline::Engine::start(config);
     const bowline::Result<int> descriptor = engine ? engine->descriptor() : engine.error();
     if (!descriptor || !clients.watch(*descriptor)) {

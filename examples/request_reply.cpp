@@ -158,7 +158,7 @@ int main(int argc, char** argv) {
     config.address = is_server ? "10.0.0.1/24" : "10.0.0.2/24";
     config.peers = {is_server ? bowline::PeerConfig{"client", "10.0.0.2", ""}
                               : bowline::PeerConfig{"server", "10.0.0.1", ""}};
-    config.device = argc > 2 ? argv[2] : "memif:/tmp/bowline-request.sock";
+    config.device = argc > 2 ? argv[2] : "host:request";
     auto engine = bowline::Engine::start(config);
     if (!engine) {
         std::fprintf(stderr, "request_reply: %s\n", engine.error().message.c_str());

@@ -32,7 +32,7 @@ int main(int argc, char** argv) {
     check(bowline_config_set(config, "name", is_a ? "a" : "b"));
     check(bowline_config_set(config, "address", is_a ? "10.0.0.1/24" : "10.0.0.2/24"));
     check(bowline_config_set(config, "peer", is_a ? "b=10.0.0.2" : "a=10.0.0.1"));
-    check(bowline_config_set(config, "device", argc > 2 ? argv[2] : "memif:/tmp/bowline-hello.sock"));
+    check(bowline_config_set(config, "device", argc > 2 ? argv[2] : "host:hello"));
     check(bowline_engine_start(config, &engine));
     bowline_config_destroy(config);
 

@@ -119,7 +119,7 @@ def run(name, device):
 
 def self_test():
     with tempfile.TemporaryDirectory() as folder:
-        nodes = {name: subprocess.Popen([sys.executable, __file__, name, f"memif:{folder}/s"], stdout=subprocess.PIPE,
+        nodes = {name: subprocess.Popen([sys.executable, __file__, name, f"host:{folder}/s"], stdout=subprocess.PIPE,
                                         text=True) for name in ADDRESSES}
         deadline = time.monotonic() + 30
         try:
@@ -138,6 +138,6 @@ if __name__ == "__main__":
     if sys.argv[1:] == ["--self-test"]:
         self_test()
     elif len(sys.argv) in (2, 3) and sys.argv[1] in ADDRESSES:
-        run(sys.argv[1], sys.argv[2] if len(sys.argv) > 2 else "memif:/tmp/bowline-hello.sock")
+        run(sys.argv[1], sys.argv[2] if len(sys.argv) > 2 else "host:hello")
     else:
         sys.exit("usage: hello.py a|b [DEVICE], or hello.py --self-test")

@@ -9,7 +9,7 @@ examples=${EXAMPLES:-$source_root/build/examples}
 greet() {
     local node other
     for node in a b; do
-        start "$node" "$1" "$node" "memif:$work/hello.sock"
+        start "$node" "$1" "$node" "host:$work/hello"
     done
     for node in a b; do
         finish_ok "$node" 20
@@ -24,8 +24,8 @@ greet "$examples/hello"
 greet "$examples/hello-c"
 
 step "requests and replies"
-start server "$examples/request_reply" server "memif:$work/request.sock"
-start client "$examples/request_reply" client "memif:$work/request.sock"
+start server "$examples/request_reply" server "host:$work/request"
+start client "$examples/request_reply" client "host:$work/request"
 finish_ok client 30
 # Quantities range from 0 to 1900 at a price of 1000; those up to 1000 are allowed, 11 of 20.
 says client '^10000 requests answered, 5500 allowed' || fail "the client got other answers"

@@ -23,8 +23,8 @@ snippet() {
 
 # greet PROGRAM-OF-A PROGRAM-OF-B: each hears the other.
 greet() {
-    start a "$1" a "memif:$work/hello.sock"
-    start b "$2" b "memif:$work/hello.sock"
+    start a "$1" a "host:$work/hello"
+    start b "$2" b "host:$work/hello"
     finish_ok a 20
     finish_ok b 20
     { says a '^message 1: hello from b$' && says b '^message 1: hello from a$'; } || fail "the two did not hear each other"
@@ -43,11 +43,11 @@ make -s STATIC=--static CXXFLAGS=-O0 hello >&2
 LD_LIBRARY_PATH=$libraries greet ./hello ./hello-shared
 
 step "with the drivers that it needs and no others"
-read -ra flags < <("$installed/bin/bowline-static-libs" memif ixgbe)
+read -ra flags < <("$installed/bin/bowline-static-libs" host memif ixgbe)
 cc c/hello.c -o hello-rack "-I$installed/include" "${flags[@]}"
 ! ldd hello-rack | grep -E 'libbowline|librte|libmlx|libxdp|libpcap|libncurses' || fail "the program loads the above"
 drivers=$(nm hello-rack | grep -oP 'initfn_(net|pmd)_\K[a-z0-9]+' | sort -u | xargs)
-[[ $drivers == 'ixgbe memif ring' ]] || fail "it has the drivers $drivers"
+[[ $drivers == 'ixgbe memif null ring' ]] || fail "it has the drivers $drivers"
 greet ./hello-rack ./hello
 ! "$installed/bin/bowline-static-libs" memfi 2>"$work/typo.err" || fail "an unknown driver is accepted"
 grep -q 'no driver memfi' "$work/typo.err" || fail "an unknown driver is not named"

@@ -56,7 +56,7 @@ in_machine sh -c 'cp -r /usr/share/doc/libbowline-dev/examples /tmp && make -s -
 in_machine /usr/bin/python3 -c 'import bowline; bowline.Engine(name="a", device="null", address="10.0.0.1/24").stop()' ||
     fail "the Python package does not work"
 
-step "the container recipe's user and folder: memif without capabilities, network or a writable root"
+step "the container recipe's user and folder: shared memory without capabilities, network or a writable root"
 recipe() {
     sed -n "s/^$1 //p" "$source_root/packaging/Containerfile" | grep -v apt-get
 }
@@ -65,7 +65,7 @@ contained() {
     in_machine unshare --net --ipc --pid --fork --mount-proc --propagation unchanged sh -c \
         'mount -o remount,bind,ro / && mount -o remount,bind,ro /tmp && exec "$@"' sh \
         setpriv "--reuid=$(recipe USER)" "--regid=$(recipe USER)" --clear-groups --bounding-set=-all --no-new-privs \
-        env "$(recipe ENV)" bowline "$@" --device memif:/run/shared/memif.sock
+        env "$(recipe ENV)" bowline "$@" --device host:/run/shared
 }
 in_machine sh -c "$(recipe RUN)"
 start echo contained echo --once --name b --address 10.0.0.2/24 --peer a=10.0.0.1

@@ -29,13 +29,13 @@ def messages_in(items):
 class PackageTest(unittest.TestCase):
     def start(self, program, **more):
         process = self.enterContext(subprocess.Popen(
-            [sys.executable, "-c", program.replace("memif:/tmp/echo.sock", self.memif)], **more))
+            [sys.executable, "-c", program.replace("host:echo", self.device)], **more))
         self.addCleanup(process.kill)
         return process
 
     def setUp(self):
         self.folder = self.enterContext(tempfile.TemporaryDirectory())
-        self.memif = f"memif:{self.folder}/s"
+        self.device = f"host:{self.folder}/s"
 
     def test_the_programs_of_the_manual(self):
         echo = self.start(ECHO)
@@ -46,7 +46,7 @@ class PackageTest(unittest.TestCase):
     def test_batches_come_back_whole_and_in_order(self):
         self.start(ECHO)
         sent = [os.urandom(size) for size in (0, 1, 64, 5000) * 50]
-        with node(self.memif) as engine:
+        with node(self.device) as engine:
             peer = engine.peer("b")
             while not peer.status().up:
                 self.assertTrue(engine.poll(20))
@@ -61,9 +61,9 @@ class PackageTest(unittest.TestCase):
             self.assertGreater(engine.counters()["data_packets_sent"], 0)
 
     def test_a_script_that_just_ends_still_delivers(self):
-        with node(self.memif) as engine:
+        with node(self.device) as engine:
             self.start(f"""import bowline
-engine = bowline.Engine(name="b", device={self.memif!r}, address="10.0.0.2/24", peers={{"a": "10.0.0.1"}})
+engine = bowline.Engine(name="b", device={self.device!r}, address="10.0.0.2/24", peers={{"a": "10.0.0.1"}})
 while not engine.peer("a").status().up:
     engine.poll(None)
 engine.peer("a").send(b"last")""")
@@ -81,7 +81,7 @@ engine.peer("a").send(b"last")""")
             engine.peer("b").send(memoryview(array.array("H", [1, 2])))
             return await asyncio.wait_for(heard.get(), 20)
 
-        with node(self.memif) as engine:
+        with node(self.device) as engine:
             self.assertEqual(asyncio.run(ask(engine)).data, b"\1\0\2\0")
 
     def test_refusals_are_exceptions_and_a_stop_reports_the_rest(self):
