@@ -45,6 +45,9 @@ all_args = sim_args + layer_paths['engine']
 # DPDK's pkg-config selects an old instruction set. Ours overrides it and is the same for every target.
 isa_args = ['-march=' + get_option('isa')]
 
+# Nearly all of a compile is spent on the same few headers, which a unity build reads once for many files.
+batched = get_option('batched') ? ['unity=on', 'unity_size=100'] : []
+
 # Helper programs that only `bowline` runs.
 helpers_dir = get_option('libexecdir') / 'bowline'
 

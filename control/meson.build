@@ -18,5 +18,6 @@ control_lib = static_library('bowline-control',
   ),
   dependencies: [protocol, fmt],
   cpp_args: control_args + isa_args,
+  override_options: batched,
   implicit_include_directories: false)
 control_dep = declare_dependency(link_with: control_lib, dependencies: [protocol, fmt])

@@ -11,6 +11,7 @@ dataplane_lib = static_library('bowline-dataplane',
     'worker/window_lender.cpp',
   ),
   cpp_args: dataplane_args + isa_args,
+  override_options: batched,
   implicit_include_directories: false,
   dependencies: protocol)
 dataplane_dep = declare_dependency(link_with: dataplane_lib, dependencies: protocol)

@@ -24,6 +24,7 @@ config_lib = static_library('bowline-config',
   dependencies: [tomlplusplus],
   link_with: protocol_lib,
   cpp_args: engine_args + isa_args,
+  override_options: batched,
   implicit_include_directories: false)
 config = declare_dependency(
   link_with: [config_lib, system_lib],
@@ -44,6 +45,7 @@ report_lib = static_library('bowline-report',
   include_directories: public_include,
   dependencies: [dataplane_dep, fmt, json, threads],
   cpp_args: engine_args + isa_args,
+  override_options: batched,
   implicit_include_directories: false)
 
 engine_lib = static_library('bowline-engine',
@@ -94,6 +96,7 @@ engine_lib = static_library('bowline-engine',
   include_directories: public_include,
   dependencies: [json, dataplane_dep, dpdk_port_dep, host_dep, control_dep, config, crypto, curl, prometheus, spdlog, tbb, threads],
   cpp_args: engine_args + isa_args + ['-DBOWLINE_VERSION="' + meson.project_version() + '"'],
+  override_options: batched,
   implicit_include_directories: false)
 engine_dep = declare_dependency(
   link_with: engine_lib,

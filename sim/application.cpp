@@ -13,7 +13,7 @@ using dataplane::PeerIndex;
 namespace {
 
 /// How long an application waits for an association before it puts two messages in one packet.
-constexpr Duration kPatience = Duration::ms(100);
+constexpr Duration kAssociationPatience = Duration::ms(100);
 
 }  // namespace
 
@@ -114,7 +114,7 @@ bool Application::goes_alone(const dataplane::Peer& peer, Time local, SendJob& j
     if (peer.associated) {
         return false;
     }
-    job.alone_until = protocol::earlier(job.alone_until, local + kPatience);
+    job.alone_until = protocol::earlier(job.alone_until, local + kAssociationPatience);
     return local >= job.alone_until;
 }
 

@@ -16,7 +16,6 @@ namespace {
 
 using protocol::format_duration;
 using protocol::Random;
-using Kind = Action::Kind;
 
 /// All faults are injected within this period.
 constexpr Duration kActive = Duration::ms(20);
@@ -231,7 +230,7 @@ private:
     [[nodiscard]] Duration moment() {
         return Duration::ns(static_cast<std::int64_t>(random_.below(static_cast<std::uint64_t>(kActive.ns()))));
     }
-    Action& act(Duration at, Kind kind, NodeId node, NodeId peer = kNoNode) {
+    Action& act(Duration at, Action::Kind kind, NodeId node, NodeId peer = kNoNode) {
         Action action;
         action.when = Action::When::at;
         action.time = at;
@@ -251,7 +250,7 @@ private:
         const std::uint64_t jobs = between(random_, 1, 5);
         for (std::uint64_t i = 0; i < jobs; ++i) {
             const NodeId to = chance(random_, 3) ? node : other_than(node);
-            Action& job = act(moment(), Kind::send, node, to);
+            Action& job = act(moment(), Action::Kind::send, node, to);
             job.packed = chance(random_, 50);
             switch (random_.below(8)) {
                 case 0:
@@ -279,7 +278,7 @@ private:
         }
     }
 
-    void spell(Kind begin, Kind end, NodeId node, Duration most) {
+    void spell(Action::Kind begin, Action::Kind end, NodeId node, Duration most) {
         const Duration at = moment();
         act(at, begin, node);
         act(at + between(random_, Duration::us(1), most), end, node);
@@ -287,22 +286,22 @@ private:
 
     void disturb_process(NodeId node) {
         if (chance(random_, 25)) {
-            spell(Kind::stall, Kind::unstall, node, Duration::ms(chance(random_, 80) ? 20 : 3000));
+            spell(Action::Kind::stall, Action::Kind::unstall, node, Duration::ms(chance(random_, 80) ? 20 : 3000));
         }
         if (chance(random_, 15)) {
-            spell(Kind::pause, Kind::resume, node, Duration::ms(chance(random_, 80) ? 10 : 2500));
+            spell(Action::Kind::pause, Action::Kind::resume, node, Duration::ms(chance(random_, 80) ? 10 : 2500));
         }
         if (chance(random_, 20)) {
-            spell(Kind::exhaust, Kind::restore, node, Duration::ms(20));
+            spell(Action::Kind::exhaust, Action::Kind::restore, node, Duration::ms(20));
         }
         if (chance(random_, 20)) {
-            spell(Kind::crash, Kind::restart, node, Duration::ms(chance(random_, 70) ? 3 : 2500));
+            spell(Action::Kind::crash, Action::Kind::restart, node, Duration::ms(chance(random_, 70) ? 3 : 2500));
         } else if (Random own(scenario_.seed * 8 + node); chance(own, 20)) {
             // With its own generator, so that the rest of the seed's scenario is unaffected.
             const Duration at = between(own, Duration(), kActive);
             const Duration linger = between(own, Duration::us(1), Duration::ms(2));
-            act(at, Kind::stop, node).time_by = linger;
-            act(at + linger + between(own, Duration::us(1), Duration::ms(20)), Kind::restart, node);
+            act(at, Action::Kind::stop, node).time_by = linger;
+            act(at + linger + between(own, Duration::us(1), Duration::ms(20)), Action::Kind::restart, node);
         }
     }
 
@@ -311,14 +310,14 @@ private:
         if (chance(random_, 25)) {
             const Duration at = moment();
             const LinkRef link{.from = node, .to = peer, .both = chance(random_, 30)};
-            act(at, Kind::cut, kNoNode).link = link;
-            act(at + between(random_, Duration::us(1), Duration::ms(chance(random_, 70) ? 20 : 4000)), Kind::heal,
-                kNoNode)
+            act(at, Action::Kind::cut, kNoNode).link = link;
+            act(at + between(random_, Duration::us(1), Duration::ms(chance(random_, 70) ? 20 : 4000)),
+                Action::Kind::heal, kNoNode)
                 .link = link;
         }
         if (!scenario_.detector && chance(random_, 45)) {
             for (std::uint64_t views = between(random_, 1, 4); views > 0; --views) {
-                Action& view = act(moment(), Kind::view, node);
+                Action& view = act(moment(), Action::Kind::view, node);
                 for (NodeId member = 0; member < scenario_.nodes.size(); ++member) {
                     if (member == node || chance(random_, 60)) {
                         view.members.push_back(member);
@@ -326,8 +325,8 @@ private:
                 }
             }
         }
-        for (const auto& [kind, percent] :
-             {std::pair(Kind::close, 30), std::pair(Kind::rotate, 25), std::pair(Kind::forget, 20)}) {
+        for (const auto& [kind, percent] : {std::pair(Action::Kind::close, 30), std::pair(Action::Kind::rotate, 25),
+                                            std::pair(Action::Kind::forget, 20)}) {
             if (chance(random_, static_cast<std::uint64_t>(percent))) {
                 for (std::uint64_t times = between(random_, 1, 3); times > 0; --times) {
                     act(moment(), kind, node, other_than(node));
@@ -349,10 +348,10 @@ private:
             }
             set(node, "host", "on");
             if (chance(random, 30)) {
-                act(moment(), Kind::scribble, node, other_than(node));
+                act(moment(), Action::Kind::scribble, node, other_than(node));
             }
             if (chance(random, 30)) {
-                act(moment(), Kind::send, node, other_than(node)).count = 200;
+                act(moment(), Action::Kind::send, node, other_than(node)).count = 200;
             }
         }
     }
@@ -360,23 +359,25 @@ private:
     /// Arms a fault that targets one packet type.
     void arm(NodeId node, NodeId peer) {
         const Duration at = moment();
-        Action& fault =
-            act(at, pick(random_, {Kind::drop, Kind::dup, Kind::corrupt, Kind::delay, Kind::hold}), kNoNode);
+        Action& fault = act(at,
+                            pick(random_, {Action::Kind::drop, Action::Kind::dup, Action::Kind::corrupt,
+                                           Action::Kind::delay, Action::Kind::hold}),
+                            kNoNode);
         fault.link = {.from = node, .to = peer, .both = chance(random_, 30)};
         // Each packet type, plus the wildcard.
         fault.packet = static_cast<PacketKind>(random_.below(11));
         fault.nth = between(random_, 1, 3);
         fault.count = chance(random_, 20) ? kEvery : between(random_, 1, 12);
-        if (fault.kind == Kind::delay) {
+        if (fault.kind == Action::Kind::delay) {
             fault.time_by = between(random_, Duration::us(10), Duration::ms(30));
         }
-        if (fault.kind == Kind::hold) {
+        if (fault.kind == Action::Kind::hold) {
             fault.name = fmt::format("h{}", held_++);
             const std::string name = fault.name;
             for (std::uint64_t times = between(random_, 1, 2); times > 0; --times) {
                 Action& release =
                     act(at + between(random_, Duration::us(20), Duration::ms(chance(random_, 80) ? 20 : 2500)),
-                        Kind::release, kNoNode);
+                        Action::Kind::release, kNoNode);
                 release.name = name;
                 release.count = between(random_, 1, 2);
             }
@@ -403,11 +404,11 @@ private:
         Action healing;
         healing.when = Action::When::at;
         healing.time = end_;
-        healing.kind = Kind::clear;
+        healing.kind = Action::Kind::clear;
         add(healing);
         Action view;
         view.when = Action::When::after;
-        view.kind = Kind::view;
+        view.kind = Action::Kind::view;
         for (NodeId member = 0; member < scenario_.nodes.size(); ++member) {
             view.members.push_back(member);
         }
@@ -420,7 +421,7 @@ private:
                 if (node != peer) {
                     Action job;
                     job.when = Action::When::after;
-                    job.kind = Kind::send;
+                    job.kind = Action::Kind::send;
                     job.node = node;
                     job.peer = peer;
                     job.count = between(random_, 1, 3);

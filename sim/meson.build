@@ -37,6 +37,7 @@ sim_lib = static_library('bowline-sim',
   ),
   dependencies: [protocol, dataplane_dep, host_dep, control_dep, fmt, tbb, threads],
   cpp_args: sim_args + isa_args + asan_args,
+  override_options: batched,
   implicit_include_directories: false)
 sim_dep = declare_dependency(
   link_with: sim_lib,

@@ -9,34 +9,33 @@ namespace bowline::sim {
 
 namespace {
 
-using Kind = Action::Kind;
-
 const Action* action_of(const Statement& statement) { return std::get_if<Action>(&statement.what); }
 
 /// The action that ends a fault of this kind, or `kind` itself if there is none.
-Kind end_of(Kind kind) {
+Action::Kind end_of(Action::Kind kind) {
     switch (kind) {
-        case Kind::cut:
-            return Kind::heal;
-        case Kind::pause:
-            return Kind::resume;
-        case Kind::stall:
-            return Kind::unstall;
-        case Kind::crash:
-        case Kind::stop:
-            return Kind::restart;
-        case Kind::exhaust:
-            return Kind::restore;
-        case Kind::hold:
-            return Kind::release;
+        case Action::Kind::cut:
+            return Action::Kind::heal;
+        case Action::Kind::pause:
+            return Action::Kind::resume;
+        case Action::Kind::stall:
+            return Action::Kind::unstall;
+        case Action::Kind::crash:
+        case Action::Kind::stop:
+            return Action::Kind::restart;
+        case Action::Kind::exhaust:
+            return Action::Kind::restore;
+        case Action::Kind::hold:
+            return Action::Kind::release;
         default:
             return kind;
     }
 }
 
-bool ends_something(Kind kind) {
-    return kind == Kind::heal || kind == Kind::resume || kind == Kind::unstall || kind == Kind::restart ||
-           kind == Kind::restore || kind == Kind::release || kind == Kind::clear;
+bool ends_something(Action::Kind kind) {
+    return kind == Action::Kind::heal || kind == Action::Kind::resume || kind == Action::Kind::unstall ||
+           kind == Action::Kind::restart || kind == Action::Kind::restore || kind == Action::Kind::release ||
+           kind == Action::Kind::clear;
 }
 
 class Shrinker {
@@ -96,25 +95,27 @@ private:
         return drop_chunks(part, [](const Element&) { return true; });
     }
 
-    [[nodiscard]] bool has(Kind kind) const {
+    [[nodiscard]] bool has(Action::Kind kind) const {
         return std::ranges::any_of(best_.statements, [&](const Statement& statement) {
             const Action* action = action_of(statement);
             return action != nullptr && action->kind == kind;
         });
     }
     [[nodiscard]] bool mends_something(const Action& action) const {
-        if (action.kind == Kind::view && action.node == kNoNode) {
+        if (action.kind == Action::Kind::view && action.node == kNoNode) {
             // A view for all nodes is needed only if there is another view to undo.
             return std::ranges::count_if(best_.statements, [](const Statement& statement) {
                        const Action* other = action_of(statement);
-                       return other != nullptr && other->kind == Kind::view;
+                       return other != nullptr && other->kind == Action::Kind::view;
                    }) > 1;
         }
-        if (action.kind == Kind::clear) {
-            return has(Kind::drop) || has(Kind::dup) || has(Kind::corrupt) || has(Kind::delay) || has(Kind::hold);
+        if (action.kind == Action::Kind::clear) {
+            return has(Action::Kind::drop) || has(Action::Kind::dup) || has(Action::Kind::corrupt) ||
+                   has(Action::Kind::delay) || has(Action::Kind::hold);
         }
-        for (const Kind kind :
-             {Kind::cut, Kind::pause, Kind::stall, Kind::crash, Kind::stop, Kind::exhaust, Kind::hold}) {
+        for (const Action::Kind kind :
+             {Action::Kind::cut, Action::Kind::pause, Action::Kind::stall, Action::Kind::crash, Action::Kind::stop,
+              Action::Kind::exhaust, Action::Kind::hold}) {
             if (end_of(kind) == action.kind && has(kind)) {
                 return true;
             }
@@ -128,7 +129,8 @@ private:
             if (action == nullptr) {
                 return false;  // keep runs and expectations: they detect the failure
             }
-            const bool mends = ends_something(action->kind) || (action->kind == Kind::view && action->node == kNoNode);
+            const bool mends =
+                ends_something(action->kind) || (action->kind == Action::Kind::view && action->node == kNoNode);
             return !mends || !mends_something(*action);
         });
     }
@@ -164,7 +166,7 @@ private:
         bool any = false;
         for (std::size_t i = 0; i < best_.statements.size() && tries_left_ > 0; ++i) {
             const Action* const action = action_of(best_.statements[i]);
-            if (action == nullptr || action->kind != Kind::send) {
+            if (action == nullptr || action->kind != Action::Kind::send) {
                 continue;
             }
             const auto with = [&](std::uint64_t count, std::uint32_t size) {

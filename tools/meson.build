@@ -41,6 +41,7 @@ tools_lib = static_library('bowline-tools',
   link_with: report_lib,
   dependencies: [config, cli11, fmt, json, pcap, threads, zlib],
   cpp_args: tools_args + build_facts_args,
+  override_options: batched,
   implicit_include_directories: false)
 
 subdir('bench')
@@ -87,11 +88,11 @@ bowline = executable('bowline', bowline_sources,
   link_with: [bench_lib, tools_lib],
   dependencies: [engine_dep, sim_dep, fmt, json, ncurses],
   cpp_args: tools_args,
+  override_options: batched,
   implicit_include_directories: false,
   install: true)
 
-# For `./run demo`: six subcommands in a unity build. Nearly all of a compile is spent on the same few headers, which a
-# unity build reads once for many files. So these files, and those of one library, must not share a private name.
+# For `./run demo`: six subcommands in a unity build.
 if get_option('unity') == 'on'
   executable('bowline-demo',
     files(

@@ -22,7 +22,7 @@ nlohmann::ordered_json facts() {
 }
 
 // The first line is for scripts; the rest is for bug reports.
-std::string text() {
+std::string version_text() {
     const nlohmann::ordered_json known = facts();
     const auto fact = [&](const char* name) { return known.at(name).get<std::string>(); };
     return fmt::format(
@@ -34,7 +34,7 @@ std::string text() {
 }
 
 Result<void> run(const VersionOptions& options) {
-    fmt::print("{}\n", options.json ? facts().dump() : text());
+    fmt::print("{}\n", options.json ? facts().dump() : version_text());
     return {};
 }
 
@@ -43,7 +43,7 @@ void bind(Command& command, VersionOptions& options) { bind_json(command, option
 }  // namespace
 
 void add_version(Command& root, Run& chosen) {
-    root.set_version_flag("--version", text, "print the version and exit");
+    root.set_version_flag("--version", version_text, "print the version and exit");
     add_command<VersionOptions>(root, chosen, "version", "print the version, and how this was built", bind, run);
 }
 

@@ -53,6 +53,7 @@ bowline_dpdk_lib = static_library('bowline-dpdk',
   include_directories: public_include,
   # Interrupt handles and rte_pcapng are marked experimental in DPDK 22.11; later releases keep them.
   cpp_args: dataplane_args + isa_args + ['-DALLOW_EXPERIMENTAL_API'],
+  override_options: batched,
   implicit_include_directories: false)
 dpdk_port_dep = declare_dependency(
   link_with: bowline_dpdk_lib,

@@ -12,6 +12,7 @@ host_lib = static_library('bowline-host',
   ),
   include_directories: public_include,
   cpp_args: dataplane_args + isa_args,
+  override_options: batched,
   implicit_include_directories: false,
   dependencies: [protocol, threads])
 host_dep = declare_dependency(link_with: host_lib, include_directories: public_include, dependencies: [protocol, threads])

@@ -20,7 +20,7 @@ namespace {
 using protocol::Settings;
 using protocol::SwiftSettings;
 
-using Kind = protocol::ValueKind;
+using protocol::ValueKind;
 using protocol::key_units::kSecond;
 namespace keys = protocol::keys;
 
@@ -38,11 +38,11 @@ struct Key : protocol::KeyRule {
 };
 
 constexpr Key shared(const protocol::KeyRule& rule, Setter set) { return {rule, set}; }
-constexpr Key sim_key(std::string_view name, Kind kind, std::int64_t min, std::int64_t max, Setter set) {
+constexpr Key sim_key(std::string_view name, ValueKind kind, std::int64_t min, std::int64_t max, Setter set) {
     return {{.name = name, .kind = kind, .min = min, .max = max}, set};
 }
 constexpr Key share_key(std::string_view name, Setter set) {
-    return {{.name = name, .kind = Kind::number, .max = kAlways}, set, true};
+    return {{.name = name, .kind = ValueKind::number, .max = kAlways}, set, true};
 }
 constexpr protocol::KeyRule at_most(std::int64_t max, protocol::KeyRule rule) {
     rule.max = max;
@@ -115,42 +115,42 @@ constexpr std::array kKeys = {
                settings.config.packet_bytes_max = static_cast<std::uint16_t>(value - kIpAndUdpBytes);
            }),
 
-    sim_key("clock_offset", Kind::duration, -kDay * 36'500, kDay * 36'500,
+    sim_key("clock_offset", ValueKind::duration, -kDay * 36'500, kDay * 36'500,
             [](NodeSettings& settings, std::int64_t value) { settings.config.clock_offset = Duration::ns(value); }),
-    sim_key("initial_seqno", Kind::number, 1, INT64_MAX,
+    sim_key("initial_seqno", ValueKind::number, 1, INT64_MAX,
             [](NodeSettings& settings, std::int64_t value) {
                 settings.config.settings.initial_seqno = static_cast<std::uint64_t>(value);
             }),
-    sim_key("turn", Kind::duration, 1, kSecond,
+    sim_key("turn", ValueKind::duration, 1, kSecond,
             [](NodeSettings& settings, std::int64_t value) { settings.config.turn = Duration::ns(value); }),
-    sim_key("packet_bytes", Kind::size, 256, kMtuMax - kIpAndUdpBytes,
+    sim_key("packet_bytes", ValueKind::size, 256, kMtuMax - kIpAndUdpBytes,
             [](NodeSettings& settings, std::int64_t value) {
                 settings.config.packet_bytes_max = static_cast<std::uint16_t>(value);
             }),
-    Key{{.name = "host", .kind = Kind::choice, .choices = kOffOn},
+    Key{{.name = "host", .kind = ValueKind::choice, .choices = kOffOn},
         [](NodeSettings& settings, std::int64_t value) { settings.config.host = value != 0; }},
-    Key{{.name = "ipv6", .kind = Kind::choice, .choices = kOffOn},
+    Key{{.name = "ipv6", .kind = ValueKind::choice, .choices = kOffOn},
         [](NodeSettings& settings, std::int64_t value) { settings.config.ipv6 = value != 0; }},
-    sim_key("rx_ring", Kind::number, 1, 65536,
+    sim_key("rx_ring", ValueKind::number, 1, 65536,
             [](NodeSettings& settings, std::int64_t value) {
                 settings.config.port.rx_ring = static_cast<std::uint32_t>(value);
             }),
-    sim_key("tx_ring", Kind::number, 1, 65536,
+    sim_key("tx_ring", ValueKind::number, 1, 65536,
             [](NodeSettings& settings, std::int64_t value) {
                 settings.config.port.tx_ring = static_cast<std::uint32_t>(value);
             }),
-    sim_key("tx_hold", Kind::duration, 0, kSecond,
+    sim_key("tx_hold", ValueKind::duration, 0, kSecond,
             [](NodeSettings& settings, std::int64_t value) { settings.config.port.tx_hold = Duration::ns(value); }),
-    sim_key("card_clock", Kind::number, 0, 1,
+    sim_key("card_clock", ValueKind::number, 0, 1,
             [](NodeSettings& settings, std::int64_t value) { settings.config.port.rx_timestamps = value != 0; }),
-    sim_key("pool_packets", Kind::number, 1, 16'777'216, set_own<&NodeSettings::pool_packets>),
-    sim_key("data_packets", Kind::number, 1, 16'777'216, set_own<&NodeSettings::data_packets>),
-    sim_key("received_packets", Kind::number, 4, 16'777'216, set_own<&NodeSettings::received_packets>),
-    sim_key("read_limit", Kind::number, 1, 65536,
+    sim_key("pool_packets", ValueKind::number, 1, 16'777'216, set_own<&NodeSettings::pool_packets>),
+    sim_key("data_packets", ValueKind::number, 1, 16'777'216, set_own<&NodeSettings::data_packets>),
+    sim_key("received_packets", ValueKind::number, 4, 16'777'216, set_own<&NodeSettings::received_packets>),
+    sim_key("read_limit", ValueKind::number, 1, 65536,
             [](NodeSettings& settings, std::int64_t value) {
                 settings.config.application.read_limit = static_cast<std::size_t>(value);
             }),
-    sim_key("offers", Kind::number, 1, 65536,
+    sim_key("offers", ValueKind::number, 1, 65536,
             [](NodeSettings& settings, std::int64_t value) {
                 settings.config.application.offers_max = static_cast<std::uint32_t>(value);
             }),
@@ -163,7 +163,7 @@ constexpr std::array kKeys = {
                   settings.config.application.hold_ppm = static_cast<std::uint32_t>(value);
               }),
     sim_key(
-        "hold_for", Kind::duration, 0, kDay,
+        "hold_for", ValueKind::duration, 0, kDay,
         [](NodeSettings& settings, std::int64_t value) { settings.config.application.hold_for = Duration::ns(value); }),
 };
 
@@ -208,21 +208,21 @@ std::string allowed(const Key& key) {
     };
     const std::string zero = key.zero_allowed ? "0 or " : "";
     switch (key.kind) {
-        case Kind::number:
+        case ValueKind::number:
             return fmt::format("{}a {}number, {} to {}", zero, key.power_of_two ? "power of two as a " : "whole ",
                                key.min, key.max);
-        case Kind::size:
+        case ValueKind::size:
             return fmt::format("{}a size such as 1500 or 64KiB, {} to {}", zero,
                                protocol::format_size(static_cast<std::uint64_t>(key.min)),
                                protocol::format_size(static_cast<std::uint64_t>(key.max)));
-        case Kind::duration:
+        case ValueKind::duration:
             return fmt::format("a duration such as 5ms, {} to {}", duration(key.min), duration(key.max));
-        case Kind::decimal:
+        case ValueKind::decimal:
             return fmt::format("a number such as 0.5, {} to {}", protocol::format_thousandths(key.min),
                                protocol::format_thousandths(key.max));
-        case Kind::choice:
+        case ValueKind::choice:
             return fmt::format("{} or {}", key.choices[0], key.choices[1]);
-        case Kind::text:
+        case ValueKind::text:
             break;
     }
     return {};

@@ -18,7 +18,7 @@ namespace {
 
 using Results = std::vector<const Json*>;
 using Pick = std::function<bool(const Json&)>;
-using Figure = std::function<std::optional<double>(const Json& result, const std::string& contestant)>;
+using PlotFigure = std::function<std::optional<double>(const Json& result, const std::string& contestant)>;
 
 constexpr const char* kEngine = "Bowline";
 constexpr const char* kRaw = "raw device";
@@ -60,7 +60,7 @@ std::optional<double> median_at(const Json& figures, const char* key) {
     return found == figures.end() || found->is_null() ? std::nullopt : std::optional(found->at("median").get<double>());
 }
 
-Figure latency(const char* percentile) {
+PlotFigure latency(const char* percentile) {
     return [=](const Json& result, const std::string& contestant) {
         const Json& figures = figures_of(result, contestant);
         return figures.is_object() && figures.contains("rtt_ns") ? median_at(figures.at("rtt_ns"), percentile)
@@ -101,7 +101,7 @@ std::string size_text(const Json& result) {
 
 /// Plots one line per contestant, with one x position per case.
 std::string over_cases(const std::string& title, const std::string& places_title, const Results& results,
-                       const std::function<std::string(const Json&)>& place, const Figure& figure, bool logarithmic,
+                       const std::function<std::string(const Json&)>& place, const PlotFigure& figure, bool logarithmic,
                        const Human& human) {
     LinePlot plot{title, places_title, {}, {}, logarithmic, human};
     const std::vector<std::string> names = contestants(results);

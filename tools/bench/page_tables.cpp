@@ -6,13 +6,12 @@
 #include <fmt/format.h>
 
 #include "tools/bench/plots.hpp"
+#include "tools/bench/statistics.hpp"
 #include "tools/progress.hpp"
 
 namespace bowline::tools {
 
 namespace {
-
-double median(const Json& summary) { return summary.is_null() ? 0 : summary.at("median").get<double>(); }
 
 std::string cell(const std::string& text) { return fmt::format("<td class=n>{}</td>", text); }
 std::string number_cell(double value, std::string (*human)(double)) { return cell(value > 0 ? human(value) : "–"); }

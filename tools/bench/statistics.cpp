@@ -169,8 +169,6 @@ Json class_report(const BenchSeries& series, const BenchSeries* baseline, CoreCl
     return report;
 }
 
-double median(const Json& summary) { return summary.is_null() ? 0 : summary.at("median").get<double>(); }
-
 std::string ratio_text(const Json& summary) {
     return summary.is_null() ? "no valid pair"
                              : fmt::format("{:.2f} ({:.2f} to {:.2f})", median(summary),

@@ -54,4 +54,9 @@ struct BenchSeries {
 /// Summarizes a case_report() for the terminal, in one line for each class.
 [[nodiscard]] std::string case_line(const nlohmann::ordered_json& report);
 
+/// The median of a summary in a report; 0 if it has no samples.
+inline double median(const nlohmann::ordered_json& summary) {
+    return summary.is_null() ? 0 : summary.at("median").get<double>();
+}
+
 }  // namespace bowline::tools

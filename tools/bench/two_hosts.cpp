@@ -18,7 +18,7 @@ namespace bowline::tools {
 namespace {
 
 constexpr std::chrono::hours kAsLongAsItTakes(24 * 365);
-constexpr std::chrono::seconds kStop(10);
+constexpr std::chrono::seconds kServerStop(10);
 
 const char* name_of(Config::Hugepages hugepages) {
     switch (hugepages) {
@@ -65,7 +65,7 @@ Result<std::string> serve(const CommandLine& command, const std::string& folder)
     }
     const Result<int> status = child->wait(kAsLongAsItTakes);
     if (stop_requested()) {
-        child->stop(kStop);
+        child->stop(kServerStop);
         return std::string();
     }
     if (!status || *status != 0) {

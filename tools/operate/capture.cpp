@@ -23,8 +23,8 @@ namespace {
 using Json = nlohmann::ordered_json;
 using Clock = std::chrono::steady_clock;
 
-constexpr std::chrono::seconds kPatience{10};
-constexpr std::chrono::milliseconds kBetweenLooks{100};
+constexpr std::chrono::seconds kCapturePatience{10};
+constexpr std::chrono::milliseconds kBetweenFigures{100};
 
 struct CaptureOptions {
     std::string file;
@@ -42,7 +42,7 @@ Result<Json> ask(const std::string& socket, const Json& request) {
     if (Json::parse(text) != request) {
         return usage_error("the file's path and the peer's name must be UTF-8 to be sent to the node");
     }
-    const Result<std::string> line = engine::ask_socket(socket, text, kPatience);
+    const Result<std::string> line = engine::ask_socket(socket, text, kCapturePatience);
     return line ? read_answer(socket, *line) : Result<Json>(line.error());
 }
 
@@ -59,7 +59,7 @@ Result<void> wait(const CaptureOptions& options, const std::string& socket) {
         if (enough || late || !figures->value("running", false)) {
             break;
         }
-        std::this_thread::sleep_for(kBetweenLooks);
+        std::this_thread::sleep_for(kBetweenFigures);
     }
     return {};
 }

@@ -28,7 +28,7 @@ namespace {
 using Json = nlohmann::ordered_json;
 using Clock = std::chrono::steady_clock;
 
-constexpr std::chrono::seconds kPatience{2};  // key presses can be delayed this long
+constexpr std::chrono::seconds kRefreshPatience{2};  // key presses can be delayed this long
 
 struct StatOptions {
     std::string socket;
@@ -47,7 +47,7 @@ public:
     Result<void> look() {
         engine::CtlCall call;
         call.command = "peers";
-        const Result<std::string> line = ask_node(path_, call, kPatience);
+        const Result<std::string> line = ask_node(path_, call, kRefreshPatience);
         Result<Json> answer = line ? read_answer(path_, *line) : Result<Json>(line.error());
         if (!answer) {
             latest_ = Json::object();  // restart the rates

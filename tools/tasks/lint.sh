@@ -15,16 +15,17 @@ lint_format() {
 # Checks our sources with the release build's flags. Any finding is an error (.clang-tidy lists the checks and explains
 # the exclusions).
 lint_tidy() {
-    configure_release
-    local plugin=$PWD/build/tidy_scope.so
+    configure build-lint --buildtype=release -Dbatched=false # only for each file's command line
+    ninja -C build-lint build.ninja
+    local plugin=$PWD/build-lint/tidy_scope.so
     [[ $plugin -nt tools/tasks/tidy_scope.cpp ]] ||
         g++ -std=c++17 -shared -fPIC -isystem "$(llvm-config-14 --includedir)" tools/tasks/tidy_scope.cpp -o "$plugin"
     python3 - <<'EOF' | xargs -0 -P "$(nproc)" -n 1 \
-        clang-tidy-14 --load "$plugin" -p build --quiet --extra-arg=-Wno-unknown-warning-option 2> >(grep -Ev '^[0-9]+ warnings? generated' >&2)
+        clang-tidy-14 --load "$plugin" -p build-lint --quiet --extra-arg=-Wno-unknown-warning-option 2> >(grep -Ev '^[0-9]+ warnings? generated' >&2)
 import json, os, re
-commands = json.load(open("build/compile_commands.json"))
+commands = json.load(open("build-lint/compile_commands.json"))
 files = {os.path.normpath(os.path.join(c["directory"], c["file"])) for c in commands}
-generated_or_frozen = re.compile(r"build/|tests/released/\d")
+generated_or_frozen = re.compile(r"build-lint/|tests/released/\d")
 print(end="".join(f + "\0" for f in sorted(files) if not generated_or_frozen.match(os.path.relpath(f))))
 EOF
 }

@@ -24,7 +24,7 @@ namespace {
 
 // Limit on unanswered messages. Later ones wait, but are still timed from their scheduled time.
 constexpr std::size_t kUnansweredMax = std::size_t{1} << 20U;
-constexpr unsigned kSpinsPerCheck = 256;
+constexpr unsigned kWaitsPerCheck = 256;
 
 struct ReplayOptions {
     CommonOptions common;
@@ -151,7 +151,7 @@ private:
 
     Result<void> turn() {
         session_.engine.poll(*this);
-        if (++turns_ % kSpinsPerCheck != 0) [[likely]] {
+        if (++turns_ % kWaitsPerCheck != 0) [[likely]] {
             return {};
         }
         if (Result<void> well = still_well(watch_, options_.wait, "before the end of the capture"); !well) {
