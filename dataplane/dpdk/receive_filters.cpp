@@ -1,6 +1,6 @@
 #include "dataplane/dpdk/receive_filters.hpp"
 
-#include <algorithm>
+#include <bit>
 
 #include <rte_ethdev.h>
 
@@ -10,7 +10,7 @@ namespace {
 bool accept_multicast(std::uint16_t port_id, const DeviceOptions& options) {
     std::vector<rte_ether_addr> groups;
     for (const MacBytes& mac : options.multicast) {
-        std::ranges::copy(mac, groups.emplace_back().addr_bytes);
+        groups.push_back(std::bit_cast<rte_ether_addr>(mac));
     }
     const auto count = static_cast<std::uint32_t>(groups.size());
     if (!options.all_multicast && (count == 0 || rte_eth_dev_set_mc_addr_list(port_id, groups.data(), count) == 0)) {
