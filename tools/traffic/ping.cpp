@@ -255,7 +255,7 @@ private:
 void print(const Pinger& pinger, const PingOptions& options) {
     const Histogram& rtt = pinger.histogram();
     const dataplane::dpdk::RxTimestamps* const card = pinger.card();
-    const std::optional<double> drift = card != nullptr ? card->drift_ppm() : std::nullopt;
+    const double drift = card != nullptr ? card->drift_ppm().value_or(NAN) : NAN;  // which JSON shows as null
     if (options.common.json) {
         nlohmann::ordered_json json = {{"count", rtt.count()}, {"size", options.size}};
         json["rtt_ns"] = percentiles(rtt);
@@ -268,7 +268,7 @@ void print(const Pinger& pinger, const PingOptions& options) {
             json["card"] = {{"count", pinger.to_card().count()},
                             {"rtt_ns", percentiles(pinger.to_card())},
                             {"clock_hz", card->card_hz()},
-                            {"drift_ppm", drift ? nlohmann::ordered_json(*drift) : nlohmann::ordered_json()}};
+                            {"drift_ppm", drift}};
         }
         fmt::print("{}\n", json.dump());
         return;
@@ -280,10 +280,11 @@ void print(const Pinger& pinger, const PingOptions& options) {
         pinger.warm_up());
     fmt::print("{}\n", percentiles_text(rtt));
     if (card != nullptr) {
-        fmt::print(
-            "{} of them until the card's timestamp; against this host's, its clock {}\n{}\n", pinger.to_card().count(),
-            drift ? fmt::format("drifts by {:+.1f} ppm", *drift) : fmt::format("runs at {:.0f} Hz", card->card_hz()),
-            percentiles_text(pinger.to_card()));
+        fmt::print("{} of them until the card's timestamp; against this host's, its clock {}\n{}\n",
+                   pinger.to_card().count(),
+                   !std::isnan(drift) ? fmt::format("drifts by {:+.1f} ppm", drift)
+                                      : fmt::format("runs at {:.0f} Hz", card->card_hz()),
+                   percentiles_text(pinger.to_card()));
     }
 }
 
