@@ -311,7 +311,8 @@ void Controller::service(Time now, PeerIndex index) {
     say_endpoints(index);
     say_operators_word(now, index);
     // Admitted before it has the new association, the peer would come up as the dead incarnation.
-    if (std::exchange(peer.restart_due, false) && peer.in_view) say_actions(index);
+    if (peer.restart_due && peer.in_view) say_actions(index);
+    peer.restart_due = false;
     say_view(now, index);
     say_actions(index);
     transmit_handshake(now, index);
@@ -433,7 +434,7 @@ wire::Endpoints Controller::endpoints_to(wire::IpAddress ip, wire::MacAddress ma
 
 dataplane::Association Controller::association_of(PeerIndex index, const protocol::Agreement& agreement) const {
     dataplane::Association association = make_association(agreement, local_.max_packet);
-    if (is_on_host(index)) association.packet_bytes_max = peers_[index].host_link->max_packet;
+    if (is_on_host(index)) association.packet_bytes_max = host_links_.at(index).max_packet;
     // A peer that answers rejoins a static view. Admitting it now saves the first message an extra exchange.
     association.admit = is_static() || peers_[index].in_view;
     return association;

@@ -3,6 +3,7 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <span>
 #include <string>
@@ -58,7 +59,7 @@ struct HostLink {
 ///
 /// Every packet in a notice is returned in exactly one command. The command queue is bounded: work that does not fit
 /// stays due, and next_deadline() stays in the past until it is issued. Allocates only on construction, on
-/// reconfiguration and for log messages.
+/// reconfiguration, for a host link and for log messages.
 class Controller {
 public:
     /// Command queue capacity (a power of two), and the most commands one notice can produce.
@@ -175,21 +176,20 @@ private:
         protocol::Time changed_at{};
         protocol::wire::IpAddress ip;
         std::optional<protocol::wire::MacAddress> static_mac{};
-        std::optional<HostLink> host_link{};
         /// Source MAC of the HELLO being answered, where the reply goes; zero if none.
         protocol::wire::MacAddress greeted_from{};
-        bool configured = false;    ///< false: no handshake is started or answered
-        bool adopt_due = false;     ///< added, worker not yet told
-        bool part_due = false;      ///< removed, worker not yet told
-        bool endpoints_due = true;  ///< the worker's endpoints are stale
-        bool close_due = false;
-        bool in_view = false;
-        bool worker_has_in_view = false;                                     ///< in_view as last sent to the worker
         dataplane::DownReason out_reason = dataplane::DownReason::excluded;  ///< why the peer is out of view
-        bool close_connections_due = false;
-        bool rotate_due = false;
-        bool forget_due = false;
-        bool restart_due = false;  ///< the worker may still have the association of its dead predecessor
+        bool configured : 1 = false;    ///< false: no handshake is started or answered
+        bool adopt_due : 1 = false;     ///< added, worker not yet told
+        bool part_due : 1 = false;      ///< removed, worker not yet told
+        bool endpoints_due : 1 = true;  ///< the worker's endpoints are stale
+        bool close_due : 1 = false;
+        bool in_view : 1 = false;
+        bool worker_has_in_view : 1 = false;  ///< in_view as last sent to the worker
+        bool close_connections_due : 1 = false;
+        bool rotate_due : 1 = false;
+        bool forget_due : 1 = false;
+        bool restart_due : 1 = false;  ///< the worker may still have the association of its dead predecessor
     };
 
     /// Length of the reply to send in a notice's packet; 0 returns the packet to its pool.
@@ -285,6 +285,7 @@ private:
     Liveness liveness_;
     std::vector<Peer> peers_;
     std::vector<dataplane::PeerIndex> by_ip_;  ///< configured peers, sorted by address
+    std::map<dataplane::PeerIndex, HostLink> host_links_;
     std::uint64_t peers_version_ = 0;
     DeadlineQueue due_;  ///< peers that need service()
 

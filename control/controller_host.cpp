@@ -16,12 +16,13 @@ std::optional<protocol::wire::IpAddress> Controller::address_of(PeerIndex peer) 
 }
 
 bool Controller::is_on_host(PeerIndex peer) const {
-    return peers_[peer].host_link && peers_[peer].host_link->ip == address_of(peer);
+    const auto link = host_links_.find(peer);
+    return link != host_links_.end() && link->second.ip == address_of(peer);
 }
 
 protocol::wire::Endpoints Controller::on_host_link(Time now, PeerIndex index, const HostLink& link) {
     Peer& peer = peers_[index];
-    peer.host_link = link;
+    host_links_[index] = link;
     if (is_on_host(index)) {
         choose_way(index);
         // As after a move, the handshake shows whether this is the process that we knew.
@@ -37,7 +38,7 @@ protocol::wire::Endpoints Controller::on_host_link(Time now, PeerIndex index, co
 void Controller::on_host_link_lost(Time now, PeerIndex index) {
     Peer& peer = peers_[index];
     const bool was_on_host = is_on_host(index);
-    peer.host_link.reset();
+    host_links_.erase(index);
     if (!was_on_host) return;
     choose_way(index);
     due_.hasten(index, now);

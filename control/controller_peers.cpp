@@ -77,7 +77,8 @@ void Controller::put_peer(Time now, const PeerChange& change) {
     Peer& peer = peers_[index];
     peer.ip = change.spec->ip;
     peer.static_mac = change.spec->static_mac;
-    const bool was_configured = std::exchange(peer.configured, true);
+    const bool was_configured = peer.configured;
+    peer.configured = true;
     choose_way(index);
     look_for_way(index);
     if (was_configured) {

@@ -27,6 +27,8 @@ Duration request_spacing(std::size_t peers) {
     return Duration::s(1) / std::max<std::int64_t>(static_cast<std::int64_t>(peers), 1'000);
 }
 
+std::uint32_t wrapping_ms(Time time) { return static_cast<std::uint32_t>(time.ns() / 1'000'000); }
+
 bool is_station(MacAddress mac) { return !mac.is_zero() && !mac.is_multicast(); }
 
 }  // namespace
@@ -127,7 +129,7 @@ bool Neighbours::learn(Time now, Hop hop, MacAddress mac) {
     if (changed) {
         counters_->add(Counter::arp_learned);
         entry.previous = entry.mac;
-        entry.changed_at = now;
+        entry.changed_at_ms = wrapping_ms(now);
         entry.defended = false;
     }
     entry.mac = mac;
@@ -193,7 +195,7 @@ void Neighbours::learn_from(Time now, const Arp& arp, Outcome& outcome) {
         deadlines_.hasten(hop, now + kRetryMax);
         return;
     }
-    const bool is_defence = is_previous && now - entry.changed_at < kDefenceWithin;
+    const bool is_defence = is_previous && Duration::ms(wrapping_ms(now) - entry.changed_at_ms) < kDefenceWithin;
     if (learn(now, hop, arp.sender_mac)) {
         outcome.changed = hop;
         entry.defended = is_defence;

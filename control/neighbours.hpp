@@ -87,15 +87,15 @@ private:
     struct Entry {
         protocol::wire::IpAddress ip;
         protocol::wire::MacAddress mac;
-        protocol::wire::MacAddress previous;  ///< what `mac` was until changed_at
+        protocol::wire::MacAddress previous;  ///< what `mac` was until changed_at_ms
         Hop next = kNoHop;                    ///< in its bucket
         std::uint16_t peers = 0;              ///< peers using this hop; 0: free entry
         std::uint8_t asked = 0;               ///< broadcast requests since the last reply
         bool known = false;
         bool is_static = false;
-        bool defended = false;  ///< `mac` has taken the address back from `previous`
-        protocol::Time changed_at;
-        protocol::Time expires;  ///< if unconfirmed by then, requests are broadcast again
+        bool defended = false;            ///< `mac` has taken the address back from `previous`
+        std::uint32_t changed_at_ms = 0;  ///< wraps
+        protocol::Time expires;           ///< if unconfirmed by then, requests are broadcast again
     };
 
     [[nodiscard]] std::size_t bucket_of(protocol::wire::IpAddress ip) const;

@@ -21,8 +21,8 @@ class Waiter;
 /// Thread: that application thread, except for the doorbells, which any worker may ring.
 struct Conversation {
     /// `lines` and `all_peers` are indexed by peer number.
-    Conversation(std::vector<dataplane::RemoteApplication::Line> lines,
-                 std::span<const std::unique_ptr<PeerState>> all_peers, std::size_t batch_most)
+    Conversation(std::vector<dataplane::RemoteApplication::Line> lines, std::span<PeerState* const> all_peers,
+                 std::size_t batch_most)
         : peers(all_peers), bells(lines.size()), application(std::move(lines), bells), batch(batch_most) {}
 
     [[gnu::flatten, gnu::noinline]] std::span<const Item> begin_poll(std::size_t limit) {
@@ -58,7 +58,7 @@ struct Conversation {
         return batch.items();
     }
 
-    std::span<const std::unique_ptr<PeerState>> peers;
+    std::span<PeerState* const> peers;
     dataplane::Doorbells bells;
     dataplane::RemoteApplication application;
     Batch batch;

@@ -306,17 +306,17 @@ Result<Peer> Engine::peer(std::string_view name) const {
         return detail::not_owner_error("engine");
     }
     if (name == state_->config.name) {
-        return Peer(state_->peers.back().get());
+        return Peer(state_->peers.back());
     }
     const Result<dataplane::PeerIndex> number = state_->roster.find_or_expect(name);
-    return number ? Result<Peer>(Peer(state_->peers[*number].get())) : number.error();
+    return number ? Result<Peer>(Peer(state_->peers[*number])) : number.error();
 }
 
 std::vector<Peer> Engine::peers() const {
     std::vector<Peer> peers;
     for (std::size_t i = 0; i < state_->roster.size(); ++i) {
         if (state_->roster.is_configured(i)) {
-            peers.push_back(Peer(state_->peers[i].get()));
+            peers.push_back(Peer(state_->peers[i]));
         }
     }
     return peers;

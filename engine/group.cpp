@@ -191,7 +191,7 @@ bool PeerGroup::is_over() const { return group_->is_over || detail::is_inherited
 std::vector<Peer> PeerGroup::peers() const {
     std::vector<Peer> peers;
     for (const PeerIndex index : group_->members) {
-        peers.push_back(Peer(engine_->peers[index].get()));
+        peers.push_back(Peer(engine_->peers[index]));
     }
     return peers;
 }

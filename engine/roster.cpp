@@ -32,13 +32,17 @@ std::size_t expected_peers(const Config& config) {
 }
 
 Roster::Roster(const Config& config)
-    : own_name_(config.name), views_(config.views), places_(places_for_peers(config)), index_(2 * places_.size() + 1) {
+    : own_name_(config.name),
+      views_(config.views),
+      places_(places_for_peers(config)),
+      configured_(places_.size()),
+      index_(2 * places_.size() + 1) {
     std::size_t count = 0;
     for (const PeerConfig& peer : config.peers) {
         Place& place = places_[count];
         place.name = peer.name;
         place.ip = protocol::wire::IpAddress::parse(peer.address).value_or(protocol::wire::IpAddress());
-        place.configured = true;
+        configured_[count] = true;
         add_to_index(count++);
     }
     size_ = count;
@@ -59,7 +63,7 @@ std::optional<PeerIndex> Roster::reserve(std::string_view name) {
 void Roster::configure(PeerIndex peer, protocol::wire::IpAddress ip) {
     const std::lock_guard lock(mutex_);
     places_[peer].ip = ip;
-    places_[peer].configured.store(true, std::memory_order_release);
+    configured_[peer].store(true, std::memory_order_release);
 }
 
 std::optional<PeerIndex> Roster::put(const PeerConfig& peer) {

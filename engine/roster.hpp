@@ -34,7 +34,7 @@ public:
     void configure(dataplane::PeerIndex peer, protocol::wire::IpAddress ip);
     /// reserve() and configure().
     std::optional<dataplane::PeerIndex> put(const PeerConfig& peer);
-    void remove(dataplane::PeerIndex peer) { places_[peer].configured.store(false, std::memory_order_relaxed); }
+    void remove(dataplane::PeerIndex peer) { configured_[peer].store(false, std::memory_order_relaxed); }
 
     /// How many peer numbers exist, and how many are assigned.
     [[nodiscard]] std::size_t capacity() const { return places_.size(); }
@@ -46,7 +46,7 @@ public:
         return places_[peer].ip;
     }
     [[nodiscard]] bool is_configured(std::size_t peer) const {
-        return peer < size() && places_[peer].configured.load(std::memory_order_acquire);
+        return peer < size() && configured_[peer].load(std::memory_order_acquire);
     }
 
     /// The number bound to `name`, whether or not the peer is still configured.
@@ -63,7 +63,6 @@ private:
     struct Place {
         std::string name;  ///< written before size_ publishes the slot
         protocol::wire::IpAddress ip;
-        std::atomic<bool> configured{false};
     };
 
     void add_to_index(std::size_t peer);
@@ -73,6 +72,7 @@ private:
     Config::Views views_;
     mutable std::mutex mutex_;  ///< for reserving, and for the addresses
     std::vector<Place> places_;
+    std::vector<std::atomic<bool>> configured_;  ///< apart, since it would add 8 bytes to a Place
     /// Hash table of names with linear probing, at most half full: a peer's number plus one, or 0. Entries are only
     /// ever added, so readers need no lock.
     std::vector<std::atomic<std::uint16_t>> index_;

@@ -265,7 +265,7 @@ Result<void> join_host_group(EngineState& state, const dataplane::WorkerConfig& 
 /// Creates the owner's end of the rings to and from the workers.
 void make_conversation(EngineState& state) {
     state.conversation = std::make_unique<detail::Conversation>(state.lines(), state.peers, EngineState::kBatchMost);
-    for (const std::unique_ptr<PeerState>& peer : state.peers) {
+    for (PeerState* const peer : state.peers) {
         peer->conversation = state.conversation.get();
         state.workers_peer(peer->index).application = &state.conversation->bells;
     }
@@ -383,13 +383,14 @@ Result<Engine> engine::start_engine(const Config& config, const Serving& serving
         return joined.error();
     }
     // The last entry is this node.
+    state->peer_storage = std::make_unique<PeerState[]>(places + std::size_t{1});
     state->peers.reserve(places + std::size_t{1});
     for (std::uint16_t i = 0; i <= places; ++i) {
-        auto peer = std::make_unique<PeerState>();
+        PeerState* const peer = &state->peer_storage[i];
         peer->engine = state.get();
         peer->thread.store(state->owner, std::memory_order_relaxed);
         peer->index = i;
-        state->peers.push_back(std::move(peer));
+        state->peers.push_back(peer);
         const dataplane::LargeBuffers& buffers = state->workers_peer(i).buffers;
         if (buffers.assembly.bytes().size() != config.message_max ||
             buffers.outgoing.bytes().size() != config.message_max) {

@@ -130,7 +130,7 @@ void EngineState::give_up_hold() {
 std::vector<dataplane::RemoteApplication::Line> EngineState::lines() const {
     std::vector<dataplane::RemoteApplication::Line> out;
     out.reserve(peers.size());
-    for (const std::unique_ptr<PeerState>& peer : peers) {
+    for (const PeerState* const peer : peers) {
         engine::DedicatedWorker& dedicated = *workers[spread.owner(peer->index)];
         out.push_back({&dedicated.worker().peer(peer->index), &dedicated.bells()});
     }

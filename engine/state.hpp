@@ -94,7 +94,9 @@ struct EngineState {
     std::unique_ptr<engine::Admin> admin;                ///< any thread
     std::unique_ptr<engine::Discovery> discovery;        ///< with `views = "etcd"`
     std::unique_ptr<dataplane::dpdk::Telemetry> telemetry;
-    std::vector<std::unique_ptr<PeerState>> peers;  ///< by `roster` number, then this node
+    /// One block: allocated singly, each would lose up to twice its size to alignment.
+    std::unique_ptr<PeerState[]> peer_storage;
+    std::vector<PeerState*> peers;  ///< by `roster` number, then this node
     std::string description;
 
     // the current poll() turn

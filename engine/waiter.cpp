@@ -53,7 +53,7 @@ Result<void> Waiter::open() {
         }
     }
     // The thread may be about to wait because of an earlier refusal.
-    for (const std::unique_ptr<PeerState>& peer : engine_.peers) {
+    for (const PeerState* const peer : engine_.peers) {
         if (peer->on_its_thread() && peer->back_pressured.load(std::memory_order_relaxed) != 0) {
             on_refused(peer->index);
             has_room_ = true;

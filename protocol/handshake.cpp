@@ -134,7 +134,7 @@ void Handshake::on_reset(Time now) {
 }
 
 bool Handshake::is_dead(std::uint64_t incarnation) const {
-    const auto end = dead_.begin() + static_cast<std::ptrdiff_t>(std::min(dead_count_, kDeadRemembered));
+    const auto end = dead_.begin() + dead_count_;
     return std::find(dead_.begin(), end, incarnation) != end;
 }
 
@@ -270,7 +270,11 @@ void Handshake::drop_candidate() {
 /// Puts the agreement into use and cancels any other handshake in progress.
 void Handshake::settle(const Agreement& agreement) {
     if (verified_incarnation_ != agreement.peer.incarnation) {
-        if (verified_incarnation_) dead_[dead_count_++ % kDeadRemembered] = *verified_incarnation_;
+        if (verified_incarnation_) {
+            std::copy_backward(dead_.begin(), dead_.end() - 1, dead_.end());
+            dead_.front() = *verified_incarnation_;
+            if (dead_count_ < kDeadRemembered) ++dead_count_;
+        }
         verified_incarnation_ = agreement.peer.incarnation;
         verified_nonce_ = 0;
     }

@@ -208,10 +208,10 @@ private:
     std::optional<std::uint64_t> verified_incarnation_;
     std::uint64_t verified_nonce_ = 0;  ///< HELLO nonces up to this one are stale
     static constexpr std::size_t kDeadRemembered = 4;
-    std::array<std::uint64_t, kDeadRemembered> dead_{};  ///< ring of the latest dead incarnations
-    std::size_t dead_count_ = 0;                         ///< total ever recorded
+    std::array<std::uint64_t, kDeadRemembered> dead_{};  ///< dead incarnations, the latest first
 
     Duration rtt_;
+    std::uint8_t dead_count_ = 0;  ///< entries of dead_ in use
     bool stopped_ = false;
 
     bool cancel_due_ = false;
