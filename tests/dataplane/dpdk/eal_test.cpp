@@ -111,15 +111,17 @@ TEST(FoundPort, IsClosedAndFoundAgain) {
     ASSERT_TRUE(test_eal());
     const DpdkLogCapture quiet;
     const std::string name = "net_null77";
-    std::uint16_t port = 0;
-    ASSERT_TRUE(find_port_of(name, name + ",size=512", port));
-    close_found_port(port);
-    EXPECT_FALSE(find_port_of(name, "net_nonesuch77", port)) << "it is gone";
-    find_closed_ports();
-    ASSERT_TRUE(find_port_of(name, "net_nonesuch77", port)) << "it is there again, without being asked for";
-    close_found_port(port);
-    EXPECT_TRUE(find_port_of(name, name, port)) << "or when it is requested";
-    close_found_port(port);
+    Result<std::uint16_t> port = find_port_of(name, name + ",size=512");
+    ASSERT_TRUE(port);
+    close_found_port(*port);
+    EXPECT_FALSE(find_port_of(name, "net_nonesuch77")) << "it is gone";
+    EXPECT_FALSE(find_port_with("02:00:00:00:00:77"));
+    port = find_port_of(name, "net_nonesuch77");
+    ASSERT_TRUE(port) << "a search by address brings it back";
+    close_found_port(*port);
+    port = find_port_of(name, name);
+    ASSERT_TRUE(port) << "so does asking for it";
+    close_found_port(*port);
 }
 
 TEST(Eal, GivesAWorkerThreadItsCache) {
