@@ -50,7 +50,7 @@ public:
 private:
     static constexpr std::uint16_t kBurst = 32;
     /// A busy device holds the senders back. One that has taken nothing for this long is down.
-    static constexpr std::uint32_t kStuckTurns = 1024;
+    static constexpr std::uint32_t kStuckTurns = 1U << 17U;  // a few milliseconds
     struct Change {
         Routes::Route route;
         bool adds = false;
