@@ -141,8 +141,8 @@ public:
     /// See add_flow_rules().
     std::size_t sort_by_sender(std::uint16_t udp_port, std::span<const FlowRule> rules);
     /// Replaces the endpoints whose datagrams a card takes from the kernel, if the two share it. Those that stay lose
-    /// no packet. ARP, ICMP and ICMPv6 reach both. Other devices receive everything anyway. Any thread; waits for the
-    /// driver. After an error, only the endpoints that the card has refused are missing.
+    /// no packet. ARP, ICMP and ICMPv6 reach both. Other devices receive everything anyway, and only heed `queue`. Any
+    /// thread; waits for the driver. After an error, only the endpoints that the card has refused are missing.
     Result<void> take_from_kernel(std::vector<UdpEndpoint> endpoints);
     /// Any thread.
     [[nodiscard]] const RxTimestamps& timestamps() const;

@@ -189,6 +189,7 @@ Result<void> DriverPort::try_open() {
 void DriverPort::close() {
     hooks_.reset();
     isolation_.reset();
+    own_queues_.reset();
     events.reset();
     if (!gates.empty()) {
         gates.front()->packet_socket = -1;

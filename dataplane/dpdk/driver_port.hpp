@@ -83,12 +83,14 @@ private:
     void configure_card(const rte_eth_dev_info& dev, rte_eth_conf& conf) const;
     void announce_mtu();
     Result<void> add_hooks();
+    Result<void> give_own_queues();
 
     CardTraits traits_;
     std::uint32_t card_mtu_ = 0;  ///< of a shared card: the kernel's, since the driver would give it ours
     bool offloads_tx_checksums_ = false;
     std::optional<WorkerThread> timer_thread_;
     std::optional<FlowIsolation> isolation_;
+    std::optional<EndpointRules> own_queues_;  ///< without isolation
     std::optional<QueueHooks> hooks_;
 
     RingEnd ring_;

@@ -126,6 +126,9 @@ Result<void> DriverPort::add_hooks() {
             !shared) {
             return failed(shared.error().message);
         }
+    } else {
+        own_queues_.emplace(port_id, options.queue_pairs);
+        static_cast<void>(give_own_queues());  // a refusal was reported when they were asked for
     }
     if (info.rx_timestamps) {
         timestamps.attach(port_id, hooks);
@@ -136,8 +139,15 @@ Result<void> DriverPort::add_hooks() {
 Result<void> DriverPort::take_from_kernel(const std::vector<UdpEndpoint>& endpoints) {
     options.endpoints = endpoints;
     const DpdkLogCapture capture;
-    const Result<void> taken = isolation_ ? isolation_->take(endpoints) : Result<void>();
+    const Result<void> taken = isolation_ ? isolation_->take(endpoints) : give_own_queues();
     return taken ? taken : failed(taken.error().message);
+}
+
+Result<void> DriverPort::give_own_queues() {
+    std::vector<UdpEndpoint> wanting = options.endpoints;
+    std::erase_if(wanting, [](const UdpEndpoint& endpoint) { return endpoint.queue == 0; });
+    const Result<void> given = own_queues_ ? own_queues_->replace(wanting) : Result<void>();
+    return given ? given : Error{Error::Kind::system, given.error().message + ": its packets arrive on any queue"};
 }
 
 void DriverPort::tend() {
@@ -157,6 +167,7 @@ bool DriverPort::reset() {
     const DpdkLogCapture capture;
     hooks_.reset();
     isolation_.reset();
+    own_queues_.reset();
     info.warnings.clear();
     if (rte_eth_dev_reset(port_id) != 0) {
         return false;

@@ -7,7 +7,6 @@
 
 #include <ifaddrs.h>
 #include <netinet/in.h>
-#include <rte_flow.h>
 #include <rte_mbuf.h>
 
 #include "dataplane/dpdk/device_check.hpp"
@@ -47,7 +46,6 @@ FlowIsolation::FlowIsolation(std::uint16_t port_id, const std::string& interface
     : port_id_(port_id), pool_(pool), socket_(where_broadcasts_arrive(interface)) {}
 
 FlowIsolation::~FlowIsolation() {
-    static_cast<void>(take({}));
     while (rte_mbuf** const copy = copies_.front()) {
         rte_pktmbuf_free(*copy);
         copies_.pop();
@@ -55,35 +53,19 @@ FlowIsolation::~FlowIsolation() {
 }
 
 Result<void> FlowIsolation::start(const DeviceOptions& options, QueueHooks& hooks) {
+    rules_.emplace(port_id_, options.queue_pairs);
     if (!socket_.listen() || !socket_.join(options)) {
         return Error{Error::Kind::system, std::string("cannot listen for ARP on the kernel's interface (") +
                                               std::strerror(errno) + "): run as root, or with CAP_NET_RAW"};
     }
-    queues_ = options.queue_pairs;
     hooks.after_receiving(append_copies, &copies_);
     return take(options.endpoints);
 }
 
 Result<void> FlowIsolation::take(std::span<const UdpEndpoint> endpoints) {
-    std::erase_if(taken_, [&](const Taken& taken) {
-        rte_flow_error error{};
-        return std::ranges::count(endpoints, taken.endpoint) == 0 &&
-               rte_flow_destroy(port_id_, taken.rule, &error) == 0;
-    });
-    Result<void> result;
-    for (const UdpEndpoint& endpoint : endpoints) {
-        if (std::ranges::count(taken_, endpoint, &Taken::endpoint) != 0) {
-            continue;
-        }
-        if (const Result<rte_flow*> rule = add_endpoint_rule(port_id_, endpoint, queues_)) {
-            taken_.push_back({endpoint, *rule});
-        } else {
-            result = Error{Error::Kind::system, "the card refuses a flow rule for UDP port " +
-                                                    std::to_string(endpoint.port) + " (" + rule.error().message +
-                                                    "): use its interface with af_xdp: or af_packet:"};
-        }
-    }
-    return result;
+    const Result<void> taken = rules_->replace(endpoints);
+    return taken ? taken
+                 : Error{Error::Kind::system, taken.error().message + ": use its interface with af_xdp: or af_packet:"};
 }
 
 void FlowIsolation::pass_copies() {

@@ -1,9 +1,9 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <string>
-#include <vector>
 
 #include "dataplane/dpdk/device.hpp"
 #include "dataplane/dpdk/kernel_socket.hpp"
@@ -34,16 +34,10 @@ public:
     void pass_copies();
 
 private:
-    struct Taken {
-        UdpEndpoint endpoint;
-        rte_flow* rule;
-    };
-
     std::uint16_t port_id_;
-    std::uint16_t queues_ = 1;
     rte_mempool* pool_;
     KernelSocket socket_;
-    std::vector<Taken> taken_;
+    std::optional<EndpointRules> rules_;
     SpscRing<rte_mbuf*> copies_{256};
 };
 

@@ -67,21 +67,42 @@ std::size_t add_flow_rules(std::uint16_t port_id, std::uint16_t udp_port, std::s
     return taken;
 }
 
-Result<rte_flow*> add_endpoint_rule(std::uint16_t port_id, const UdpEndpoint& endpoint, std::uint16_t queues) {
-    if (queues > 1) {
-        std::vector<std::uint16_t> all(queues);
+Result<rte_flow*> EndpointRules::add(const UdpEndpoint& endpoint) const {
+    if (queues_ > 1 && endpoint.queue == 0) {
+        std::vector<std::uint16_t> all(queues_);
         std::iota(all.begin(), all.end(), std::uint16_t{0});
         rte_flow_action_rss rss{};
-        rss.queue_num = queues;
+        rss.queue_num = queues_;
         rss.queue = all.data();
         // mlx4 spreads only over a power of two. Then the first worker hands the packets over.
         if (Result<rte_flow*> rule =
-                add_rule(port_id, MatchedAddress::destination, endpoint, {RTE_FLOW_ACTION_TYPE_RSS, &rss})) {
+                add_rule(port_id_, MatchedAddress::destination, endpoint, {RTE_FLOW_ACTION_TYPE_RSS, &rss})) {
             return rule;
         }
     }
-    const rte_flow_action_queue first{0};
-    return add_rule(port_id, MatchedAddress::destination, endpoint, {RTE_FLOW_ACTION_TYPE_QUEUE, &first});
+    const rte_flow_action_queue queue{endpoint.queue};
+    return add_rule(port_id_, MatchedAddress::destination, endpoint, {RTE_FLOW_ACTION_TYPE_QUEUE, &queue});
+}
+
+Result<void> EndpointRules::replace(std::span<const UdpEndpoint> endpoints) {
+    std::erase_if(taken_, [&](const Taken& taken) {
+        rte_flow_error error{};
+        return std::ranges::count(endpoints, taken.endpoint) == 0 &&
+               rte_flow_destroy(port_id_, taken.rule, &error) == 0;
+    });
+    Result<void> result;
+    for (const UdpEndpoint& endpoint : endpoints) {
+        if (std::ranges::count(taken_, endpoint, &Taken::endpoint) != 0) {
+            continue;
+        }
+        if (const Result<rte_flow*> rule = add(endpoint)) {
+            taken_.push_back({endpoint, *rule});
+        } else {
+            result = Error{Error::Kind::system, "the card refuses a flow rule for UDP port " +
+                                                    std::to_string(endpoint.port) + " (" + rule.error().message + ")"};
+        }
+    }
+    return result;
 }
 
 }  // namespace bowline::dataplane::dpdk

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <optional>
 #include <span>
+#include <vector>
 
 #include "bowline/result.hpp"
 
@@ -24,6 +25,7 @@ struct UdpEndpoint {
     std::uint32_t ip = 0;                                  ///< IPv4, host byte order
     std::optional<std::array<std::uint8_t, 16>> ip6 = {};  ///< replaces `ip`
     std::uint16_t port = 0;
+    std::uint16_t queue = 0;  ///< that is to receive it; 0: any
 
     bool operator==(const UdpEndpoint&) const = default;
 };
@@ -33,8 +35,28 @@ struct UdpEndpoint {
 /// Unmatched packets arrive on any queue. The port must be started. Thread: the device's.
 std::size_t add_flow_rules(std::uint16_t port_id, std::uint16_t udp_port, std::span<const FlowRule> rules);
 
-/// Has an isolated port receive the datagrams for `endpoint`, spread over its queues. The rules above take precedence.
-/// An error is the driver's text.
-Result<rte_flow*> add_endpoint_rule(std::uint16_t port_id, const UdpEndpoint& endpoint, std::uint16_t queues);
+/// A started port's rules by destination. Those by sender take precedence. Thread: the device's.
+class EndpointRules {
+public:
+    EndpointRules(std::uint16_t port_id, std::uint16_t queues) : port_id_(port_id), queues_(queues) {}
+    ~EndpointRules() { static_cast<void>(replace({})); }
+    EndpointRules(const EndpointRules&) = delete;
+    EndpointRules& operator=(const EndpointRules&) = delete;
+
+    /// Leaves the rules that stay untouched. After an error, only the refused ones are missing.
+    Result<void> replace(std::span<const UdpEndpoint> endpoints);
+
+private:
+    struct Taken {
+        UdpEndpoint endpoint;
+        rte_flow* rule;
+    };
+
+    [[nodiscard]] Result<rte_flow*> add(const UdpEndpoint& endpoint) const;
+
+    std::uint16_t port_id_;
+    std::uint16_t queues_;
+    std::vector<Taken> taken_;
+};
 
 }  // namespace bowline::dataplane::dpdk

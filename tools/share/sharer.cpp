@@ -145,7 +145,9 @@ host::Switchboard& Sharer::plug(std::uint32_t place, const host::Connection& con
     for (const protocol::wire::IpAddress& address : member.addresses()) {
         forwarder_.add_route({address, member.port, member.lane, place});
         if (member.lane == 0) {
-            endpoints_.emplace(place, engine::udp_endpoint(address, member.port));
+            dpdk::UdpEndpoint endpoint = engine::udp_endpoint(address, member.port);
+            endpoint.queue = queues_.size() > 1 ? static_cast<std::uint16_t>(1 + place % (queues_.size() - 1)) : 0;
+            endpoints_.emplace(place, endpoint);
             endpoints_changed_ = true;
             say_("joined", host::socket_name(address, member.port));
         }

@@ -292,6 +292,18 @@ TEST_F(Card, AFullQueueOfIntelsDropsOnlyIfThereAreOthers) {
     EXPECT_TRUE(drops_when_full);
 }
 
+TEST_F(Card, EndpointsGetTheirOwnQueuesWhileItsRulesLast) {
+    options.queue_pairs = 3;
+    rules_max = 1;
+    ASSERT_EQ(open(), "");
+    const UdpEndpoint first{.ip = 1, .port = 7, .queue = 1};
+    const UdpEndpoint second{.ip = 2, .port = 7, .queue = 2};
+    EXPECT_FALSE(device->take_from_kernel({{.ip = 3, .port = 7}, first, second}));
+    EXPECT_EQ(rules, std::list{first});
+    EXPECT_TRUE(device->take_from_kernel({second}));
+    EXPECT_EQ(rules, std::list{second});
+}
+
 TEST_F(Card, TheAdviceToBindSuitsTheMachine) {
     bind("ixgbe");
     EXPECT_PRED_FORMAT2(IsSubstring, "--bind=uio_pci_generic", open());

@@ -256,12 +256,15 @@ int __wrap_rte_flow_isolate(std::uint16_t, int, rte_flow_error*) {
 }
 
 rte_flow* __wrap_rte_flow_create(std::uint16_t, const rte_flow_attr*, const rte_flow_item* pattern,
-                                 const rte_flow_action*, rte_flow_error* error) {
+                                 const rte_flow_action* action, rte_flow_error* error) {
     if (card->rules.size() == card->rules_max) {
         error->message = "table full";
         return nullptr;
     }
     UdpEndpoint& rule = card->rules.emplace_back();
+    if (action->type == RTE_FLOW_ACTION_TYPE_QUEUE) {
+        rule.queue = static_cast<const rte_flow_action_queue*>(action->conf)->index;
+    }
     for (; pattern->type != RTE_FLOW_ITEM_TYPE_END; ++pattern) {
         if (pattern->type == RTE_FLOW_ITEM_TYPE_IPV4) {
             rule.ip = rte_be_to_cpu_32(static_cast<const rte_flow_item_ipv4*>(pattern->spec)->hdr.dst_addr);
