@@ -47,11 +47,17 @@ public:
     /// A tail probe has repaired a loss.
     void on_probe_needed() { wary_samples_ = 0; }
     /// The ack of the original came `after` the probe. If leaving the ack delay in the samples would have spared the
-    /// probe, it stays in the next kWarySamples, or until a probe is needed.
+    /// probe, it stays in the next kWarySamples, or until a probe seems needed.
     void on_probe_needless(Duration after) {
-        if (after.ns() < 2 * std::int64_t{held_ns_} && !mutated(Mutant::r9_probe_never_wary)) {
+        if (wary_samples_ == 0 && after.ns() < 2 * std::int64_t{held_ns_} && !mutated(Mutant::r9_probe_never_wary)) {
             wary_samples_ = kWarySamples;
-            held_ns_ = 0;
+        }
+    }
+    /// The peer has repeated a packet without acknowledging one that we sent `ago`. If ours had time to arrive, it was
+    /// probably lost, and with it the ack that the peer misses.
+    void on_peer_repeats(Duration ago) {
+        if (ago >= srtt_ - Duration::ns(held_ns_) && !mutated(Mutant::r9_probe_stays_wary)) {
+            on_probe_needed();
         }
     }
 
@@ -99,13 +105,12 @@ inline void Rtt::sample(Duration rtt, Duration held) {
 inline void Rtt::sample_held(Duration held) {
     if (wary_samples_ > 0) {
         --wary_samples_;
-    } else {
-        held_ns_ += static_cast<std::int32_t>((held.ns() - held_ns_) >> 3);  // rounds down, so that it reaches 0
     }
+    held_ns_ += static_cast<std::int32_t>((held.ns() - held_ns_) >> 3);  // rounds down, so that it reaches 0
 }
 
 inline Duration Rtt::probe_timeout(Duration ack_delay) const {
-    if (held_ns_ == 0 || mutated(Mutant::r9_probe_counts_ack_delay)) {
+    if (held_ns_ == 0 || wary_samples_ > 0 || mutated(Mutant::r9_probe_counts_ack_delay)) {
         return srtt_ * 2 + ack_delay;
     }
     const Duration path = srtt_ - Duration::ns(held_ns_);

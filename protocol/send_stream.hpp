@@ -211,6 +211,12 @@ public:
     [[nodiscard]] Duration rto() const { return rtt_.rto(peer_ack_delay_); }
     [[nodiscard]] const Rtt& rtt() const { return rtt_; }
     void sample_rtt(Duration rtt) { rtt_.sample(rtt); }
+    /// A duplicate has come from the peer, and its ack has been applied.
+    void on_peer_repeats(Time now) {
+        if (loss_.in_flight_pkts() > 0) {
+            rtt_.on_peer_repeats(now - last_sent_);
+        }
+    }
     /// The latest RTT sample since the previous call; 0 if there is none.
     [[nodiscard]] Duration take_measured_rtt() { return std::exchange(measured_rtt_, Duration()); }
     /// True if the first unacknowledged packet has been retransmitted repeatedly. If the path carries only smaller

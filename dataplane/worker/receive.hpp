@@ -223,6 +223,9 @@ bool Worker<P>::on_data(protocol::Time now, Peer& peer, Packet* packet, const pr
         peer.receive.hold(admission.seqno);
         return true;
     }
+    if (admission.verdict == Verdict::duplicate) {
+        peer.send.on_peer_repeats(now);
+    }
     if (admission.verdict == Verdict::stale) {
         note(LogKind::stale_data, &peer, header.conn_id);
     }
