@@ -60,6 +60,7 @@ tbb = dependency('tbb')
 json = dependency('nlohmann_json')
 curl = dependency('libcurl', version: '>=7.87')
 crypto = dependency('libcrypto')
+ipsec_mb = cpp.find_library('IPSec_MB', has_headers: 'intel-ipsec-mb.h')
 prometheus = dependency('prometheus-cpp-pull')
 
 subdir('include')

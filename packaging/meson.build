@@ -15,7 +15,7 @@ meson.override_dependency('bowline', bowline_dep)
 # flags to all users, even those of the shared library. Only a static libdbus needs libsystemd, and Debian does not
 # install the two together. The same goes for much of what a static libcurl needs.
 static_needs = run_command(find_program('pkg-config'), '--static', '--libs', 'libdpdk', 'spdlog', 'fmt', 'tbb', 'tomlplusplus',
-  check: true).stdout().strip().replace('-lsystemd', '') + ' -lcurl -lcrypto -lprometheus-cpp-pull -lprometheus-cpp-core'
+  check: true).stdout().strip().replace('-lsystemd', '') + ' -lcurl -lcrypto -lIPSec_MB -lprometheus-cpp-pull -lprometheus-cpp-core'
 facts = {'version': meson.project_version(), 'soversion': soversion, 'static_needs': static_needs}
 # Relative paths, so that the installation can be moved.
 foreach name : ['prefix', 'includedir']

@@ -4,7 +4,7 @@
 # libdpdk-dev pulls in every device driver (memif, af_packet, af_xdp, tap, ring, null, pcap, …) and the mempool drivers.
 declare -A deps=(
     [build]="g++ meson ninja-build pkg-config python3 libdpdk-dev libtbb-dev libtomlplusplus-dev libcli11-dev
-             libspdlog-dev libfmt-dev nlohmann-json3-dev libcurl4-openssl-dev libssl-dev
+             libspdlog-dev libfmt-dev nlohmann-json3-dev libcurl4-openssl-dev libssl-dev libipsec-mb-dev
              libncurses-dev prometheus-cpp-dev libpcap-dev zlib1g-dev"
     [demo]="iproute2 nftables ethtool"
     [test]="clang-14 libclang-rt-14-dev iputils-ping tshark dpdk-dev curl debhelper man-db systemd

@@ -1,0 +1,56 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <span>
+
+#include "protocol/security/session.hpp"
+#include "protocol/wire/bytes.hpp"
+#include "protocol/wire/header.hpp"
+
+/// The layout of a protected packet (§10.1 of docs/PROTOCOL.md): a Bowline packet with another first byte, followed by
+/// a trailer. Everything else keeps its offset. Pure; any thread.
+namespace bowline::protocol::wire {
+
+inline constexpr std::uint8_t kMagicAuthenticated = 0xBA;
+inline constexpr std::uint8_t kMagicSealed = 0xBC;
+inline constexpr std::uint8_t kMagicUnsealed = 0xBD;  ///< only in capture files: decrypted with a key log
+inline constexpr std::uint8_t kMagicKeyMessage = 0xBE;
+inline constexpr std::size_t kKeyMessageBytes = 88;
+
+/// The trailer is the nonce, followed by the authentication tag.
+inline constexpr std::size_t kTrailerBytes = 28;
+[[nodiscard]] constexpr std::uint32_t trailer_bytes(Security level) {
+    return level == Security::none ? 0 : kTrailerBytes;
+}
+
+struct Nonce {
+    static constexpr std::size_t kBytes = 12;
+
+    [[nodiscard]] static Nonce load(const std::byte* at) {
+        return {.session = {.id = load_le32(at + 8), .peer = load_le16(at)}, .counter = load_le64(at) >> 16U};
+    }
+    void store(std::byte* at) const {
+        store_le64(at, counter << 16U | session.peer);
+        store_le32(at + 8, session.id);
+    }
+
+    SessionName session;        ///< the receiver's
+    std::uint64_t counter = 0;  ///< 48 bits
+};
+
+/// Whether a UDP payload has the shape of a protected packet.
+[[nodiscard]] inline bool is_envelope(std::span<const std::byte> payload) {
+    return payload.size() >= kHeaderBytes + kTrailerBytes &&
+           (load_u8(payload.data()) == kMagicSealed || load_u8(payload.data()) == kMagicAuthenticated);
+}
+/// Requires is_envelope().
+[[nodiscard]] inline Nonce nonce_of(std::span<const std::byte> payload) {
+    return Nonce::load(payload.last(kTrailerBytes).data());
+}
+
+[[nodiscard]] inline bool is_key_message(std::span<const std::byte> payload) {
+    return payload.size() == kKeyMessageBytes && load_u8(payload.data()) == kMagicKeyMessage;
+}
+
+}  // namespace bowline::protocol::wire
