@@ -17,18 +17,18 @@ namespace {
 
 constexpr protocol::Duration kPeerAckDelayMax = protocol::Duration::s(1);
 
-static_assert(wire::HeaderTemplate::kWriteBytes + wire::kHeaderBytes + wire::kHelloBytesMax <= ControlFrame::kBytesMax);
+static_assert(wire::HeaderTemplate::kWriteBytes + wire::kHeaderBytes + wire::kHelloBytesMax + wire::kTrailerBytes <=
+              ControlFrame::kBytesMax);
 static_assert(wire::kDiscoveryFrameMax <= ControlFrame::kBytesMax);
 
-/// Builds a complete frame; `write_body` writes the body after the Bowline header.
-template <typename WriteBody>
-ControlFrame make_frame(const wire::Header& header, const wire::Endpoints& endpoints, WriteBody write_body) {
+/// Builds a complete frame; `write` writes the UDP payload and returns its size.
+template <typename Write>
+ControlFrame make_frame(const wire::Endpoints& endpoints, dataplane::PeerIndex peer, Write write) {
     const wire::HeaderTemplate headers(endpoints);
     // The template is always copied in full, which needs more headroom than an untagged frame has.
     std::array<std::byte, wire::HeaderTemplate::kWriteBytes + ControlFrame::kBytesMax> buffer{};
     std::byte* const payload = buffer.data() + wire::HeaderTemplate::kWriteBytes;
-    wire::encode(header, payload);
-    const std::size_t payload_bytes = wire::kHeaderBytes + write_body(payload + wire::kHeaderBytes);
+    const std::size_t payload_bytes = write(payload);
     const std::byte* const start = headers.write(payload, payload_bytes);
 
     ControlFrame frame;
@@ -37,6 +37,7 @@ ControlFrame make_frame(const wire::Header& header, const wire::Endpoints& endpo
     std::memcpy(frame.bytes.data(), start, length);
     frame.length = static_cast<std::uint16_t>(length);
     frame.udp_payload_at = static_cast<std::uint16_t>(headers.size());
+    frame.peer = peer;
     return frame;
 }
 
@@ -51,18 +52,32 @@ wire::Header header_of(wire::Type type, std::uint16_t slot, std::uint32_t tag) {
 }  // namespace
 
 ControlFrame make_handshake_frame(const protocol::Handshake::Outgoing& out, const wire::Endpoints& endpoints,
-                                  dataplane::PeerIndex peer) {
+                                  dataplane::PeerIndex peer, std::size_t trailer_bytes) {
     const bool has_hello = out.type != wire::Type::hello_done;
-    ControlFrame frame = make_frame(header_of(out.type, out.slot, out.tag), endpoints, [&](std::byte* body) {
-        return has_hello ? wire::encode_hello(out.hello, body) : wire::encode_hello_done(out.done, body);
+    ControlFrame frame = make_frame(endpoints, peer, [&](std::byte* payload) {
+        wire::encode(header_of(out.type, out.slot, out.tag), payload);
+        std::byte* const body = payload + wire::kHeaderBytes;
+        return wire::kHeaderBytes + trailer_bytes +
+               (has_hello ? wire::encode_hello(out.hello, body) : wire::encode_hello_done(out.done, body));
     });
-    frame.peer = peer;
     if (has_hello) frame.hello_at = static_cast<std::uint16_t>(frame.udp_payload_at + wire::kHeaderBytes);
     return frame;
 }
 
-ControlFrame make_reset_frame(std::uint16_t slot, std::uint32_t tag, const wire::Endpoints& endpoints) {
-    return make_frame(header_of(wire::Type::reset, slot, tag), endpoints, [](std::byte*) { return std::size_t{0}; });
+ControlFrame make_reset_frame(std::uint16_t slot, std::uint32_t tag, const wire::Endpoints& endpoints,
+                              dataplane::PeerIndex peer, std::size_t trailer_bytes) {
+    return make_frame(endpoints, peer, [&](std::byte* payload) {
+        wire::encode(header_of(wire::Type::reset, slot, tag), payload);
+        return wire::kHeaderBytes + trailer_bytes;
+    });
+}
+
+ControlFrame make_key_frame(const protocol::KeyMessage& message, const wire::Endpoints& endpoints,
+                            dataplane::PeerIndex peer) {
+    return make_frame(endpoints, peer, [&](std::byte* payload) {
+        std::ranges::copy(message.encode(), payload);
+        return wire::kKeyMessageBytes;
+    });
 }
 
 ControlFrame make_arp_frame(const wire::Arp& arp, wire::MacAddress to, std::uint16_t vlan) {

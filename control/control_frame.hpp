@@ -4,6 +4,7 @@
 
 #include "dataplane/control_messages.hpp"
 #include "protocol/handshake.hpp"
+#include "protocol/security/key_message.hpp"
 #include "protocol/wire/address.hpp"
 #include "protocol/wire/ethernet.hpp"
 #include "protocol/wire/header_template.hpp"
@@ -13,14 +14,20 @@
 namespace bowline::control {
 
 /// Builds a HELLO, HELLO_ACK or HELLO_DONE. The UDP checksum, the timestamp and the Hello fields that only the worker
-/// knows are left 0.
+/// knows are left 0, and so is the room for the trailer of a protected packet.
 [[nodiscard]] dataplane::ControlFrame make_handshake_frame(const protocol::Handshake::Outgoing& out,
                                                            const protocol::wire::Endpoints& endpoints,
-                                                           dataplane::PeerIndex peer);
+                                                           dataplane::PeerIndex peer, std::size_t trailer_bytes = 0);
 
 /// Builds a RESET that echoes the slot and tag of an unrecognized packet.
 [[nodiscard]] dataplane::ControlFrame make_reset_frame(std::uint16_t slot, std::uint32_t tag,
-                                                       const protocol::wire::Endpoints& endpoints);
+                                                       const protocol::wire::Endpoints& endpoints,
+                                                       dataplane::PeerIndex peer = dataplane::kNoPeer,
+                                                       std::size_t trailer_bytes = 0);
+
+[[nodiscard]] dataplane::ControlFrame make_key_frame(const protocol::KeyMessage& message,
+                                                     const protocol::wire::Endpoints& endpoints,
+                                                     dataplane::PeerIndex peer);
 
 /// Builds an ARP or neighbour discovery frame addressed to `to`. In IPv6, broadcast means the proper group.
 [[nodiscard]] dataplane::ControlFrame make_arp_frame(const protocol::wire::Arp& arp, protocol::wire::MacAddress to,

@@ -213,6 +213,13 @@ void Controller::on_notice(Time now, const Notice& notice) {
             BOWLINE_CHECK(notice.peer < peers_.size());
             on_heard(now, notice.peer);
             break;
+        case Notice::Kind::unproven:
+            on_unproven(now, notice);
+            break;
+        case Notice::Kind::key_used:
+        case Notice::Kind::key_worn:
+            on_key_notice(now, notice);
+            break;
         case Notice::Kind::need_first:
             BOWLINE_CHECK(notice.peer < peers_.size());
             counters_.add(Counter::rotations_asked);
@@ -315,9 +322,11 @@ void Controller::service(Time now, PeerIndex index) {
     peer.restart_due = false;
     say_view(now, index);
     say_actions(index);
-    transmit_handshake(now, index);
+    if (is_secured()) say_keys(now, index);
+    if (!is_secured() || exchange_of(index).has_session()) transmit_handshake(now, index);
     if (!peer.handshake.half_open()) peer.greeted_from = {};
-    due_.set(index, peer.handshake.next_deadline());
+    due_.set(index, earlier(peer.handshake.next_deadline(),
+                            is_secured() ? exchange_of(index).next_deadline() : Time::never()));
 }
 
 /// Endpoints must reach the worker before the association that uses them.
@@ -373,7 +382,7 @@ void Controller::transmit_handshake(Time now, PeerIndex index) {
         // Reply to the source MAC of the peer's HELLO: unverified, but good enough for packets that prove nothing.
         const bool goes_back = out.type != wire::Type::hello_done && !peer.greeted_from.is_zero();
         const wire::Endpoints endpoints = endpoints_to(peer.ip, goes_back ? peer.greeted_from : *mac);
-        transmit(make_handshake_frame(out, endpoints, index));
+        transmit(make_handshake_frame(out, endpoints, index, wire::trailer_bytes(security())));
         counters_.add(is_answer                       ? Counter::hello_ack_sent
                       : out.type == wire::Type::hello ? Counter::hello_sent
                                                       : Counter::hello_done_sent);
@@ -388,7 +397,7 @@ void Controller::on_unreached(Time now, const Notice& notice) {
     peer.unreached_said = now;
     warn(now, fmt::format("peer '{}' answers, but packets of {} bytes do not reach it, despite retransmissions: the "
                           "path MTU may be too small. Lower `mtu` on one of the two nodes",
-                          peer.name(), notice.number));
+                          peer.name(), notice.number + wire::trailer_bytes(security())));
 }
 
 void Controller::on_reachable(Time now, PeerIndex index, wire::MacAddress mac) {
@@ -434,7 +443,11 @@ wire::Endpoints Controller::endpoints_to(wire::IpAddress ip, wire::MacAddress ma
 
 dataplane::Association Controller::association_of(PeerIndex index, const protocol::Agreement& agreement) const {
     dataplane::Association association = make_association(agreement, local_.max_packet);
-    if (is_on_host(index)) association.packet_bytes_max = host_links_.at(index).max_packet;
+    if (is_on_host(index)) {
+        association.packet_bytes_max =
+            std::max(Handshake::kPacketBytesMin,
+                     static_cast<std::uint16_t>(host_links_.at(index).max_packet - wire::trailer_bytes(security())));
+    }
     // A peer that answers rejoins a static view. Admitting it now saves the first message an extra exchange.
     association.admit = is_static() || peers_[index].in_view;
     return association;
@@ -445,6 +458,7 @@ dataplane::Association Controller::association_of(PeerIndex index, const protoco
 bool Controller::poll_command(Command& command) {
     if (commands_.empty()) return false;
     command = commands_.front();
+    if (command.kind == Command::Kind::put_keys) protocol::wipe(commands_.front().keys);
     commands_.pop();
     return true;
 }
@@ -482,6 +496,10 @@ void Controller::check_invariants() const {
         const auto index = static_cast<PeerIndex>(i);
         BOWLINE_CHECK(stopping_ || liveness_.watches(index) == peer.handshake.in_use());
         BOWLINE_CHECK(due_.deadline_of(index) <= peer.handshake.next_deadline());
+        if (const KeyExchange* const exchange = key_exchange(index)) {
+            exchange->check_invariants();
+            BOWLINE_CHECK(due_.deadline_of(index) <= exchange->next_deadline());
+        }
         closes += peer.close_due ? 1 : 0;
     }
     BOWLINE_CHECK(closes == closes_left_);

@@ -3,7 +3,9 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <span>
 #include <string>
@@ -14,6 +16,8 @@
 #include "control/counters.hpp"
 #include "control/deadline_queue.hpp"
 #include "control/group_listener.hpp"
+#include "control/key_exchange.hpp"
+#include "control/keyring.hpp"
 #include "control/liveness.hpp"
 #include "control/log.hpp"
 #include "control/neighbours.hpp"
@@ -59,12 +63,12 @@ struct HostLink {
 ///
 /// Every packet in a notice is returned in exactly one command. The command queue is bounded: work that does not fit
 /// stays due, and next_deadline() stays in the past until it is issued. Allocates only on construction, on
-/// reconfiguration, for a host link and for log messages.
+/// reconfiguration, for a host link, for key exchanges and for log messages.
 class Controller {
 public:
     /// Command queue capacity (a power of two), and the most commands one notice can produce.
     static constexpr std::size_t kCommandsMax = 512;
-    static constexpr std::size_t kCommandsPerNotice = 16;
+    static constexpr std::size_t kCommandsPerNotice = 24;
 
     /// `peers` must have distinct names and addresses. `activity` has one entry per possible peer, at most 32,767, and
     /// must outlive the controller.
@@ -123,6 +127,22 @@ public:
     /// After the notices of the link's last packets. Needs takes_notice().
     void on_host_link_lost(protocol::Time now, dataplane::PeerIndex index);
     [[nodiscard]] bool is_on_host(dataplane::PeerIndex peer) const;
+
+    // — security; between notices —
+
+    /// Is shown the keys of every new session.
+    using KeyLog = std::function<void(const protocol::SessionKeys&)>;
+    /// Required right after construction, unless `settings.security` is `none`.
+    void secure(Keyring keyring, protocol::Entropy entropy, KeyLog key_log = {});
+    /// Requires secure(). See KeyExchange for what becomes of the sessions.
+    void change_keys(protocol::Time now, Keyring keyring);
+    /// Replaces the session with the peer. Streams notice nothing.
+    void rekey(protocol::Time now, dataplane::PeerIndex peer);
+    [[nodiscard]] protocol::Security security() const { return settings_.security; }
+    /// nullptr if security is off.
+    [[nodiscard]] const KeyExchange* key_exchange(dataplane::PeerIndex peer) const {
+        return is_secured() ? &keys_->peers[peer]->exchange : nullptr;
+    }
 
     // — views, and an operator's word; between notices —
 
@@ -192,6 +212,18 @@ private:
         bool restart_due : 1 = false;  ///< the worker may still have the association of its dead predecessor
     };
 
+    struct PeerKeys {
+        KeyExchange exchange;
+        std::optional<protocol::PublicKey> listed;
+        TokenBucket complaints{protocol::Duration::ms(10), 4};
+    };
+    struct Keys {
+        KeyTerms terms;
+        Keyring ring;
+        KeyLog log;
+        std::vector<std::unique_ptr<PeerKeys>> peers;
+    };
+
     /// Length of the reply to send in a notice's packet; 0 returns the packet to its pool.
     using ReplyBytes = std::uint32_t;
 
@@ -214,6 +246,22 @@ private:
                                       protocol::wire::Segment& segment);
     void refuse(protocol::Time now, protocol::HandshakeRefusal refusal, const Peer& peer,
                 const protocol::wire::Hello& hello);
+
+    // — security —
+    [[nodiscard]] bool is_secured() const { return settings_.security != protocol::Security::none; }
+    [[nodiscard]] KeyExchange& exchange_of(dataplane::PeerIndex index) { return keys_->peers[index]->exchange; }
+    void list_key(protocol::Time now, dataplane::PeerIndex index, std::optional<protocol::PublicKey> listed);
+    void say_keys(protocol::Time now, dataplane::PeerIndex index);
+    void send_key_message(dataplane::PeerIndex index, const protocol::KeyMessage& message,
+                          protocol::wire::MacAddress mac);
+    [[nodiscard]] bool attribute(protocol::wire::ParsedFrame& frame);
+    void on_key_notice(protocol::Time now, const dataplane::Notice& notice);
+    void on_unproven(protocol::Time now, const dataplane::Notice& notice);
+    [[nodiscard]] bool may_complain(protocol::Time now, dataplane::PeerIndex index);
+    void on_key_message(protocol::Time now, dataplane::PeerIndex index, protocol::wire::MacAddress from,
+                        const protocol::KeyMessage& message);
+    void log_refusal(protocol::Time now, dataplane::PeerIndex index, KeyExchange::Verdict verdict,
+                     protocol::Security theirs);
 
     // — our address —
     void claim_addresses(protocol::Time now);
@@ -284,6 +332,7 @@ private:
     Neighbours neighbours_;
     Liveness liveness_;
     std::vector<Peer> peers_;
+    std::unique_ptr<Keys> keys_;               ///< with security on
     std::vector<dataplane::PeerIndex> by_ip_;  ///< configured peers, sorted by address
     std::map<dataplane::PeerIndex, HostLink> host_links_;
     std::uint64_t peers_version_ = 0;

@@ -29,7 +29,8 @@ constexpr Duration kGreetAfterStop = Duration::ms(100);
 /// Returns false, and counts the frame, if it is not for us.
 bool Controller::parse_ours(const Notice& notice, ParsedFrame& frame) {
     // The worker may have relied on checksum offload; this thread has time to verify in software.
-    constexpr wire::Verify verify = {.ip_checksum = true, .udp_checksum = true, .demand_udp_checksum = false};
+    const bool is_opened = is_secured() && notice.kind != Notice::Kind::unproven;  // in place, if it is UDP
+    const wire::Verify verify = {.ip_checksum = true, .udp_checksum = !is_opened, .demand_udp_checksum = false};
     frame = wire::parse_frame({notice.bytes, notice.number}, verify);
     if (frame.kind == FrameClass::stray) {
         counters_.add(frame.stray);
@@ -57,7 +58,7 @@ bool Controller::parse_ours(const Notice& notice, ParsedFrame& frame) {
         counters_.add(Counter::bad_source_mac);
         return false;
     }
-    return true;
+    return !is_opened || frame.kind != FrameClass::udp || attribute(frame);
 }
 
 /// Returns false, and counts the frame, if it is not a Bowline packet for us.
@@ -214,7 +215,8 @@ void Controller::on_unknown_tag(Time now, const Notice& notice) {
     if (index == dataplane::kNoPeer) return counters_.add(Counter::reset_unknown_address);
     if (!peers_[index].resets.try_take(now)) return counters_.add(Counter::reset_rate_limited);
     counters_.add(Counter::resets_sent);
-    transmit(make_reset_frame(segment.header.slot, segment.header.tag, endpoints_to(frame.src_ip, frame.src_mac)));
+    transmit(make_reset_frame(segment.header.slot, segment.header.tag, endpoints_to(frame.src_ip, frame.src_mac),
+                              is_secured() ? index : dataplane::kNoPeer, wire::trailer_bytes(security())));
 }
 
 void Controller::on_reset(Time now, const Notice& notice) {

@@ -27,6 +27,7 @@ protocol::wire::Endpoints Controller::on_host_link(Time now, PeerIndex index, co
         choose_way(index);
         // As after a move, the handshake shows whether this is the process that we knew.
         if ((is_static() || peer.in_view) && !stopping_) peer.handshake.greet(now);
+        if (is_secured()) exchange_of(index).hasten(now);
         due_.hasten(index, now);
     }
     protocol::wire::Endpoints incoming = endpoints_to(link.ip, protocol::wire::host_mac(index));

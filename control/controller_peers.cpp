@@ -28,6 +28,7 @@ void Controller::reserve_peer(const protocol::wire::NodeName& name) {
     peers_.push_back(Peer{.handshake = protocol::Handshake(own_terms_, name, slot_base, random_),
                           .resets = TokenBucket(kResetInterval, kResetBurst),
                           .ip = {}});
+    list_key(Time(), static_cast<PeerIndex>(peers_.size() - 1), std::nullopt);
 }
 
 void Controller::index_addresses() {
@@ -95,6 +96,7 @@ void Controller::put_peer(Time now, const PeerChange& change) {
         }
         if (settings_.conn_expiry.ns() > 0) idle_.set(index, now + settings_.conn_expiry);
     }
+    list_key(now, index, change.spec->listed_key);
     due_.hasten(index, now);
 }
 
@@ -108,6 +110,7 @@ void Controller::remove_peer(Time now, PeerIndex index) {
     peer.configured = peer.adopt_due = false;
     set_in_view(now, index, false, DownReason::excluded);
     peer.handshake.on_forgotten();
+    list_key(now, index, std::nullopt);
     peer.greeted_from = {};
     liveness_.unwatch(index);
     neighbours_.unset(index);

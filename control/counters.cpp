@@ -23,7 +23,11 @@ const char* name_of(Counter counter) {
         "rotations_asked",     "peers_forgotten",
         "heartbeats",          "probes",
         "suspicions",          "suspicions_refuted",
-        "mld_reports_sent",    "warnings_suppressed",
+        "key_sessions",        "key_messages_sent",
+        "key_stale",           "key_refused",
+        "key_other_level",     "key_unknown_address",
+        "key_rate_limited",    "mld_reports_sent",
+        "warnings_suppressed",
     };
     static_assert(names.size() == kCounters);
     return names[static_cast<std::size_t>(counter)];

@@ -51,6 +51,13 @@ enum class Counter : std::uint8_t {
     probes,
     suspicions,
     suspicions_refuted,
+    key_sessions,
+    key_messages_sent,
+    key_stale,
+    key_refused,
+    key_other_level,
+    key_unknown_address,
+    key_rate_limited,
     mld_reports_sent,
     warnings_suppressed,
 };

@@ -4,6 +4,7 @@
 #include <optional>
 #include <string>
 
+#include "protocol/security/session.hpp"
 #include "protocol/wire/address.hpp"
 
 namespace bowline::control {
@@ -19,6 +20,7 @@ struct MemberEntry {
     std::int64_t created = 0;                         ///< the store's revision at the first write
     std::int64_t modified = 0;                        ///< and at the latest
     bool readable = true;                             ///< if not, `name` is the entry's key, escaped
+    std::optional<protocol::PublicKey> public_key{};
 
     [[nodiscard]] bool has(protocol::wire::IpAddress address) const { return address == ip || address == ip6; }
     [[nodiscard]] bool shares_address(const MemberEntry& other) const {

@@ -108,6 +108,7 @@ void Membership::consider(Time now, const MemberEntry& entry, Plan& plan) {
         if (!controller_.answers(now, member.peer)) return;
         if (entry.incarnation == controller_.handshake(member.peer).agreement().peer.incarnation) {
             member.listed = true;
+            member.entry.public_key = entry.public_key;  // it may have been replaced by a reload
         } else if (member.listed) {
             superseded_.emplace(entry.incarnation, entry);
         }
@@ -167,11 +168,15 @@ std::vector<PeerChange> Membership::changes_for(const Plan& plan) const {
     for (const auto& [name, member] : plan.members) {
         const MemberEntry& entry = member.entry;
         const auto before = members_.find(name);
-        if (before != members_.end() && same_place(before->second.entry, entry)) continue;
-        changes.push_back({.peer = member.peer, .spec = PeerSpec{*wire::NodeName::make(name), entry.ip, entry.mac}});
-        log(LogLevel::info,
-            fmt::format("member '{}' {} {}", name, before == members_.end() ? "is listed at" : "has moved to",
-                        entry.ip.to_string()));
+        const bool stays = before != members_.end() && same_place(before->second.entry, entry);
+        if (stays && before->second.entry.public_key == entry.public_key) continue;
+        changes.push_back({.peer = member.peer,
+                           .spec = PeerSpec{*wire::NodeName::make(name), entry.ip, entry.mac, entry.public_key}});
+        log(LogLevel::info, fmt::format("member '{}' {} {}", name,
+                                        before == members_.end() ? "is listed at"
+                                        : stays                  ? "is listed with another key at"
+                                                                 : "has moved to",
+                                        entry.ip.to_string()));
     }
     return changes;
 }

@@ -14,6 +14,7 @@ struct PeerSpec {
     protocol::wire::NodeName name;
     protocol::wire::IpAddress ip;
     std::optional<protocol::wire::MacAddress> static_mac;
+    std::optional<protocol::PublicKey> listed_key{};  ///< from the source of members; see Keyring
 };
 
 /// The change to one peer in a new configuration.

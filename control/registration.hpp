@@ -38,6 +38,7 @@ public:
     [[nodiscard]] bool is_waiting() const { return state_ == State::joining || !conflict_.empty(); }
 
     void set_mac(protocol::wire::MacAddress mac) { self_.mac = mac; }
+    void set_public_key(const protocol::PublicKey& key) { self_.public_key = key; }
     [[nodiscard]] const MemberEntry& self() const { return self_; }
     [[nodiscard]] State state() const { return state_; }
     /// What to tell the user of a living rival; empty if there is none.

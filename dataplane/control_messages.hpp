@@ -7,6 +7,7 @@
 
 #include "protocol/packet.hpp"
 #include "protocol/receive_stream.hpp"
+#include "protocol/security/session.hpp"
 #include "protocol/time.hpp"
 #include "protocol/wire/header.hpp"
 #include "protocol/wire/header_template.hpp"
@@ -49,12 +50,12 @@ struct Association {
 /// A frame that the worker sends for the control thread. Complete from the Ethernet header on, except for fields that
 /// only the worker knows.
 struct ControlFrame {
-    static constexpr std::size_t kBytesMax = 344;
+    static constexpr std::size_t kBytesMax = 360;
     std::uint16_t length = 0;
     std::uint16_t udp_payload_at = 0;  ///< offset of the Bowline header; 0: not UDP, send unchanged
     std::uint16_t hello_at =
         0;  ///< offset of a Hello body, 0 if none; the worker fills in window, stream_id and memory_*
-    PeerIndex peer = kNoPeer;  ///< the Hello's recipient
+    PeerIndex peer = kNoPeer;  ///< the recipient, if its worker must send the frame
     std::array<std::byte, kBytesMax> bytes{};
 };
 
@@ -84,6 +85,8 @@ struct Command {
         probe,              ///< peer: request an immediate ack
         send_close,         ///< peer: announce that we are stopping (CLOSE)
         snapshot,           ///< snapshot: copy the statistics of the requested range of peers
+        put_keys,           ///< peer, number (place), keys: see KeyTable::put()
+        send_with_keys,     ///< peer, number (place)
     };
 
     Kind kind = Kind::release_packet;
@@ -96,6 +99,7 @@ struct Command {
     Association association;
     protocol::wire::Endpoints endpoints;
     ControlFrame frame;
+    protocol::SessionKeys keys;
 };
 
 /// From a worker to control.
@@ -111,6 +115,9 @@ struct Notice {
         unreached,    ///< peer, number (bytes of the first stuck IP packet): alive, but our data does not reach it
         heard,        ///< peer: alive though out of view; once per exclusion
         need_first,   ///< peer, number (our current conn-id): the peer has no window for this connection (R6)
+        unproven,     ///< like `frame`: a key message or, with security on, any datagram that no session covers
+        key_used,     ///< peer, number (session id): the first authentic packet of that session has arrived
+        key_worn,     ///< peer, number (session id): it has sent `rekey_bytes`
     };
 
     Kind kind = Kind::frame;

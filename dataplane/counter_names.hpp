@@ -46,6 +46,12 @@ inline constexpr std::array kWorkerCounterNames = {
     CounterName<WorkerCounters>{"forgotten_clean", &WorkerCounters::forgotten_clean},
     CounterName<WorkerCounters>{"forgotten_dirty", &WorkerCounters::forgotten_dirty},
     CounterName<WorkerCounters>{"expects_over_live", &WorkerCounters::expects_over_live},
+    CounterName<WorkerCounters>{"rx_authentic", &WorkerCounters::rx_authentic},
+    CounterName<WorkerCounters>{"rx_forged", &WorkerCounters::rx_forged},
+    CounterName<WorkerCounters>{"rx_replayed", &WorkerCounters::rx_replayed},
+    CounterName<WorkerCounters>{"rx_unknown_key", &WorkerCounters::rx_unknown_key},
+    CounterName<WorkerCounters>{"rx_unprotected", &WorkerCounters::rx_unprotected},
+    CounterName<WorkerCounters>{"tx_no_key", &WorkerCounters::tx_no_key},
 };
 
 static_assert(kWorkerCounterNames.size() * sizeof(std::uint64_t) == sizeof(WorkerCounters));

@@ -41,6 +41,12 @@ constexpr Meaning kWorker[] = {
     {"forgotten_clean", "Peers' streams forgotten without loss."},
     {"forgotten_dirty", "Peers' streams forgotten with their end unknown."},
     {"expects_over_live", "Associations expected in a slot that was still in use."},
+    {"rx_authentic", "Protected packets that were proved to come from their peer."},
+    {"rx_forged", "Protected packets with a wrong authentication tag: forged, or damaged on the way."},
+    {"rx_replayed", "Protected packets whose counter was used before, or is too old to tell."},
+    {"rx_unknown_key", "Protected packets of a session that this node does not have."},
+    {"rx_unprotected", "Datagrams without protection that a secured node dropped."},
+    {"tx_no_key", "Packets dropped for lack of a session; data is sent again."},
     {"turn_stalls", "Turns that took longer than `stall_after`."},
 };
 
@@ -105,6 +111,14 @@ constexpr Meaning kControl[] = {
     {"control_suspicions", "Times a peer was silent for `suspect_after`."},
     {"control_suspicions_refuted", "Times a suspected peer answered."},
     {"control_mld_reports_sent", "Reports that ask switches for this node's IPv6 neighbour solicitations."},
+    {"control_key_sessions", "Sessions that came into use: one for each key exchange."},
+    {"control_key_messages_sent", "Messages of the key exchange, refusals included."},
+    {"control_key_stale", "Key messages that changed nothing: replayed, repeated, crossed, or in need of a ticket."},
+    {"control_key_refused",
+     "Key exchanges that failed because keys or names do not match, or a public key is missing."},
+    {"control_key_other_level", "Greetings from a peer with another `security`."},
+    {"control_key_unknown_address", "Key messages and unproved packets from the address of no peer."},
+    {"control_key_rate_limited", "Key messages not sent or not processed because of a rate limit."},
     {"control_warnings_suppressed", "Warnings kept out of the log by its rate limit."},
     {"control_requests_refused", "Requests refused because the control thread's queue was full."},
 };

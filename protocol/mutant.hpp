@@ -4,7 +4,7 @@
 
 namespace bowline::protocol {
 
-/// Deliberate violations of rules R1 to R10 (§9 of docs/PROTOCOL.md), each modelled on a real or plausible protocol
+/// Deliberate violations of rules R1 to R11 (§9 of docs/PROTOCOL.md), each modelled on a real or plausible protocol
 /// bug. Only the mutation-test build (`-Dmutants=true`) can enable one; in other builds mutated() is constant false and
 /// compiles away. A test checks that the simulation catches each one.
 enum class Mutant : std::uint8_t {
@@ -54,6 +54,13 @@ enum class Mutant : std::uint8_t {
     r9_any_ack_is_progress,  ///< any ack resets the give-up time, even if no data gets through
     // R10: bounds
     r10_no_window_bound,  ///< both sender and receiver ignore the receive window
+    // R11: only what is proved counts
+    r11_nonce_reused,         ///< a retransmission does not get a fresh counter
+    r11_header_left_out,      ///< the authentication tag does not cover the header
+    r11_no_replay_window,     ///< a copy of a packet is accepted again
+    r11_downgrade_taken,      ///< a secured node accepts plain packets
+    r11_old_key_kept,         ///< a replaced session goes on receiving
+    r11_replayed_init_taken,  ///< an INIT is answered whatever its ticket
     // Addresses
     greeted_in_one_family,  ///< a node with two addresses takes handshakes only at the first
     // Receive timestamps

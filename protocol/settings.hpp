@@ -2,6 +2,7 @@
 
 #include <cstdint>
 
+#include "protocol/security/session.hpp"
 #include "protocol/time.hpp"
 
 namespace bowline::protocol {
@@ -63,6 +64,10 @@ struct Settings {
     SwiftSettings swift;
     Duration conn_expiry;             ///< close connections idle this long; 0: never
     std::uint64_t initial_seqno = 1;  ///< every stream's first seqno; tests set it near a wrap
+    Security security = Security::none;
+    Duration rekey_after = Duration::s(600);
+    /// A session is renewed when it has sent this much. Four times as much is still within RFC 8446's limit (§5.5).
+    std::uint64_t rekey_bytes = std::uint64_t{1} << 36U;
 };
 
 }  // namespace bowline::protocol

@@ -56,6 +56,8 @@ inline constexpr KeyRule kSwiftAi{.name = "swift_ai", .kind = ValueKind::decimal
 inline constexpr KeyRule kSwiftBeta{.name = "swift_beta", .kind = ValueKind::decimal, .min = 1, .max = 1000};
 inline constexpr KeyRule kSwiftMaxMdf{.name = "swift_max_mdf", .kind = ValueKind::decimal, .min = 1, .max = 999};
 inline constexpr KeyRule kSwiftMinCwnd{.name = "swift_min_cwnd", .kind = ValueKind::decimal, .min = 1, .max = 1000};
+inline constexpr KeyRule kRekeyAfter{
+    .name = "rekey_after", .kind = ValueKind::duration, .min = 100 * kMs, .max = 1440 * kMinute};
 inline constexpr KeyRule kPacketPool{
     .name = "packet_pool", .kind = ValueKind::number, .min = 512, .max = 16777216, .zero_allowed = true};
 inline constexpr KeyRule kHeldMax{.name = "held_max", .kind = ValueKind::number, .min = 0, .max = 65536};

@@ -70,6 +70,7 @@ public:
             disturb_peers(node);
         }
         share_a_machine();
+        secure();
         mend();
         return std::move(scenario_);
     }
@@ -353,6 +354,25 @@ private:
             if (chance(random, 30)) {
                 act(moment(), Action::Kind::send, node, other_than(node)).count = 200;
             }
+        }
+    }
+
+    /// One seed in eight runs with security, forgeries and changes of keys. X25519 makes it cost about two others.
+    void secure() {
+        Random random(scenario_.seed ^ 0x5365616C);  // "Seal"
+        if (random.below(8) != 0) {
+            return;
+        }
+        set(kNoNode, "security", chance(random, 60) ? "sealed" : "authenticated");
+        for (LinkSetting& link : scenario_.links) {
+            link.change.forge = static_cast<Ppm>(random.below(300'001));
+            if (chance(random, 120 / scenario_.links.size())) {
+                act(between(random, Duration(), kActive), Action::Kind::rekey, link.change.link.from,
+                    link.change.link.to);
+            }
+        }
+        if (chance(random, 30)) {
+            set(0, "rekey_bytes", between(random, 8192, 65'536));
         }
     }
 

@@ -1,10 +1,13 @@
 #include "sim/network.hpp"
 
+#include <algorithm>
 #include <cstring>
 
 #include "protocol/check.hpp"
 #include "protocol/wire/bytes.hpp"
+#include "protocol/wire/envelope.hpp"
 #include "protocol/wire/ethernet.hpp"
+#include "protocol/wire/header_template.hpp"
 
 namespace bowline::sim {
 
@@ -34,6 +37,8 @@ const char* name_of(Outcome outcome) {
             return "released";
         case Outcome::queue_full:
             return "queue-full";
+        case Outcome::forged:
+            return "forged";
     }
     return "unknown";
 }
@@ -42,10 +47,16 @@ std::size_t bowline_at(std::span<const std::byte> frame) {
     return wire::kEthernetBytes + wire::ip_udp_bytes(wire::load_be16(frame.data() + 12) == wire::kEtherTypeIpv6);
 }
 
+std::span<const std::byte> udp_payload_of(std::span<const std::byte> frame) {
+    const wire::ParsedFrame parsed = wire::parse_frame(frame, {.ip_checksum = false, .udp_checksum = false});
+    return parsed.kind == wire::FrameClass::udp ? parsed.payload : std::span<const std::byte>();
+}
+
 std::size_t bowline_type(std::span<const std::byte> frame) {
     // ARP, neighbour discovery and MLD are all shorter.
     if (frame.size() < bowline_at(frame) + wire::kHeaderBytes ||
-        wire::load_u8(frame.data() + bowline_at(frame)) != wire::kMagicVersion) {
+        (wire::load_u8(frame.data() + bowline_at(frame)) != wire::kMagicVersion &&
+         !wire::is_envelope(frame.subspan(bowline_at(frame))))) {
         return 0;
     }
     const std::size_t type = wire::load_u8(frame.data() + bowline_at(frame) + 1);
@@ -98,6 +109,9 @@ void Network::transmit(NodeId from, std::span<const std::byte> frame) {
 void Network::send_on(NodeId from, NodeId to, std::span<const std::byte> frame) {
     const Link& way = link(from, to);
     ++sent_[from * nodes_ + to][bowline_type(frame)];
+    if (audit_ != nullptr) {
+        audit_->on_sent(from, to, frame);
+    }
     FilterVerdict verdict;
     if (filter_) {
         FrameInfo info{.from = from, .to = to, .bytes = frame, .header = std::nullopt};
@@ -114,6 +128,9 @@ void Network::send_on(NodeId from, NodeId to, std::span<const std::byte> frame) 
     }
     if (way.cut) {
         return note(from, to, frame, Outcome::cut);
+    }
+    if (chance(way.forge)) {
+        forge(from, to, frame);
     }
     if (chance(way.loss)) {
         return note(from, to, frame, Outcome::lost);
@@ -132,6 +149,39 @@ void Network::send_on(NodeId from, NodeId to, std::span<const std::byte> frame) 
     if (chance(way.dup)) {
         launch(from, to, frame, up_to(way.reorder_by), false, Outcome::duplicated);
     }
+}
+
+void Network::mark_secured(NodeId node) {
+    if (audit_ == nullptr) {
+        audit_ = std::make_unique<EnvelopeAudit>(nodes_);
+    }
+    audit_->watch(node);
+}
+
+void Network::forge(NodeId from, NodeId to, std::span<const std::byte> frame) {
+    const std::span<const std::byte> payload = udp_payload_of(frame);
+    if (payload.size() < wire::kHeaderBytes) {
+        return;
+    }
+    if (forger_ == nullptr) {
+        forger_ = std::make_unique<Forger>(protocol::Random(random_.next()), nodes_);
+    }
+    const Forger::Datagram forged = forger_->forge({from, to, {payload.begin(), payload.end()}});
+    const bool ipv6 = talk_ipv6(forged.from, forged.to);
+    const std::uint16_t port = wire::load_be16(payload.data() - wire::kUdpBytes);
+    const wire::HeaderTemplate headers({.src_mac = mac_of(forged.from),
+                                        .dst_mac = mac_of(forged.to),
+                                        .src_ip = ip_of(forged.from, ipv6),
+                                        .dst_ip = ip_of(forged.to, ipv6),
+                                        .src_port = port,
+                                        .dst_port = port});
+    std::vector<std::byte> buffer(wire::HeaderTemplate::kWriteBytes + forged.payload.size());
+    std::byte* const copy = buffer.data() + wire::HeaderTemplate::kWriteBytes;
+    std::ranges::copy(forged.payload, copy);
+    const std::span<const std::byte> whole(headers.write(copy, forged.payload.size()), copy + forged.payload.size());
+    headers.fill_udp_checksum(copy, forged.payload.size());
+    note(forged.from, forged.to, whole, Outcome::forged);
+    clock_.plan(clock_.now() + link(from, to).delay / 2, Event::Kind::frame, store(forged.to, whole));
 }
 
 void Network::launch(NodeId from, NodeId to, std::span<const std::byte> frame, Duration extra, bool corrupt,
@@ -191,6 +241,9 @@ std::uint32_t Network::store(NodeId to, std::span<const std::byte> frame) {
 
 void Network::arrive(std::uint32_t subject) {
     const Stored& stored = *stored_[subject];
+    if (audit_ != nullptr) {
+        audit_->on_arrived(stored.to, std::span(stored.bytes).first(stored.length));
+    }
     sinks_[stored.to]->on_frame(std::span(stored.bytes).first(stored.length));
     drop(subject);
 }

@@ -14,6 +14,8 @@
 #include "protocol/wire/header.hpp"
 #include "sim/bottleneck.hpp"
 #include "sim/clock.hpp"
+#include "sim/envelope_audit.hpp"
+#include "sim/forger.hpp"
 
 namespace bowline::sim {
 
@@ -33,6 +35,7 @@ struct Link {
     Ppm dup = 0;      ///< a second copy, with its own delay
     Ppm reorder = 0;  ///< held back by up to `reorder_by`
     Ppm corrupt = 0;  ///< flips 1 to 3 bits of one byte after the Ethernet header
+    Ppm forge = 0;    ///< a forgery goes ahead of the packet; see Forger
     Duration reorder_by = Duration::us(100);
     bool cut = false;                         ///< drops all frames
     BottleneckId bottleneck = kNoBottleneck;  ///< applied before the delay
@@ -67,6 +70,7 @@ enum class Outcome : std::uint8_t {
     held,
     released,
     queue_full,  ///< dropped at the bottleneck
+    forged,
 };
 [[nodiscard]] const char* name_of(Outcome outcome);
 
@@ -98,6 +102,9 @@ public:
     void enable_ipv6(NodeId node) { ipv6_[node] = true; }
     [[nodiscard]] bool talk_ipv6(NodeId a, NodeId b) const { return ipv6_[a] && ipv6_[b]; }
     void attach(NodeId node, FrameSink& sink) { sinks_[node] = &sink; }
+    /// Has the audit watch this node. Without any secured node there is none.
+    void mark_secured(NodeId node);
+    [[nodiscard]] EnvelopeAudit* audit() { return audit_.get(); }
 
     [[nodiscard]] Link& link(NodeId from, NodeId to) { return links_[from * nodes_ + to]; }
 
@@ -139,6 +146,7 @@ private:
     };
 
     void send_on(NodeId from, NodeId to, std::span<const std::byte> frame);
+    void forge(NodeId from, NodeId to, std::span<const std::byte> frame);
     void launch(NodeId from, NodeId to, std::span<const std::byte> frame, Duration extra, bool corrupt,
                 Outcome outcome);
     void note(NodeId from, NodeId to, std::span<const std::byte> frame, Outcome outcome);
@@ -162,12 +170,16 @@ private:
     std::vector<std::unique_ptr<Stored>> stored_;
     std::vector<std::uint32_t> free_;
     Filter filter_;
+    std::unique_ptr<Forger> forger_;
+    std::unique_ptr<EnvelopeAudit> audit_;
     Observer observer_;
     std::size_t heartbeats_in_flight_ = 0;
     std::uint64_t corrupted_ = 0;
     std::uint64_t hash_ = 0x9E3779B97F4A7C15ULL;
 };
 
+/// Empty unless the frame is UDP. Checksums are not verified.
+[[nodiscard]] std::span<const std::byte> udp_payload_of(std::span<const std::byte> frame);
 /// Type of the Bowline packet in a frame, or 0.
 [[nodiscard]] std::size_t bowline_type(std::span<const std::byte> frame);
 /// Offset of the Bowline header in simulated frames, which have no VLAN tag or IP options.

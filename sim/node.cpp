@@ -1,6 +1,7 @@
 #include "sim/node.hpp"
 
 #include <algorithm>
+#include <map>
 #include <numeric>
 
 #include <fmt/format.h>
@@ -57,7 +58,8 @@ control::OwnAddress address_of(NodeId node, const NodeConfig& config, std::span<
 std::uint16_t packet_bytes_of(const NodeConfig& config) {
     const std::size_t less = config.ipv6 ? protocol::wire::kIpv6Bytes - protocol::wire::kIpv4Bytes : 0;
     return static_cast<std::uint16_t>(
-        std::max<std::size_t>(config.packet_bytes_max - less, protocol::Handshake::kPacketBytesMin));
+        std::max<std::size_t>(config.packet_bytes_max - less - protocol::wire::trailer_bytes(config.settings.security),
+                              protocol::Handshake::kPacketBytesMin));
 }
 
 }  // namespace
@@ -96,7 +98,9 @@ Node::Process::Process(const Node& node, std::uint64_t incarnation_of_it, NodePo
               .data_packets_max = node.config_.data_packets_max,
               .received_packets_max = node.config_.received_packets_max,
               .full_windows = node.config_.full_windows},
-             commands, notices, activity, protocol::Random(incarnation ^ 0xDA), now) {}
+             commands, notices, activity, protocol::Random(incarnation ^ 0xDA), now,
+             dataplane::make_key_table(
+                 {.settings = node.config_.settings, .peers = static_cast<std::uint16_t>(peers.size()), .ip = {}})) {}
 
 Node::Node(const NodeConfig& config, NodeId id, const std::vector<std::string>& names, Clock& clock, Network& network,
            Oracle& oracle, PacketPool& pool, protocol::Random random)
@@ -132,11 +136,16 @@ void Node::start() {
     orders_.clear();
     orders_under_way_ = false;
     process_ = std::make_unique<Process>(*this, incarnation, port_, peers_, now);
+    if (config_.settings.security != protocol::Security::none) {
+        start_security();
+    }
     if (config_.discovers) {
         start_discovery();
     }
     if (config_.host) {
-        host_ = std::make_unique<HostEnd>(peers_.size(), config_.packet_bytes_max, [this] { wake(); });
+        const auto least = static_cast<std::uint16_t>(protocol::Handshake::kPacketBytesMin +
+                                                      protocol::wire::trailer_bytes(config_.settings.security));
+        host_ = std::make_unique<HostEnd>(peers_.size(), std::max(config_.packet_bytes_max, least), [this] { wake(); });
         port_.join(host_->board(), std::nullopt, HostEnd::kBacklogPackets);
     }
     process_->controller.start(now);
@@ -145,6 +154,30 @@ void Node::start() {
         std::iota(everybody.begin(), everybody.end(), NodeId{0});
         install_view(everybody);
     }
+    wake();
+}
+
+protocol::PrivateKey simulated_key(const std::string& name) {
+    thread_local std::map<std::string, protocol::PrivateKey> made;  // all seeds use the same few names
+    protocol::Secret secret;
+    secret.bytes = protocol::sha256({protocol::view_of(name)});
+    return made.try_emplace(name, secret).first->second;
+}
+
+void Node::start_security() {
+    network_.mark_secured(id_);
+    control::Keyring keyring{.own = simulated_key(config_.name)};
+    for (const control::PeerSpec& peer : peers_) {
+        keyring.peers.emplace(peer.name.view(), simulated_key(std::string(peer.name.view())).public_key());
+    }
+    const auto entropy = [this](std::span<std::byte> bytes) {
+        std::ranges::generate(bytes, [this] { return static_cast<std::byte>(random_.next()); });
+    };
+    process_->controller.secure(std::move(keyring), entropy, key_log_);
+}
+
+void Node::change_keys(control::Keyring keyring) {
+    process_->controller.change_keys(local(clock_.now()), std::move(keyring));
     wake();
 }
 
@@ -213,6 +246,8 @@ void Node::add_peer(NodeId peer) { order({.kind = Order::Kind::add_peer, .peer =
 void Node::close(NodeId peer) { order({.kind = Order::Kind::close, .peer = peer}); }
 void Node::forget(NodeId peer) { order({.kind = Order::Kind::forget, .peer = peer}); }
 void Node::rotate(NodeId peer) { order({.kind = Order::Kind::rotate, .peer = peer}); }
+
+void Node::rekey(NodeId peer) { order({.kind = Order::Kind::rekey, .peer = peer}); }
 
 void Node::order(Order order) {
     orders_.push_back(std::move(order));
@@ -285,7 +320,7 @@ void Node::turn() {
     next_turn_ = clock_.now() + config_.turn;
     port_.advance(clock_.now());
 
-    process_->worker.receive(now);
+    receive(now);
     if (observer_) {
         observer_(id_);
     }
@@ -309,6 +344,15 @@ void Node::turn() {
            orders_under_way_ ||
            (process_->worker.readable() && !application_.stalled());  // events raised by a deadline
     plan_next(more, received || transmitted() != sent_before);
+}
+
+void Node::receive(Time local_now) {
+    const std::uint64_t before = process_->worker.counters().rx_authentic;
+    process_->worker.receive(local_now);
+    // The audit does not see what comes through shared memory.
+    if (EnvelopeAudit* const audit = network_.audit(); audit != nullptr && host() == nullptr) {
+        audit->on_accepted(id_, process_->worker.counters().rx_authentic - before, !port_.has_received());
+    }
 }
 
 /// Issues due orders and messages. Each order waits until the earlier ones have taken effect.
@@ -352,6 +396,8 @@ void Node::give(Time local_now, const Order& order) {
             return controller.forget(local_now, peer_of(order.peer));
         case Order::Kind::rotate:
             return controller.rotate(local_now, peer_of(order.peer));
+        case Order::Kind::rekey:
+            return controller.rekey(local_now, peer_of(order.peer));
         case Order::Kind::send:
             break;
     }

@@ -41,6 +41,9 @@ struct NodeConfig {
     bool ipv6 = false;                  ///< with the peers that have it too; it keeps IPv4 if others need that
 };
 
+/// The key that a simulated node of this name starts with.
+[[nodiscard]] protocol::PrivateKey simulated_key(const std::string& name);
+
 /// A process on a simulated machine: the production worker and controller, the rings between them, an application and a
 /// device. The engine's two threads are interleaved: the worker receives, control acts, the application reads and
 /// sends, then the worker sends.
@@ -84,6 +87,9 @@ public:
     void close(NodeId peer);
     void forget(NodeId peer);
     void rotate(NodeId peer);
+    void rekey(NodeId peer);
+    /// Replaces the node's keys, as a reload does. Needs security and alive().
+    void change_keys(control::Keyring keyring);
 
     // — its application and device —
 
@@ -129,6 +135,8 @@ public:
     /// The observer runs after every step of this node that may change state the oracle checks.
     void set_observer(std::function<void(NodeId)> observer) { observer_ = std::move(observer); }
     void set_log(control::LogSink log) { log_ = std::move(log); }
+    /// Before start().
+    void set_key_log(control::Controller::KeyLog log) { key_log_ = std::move(log); }
     void set_listener(Application::Listener listener) { application_.set_listener(std::move(listener)); }
 
 private:
@@ -148,7 +156,7 @@ private:
     enum class Stop : std::uint8_t { none, draining, saying, reporting, done };
     /// A queued request for the controller, or an application send queued behind one.
     struct Order {
-        enum class Kind : std::uint8_t { view, remove_peer, add_peer, close, forget, rotate, send };
+        enum class Kind : std::uint8_t { view, remove_peer, add_peer, close, forget, rotate, rekey, send };
         Kind kind;
         NodeId peer = kNoNode;
         std::vector<dataplane::PeerIndex> members = {};
@@ -156,6 +164,8 @@ private:
     };
 
     void start_discovery();
+    void start_security();
+    void receive(Time local);
     void turn();
     [[nodiscard]] bool has_received() const { return port_.has_received() || (host_ != nullptr && host_->has_input()); }
     [[nodiscard]] std::uint64_t transmitted() const {
@@ -189,6 +199,7 @@ private:
     std::unique_ptr<Process> process_;
     std::function<void(NodeId)> observer_;
     control::LogSink log_;
+    control::Controller::KeyLog key_log_;
 
     std::deque<Order> orders_;
     bool orders_under_way_ = false;  ///< issued to the controller, not yet fully applied by the worker

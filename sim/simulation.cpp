@@ -132,6 +132,10 @@ void Simulation::observe(NodeId id) {
     if (observer_) {
         observer_(id);
     }
+    if (const EnvelopeAudit* const audit = network_.audit();
+        audit != nullptr && audit->violation() != nullptr && !failed()) {
+        failure_ = fmt::format("at {}: {}", when(clock_.now()), audit->violation());
+    }
     // This node's send and receive state can only be checked against that of its peers.
     for (NodeId other = 0; other < size(); ++other) {
         if (other == id) {

@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "protocol/security/key_message.hpp"
 #include "protocol/wire/bytes.hpp"
 
 namespace bowline::sim {
@@ -35,7 +36,8 @@ std::string describe(Time now, const FrameInfo& frame, Outcome outcome, const st
         const wire::Header& header = *frame.header;
         line += fmt::format("{} tag={:08x} conn={} seq={}", upper(wire::name_of(header.type)), header.tag,
                             header.conn_id, header.seqno);
-        if (header.has(wire::kFlagFirst)) {
+        if (header.has(wire::kFlagFirst) && outcome != Outcome::forged &&
+            wire::load_u8(&frame.bytes[bowline_at(frame.bytes)]) != wire::kMagicSealed) {
             const std::byte* const first = frame.bytes.data() + bowline_at(frame.bytes) + wire::kHeaderBytes;
             line += fmt::format(" first={} message={}", wire::load_le64(first), wire::load_le64(first + 8));
         }
@@ -44,6 +46,10 @@ std::string describe(Time now, const FrameInfo& frame, Outcome outcome, const st
         }
         line += header.has(wire::kFlagSack) ? " sack" : "";
         line += header.has(wire::kFlagDrained) ? " drained" : "";
+    } else if (const std::optional<protocol::KeyMessage> key =
+                   protocol::KeyMessage::decode(udp_payload_of(frame.bytes))) {
+        constexpr std::array types = {"INIT", "RESPONSE", "RETRY", "LOST", "REFUSAL"};
+        line += fmt::format("{} session={:08x}", types[static_cast<std::size_t>(key->type) - 1], key->session);
     } else {
         line += "other";
     }

@@ -8,9 +8,15 @@
 namespace bowline::bench {
 namespace {
 
+/// `security`: 0 none, 1 authenticated, 2 sealed.
+WorkerPair pair_with(std::int64_t security) {
+    return WorkerPair(1, false, static_cast<protocol::Security>(security),
+                      security != 0 ? dataplane::make_key_table : nullptr);
+}
+
 /// A round trip: two sends and two receives, everything but the device.
 void worker_ping_pong(benchmark::State& state) {
-    WorkerPair pair;
+    WorkerPair pair = pair_with(state.range(1));
     const auto size = static_cast<std::size_t>(state.range(0));
     const std::vector<std::byte> message(size, std::byte{1});
     std::size_t answers = 0;
@@ -24,7 +30,7 @@ void worker_ping_pong(benchmark::State& state) {
         state.SkipWithError("answers are missing");
     }
 }
-BENCHMARK(worker_ping_pong)->ArgName("message")->Arg(64)->Arg(1344);
+BENCHMARK(worker_ping_pong)->ArgNames({"message", "security"})->ArgsProduct({{64, 1344}, {0, 1, 2}});
 
 /// Round-robin ping-pong on a worker with `peers` peers: measures the cost of idle peers and of many active ones. With
 /// many peers each is heard rarely, so its last reply needs a standalone ack; here it always gets one.
@@ -58,7 +64,7 @@ BENCHMARK(worker_ping_pong_among)
 
 /// One way, 64 messages per turn: packing, windows and acks.
 void worker_flood(benchmark::State& state) {
-    WorkerPair pair;
+    WorkerPair pair = pair_with(state.range(1));
     const auto size = static_cast<std::size_t>(state.range(0));
     const std::vector<std::byte> message(size, std::byte{1});
     std::size_t received = 0;
@@ -71,7 +77,7 @@ void worker_flood(benchmark::State& state) {
     }
     state.SetItemsProcessed(static_cast<std::int64_t>(received));
 }
-BENCHMARK(worker_flood)->ArgName("message")->Arg(32)->Arg(64)->Arg(1344);
+BENCHMARK(worker_flood)->ArgNames({"message", "security"})->ArgsProduct({{32, 64, 1344}, {0, 1, 2}});
 
 }  // namespace
 }  // namespace bowline::bench

@@ -131,12 +131,17 @@ static_assert(dataplane::Port<BenchPort>);
 template <dataplane::Port P>
 class WorkerPairOn {
 public:
-    explicit WorkerPairOn(std::uint16_t peers = 1, bool ipv6 = false) : ipv6_(ipv6) {
+    /// With `security`, pass dataplane::make_key_table. Other users need not link the cipher.
+    explicit WorkerPairOn(std::uint16_t peers = 1, bool ipv6 = false,
+                          protocol::Security security = protocol::Security::none,
+                          decltype(&dataplane::make_key_table) make_keys = nullptr)
+        : ipv6_(ipv6) {
         ports_[0].join(ports_[1]);
         ports_[1].join(ports_[0]);
         for (std::size_t i = 0; i < 2; ++i) {
             dataplane::WorkerConfig config;
             config.peers = peers;
+            config.settings.security = security;
             config.incarnation = 100 + i;
             config.add_address(address_of(i));
             config.udp_port = 7727;
@@ -144,13 +149,17 @@ public:
             activity_[i] = std::vector<dataplane::PeerActivity>(peers);
             notices_[i] = std::make_unique<SpscRing<Notice>>(std::bit_ceil(dataplane::kNoticesPerPeer * peers + 64U));
             workers_[i] = std::make_unique<Worker<P>>(ports_[i], config, commands_[i], *notices_[i], activity_[i],
-                                                      protocol::Random(i), now_);
+                                                      protocol::Random(i), now_,
+                                                      make_keys != nullptr ? make_keys(config) : nullptr);
             recorders_[i] = std::make_unique<dataplane::FlightRecorder>(peers, Duration::ms(1));
             workers_[i]->record_to(*recorders_[i]);
         }
         for (std::uint16_t peer = 0; peer < peers; ++peer) {
             for (std::size_t i = 0; i < 2; ++i) {
                 associate(i, peer);
+                if (make_keys != nullptr) {
+                    give_keys(i, peer);
+                }
             }
             turn(0, [](const std::byte*, std::size_t) {});
             turn(1, [](const std::byte*, std::size_t) {});
@@ -196,6 +205,16 @@ private:
                      : protocol::wire::Ipv4Address{0x0A00'0000 + host};
     }
 
+    void give_keys(std::size_t i, std::uint16_t peer) {
+        Command command;
+        command.peer = peer;
+        command.keys = {.local_id = 1, .remote = {.id = 1, .peer = peer}};
+        (i == 0 ? command.keys.sending : command.keys.receiving).fill(std::byte{1});
+        for (const Command::Kind kind : {Command::Kind::put_keys, Command::Kind::send_with_keys}) {
+            command.kind = kind;
+            static_cast<void>(commands_[i].try_push(command));
+        }
+    }
     void associate(std::size_t i, std::uint16_t peer) {
         Command command;
         command.kind = Command::Kind::set_endpoints;

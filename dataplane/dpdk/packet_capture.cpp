@@ -17,6 +17,7 @@
 
 #include "dataplane/dpdk/dpdk_log.hpp"
 #include "dataplane/dpdk/port_io.hpp"
+#include "protocol/wire/envelope.hpp"
 #include "protocol/wire/ethernet.hpp"
 #include "protocol/wire/header.hpp"
 
@@ -99,7 +100,8 @@ bool passes(const Tap& t, const rte_mbuf* packet) {
     if (types == 0) {
         return true;
     }
-    if (frame.kind != wire::FrameClass::udp || frame.payload.size() < wire::kHeaderBytes) {
+    if (frame.kind != wire::FrameClass::udp || frame.payload.size() < wire::kHeaderBytes ||
+        wire::is_key_message(frame.payload)) {
         return false;
     }
     const std::uint32_t type = wire::load_u8(frame.payload.data() + wire::offset::kType);

@@ -86,7 +86,9 @@ private:
         if (peer_of_slot(wire::load_le16(bytes + wire::offset::kSlot)) == link.id || before == 0) [[likely]] {
             return true;
         }
-        return wire::peek_slot({bytes - before, before + length}) == wire::kNoSlot;
+        // An envelope is held to its own slots by its key.
+        return wire::is_envelope({bytes, length}) ||
+               wire::peek_slot({bytes - before, before + length}) == wire::kNoSlot;
     }
 
     std::uint16_t from_neighbours(Packet** packets, std::uint16_t most) {

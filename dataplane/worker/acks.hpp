@@ -91,8 +91,7 @@ bool Worker<P>::send_ack(protocol::Time now, Peer& peer) {
     std::byte* const bowline = payload - wire::kHeaderBytes;
     wire::encode(header, bowline);
     ++peer.receive.counters().acks_sent;
-    finish_packet(peer, packet, bowline, wire::kHeaderBytes + extension);
-    tx_.push_or_drop(packet);
+    send_once(peer, packet, bowline, wire::kHeaderBytes + extension);
     note_sent(now, peer, header);
     return true;
 }
@@ -125,8 +124,7 @@ void Worker<P>::send_discarded_ack(protocol::Time now, Peer& peer, const protoco
     header.window = 64;
     std::byte* const bowline = port_.payload(packet) - wire::kHeaderBytes;
     wire::encode(header, bowline);
-    finish_packet(peer, packet, bowline, wire::kHeaderBytes);
-    tx_.push_or_drop(packet);
+    send_once(peer, packet, bowline, wire::kHeaderBytes);
 }
 #endif
 

@@ -28,7 +28,7 @@ void Worker<P>::apply_commands(protocol::Time now) {
 }
 
 template <Port P>
-void Worker<P>::apply(protocol::Time now, const Command& command) {
+void Worker<P>::apply(protocol::Time now, Command& command) {
     Peer* peer = command.peer < peers_.size() ? peers_[command.peer].get() : nullptr;
     switch (command.kind) {
         case Command::Kind::adopt:
@@ -104,6 +104,13 @@ void Worker<P>::apply(protocol::Time now, const Command& command) {
             break;
         case Command::Kind::send_close:
             say_farewell(now, *peer);
+            break;
+        case Command::Kind::put_keys:
+            keys_->put(command.peer, command.number, command.keys);
+            protocol::wipe(command.keys);
+            break;
+        case Command::Kind::send_with_keys:
+            keys_->send_with(command.peer, command.number);
             break;
         case Command::Kind::snapshot:
             copy_figures(*command.snapshot, command.snapshot->first, WorkerSnapshot::kPiece);

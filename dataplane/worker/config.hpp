@@ -29,7 +29,7 @@ struct WorkerConfig {
     bool write_checksums = true;                   ///< UDP: false only where processes share memory
     bool verify_checksums = true;
     bool short_cuts = true;  ///< worker/fast_path.hpp; same outcome if off (tests and simulation compare)
-    std::uint16_t packet_bytes_max = 1472;            ///< the device's largest UDP payload
+    std::uint16_t packet_bytes_max = 1472;            ///< the device's largest UDP payload, less any trailer
     std::uint32_t data_packets_max = 4096;            ///< pool budget for data; leaves some for acks and control
     std::uint32_t received_packets_max = UINT32_MAX;  ///< pool budget for receive rings
     std::uint16_t full_windows = 64;                  ///< per direction, for peers that need one concurrently
@@ -75,6 +75,13 @@ struct WorkerCounters {
     std::uint64_t forgotten_clean = 0;    ///< peer streams forgotten without loss
     std::uint64_t forgotten_dirty = 0;    ///< peer streams forgotten with their end unknown
     std::uint64_t expects_over_live = 0;  ///< associations expected in a slot that is in use
+    // With security on; see worker/envelopes.hpp.
+    std::uint64_t rx_authentic = 0;
+    std::uint64_t rx_forged = 0;
+    std::uint64_t rx_replayed = 0;
+    std::uint64_t rx_unknown_key = 0;
+    std::uint64_t rx_unprotected = 0;
+    std::uint64_t tx_no_key = 0;
 };
 
 }  // namespace bowline::dataplane

@@ -100,7 +100,12 @@ template <Port P>
                                                                 std::size_t bytes, bool flush) {
     constexpr std::size_t kCopiedMost = 240;  // bytes; a larger packet costs more to copy than the driver's wait
     Packet* const packet = peer.open.packet;
-    finish_plain(peer, packet, header, true, bytes);
+    if (!finish_plain(peer, packet, header, true, bytes)) [[unlikely]] {
+        if (flush) {
+            flush_envelope();
+        }
+        return packet;
+    }
     Packet* kept = bytes <= kCopiedMost ? port_.alloc() : nullptr;
     if (kept != nullptr) [[likely]] {
         copy_blocks(port_.payload(kept), peer.open.begin, bytes);
@@ -122,6 +127,11 @@ bool Worker<P>::receive_plain(protocol::Time now, Packet* packet) {
                                                          frame.udp_checksum != RxChecksum::good))) [[unlikely]] {
         return false;
     }
+    return take_plain(now, packet, plain);
+}
+
+template <Port P>
+bool Worker<P>::take_plain(protocol::Time now, Packet* packet, protocol::wire::PlainPacket plain) {
     Peer& peer = prefetched(peer_of_slot(plain.slot()));
     const bool is_data = plain.is_data();
     if (is_data ? !admit_next(now, peer, packet, plain) : !plain.is_ack() || !peer.send.is_open()) [[unlikely]] {

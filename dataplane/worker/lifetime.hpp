@@ -20,7 +20,8 @@ inline std::size_t count_own(const WorkerConfig& config, std::size_t peers) {
 
 template <Port P>
 Worker<P>::Worker(P& port, const WorkerConfig& config, SpscRing<Command>& commands, SpscRing<Notice>& notices,
-                  std::span<PeerActivity> activity, protocol::Random random, protocol::Time now)
+                  std::span<PeerActivity> activity, protocol::Random random, protocol::Time now,
+                  std::unique_ptr<KeyTable> keys)
     : port_(port),
       config_(config),
       commands_(commands),
@@ -34,7 +35,9 @@ Worker<P>::Worker(P& port, const WorkerConfig& config, SpscRing<Command>& comman
       wheel_(config.peers, now),
       dirty_(config.peers + std::size_t{1}),
       ready_(config.peers + std::size_t{1}),
-      reading_(config.peers + std::size_t{1}) {
+      reading_(config.peers + std::size_t{1}),
+      keys_(std::move(keys)) {
+    BOWLINE_CHECK((keys_ != nullptr) == is_secured_);
     share_packets();
     BOWLINE_CHECK(activity.size() == config.peers);
     BOWLINE_CHECK(notices.capacity() > std::size_t{kNoticesPerPeer} * config.peers);

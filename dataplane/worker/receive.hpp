@@ -49,7 +49,7 @@ template <Port P>
 void Worker<P>::receive_one(protocol::Time now, Packet* packet) {
     ++counters_.rx_packets;
     if (!receive_plain(now, packet)) [[unlikely]] {
-        receive_packet(now, packet);
+        keys_ == nullptr ? receive_packet(now, packet) : receive_protected(now, packet);
     }
 }
 
@@ -65,24 +65,40 @@ void Worker<P>::receive_packet(protocol::Time now, Packet* packet) {
         .takes_ipv6 = config_.ip6.has_value(),
     };
     const wire::ParsedFrame parsed = wire::parse_frame({frame.data, frame.length}, verify);
+    if (!is_our_datagram(packet, frame, parsed)) [[unlikely]] {
+        return;
+    }
+    if (const auto segment = wire::decode(parsed.payload, config_.settings.message_max)) [[likely]] {
+        on_segment(now, packet, frame, *segment);
+    } else if (wire::is_key_message(parsed.payload)) {
+        pass_to_control(Notice::Kind::unproven, kNoPeer, packet, frame);
+    } else {
+        ++decode_errors_[static_cast<std::size_t>(segment.error())];
+        port_.free(packet);
+    }
+}
+
+/// Disposes of the packet unless it is UDP for this node.
+template <Port P>
+[[gnu::always_inline]] inline bool Worker<P>::is_our_datagram(Packet* packet, const RxFrame& frame,
+                                                              const protocol::wire::ParsedFrame& parsed) {
+    namespace wire = protocol::wire;
     if (parsed.kind == wire::FrameClass::udp) [[likely]] {
         if (parsed.dst_port != config_.udp_port || !config_.has_address(parsed.dst_ip)) {
             ++counters_.rx_other_address;
         } else if ((parsed.vlan == 0 ? wire::kNoVlan : parsed.vlan) != config_.vlan) {
             ++counters_.rx_wrong_vlan;  // a tag with id 0 carries a priority and no VLAN (IEEE 802.1Q)
-        } else if (const auto segment = wire::decode(parsed.payload, config_.settings.message_max)) [[likely]] {
-            on_segment(now, packet, frame, *segment);
-            return;
-        } else {
-            ++decode_errors_[static_cast<std::size_t>(segment.error())];
+        } else [[likely]] {
+            return true;
         }
     } else if (parsed.kind != wire::FrameClass::stray) {
         pass_to_control(Notice::Kind::frame, kNoPeer, packet, frame);
-        return;
+        return false;
     } else {
         ++strays_[static_cast<std::size_t>(parsed.stray)];
     }
     port_.free(packet);
+    return false;
 }
 
 template <Port P>

@@ -66,23 +66,27 @@ bool Worker<P>::send_data(protocol::Time now, Peer& peer, protocol::Seqno seqno)
             bowline + wire::kHeaderBytes);
     }
     wire::encode(header, bowline);
-    finish_packet(peer, packet, bowline,
-                  static_cast<std::size_t>(port_.payload(packet) - bowline) + sent.payload_bytes);
-    port_.ref(packet);
-    tx_.push_or_drop(packet);
+    if (mutated(protocol::Mutant::r11_nonce_reused) && sent.transmissions > 0 && keys_ && keys_->sending(peer.index)) {
+        --keys_->sending(peer.index)->next.counter;
+    }
+    if (finish_data(peer, packet, bowline,
+                    static_cast<std::size_t>(port_.payload(packet) - bowline) + sent.payload_bytes)) {
+        port_.ref(packet);
+        tx_.push_or_drop(packet);
+    }
     note_sent(now, peer, header);
     return true;
 }
 
-/// Writes the headers of a DATA packet without extensions.
+/// Writes the header of a DATA packet without extensions, and goes on as finish_data().
 template <Port P>
-void Worker<P>::finish_plain(Peer& peer, Packet* packet, protocol::wire::Header header, bool boundary,
+bool Worker<P>::finish_plain(Peer& peer, Packet* packet, protocol::wire::Header header, bool boundary,
                              std::size_t bytes) {
     namespace wire = protocol::wire;
     std::byte* const bowline = port_.payload(packet) - wire::kHeaderBytes;
     header.flags |= boundary ? wire::kFlagBoundary : std::uint8_t{0};
     wire::encode(header, bowline);
-    finish_packet(peer, packet, bowline, wire::kHeaderBytes + bytes);
+    return finish_data(peer, packet, bowline, wire::kHeaderBytes + bytes);
 }
 
 /// Writes a short open packet straight into the ring of a peer on this machine, if the port has such rings.
@@ -97,7 +101,7 @@ template <Port P>
             wire::encode(header, to);
         };
         const auto length = static_cast<std::uint32_t>(wire::kHeaderBytes + bytes);
-        if (peer.headers.stays_on_host() && length <= P::kInPlaceBytes && tx_.empty() &&
+        if (peer.headers.stays_on_host() && length <= in_place_bytes_max_ && tx_.empty() &&
             port_.send_in_place(peer.index, length, write)) {
             ++counters_.tx_packets;
             return true;
@@ -130,9 +134,10 @@ std::size_t Worker<P>::send_queued(protocol::Time now, Peer& peer, std::size_t m
     for (; sent < most && next_leaves(); ++sent) {
         const protocol::SentPacket& next = peer.send.packet(peer.send.window().nxt());
         Packet* const packet = next.packet;
-        finish_plain(peer, packet, header, next.boundary, next.payload_bytes);
-        port_.ref(packet);
-        tx_.push(packet);
+        if (finish_plain(peer, packet, header, next.boundary, next.payload_bytes)) [[likely]] {
+            port_.ref(packet);
+            tx_.push(packet);
+        }
         if (next.sent_at != begun_at) {
             record();
             begun_at = next.sent_at;
@@ -174,8 +179,7 @@ bool Worker<P>::send_control(protocol::Time now, Peer& peer, protocol::wire::Typ
     if (!body.empty()) {
         std::memcpy(payload, body.data(), body.size());
     }
-    finish_packet(peer, packet, bowline, wire::kHeaderBytes + body.size());
-    tx_.push_or_drop(packet);
+    send_once(peer, packet, bowline, wire::kHeaderBytes + body.size());
     note_sent(now, peer, header);
     return true;
 }
@@ -207,6 +211,11 @@ void Worker<P>::transmit_frame(protocol::Time now, const ControlFrame& frame) {
                                           (peer.next_message == 1 ? wire::kStreamNew : 0)},
                          bytes + frame.hello_at);
     }
+    const std::span<std::byte> payload(bytes + frame.udp_payload_at, bytes + frame.length);
+    if (keys_ != nullptr && frame.udp_payload_at != 0 && !wire::is_key_message(payload) &&
+        !protect(frame.peer, payload.first(payload.size() - wire::kTrailerBytes), payload.data())) {
+        return port_.free(packet);
+    }
     if (frame.udp_payload_at != 0 && config_.write_checksums) {
         std::byte* const datagram = bytes + frame.udp_payload_at - wire::kUdpBytes;
         const std::size_t size = static_cast<std::size_t>(bytes + frame.length - datagram);
@@ -219,21 +228,46 @@ void Worker<P>::transmit_frame(protocol::Time now, const ControlFrame& frame) {
     tx_.push_or_drop(packet);
 }
 
+/// For a packet of a send window. Returns true if the caller is to queue it, false if an envelope went in its place.
 template <Port P>
-void Worker<P>::finish_packet(Peer& peer, Packet* packet, std::byte* bowline, std::size_t bowline_bytes) {
+bool Worker<P>::finish_data(Peer& peer, Packet* packet, std::byte* bowline, std::size_t bowline_bytes) {
+    if (finish_as(finish_, peer, packet, bowline, bowline_bytes)) [[likely]] {
+        return true;
+    }
+    send_protected(peer, packet, {bowline, bowline_bytes}, true);
+    return false;
+}
+
+/// Finishes and queues a packet that nobody keeps.
+template <Port P>
+void Worker<P>::send_once(Peer& peer, Packet* packet, std::byte* bowline, std::size_t bowline_bytes) {
+    if (finish_as(finish_, peer, packet, bowline, bowline_bytes)) [[likely]] {
+        return tx_.push_or_drop(packet);
+    }
+    send_protected(peer, packet, {bowline, bowline_bytes}, false);
+}
+
+/// Writes the outer headers and checksums. False for an envelope, which comes last so that others never test for
+/// it.
+template <Port P>
+bool Worker<P>::finish_as(const Finish& finish, Peer& peer, Packet* packet, std::byte* bowline,
+                          std::size_t bowline_bytes) {
     const auto header_bytes = static_cast<std::size_t>(port_.payload(packet) - bowline);
     const auto before = static_cast<std::uint32_t>(peer.headers.size() + header_bytes);
     const auto after = static_cast<std::uint32_t>(bowline_bytes - header_bytes);
     peer.headers.write(bowline, bowline_bytes);
-    if (!config_.write_checksums || peer.headers.stays_on_host()) {
+    if (finish.no_checksum || (peer.headers.stays_on_host() && finish.is_final)) [[likely]] {
         port_.seal(packet, before, after);
-    } else if (port_.checksum_offload()) {
+    } else if (finish.device_checksum) {
         peer.headers.fill_pseudo_header_sum(bowline, bowline_bytes);
         port_.seal_with_checksum(packet, before, after);
-    } else {
+    } else if (finish.is_final) {
         peer.headers.fill_udp_checksum(bowline, bowline_bytes);
         port_.seal(packet, before, after);
+    } else {
+        return false;
     }
+    return true;
 }
 
 template <Port P>

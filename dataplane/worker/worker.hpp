@@ -22,6 +22,7 @@
 #include "dataplane/spsc_ring.hpp"
 #include "dataplane/worker/config.hpp"
 #include "dataplane/worker/device_wait.hpp"
+#include "dataplane/worker/key_table.hpp"
 #include "dataplane/worker/packet_budget.hpp"
 #include "dataplane/worker/tag_table.hpp"
 #include "dataplane/worker/tx_batch.hpp"
@@ -48,9 +49,10 @@ namespace bowline::dataplane {
 template <Port P>
 class Worker {
 public:
-    /// `activity`: one per peer, shared with control. The rings outlive the worker.
+    /// `activity`: one per peer, shared with control. The rings outlive the worker. `keys`: from make_key_table().
     Worker(P& port, const WorkerConfig& config, SpscRing<Command>& commands, SpscRing<Notice>& notices,
-           std::span<PeerActivity> activity, protocol::Random random, protocol::Time now);
+           std::span<PeerActivity> activity, protocol::Random random, protocol::Time now,
+           std::unique_ptr<KeyTable> keys = nullptr);
     ~Worker();
     Worker(const Worker&) = delete;
     Worker& operator=(const Worker&) = delete;
@@ -174,6 +176,14 @@ private:
         protocol::wire::kHeaderBytes + protocol::wire::kFirstExtensionBytes;
     static constexpr std::size_t kClaimOverhead = protocol::wire::kFrameHeaderBytes;
 
+    /// What a packet needs once its Bowline header is written; with none set, an envelope. A flag is tested in one
+    /// instruction less than an enum.
+    struct Finish {
+        bool no_checksum = false;
+        bool device_checksum = false;
+        bool is_final = false;  ///< alone: a checksum in software
+    };
+
     // read.hpp
     template <typename OnMessage, typename OnEvent, typename OnFragment>
     [[gnu::flatten, gnu::noinline]] std::size_t read_any(std::size_t limit, OnMessage& on_message, OnEvent& on_event,
@@ -186,6 +196,7 @@ private:
     [[gnu::flatten, gnu::noinline]] void receive_burst(protocol::Time now, std::size_t count);
     [[nodiscard]] bool has_room_for(Peer& peer, const protocol::wire::Segment& segment);
     [[gnu::noinline]] void receive_packet(protocol::Time now, Packet* packet);
+    bool is_our_datagram(Packet* packet, const RxFrame& frame, const protocol::wire::ParsedFrame& parsed);
     void on_segment(protocol::Time now, Packet* packet, const RxFrame& frame, const protocol::wire::Segment& segment);
     bool on_data(protocol::Time now, Peer& peer, Packet* packet, const protocol::wire::Segment& segment);
     void pass_to_control(Notice::Kind kind, PeerIndex peer, Packet* packet, const RxFrame& frame);
@@ -202,6 +213,7 @@ private:
         return config_.verify_checksums && !protocol::wire::is_host_mac(frame.data + 6);
     }
     bool receive_plain(protocol::Time now, Packet* packet);
+    bool take_plain(protocol::Time now, Packet* packet, protocol::wire::PlainPacket plain);
     bool admit_next(protocol::Time now, Peer& peer, Packet* packet, protocol::wire::PlainPacket plain);
     void settle_ack() {
         if (ack_deferred_of_ != nullptr) {
@@ -212,9 +224,19 @@ private:
     bool finish_turn(protocol::Time now, Peer& peer);
     void leave_fast_path(Peer& peer);
 
+    // envelopes.hpp
+    [[gnu::flatten, gnu::noinline]] void send_protected(Peer& peer, Packet* packet, std::span<std::byte> plain,
+                                                        bool is_kept);
+    /// Out of line, or the plain way would prepare the call too.
+    [[gnu::noinline]] void flush_envelope() { tx_.flush(); }
+    bool protect(PeerIndex peer, std::span<const std::byte> plain, std::byte* out);
+    [[gnu::flatten, gnu::noinline]] void receive_protected(protocol::Time now, Packet* packet);
+    [[gnu::noinline]] void on_authentic(protocol::Time now, PeerIndex sender, Packet* packet,
+                                        std::span<const std::byte> bytes);
+
     // commands.hpp
     [[gnu::noinline]] void apply_commands(protocol::Time now);
-    [[gnu::noinline]] void apply(protocol::Time now, const Command& command);
+    [[gnu::noinline]] void apply(protocol::Time now, Command& command);
 
     // views.hpp
     void note_heard_out_of_view(Peer& peer);
@@ -326,9 +348,12 @@ private:
     bool send_control(protocol::Time now, Peer& peer, protocol::wire::Type type, std::span<const std::byte> body = {},
                       std::uint32_t about_conn_id = 0);
     void transmit_frame(protocol::Time now, const ControlFrame& frame);
-    void finish_packet(Peer& peer, Packet* packet, std::byte* bowline, std::size_t bowline_bytes);
+    bool finish_as(const Finish& finish, Peer& peer, Packet* packet, std::byte* bowline, std::size_t bowline_bytes);
+    [[nodiscard]] bool finish_data(Peer& peer, Packet* packet, std::byte* bowline, std::size_t bowline_bytes);
+    void send_once(Peer& peer, Packet* packet, std::byte* bowline, std::size_t bowline_bytes);
     [[gnu::flatten, gnu::noinline]] std::size_t send_queued(protocol::Time now, Peer& peer, std::size_t most);
-    void finish_plain(Peer& peer, Packet* packet, protocol::wire::Header header, bool boundary, std::size_t bytes);
+    [[nodiscard]] bool finish_plain(Peer& peer, Packet* packet, protocol::wire::Header header, bool boundary,
+                                    std::size_t bytes);
     void note_sent(protocol::Time now, Peer& peer, const protocol::wire::Header& header);
 
     // snapshot.hpp
@@ -383,8 +408,20 @@ private:
     WorkerConfig config_;
     WorkerCounters counters_;
     bool short_cuts_ = config_.short_cuts && !protocol::any_mutant();
+    bool is_secured_ = config_.settings.security != protocol::Security::none;
+    Finish finish_of_device_{.no_checksum = !config_.write_checksums,
+                             .device_checksum = config_.write_checksums && port_.checksum_offload(),
+                             .is_final = true};
+    Finish finish_ = is_secured_ ? Finish() : finish_of_device_;
+    /// For send_in_place(), which would skip the envelope.
+    std::uint32_t in_place_bytes_max_ = [this]() -> std::uint32_t {
+        if constexpr (requires { P::kInPlaceBytes; }) {
+            return is_secured_ ? 0 : P::kInPlaceBytes;
+        }
+        return 0;
+    }();
     protocol::wire::PlainMatcher matcher_ =
-        short_cuts_ && config_.vlan == protocol::wire::kNoVlan
+        short_cuts_ && !is_secured_ && config_.vlan == protocol::wire::kNoVlan
             ? protocol::wire::PlainMatcher(config_.ip, config_.udp_port, config_.ip6)
             : protocol::wire::PlainMatcher();
     SpscRing<Command>& commands_;
@@ -417,6 +454,7 @@ private:
     std::uint64_t view_untold_ = 0;  ///< id of a view whose event is waiting for room; 0: none
     std::array<std::uint64_t, protocol::wire::kDecodeErrors> decode_errors_{};
     std::array<std::uint64_t, protocol::wire::kStrays> strays_{};
+    std::unique_ptr<KeyTable> keys_;  ///< with security on
 };
 
 }  // namespace bowline::dataplane
@@ -427,6 +465,7 @@ private:
 #include "dataplane/worker/connections.hpp"   // IWYU pragma: export
 #include "dataplane/worker/deadlines.hpp"     // IWYU pragma: export
 #include "dataplane/worker/dedicated.hpp"     // IWYU pragma: export
+#include "dataplane/worker/envelopes.hpp"     // IWYU pragma: export
 #include "dataplane/worker/fast_path.hpp"     // IWYU pragma: export
 #include "dataplane/worker/lifetime.hpp"      // IWYU pragma: export
 #include "dataplane/worker/pack.hpp"          // IWYU pragma: export

@@ -5,6 +5,7 @@
 #include <span>
 
 #include "protocol/wire/bytes.hpp"
+#include "protocol/wire/envelope.hpp"
 #include "protocol/wire/ethernet.hpp"
 #include "protocol/wire/header.hpp"
 
@@ -14,7 +15,8 @@ namespace bowline::protocol::wire {
 inline constexpr std::uint32_t kNoSlot = 0xFFFF'FFFF;
 
 /// Returns the receiver's slot, which every Bowline packet in an association carries. Returns kNoSlot for HELLO,
-/// HELLO_ACK, RESET and non-Bowline frames.
+/// HELLO_ACK, RESET and non-Bowline frames. For a protected packet of any type it returns a slot of the peer whose keys
+/// it names.
 ///
 /// Reads only enough to locate the slot and validates nothing else, so the frame must still be parsed. Agrees with
 /// parse_frame() and decode() on every frame they accept. Safe on any input; any thread.
@@ -42,7 +44,12 @@ inline constexpr std::uint32_t kNoSlot = 0xFFFF'FFFF;
     }
     const std::byte* const header = frame.data() + bowline_at;
     const auto type = static_cast<Type>(load_u8(header + offset::kType));
-    if (load_u8(header + offset::kMagicVersion) != kMagicVersion || type < Type::hello_done || type >= Type::reset) {
+    if (load_u8(header + offset::kMagicVersion) != kMagicVersion) {
+        const std::size_t bytes = load_be16(header - kUdpBytes + 4) - kUdpBytes;  // wraps if too short
+        const bool is_protected = bytes <= frame.size() - bowline_at && is_envelope({header, bytes});
+        return is_protected ? 2U * nonce_of({header, bytes}).session.peer : kNoSlot;
+    }
+    if (type < Type::hello_done || type >= Type::reset) {
         return kNoSlot;
     }
     return load_le16(header + offset::kSlot);

@@ -110,6 +110,15 @@ constexpr std::array kKeys = {
     shared(keys::kSwiftMinCwnd, set_swift<&SwiftSettings::min_cwnd_milli>),
     shared(keys::kPacketPool, set_own<&NodeSettings::packet_pool>),
     shared(keys::kHeldMax, set_own<&NodeSettings::held_max>),
+    shared(keys::kRekeyAfter, set_duration<&Settings::rekey_after>),
+    shared({.name = "security", .kind = ValueKind::choice, .choices = protocol::kSecurityWords},
+           [](NodeSettings& settings, std::int64_t value) {
+               settings.config.settings.security = static_cast<protocol::Security>(value);
+           }),
+    sim_key("rekey_bytes", ValueKind::size, 4096, std::int64_t{1} << 36U,
+            [](NodeSettings& settings, std::int64_t value) {
+                settings.config.settings.rekey_bytes = static_cast<std::uint64_t>(value);
+            }),
     shared(at_most(kMtuMax, keys::kMtu),
            [](NodeSettings& settings, std::int64_t value) {
                settings.config.packet_bytes_max = static_cast<std::uint16_t>(value - kIpAndUdpBytes);
@@ -179,6 +188,7 @@ constexpr std::array kElsewhere = {
     Elsewhere{"gateway", "all simulated nodes are on one network"},
     Elsewhere{"peer", "all nodes are each other's peers"},
     Elsewhere{"port", "the simulation assigns ports"},
+    Elsewhere{"key", "with `security`, the simulation hands out the keys"},
     Elsewhere{"vlan", "the simulated network has no VLAN"},
     Elsewhere{"mode", "`stall` shows what a dedicated worker does while its application does not poll"},
     Elsewhere{"cpu", "there is no CPU to choose in a simulation"},
@@ -221,7 +231,8 @@ std::string allowed(const Key& key) {
             return fmt::format("a number such as 0.5, {} to {}", protocol::format_thousandths(key.min),
                                protocol::format_thousandths(key.max));
         case ValueKind::choice:
-            return fmt::format("{} or {}", key.choices[0], key.choices[1]);
+            return fmt::format("{} or {}", join(std::vector(key.choices.begin(), key.choices.end() - 1)),
+                               key.choices.back());
         case ValueKind::text:
             break;
     }

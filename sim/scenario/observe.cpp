@@ -55,6 +55,13 @@ NumberRange messages_of(const Node& sender, const FrameInfo& frame) {
     NumberRange messages;
     messages.first = seqno == window.una() ? stream.acknowledged_message() + 1
                                            : window.at(protocol::Seqno(seqno.value() - 1)).next_message;
+    if (sender.controller().security() != protocol::Security::none) {
+        // The frames may be unreadable. This misses only a first fragment behind other messages.
+        const std::uint64_t next = seqno == window.end() ? sender.worker().peer(sender.peer_of(frame.to)).next_message
+                                                         : window.at(seqno).next_message;
+        messages.last = std::max(messages.first, next - 1);
+        return messages;
+    }
     std::uint64_t number = messages.first;
     for (wire::FrameReader frames(frames_of(frame)); !frames.done();) {
         const wire::FrameKind kind = frames.next().kind;

@@ -231,9 +231,11 @@ LinkChange Parser::link_change() {
             share(change.reorder, key);
         } else if (key == "corrupt") {
             share(change.corrupt, key);
+        } else if (key == "forge") {
+            share(change.forge, key);
         } else {
             in_.fail_unknown("property of a link", key,
-                             {"delay", "jitter", "loss", "dup", "reorder", "reorder_by", "corrupt"});
+                             {"delay", "jitter", "loss", "dup", "reorder", "reorder_by", "corrupt", "forge"});
         }
     } while (!in_.done() && !in_.failed());
     return change;
@@ -285,6 +287,7 @@ void Parser::action(Action& action) {
         case Kind::forget:
         case Kind::rotate:
         case Kind::scribble:
+        case Kind::rekey:
             action.node = node();
             action.peer = node("another node");
             if (!in_.failed() && action.node == action.peer) {

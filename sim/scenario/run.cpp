@@ -308,6 +308,8 @@ void Runner::perform_on_node(const Action& action, Node& node) {
             return node.rotate(action.peer);
         case Kind::scribble:
             return node.scribble(action.peer);
+        case Kind::rekey:
+            return node.rekey(action.peer);
         case Kind::pause:
         case Kind::resume:
             return node.set_paused(action.kind == Kind::pause);

@@ -28,6 +28,7 @@ std::string text_of(const LinkChange& change) {
     add_share("reorder", change.reorder);
     add_duration("reorder_by", change.reorder_by);
     add_share("corrupt", change.corrupt);
+    add_share("forge", change.forge);
     return text;
 }
 
@@ -83,6 +84,7 @@ std::string text_of(const Scenario& scenario, const Action& action) {
         case Kind::forget:
         case Kind::rotate:
         case Kind::scribble:
+        case Kind::rekey:
             return fmt::format("{} {} {}", name_of(action.kind), scenario.nodes[action.node],
                                scenario.nodes[action.peer]);
         case Kind::stop:
@@ -144,6 +146,7 @@ void LinkChange::apply(Link& to) const {
     to.dup = dup.value_or(to.dup);
     to.reorder = reorder.value_or(to.reorder);
     to.corrupt = corrupt.value_or(to.corrupt);
+    to.forge = forge.value_or(to.forge);
 }
 
 // — shares —

@@ -60,6 +60,7 @@ struct LinkChange {
     std::optional<Ppm> dup;
     std::optional<Ppm> reorder;
     std::optional<Ppm> corrupt;
+    std::optional<Ppm> forge;
     bool operator==(const LinkChange&) const = default;
 
     void apply(Link& to) const;
@@ -96,6 +97,7 @@ struct Action {
         close,     ///< node, peer
         forget,    ///< node, peer
         rotate,    ///< node, peer
+        rekey,     ///< node, peer
         scribble,  ///< node, peer
         pause,     ///< this and all that follow: node
         resume,
@@ -126,10 +128,10 @@ struct Action {
     bool operator==(const Action&) const = default;
 };
 /// The action keywords in scenario files.
-inline constexpr std::array kActionWords = {"send",    "drop",     "dup",     "corrupt", "delay", "hold",    "release",
-                                            "clear",   "cut",      "heal",    "link",    "view",  "close",   "forget",
-                                            "rotate",  "scribble", "pause",   "resume",  "stall", "unstall", "crash",
-                                            "restart", "stop",     "exhaust", "restore"};
+inline constexpr std::array kActionWords = {"send",   "drop",    "dup",      "corrupt", "delay",  "hold",  "release",
+                                            "clear",  "cut",     "heal",     "link",    "view",   "close", "forget",
+                                            "rotate", "rekey",   "scribble", "pause",   "resume", "stall", "unstall",
+                                            "crash",  "restart", "stop",     "exhaust", "restore"};
 static_assert(kActionWords.size() == static_cast<std::size_t>(Action::Kind::restore) + 1);
 [[nodiscard]] inline const char* name_of(Action::Kind kind) { return kActionWords[static_cast<std::size_t>(kind)]; }
 

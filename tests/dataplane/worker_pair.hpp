@@ -104,6 +104,7 @@ struct NodeOptions {
     std::uint8_t host = 1;  ///< the x in 10.0.0.x
     std::size_t notices = 64;
     bool short_cuts = true;
+    bool checksum_offloaded = false;
 };
 
 /// One end of a pair: a worker, its port and its control rings. The test acts as the control thread.
@@ -120,6 +121,7 @@ public:
         config.short_cuts = options.short_cuts;
         config.packet_bytes_max = kTestPacketBytes;
         config.data_packets_max = options.data_packets_max;
+        port.checksum_offloaded = options.checksum_offloaded;
         worker_ = std::make_unique<Worker<TestPort>>(port, config, commands, notices, activity,
                                                      protocol::Random(options.incarnation * 31 + options.host), now);
         worker_->record_to(recorder);

@@ -288,14 +288,18 @@ TEST_F(WorkerSend, ChecksumsAreLeftOutBetweenProcessesThatShareMemoryOnlyWhereTo
     ASSERT_TRUE(a().send(now_, 10));
     turns(1);
     EXPECT_NE(checksum, 0);
-    // With offload the checksum field holds the pseudo-header sum, which fails a software check.
-    a().port.checksum_offloaded = true;
+    ASSERT_TRUE(settle());
+    EXPECT_EQ(b().take_handed().size(), 1U);
+}
+
+TEST_F(WorkerSend, AnOffloadedChecksumIsLeftToTheDevice) {
+    a_options_.checksum_offloaded = true;
+    start();
+    associate_and_clear();
+    // The checksum field holds the pseudo-header sum, which fails a software check.
     ASSERT_TRUE(a().send(now_, 10));
     turns(1);
     EXPECT_EQ(b().worker().strays(wire::Stray::bad_udp_checksum), 1U);
-    a().port.checksum_offloaded = false;
-    ASSERT_TRUE(settle());
-    EXPECT_EQ(b().take_handed().size(), 2U);
 }
 
 }  // namespace

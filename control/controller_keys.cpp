@@ -1,0 +1,200 @@
+// Security (R11): drives each peer's KeyExchange, and says who is refused and why.
+
+#include <fmt/format.h>
+
+#include "control/control_frame.hpp"
+#include "control/controller.hpp"
+#include "protocol/check.hpp"
+
+namespace bowline::control {
+
+namespace wire = protocol::wire;
+using dataplane::Command;
+using dataplane::Notice;
+using dataplane::PeerIndex;
+using protocol::KeyMessage;
+using protocol::Security;
+using protocol::Time;
+
+// — keys —
+
+void Controller::secure(Keyring keyring, protocol::Entropy entropy, KeyLog key_log) {
+    BOWLINE_CHECK(is_secured() && keys_ == nullptr);
+    KeyTerms terms{.name = std::string(local_.name.view()),
+                   .key = keyring.own,
+                   .level = settings_.security,
+                   .rekey_after = settings_.rekey_after,
+                   .max_packet = local_.max_packet,
+                   .entropy = std::move(entropy)};
+    keys_ = std::make_unique<Keys>(Keys{std::move(terms), std::move(keyring), std::move(key_log), {}});
+    for (std::size_t i = 0; i < peers_.size(); ++i) list_key(Time(), static_cast<PeerIndex>(i), std::nullopt);
+}
+
+void Controller::change_keys(Time now, Keyring keyring) {
+    const bool own_changes = keyring.own.public_key() != keys_->terms.key.public_key();
+    keys_->terms.key = keyring.own;
+    keys_->ring = std::move(keyring);
+    for (std::size_t i = 0; i < peers_.size(); ++i) {
+        const auto index = static_cast<PeerIndex>(i);
+        if (own_changes) exchange_of(index).on_own_key_changed(now);
+        list_key(now, index, keys_->peers[i]->listed);
+        due_.hasten(index, now);
+    }
+}
+
+/// Works out which key the peer must prove. `listed` is the one that the source of members gives.
+void Controller::list_key(Time now, PeerIndex index, std::optional<protocol::PublicKey> listed) {
+    if (keys_ == nullptr) return;
+    const Peer& peer = peers_[index];
+    if (index == keys_->peers.size()) {
+        keys_->peers.push_back(
+            std::make_unique<PeerKeys>(PeerKeys{{keys_->terms, std::string(peer.name()), index}, {}}));
+    }
+    keys_->peers[index]->listed = listed;
+    exchange_of(index).set_peer_key(now, peer.configured ? keys_->ring.key_of(peer.name(), listed) : std::nullopt);
+}
+
+void Controller::rekey(Time now, PeerIndex peer) {
+    if (!is_secured() || !peers_[peer].configured) return;
+    exchange_of(peer).want(now);
+    due_.hasten(peer, now);
+}
+
+/// Brings the worker's table up to date and sends an INIT that is due.
+void Controller::say_keys(Time now, PeerIndex index) {
+    KeyExchange& exchange = exchange_of(index);
+    if (peers_[index].handshake.has_transmit() && !exchange.has_session()) exchange.want(now);
+    exchange.on_deadline(now);
+
+    Command command;
+    command.kind = Command::Kind::put_keys;
+    command.peer = index;
+    while (exchange.poll_change(command.number, command.keys)) {
+        if (keys_->log && command.keys.local_id != 0) keys_->log(command.keys);
+        push(command);
+    }
+    protocol::wipe(command.keys);
+    if (const std::optional<std::size_t> place = exchange.poll_switch()) {
+        counters_.add(Counter::key_sessions);
+        say(Command::Kind::send_with_keys, index, *place);
+        say(Command::Kind::heartbeat, index);  // so that the peer switches too
+    }
+
+    const Neighbours::Hop hop = neighbours_.hop_of(index);
+    if (probe_ || stopping_ || !exchange.has_init() || hop == Neighbours::kNoHop) return;
+    const std::optional<wire::MacAddress> mac = neighbours_.mac_of(hop);
+    if (!mac) return neighbours_.want(now, hop);
+    if (const std::optional<KeyMessage> init = exchange.poll_init(now)) {
+        send_key_message(index, *init, *mac);
+    } else {
+        log_refusal(now, index, KeyExchange::Verdict::no_key, settings_.security);
+    }
+}
+
+void Controller::send_key_message(PeerIndex index, const KeyMessage& message, wire::MacAddress mac) {
+    counters_.add(Counter::key_messages_sent);
+    transmit(make_key_frame(message, endpoints_to(peers_[index].ip, mac), index));
+}
+
+// — input —
+
+/// Strips the trailer off a datagram that the worker has opened. Its sender is the owner of the key, whatever the outer
+/// headers say. Returns false if that is no peer any more.
+bool Controller::attribute(wire::ParsedFrame& frame) {
+    BOWLINE_CHECK(frame.payload.size() >= wire::kTrailerBytes);
+    const PeerIndex sender = wire::nonce_of(frame.payload).session.peer;
+    if (sender >= peers_.size() || !peers_[sender].configured) {
+        counters_.add(Counter::hello_unknown_address);
+        return false;
+    }
+    frame.src_ip = peers_[sender].ip;
+    if (reaches(sender)) frame.src_mac = *neighbours_.mac_of(neighbours_.hop_of(sender));
+    frame.payload = frame.payload.first(frame.payload.size() - wire::kTrailerBytes);
+    return true;
+}
+
+void Controller::on_key_notice(Time now, const Notice& notice) {
+    BOWLINE_CHECK(notice.peer < peers_.size());
+    KeyExchange& exchange = exchange_of(notice.peer);
+    notice.kind == Notice::Kind::key_used ? exchange.on_used(now, notice.number) : exchange.on_worn(now, notice.number);
+    service(now, notice.peer);
+}
+
+void Controller::on_unproven(Time now, const Notice& notice) {
+    wire::ParsedFrame frame;
+    if (stopping_ || !parse_ours(notice, frame)) return;
+    const PeerIndex index = find_peer(frame.src_ip);
+    const std::optional<KeyMessage> message = KeyMessage::decode(frame.payload);
+    if (index == dataplane::kNoPeer) {
+        counters_.add(Counter::key_unknown_address);
+        if (discovers_ || !message) return;
+        return warn(now, fmt::format("a node asks for keys from {}, which is the address of no configured peer; it is "
+                                     "not answered",
+                                     frame.src_ip.to_string()));
+    }
+    if (message) return on_key_message(now, index, frame.src_mac, *message);
+    if (wire::is_envelope(frame.payload)) {
+        const std::optional<KeyMessage> lost = exchange_of(index).disown(wire::nonce_of(frame.payload).session.id);
+        if (lost && may_complain(now, index)) send_key_message(index, *lost, frame.src_mac);
+    } else if (const wire::Decoded<wire::Segment> plain = wire::decode(frame.payload); !plain) {
+        counters_.add(plain.error());
+    } else if (plain->header.type == wire::Type::hello) {
+        on_key_message(now, index, frame.src_mac, {.type = KeyMessage::Type::init, .level = Security::none});
+    }
+}
+
+/// The rate limit of LOST and REFUSAL. A stranger can use it up, so a secured node keeps it apart from that of RESET.
+bool Controller::may_complain(Time now, PeerIndex index) {
+    const bool may = (is_secured() ? keys_->peers[index]->complaints : peers_[index].resets).try_take(now);
+    if (!may) counters_.add(Counter::key_rate_limited);
+    return may;
+}
+
+void Controller::on_key_message(Time now, PeerIndex index, wire::MacAddress from, const KeyMessage& message) {
+    using Verdict = KeyExchange::Verdict;
+    KeyExchange::Outcome outcome{message.level == Security::none ? Verdict::stale : Verdict::other_level};
+    if (is_secured()) outcome = exchange_of(index).on_message(now, message);
+    switch (outcome.verdict) {
+        case Verdict::taken:
+            service(now, index);  // the worker must have the keys before the peer can use them
+            break;
+        case Verdict::stale:
+            counters_.add(Counter::key_stale);
+            break;
+        case Verdict::too_often:
+            counters_.add(Counter::key_rate_limited);
+            break;
+        case Verdict::other_level:
+        case Verdict::no_key:
+        case Verdict::wrong_key:
+            log_refusal(now, index, outcome.verdict, message.level);
+            if (message.type == KeyMessage::Type::init && may_complain(now, index)) {
+                outcome.reply = KeyMessage{.type = KeyMessage::Type::refusal, .level = settings_.security};
+            }
+            break;
+    }
+    if (outcome.reply) send_key_message(index, *outcome.reply, from);
+}
+
+void Controller::log_refusal(Time now, PeerIndex index, KeyExchange::Verdict verdict, Security theirs) {
+    const Peer& peer = peers_[index];
+    std::string why;
+    if (verdict == KeyExchange::Verdict::other_level) {
+        counters_.add(Counter::key_other_level);
+        why = fmt::format("it has security = {} and this node {}; both need the same", word_of(theirs),
+                          word_of(settings_.security));
+    } else if (verdict == KeyExchange::Verdict::no_key) {
+        counters_.add(Counter::key_refused);
+        why = "this node has no usable public key for it; give it a key, and name its public half here";
+    } else {
+        counters_.add(Counter::key_refused);
+        why = fmt::format(
+            "keys or names do not match. Its public key must be {}, and it must know this node as '{}' "
+            "with {}; `bowline key show` prints a node's public key",
+            protocol::to_hex(exchange_of(index).peer_key()->bytes), local_.name.view(),
+            protocol::to_hex(keys_->terms.key.public_key().bytes));
+    }
+    warn(now, fmt::format("peer '{}' at {} is refused: {}", peer.name(), peer.ip.to_string(), why));
+}
+
+}  // namespace bowline::control
