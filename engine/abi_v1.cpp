@@ -97,6 +97,11 @@ Result<OldConfig> narrow(const Result<Config>& config) {
         return Error{Error::Kind::configuration,
                      "this program was compiled against Bowline 0.1.0, which has no key 'host': compile it again"};
     }
+    if (config->security > Config::Security::none || !config->key.empty() || !config->public_keys.empty() ||
+        !config->public_keys_file.empty()) {
+        return Error{Error::Kind::configuration,
+                     "this program was compiled against Bowline 0.1.0, which has no security: compile it again"};
+    }
     OldConfig old{};
     common_fields(old) = common_fields(*config);
     return old;

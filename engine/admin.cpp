@@ -100,6 +100,7 @@ Result<Report> Admin::exclude(std::string_view name) {
 
 Result<Report> Admin::close(std::string_view name) { return ask_of_peer(Kind::close, name); }
 Result<Report> Admin::rotate(std::string_view name) { return ask_of_peer(Kind::rotate, name); }
+Result<Report> Admin::rekey(std::string_view name) { return ask_of_peer(Kind::rekey, name); }
 Result<Report> Admin::forget(std::string_view name) { return ask_of_peer(Kind::forget, name); }
 
 }  // namespace bowline::engine

@@ -53,6 +53,8 @@ public:
     /// See Peer::close, rotate and forget. Fails if there is nothing to close or rotate.
     Result<Report> close(std::string_view name);
     Result<Report> rotate(std::string_view name);
+    /// Starts a key exchange with the peer.
+    Result<Report> rekey(std::string_view name);
     Result<Report> forget(std::string_view name);
 
 private:

@@ -8,6 +8,7 @@
 
 #include <tbb/concurrent_queue.h>
 
+#include "control/keyring.hpp"
 #include "control/peer_change.hpp"
 #include "dataplane/control_messages.hpp"
 
@@ -19,10 +20,11 @@ class Answer;
 struct ControlRequest {
     enum class Kind : std::uint8_t {
         install_view,  ///< uses `peers`
-        change_peers,  ///< uses `changes`
+        change_peers,  ///< uses `changes` and `keyring`
         exclude,       ///< uses `peer`
         close,         ///< uses `peer`
         rotate,        ///< uses `peer`
+        rekey,         ///< uses `peer`
         forget,        ///< uses `peer`
         view,          ///< control thread state only
         report,        ///< `view` plus worker statistics
@@ -33,6 +35,7 @@ struct ControlRequest {
     dataplane::PeerIndex peer = dataplane::kNoPeer;
     std::vector<dataplane::PeerIndex> peers;
     std::vector<control::PeerChange> changes{};
+    std::optional<control::Keyring> keyring{};
     std::shared_ptr<Answer> answer;  ///< nullptr: no waiter; results arrive as events
 };
 

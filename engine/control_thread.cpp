@@ -240,6 +240,9 @@ void ControlThread::obey(Time now, ControlRequest& request) {
                 controller_.install_view(now, request.peers);
                 break;
             case Kind::change_peers:
+                if (request.keyring) {
+                    controller_.change_keys(now, *request.keyring);
+                }
                 controller_.change_peers(now, request.changes);
                 break;
             case Kind::exclude:
@@ -253,6 +256,13 @@ void ControlThread::obey(Time now, ControlRequest& request) {
             case Kind::rotate:
                 if (if_associated("rotate")) {
                     controller_.rotate(now, request.peer);
+                }
+                break;
+            case Kind::rekey:
+                if (controller_.security() == protocol::Security::none) {
+                    refused = Error{Error::Kind::configuration, "security = none: there are no keys to change"};
+                } else if (if_associated("rekey")) {
+                    controller_.rekey(now, request.peer);
                 }
                 break;
             case Kind::forget:

@@ -29,7 +29,8 @@ DedicatedWorker::DedicatedWorker(dataplane::dpdk::Device& device, dataplane::Han
       clock_(clock),
       bells_(config.peers + std::size_t{1}),
       port_(ways, config.number, device, config.number),
-      worker_(port_, config, link.commands, link.notices, activity, random, clock_.now()),
+      worker_(port_, config, link.commands, link.notices, activity, random, clock_.now(),
+              dataplane::make_key_table(config)),
       room_wanted_(config.peers + std::size_t{1}) {
     sleepers_.reserve(config.peers + std::size_t{1});  // every group has a peer, so the worker never allocates
 }

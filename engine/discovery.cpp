@@ -62,6 +62,9 @@ Discovery::Discovery(EngineState& state)
       session_(state.config, entry_of(state.controller->local()), state.clock, hooks_of(state)) {}
 
 Result<void> Discovery::join() {
+    if (state_.secrets) {
+        session_.publish_key(state_.secrets->keyring.own.public_key());
+    }
     const Result<void> started = session_.start();
     // A round trip through the control thread, so that Engine::peers() has the first listing.
     static_cast<void>(state_.admin->view());

@@ -13,9 +13,12 @@ config_sources = files(
   'config/etcd.cpp',
   'config/keys.cpp',
   'config/peer.cpp',
+  'config/security.cpp',
   'config/source.cpp',
   'config/validate.cpp',
   'roster.cpp',
+  'security/key_files.cpp',
+  'security/secrets.cpp',
   'sizing.cpp',
 )
 config_lib = static_library('bowline-config',
@@ -109,7 +112,7 @@ soversion = '1'
 library_map = meson.current_source_dir() / 'bowline.map'
 library_parts = [engine_lib, report_lib, config_lib, system_lib, control_lib, bowline_dpdk_lib, host_lib,
   dataplane_lib, protocol_lib]
-library_deps = [dpdk, dpdk_drivers, fmt, crypto, curl, prometheus, spdlog, tbb, threads]
+library_deps = [dpdk, dpdk_drivers, fmt, crypto, curl, ipsec_mb, prometheus, spdlog, tbb, threads]
 shared_lib = shared_library('bowline', 'abi_v1.cpp',
   include_directories: public_include,
   cpp_args: isa_args,

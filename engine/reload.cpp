@@ -11,6 +11,7 @@
 #include "bowline/engine.hpp"
 #include "engine/config/change.hpp"
 #include "engine/log.hpp"
+#include "engine/security/key_files.hpp"
 #include "engine/state.hpp"
 #include "protocol/check.hpp"
 
@@ -110,13 +111,22 @@ Result<std::vector<ConfigChange>> Engine::reload(const Config& wanted) {
     if (!changes) {
         return changes.error();
     }
-    if (!changes->empty()) {
+    std::optional<control::Keyring> keyring;
+    if (engine.secrets) {
+        Result<control::Keyring> loaded = engine::load_keyring(merged);
+        if (!loaded) {
+            return loaded.error();
+        }
+        keyring = *std::move(loaded);
+    }
+    if (!changes->empty() || keyring) {
         if (Result<void> enough = check_packets(engine, merged); !enough) {
             return enough.error();
         }
         engine::ControlRequest request;
         request.kind = engine::ControlRequest::Kind::change_peers;
         request.changes = *changes;
+        request.keyring = keyring;
         if (Result<void> queued = engine.post(std::move(request)); !queued) {
             return queued.error();
         }
@@ -130,6 +140,17 @@ Result<std::vector<ConfigChange>> Engine::reload(const Config& wanted) {
     for (const PeerConfig& peer : merged.peers) {
         BOWLINE_CHECK(engine.roster.put(peer).has_value());
     }
+    if (keyring) {
+        std::ranges::move(engine::compare_keyrings(engine.secrets->keyring, *keyring), std::back_inserter(differences));
+        if (engine.discovery != nullptr) {
+            engine.discovery->session().publish_key(keyring->own.public_key());
+        }
+        engine.secrets->keyring = *std::move(keyring);
+    }
+    engine.config.security = merged.security;
+    engine.config.key = merged.key;
+    engine.config.public_keys = std::move(merged.public_keys);
+    engine.config.public_keys_file = merged.public_keys_file;
     engine.config.peers = std::move(merged.peers);
     engine.config.log_level = merged.log_level;
     engine.config.log_format = merged.log_format;

@@ -24,6 +24,9 @@ struct PeerReport {
     bool associated = false;
     bool on_host = false;  ///< reached through shared memory
     bool from_etcd = false;
+    bool proved = false;               ///< a session with the holder of `public_key` is in use
+    std::string public_key;            ///< the one it must prove; empty: none
+    std::uint64_t sessions = 0;        ///< key exchanges completed
     std::uint64_t back_pressured = 0;  ///< sends refused for lack of space
     // Only in reports with worker statistics:
     dataplane::ConnectionSnapshot connection;
@@ -38,6 +41,7 @@ struct Report {
     std::string address;
     std::uint64_t incarnation = 0;
     bool external_views = false;
+    protocol::Security security = protocol::Security::none;
     bool worker_answers = true;  ///< false: its statistics were read without its help
     std::uint64_t view_id = 0;
     std::vector<PeerReport> peers;  ///< the configured peers, in order

@@ -140,7 +140,11 @@ Json peers_answer(const Report& report) {
                          {"window", window_of(connection.send)},
                          {"back_pressured", peer.back_pressured},
                          {"stalled", stall_of(peer.not_sending != Stall::none ? peer.not_sending : peer.not_receiving)},
-                         {"latest_event", peer.latest_event ? event_of(*peer.latest_event) : Json(nullptr)}});
+                         {"latest_event", peer.latest_event ? event_of(*peer.latest_event) : Json(nullptr)},
+                         {"security", word_of(report.security)},
+                         {"proved", peer.proved},
+                         {"public_key", peer.public_key.empty() ? Json(nullptr) : Json(peer.public_key)},
+                         {"sessions", peer.sessions}});
     }
     answer["peers"] = std::move(peers);
     return answer;

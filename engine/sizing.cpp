@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "dataplane/host/backlog.hpp"
+#include "engine/config/security.hpp"
 #include "engine/roster.hpp"
 
 namespace bowline::engine {
@@ -88,6 +89,8 @@ protocol::Settings protocol_settings(const Config& config, const Sizing& sizing)
                       .beta_milli = config.swift_beta_milli,
                       .max_mdf_milli = config.swift_max_mdf_milli,
                       .min_cwnd_milli = config.swift_min_cwnd_milli};
+    settings.security = security_of(config);
+    settings.rekey_after = Duration::ns(config.rekey_after_ns);
     return settings;
 }
 

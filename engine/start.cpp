@@ -16,10 +16,12 @@
 #include "engine/capture_switch.hpp"
 #include "engine/config/address.hpp"
 #include "engine/config/cpu_list.hpp"
+#include "engine/config/security.hpp"
 #include "engine/device_options.hpp"
 #include "engine/etcd/credentials.hpp"
 #include "engine/host_group.hpp"
 #include "engine/log.hpp"
+#include "engine/security/key_files.hpp"
 #include "engine/standard_descriptors.hpp"
 #include "engine/state.hpp"
 #include "engine/telemetry.hpp"
@@ -120,7 +122,9 @@ std::string describe_state(const EngineState& state, const dataplane::dpdk::EalI
     const std::string group = state.host != nullptr ? "shared memory with the processes in " +
                                                           protocol::printable(state.host->folder()) + ", "
                                                     : "";
-    const std::string window = "window " + std::to_string(state.sizing.shares.window_pkts) + " packets)";
+    const std::string security = state.secrets ? ", " + std::string(word_of(engine::security_of(state.config))) : "";
+    const std::string window =
+        "window " + std::to_string(state.sizing.shares.window_pkts) + " packets" + security + ")";
     if (engine::has_host_device(state.config)) {
         return state.config.name + " on " + state.config.device + " (" + group + window;
     }
@@ -155,7 +159,8 @@ dataplane::WorkerConfig worker_config(const EngineState& state, const dataplane:
     const std::uint32_t room = payload_capacity + wire::kHeaderBytes;
     // One size for all peers, since a peer may move to IPv6 with packets in its window.
     const std::uint32_t headers = wire::ip_udp_bytes(out.ip6.has_value());
-    out.packet_bytes_max = static_cast<std::uint16_t>(std::min({state.device->info().mtu - headers, room, 65'507U}));
+    out.packet_bytes_max = static_cast<std::uint16_t>(std::min({state.device->info().mtu - headers, room, 65'507U}) -
+                                                      wire::trailer_bytes(out.settings.security));
     // Messages to self use the reserve, so they do not reduce any peer's share.
     out.data_packets_max = state.sizing.shares.data_pkts_max + dataplane::kOwnPackets;
     out.received_packets_max = state.sizing.shares.received_pkts_max + dataplane::kOwnWindow;
@@ -186,6 +191,9 @@ void make_controller(EngineState& state, const dataplane::WorkerConfig& worker, 
     }
     state.controller = std::make_unique<control::Controller>(worker.settings, local, specs, protocol::Random(entropy()),
                                                              state.activity, std::move(log));
+    if (state.secrets) {
+        state.controller->secure(state.secrets->keyring, engine::system_entropy, state.secrets->key_log);
+    }
 }
 
 /// Has the device steer each peer's packets to its worker, if supported. Otherwise workers hand them over.
@@ -249,7 +257,8 @@ Result<void> join_host_group(EngineState& state, const dataplane::WorkerConfig& 
         state.config, state.spread,
         {.group = has_device ? state.config.host : state.device->spec().target,
          .has_device = has_device,
-         .packet_bytes_max = has_device ? worker.packet_bytes_max : state.port->payload_capacity(),
+         .packet_bytes_max = has_device ? worker.packet_bytes_max + wire::trailer_bytes(worker.settings.security)
+                                        : state.port->payload_capacity(),
          .log = engine::make_log_sink(state.logger)});
     if (!group) {
         return group.error();
@@ -308,6 +317,13 @@ Result<Engine> engine::start_engine(const Config& config, const Serving& serving
     }
     const std::shared_ptr<spdlog::logger> logger = engine::make_logger(config);
     state->logger = logger;
+    if (engine::security_of(config) != protocol::Security::none) {
+        Result<engine::Secrets> secrets = engine::gather_secrets(config, engine::make_log_sink(logger));
+        if (!secrets) {
+            return secrets.error();
+        }
+        state->secrets = *std::move(secrets);
+    }
     state->services = std::make_unique<Services>(*state, serving);
     if (Result<void> listening = state->services->listen(); !listening) {
         return listening.error();
@@ -374,9 +390,9 @@ Result<Engine> engine::start_engine(const Config& config, const Serving& serving
         make_dedicated_workers(*state, wconfig);
     } else {
         engine::WorkerLink& link = *state->links.front();
-        state->worker =
-            std::make_unique<detail::EngineWorker>(*state->port, wconfig, link.commands, link.notices, state->activity,
-                                                   protocol::Random(entropy()), state->now);
+        state->worker = std::make_unique<detail::EngineWorker>(*state->port, wconfig, link.commands, link.notices,
+                                                               state->activity, protocol::Random(entropy()), state->now,
+                                                               dataplane::make_key_table(wconfig));
         state->worker->record_to(*state->recorders.front());
     }
     if (Result<void> joined = join_host_group(*state, wconfig); !joined) {

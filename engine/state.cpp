@@ -355,6 +355,7 @@ engine::Report EngineState::make_report(const dataplane::WorkerSnapshot* worker_
     report.incarnation = controller->local().incarnation;
     report.external_views = config.views == Config::Views::external;
     report.view_id = controller->view().id;
+    report.security = controller->security();
     report.members = engine::members_of(*this);
     if (discovery != nullptr) {
         report.etcd = discovery->session().status();
@@ -376,6 +377,11 @@ engine::Report EngineState::make_report(const dataplane::WorkerSnapshot* worker_
         peer.back_pressured = peers[i]->back_pressured.load(std::memory_order_relaxed);
         peer.associated = controller->associated(index);
         peer.incarnation = peer.associated ? controller->handshake(index).agreement().peer.incarnation : 0;
+        if (const control::KeyExchange* const exchange = controller->key_exchange(index)) {
+            peer.proved = exchange->has_session() && peer.associated;
+            peer.public_key = exchange->peer_key() ? protocol::to_hex(exchange->peer_key()->bytes) : "";
+            peer.sessions = exchange->sessions_made();
+        }
         if (worker_figures != nullptr) {
             peer.connection = worker_figures->peers[i];
         }

@@ -33,6 +33,7 @@
 #include "engine/records.hpp"
 #include "engine/report.hpp"
 #include "engine/roster.hpp"
+#include "engine/security/secrets.hpp"
 #include "engine/sender.hpp"
 #include "engine/sizing.hpp"
 #include "engine/waiter.hpp"
@@ -64,6 +65,7 @@ struct EngineState {
 
     Config config;          ///< active configuration; after start, `peers` and the log keys are owner-only
     engine::Roster roster;  ///< any thread
+    std::optional<engine::Secrets> secrets;  ///< with security on; owner-only, like the keys about it in `config`
     std::shared_ptr<spdlog::logger> logger;
     engine::Sizing sizing;
     engine::Clock clock;

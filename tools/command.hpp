@@ -29,6 +29,7 @@ void add_replay(Command& root, Run& chosen);
 void add_record(Command& root, Run& chosen);
 void add_devices(Command& root, Run& chosen);
 void add_sim(Command& root, Run& chosen);
+void add_key(Command& root, Run& chosen);
 void add_keys(Command& root, Run& chosen);
 void add_version(Command& root, Run& chosen);
 

@@ -24,6 +24,7 @@ constexpr const char* kEnd = R"(
 name = "b"
 address = "10.0.0.2"
 # mac = "02:00:00:00:00:02"
+# With security, also `public_key`, unless public_keys_file has it.
 )";
 
 constexpr std::size_t kLineMax = 118;

@@ -48,6 +48,7 @@ subdir('bench')
 
 bowline_sources = files(
   'bench/command.cpp',
+  'key.cpp',
   'keys.cpp',
   'main.cpp',
   'operate/capture.cpp',
@@ -66,6 +67,7 @@ bowline_sources = files(
   'operate/reload_signal.cpp',
   'operate/stat.cpp',
   'operate/stat_screen.cpp',
+  'operate/unseal.cpp',
   'pages.cpp',
   'peer_watch.cpp',
   'program.cpp',

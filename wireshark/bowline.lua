@@ -38,6 +38,13 @@ local flags_of = {
 local HEADER_BYTES, FIRST_BYTES, SACK_FIXED_BYTES, HELLO_FIXED_BYTES = 36, 16, 4, 98
 local MEMORY_FLAGS_KNOWN = 7
 
+-- §10. UNSEALED exists only in files: `bowline capture --key-log` has decrypted the packet.
+local AUTHENTICATED, SEALED, UNSEALED, KEY_MESSAGE = 0xBA, 0xBC, 0xBD, 0xBE
+local protections = { [AUTHENTICATED] = "authenticated", [SEALED] = "sealed", [UNSEALED] = "unsealed" }
+local key_types = { "INIT", "RESPONSE", "RETRY", "LOST", "REFUSAL" }
+local levels = { [0] = "none", "authenticated", "sealed" }
+local TRAILER_BYTES, KEY_MESSAGE_BYTES = 28, 88
+
 local f = {
     magic = ProtoField.uint8("bowline.magic", "Magic", base.HEX, nil, 0xF0),
     version = ProtoField.uint8("bowline.version", "Version", base.DEC, nil, 0x0F),
@@ -59,6 +66,17 @@ local f = {
     flag_drained = ProtoField.bool("bowline.flags.drained", "DRAINED", 8, nil, F_DRAINED),
     flag_boundary = ProtoField.bool("bowline.flags.boundary", "BOUNDARY", 8, nil, F_BOUNDARY),
     ack_delay = ProtoField.uint8("bowline.ack_delay", "Ack delay (1.024 us)", base.DEC),
+
+    protection = ProtoField.uint8("bowline.protection", "Protection", base.HEX, protections),
+    encrypted = ProtoField.bytes("bowline.encrypted", "Encrypted content"),
+    peer = ProtoField.uint16("bowline.peer", "Receiver's number for the sender", base.DEC),
+    counter = ProtoField.uint64("bowline.counter", "Counter", base.DEC),
+    session = ProtoField.uint32("bowline.session", "Session", base.HEX),
+    mac = ProtoField.bytes("bowline.mac", "Authentication tag"),
+    key_type = ProtoField.uint8("bowline.key.type", "Key message", base.DEC, key_types),
+    key_level = ProtoField.uint8("bowline.key.level", "Sender's security", base.DEC, levels),
+    key_ticket = ProtoField.uint64("bowline.key.ticket", "Ticket", base.HEX),
+    key_body = ProtoField.bytes("bowline.key.body", "Body"),
 
     first = ProtoField.none("bowline.first", "FIRST: where the connection begins"),
     first_seqno = ProtoField.uint64("bowline.first.seqno", "First seqno", base.DEC),
@@ -704,6 +722,28 @@ local function dissect(tvb, tree, packet)
     return add_content(tvb, tree, at, packet)
 end
 
+local function add_key_message(tvb, tree)
+    tree:add(f.key_type, tvb(1, 1))
+    tree:add(f.key_level, tvb(2, 1))
+    tree:add_le(f.session, tvb(4, 4))
+    tree:add_le(f.key_ticket, tvb(8, 8))
+    tree:add_le(f.max_packet, tvb(16, 2))
+    tree:add(f.key_body, tvb(18, 54))
+    tree:add(f.mac, tvb(72, 16))
+    return string.format("%s session=%08x", key_types[tvb(1, 1):uint()], tvb(4, 4):le_uint())
+end
+
+-- Returns the packet without its trailer.
+local function add_envelope(tvb, tree)
+    local at = tvb:len() - TRAILER_BYTES
+    local item = tree:add(f.protection, tvb(0, 1))
+    item:add_le(f.peer, tvb(at, 2))
+    item:add_le(f.counter, tvb(at + 2, 6))
+    item:add_le(f.session, tvb(at + 8, 4))
+    item:add(f.mac, tvb(at + 12, 16))
+    return tvb(0, at):tvb()
+end
+
 function bowline.dissector(tvb, pinfo, root)
     pinfo.cols.protocol = "Bowline"
     local tree = root:add(bowline, tvb())
@@ -722,17 +762,33 @@ function bowline.dissector(tvb, pinfo, root)
         return tvb:len()
     end
 
+    local size = tvb:len()
+    if size == KEY_MESSAGE_BYTES and tvb(0, 1):uint() == KEY_MESSAGE and key_types[tvb(1, 1):uint()] then
+        pinfo.cols.info = add_key_message(tvb, tree)
+        return size
+    end
+    local protection = size >= HEADER_BYTES + TRAILER_BYTES and protections[tvb(0, 1):uint()]
+    if protection then
+        tvb = add_envelope(tvb, tree)
+    end
+
     local kind, why, packet
     if tvb:len() < HEADER_BYTES then
         kind, why = "too_short", "shorter than a header"
     elseif math.floor(tvb(0, 1):uint() / 16) ~= 0xB then
         kind, why = "bad_magic", "does not begin with Bowline's magic"
-    elseif tvb(0, 1):uint() % 16 ~= 1 then
+    elseif tvb(0, 1):uint() % 16 ~= 1 and not protection then
         kind, why = "bad_version", "of version " .. tvb(0, 1):uint() % 16 .. ", not 1"
     else
         packet = read_header(tvb)
         add_header(tvb, tree, packet)
-        if types[packet.type] then
+        if types[packet.type] and protection == "sealed" then
+            if tvb:len() > HEADER_BYTES then
+                tree:add(f.encrypted, tvb(HEADER_BYTES))
+            end
+            pinfo.cols.info = info_text(packet) .. " (sealed)"
+            return size
+        elseif types[packet.type] then
             kind, why = dissect(tvb, tree, packet)
         else
             kind, why = "bad_type", "there is no type " .. packet.type
@@ -746,11 +802,11 @@ function bowline.dissector(tvb, pinfo, root)
     if not pinfo.visited then
         findings[pinfo.number] = analyse(packet, pinfo)
     end
-    local text = info_text(packet)
+    local text = info_text(packet) .. (protection and " (" .. protection .. ")" or "")
     pinfo.cols.info = text
     tree:append_text(", " .. text)
     show(findings[pinfo.number] or {}, packet, tvb, tree)
-    return tvb:len()
+    return size
 end
 
 local udp_ports = DissectorTable.get("udp.port")

@@ -5,6 +5,7 @@
 
 #include "engine/config/address.hpp"
 #include "engine/config/keys.hpp"
+#include "engine/config/security.hpp"
 #include "protocol/printable.hpp"
 
 namespace bowline::engine {
@@ -16,8 +17,13 @@ std::string from_to(std::string_view what, std::string_view was, std::string_vie
     return std::string(what) + ": " + shown(was) + " -> " + shown(is);
 }
 
-/// Keys that can change at run time.
-bool can_change(const Key& key) { return key.name == "log_level" || key.name == "log_format"; }
+/// Keys that can change at run time. The level of security cannot, not even by way of `auto`.
+bool can_change(const Key& key, const Config& running, const Config& wanted) {
+    if (key.name == "security" || key.name == "key" || key.name == "public_keys_file") {
+        return security_of(running) == security_of(wanted);
+    }
+    return key.name == "log_level" || key.name == "log_format";
+}
 
 /// With etcd, a new [[peer]] could clash with a member that was found there.
 bool peers_can_change(const Config& running) { return running.views != Config::Views::etcd; }
@@ -40,7 +46,7 @@ std::vector<ConfigChange> compare_configs(const Config& running, const Config& w
         const std::string was = value_text(running, key);
         const std::string is = value_text(wanted, key);
         if (was != is) {
-            changes.push_back({from_to(key.name, was, is), !can_change(key)});
+            changes.push_back({from_to(key.name, was, is), !can_change(key, running, wanted)});
         }
     }
     const std::size_t keys = changes.size();
@@ -74,12 +80,15 @@ std::vector<ConfigChange> compare_configs(const Config& running, const Config& w
 Config merge_configs(const Config& running, const Config& wanted) {
     Config merged = running;
     for (const Key& key : config_keys()) {
-        if (can_change(key)) {
+        if (can_change(key, running, wanted)) {
             assign(merged, key, value_text(wanted, key), false);
         }
     }
     if (peers_can_change(running)) {
         merged.peers = wanted.peers;
+    }
+    if (security_of(running) == security_of(wanted)) {
+        merged.public_keys = wanted.public_keys;
     }
     return merged;
 }

@@ -9,6 +9,7 @@
 
 #include "engine/config/keys.hpp"
 #include "engine/config/peer.hpp"
+#include "engine/config/security.hpp"
 #include "engine/config/source.hpp"
 #include "protocol/printable.hpp"
 
@@ -34,6 +35,9 @@ std::string about_key(std::string_view key, const std::string& wrong) {
 }
 
 std::string unknown_key(std::string_view word, std::span<const std::string_view> known) {
+    if (word.starts_with(engine::kSecretKeyPrefix)) {
+        return "a secret key is no setting; 'key' takes the path of its file";
+    }
     std::string wrong = "unknown key";
     if (const auto meant = engine::closest(word, known)) {
         wrong += "; did you mean '" + std::string(*meant) + "'?";
@@ -113,6 +117,9 @@ private:
     }
 
     Result<void> read_key(const toml::key& name, const toml::node& node) {
+        if (name.str() == "public_key") {
+            return error(name.source(), about_key("public_key", "belongs to a peer: move it into its [[peer]]"));
+        }
         const Key* const key = engine::find_key(name.str());
         if (key == nullptr) {
             return error(name.source(), unknown_key(name.str(), key_names()));
@@ -155,12 +162,21 @@ private:
         if (const auto wrong = peer_check_.refusal(config_.peers, peer)) {
             return error(table.source(), *wrong);
         }
+        // PeerConfig cannot grow: compiled programs depend on its size.
+        if (const toml::node* const key = table.get("public_key")) {
+            if (const auto wrong = engine::set_public_key(config_, peer.name + '=' + key->value_or(std::string()))) {
+                return error(key->source(), about_key("public_key", *wrong));
+            }
+        }
         config_.peers.push_back(std::move(peer));
         return {};
     }
 
     Result<void> read_peer_field(PeerConfig& peer, const toml::key& name, const toml::node& node) const {
-        std::vector<std::string_view> known;
+        std::vector<std::string_view> known = {"public_key"};
+        if (name.str() == known.front()) {
+            return {};  // read_peer() takes it, once it has the name
+        }
         for (const PeerField& field : engine::peer_fields()) {
             known.push_back(field.name);
             if (field.name != name.str()) {
@@ -207,23 +223,27 @@ Result<Config> Config::parse(std::string_view text, const std::string& source) {
     }
 }
 
-Result<void> Config::set(std::string_view key, std::string_view value) {
-    if (key == "peer") {
+Result<void> Config::set(std::string_view setting, std::string_view value) {
+    if (setting == "peer") {
         Result<PeerConfig> peer = engine::parse_peer(value);
         if (!peer) {
-            return configuration_error(about_key(key, peer.error().message));
+            return configuration_error(about_key(setting, peer.error().message));
         }
         if (const auto wrong = engine::append_peer(peers, *std::move(peer))) {
-            return configuration_error(about_key(key, *wrong));
+            return configuration_error(about_key(setting, *wrong));
         }
         return {};
     }
-    const Key* const known = engine::find_key(key);
+    if (setting == "public_key") {
+        const std::optional<std::string> wrong = engine::set_public_key(*this, value);
+        return wrong ? Result<void>(configuration_error(about_key(setting, *wrong))) : Result<void>();
+    }
+    const Key* const known = engine::find_key(setting);
     if (known == nullptr) {
-        return configuration_error(unknown_key(key, key_names()));
+        return configuration_error(unknown_key(setting, key_names()));
     }
     if (const auto wrong = engine::assign(*this, *known, std::string(value), false)) {
-        return configuration_error(about_key(key, *wrong));
+        return configuration_error(about_key(setting, *wrong));
     }
     return {};
 }

@@ -9,6 +9,7 @@
 #include "engine/config/address.hpp"
 #include "engine/config/cpu_list.hpp"
 #include "engine/config/etcd.hpp"
+#include "engine/config/security.hpp"
 #include "protocol/printable.hpp"
 #include "protocol/settings_text.hpp"
 #include "protocol/shared_keys.hpp"
@@ -27,6 +28,8 @@ constexpr std::array kIntegrities = {"auto"sv, "always"sv, "never"sv};
 constexpr std::array kAutoOnOff = {"auto"sv, "on"sv, "off"sv};
 constexpr std::array kOffOn = {"off"sv, "on"sv};
 constexpr std::array kViews = {"static"sv, "external"sv, "etcd"sv};
+constexpr std::array kSecurities = {"auto"sv, "none"sv, "authenticated"sv, "sealed"sv};
+constexpr std::array kAutoOn = {"auto"sv, "on"sv};
 constexpr std::array kLogFormats = {"plain"sv, "json"sv};
 constexpr std::array kLogLevels = {"error"sv, "warning"sv, "info"sv, "debug"sv};
 
@@ -115,6 +118,22 @@ const std::array kKeys = {
            "Peer capacity, with packets reserved for each, including peers that a reload adds "
            "while the engine runs. A removed peer keeps its slot. 0: the initial peers plus 16, which "
            "share the initial peers' packets; with `views = etcd`, plus 128."),
+    choice("security", &Config::security, kSecurities,
+           "What protects packets, the same on all nodes. `authenticated`: peers, headers and content are proved; "
+           "`sealed`: the content is also encrypted. `auto`: sealed if `key` is set, else none."),
+    text("key", &Config::key, protocol::is_printable, "empty or a path",
+         "The file with this node's secret key, from `bowline key new`. A reload reads it again."),
+    text("public_keys_file", &Config::public_keys_file, protocol::is_printable, "empty or a path",
+         "A file with a node's name and public key on each line. If it is set, keys in etcd are ignored. A reload "
+         "reads it again."),
+    shared(keys::kRekeyAfter, &Config::rekey_after_ns,
+           "How long a session's keys are used. They also change after 64GiB."),
+    text("key_log", &Config::key_log, protocol::is_printable, "empty or a path",
+         "For debugging: a file that gets every session's keys, for `bowline capture --key-log`. Whoever reads it can "
+         "read and forge this node's traffic."),
+    choice("core_dumps", &Config::core_dumps, kAutoOn,
+           "`auto`: with security on, the process dumps no core and only root can attach a debugger, since either "
+           "would expose keys. `on`: both stay as they are."),
     choice("mode", &Config::mode, kModes,
            "Which thread runs the worker. `inline`: the polling thread, for the lowest latency. `dedicated`: a "
            "separate thread that spins on its own core."),
@@ -395,6 +414,10 @@ const Key* find_key(std::string_view name) {
 }
 
 std::optional<std::string> assign(Config& config, const Key& key, const Value& value, bool typed) {
+    const auto* const text = std::get_if<std::string>(&value);
+    if (text != nullptr && text->find(kSecretKeyPrefix) != std::string::npos) {
+        return "must not be a secret key itself; 'key' takes the path of its file";
+    }
     switch (key.kind) {
         case ValueKind::text:
             return assign_text(config, key, value);
@@ -484,7 +507,8 @@ std::string configuration_reference() {
     page +=
         "\nEach `[[peer]]` table has `name`, `address` (IPv4 or IPv6) and, to bypass ARP or neighbour discovery, "
         "`mac`.\n"
-        "On the command line a peer is `--peer NAME=ADDRESS[,MAC]` or `-o peer=NAME=ADDRESS[,MAC]`.\n";
+        "On the command line a peer is `--peer NAME=ADDRESS[,MAC]` or `-o peer=NAME=ADDRESS[,MAC]`.\n"
+        "With [security](SECURITY.md) a peer also has a `public_key`; on the command line, `-o public_key=NAME=KEY`.\n";
     return page;
 }
 

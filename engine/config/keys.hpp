@@ -27,7 +27,8 @@ using Field = std::variant<std::string Config::*, std::uint16_t Config::*, std::
                            Config::Hugepages Config::*, Config::LogFormat Config::*, Config::Telemetry Config::*,
                            Config::Views Config::*, Config::Exclusion Config::*, Config::OnUncertain Config::*,
                            Config::Congestion Config::*, Config::PublishMac Config::*, Config::RxInterrupts Config::*,
-                           Config::RxTimestamps Config::*, Config::TxChecksumOffload Config::*, ListField>;
+                           Config::RxTimestamps Config::*, Config::TxChecksumOffload Config::*,
+                           Config::Security Config::*, Config::CoreDumps Config::*, ListField>;
 
 struct Key : protocol::KeyRule {
     Field field;

@@ -9,6 +9,7 @@
 #include "engine/config/etcd.hpp"
 #include "engine/config/keys.hpp"
 #include "engine/config/peer.hpp"
+#include "engine/config/security.hpp"
 #include "engine/roster.hpp"
 #include "engine/sizing.hpp"
 #include "protocol/printable.hpp"
@@ -224,6 +225,9 @@ Problem check_config(const Config& config) {
         return wrong;
     }
     if (Problem wrong = engine::check_etcd_keys(config)) {
+        return wrong;
+    }
+    if (Problem wrong = engine::check_security_keys(config)) {
         return wrong;
     }
     return check_times(config);

@@ -12,6 +12,7 @@
 #include "engine/config/keys.hpp"
 #include "engine/etcd/credentials.hpp"
 #include "protocol/printable.hpp"
+#include "protocol/security/primitives.hpp"
 
 namespace bowline::engine::etcd {
 
@@ -82,6 +83,7 @@ EntryChange read_pair(const std::string& prefix, const Json& pair) {
     entry.port =
         port.is_number_unsigned() && port.get<std::uint64_t>() <= 0xFFFF ? port.get<std::uint16_t>() : std::uint16_t{0};
     entry.mac = protocol::wire::MacAddress::parse(text(value, "mac"));
+    entry.public_key = protocol::parse_public_key(text(value, "public_key"));
     const bool mac_is_good =
         entry.mac ? !entry.mac->is_zero() && !entry.mac->is_multicast() : field(value, "mac").is_null();
     if (!is_legal_name(entry.name) || key != key_of(prefix, entry) || !is_unicast(entry.ip) || entry.port == 0 ||
@@ -242,6 +244,9 @@ Result<void> Gateway::put(const MemberEntry& entry, LeaseId lease) {
                   {"incarnation", fmt::format("{:016x}", entry.incarnation)}};
     if (entry.ip6) {
         value["address6"] = entry.ip6->to_string();
+    }
+    if (entry.public_key) {
+        value["public_key"] = protocol::to_hex(entry.public_key->bytes);
     }
     if (entry.mac) {
         value["mac"] = entry.mac->to_string();

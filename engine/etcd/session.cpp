@@ -64,6 +64,11 @@ std::optional<std::vector<control::MemberEntry>> Session::take_entries() {
     return std::exchange(entries_, std::nullopt);
 }
 
+void Session::publish_key(const protocol::PublicKey& key) {
+    const std::lock_guard lock(mutex_);
+    public_key_ = key;
+}
+
 Status Session::status() const {
     const std::lock_guard lock(mutex_);
     return published_;
@@ -115,7 +120,8 @@ Result<void> Session::step() {
     }
     on_success();
 
-    const Duration idle = earlier(list_at_, renew_at_) - clock_.now();
+    const Time look_for_key_at = registration_.self().public_key ? clock_.now() + Duration::s(1) : Time::never();
+    const Duration idle = std::min({list_at_, renew_at_, look_for_key_at}) - clock_.now();
     const Result<std::vector<control::EntryChange>> changes =
         gateway_.changes(registration_.is_waiting() ? std::min(idle, kWhileWaiting) : idle);
     if (!changes) {
@@ -171,6 +177,9 @@ Result<void> Session::keep_lease() {
 }
 
 Result<void> Session::settle_own_entry() {
+    if (const std::lock_guard lock(mutex_); public_key_) {
+        registration_.set_public_key(*public_key_);
+    }
     if (hooks_.own_mac) {
         registration_.set_mac(hooks_.own_mac());
     }

@@ -36,6 +36,8 @@ public:
 
     /// Returns once the node has joined, or etcd has proved unreachable. Errors: refused credentials; a rival.
     Result<void> start();
+    /// Puts the node's public key into its entry. If first called before start(), later calls take a second at most.
+    void publish_key(const protocol::PublicKey& key);
     /// Revokes the lease if etcd answers promptly.
     void stop();
 
@@ -79,6 +81,7 @@ private:
 
     mutable std::mutex mutex_;  ///< guards the next three members
     Status published_;
+    std::optional<protocol::PublicKey> public_key_;
     std::optional<std::vector<control::MemberEntry>> entries_;
     std::optional<Result<void>> start_outcome_;
     std::condition_variable started_;

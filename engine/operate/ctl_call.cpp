@@ -30,6 +30,7 @@ constexpr std::array kCommands = {
     CtlCommand{"close", CtlArgument::peer,
                "close the connections with the peer as if they had been idle; the next message opens a new one"},
     CtlCommand{"forget", CtlArgument::peer, "drop the association with the peer and its stream state"},
+    CtlCommand{"rekey", CtlArgument::peer, "agree on new session keys with the peer; messages keep flowing"},
     CtlCommand{"counters", CtlArgument::reset, "the nonzero counters"},
     CtlCommand{"timings", CtlArgument::none, "timings: round trips, send queue waits, turns of the worker's loop"},
     CtlCommand{"events", CtlArgument::after,

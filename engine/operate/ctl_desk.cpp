@@ -53,6 +53,9 @@ Result<Json> perform(Admin& admin, const RequestStop& request_stop, const CtlCal
     if (call.command == "rotate") {
         return done(admin.rotate(call.peer));
     }
+    if (call.command == "rekey") {
+        return done(admin.rekey(call.peer));
+    }
     if (call.command == "close") {
         return done(admin.close(call.peer));
     }

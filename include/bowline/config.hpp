@@ -3,6 +3,7 @@
 #include <chrono>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -69,6 +70,17 @@ struct [[gnu::abi_tag("v2")]] Config {
     enum class Congestion {
         fixed,  ///< up to `window`: for links without competing traffic
         swift,  ///< adapts to keep the delay at a target: for shared networks
+    };
+    /// What protects packets. It must be the same on all nodes; see `docs/SECURITY.md`.
+    enum class Security {
+        auto_,  ///< "auto": `sealed` if `key` is set, else `none`
+        none,
+        authenticated,  ///< peers, headers and content are proved
+        sealed,         ///< and the content is encrypted
+    };
+    enum class CoreDumps {
+        auto_,  ///< "auto": with security on, the engine turns them off for the whole process, since they hold keys
+        on,     ///< the engine leaves them alone
     };
 
     std::string name = {};
@@ -148,6 +160,14 @@ struct [[gnu::abi_tag("v2")]] Config {
     RxTimestamps rx_timestamps = RxTimestamps::auto_;
     TxChecksumOffload tx_checksum_offload = TxChecksumOffload::on;
 
+    Security security = Security::auto_;
+    std::string key = {};                                 ///< the file with this node's secret key
+    std::map<std::string, std::string> public_keys = {};  ///< by peer name; each is 64 hexadecimal digits
+    std::string public_keys_file = {};                    ///< more of them: a name and a key on each line
+    std::int64_t rekey_after_ns = 600'000'000'000;
+    std::string key_log = {};  ///< a file that gets the session keys, for debugging; empty: none
+    CoreDumps core_dumps = CoreDumps::auto_;
+
     // The `_ns` fields as std::chrono durations.
     [[nodiscard]] std::chrono::nanoseconds idle_sleep() const { return std::chrono::nanoseconds(idle_sleep_ns); }
     void set_idle_sleep(std::chrono::nanoseconds value) { idle_sleep_ns = value.count(); }
@@ -181,6 +201,8 @@ struct [[gnu::abi_tag("v2")]] Config {
     void set_etcd_lease(std::chrono::nanoseconds value) { etcd_lease_ns = value.count(); }
     [[nodiscard]] std::chrono::nanoseconds etcd_timeout() const { return std::chrono::nanoseconds(etcd_timeout_ns); }
     void set_etcd_timeout(std::chrono::nanoseconds value) { etcd_timeout_ns = value.count(); }
+    [[nodiscard]] std::chrono::nanoseconds rekey_after() const { return std::chrono::nanoseconds(rekey_after_ns); }
+    void set_rekey_after(std::chrono::nanoseconds value) { rekey_after_ns = value.count(); }
 
     /// Reads a TOML file.
     static Result<Config> load(const std::string& path);

@@ -117,10 +117,16 @@ class Engine:
     """A running node. Only the thread that made it may use it and its peers. End it with stop() or `with`."""
 
     def __init__(self, file: str | os.PathLike[str] | None = None, /, *, peers: Mapping[str, str] | None = None,
+                 public_keys: Mapping[str, str] | None = None,
                  **keys: str | int | float | bool | list[str]) -> None:
-        """`keys` are configuration keys, and win over the TOML `file`. `peers` maps names to addresses."""
+        """`keys` are configuration keys, and win over the TOML `file`.
+
+        `peers` maps names to addresses, and `public_keys` maps names to what `bowline key show` prints.
+        """
         if peers is not None and not isinstance(peers, Mapping):
             raise TypeError('peers must map names to addresses, such as {"b": "10.0.0.2"}')
+        if public_keys is not None and not isinstance(public_keys, Mapping):
+            raise TypeError("public_keys must map names to public keys")
         lib, config = library(), c_void_p()
         self._owner = threading.get_ident()
         self._handle, self._batch = c_void_p(), c_void_p()
@@ -136,6 +142,8 @@ class Engine:
                 check(lib.bowline_config_set(config, c_string(key), c_string(text)))
             for name, address in (peers or {}).items():
                 check(lib.bowline_config_set(config, b"peer", c_string(f"{name}={address}")))
+            for name, digits in (public_keys or {}).items():
+                check(lib.bowline_config_set(config, b"public_key", c_string(f"{name}={digits}")))
             check(lib.bowline_engine_start(config, byref(self._handle)))
         finally:
             lib.bowline_config_destroy(config)

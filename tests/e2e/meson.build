@@ -32,6 +32,7 @@ e2e_seconds = {
   'quick_start': 120,
   'reload': 60,
   'replay': 120,
+  'security': 240,
   'seed_bugs': 180,
   'stop_signals': 120,
   'unready_machine': 60,

@@ -43,6 +43,13 @@ class PackageTest(unittest.TestCase):
         subprocess.run([os.environ["BOWLINE"], "ctl", "--name", "b", "stop"], check=True, timeout=30)
         self.assertEqual(echo.wait(30), 0)
 
+    def test_public_keys_reach_the_engine(self):
+        public = {name: subprocess.check_output([os.environ["BOWLINE"], "key", "new", f"{self.folder}/{name}"], text=True).strip()
+                  for name in "ab"}
+        with self.assertRaisesRegex(Exception, "peer 'b' has no public key"):
+            node("null", key=f"{self.folder}/a")
+        node("null", key=f"{self.folder}/a", public_keys={"b": public["b"]}, core_dumps=True).stop()
+
     def test_batches_come_back_whole_and_in_order(self):
         self.start(ECHO)
         sent = [os.urandom(size) for size in (0, 1, 64, 5000) * 50]

@@ -13,6 +13,7 @@
 #include "protocol/printable.hpp"
 #include "tools/command.hpp"
 #include "tools/operate/node_client.hpp"
+#include "tools/operate/unseal.hpp"
 #include "tools/options.hpp"
 #include "tools/session.hpp"
 
@@ -31,6 +32,7 @@ struct CaptureOptions {
     std::string socket;
     std::string node;
     std::string peer;
+    std::string key_log;
     std::vector<std::string> types;
     std::uint64_t count = 0;
     Duration time;
@@ -64,9 +66,20 @@ Result<void> wait(const CaptureOptions& options, const std::string& socket) {
     return {};
 }
 
+// Reads the key log afresh, since keys may have changed during the capture.
+Result<Unsealer> unseal(const CaptureOptions& options) {
+    Result<Unsealer> unsealer = Unsealer::from_key_log(options.key_log);
+    const Result<void> done = unsealer ? unsealer->unseal_file(options.file) : unsealer.error();
+    return done ? unsealer : done.error();
+}
+
 Result<void> run(const CaptureOptions& options) {
     if (const Result<std::uint32_t> types = engine::packet_type_bits(options.types); !types) {
         return types.error();
+    }
+    const bool unseals = !options.key_log.empty();
+    if (const Result<Unsealer> readable = unseals ? Unsealer::from_key_log(options.key_log) : Unsealer(); !readable) {
+        return readable.error();
     }
     const Result<std::string> socket = engine::choose_node(options.socket, options.node);
     if (!socket) {
@@ -93,13 +106,25 @@ Result<void> run(const CaptureOptions& options) {
     if (!failure.empty()) {
         return system_error(fmt::format("the node cannot write '{}': {}", options.file, failure));
     }
+    const Result<Unsealer> unsealer = unseals ? unseal(options) : Unsealer();
+    if (!unsealer) {
+        return unsealer.error();
+    }
     const auto packets = figures->value("packets", std::uint64_t{0});
     const auto missed = figures->value("missed", std::uint64_t{0});
     if (options.json) {
-        const Json line = {{"packets", packets}, {"missed", missed}};
+        Json line = {{"packets", packets}, {"missed", missed}};
+        if (unseals) {
+            line["unsealed"] = unsealer->unsealed();
+            line["left_sealed"] = unsealer->left_sealed();
+        }
         fmt::print("{}\n", engine::json_line(line));
     } else {
         fmt::print("{} packets are in {}\n", packets, protocol::printable(options.file));
+        if (unseals) {
+            fmt::print("{} are decrypted; the key log has no key for {}\n", unsealer->unsealed(),
+                       unsealer->left_sealed());
+        }
         if (missed != 0) {
             fmt::print("{} more were missed because the file could not keep up\n", missed);
         }
@@ -124,6 +149,8 @@ void bind(Command& command, CaptureOptions& options) {
     command.add_option("--count", options.count, "stop after this many packets, or a few more")
         .positive()
         .type_name("N");
+    command.add_option("--key-log", options.key_log, "decrypt sealed packets with this file, the node's key_log")
+        .type_name("FILE");
     add_duration(command, "--time", options.time, "stop after this time; 0: at SIGINT or SIGTERM");
     bind_json(command, options.json);
     command.footer(

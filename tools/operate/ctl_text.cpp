@@ -43,6 +43,19 @@ const Json& part(const Json& object, const char* field) {
     return at != object.end() && at->is_object() ? *at : none;
 }
 
+/// A second table, only with security on.
+std::string proofs_text(const Json& peers) {
+    if (peers.empty() || cell(peers.front(), "security") == "none" || !peers.front().contains("security")) {
+        return {};
+    }
+    Table table({"PEER", "PROVED", "SECURITY", "SESSIONS", "PUBLIC-KEY"});
+    for (const Json& peer : peers) {
+        table.add({cell(peer, "name"), cell(peer, "proved"), cell(peer, "security"), cell(peer, "sessions"),
+                   cell(peer, "public_key")});
+    }
+    return "\n" + table.text();
+}
+
 std::string peers_text(const Json& answer) {
     Table table({"PEER", "ADDRESS", "UP", "IN-VIEW", "ASSOCIATED", "INCARNATION", "SRTT", "IN-FLIGHT", "QUEUED",
                  "ACCEPTED", "ACKED", "UNREAD", "STALLED"});
@@ -52,7 +65,7 @@ std::string peers_text(const Json& answer) {
                    cell(peer, "in_flight"), cell(peer, "queued"), cell(peer, "accepted_message"),
                    cell(peer, "acknowledged_message"), cell(peer, "unread"), cell(peer, "stalled")});
     }
-    return table.text();
+    return table.text() + proofs_text(list(answer, "peers"));
 }
 
 std::string connections_text(const Json& answer) {

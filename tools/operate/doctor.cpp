@@ -17,9 +17,11 @@
 #include "dataplane/dpdk/device_list.hpp"
 #include "dataplane/dpdk/eal.hpp"
 #include "dataplane/dpdk/hugepage_info.hpp"
+#include "engine/config/security.hpp"
 #include "engine/device_options.hpp"
 #include "engine/operate/ctl_call.hpp"
 #include "engine/operate/ctl_socket.hpp"
+#include "engine/security/key_files.hpp"
 #include "engine/sizing.hpp"
 #include "protocol/settings_text.hpp"
 #include "tools/command.hpp"
@@ -316,10 +318,24 @@ bool has_lost_link(const engine::LiveSocket& node) {
     return answer && answer->value("counters", nlohmann::ordered_json::object()).value("device_link_up", 1) == 0;
 }
 
+Finding look_at_keys(const Config& config) {
+    const Result<control::Keyring> keyring = engine::load_keyring(config);
+    if (!keyring) {
+        return {"keys", Verdict::stops, keyring.error().message, ""};
+    }
+    return {"keys", Verdict::good,
+            fmt::format("{}; this node's public key is {}", word_of(engine::security_of(config)),
+                        protocol::to_hex(keyring->own.public_key().bytes)),
+            ""};
+}
+
 void look_at_node(const Config& config, const DoctorOptions& options, const DeviceSpec& spec, Diagnosis& diagnosis) {
     const std::optional<engine::LiveSocket> running = find_running(config);
     look_at_machine(config, options, spec, running.has_value(), diagnosis);
     look_at_device(config, options, spec, running && has_lost_link(*running), diagnosis);
+    if (engine::security_of(config) != protocol::Security::none) {
+        diagnosis.add(look_at_keys(config));
+    }
     if (config.views == Config::Views::etcd) {
         for (const Finding& finding : check_etcd(config, running.has_value())) {
             diagnosis.add(finding);

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "control/control_frame.hpp"
+#include "engine/config/security.hpp"
 #include "protocol/check.hpp"
 #include "protocol/handshake.hpp"
 #include "protocol/wire/header.hpp"
@@ -130,7 +131,7 @@ void PeerCheck::ask() {
 }
 
 bool PeerCheck::answered() const {
-    return step_ == Step::arp ? mac_.has_value() : step_ == Step::handshake ? hello_.has_value() : echoed_;
+    return step_ == Step::arp ? mac_.has_value() : step_ == Step::handshake ? hello_ || key_message_ : echoed_;
 }
 
 // The first step of the handshake. Without the third one nothing changes at the peer.
@@ -145,10 +146,23 @@ void PeerCheck::make_greeting(Time now) {
     protocol::Handshake::Outgoing greeting;
     const bool greets = handshake.poll_transmit(now, greeting);
     BOWLINE_CHECK(greets);
-    dataplane::ControlFrame frame = control::make_handshake_frame(greeting, to_, 0);
+    dataplane::ControlFrame frame = context_.keyring ? control::make_key_frame(make_init(), to_, 0)
+                                                     : control::make_handshake_frame(greeting, to_, 0);
     wire::HeaderTemplate(to_).fill_udp_checksum(frame.bytes.data() + frame.udp_payload_at,
                                                 std::size_t{frame.length} - frame.udp_payload_at);
     greeting_.assign(frame.bytes.data(), frame.bytes.data() + frame.length);
+}
+
+// No node hands out an even ticket, so the peer keeps no state and answers RETRY, whose MAC proves both keys.
+protocol::KeyMessage PeerCheck::make_init() {
+    protocol::KeyMessage init{
+        .type = protocol::KeyMessage::Type::init, .level = engine::security_of(config_), .ticket = 2};
+    pair_mac_ = protocol::PairMac::make(config_.name, context_.keyring->own, peer_.name,
+                                        context_.keyring->peers.at(peer_.name));
+    if (pair_mac_) {
+        pair_mac_->sign(init);
+    }
+    return init;
 }
 
 // — findings —
@@ -180,8 +194,27 @@ PeerCheck::Step PeerCheck::finish_echo() {
     return Step::handshake;
 }
 
+void PeerCheck::judge_keys() {
+    const protocol::Security ours = engine::security_of(config_);
+    const protocol::Security theirs = key_message_ ? key_message_->level : protocol::Security::none;
+    if (theirs != ours) {
+        report("handshake", Verdict::unreachable,
+               fmt::format("security is {} here and {} there", word_of(ours), word_of(theirs)),
+               fmt::format("-o security={} on both nodes", word_of(std::max(ours, theirs))));
+    } else if (!pair_mac_ || !pair_mac_->verifies(*key_message_)) {
+        report("handshake", Verdict::unreachable,
+               "keys or names do not match: each node needs the other's name and public key",
+               "on both nodes: bowline key show FILE");
+    } else {
+        report("handshake", Verdict::good,
+               fmt::format("'{}' answers on port {}, and the keys match", peer_.name, config_.port));
+    }
+}
+
 PeerCheck::Step PeerCheck::finish_handshake() {
-    if (!hello_) {
+    if (key_message_ || (hello_ && context_.keyring)) {
+        judge_keys();
+    } else if (!hello_) {
         const std::string there = fmt::format("{} port {}", peer_.address, config_.port);
         report("handshake", Verdict::unreachable,
                port_unreachable_
@@ -243,11 +276,15 @@ std::string PeerCheck::command_there(const char* subcommand) const {
 }
 
 std::uint32_t PeerCheck::peer_mtu() const {
+    const bool is_told = key_message_ && key_message_->max_packet != 0;
+    const std::uint32_t payload = is_told  ? key_message_->max_packet + wire::trailer_bytes(key_message_->level)
+                                  : hello_ ? hello_->max_packet
+                                           : 0;
     // A peer with both families leaves room for IPv6's header in IPv4, too.
-    if (!hello_ || hello_->max_packet + wire::ip_udp_bytes(true) == config_.mtu) {
+    if (payload == 0 || payload + wire::ip_udp_bytes(true) == config_.mtu) {
         return config_.mtu;
     }
-    return hello_->max_packet + wire::ip_udp_bytes(to_.dst_ip.is_v6());
+    return payload + wire::ip_udp_bytes(to_.dst_ip.is_v6());
 }
 
 // — what arrives —
@@ -265,6 +302,9 @@ void PeerCheck::on_ip(const wire::ParsedFrame& frame) {
     if (frame.kind == wire::FrameClass::stray && frame.stray == wire::Stray::other_protocol) {
         on_icmp(frame.payload);
     } else if (frame.kind == wire::FrameClass::udp && frame.dst_port == config_.port) {
+        if (!key_message_) {
+            key_message_ = protocol::KeyMessage::decode(frame.payload);
+        }
         const auto segment = wire::decode(frame.payload);
         if (segment && (segment->header.type == wire::Type::hello || segment->header.type == wire::Type::hello_ack)) {
             if (const auto hello = wire::decode_hello(segment->header.type, segment->content); hello) {

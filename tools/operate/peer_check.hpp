@@ -9,8 +9,10 @@
 #include <vector>
 
 #include "bowline/config.hpp"
+#include "control/keyring.hpp"
 #include "engine/config/address.hpp"
 #include "protocol/random.hpp"
+#include "protocol/security/key_message.hpp"
 #include "protocol/time.hpp"
 #include "protocol/wire/control_body.hpp"
 #include "protocol/wire/ethernet.hpp"
@@ -35,6 +37,7 @@ public:
         protocol::Random random;
         std::function<void(std::span<const std::byte>)> send;
         std::function<void(const Finding&)> on_finding;
+        std::optional<control::Keyring> keyring{};  ///< with security on
 
         /// Sends a request to all whom it may concern, a reply to its target.
         void send_arp(const protocol::wire::Arp& arp) const;
@@ -59,6 +62,8 @@ private:
     void ask();
     [[nodiscard]] bool answered() const;
     void make_greeting(protocol::Time now);
+    [[nodiscard]] protocol::KeyMessage make_init();
+    void judge_keys();
     void on_icmp(std::span<const std::byte> message);
 
     // Each reports the outcome of its step and returns the next one.
@@ -85,6 +90,7 @@ private:
     protocol::Time next_send_;
     protocol::Duration interval_;
     std::vector<std::byte> greeting_;
+    std::optional<protocol::PairMac> pair_mac_;
 
     std::uint16_t echo_id_;
     std::uint16_t echo_number_ = 0;  ///< one for each step, so that a late reply is not taken for the next size's
@@ -93,9 +99,10 @@ private:
     std::uint32_t lost_ = 0;  ///< and the smallest that was lost; 0: none
 
     // — what has been heard —
-    std::optional<protocol::wire::MacAddress> mac_;  ///< of the next hop
-    std::optional<protocol::wire::Hello> hello_;     ///< a reply, or the peer's own HELLO
-    bool echoed_ = false;                            ///< in this step
+    std::optional<protocol::wire::MacAddress> mac_;    ///< of the next hop
+    std::optional<protocol::wire::Hello> hello_;       ///< a reply, or the peer's own HELLO
+    std::optional<protocol::KeyMessage> key_message_;  ///< a reply, or the peer's own INIT
+    bool echoed_ = false;                              ///< in this step
     bool answers_echoes_ = false;
     bool port_unreachable_ = false;  ///< a kernel, not an engine, has the address
 };

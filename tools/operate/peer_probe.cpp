@@ -8,6 +8,8 @@
 #include <fmt/format.h>
 
 #include "control/control_frame.hpp"
+#include "engine/config/security.hpp"
+#include "engine/security/key_files.hpp"
 #include "tools/stop_flag.hpp"
 
 namespace bowline::tools {
@@ -40,7 +42,13 @@ PeerProbe::PeerProbe(const Config& config, dataplane::dpdk::Device& device, Dura
                .patience = patience,
                .random = protocol::Random(std::random_device()()),
                .send = [this](std::span<const std::byte> frame) { send(frame); },
-               .on_finding = std::move(on_finding)} {}
+               .on_finding = std::move(on_finding)} {
+    if (engine::security_of(config) != protocol::Security::none) {
+        if (Result<control::Keyring> keyring = engine::load_keyring(config)) {
+            context_.keyring = *std::move(keyring);
+        }
+    }
+}
 
 Findings PeerProbe::run() {
     std::string address;
