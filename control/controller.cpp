@@ -418,10 +418,12 @@ void Controller::on_hop_changed(Time now, Neighbours::Hop hop) {
     for (std::size_t i = 0; i < peers_.size(); ++i) redirect(static_cast<PeerIndex>(i));
 }
 
-/// True if the peer is its own next hop and has no static MAC, so the MAC can be learned from its frames.
+/// True if the peer is its own next hop and has no static MAC, so the MAC can be learned from its frames. An
+/// envelope does not cover the MAC, so a secured node never does that.
 bool Controller::is_own_hop(PeerIndex index) const {
     const Neighbours::Hop hop = neighbours_.hop_of(index);
-    return hop != Neighbours::kNoHop && neighbours_.ip_of(hop) == peers_[index].ip && !neighbours_.is_static(hop);
+    return !is_secured() && hop != Neighbours::kNoHop && neighbours_.ip_of(hop) == peers_[index].ip &&
+           !neighbours_.is_static(hop);
 }
 
 PeerIndex Controller::find_peer(wire::IpAddress ip) const {

@@ -213,6 +213,10 @@ void Controller::on_unknown_tag(Time now, const Notice& notice) {
     }
     const PeerIndex index = find_peer(frame.src_ip);
     if (index == dataplane::kNoPeer) return counters_.add(Counter::reset_unknown_address);
+    if (const Neighbours::Hop hop = neighbours_.hop_of(index); is_secured() && hop != Neighbours::kNoHop) {
+        if (!reaches(index)) return neighbours_.want(now, hop);
+        frame.src_mac = *neighbours_.mac_of(hop);
+    }
     if (!peers_[index].resets.try_take(now)) return counters_.add(Counter::reset_rate_limited);
     counters_.add(Counter::resets_sent);
     transmit(make_reset_frame(segment.header.slot, segment.header.tag, endpoints_to(frame.src_ip, frame.src_mac),

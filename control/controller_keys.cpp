@@ -108,7 +108,6 @@ bool Controller::attribute(wire::ParsedFrame& frame) {
         return false;
     }
     frame.src_ip = peers_[sender].ip;
-    if (reaches(sender)) frame.src_mac = *neighbours_.mac_of(neighbours_.hop_of(sender));
     frame.payload = frame.payload.first(frame.payload.size() - wire::kTrailerBytes);
     return true;
 }

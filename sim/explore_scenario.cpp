@@ -357,10 +357,10 @@ private:
         }
     }
 
-    /// One seed in eight runs with security, forgeries and changes of keys. X25519 makes it cost about two others.
+    /// One seed in twelve runs with security, forgeries and changes of keys. X25519 makes it cost about three others.
     void secure() {
         Random random(scenario_.seed ^ 0x5365616C);  // "Seal"
-        if (random.below(8) != 0) {
+        if (random.below(12) != 0) {
             return;
         }
         set(kNoNode, "security", chance(random, 60) ? "sealed" : "authenticated");
