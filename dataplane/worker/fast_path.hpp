@@ -93,29 +93,6 @@ bool Worker<P>::send_open(protocol::Time now, Peer& peer, bool flush) {
     return true;
 }
 
-/// Returns the packet that the window keeps. A short one is a copy: dropping one of two references would cost the
-/// driver an atomic operation in mid-transmit, which stalls until all earlier writes reach the other core.
-template <Port P>
-[[gnu::always_inline]] inline Packet* Worker<P>::send_to_device(Peer& peer, const protocol::wire::Header& header,
-                                                                std::size_t bytes, bool flush) {
-    constexpr std::size_t kCopiedMost = 240;  // bytes; a larger packet costs more to copy than the driver's wait
-    Packet* const packet = peer.open.packet;
-    if (!finish_plain(peer, packet, header, true, bytes)) [[unlikely]] {
-        if (flush) {
-            flush_envelope();
-        }
-        return packet;
-    }
-    Packet* kept = bytes <= kCopiedMost ? port_.alloc() : nullptr;
-    if (kept != nullptr) [[likely]] {
-        copy_blocks(port_.payload(kept), peer.open.begin, bytes);
-    } else {
-        port_.ref(kept = packet);
-    }
-    flush ? tx_.send_now(packet) : tx_.push(packet);
-    return kept;
-}
-
 /// Takes a plain ACK, or the next packet of an open connection. False, with nothing changed, for anything else.
 template <Port P>
 bool Worker<P>::receive_plain(protocol::Time now, Packet* packet) {

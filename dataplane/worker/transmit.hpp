@@ -89,6 +89,30 @@ bool Worker<P>::finish_plain(Peer& peer, Packet* packet, protocol::wire::Header 
     return finish_data(peer, packet, bowline, wire::kHeaderBytes + bytes);
 }
 
+/// Sends the open packet, and returns the one that the window keeps. A short one is a copy: dropping one of two
+/// references would cost the driver an atomic operation in mid-transmit, which stalls until all earlier writes reach
+/// the other core.
+template <Port P>
+[[gnu::always_inline]] inline Packet* Worker<P>::send_to_device(Peer& peer, const protocol::wire::Header& header,
+                                                                std::size_t bytes, bool flush) {
+    constexpr std::size_t kCopiedMost = 240;  // bytes; a larger packet costs more to copy than the driver's wait
+    Packet* const packet = peer.open.packet;
+    if (!finish_plain(peer, packet, header, true, bytes)) [[unlikely]] {
+        if (flush) {
+            flush_envelope();
+        }
+        return packet;
+    }
+    Packet* kept = bytes <= kCopiedMost ? port_.alloc() : nullptr;
+    if (kept != nullptr) [[likely]] {
+        copy_blocks(port_.payload(kept), peer.open.begin, bytes);
+    } else {
+        port_.ref(kept = packet);
+    }
+    flush ? tx_.send_now(packet) : tx_.push(packet);
+    return kept;
+}
+
 /// Writes a short open packet straight into the ring of a peer on this machine, if the port has such rings.
 template <Port P>
 [[gnu::always_inline]] inline bool Worker<P>::send_in_place(Peer& peer, protocol::wire::Header header,
