@@ -113,7 +113,7 @@ Result<std::vector<ConfigChange>> Engine::reload(const Config& wanted) {
     }
     std::optional<control::Keyring> keyring;
     if (engine.secrets) {
-        Result<control::Keyring> loaded = engine::load_keyring(merged);
+        Result<control::Keyring> loaded = engine::load_keyring(merged, engine.config.peers);
         if (!loaded) {
             return loaded.error();
         }

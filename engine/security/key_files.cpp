@@ -3,6 +3,7 @@
 #include <array>
 #include <cerrno>
 #include <map>
+#include <set>
 #include <sstream>
 #include <system_error>
 
@@ -121,21 +122,27 @@ Result<void> add_public_keys(const std::string& path, control::Keyring& keyring)
 }
 
 /// Whoever holds a key can speak for every name that has it.
-Result<void> check_holders(const Config& config, const control::Keyring& keyring) {
+Result<void> check_holders(const Config& config, const std::vector<PeerConfig>& running,
+                           const control::Keyring& keyring) {
     std::map<protocol::KeyBytes, std::string> holders = {{keyring.own.public_key().bytes, config.name}};
     for (const auto& [name, key] : keyring.peers) {
         if (name == config.name && key != keyring.own.public_key()) {
-            return key_file_error(config.key, "this is not the key that is listed for '" + name +
-                                                  "'; its public half is " +
-                                                  protocol::to_hex(keyring.own.public_key().bytes));
+            return key_file_error(
+                config.key, "this is not the key that is listed for '" + name +
+                                "'; if it is meant to replace that one, put its public half into 'public_keys_file': " +
+                                protocol::to_hex(keyring.own.public_key().bytes));
         }
         if (const std::string& holder = holders.try_emplace(key.bytes, name).first->second; holder != name) {
             return usage_error(
                 protocol::printable("'" + holder + "' and '" + name + "' have the same key; each node needs its own"));
         }
     }
+    std::set<std::string_view> may_lack;
+    for (const PeerConfig& peer : running) {
+        may_lack.insert(peer.name);
+    }
     for (const PeerConfig& peer : config.peers) {
-        if (!keyring.peers.contains(peer.name)) {
+        if (!keyring.peers.contains(peer.name) && !may_lack.contains(peer.name)) {
             return usage_error("peer '" + peer.name +
                                "' has no public key: give it a 'public_key', or a line in "
                                "'public_keys_file'; `bowline key show FILE` on that node prints it");
@@ -193,7 +200,7 @@ Result<protocol::PrivateKey> read_key_file(const std::string& path) {
     return protocol::PrivateKey(secret);
 }
 
-Result<control::Keyring> load_keyring(const Config& config) {
+Result<control::Keyring> load_keyring(const Config& config, const std::vector<PeerConfig>& running) {
     const Result<protocol::PrivateKey> own = read_key_file(config.key);
     if (!own) {
         return Error{own.error().kind, "key 'key': " + own.error().message};
@@ -207,7 +214,7 @@ Result<control::Keyring> load_keyring(const Config& config) {
             return usage_error("key 'public_keys_file': " + added.error().message);
         }
     }
-    if (const Result<void> sound = check_holders(config, keyring); !sound) {
+    if (const Result<void> sound = check_holders(config, running, keyring); !sound) {
         return sound.error();
     }
     keyring.peers.erase(config.name);

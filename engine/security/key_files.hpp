@@ -19,8 +19,9 @@ void system_entropy(std::span<std::byte> bytes);
 /// Refuses a file that others can read.
 [[nodiscard]] Result<protocol::PrivateKey> read_key_file(const std::string& path);
 
-/// Reads all keys of a valid configuration with security on. Every configured peer must have one of its own.
-[[nodiscard]] Result<control::Keyring> load_keyring(const Config& config);
+/// Reads all keys of a valid configuration with security on. Every configured peer must have one of its own, unless it
+/// is among the `running` ones: refusing that reload would leave a revoked key in force.
+[[nodiscard]] Result<control::Keyring> load_keyring(const Config& config, const std::vector<PeerConfig>& running = {});
 /// What a reload reports about keys.
 [[nodiscard]] std::vector<ConfigChange> compare_keyrings(const control::Keyring& running,
                                                          const control::Keyring& wanted);

@@ -143,6 +143,15 @@ class Security(unittest.TestCase):
         self.assertNotIn("is down", read("a.log") + read("b.log"))
         self.has_no_secret("".join(ctl("a", "--json", what) for what in ("peers", "events", "connections", "members")))
 
+    def test_a_key_that_is_taken_away_is_revoked(self):
+        self.start("a")
+        b = self.start("b")
+        wait_for(lambda: peer_of("b").get("proved"))
+        self.configure("b", trusts="")
+        b.send_signal(signal.SIGHUP)
+        self.says("b", "the public key of 'a' is gone")
+        wait_for(lambda: peer_of("b").get("proved") is False)
+
     def test_sealed_through_shared_memory(self):
         # An absent first peer puts the real one on the second worker.
         absent = f"[[peer]]\nname = 'c'\naddress = '10.0.0.3'\npublic_key = '{self.public['c']}'\n"
