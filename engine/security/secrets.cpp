@@ -19,16 +19,26 @@ namespace bowline::engine {
 
 namespace {
 
+/// Or is empty. A secret key has the same rights as a key log, and appending would ruin it.
+bool begins_as_key_log(const UniqueFd& file) {
+    std::string head(9, '\0');
+    return ::pread(file.get(), head.data(), head.size(), 0) == 0 ||
+           (head.find_first_not_of("0123456789abcdef") == 8 && head.back() == ' ');
+}
+
 Result<void> open_key_log(const std::string& path, const control::LogSink& log, Secrets& secrets) {
     const std::string about = "key 'key_log': " + protocol::printable(path) + ": ";
     const auto fd = std::make_shared<UniqueFd>(
-        ::open(path.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK, S_IRUSR | S_IWUSR));
+        ::open(path.c_str(), O_RDWR | O_CREAT | O_APPEND | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK, S_IRUSR | S_IWUSR));
     struct stat file {};
     if (!*fd || ::fstat(fd->get(), &file) != 0) {
         return usage_error(about + std::generic_category().message(errno));
     }
     if (!S_ISREG(file.st_mode) || file.st_uid != geteuid() || (file.st_mode & (S_IRWXG | S_IRWXO)) != 0) {
         return usage_error(about + "must be a regular file that only this user can read; name a new one");
+    }
+    if (!begins_as_key_log(*fd)) {
+        return usage_error(about + "holds something other than a key log; name a new file");
     }
     log(control::LogLevel::warning, about + "whoever reads this file can read and forge this node's traffic");
     secrets.key_log = [fd, log, about, has_failed = false](const protocol::SessionKeys& keys) mutable {

@@ -96,6 +96,7 @@ class Security(unittest.TestCase):
         self.refuses("regular file", "key=pipe")
         os.chmod("b.toml", 0o644)
         self.refuses("only this user can read", "key_log=b.toml")
+        self.refuses("something other than a key log", "key_log=a.key")
         pathlib.Path("a.key").write_text(secret[:-1])
         self.refuses("is not a secret key")
         os.chmod("a.key", 0o604)

@@ -122,7 +122,7 @@ Result<void> run(const CaptureOptions& options) {
     } else {
         fmt::print("{} packets are in {}\n", packets, protocol::printable(options.file));
         if (unseals) {
-            fmt::print("{} are decrypted; the key log has no key for {}\n", unsealer->unsealed(),
+            fmt::print("{} are decrypted, and {} stay sealed for lack of a key\n", unsealer->unsealed(),
                        unsealer->left_sealed());
         }
         if (missed != 0) {
