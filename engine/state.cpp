@@ -164,6 +164,15 @@ bool EngineState::drained() {
     });
 }
 
+/// The farewell may be waiting behind other packets for room in a neighbour's ring.
+bool EngineState::has_backlog() const {
+    bool waits = port->has_backlog();
+    for (const auto& dedicated : workers) {
+        dedicated->ask([&](const auto& /*worker*/) { waits = waits || dedicated->port().has_backlog(); });
+    }
+    return waits;
+}
+
 void EngineState::report_all(protocol::Time time) {
     if (!is_dedicated()) {
         worker->send(time);
@@ -204,7 +213,7 @@ void EngineState::step_stop() {
             break;
         case Stop::reporting:
             // This loop's polls deliver the final reports; an empty poll means that all are delivered.
-            if ((is_dedicated() ? conversation->batch : batch).items().empty() || late) {
+            if (((is_dedicated() ? conversation->batch : batch).items().empty() && !has_backlog()) || late) {
                 stop = Stop::done;
             }
             break;

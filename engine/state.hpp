@@ -160,6 +160,7 @@ struct EngineState {
     void tear_down();
 
 private:
+    [[nodiscard]] bool has_backlog() const;
     void report_all(protocol::Time time);
     [[nodiscard]] std::uint64_t port_counter(std::uint64_t dataplane::dpdk::PortCounters::*counter) const;
 };

@@ -7,6 +7,7 @@ import resource
 import shutil
 import signal
 import subprocess
+import time
 import uuid
 
 from cluster import BOWLINE
@@ -55,6 +56,15 @@ class Neighbours(Group):
         victim.process.send_signal(signal.SIGCONT)
         self.flows(a, victim)
         self.is_untouched(a, b)
+
+    def test_a_farewell_waits_a_while_for_room_in_a_full_ring(self):
+        a, b = self.member(1, [2], heartbeat="1ms"), self.member(2, [1])
+        wait_for("the peer", lambda: a.ask()["up"])
+        b.process.send_signal(signal.SIGSTOP)
+        wait_for("a full ring", lambda: a.ask()["counters"]["host_tx_waited"])
+        began = time.monotonic()
+        self.ends(a, 0)
+        self.assertGreater(time.monotonic() - began, 0.2)
 
     def test_a_process_without_descriptors_keeps_its_links_and_recovers(self):
         a, b = self.member(1, [2, 3]), self.member(2, [1])
