@@ -112,11 +112,11 @@ Error absent_error(Session& session, Peer peer, Duration waited) {
                                         text(waited), session.config.device, trouble));
     }
     if (engine::has_host_device(session.config)) {
-        return system_error(
-            fmt::format("peer '{}' ({}) did not come up within {}: {}. Is its process running, in the same folder, "
-                        "with this node among its "
-                        "peers? A peer on another machine needs `bowline share`",
-                        peer.name(), address, text(waited), session.engine.describe()));
+        return system_error(fmt::format(
+            "peer '{}' ({}) did not come up within {}: {}. Unless a warning above says why: is its process running, in "
+            "the "
+            "same folder, with the same `port`? A peer on another machine needs `bowline share`, and the same `vlan`",
+            peer.name(), address, text(waited), session.engine.describe()));
     }
     const std::string seen = attempts(session);
     return system_error(fmt::format(

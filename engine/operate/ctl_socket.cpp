@@ -342,7 +342,8 @@ Result<std::string> choose_node(const std::string& socket, const std::string& na
     }
     if (!sockets.empty()) {
         return Error{Error::Kind::configuration,
-                     fmt::format("no node '{}' listens here; found: {}", name, listed(sockets))};
+                     fmt::format("no node '{}' listens here; found: {}. Another user's node needs --socket PATH", name,
+                                 listed(sockets))};
     }
     std::string looked_in;
     for (const std::string& folder : folders) {

@@ -57,7 +57,9 @@ Findings check_host_group(const Config& config, const std::string& group) {
     for (const PeerConfig& peer : config.peers) {
         const std::string check = "peer " + peer.name;
         if (has_member(members, socket_of(peer, config))) {
-            findings.push_back({check, Verdict::good, "is in the group", ""});
+            findings.push_back({check, Verdict::good,
+                                "is in the group; run doctor again once this node runs, to see whether the two agree",
+                                ""});
         } else if (engine::has_host_device(config) && has_member(members, host::kShareSocket)) {
             findings.push_back({check, Verdict::good,
                                 "is left to `bowline share`, and not probed; run doctor again once this node runs",

@@ -1,5 +1,6 @@
 #include "tools/command.hpp"
 
+#include <chrono>
 #include <cstdio>
 #include <optional>
 #include <thread>
@@ -10,6 +11,7 @@
 #include "dataplane/dpdk/eal.hpp"
 #include "dataplane/host/group_name.hpp"
 #include "dataplane/pool_shares.hpp"
+#include "engine/json_line.hpp"
 #include "protocol/printable.hpp"
 #include "tools/cpu.hpp"
 #include "tools/errors.hpp"
@@ -38,8 +40,10 @@ struct ShareOptions {
 /// A failed write is ignored: the members' traffic matters more than this log.
 void print_event(const ShareOptions& options, const char* event, const std::string& text,
                  const std::vector<Counter>& counters = {}) {
-    nlohmann::ordered_json json = {{"event", event}, {"text", protocol::printable(text)}};
-    std::string line = fmt::format("{}: {}", event, protocol::printable(text));
+    const std::string time =
+        engine::json_time(std::chrono::nanoseconds(std::chrono::system_clock::now().time_since_epoch()).count());
+    nlohmann::ordered_json json = {{"event", event}, {"time", time}, {"text", protocol::printable(text)}};
+    std::string line = fmt::format("{} {}: {}", time, event, protocol::printable(text));
     for (const Counter& counter : counters) {
         json[counter.name] = counter.value;
         line += fmt::format(" {}={}", counter.name, counter.value);

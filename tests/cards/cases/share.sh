@@ -6,7 +6,7 @@ start_share() {
     : >share.log
     bowline share --device "pci:$card_a" --host "$PWD/group" --sleep-after 1ms >>share.log 2>&1 &
     share_pid=$!
-    await grep -q '^started' share.log
+    await grep -q ' started: ' share.log
 }
 
 ten_are_up() {
