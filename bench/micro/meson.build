@@ -9,11 +9,12 @@ if benchmark_dep.found()
       'receive_window.cpp',
       'sack.cpp',
       'send_window.cpp',
+      'share_hop.cpp',
       'spsc_ring.cpp',
       'wire_codec.cpp',
       'worker.cpp',
     ),
-    dependencies: [dataplane_dep, benchmark_dep, threads],
+    dependencies: [dataplane_dep, host_dep, benchmark_dep, threads],
     include_directories: bench_include,
     cpp_args: dataplane_args + isa_args,
     implicit_include_directories: false)
