@@ -10,7 +10,7 @@ start_share() {
 }
 
 ten_are_up() {
-    (($(grep -c 'is up' b.log) == 10))
+    (($(grep -c 'is up' b.log || true) == 10))
 }
 
 step "ten members"
@@ -19,7 +19,7 @@ sed -i "s|^device.*|device = \"host:$PWD/group\"\nsuspect_after = \"100s\"|" a.t
 peers=()
 nodes=()
 for n in {11..20}; do
-    nice bowline node --config a.toml --name "n$n" --address "10.0.0.$n/24" >"n$n.log" 2>&1 &
+    bowline node --config a.toml --name "n$n" --address "10.0.0.$n/24" >"n$n.log" 2>&1 &
     nodes+=($!)
     peers+=(--peer "n$n=10.0.0.$n")
 done
