@@ -39,7 +39,8 @@ sim_lib = static_library('bowline-sim',
   ),
   dependencies: [protocol, dataplane_dep, host_dep, control_dep, fmt, tbb, threads],
   cpp_args: sim_args + isa_args + asan_args,
-  override_options: batched,
+  # exhaustive/snapshot.cpp replaces operator new, which must stay out of sanitized tests.
+  override_options: get_option('b_sanitize') == 'none' ? batched : [],
   implicit_include_directories: false)
 sim_dep = declare_dependency(
   link_with: sim_lib,
