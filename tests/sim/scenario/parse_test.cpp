@@ -375,6 +375,8 @@ Action any_action(bool first) {
         case Kind::close:
         case Kind::forget:
         case Kind::rotate:
+        case Kind::rekey:
+        case Kind::scribble:
             action.node = node;
             action.peer = peer;
             break;
