@@ -502,8 +502,9 @@ void Node::plan_next(bool more, bool moved) {
     if (stop_ == Stop::draining) {
         next = protocol::earlier(next, local(stop_deadline_));
     }
-    if (port_.has_backlog()) {
-        next = protocol::earlier(next, local(clock_.now()) + Duration::ms(1));
+    if (host_ != nullptr) {
+        // As in the engine: nobody signals room in a ring, and a neighbour may have wiped the request for a wake-up.
+        next = protocol::earlier(next, local(clock_.now()) + Duration::ms(port_.has_backlog() ? 1 : 100));
     }
     next = more ? clock_.now() : global(next);
     if (next > next_turn_) {
