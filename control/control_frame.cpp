@@ -17,7 +17,8 @@ namespace {
 
 constexpr protocol::Duration kPeerAckDelayMax = protocol::Duration::s(1);
 
-static_assert(wire::HeaderTemplate::kWriteBytes + wire::kHeaderBytes + wire::kHelloBytesMax + wire::kTrailerBytes <=
+static_assert(wire::HeaderTemplate::kWriteBytes + wire::kKeyMessageBytes + wire::kHeaderBytes + wire::kHelloBytesMax +
+                  wire::kTrailerBytes <=
               ControlFrame::kBytesMax);
 static_assert(wire::kDiscoveryFrameMax <= ControlFrame::kBytesMax);
 
@@ -78,6 +79,19 @@ ControlFrame make_key_frame(const protocol::KeyMessage& message, const wire::End
         std::ranges::copy(message.encode(), payload);
         return wire::kKeyMessageBytes;
     });
+}
+
+ControlFrame make_response_frame(const protocol::KeyMessage& response, const wire::Hello& hello, std::size_t key_place,
+                                 const wire::Endpoints& endpoints, dataplane::PeerIndex peer) {
+    constexpr std::size_t hello_at = wire::kKeyMessageBytes + wire::kHeaderBytes;
+    ControlFrame frame = make_frame(endpoints, peer, [&](std::byte* payload) {
+        std::ranges::copy(response.encode(), payload);
+        wire::encode(header_of(wire::Type::hello, 0, 0), payload + wire::kKeyMessageBytes);
+        return hello_at + wire::encode_hello(hello, payload + hello_at) + wire::kTrailerBytes;
+    });
+    frame.hello_at = static_cast<std::uint16_t>(frame.udp_payload_at + hello_at);
+    frame.key_place = static_cast<std::uint8_t>(key_place);
+    return frame;
 }
 
 ControlFrame make_arp_frame(const wire::Arp& arp, wire::MacAddress to, std::uint16_t vlan) {

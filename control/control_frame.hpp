@@ -29,6 +29,12 @@ namespace bowline::control {
                                                      const protocol::wire::Endpoints& endpoints,
                                                      dataplane::PeerIndex peer);
 
+/// A RESPONSE with a HELLO behind it, which the worker protects with the session in `key_place`.
+[[nodiscard]] dataplane::ControlFrame make_response_frame(const protocol::KeyMessage& response,
+                                                          const protocol::wire::Hello& hello, std::size_t key_place,
+                                                          const protocol::wire::Endpoints& endpoints,
+                                                          dataplane::PeerIndex peer);
+
 /// Builds an ARP or neighbour discovery frame addressed to `to`. In IPv6, broadcast means the proper group.
 [[nodiscard]] dataplane::ControlFrame make_arp_frame(const protocol::wire::Arp& arp, protocol::wire::MacAddress to,
                                                      std::uint16_t vlan);

@@ -132,8 +132,8 @@ public:
 
     /// Is shown the keys of every new session.
     using KeyLog = std::function<void(const protocol::SessionKeys&)>;
-    /// Required right after construction, unless `settings.security` is `none`.
-    void secure(Keyring keyring, protocol::Entropy entropy, KeyLog key_log = {});
+    /// Required right after construction, unless `settings.security` is `none`. See KeyTerms for `first_stamp`.
+    void secure(Keyring keyring, protocol::Entropy entropy, std::uint64_t first_stamp, KeyLog key_log = {});
     /// Requires secure(). See KeyExchange for what becomes of the sessions.
     void change_keys(protocol::Time now, Keyring keyring);
     /// Replaces the session with the peer. Streams notice nothing.
@@ -258,8 +258,11 @@ private:
     void on_key_notice(protocol::Time now, const dataplane::Notice& notice);
     void on_unproven(protocol::Time now, const dataplane::Notice& notice);
     [[nodiscard]] bool may_complain(protocol::Time now, dataplane::PeerIndex index);
-    void on_key_message(protocol::Time now, dataplane::PeerIndex index, protocol::wire::MacAddress from,
+    void on_key_message(protocol::Time now, dataplane::PeerIndex index, const protocol::wire::ParsedFrame& frame,
                         const protocol::KeyMessage& message);
+    void send_response(protocol::Time now, dataplane::PeerIndex index, protocol::wire::MacAddress to,
+                       const protocol::KeyMessage& response, bool wants_hello);
+    void read_first_packet(protocol::Time now, dataplane::PeerIndex index, protocol::wire::ParsedFrame frame);
     void log_refusal(protocol::Time now, dataplane::PeerIndex index, KeyExchange::Verdict verdict,
                      protocol::Security theirs);
 

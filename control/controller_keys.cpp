@@ -5,6 +5,7 @@
 #include "control/control_frame.hpp"
 #include "control/controller.hpp"
 #include "protocol/check.hpp"
+#include "protocol/mutant.hpp"
 
 namespace bowline::control {
 
@@ -18,14 +19,15 @@ using protocol::Time;
 
 // — keys —
 
-void Controller::secure(Keyring keyring, protocol::Entropy entropy, KeyLog key_log) {
+void Controller::secure(Keyring keyring, protocol::Entropy entropy, std::uint64_t first_stamp, KeyLog key_log) {
     BOWLINE_CHECK(is_secured() && keys_ == nullptr);
     KeyTerms terms{.name = std::string(local_.name.view()),
                    .key = keyring.own,
                    .level = settings_.security,
                    .rekey_after = settings_.rekey_after,
                    .max_packet = local_.max_packet,
-                   .entropy = std::move(entropy)};
+                   .entropy = std::move(entropy),
+                   .first_stamp = first_stamp};
     keys_ = std::make_unique<Keys>(Keys{std::move(terms), std::move(keyring), std::move(key_log), {}});
     for (std::size_t i = 0; i < peers_.size(); ++i) list_key(Time(), static_cast<PeerIndex>(i), std::nullopt);
 }
@@ -77,14 +79,14 @@ void Controller::say_keys(Time now, PeerIndex index) {
     if (const std::optional<std::size_t> place = exchange.poll_switch()) {
         counters_.add(Counter::key_sessions);
         say(Command::Kind::send_with_keys, index, *place);
-        say(Command::Kind::heartbeat, index);  // so that the peer switches too
+        if (exchange.is_initiator()) say(Command::Kind::heartbeat, index);  // so that the peer switches too
     }
 
     const Neighbours::Hop hop = neighbours_.hop_of(index);
     if (probe_ || stopping_ || !exchange.has_init() || hop == Neighbours::kNoHop) return;
     const std::optional<wire::MacAddress> mac = neighbours_.mac_of(hop);
     if (!mac) return neighbours_.want(now, hop);
-    if (const std::optional<KeyMessage> init = exchange.poll_init(now)) {
+    if (const std::optional<KeyMessage> init = exchange.poll_init(now, peers_[index].handshake.greeting())) {
         send_key_message(index, *init, *mac);
     } else {
         log_refusal(now, index, KeyExchange::Verdict::no_key, settings_.security);
@@ -131,14 +133,14 @@ void Controller::on_unproven(Time now, const Notice& notice) {
                                      "not answered",
                                      frame.src_ip.to_string()));
     }
-    if (message) return on_key_message(now, index, frame.src_mac, *message);
+    if (message) return on_key_message(now, index, frame, *message);
     if (wire::is_envelope(frame.payload)) {
         const std::optional<KeyMessage> lost = exchange_of(index).disown(wire::nonce_of(frame.payload).session.id);
         if (lost && may_complain(now, index)) send_key_message(index, *lost, frame.src_mac);
     } else if (const wire::Decoded<wire::Segment> plain = wire::decode(frame.payload); !plain) {
         counters_.add(plain.error());
     } else if (plain->header.type == wire::Type::hello) {
-        on_key_message(now, index, frame.src_mac, {.type = KeyMessage::Type::init, .level = Security::none});
+        on_key_message(now, index, frame, {.type = KeyMessage::Type::init, .level = Security::none});
     }
 }
 
@@ -149,13 +151,17 @@ bool Controller::may_complain(Time now, PeerIndex index) {
     return may;
 }
 
-void Controller::on_key_message(Time now, PeerIndex index, wire::MacAddress from, const KeyMessage& message) {
+void Controller::on_key_message(Time now, PeerIndex index, const wire::ParsedFrame& frame, const KeyMessage& message) {
     using Verdict = KeyExchange::Verdict;
     KeyExchange::Outcome outcome{message.level == Security::none ? Verdict::stale : Verdict::other_level};
     if (is_secured()) outcome = exchange_of(index).on_message(now, message);
     switch (outcome.verdict) {
         case Verdict::taken:
-            service(now, index);  // the worker must have the keys before the peer can use them
+            if (message.type == KeyMessage::Type::init) {
+                return send_response(now, index, frame.src_mac, *outcome.reply, message.wants_hello);
+            }
+            if (message.type == KeyMessage::Type::response) read_first_packet(now, index, frame);
+            service(now, index);
             break;
         case Verdict::stale:
             counters_.add(Counter::key_stale);
@@ -172,7 +178,33 @@ void Controller::on_key_message(Time now, PeerIndex index, wire::MacAddress from
             }
             break;
     }
-    if (outcome.reply) send_key_message(index, *outcome.reply, from);
+    if (outcome.reply) send_key_message(index, *outcome.reply, frame.src_mac);
+}
+
+/// If either side needs an association, a HELLO goes in the same datagram, which saves a message.
+void Controller::send_response(Time now, PeerIndex index, wire::MacAddress to, const KeyMessage& response,
+                               bool wants_hello) {
+    Peer& peer = peers_[index];
+    protocol::Handshake::Outgoing hello;
+    const bool greets =
+        (wants_hello || peer.handshake.greeting()) && reaches(index) && peer.handshake.greet_now(now, hello);
+    service(now, index);  // the worker must have the keys before anybody uses them
+    if (!greets) return send_key_message(index, response, to);
+    counters_.add(Counter::key_messages_sent);
+    counters_.add(Counter::hello_sent);
+    transmit(make_response_frame(response, hello.hello, exchange_of(index).candidate_place(), endpoints_to(peer.ip, to),
+                                 index));
+}
+
+/// The HELLO behind a RESPONSE passed the worker before there were keys for it.
+void Controller::read_first_packet(Time now, PeerIndex index, wire::ParsedFrame frame) {
+    const protocol::ByteView envelope = wire::skip_key_message(frame.payload);
+    if (envelope.empty()) return;
+    const std::optional<std::vector<std::byte>> packet = exchange_of(index).open_first(envelope);
+    if (!packet) return counters_.add(Counter::key_forged_hello);
+    if (!mutated(protocol::Mutant::r11_greets_twice)) peers_[index].handshake.give_way(now);
+    frame.payload = *packet;
+    on_greeting(now, frame);
 }
 
 void Controller::log_refusal(Time now, PeerIndex index, KeyExchange::Verdict verdict, Security theirs) {

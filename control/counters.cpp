@@ -24,10 +24,10 @@ const char* name_of(Counter counter) {
         "heartbeats",          "probes",
         "suspicions",          "suspicions_refuted",
         "key_sessions",        "key_messages_sent",
-        "key_stale",           "key_refused",
-        "key_other_level",     "key_unknown_address",
-        "key_rate_limited",    "mld_reports_sent",
-        "warnings_suppressed",
+        "key_stale",           "key_forged_hello",
+        "key_refused",         "key_other_level",
+        "key_unknown_address", "key_rate_limited",
+        "mld_reports_sent",    "warnings_suppressed",
     };
     static_assert(names.size() == kCounters);
     return names[static_cast<std::size_t>(counter)];

@@ -54,6 +54,7 @@ enum class Counter : std::uint8_t {
     key_sessions,
     key_messages_sent,
     key_stale,
+    key_forged_hello,
     key_refused,
     key_other_level,
     key_unknown_address,

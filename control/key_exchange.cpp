@@ -6,6 +6,7 @@
 #include "protocol/check.hpp"
 #include "protocol/handshake.hpp"
 #include "protocol/mutant.hpp"
+#include "protocol/security/open_envelope.hpp"
 
 namespace bowline::control {
 
@@ -97,20 +98,22 @@ void KeyExchange::hasten(Time now) {
     if (!init_at_.is_never()) init_at_ = now;
 }
 
-std::optional<KeyMessage> KeyExchange::poll_init(Time now) {
+std::optional<KeyMessage> KeyExchange::poll_init(Time now, bool wants_hello) {
     if (!std::exchange(init_due_, false)) return std::nullopt;
     const Duration wait =
         std::min(Handshake::kRetryMin * (std::int64_t{1} << std::min(inits_sent_++, 10U)), Handshake::kRetryMax);
     init_at_ = now + wait + wait * static_cast<std::int64_t>(draw() % 256) / 1024;
     if (!derive_mac()) return std::nullopt;
     if (!initiation_) {
-        Initiation next{begin_noise(NoiseKk::Role::initiator), {.type = KeyMessage::Type::init, .session = fresh_id()}};
+        Initiation next{begin_noise(NoiseKk::Role::initiator),
+                        {.type = KeyMessage::Type::init, .session = fresh_id(), .stamp = ++own_stamp_}};
         if (!next.noise.write(protocol::PrivateKey::generate(terms_.entropy),
                               payload_of({next.message.session, index_}), next.message.body)) {
             return std::nullopt;
         }
         initiation_ = std::move(next);
     }
+    initiation_->message.wants_hello = wants_hello;
     return sign(initiation_->message);
 }
 
@@ -137,8 +140,18 @@ KeyExchange::Outcome KeyExchange::on_response(Time now, const KeyMessage& respon
     NoisePayload payload{};
     if (!noise.read(response.body, payload)) return {Verdict::wrong_key};
     add_candidate(noise, response.session, session_in(payload));
-    promote(now, terms_.rekey_after);
+    promote(now, NoiseKk::Role::initiator);
+    if (!mutated(Mutant::r11_stamp_forgotten)) peer_stamp_ = std::max(peer_stamp_, response.stamp);
     return {};
+}
+
+std::optional<std::vector<std::byte>> KeyExchange::open_first(protocol::ByteView envelope) {
+    BOWLINE_CHECK(has_session() && changed_[current_]);  // poll_change() wipes the keys
+    protocol::SessionKeys& keys = sessions_[current_];
+    std::optional<std::vector<std::byte>> packet = protocol::open_envelope(keys.receiving, terms_.level, envelope);
+    if (!packet || wire::nonce_of(envelope).counter != 0) return std::nullopt;
+    keys.first_is_read = true;
+    return packet;
 }
 
 // — responding —
@@ -167,7 +180,9 @@ KeyExchange::Outcome KeyExchange::on_message(Time now, const KeyMessage& message
 KeyExchange::Outcome KeyExchange::on_init(Time now, const KeyMessage& init) {
     // These replies have no rate limit, which replays could use up at the real peer's expense.
     if (candidate_ != kNowhere && init.session == response_.session) return {Verdict::stale, response_};
-    if (init.ticket != ticket_ && !mutated(Mutant::r11_replayed_init_taken)) {
+    // Until a session has proved one stamp to be recent, a recording could offer ever higher ones.
+    const bool is_newer = sessions_made_ > 0 && init.stamp > peer_stamp_;
+    if (!is_newer && init.ticket != ticket_ && !mutated(Mutant::r11_replayed_init_taken)) {
         KeyMessage retry{.type = KeyMessage::Type::retry, .session = init.session, .ticket = ticket_};
         wire::store_le64(retry.body.data(), init.ticket);
         return {Verdict::stale, sign(retry)};
@@ -180,7 +195,7 @@ KeyExchange::Outcome KeyExchange::on_init(Time now, const KeyMessage& init) {
 KeyExchange::Outcome KeyExchange::respond(Time now, const KeyMessage& init) {
     NoiseKk noise = begin_noise(NoiseKk::Role::responder);
     NoisePayload payload{};
-    KeyMessage response{.type = KeyMessage::Type::response, .session = init.session};
+    KeyMessage response{.type = KeyMessage::Type::response, .session = init.session, .stamp = own_stamp_};
     const std::uint32_t id = fresh_id();
     if (!noise.read(init.body, payload) ||
         !noise.write(protocol::PrivateKey::generate(terms_.entropy), payload_of({id, index_}), response.body)) {
@@ -188,7 +203,8 @@ KeyExchange::Outcome KeyExchange::respond(Time now, const KeyMessage& init) {
     }
     add_candidate(noise, id, session_in(payload));
     response_ = sign(response);
-    if (is_wanted()) {
+    peer_stamp_ = std::max(peer_stamp_, init.stamp);
+    if (is_wanted() || (init.wants_hello && !has_session())) {
         // Ours yields, and starts again if the peer's comes to nothing.
         end_initiation();
         init_at_ = now + Handshake::kHold;
@@ -233,13 +249,15 @@ void KeyExchange::add_candidate(const NoiseKk& noise, std::uint32_t local_id, Se
     ticket_ = draw() | 1U;
 }
 
-void KeyExchange::promote(Time now, Duration renew_after) {
+void KeyExchange::promote(Time now, NoiseKk::Role role) {
+    is_initiator_ = role == NoiseKk::Role::initiator;
     drop(previous_);
     previous_ = std::exchange(current_, std::exchange(candidate_, kNowhere));
     switch_due_ = true;
     ++sessions_made_;
     retire_at_ = mutated(Mutant::r11_old_key_kept) ? Time::never() : now + kOverlap;
-    renew_at_ = now + renew_after;
+    // The responder renews later than the initiator, so that they do not both start.
+    renew_at_ = now + (is_initiator_ ? terms_.rekey_after : terms_.rekey_after * 9 / 8);
     expire_at_ = renew_at_ + kRenewalGrace;
     end_initiation();
 }
@@ -251,8 +269,7 @@ void KeyExchange::drop(std::size_t& place) {
 }
 
 void KeyExchange::on_used(Time now, std::uint32_t local_id) {
-    // The responder renews later than the initiator, so that they do not both start.
-    if (candidate_ != kNowhere && sessions_[candidate_].local_id == local_id) promote(now, terms_.rekey_after * 9 / 8);
+    if (candidate_ != kNowhere && sessions_[candidate_].local_id == local_id) promote(now, NoiseKk::Role::responder);
 }
 
 void KeyExchange::on_worn(Time now, std::uint32_t local_id) {

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "control/token_bucket.hpp"
 #include "protocol/security/key_message.hpp"
@@ -21,16 +22,18 @@ struct KeyTerms {
     protocol::Duration rekey_after;
     std::uint16_t max_packet;
     protocol::Entropy entropy;
+    std::uint64_t first_stamp;  ///< the time of day at the start, in ns. A wrong one only costs a round trip
 };
 
 /// Keeps a session with one peer (§10.2 and §10.3 of docs/PROTOCOL.md). It knows nothing of associations or streams.
 ///
 ///     initiator                                 responder
-///     INIT(ticket)                      ->      wrong ticket: RETRY, and nothing changes
+///     INIT(stamp, ticket)               ->      may be a replay: RETRY, and nothing changes
 ///     sends with the new keys           <-      RESPONSE; a candidate beside what is in use
 ///     any packet under the new keys     ->      on_used(): sends with them too
 ///
-/// A ticket is good for one INIT. That tells a replay from a restarted peer without a clock.
+/// An INIT is new if its stamp is above all that the peer has shown. A peer whose clock was set back echoes a ticket
+/// instead, which is good once.
 ///
 /// Owner: the control thread. Sans-IO. After any input the caller drains poll_change() and poll_switch(), in this
 /// order, and only then sends the reply or poll_init().
@@ -68,6 +71,8 @@ public:
     /// There is a new way to the peer, so an unanswered INIT is repeated at once.
     void hasten(protocol::Time now);
     [[nodiscard]] Outcome on_message(protocol::Time now, const protocol::KeyMessage& message);
+    /// Opens the packet that came behind a RESPONSE. Call it right after on_message() has taken that.
+    [[nodiscard]] std::optional<std::vector<std::byte>> open_first(protocol::ByteView envelope);
     /// An authentic packet has arrived in this session.
     void on_used(protocol::Time now, std::uint32_t local_id);
     /// This session has sent its share of bytes.
@@ -83,7 +88,7 @@ public:
     [[nodiscard]] std::optional<std::size_t> poll_switch();
     [[nodiscard]] bool has_init() const { return init_due_; }
     /// Pops the INIT to send at `now`. Returns nullopt if none is due, or for lack of a usable key.
-    [[nodiscard]] std::optional<protocol::KeyMessage> poll_init(protocol::Time now);
+    [[nodiscard]] std::optional<protocol::KeyMessage> poll_init(protocol::Time now, bool wants_hello);
     /// The answer to a packet that the worker has no keys for; nullopt if the session does exist.
     [[nodiscard]] std::optional<protocol::KeyMessage> disown(std::uint32_t local_id);
     [[nodiscard]] protocol::Time next_deadline() const;
@@ -91,6 +96,10 @@ public:
     // — state —
 
     [[nodiscard]] bool has_session() const { return current_ != kNowhere; }
+    /// Whether the session in use began with our INIT.
+    [[nodiscard]] bool is_initiator() const { return is_initiator_; }
+    /// Valid right after an INIT has been taken.
+    [[nodiscard]] std::size_t candidate_place() const { return candidate_; }
     [[nodiscard]] bool is_wanted() const { return init_due_ || !init_at_.is_never(); }
     [[nodiscard]] const std::optional<protocol::PublicKey>& peer_key() const { return peer_key_; }
     /// Sessions that have come into use.
@@ -118,7 +127,7 @@ private:
     [[nodiscard]] std::uint32_t fresh_id() const;
     [[nodiscard]] bool knows(std::uint32_t local_id) const;
     void add_candidate(const protocol::NoiseKk& noise, std::uint32_t local_id, protocol::SessionName remote);
-    void promote(protocol::Time now, protocol::Duration renew_after);
+    void promote(protocol::Time now, protocol::NoiseKk::Role role);
     void drop(std::size_t& place);
     void end_initiation();
 
@@ -134,6 +143,7 @@ private:
     std::size_t previous_ = kNowhere;
     std::size_t current_ = kNowhere;
     std::size_t candidate_ = kNowhere;
+    bool is_initiator_ = false;
     bool switch_due_ = false;
     std::uint64_t sessions_made_ = 0;
     protocol::Time retire_at_;  ///< of `previous_`
@@ -144,8 +154,10 @@ private:
     bool init_due_ = false;
     protocol::Time init_at_ = protocol::Time::never();
     std::uint32_t inits_sent_ = 0;
+    std::uint64_t own_stamp_ = terms_.first_stamp;  ///< of our latest INIT
 
-    std::uint64_t ticket_ = 0;       ///< what the peer's next INIT must carry; 0 at first contact
+    std::uint64_t peer_stamp_ = 0;   ///< the highest that the peer has shown
+    std::uint64_t ticket_ = 0;       ///< admits one INIT whatever its stamp; 0 at first contact
     protocol::KeyMessage response_;  ///< that made the candidate, to be repeated
     TokenBucket work_{protocol::Duration::ms(10), 16};
 };

@@ -50,12 +50,13 @@ struct Association {
 /// A frame that the worker sends for the control thread. Complete from the Ethernet header on, except for fields that
 /// only the worker knows.
 struct ControlFrame {
-    static constexpr std::size_t kBytesMax = 360;
+    static constexpr std::size_t kBytesMax = 456;
     std::uint16_t length = 0;
-    std::uint16_t udp_payload_at = 0;  ///< offset of the Bowline header; 0: not UDP, send unchanged
+    std::uint16_t udp_payload_at = 0;  ///< 0: not UDP, send unchanged
     std::uint16_t hello_at =
         0;  ///< offset of a Hello body, 0 if none; the worker fills in window, stream_id and memory_*
-    PeerIndex peer = kNoPeer;  ///< the recipient, if its worker must send the frame
+    PeerIndex peer = kNoPeer;    ///< the recipient, if its worker must send the frame
+    std::uint8_t key_place = 0;  ///< of the session for a HELLO behind a key message
     std::array<std::byte, kBytesMax> bytes{};
 };
 

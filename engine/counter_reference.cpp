@@ -114,6 +114,7 @@ constexpr Meaning kControl[] = {
     {"control_key_sessions", "Sessions that came into use: one for each key exchange."},
     {"control_key_messages_sent", "Messages of the key exchange, refusals included."},
     {"control_key_stale", "Key messages that changed nothing: replayed, repeated, crossed, or in need of a ticket."},
+    {"control_key_forged_hello", "Greetings that came with new keys, but did not open with them."},
     {"control_key_refused",
      "Key exchanges that failed because keys or names do not match, or a public key is missing."},
     {"control_key_other_level", "Greetings from a peer with another `security`."},

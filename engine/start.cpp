@@ -192,7 +192,9 @@ void make_controller(EngineState& state, const dataplane::WorkerConfig& worker, 
     state.controller = std::make_unique<control::Controller>(worker.settings, local, specs, protocol::Random(entropy()),
                                                              state.activity, std::move(log));
     if (state.secrets) {
-        state.controller->secure(state.secrets->keyring, engine::system_entropy, state.secrets->key_log);
+        const std::chrono::nanoseconds time_of_day = std::chrono::system_clock::now().time_since_epoch();
+        state.controller->secure(state.secrets->keyring, engine::system_entropy,
+                                 static_cast<std::uint64_t>(time_of_day.count()), state.secrets->key_log);
     }
 }
 

@@ -116,6 +116,12 @@ void Handshake::hasten(Time now, Duration not_within) {
     greeting_.next_at = Time::never();
 }
 
+void Handshake::give_way(Time now) {
+    if (!hello_due_ || greeting_.sent > 0) return;
+    hello_due_ = false;
+    greeting_.next_at = now;
+}
+
 bool Handshake::keeps_greeting() const {
     // A HELLO that is only scheduled is no reason to keep the peer waiting.
     const bool has_begun = greeting_.sent > 0 || hello_due_;
@@ -369,6 +375,13 @@ bool Handshake::poll_transmit(Time now, Outgoing& out) {
         return true;
     }
     return false;
+}
+
+bool Handshake::greet_now(Time now, Outgoing& out) {
+    if (stopped_ || candidate_) return false;
+    greet(now);
+    take_hello(now, out);
+    return true;
 }
 
 void Handshake::take_done(Outgoing& out) {

@@ -97,6 +97,8 @@ public:
     void greet(Time now) { greet_after(now, Duration()); }
     /// Like greet(), but waits at least `delay`.
     void greet_after(Time now, Duration delay);
+    /// Lets a HELLO of the peer go first, whatever the names, if ours has never been sent. on_deadline() undoes it.
+    void give_way(Time now);
     HandshakeRefusal on_hello(Time now, const wire::Hello& hello);
     HandshakeRefusal on_hello_ack(Time now, const wire::Hello& hello);
     /// `tag` comes from the packet header.
@@ -138,6 +140,8 @@ public:
     [[nodiscard]] bool has_transmit() const { return done_due_ || answer_due_ || hello_due_; }
     /// Pops one packet, to be sent at `now`. Returns false if there is none.
     [[nodiscard]] bool poll_transmit(Time now, Outgoing& out);
+    /// Greets, and pops the HELLO without waiting for its timer. Returns false while the peer's own is being answered.
+    [[nodiscard]] bool greet_now(Time now, Outgoing& out);
 
     /// When to call on_deadline() next.
     [[nodiscard]] Time next_deadline() const;

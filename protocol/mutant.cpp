@@ -49,6 +49,8 @@ const char* name_of(Mutant mutant) {
         "r11_downgrade_taken",
         "r11_old_key_kept",
         "r11_replayed_init_taken",
+        "r11_stamp_forgotten",
+        "r11_greets_twice",
         "greeted_in_one_family",
         "own_wait_is_congestion",
         "host_loss_waits",

@@ -61,6 +61,8 @@ enum class Mutant : std::uint8_t {
     r11_downgrade_taken,      ///< a secured node accepts plain packets
     r11_old_key_kept,         ///< a replaced session goes on receiving
     r11_replayed_init_taken,  ///< an INIT is answered whatever its ticket
+    r11_stamp_forgotten,      ///< the stamp in a RESPONSE is ignored, so its sender's earlier INITs look new
+    r11_greets_twice,         ///< an unsent HELLO does not give way to the one that comes with the keys
     // Addresses
     greeted_in_one_family,  ///< a node with two addresses takes handshakes only at the first
     // Receive timestamps

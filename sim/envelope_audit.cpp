@@ -18,10 +18,9 @@ std::size_t hash_of(std::span<const std::byte> bytes) {
 }  // namespace
 
 void EnvelopeAudit::on_sent(NodeId from, NodeId to, std::span<const std::byte> frame) {
-    const std::span<const std::byte> payload = udp_payload_of(frame);
+    const std::span<const std::byte> payload = wire::skip_key_message(udp_payload_of(frame));
     if (!wire::is_envelope(payload)) {
-        return require(!nodes_[from].is_secured || payload.empty() || wire::is_key_message(payload),
-                       "a secured node has sent an unprotected packet");
+        return require(!nodes_[from].is_secured || payload.empty(), "a secured node has sent an unprotected packet");
     }
     const wire::Nonce nonce = wire::nonce_of(payload);
     std::uint64_t& next = nodes_[from].next_counter[{to, nonce.session.id}];

@@ -173,7 +173,10 @@ void Node::start_security() {
     const auto entropy = [this](std::span<std::byte> bytes) {
         std::ranges::generate(bytes, [this] { return static_cast<std::byte>(random_.next()); });
     };
-    process_->controller.secure(std::move(keyring), entropy, key_log_);
+    // The third node's time of day runs backwards, so it needs a ticket after every restart.
+    const auto elapsed = static_cast<std::uint64_t>(clock_.now().ns());
+    const std::uint64_t first_stamp = id_ == 2 ? UINT64_MAX / 2 - elapsed : elapsed;
+    process_->controller.secure(std::move(keyring), entropy, first_stamp, key_log_);
 }
 
 void Node::change_keys(control::Keyring keyring) {

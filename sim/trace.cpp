@@ -50,6 +50,7 @@ std::string describe(Time now, const FrameInfo& frame, Outcome outcome, const st
                    protocol::KeyMessage::decode(udp_payload_of(frame.bytes))) {
         constexpr std::array types = {"INIT", "RESPONSE", "RETRY", "LOST", "REFUSAL"};
         line += fmt::format("{} session={:08x}", types[static_cast<std::size_t>(key->type) - 1], key->session);
+        line += wire::skip_key_message(udp_payload_of(frame.bytes)).empty() ? "" : " with HELLO";
     } else {
         line += "other";
     }

@@ -43,7 +43,7 @@ local AUTHENTICATED, SEALED, UNSEALED, KEY_MESSAGE = 0xBA, 0xBC, 0xBD, 0xBE
 local protections = { [AUTHENTICATED] = "authenticated", [SEALED] = "sealed", [UNSEALED] = "unsealed" }
 local key_types = { "INIT", "RESPONSE", "RETRY", "LOST", "REFUSAL" }
 local levels = { [0] = "none", "authenticated", "sealed" }
-local TRAILER_BYTES, KEY_MESSAGE_BYTES = 28, 88
+local TRAILER_BYTES, KEY_MESSAGE_BYTES = 28, 96
 
 local f = {
     magic = ProtoField.uint8("bowline.magic", "Magic", base.HEX, nil, 0xF0),
@@ -76,6 +76,8 @@ local f = {
     key_type = ProtoField.uint8("bowline.key.type", "Key message", base.DEC, key_types),
     key_level = ProtoField.uint8("bowline.key.level", "Sender's security", base.DEC, levels),
     key_ticket = ProtoField.uint64("bowline.key.ticket", "Ticket", base.HEX),
+    key_stamp = ProtoField.uint64("bowline.key.stamp", "Stamp", base.DEC),
+    key_wants_hello = ProtoField.bool("bowline.key.wants_hello", "Wants a HELLO"),
     key_body = ProtoField.bytes("bowline.key.body", "Body"),
 
     first = ProtoField.none("bowline.first", "FIRST: where the connection begins"),
@@ -725,11 +727,13 @@ end
 local function add_key_message(tvb, tree)
     tree:add(f.key_type, tvb(1, 1))
     tree:add(f.key_level, tvb(2, 1))
+    tree:add(f.key_wants_hello, tvb(3, 1))
     tree:add_le(f.session, tvb(4, 4))
     tree:add_le(f.key_ticket, tvb(8, 8))
-    tree:add_le(f.max_packet, tvb(16, 2))
-    tree:add(f.key_body, tvb(18, 54))
-    tree:add(f.mac, tvb(72, 16))
+    tree:add_le(f.key_stamp, tvb(16, 8))
+    tree:add_le(f.max_packet, tvb(24, 2))
+    tree:add(f.key_body, tvb(26, 54))
+    tree:add(f.mac, tvb(80, 16))
     return string.format("%s session=%08x", key_types[tvb(1, 1):uint()], tvb(4, 4):le_uint())
 end
 
@@ -763,11 +767,17 @@ function bowline.dissector(tvb, pinfo, root)
     end
 
     local size = tvb:len()
-    if size == KEY_MESSAGE_BYTES and tvb(0, 1):uint() == KEY_MESSAGE and key_types[tvb(1, 1):uint()] then
+    if size >= KEY_MESSAGE_BYTES and tvb(0, 1):uint() == KEY_MESSAGE and key_types[tvb(1, 1):uint()] then
         pinfo.cols.info = add_key_message(tvb, tree)
-        return size
+        if size == KEY_MESSAGE_BYTES then
+            return size
+        end
+        -- A HELLO follows in the same datagram.
+        pinfo.cols.info:append(", ")
+        pinfo.cols.info:fence()
+        tvb = tvb(KEY_MESSAGE_BYTES):tvb()
     end
-    local protection = size >= HEADER_BYTES + TRAILER_BYTES and protections[tvb(0, 1):uint()]
+    local protection = tvb:len() >= HEADER_BYTES + TRAILER_BYTES and protections[tvb(0, 1):uint()]
     if protection then
         tvb = add_envelope(tvb, tree)
     end

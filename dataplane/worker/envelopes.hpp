@@ -25,6 +25,22 @@ void Worker<P>::send_protected(Peer& peer, Packet* packet, std::span<std::byte> 
     tx_.push_or_drop(envelope);
 }
 
+/// Protects the packet in `bytes`, the copy of a UDP frame from control. False for lack of a key.
+template <Port P>
+bool Worker<P>::protect_frame(const ControlFrame& frame, std::byte* bytes) {
+    namespace wire = protocol::wire;
+    std::byte* const payload = bytes + frame.udp_payload_at;
+    std::byte* const trailer = bytes + frame.length - wire::kTrailerBytes;
+    if (!wire::is_key_message({payload, bytes + frame.length})) {
+        return protect(frame.peer, {payload, trailer}, payload);
+    }
+    if (frame.hello_at != 0) {
+        std::byte* const hello = payload + wire::kKeyMessageBytes;
+        keys_->protect(keys_->at(frame.peer, frame.key_place), {hello, trailer}, hello);
+    }
+    return true;
+}
+
 template <Port P>
 bool Worker<P>::protect(PeerIndex peer, std::span<const std::byte> plain, std::byte* out) {
     KeyTable::Session* const session = keys_->sending(peer);

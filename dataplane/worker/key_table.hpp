@@ -54,11 +54,16 @@ public:
             session.next.session = keys.remote;
             cipher_.expand(keys.sending, session.sending);
             cipher_.expand(keys.receiving, session.receiving);
+            if (keys.first_is_read) {
+                session.window.accept(0);
+            }
         }
     }
-    void send_with(std::uint16_t peer, std::size_t place) {
+    void send_with(std::uint16_t peer, std::size_t place) { peers_[peer]->sending = &at(peer, place); }
+    /// The place must not be empty.
+    [[nodiscard]] Session& at(std::uint16_t peer, std::size_t place) {
         BOWLINE_CHECK(peers_[peer]->places[place].local_id != 0);
-        peers_[peer]->sending = &peers_[peer]->places[place];
+        return peers_[peer]->places[place];
     }
 
     /// The session to send with; nullptr if there is none, or it has reached its limit.

@@ -220,7 +220,8 @@ void Worker<P>::transmit_frame(protocol::Time now, const ControlFrame& frame) {
     std::memcpy(bytes, frame.bytes.data(), frame.length);
     if (frame.hello_at != 0) {
         Peer& peer = *peers_[frame.peer];
-        if (wire::load_u8(bytes + frame.udp_payload_at + 1) == static_cast<std::uint8_t>(wire::Type::hello_ack)) {
+        if (wire::load_u8(bytes + frame.hello_at - wire::kHeaderBytes + 1) ==
+            static_cast<std::uint8_t>(wire::Type::hello_ack)) {
             ++peer.answers_sent;
             peer.answered_at = now;
         }
@@ -235,9 +236,7 @@ void Worker<P>::transmit_frame(protocol::Time now, const ControlFrame& frame) {
                                           (peer.next_message == 1 ? wire::kStreamNew : 0)},
                          bytes + frame.hello_at);
     }
-    const std::span<std::byte> payload(bytes + frame.udp_payload_at, bytes + frame.length);
-    if (keys_ != nullptr && frame.udp_payload_at != 0 && !wire::is_key_message(payload) &&
-        !protect(frame.peer, payload.first(payload.size() - wire::kTrailerBytes), payload.data())) {
+    if (keys_ != nullptr && frame.udp_payload_at != 0 && !protect_frame(frame, bytes)) {
         return port_.free(packet);
     }
     if (frame.udp_payload_at != 0 && config_.write_checksums) {

@@ -229,6 +229,7 @@ private:
                                                         bool is_kept);
     /// Out of line, or the plain way would prepare the call too.
     [[gnu::noinline]] void flush_envelope() { tx_.flush(); }
+    bool protect_frame(const ControlFrame& frame, std::byte* bytes);
     bool protect(PeerIndex peer, std::span<const std::byte> plain, std::byte* out);
     [[gnu::flatten, gnu::noinline]] void receive_protected(protocol::Time now, Packet* packet);
     [[gnu::noinline]] void on_authentic(protocol::Time now, PeerIndex sender, Packet* packet,

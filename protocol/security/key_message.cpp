@@ -7,7 +7,7 @@ namespace bowline::protocol {
 
 namespace {
 
-constexpr std::size_t kKeyBodyAt = 18;
+constexpr std::size_t kKeyBodyAt = 26;
 constexpr std::size_t kKeyMacAt = kKeyBodyAt + sizeof(KeyMessage::body);
 static_assert(kKeyMacAt + sizeof(KeyMessage::mac) == wire::kKeyMessageBytes);
 
@@ -26,11 +26,13 @@ std::optional<KeyMessage> KeyMessage::decode(ByteView payload) {
     if (!wire::is_key_message(payload)) return std::nullopt;
     KeyMessage message{.type = static_cast<Type>(payload[1]),
                        .level = static_cast<Security>(payload[2]),
+                       .wants_hello = payload[3] != std::byte{0},
                        .session = wire::load_le32(&payload[4]),
                        .ticket = wire::load_le64(&payload[8]),
-                       .max_packet = wire::load_le16(&payload[16])};
+                       .stamp = wire::load_le64(&payload[16]),
+                       .max_packet = wire::load_le16(&payload[24])};
     if (message.type < Type::init || message.type > Type::refusal || message.level > Security::sealed ||
-        payload[3] != std::byte{0}) {
+        payload[3] > std::byte{1} || (payload.size() > wire::kKeyMessageBytes && message.type != Type::response)) {
         return std::nullopt;
     }
     std::copy_n(&payload[kKeyBodyAt], message.body.size(), message.body.begin());
@@ -39,10 +41,12 @@ std::optional<KeyMessage> KeyMessage::decode(ByteView payload) {
 }
 
 KeyMessage::Bytes KeyMessage::encode() const {
-    Bytes bytes = {std::byte{wire::kMagicKeyMessage}, static_cast<std::byte>(type), static_cast<std::byte>(level)};
+    Bytes bytes = {std::byte{wire::kMagicKeyMessage}, static_cast<std::byte>(type), static_cast<std::byte>(level),
+                   static_cast<std::byte>(wants_hello)};
     wire::store_le32(&bytes[4], session);
     wire::store_le64(&bytes[8], ticket);
-    wire::store_le16(&bytes[16], max_packet);
+    wire::store_le64(&bytes[16], stamp);
+    wire::store_le16(&bytes[24], max_packet);
     std::ranges::copy(body, &bytes[kKeyBodyAt]);
     std::ranges::copy(mac, &bytes[kKeyMacAt]);
     return bytes;

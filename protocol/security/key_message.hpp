@@ -11,7 +11,8 @@
 
 namespace bowline::protocol {
 
-/// A message of the key exchange (§10.2 of docs/PROTOCOL.md). All have one size, so no answer amplifies.
+/// A message of the key exchange (§10.2 of docs/PROTOCOL.md). All have one size, so a stranger
+/// gets no more bytes back than it sent.
 struct KeyMessage {
     enum class Type : std::uint8_t {
         init = 1,  ///< the first Noise message
@@ -22,14 +23,16 @@ struct KeyMessage {
     };
     using Bytes = std::array<std::byte, wire::kKeyMessageBytes>;
 
-    /// Safe on any input.
+    /// Safe on any input. Only a RESPONSE may have more bytes behind it.
     [[nodiscard]] static std::optional<KeyMessage> decode(ByteView payload);
     [[nodiscard]] Bytes encode() const;
 
     Type type = Type::refusal;
     Security level = Security::none;  ///< the sender's
+    bool wants_hello = false;         ///< INIT: the sender also needs an association
     std::uint32_t session = 0;        ///< the initiator's id; in LOST the unknown one
     std::uint64_t ticket = 0;
+    std::uint64_t stamp = 0;           ///< INIT: above the sender's earlier ones; RESPONSE: its latest
     std::uint16_t max_packet = 0;      ///< as in a HELLO; for `bowline doctor`
     std::array<std::byte, 54> body{};  ///< the Noise message; RETRY: the ticket that was turned down
     std::array<std::byte, 16> mac{};

@@ -44,6 +44,7 @@ struct SessionKeys {
     SessionName remote;
     KeyBytes sending{};
     KeyBytes receiving{};
+    bool first_is_read = false;  ///< control has accepted the packet with counter 0
 };
 
 /// A peer has at most the session in use, its predecessor, and a candidate to follow it.

@@ -16,7 +16,7 @@ inline constexpr std::uint8_t kMagicAuthenticated = 0xBA;
 inline constexpr std::uint8_t kMagicSealed = 0xBC;
 inline constexpr std::uint8_t kMagicUnsealed = 0xBD;  ///< only in capture files: decrypted with a key log
 inline constexpr std::uint8_t kMagicKeyMessage = 0xBE;
-inline constexpr std::size_t kKeyMessageBytes = 88;
+inline constexpr std::size_t kKeyMessageBytes = 96;
 
 /// The trailer is the nonce, followed by the authentication tag.
 inline constexpr std::size_t kTrailerBytes = 28;
@@ -50,7 +50,11 @@ struct Nonce {
 }
 
 [[nodiscard]] inline bool is_key_message(std::span<const std::byte> payload) {
-    return payload.size() == kKeyMessageBytes && load_u8(payload.data()) == kMagicKeyMessage;
+    return payload.size() >= kKeyMessageBytes && load_u8(payload.data()) == kMagicKeyMessage;
+}
+/// A UDP payload without the key message that may stand at its start.
+[[nodiscard]] inline std::span<const std::byte> skip_key_message(std::span<const std::byte> payload) {
+    return is_key_message(payload) ? payload.subspan(kKeyMessageBytes) : payload;
 }
 
 }  // namespace bowline::protocol::wire

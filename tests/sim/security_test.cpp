@@ -78,6 +78,17 @@ struct Secured : Pair {
     std::uint64_t count(NodeId node, Counter counter) {
         return (*this)->node(node).controller().counters().get(counter);
     }
+    /// All INITs in `seen` but one.
+    [[nodiscard]] std::size_t crossed_inits() const {
+        return static_cast<std::size_t>(
+            std::ranges::count_if(seen,
+                                  [](const Forger::Datagram& datagram) {
+                                      const std::optional<protocol::KeyMessage> message =
+                                          protocol::KeyMessage::decode(datagram.payload);
+                                      return message && message->type == protocol::KeyMessage::Type::init;
+                                  }) -
+            1);
+    }
     bool says(NodeId node, const std::string& words) { return logs[node].find(words) != std::string::npos; }
 
     std::array<std::string, 3> logs;
@@ -311,29 +322,53 @@ TEST(Security, AFloodOfStrangersGreetingsStopsAtTheMac) {
     EXPECT_EQ(sessions, 2) << "the real peer gets through meanwhile";
 }
 
-TEST(Security, APeerThatRestartsWithItsClockSetBackGetsIn) {
-    protocol::Random random(1);
-    const auto terms = [&](const std::string& name) {
-        return control::KeyTerms{
-            name, simulated_key(name), Security::sealed, Duration::s(600), 1444, [&](std::span<std::byte> bytes) {
-                std::ranges::generate(bytes, [&] { return static_cast<std::byte>(random.next()); });
-            }};
-    };
-    const control::KeyTerms a_terms = terms("A");
-    const control::KeyTerms b_terms = terms("B");
-    control::KeyExchange b(b_terms, "A", 0);
-    b.set_peer_key(Time(), a_terms.key.public_key());
-    for (const auto& [now, expected_rounds] : {std::pair(Time() + Duration::s(9000), 1), std::pair(Time(), 2)}) {
-        control::KeyExchange a(a_terms, "B", 0);
-        a.set_peer_key(now, b_terms.key.public_key());
-        a.want(now);
-        a.on_deadline(now);
-        int rounds = 0;
-        for (std::optional<protocol::KeyMessage> init = a.poll_init(now); init && rounds < 9; ++rounds) {
-            init = a.on_message(now, b.on_message(Time(), *init).reply.value()).reply;
+TEST(Security, MeetingTakesFourDatagramsAndNewKeysThree) {
+    for (const NodeId late : {kA, kB}) {
+        Secured pair;
+        pair->run_for(Duration::us(1));
+        for (const char* const occasion : {"first contact", "restart"}) {
+            pair->node(late).crash();
+            pair->run_for(Duration::ms(1));
+            pair.seen.clear();
+            pair->node(late).start();
+            pair->run_for(Duration::ms(3));
+            EXPECT_TRUE(pair.a().settled_with(kB) && pair.b().settled_with(kA)) << occasion;
+            // Two nodes that both look for each other may both begin, as they do without security.
+            EXPECT_EQ(pair.seen.size() - pair.crossed_inits(), 4U) << occasion;
         }
-        EXPECT_TRUE(a.has_session());
-        EXPECT_EQ(rounds, expected_rounds);
+        pair.seen.clear();
+        pair->node(late).rekey(late == kA ? kB : kA);
+        pair->run_for(Duration::ms(3));
+        EXPECT_EQ(pair.seen.size(), 3U);
+    }
+}
+
+// Guards R11.
+TEST(Security, TheHelloBehindAResponseIsProvedAndCountsOnce) {
+    for (const bool is_altered : {false, true}) {
+        Secured pair;
+        pair.meet();
+        Octets response;
+        pair.network().set_filter([&](const FrameInfo& frame) {
+            const protocol::ByteView payload = udp_payload_of(frame.bytes);
+            if (frame.from != kB || !wire::is_key_message(payload)) {
+                return FilterVerdict{.kind = FilterVerdict::Kind::pass, .by = {}};
+            }
+            response.assign(payload.begin(), payload.end());
+            return FilterVerdict{.kind = FilterVerdict::Kind::drop, .by = {}};
+        });
+        pair.a().crash();
+        pair.a().start();
+        pair->run_for(Duration::ms(1));
+        pair.network().set_filter({});
+        ASSERT_GT(response.size(), wire::kKeyMessageBytes);
+        response.back() ^= static_cast<std::byte>(is_altered);
+        pair.inject({kB, kA, response});
+        pair.inject({kB, kA, {response.begin() + wire::kKeyMessageBytes, response.end()}});
+        pair.meet();
+        EXPECT_EQ(pair.count(kA, Counter::key_forged_hello), is_altered ? 1U : 0U);
+        EXPECT_EQ(pair.count(kA, Counter::hello_sent), is_altered ? 1U : 0U);
+        EXPECT_EQ(pair.a().worker().counters().rx_replayed, is_altered ? 0U : 1U);
     }
 }
 

@@ -153,7 +153,8 @@ void PeerCheck::make_greeting(Time now) {
     greeting_.assign(frame.bytes.data(), frame.bytes.data() + frame.length);
 }
 
-// No node hands out an even ticket, so the peer keeps no state and answers RETRY, whose MAC proves both keys.
+// With no stamp and an even ticket, which no node hands out, the peer keeps no state and answers RETRY, whose MAC
+// proves both keys.
 protocol::KeyMessage PeerCheck::make_init() {
     protocol::KeyMessage init{
         .type = protocol::KeyMessage::Type::init, .level = engine::security_of(config_), .ticket = 2};

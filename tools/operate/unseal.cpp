@@ -15,6 +15,7 @@
 
 #include "engine/unique_fd.hpp"
 #include "protocol/security/aes_gcm.hpp"
+#include "protocol/security/open_envelope.hpp"
 #include "protocol/wire/envelope.hpp"
 #include "protocol/wire/ethernet.hpp"
 #include "tools/errors.hpp"
@@ -51,34 +52,31 @@ Result<Unsealer> Unsealer::from_key_log(const std::string& path) {
 
 bool Unsealer::unseal_frame(std::span<std::byte> frame) {
     const wire::ParsedFrame parsed = wire::parse_frame(frame, {.ip_checksum = false, .udp_checksum = false});
-    const protocol::ByteView envelope = parsed.payload;
+    const protocol::ByteView envelope = wire::skip_key_message(parsed.payload);
     if (parsed.kind != wire::FrameClass::udp || !wire::is_envelope(envelope) ||
         wire::load_u8(envelope.data()) != wire::kMagicSealed) {
         return false;
     }
     ++sealed_;
-    const std::byte* const nonce = envelope.last(wire::kTrailerBytes).data();
-    const protocol::ByteView text(&envelope[wire::kHeaderBytes], nonce);
-    std::vector<std::byte> plain(text.size());
+    std::optional<std::vector<std::byte>> plain;
     const auto [first, last] = keys_.equal_range(wire::nonce_of(envelope).session.id);
     const auto opens = [&](const auto& entry) {
-        AesGcm::Key key;
-        AesGcm::get().expand(entry.second.bytes, key);
-        return AesGcm::get().decrypt(key, nonce, envelope.first(wire::kHeaderBytes), text, plain.data(),
-                                     nonce + wire::Nonce::kBytes);
+        plain = protocol::open_envelope(entry.second.bytes, protocol::Security::sealed, envelope);
+        return plain.has_value();
     };
     if (std::none_of(first, last, opens)) {
         return false;
     }
     ++unsealed_;
     std::byte* const packet = frame.data() + (envelope.data() - frame.data());
+    std::ranges::copy(*plain, packet);
     wire::store_u8(packet, wire::kMagicUnsealed);
-    std::ranges::copy(plain, packet + wire::kHeaderBytes);
     if (parsed.udp_checksum != 0) {
-        wire::store_le16(packet - 2, 0);
+        std::byte* const checksum = frame.data() + (parsed.payload.data() - frame.data()) - 2;
+        wire::store_le16(checksum, 0);
         const std::uint64_t pseudo = wire::pseudo_header_sum(parsed.ip.data(), parsed.datagram.size());
         const auto sum = static_cast<std::uint16_t>(~wire::checksum_fold(wire::checksum_add(pseudo, parsed.datagram)));
-        wire::store_le16(packet - 2, sum == 0 ? std::uint16_t{0xFFFF} : sum);
+        wire::store_le16(checksum, sum == 0 ? std::uint16_t{0xFFFF} : sum);
     }
     return true;
 }
