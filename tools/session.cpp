@@ -114,8 +114,8 @@ Error absent_error(Session& session, Peer peer, Duration waited) {
     if (engine::has_host_device(session.config)) {
         return system_error(fmt::format(
             "peer '{}' ({}) did not come up within {}: {}. Unless a warning above says why: is its process running, in "
-            "the "
-            "same folder, with the same `port`? A peer on another machine needs `bowline share`, and the same `vlan`",
+            "the same folder, with the same `port`? A peer on another machine needs `bowline share`, and the same "
+            "`vlan`",
             peer.name(), address, text(waited), session.engine.describe()));
     }
     const std::string seen = attempts(session);

@@ -31,9 +31,8 @@ constexpr std::array kPrefixes{
 };
 
 constexpr std::string_view kForms =
-    "host[:GROUP], "
-    "pci:ADDRESS, af_packet:IFACE, af_xdp:IFACE, tap:IFACE, pcap:IFACE, memif:PATH[,role=server|client], ring:NAME, "
-    "null, a DPDK device such as net_af_packet0,iface=eth0, a PCI address or a MAC address";
+    "host[:GROUP], pci:ADDRESS, af_packet:IFACE, af_xdp:IFACE, tap:IFACE, pcap:IFACE, memif:PATH[,role=server|client], "
+    "ring:NAME, null, a DPDK device such as net_af_packet0,iface=eth0, a PCI address or a MAC address";
 
 constexpr std::size_t kInterfaceNameMax = 15;  // IFNAMSIZ less the terminator
 constexpr std::size_t kSocketPathMax = 107;    // sun_path less the terminator

@@ -150,8 +150,7 @@ std::vector<std::string> machine_warnings(const std::vector<int>& cpus) {
     if (!std::all_of(cpus.begin(), cpus.end(), [&](int cpu) { return contains(quiet, cpu); })) {
         warnings.emplace_back(
             "the polling CPUs are not isolated (isolcpus): the scheduler runs other work on them, which shows in p99 "
-            "and "
-            "above");
+            "and above");
     }
     double load[1] = {0};
     if (getloadavg(load, 1) == 1 && load[0] > 0.5) {

@@ -251,9 +251,8 @@ std::string scale_section(const Json& report) {
     return inside.empty()
                ? tables
                : "<h2>Peers</h2><p><i>Idle</i>: one peer is used, the others are configured and silent. <i>Active</i>: "
-                 "each "
-                 "gets its message in turn. <i>No device</i>: two workers in one thread, so that nothing but their own "
-                 "work is timed.</p>\n" +
+                 "each gets its message in turn. <i>No device</i>: two workers in one thread, so that nothing but "
+                 "their own work is timed.</p>\n" +
                      plots(inside + scale_table(report)) + tables;
 }
 

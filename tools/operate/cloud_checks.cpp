@@ -33,13 +33,11 @@ bool has_netvsc(const std::string& root) {
 std::string cloud_advice(const std::string& root, const std::vector<PciDevice>& devices) {
     if (std::ranges::any_of(devices, is_ena)) {
         return "AWS (ENA): use a second network interface and its private address, and open the UDP port in the "
-               "security "
-               "group; within a VPC, mtu = 9001 works";
+               "security group; within a VPC, mtu = 9001 works";
     }
     if (std::ranges::any_of(devices, is_gvnic)) {
         return "Google Cloud (gVNIC): give the address as a /32 with the subnet's first as 'gateway'; on machine types "
-               "of "
-               "the third generation and later use af_packet:, since DPDK 22.11 cannot drive their queues";
+               "of the third generation and later use af_packet:, since DPDK 22.11 cannot drive their queues";
     }
     if (std::ranges::any_of(devices, is_mana)) {
         return "Azure (MANA): never bind it to vfio-pci, which cuts off every interface; use af_packet: on a second "
@@ -50,8 +48,7 @@ std::string cloud_advice(const std::string& root, const std::vector<PciDevice>& 
     }
     return std::ranges::any_of(devices, is_connectx)
                ? "Azure or Hyper-V (NetVSC with a virtual function): leave both with the kernel and name the function "
-                 "as "
-                 "pci:ADDRESS; on Azure, give each peer mac = \"12:34:56:78:9a:bc\""
+                 "as pci:ADDRESS; on Azure, give each peer mac = \"12:34:56:78:9a:bc\""
                : "Azure or Hyper-V (NetVSC alone): use af_packet:, or turn on accelerated networking";
 }
 
