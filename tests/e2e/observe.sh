@@ -56,7 +56,7 @@ kill -INT "${pids[follower]}"
 finish_ok follower 10
 
 step "events: thousands of them push out the oldest, and the rest stays in order"
-python3 - "$work/a.sock" <<'PY' || fail "events after 1,500 rotations"
+python3 - "$work/a.sock" <<'PY' || fail "events after many rotations"
 import json, socket, sys
 with socket.socket(socket.AF_UNIX) as s:
     s.settimeout(30)
@@ -69,8 +69,10 @@ with socket.socket(socket.AF_UNIX) as s:
         assert answer["ok"], answer
         return answer
     begin = ask(command="events")["next"]
-    for _ in range(1500):
-        ask(command="rotate", peer="b")
+    # Rotations merge when the worker is short of CPU, so count the events, not the commands.
+    while ask(command="events")["next"][0] < begin[0] + 3000:
+        for _ in range(500):
+            ask(command="rotate", peer="b")
     page = ask(command="events", after=begin)
     rotated = [e["conn_id"] for e in page["events"] if e["event"] == "rotated"]
     assert 1000 < len(page["events"]) < 1024 and page["missed"] > 1000, (len(page["events"]), page["missed"])
