@@ -159,9 +159,10 @@ void look_at_device(const Config& config, const DoctorOptions& options, const De
         diagnosis.add(check_interface_mtu(facts, dataplane::dpdk::choose_mtu(config.device, config.mtu)));
         for (const control::Subnet& subnet : engine::parse_subnets(config.address)) {
             diagnosis.add(check_own_address(subnet.ip.to_string(), kernel_holder(subnet.ip)));
-        }
-        if (spec.kind != DeviceKind::af_xdp) {  // which takes its packets before the kernel routes
-            diagnosis.add(check_forwarding("", spec.target));
+            if (spec.kind != DeviceKind::af_xdp) {  // which takes its packets before the kernel routes
+                diagnosis.add(subnet.ip.is_v6() ? check_ipv6_forwarding("", subnet.ip.to_string())
+                                                : check_forwarding("", spec.target));
+            }
         }
     } else if (link_lost) {
         diagnosis.add(lost);

@@ -229,6 +229,17 @@ Finding check_forwarding(const std::string& root, const std::string& interface) 
             "echo 0 >" + fmt::format(of_interface, interface.empty() ? "INTERFACE" : interface)};
 }
 
+Finding check_ipv6_forwarding(const std::string& root, const std::string& address) {
+    const std::string value = first_line(root + "/proc/sys/net/ipv6/conf/all/forwarding");
+    if (value.empty() || value == "0") {
+        return {"IPv6 forwarding", Verdict::good, "is off", ""};
+    }
+    return {"IPv6 forwarding", Verdict::slows,
+            "is on: with af_packet and pcap the kernel routes the engine's packets a second time, unless a route "
+            "discards them",
+            "ip -6 route replace blackhole " + address};
+}
+
 bool may_lock_memory(const std::string& root) {
     std::ifstream status(root + "/proc/self/status");
     std::uint64_t effective = 0;

@@ -50,6 +50,8 @@ Finding check_interface_mtu(const InterfaceFacts& interface, std::uint32_t mtu);
 
 /// Whether the kernel routes what arrives on `interface`; empty: on any.
 Finding check_forwarding(const std::string& root, const std::string& interface);
+/// The same for IPv6, which the kernel routes on all interfaces or on none. `address` is the engine's.
+Finding check_ipv6_forwarding(const std::string& root, const std::string& address);
 
 /// Whether this process has CAP_IPC_LOCK, which lifts the memlock limit. Root in a container usually lacks it.
 bool may_lock_memory(const std::string& root);
