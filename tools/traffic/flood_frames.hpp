@@ -44,8 +44,19 @@ inline std::uint64_t flood_word(std::uint64_t number) {
 
 /// Touches every byte: sums the 64-bit words, zero-padding the last.
 inline std::uint64_t fold(const std::byte* bytes, std::size_t size) {
-    std::uint64_t sum = 0;
+    // A cache line a step: word by word, this loop would take longer than the engine that it measures.
+    using Lanes = std::uint64_t __attribute__((vector_size(16)));
+    const auto load = [bytes](std::size_t offset) {
+        Lanes lanes{};
+        std::memcpy(&lanes, bytes + offset, sizeof lanes);
+        return lanes;
+    };
+    Lanes sums{};
     std::size_t at = 0;
+    for (; at + 64 <= size; at += 64) {
+        sums += (load(at) + load(at + 16)) + (load(at + 32) + load(at + 48));
+    }
+    std::uint64_t sum = sums[0] + sums[1];
     for (; at + 8 <= size; at += 8) {
         sum += load_u64(bytes + at);
     }

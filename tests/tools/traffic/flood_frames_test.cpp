@@ -48,7 +48,7 @@ TEST(FloodFrames, WordHoldsKindAndNumber) {
 }
 
 TEST(FloodFrames, FoldSeesEveryByte) {
-    std::array<std::byte, 21> bytes{};
+    std::array<std::byte, 149> bytes{};
     const std::uint64_t zeros = fold(bytes.data(), bytes.size());
     EXPECT_EQ(zeros, 0U);
     for (std::size_t i = 0; i < bytes.size(); ++i) {
