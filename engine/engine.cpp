@@ -41,21 +41,6 @@ SendStatus status_of(dataplane::Offer offer) {
     }
 }
 
-[[gnu::always_inline]] inline SendResult offer_message(EngineState& engine, PeerState& peer,
-                                                       std::span<const std::byte> bytes) {
-    std::uint64_t number = 0;
-    const dataplane::Offer offer =
-        peer.conversation != nullptr
-            ? peer.conversation->application.offer(peer.index, bytes.data(), bytes.size(), number)
-            : engine.worker->offer(peer.index, engine.now, bytes.data(), bytes.size(), number);
-    if (offer != dataplane::Offer::accepted) [[unlikely]] {
-        count_refusal(peer, offer);
-        return {.status = status_of(offer), .number = 0};
-    }
-    peer.accepted = number;
-    return {.status = SendStatus::accepted, .number = number};
-}
-
 /// See EngineState::sends_detour.
 [[gnu::noinline]] SendResult send_by_detour(PeerState& peer, std::span<const std::byte> bytes) {
     EngineState& engine = *peer.engine;
@@ -63,7 +48,7 @@ SendStatus status_of(dataplane::Offer offer) {
         return {.status = SendStatus::closed, .number = 0};
     }
     engine.now = engine.clock.now();  // the last poll may have been long ago
-    const SendResult sent = detail::offer_queued(peer, bytes);
+    const SendResult sent = detail::offer_message(peer, bytes);
     if (sent) {
         engine.waiter->on_accepted();
     }
@@ -78,21 +63,39 @@ void copy_pieces(std::span<const Piece> pieces, std::byte* to) {
 
 }  // namespace
 
-[[gnu::noinline]] SendResult detail::offer_queued(PeerState& peer, std::span<const std::byte> bytes) {
-    return offer_message(*peer.engine, peer, bytes);
+[[gnu::noinline]] SendResult detail::offer_message(PeerState& peer, std::span<const std::byte> bytes) {
+    EngineState& engine = *peer.engine;
+    std::uint64_t number = 0;
+    const dataplane::Offer offer =
+        peer.conversation != nullptr
+            ? peer.conversation->application.offer(peer.index, bytes.data(), bytes.size(), number)
+            : engine.worker->offer(peer.index, engine.now, bytes.data(), bytes.size(), number);
+    if (offer != dataplane::Offer::accepted) [[unlikely]] {
+        count_refusal(peer, offer);
+        return {.status = status_of(offer), .number = 0};
+    }
+    peer.accepted = number;
+    return {.status = SendStatus::accepted, .number = number};
 }
 
 // — Peer —
 
-SendResult Peer::send(std::span<const std::byte> bytes) {
-    EngineState& engine = *state_->engine;
-    if (!state_->on_its_thread()) [[unlikely]] {
+[[gnu::flatten]] SendResult Peer::send(std::span<const std::byte> bytes) {
+    PeerState& peer = *state_;
+    EngineState& engine = *peer.engine;
+    if (!peer.on_its_thread()) [[unlikely]] {
         return {.status = detail::not_owner_status(), .number = 0};
     }
     if (engine.sends_detour) [[unlikely]] {
-        return send_by_detour(*state_, bytes);
+        return send_by_detour(peer, bytes);
     }
-    return offer_message(engine, *state_, bytes);
+    if (std::uint64_t number = 0;
+        engine.inline_peers != nullptr &&
+        detail::EngineWorker::try_append(engine.inline_peers[peer.index], bytes.data(), bytes.size(), number)) {
+        peer.accepted = number;
+        return {.status = SendStatus::accepted, .number = number};
+    }
+    return detail::offer_message(peer, bytes);
 }
 
 SendResult Peer::send_pieces(std::span<const Piece> pieces) {

@@ -35,8 +35,8 @@ void Senders::feed() {
     for (Line& line : lines_) {
         PeerState& peer = *line.peer;
         const std::uint64_t before = peer.accepted;
-        line.blocked =
-            !line.queue->feed(kFedPerPoll, [&](std::span<const std::byte> bytes) { return offer_queued(peer, bytes); });
+        line.blocked = !line.queue->feed(kFedPerPoll,
+                                         [&](std::span<const std::byte> bytes) { return offer_message(peer, bytes); });
         any_fed = any_fed || peer.accepted != before;
         const std::vector<dataplane::PeerActivity>& activity = peer.engine->activity;
         line.acknowledged = peer.index < activity.size() ? activity[peer.index].acknowledged.load() : peer.delivered;

@@ -395,6 +395,7 @@ Result<Engine> engine::start_engine(const Config& config, const Serving& serving
         state->worker = std::make_unique<detail::EngineWorker>(*state->port, wconfig, link.commands, link.notices,
                                                                state->activity, protocol::Random(entropy()), state->now,
                                                                dataplane::make_key_table(wconfig));
+        state->inline_peers = &state->worker->peer(0);
         state->worker->record_to(*state->recorders.front());
     }
     if (Result<void> joined = join_host_group(*state, wconfig); !joined) {

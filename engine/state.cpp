@@ -261,6 +261,7 @@ void EngineState::tear_down() {
     conversation.reset();
     workers.clear();
     ways.reset();
+    inline_peers = nullptr;
     worker.reset();
     worker_thread.reset();
     port.reset();

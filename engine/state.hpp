@@ -114,6 +114,8 @@ struct EngineState {
     Senders senders;
     /// The one test that a send makes: the engine is stopping, or the inline owner's descriptor must become readable.
     std::atomic<bool> sends_detour{false};
+    /// Inline mode: the worker's peers, by index. Spares each send two loads that wait for each other.
+    dataplane::Peer* inline_peers = nullptr;
 
     // stopping
     enum class Stop : std::uint8_t { running, draining, saying_farewell, reporting, done };
@@ -175,7 +177,7 @@ struct Access {
 };
 
 /// Peer::send() for a message that a Sender has accepted, which a stopping engine still takes.
-SendResult offer_queued(PeerState& peer, std::span<const std::byte> bytes);
+SendResult offer_message(PeerState& peer, std::span<const std::byte> bytes);
 
 /// Converts a validated peer configuration for the control thread.
 control::PeerSpec peer_spec(const PeerConfig& peer);

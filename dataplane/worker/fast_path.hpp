@@ -8,17 +8,22 @@
 
 namespace bowline::dataplane {
 
-/// Appends a short message to others. Makes no call but a tail call, so that a flood saves no registers.
+/// Makes no call but a tail call, so that a flood saves no registers.
 template <Port P>
 Offer Worker<P>::offer(PeerIndex index, protocol::Time now, const std::byte* bytes, std::size_t size,
                        std::uint64_t& number) {
-    Peer& peer = *peers_[index];
+    return try_append(*peers_[index], bytes, size, number) ? Offer::accepted
+                                                           : offer_any(index, now, bytes, size, number);
+}
+
+template <Port P>
+bool Worker<P>::try_append(Peer& peer, const std::byte* bytes, std::size_t size, std::uint64_t& number) {
     if (!is_copied_inline(size) || !peer.open.takes_unchecked(size)) {
-        return offer_any(index, now, bytes, size, number);
+        return false;
     }
     number = peer.next_message++;
     copy_message(peer.open.append(size), bytes, size);
-    return Offer::accepted;
+    return true;
 }
 
 template <Port P>

@@ -84,6 +84,8 @@ public:
 
     // — sending; any time between turns and while reading —
 
+    /// The start of offer(): adds a short message to others in the open packet. False, with nothing changed, otherwise.
+    static bool try_append(Peer& peer, const std::byte* bytes, std::size_t size, std::uint64_t& number);
     /// Accepts a message and gives it a number, or refuses it without a trace.
     [[gnu::flatten]] Offer offer(PeerIndex peer, protocol::Time now, const std::byte* bytes, std::size_t size,
                                  std::uint64_t& number);
@@ -141,7 +143,7 @@ public:
 
     // — what is known —
 
-    /// The peer must belong to this worker.
+    /// The peer must belong to this worker. A worker's peers lie side by side, in order.
     [[nodiscard]] Peer& peer(PeerIndex index) { return *peers_[index]; }
     [[nodiscard]] const Peer& peer(PeerIndex index) const { return *peers_[index]; }
     /// Counts all the node's peers plus the node itself, which comes last and receives messages to self through its own
