@@ -201,7 +201,7 @@ private:
     [[gnu::noinline]] bool flush(Link& link) {
         const std::uint32_t before = link.backlog.size();
         while (!link.backlog.empty() && before - link.backlog.size() < kSlots && copy_in(link, link.backlog.front())) {
-            buffers_.free(backlog_.pop(link.backlog));
+            free_sent(backlog_.pop(link.backlog));
         }
         if (link.backlog.size() == before) {
             return false;

@@ -125,8 +125,10 @@ template <Port P>
             wire::encode(header, to);
         };
         const auto length = static_cast<std::uint32_t>(wire::kHeaderBytes + bytes);
-        if (peer.headers.stays_on_host() && length <= in_place_bytes_max_ && tx_.empty() &&
-            port_.send_in_place(peer.index, length, write)) {
+        if (!peer.headers.stays_on_host()) {
+            return false;
+        }
+        if (length <= in_place_bytes_max_ && tx_.empty() && port_.send_in_place(peer.index, length, write)) [[likely]] {
             ++counters_.tx_packets;
             return true;
         }
