@@ -56,27 +56,52 @@ bool Worker<P>::protect(PeerIndex peer, std::span<const std::byte> plain, std::b
     return true;
 }
 
-/// receive_packet() of a secured node.
 template <Port P>
-void Worker<P>::receive_protected(protocol::Time now, Packet* packet) {
+protocol::wire::PlainMatcher Worker<P>::make_matcher() const {
+    if (!short_cuts_ || config_.vlan != protocol::wire::kNoVlan) {
+        return {};
+    }
+    return {config_.ip, config_.udp_port, config_.ip6, protocol::wire::magic_of(config_.settings.security)};
+}
+
+/// The general way to a frame's envelope. If there is none, it disposes of the packet and returns nothing.
+template <Port P>
+std::span<const std::byte> Worker<P>::find_envelope(protocol::Time now, Packet* packet) {
     namespace wire = protocol::wire;
     const RxFrame frame = port_.rx_frame(packet);
-    // The authentication tag finds whatever the UDP checksum would.
     const wire::ParsedFrame parsed = wire::parse_frame(
         {frame.data, frame.length}, {.ip_checksum = needs_checksums(frame) && frame.ip_checksum != RxChecksum::good,
                                      .udp_checksum = false,
                                      .takes_ipv6 = config_.ip6.has_value()});
-    if (!is_our_datagram(packet, frame, parsed)) [[unlikely]] {
+    if (!is_our_datagram(packet, frame, parsed)) {
+        return {};
+    }
+    if (wire::is_envelope(parsed.payload)) {
+        return parsed.payload;
+    }
+    if (mutated(protocol::Mutant::r11_downgrade_taken) && wire::decode(parsed.payload)) {
+        on_segment(now, packet, frame, *wire::decode(parsed.payload));
+        return {};
+    }
+    counters_.rx_unprotected += wire::is_key_message(parsed.payload) ? 0U : 1U;
+    pass_to_control(Notice::Kind::unproven, kNoPeer, packet, frame);
+    return {};
+}
+
+/// receive_packet() of a secured node. The authentication tag finds whatever the UDP checksum would.
+template <Port P>
+void Worker<P>::receive_protected(protocol::Time now, Packet* packet) {
+    namespace wire = protocol::wire;
+    const RxFrame frame = port_.rx_frame(packet);
+    const wire::PlainPacket outer = envelope_matcher_.match({frame.data, frame.length});
+    const bool is_plain =
+        outer && outer.content_bytes() >= wire::kTrailerBytes &&
+        (!needs_checksums(frame) || outer.checksums_hold(frame.ip_checksum != RxChecksum::good, false));
+    const std::span<const std::byte> found = is_plain ? outer.payload() : find_envelope(now, packet);
+    if (found.empty()) [[unlikely]] {
         return;
     }
-    const std::span<std::byte> envelope(frame.data + (parsed.payload.data() - frame.data), parsed.payload.size());
-    if (!wire::is_envelope(envelope)) [[unlikely]] {
-        if (mutated(protocol::Mutant::r11_downgrade_taken) && wire::decode(envelope)) {
-            return on_segment(now, packet, frame, *wire::decode(envelope));
-        }
-        counters_.rx_unprotected += wire::is_key_message(envelope) ? 0U : 1U;
-        return pass_to_control(Notice::Kind::unproven, kNoPeer, packet, frame);
-    }
+    const std::span<std::byte> envelope(frame.data + (found.data() - frame.data), found.size());
     const protocol::SessionName name = wire::nonce_of(envelope).session;
     KeyTable::Session* const session = keys_->find(name);
     if (session == nullptr) [[unlikely]] {

@@ -234,6 +234,8 @@ private:
     bool protect_frame(const ControlFrame& frame, std::byte* bytes);
     bool protect(PeerIndex peer, std::span<const std::byte> plain, std::byte* out);
     [[gnu::flatten, gnu::noinline]] void receive_protected(protocol::Time now, Packet* packet);
+    [[nodiscard]] protocol::wire::PlainMatcher make_matcher() const;
+    [[gnu::noinline]] std::span<const std::byte> find_envelope(protocol::Time now, Packet* packet);
     [[gnu::noinline]] void on_authentic(protocol::Time now, PeerIndex sender, Packet* packet,
                                         std::span<const std::byte> bytes);
 
@@ -423,10 +425,7 @@ private:
         }
         return 0;
     }();
-    protocol::wire::PlainMatcher matcher_ =
-        short_cuts_ && !is_secured_ && config_.vlan == protocol::wire::kNoVlan
-            ? protocol::wire::PlainMatcher(config_.ip, config_.udp_port, config_.ip6)
-            : protocol::wire::PlainMatcher();
+    protocol::wire::PlainMatcher matcher_ = is_secured_ ? protocol::wire::PlainMatcher() : make_matcher();
     SpscRing<Command>& commands_;
     SpscRing<Notice>& notices_;
     std::span<PeerActivity> activity_;
@@ -458,6 +457,7 @@ private:
     std::array<std::uint64_t, protocol::wire::kDecodeErrors> decode_errors_{};
     std::array<std::uint64_t, protocol::wire::kStrays> strays_{};
     std::unique_ptr<KeyTable> keys_;  ///< with security on
+    protocol::wire::PlainMatcher envelope_matcher_ = make_matcher();
 };
 
 }  // namespace bowline::dataplane

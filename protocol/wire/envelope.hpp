@@ -17,6 +17,10 @@ inline constexpr std::uint8_t kMagicSealed = 0xBC;
 inline constexpr std::uint8_t kMagicUnsealed = 0xBD;  ///< only in capture files: decrypted with a key log
 inline constexpr std::uint8_t kMagicKeyMessage = 0xBE;
 inline constexpr std::size_t kKeyMessageBytes = 96;
+/// The first byte of a packet at this level.
+[[nodiscard]] constexpr std::uint8_t magic_of(Security level) {
+    return level == Security::none ? kMagicVersion : level == Security::sealed ? kMagicSealed : kMagicAuthenticated;
+}
 
 /// The trailer is the nonce, followed by the authentication tag.
 inline constexpr std::size_t kTrailerBytes = 28;

@@ -90,6 +90,8 @@ public:
     [[nodiscard]] PlainAck ack() const { return PlainAck(header()); }
     [[nodiscard]] const std::byte* content() const { return content_; }
     [[nodiscard]] std::uint32_t content_bytes() const { return content_bytes_; }
+    /// That of UDP.
+    [[nodiscard]] std::span<const std::byte> payload() const { return {header(), content_ + content_bytes_}; }
 
 private:
     [[nodiscard]] const std::byte* header() const { return content_ - kHeaderBytes; }
@@ -137,10 +139,14 @@ class PlainMatcher {
 public:
     /// Matches nothing.
     PlainMatcher() : PlainMatcher({}, 0) {}
-    /// `dst_ip` is 0.0.0.0 on a node without IPv4.
-    PlainMatcher(Ipv4Address dst_ip, std::uint16_t dst_port, const std::optional<IpAddress>& dst_ip6 = {}) {
+    /// `dst_ip` is 0.0.0.0 on a node without IPv4. With the `first_byte` of an envelope, a match has only its
+    /// payload().
+    PlainMatcher(Ipv4Address dst_ip, std::uint16_t dst_port, const std::optional<IpAddress>& dst_ip6 = {},
+                 std::uint8_t first_byte = kMagicVersion) {
         dst_ip.value != 0 ? expect_v4(dst_ip, dst_port) : v4_head_.match_nothing();
         dst_ip6 ? expect_v6(*dst_ip6, dst_port) : v6_head_.match_nothing();
+        v4_tail_.expect(kUdp4At + kUdpBytes, 0xFF00, static_cast<std::uint16_t>(first_byte << 8U));
+        v6_tail_.expect(kUdp6At + kUdpBytes, 0xFF00, static_cast<std::uint16_t>(first_byte << 8U));
     }
 
     [[nodiscard]] PlainPacket match(std::span<const std::byte> frame) const {
@@ -173,7 +179,6 @@ private:
         v4_tail_.expect(kIpAt + 16, 0xFFFF, static_cast<std::uint16_t>(dst_ip.value >> 16U));
         v4_tail_.expect(kIpAt + 18, 0xFFFF, static_cast<std::uint16_t>(dst_ip.value));
         v4_tail_.expect(kUdp4At + 2, 0xFFFF, dst_port);
-        v4_tail_.expect(kUdp4At + kUdpBytes, 0xFF00, kMagicVersion << 8U);
     }
     void expect_v6(IpAddress dst_ip, std::uint16_t dst_port) {
         v6_head_.expect(kIpAt - 2, 0xFFFF, kEtherTypeIpv6);
@@ -184,7 +189,6 @@ private:
             v6_address_.expect(kIpAt + 26 + 4 * i, 0xFFFF, static_cast<std::uint16_t>(dst_ip.words()[i]));
         }
         v6_tail_.expect(kUdp6At + 2, 0xFFFF, dst_port);
-        v6_tail_.expect(kUdp6At + kUdpBytes, 0xFF00, kMagicVersion << 8U);
     }
 
     static bool all_match(__m128i a, __m128i b) { return _mm_movemask_epi8(_mm_and_si128(a, b)) == 0xFFFF; }
