@@ -56,6 +56,7 @@ void Controller::choose_way(PeerIndex index) {
     neighbours_.set(
         index, {.ip = peer.ip, .static_mac = is_on_host(index) ? protocol::wire::host_mac(index) : peer.static_mac});
     peer.endpoints_due = true;
+    liveness_.set_on_host(index, is_on_host(index) && !mutated(protocol::Mutant::host_heartbeats_apart));
     if (is_on_host(index)) peer.greeted_from = {};
 }
 

@@ -20,17 +20,17 @@ Liveness::Liveness(const protocol::Settings& settings, std::span<const dataplane
       deadlines_(activity.size()) {}
 
 void Liveness::watch(Time now, PeerIndex peer) {
+    const bool on_host = watches_[peer].on_host;
     watches_[peer] = Watch{};
     watches_[peer].active = true;
+    watches_[peer].on_host = on_host;
     watches_[peer].since = now;
     arm(peer);
 }
 
 void Liveness::keep_alive(Time now, PeerIndex peer) {
-    watches_[peer] = Watch{};
-    watches_[peer].active = true;
+    watch(now, peer);
     watches_[peer].suspected = false;
-    watches_[peer].since = now;
     arm(peer);
 }
 
@@ -51,8 +51,10 @@ Time Liveness::sent(PeerIndex peer) const {
     return std::max({watch.since, watch.heartbeat_at, by_worker});
 }
 
-Duration Liveness::heartbeat_of(PeerIndex peer) const {
-    return heartbeat_ - heartbeat_ / kHeartbeatSpread * peer / static_cast<std::int64_t>(watches_.size());
+Time Liveness::next_heartbeat(PeerIndex peer) const {
+    if (watches_[peer].on_host) return Time() + heartbeat_ * (sent(peer).ns() / heartbeat_.ns() + 1);
+    return sent(peer) +
+           (heartbeat_ - heartbeat_ / kHeartbeatSpread * peer / static_cast<std::int64_t>(watches_.size()));
 }
 
 void Liveness::arm(PeerIndex peer) {
@@ -60,7 +62,7 @@ void Liveness::arm(PeerIndex peer) {
     const Time suspicion = !watch.suspected    ? Time::never()
                            : watch.probes == 0 ? heard(peer) + suspect_after_
                                                : watch.judge_at;
-    deadlines_.set(peer, earlier(suspicion, sent(peer) + heartbeat_of(peer)));
+    deadlines_.set(peer, earlier(suspicion, next_heartbeat(peer)));
 }
 
 bool Liveness::poll(Time now, Due& due) {
@@ -87,7 +89,7 @@ bool Liveness::look(Time now, PeerIndex peer, Due& due) {
         }
         return true;
     }
-    const bool beats = sent(peer) + heartbeat_of(peer) <= now;
+    const bool beats = next_heartbeat(peer) <= now;
     if (beats) {
         watch.heartbeat_at = now;
         due.verdict = Verdict::heartbeat;

@@ -38,6 +38,8 @@ public:
     /// Like watch(), but only sends heartbeats and never suspects the peer.
     void keep_alive(protocol::Time now, dataplane::PeerIndex peer);
     void unwatch(dataplane::PeerIndex peer);
+    /// The heartbeats for peers on this machine are all due together, so that a sleeping process wakes once for them.
+    void set_on_host(dataplane::PeerIndex peer, bool on_host) { watches_[peer].on_host = on_host; }
     [[nodiscard]] bool watches(dataplane::PeerIndex peer) const { return watches_[peer].active; }
 
     /// Whether commands are waiting for the worker. While they are, an unsent probe is this node's own fault, and
@@ -59,6 +61,7 @@ public:
 private:
     struct Watch {
         bool active = false;
+        bool on_host = false;         ///< outlives the watch
         bool suspected = true;        ///< silence raises suspicion
         std::uint32_t probes = 0;     ///< consecutive unanswered probes
         protocol::Time since;         ///< start of the watch; counts as activity
@@ -71,7 +74,7 @@ private:
     [[nodiscard]] bool look(protocol::Time now, dataplane::PeerIndex peer, Due& due);
     [[nodiscard]] bool suspect(protocol::Time now, dataplane::PeerIndex peer, Due& due);
     void arm(dataplane::PeerIndex peer);
-    [[nodiscard]] protocol::Duration heartbeat_of(dataplane::PeerIndex peer) const;
+    [[nodiscard]] protocol::Time next_heartbeat(dataplane::PeerIndex peer) const;
     [[nodiscard]] protocol::Time heard(dataplane::PeerIndex peer) const;
     [[nodiscard]] protocol::Time sent(dataplane::PeerIndex peer) const;
 

@@ -57,6 +57,7 @@ const char* name_of(Mutant mutant) {
         "host_loss_forgets",
         "host_loss_overtakes",
         "host_rubbish_stays",
+        "host_heartbeats_apart",
         "members_obey_source",
         "members_oldest_wins",
         "members_move_in_use",

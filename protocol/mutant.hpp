@@ -68,10 +68,11 @@ enum class Mutant : std::uint8_t {
     // Receive timestamps
     own_wait_is_congestion,  ///< the time that an ack lay in our own device counts as delay of the path
     // Shared memory (docs/HOST.md)
-    host_loss_waits,      ///< a dead neighbour stays in view until it has been silent for long enough
-    host_loss_forgets,    ///< a lost link is taken for proof that the neighbour's stream has ended
-    host_loss_overtakes,  ///< a link is dropped before the neighbour's last packets are read
-    host_rubbish_stays,   ///< a ring with rubbish in it is kept
+    host_loss_waits,        ///< a dead neighbour stays in view until it has been silent for long enough
+    host_loss_forgets,      ///< a lost link is taken for proof that the neighbour's stream has ended
+    host_loss_overtakes,    ///< a link is dropped before the neighbour's last packets are read
+    host_rubbish_stays,     ///< a ring with rubbish in it is kept
+    host_heartbeats_apart,  ///< each neighbour gets its heartbeat at a time of its own
     // Membership (docs/MEMBERSHIP.md)
     members_obey_source,  ///< a peer that answers is moved or removed on the source's word
     members_oldest_wins,  ///< the entry of a dead incarnation hides that of its successor

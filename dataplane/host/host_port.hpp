@@ -91,6 +91,11 @@ private:
                wire::peek_slot({bytes - before, before + length}) == wire::kNoSlot;
     }
 
+    static bool is_heartbeat(const std::byte* header) {
+        return static_cast<protocol::wire::Type>(header[protocol::wire::offset::kType]) ==
+               protocol::wire::Type::heartbeat;
+    }
+
     std::uint16_t from_neighbours(Packet** packets, std::uint16_t most) {
         const std::uint16_t count =
             courier_->receive(packets, most, [](const Link& link, const std::byte* bytes, std::uint32_t length) {
@@ -129,6 +134,11 @@ private:
             }
             if (const Switchboard::Tap tap = board.tap(); tap != nullptr) [[unlikely]] {
                 tap(packet, true);
+            }
+            if (is_local && is_heartbeat(mac + link->headers.size())) [[unlikely]] {
+                courier_->send(*link, packet);
+                Switchboard::notify_without_waking(*link);
+                continue;
             }
             if (written != link && written != nullptr) {
                 board.notify(*written);

@@ -70,6 +70,12 @@ public:
             do_requests(link);
         }
     }
+    /// Instead of notify(), for a packet that can wait until the neighbour wakes up by itself.
+    static void notify_without_waking(Link& link) {
+        if ((link.their_requests->load(std::memory_order_relaxed) & Link::ring_bell) != 0) {
+            link.their_bells->fetch_or(link.their_bell, std::memory_order_release);
+        }
+    }
     /// Stops reading a link and hangs up. Both ends then make a new one.
     [[gnu::cold]] void break_off(Link& link);
 

@@ -31,6 +31,13 @@ class Neighbours(Group):
         self.ends(members[0], 0)
         self.assertFalse(os.path.exists(f"/tmp/bowline-host-0-{name}"))
 
+    def test_heartbeats_wake_nobody_and_are_still_heard(self):
+        a, b = (self.member(number, [1, 2], heartbeat="20ms") for number in (1, 2))
+        wait_for("a quiet pair", lambda: a.ask()["counters"]["control_heartbeats"] > 10)
+        wakes, heard = a.ask()["counters"]["host_wakes_sent"], b.ask()["counters"]["host_rx_packets"]
+        wait_for("heartbeats", lambda: b.ask()["counters"]["host_rx_packets"] > heard + 20)
+        self.assertEqual(a.ask()["counters"]["host_wakes_sent"], wakes)
+
     def test_killed_stopped_and_scribbling_neighbours_harm_only_themselves(self):
         a = self.member(1, [2, 3])
         b = self.member(2, [1, 3], mode="dedicated", workers=2, idle_sleep="200us")
