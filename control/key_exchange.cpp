@@ -169,7 +169,8 @@ KeyExchange::Outcome KeyExchange::on_message(Time now, const KeyMessage& message
             return on_retry(message);
         case KeyMessage::Type::lost:
             if (!has_session() || message.session != sessions_[current_].remote.id) break;
-            want(now);
+            // A candidate is probably the restarted peer's new session, so it gets time to prove itself.
+            want(candidate_ == kNowhere ? now : now + Handshake::kHold);
             return {};
         case KeyMessage::Type::refusal:
             break;
