@@ -354,7 +354,9 @@ end
 
 local function add_header(tvb, tree, packet)
     tree:add(f.magic, tvb(0, 1))
-    tree:add(f.version, tvb(0, 1))
+    if not protections[tvb(0, 1):uint()] then
+        tree:add(f.version, tvb(0, 1))
+    end
     tree:add(f.type, tvb(1, 1))
     tree:add_le(f.slot, tvb(2, 2))
     tree:add_le(f.tag, tvb(4, 4))

@@ -100,11 +100,11 @@ bool passes(const Tap& t, const rte_mbuf* packet) {
     if (types == 0) {
         return true;
     }
-    if (frame.kind != wire::FrameClass::udp || frame.payload.size() < wire::kHeaderBytes ||
-        wire::is_key_message(frame.payload)) {
+    const std::span<const std::byte> bowline = wire::skip_key_message(frame.payload);
+    if (frame.kind != wire::FrameClass::udp || bowline.size() < wire::kHeaderBytes) {
         return false;
     }
-    const std::uint32_t type = wire::load_u8(frame.payload.data() + wire::offset::kType);
+    const std::uint32_t type = wire::load_u8(bowline.data() + wire::offset::kType);
     return type < 32 && ((types >> type) & 1U) != 0;
 }
 

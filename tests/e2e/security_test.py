@@ -172,6 +172,19 @@ class Security(unittest.TestCase):
         b.send_signal(signal.SIGABRT)
         self.assertEqual(os.waitid(os.P_PID, b.pid, os.WEXITED | os.WNOWAIT).si_code, os.CLD_KILLED)
 
+    def test_a_capture_finds_and_opens_the_hello_behind_a_response(self):
+        self.configure("b", key_log="sessions")
+        self.start("b")
+        wait_for(lambda: peer_of("b"))
+        capture = self.enterContext(subprocess.Popen(["bowline", "capture", "--socket", "./b.sock", "hello", "--type", "hello",
+                                                      "--count", "1", "--key-log", "sessions"]))
+        self.addCleanup(capture.kill)
+        wait_for(lambda: os.path.exists("hello"))
+        self.start("a")
+        self.assertEqual(capture.wait(30), 0)
+        shown = subprocess.check_output(["tshark", "-r", "hello", "-X", f"lua_script:{DISSECTOR}"], text=True)
+        self.assertRegex(shown, r"RESPONSE session=\w+, HELLO [ab] > [ab].*\(unsealed\)")
+
     def test_a_stream_across_new_keys_and_its_capture(self):
         self.configure("a", integrity="always")
         self.configure("b", key_log="sessions")
