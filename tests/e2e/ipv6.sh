@@ -87,7 +87,9 @@ expect '^good +peer a: mtu +packets of 1500' on_ipv6 b doctor --peer kernel=fd77
 says last "peer kernel: handshake.*a kernel answers" || fail "doctor does not recognize the kernel"
 says last "^good +IPv6 forwarding" || fail "doctor does not look at IPv6 forwarding"
 in_ns b sh -c 'echo 1 >/proc/sys/net/ipv6/conf/all/forwarding'
-expect 'ip -6 route replace blackhole fd77::b' on_ipv6 b doctor
+expect 'ip -6 route add blackhole fd77::b' on_ipv6 b doctor
+in_ns b ip -6 route add blackhole fd77::b
+expect '^good +IPv6 forwarding +is on' on_ipv6 b doctor
 in_ns b sh -c 'echo 0 >/proc/sys/net/ipv6/conf/all/forwarding'
 
 step "ctl, a capture of one peer, and the dissector"

@@ -160,7 +160,7 @@ void look_at_device(const Config& config, const DoctorOptions& options, const De
         for (const control::Subnet& subnet : engine::parse_subnets(config.address)) {
             diagnosis.add(check_own_address(subnet.ip.to_string(), kernel_holder(subnet.ip)));
             if (spec.kind != DeviceKind::af_xdp) {  // which takes its packets before the kernel routes
-                diagnosis.add(subnet.ip.is_v6() ? check_ipv6_forwarding("", subnet.ip.to_string())
+                diagnosis.add(subnet.ip.is_v6() ? check_ipv6_forwarding("", subnet.ip)
                                                 : check_forwarding("", spec.target));
             }
         }
@@ -308,7 +308,7 @@ void ask_running_node(const engine::LiveSocket& node, Diagnosis& diagnosis) {
                        !up           ? Verdict::unreachable
                        : why.empty() ? Verdict::good
                                      : Verdict::slows,
-                       (up ? "up" : "down") + why,
+                       up ? "up" + why : "down" + why + "; if names, keys or levels differ, the node's log says so",
                        up && why.empty() ? "" : fmt::format("bowline ctl --socket {} events", node.path)});
     }
 }

@@ -1,6 +1,7 @@
 #include "tools/operate/machine_checks.hpp"
 
 #include <algorithm>
+#include <array>
 #include <charconv>
 #include <filesystem>
 #include <fstream>
@@ -229,15 +230,23 @@ Finding check_forwarding(const std::string& root, const std::string& interface) 
             "echo 0 >" + fmt::format(of_interface, interface.empty() ? "INTERFACE" : interface)};
 }
 
-Finding check_ipv6_forwarding(const std::string& root, const std::string& address) {
+Finding check_ipv6_forwarding(const std::string& root, const protocol::wire::IpAddress& address) {
     const std::string value = first_line(root + "/proc/sys/net/ipv6/conf/all/forwarding");
     if (value.empty() || value == "0") {
         return {"IPv6 forwarding", Verdict::good, "is off", ""};
     }
+    // A line begins with the prefix and its length in hexadecimal. Routes that discard have the loopback interface.
+    const std::array<std::uint32_t, 4> words = address.words();
+    const std::string host_route = fmt::format("{:08x}{:08x}{:08x}{:08x} 80 ", words[0], words[1], words[2], words[3]);
+    std::ifstream routes(root + "/proc/net/ipv6_route");
+    for (std::string line; std::getline(routes, line);) {
+        if (line.starts_with(host_route) && line.ends_with(" lo")) {
+            return {"IPv6 forwarding", Verdict::good, "is on, but a route discards the engine's packets", ""};
+        }
+    }
     return {"IPv6 forwarding", Verdict::slows,
-            "is on: with af_packet and pcap the kernel routes the engine's packets a second time, unless a route "
-            "discards them",
-            "ip -6 route replace blackhole " + address};
+            "is on: with af_packet and pcap the kernel routes the engine's packets a second time",
+            "ip -6 route add blackhole " + address.to_string()};
 }
 
 bool may_lock_memory(const std::string& root) {

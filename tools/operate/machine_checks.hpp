@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "bowline/config.hpp"
+#include "protocol/wire/address.hpp"
 #include "tools/operate/finding.hpp"
 
 // The host checks that `bowline doctor` runs before it touches a device. Each takes numbers, or a directory `root`
@@ -51,7 +52,7 @@ Finding check_interface_mtu(const InterfaceFacts& interface, std::uint32_t mtu);
 /// Whether the kernel routes what arrives on `interface`; empty: on any.
 Finding check_forwarding(const std::string& root, const std::string& interface);
 /// The same for IPv6, which the kernel routes on all interfaces or on none. `address` is the engine's.
-Finding check_ipv6_forwarding(const std::string& root, const std::string& address);
+Finding check_ipv6_forwarding(const std::string& root, const protocol::wire::IpAddress& address);
 
 /// Whether this process has CAP_IPC_LOCK, which lifts the memlock limit. Root in a container usually lacks it.
 bool may_lock_memory(const std::string& root);

@@ -271,9 +271,13 @@ void PeerCheck::report(const char* layer, Verdict verdict, std::string reason, s
 
 std::string PeerCheck::command_there(const char* subcommand) const {
     const std::string device = config_.device.substr(0, config_.device.find(','));
-    return fmt::format("there: bowline {} --name {} --address {}/{} --peer {}={} --device {}", subcommand, peer_.name,
+    const protocol::Security level = engine::security_of(config_);
+    const std::string keys = level == protocol::Security::none
+                                 ? ""
+                                 : fmt::format(" -o security={} -o key=FILE -o public_keys_file=FILE", word_of(level));
+    return fmt::format("there: bowline {} --name {} --address {}/{} --peer {}={} --device {}{}", subcommand, peer_.name,
                        peer_.address, context_.own.subnet_for(to_.dst_ip)->prefix_bits, config_.name,
-                       to_.src_ip.to_string(), device.starts_with("memif:") ? device : "af_packet:INTERFACE");
+                       to_.src_ip.to_string(), device.starts_with("memif:") ? device : "af_packet:INTERFACE", keys);
 }
 
 std::uint32_t PeerCheck::peer_mtu() const {
