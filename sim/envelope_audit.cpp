@@ -2,6 +2,7 @@
 
 #include <string_view>
 
+#include "protocol/security/key_message.hpp"
 #include "protocol/wire/envelope.hpp"
 #include "sim/network.hpp"
 
@@ -18,6 +19,13 @@ std::size_t hash_of(std::span<const std::byte> bytes) {
 }  // namespace
 
 void EnvelopeAudit::on_sent(NodeId from, NodeId to, std::span<const std::byte> frame) {
+    // One INIT may be answered twice, as by a node and its successor. A new ephemeral key then means new session keys
+    // under the same id.
+    const std::optional<protocol::KeyMessage> message = protocol::KeyMessage::decode(udp_payload_of(frame));
+    if (message && message->type == protocol::KeyMessage::Type::response &&
+        nodes_[from].ephemerals.insert(hash_of(std::span(message->body).first(sizeof(protocol::PublicKey)))).second) {
+        nodes_[from].next_counter.erase({to, message->session});
+    }
     const std::span<const std::byte> payload = wire::skip_key_message(udp_payload_of(frame));
     if (!wire::is_envelope(payload)) {
         return require(!nodes_[from].is_secured || payload.empty(), "a secured node has sent an unprotected packet");

@@ -34,9 +34,10 @@ private:
     struct Watched {
         bool is_secured = false;
         std::map<std::pair<NodeId, std::uint32_t>, std::uint64_t> next_counter;  ///< by receiver and session
-        std::unordered_set<std::size_t> genuine;  ///< hashes of what was sent to it and may yet be accepted
-        std::unordered_set<std::size_t> waiting;  ///< those of them that have arrived since it was last drained
-        std::uint64_t accepted = 0;               ///< since then
+        std::unordered_set<std::size_t> ephemerals;  ///< hashes of the keys in its RESPONSEs
+        std::unordered_set<std::size_t> genuine;     ///< hashes of what was sent to it and may yet be accepted
+        std::unordered_set<std::size_t> waiting;     ///< those of them that have arrived since it was last drained
+        std::uint64_t accepted = 0;                  ///< since then
     };
 
     void require(bool holds, const char* otherwise) {
