@@ -16,6 +16,7 @@ hugepages_restore() {
     while read -r mount_point; do
         grep -qxF -- "$mount_point" <<<"$hugepages_mounts_before" || umount "$mount_point" || true
     done < <(awk '$3 == "hugetlbfs" { print $2 }' /proc/mounts)
-    printf '%s\n' "$hugepages_before" >"$hugepages_pool/nr_hugepages" || true
+    # From a process of its own: the kernel silently stops growing the pool when the writer gets a signal, even SIGCHLD.
+    tee "$hugepages_pool/nr_hugepages" <<<"$hugepages_before" >/dev/null || true
     hugepages_before=''
 }
