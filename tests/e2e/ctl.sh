@@ -142,6 +142,8 @@ printf 'one\n' >&3
 wait_for 20 "the first line" lines_in "$work/b.out" 1
 is_field open b connections 'answer["connections"][0]["receive"]["state"]' || fail "not open: $(cat "$work/ctl.out")"
 first=$(field b connections 'answer["connections"][0]["receive"]["conn_id"]')
+# A close that finds a message unacknowledged reopens at once. Message 1 announces the transfer.
+wait_for 20 "the ack" is_field 2 a connections 'answer["connections"][0]["send"]["acknowledged_message"]'
 ctl a close b
 wait_for 20 "the tombstone" is_field tombstone b connections 'answer["connections"][0]["receive"]["state"]'
 printf 'two\n' >&3
