@@ -90,8 +90,12 @@ need_bowline() {
 # start NAME COMMAND…: runs the command in the background, with output to $work/NAME.out and $work/NAME.err and input
 # from ${input:-/dev/null}.
 start() {
-    local name=$1
+    local name=$1 file
     shift
+    # The child may run late. Until then, nobody must find the output of an earlier process of this name.
+    for file in "$work/$name".{out,err}; do
+        [[ ! -f $file ]] || : >"$file"
+    done
     "$@" <"${input:-/dev/null}" >"$work/$name.out" 2>"$work/$name.err" &
     pids[$name]=$!
 }
