@@ -28,7 +28,9 @@ EngineState::~EngineState() { tear_down(); }
     now = clock.now();
     if (worker->has_to_send()) {
         // Transmit messages queued since the last turn first, then poll the device while they are in flight.
-        worker->send(now);
+        worker->transmit(now);
+        now =
+            clock.now();  // a burst can take longer than a round trip, whose ack would then seem to have taken no time
     }
     idle_turn = !worker->fetch() && !worker->readable() && !worker->due(now);
     if (idle_turn) {

@@ -57,11 +57,18 @@ void Worker<P>::serve_deadline(protocol::Time now, Peer& peer) {
         // An early look, for a lent window or a busy peer, must not affect what is sent, or when.
         schedule(now, peer, deadline);
         publish_progress(peer);
-    } else if (peer.send.drained()) [[likely]] {
-        enlist(peer);  // for a delayed ack that was not piggybacked
+    } else if (peer.send.drained() || is_behind()) [[likely]] {
+        enlist(peer);  // for a delayed ack that was not piggybacked; a timer that has to wait is set again
     } else {
         serve_send_deadline(now, peer);
     }
+}
+
+/// Whether this turn has left packets in the device. The ack that a timer misses may be among them (R9).
+template <Port P>
+bool Worker<P>::is_behind() const {
+    return full_burst_turn_ == counters_.turns && full_bursts_ <= kBacklogBursts &&
+           !mutated(protocol::Mutant::r9_timer_before_backlog);
 }
 
 template <Port P>

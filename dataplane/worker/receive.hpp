@@ -33,6 +33,10 @@ void Worker<P>::receive(protocol::Time now) {
 
 template <Port P>
 void Worker<P>::receive_burst(protocol::Time now, std::size_t count) {
+    if (count == kBurst) {
+        full_bursts_ = full_burst_turn_ + 1 == counters_.turns ? full_bursts_ + 1 : 1;
+        full_burst_turn_ = counters_.turns;
+    }
     const bool has_many_peers = own_count_ > kPeersInCache;
     for (std::size_t i = 1; i < count; ++i) {
         __builtin_prefetch(port_.rx_frame(burst_[i]).data);

@@ -21,6 +21,17 @@ void Worker<P>::send(protocol::Time now) {
 }
 
 template <Port P>
+void Worker<P>::transmit(protocol::Time now) {
+    turn_at_ = now;
+    if (!dirty_.empty()) {
+        serve_dirty(now);
+    }
+    if (!tx_.empty()) {
+        tx_.flush();
+    }
+}
+
+template <Port P>
 void Worker<P>::serve_several(protocol::Time now) {
     for (Peer* const peer : dirty_) {
         if (!peer->is_quiet() || !send_open(now, *peer, false)) {

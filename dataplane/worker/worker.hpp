@@ -67,6 +67,8 @@ public:
     [[nodiscard]] bool due(protocol::Time now) const { return wheel_.due(now); }
     [[gnu::flatten, gnu::noinline]] void receive(protocol::Time now);
     void send(protocol::Time now);
+    /// send() without the timers, for use before receive(): an ack may be waiting in the device.
+    void transmit(protocol::Time now);
     /// Call at the end of every turn, even an idle one, with the turn's time.
     void end_turn(protocol::Time now, bool has_work) {
         if (recorder_ != nullptr) {
@@ -171,6 +173,8 @@ private:
     // Left to the compiler's size limits, an edit anywhere moves the cost of a round trip by several percent.
 
     static constexpr std::size_t kBurst = 32;
+    /// Full bursts in a row for which loss timers wait: more than a device's queue holds, unless it keeps filling.
+    static constexpr std::uint64_t kBacklogBursts = 64;
     static constexpr std::uint16_t kPeersInCache = 64;  ///< this many stay in the cache without prefetching
     static constexpr std::size_t kTurnPackets = 64;     ///< per peer per turn, so that no peer starves the others
     /// Bytes in a data packet besides its frames.
@@ -338,6 +342,7 @@ private:
     [[gnu::flatten, gnu::noinline]] void serve_deadlines(protocol::Time now);
     [[gnu::noinline]] void serve_send_deadline(protocol::Time now, Peer& peer);
     void serve_deadline(protocol::Time now, Peer& peer);
+    [[nodiscard]] bool is_behind() const;
     void look_for_progress(protocol::Time now, const Peer& peer);
 
     // dedicated.hpp
@@ -447,6 +452,8 @@ private:
     PeerList<Peer*> reading_;              ///< peers read in the current batch
     std::array<Packet*, kBurst> burst_{};  ///< fetched, not yet processed
     std::uint16_t burst_count_ = 0;
+    std::uint64_t full_burst_turn_ = 0;  ///< the latest turn that fetched a full burst, as in counters_.turns
+    std::uint64_t full_bursts_ = 0;      ///< how many turns in a row had done so by then
     TxBatch<P> tx_{port_, counters_};
     Peer* ack_deferred_of_ = nullptr;  ///< whose ack waits for settle_ack(); at most until send()
     protocol::wire::PlainAck deferred_ack_;

@@ -302,5 +302,38 @@ TEST_F(WorkerSend, AnOffloadedChecksumIsLeftToTheDevice) {
     EXPECT_EQ(b().worker().strays(wire::Stray::bad_udp_checksum), 1U);
 }
 
+// Guards R9.
+TEST_F(WorkerSend, TransmittingBeforeReceivingFiresNoTimer) {
+    associate_and_clear();
+    ASSERT_TRUE(a().send(now_, 64));
+    turns(1);
+    b().turn(now_ + Duration::ms(1));
+
+    now_ = now_ + Duration::ms(100);  // the ack has waited in A's device
+    ASSERT_TRUE(a().send(now_, 64));
+    a().worker().transmit(now_);
+    EXPECT_EQ(a().peer().send.counters().packets, 2U);
+    ASSERT_TRUE(settle());
+    EXPECT_EQ(a().peer().send.counters().retransmits, 0U);
+}
+
+// Guards R9.
+TEST_F(WorkerSend, ATimerWaitsForTheDevicesBacklogButNotForEver) {
+    associate_and_clear();
+    a().port.fault = [](std::span<std::byte> /*frame*/) { return Fate::drop; };
+    ASSERT_TRUE(a().send(now_, 64));
+    turns(1);
+
+    now_ = now_ + Duration::ms(100);
+    std::size_t full_bursts = 0;
+    for (; a().peer().send.counters().timeouts == 0 && full_bursts < 1000; ++full_bursts) {
+        for (int i = 0; i < 32; ++i) {
+            b().port.inject(Bytes(60));
+        }
+        turns(1);
+    }
+    EXPECT_EQ(full_bursts, 65U);
+}
+
 }  // namespace
 }  // namespace bowline::dataplane
