@@ -40,6 +40,7 @@ const char* name_of(Mutant mutant) {
         "r9_probe_never_wary",
         "r9_probe_stays_wary",
         "r9_timer_before_backlog",
+        "r9_sack_for_every_packet",
         "r9_widen_per_packet",
         "r9_never_give_up",
         "r9_any_ack_is_progress",

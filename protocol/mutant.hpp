@@ -50,6 +50,7 @@ enum class Mutant : std::uint8_t {
     r9_probe_never_wary,        ///< needless tail probes do not make the next ones wait longer
     r9_probe_stays_wary,  ///< a lost reply waits for the cautious tail probe, although the request has been repeated
     r9_timer_before_backlog,   ///< a timer fires while acks wait in the device
+    r9_sack_for_every_packet,  ///< each packet behind a gap gets an ack of its own
     r9_widen_per_packet,       ///< the reordering window grows with every spurious retransmission
     r9_never_give_up,          ///< the give-up time is ignored
     r9_any_ack_is_progress,    ///< any ack resets the give-up time, even if no data gets through

@@ -68,19 +68,28 @@ void ReceiveStream::advance(Time now, std::uint64_t consumed) {
     count_towards_ack(now, consumed);
 }
 
-void ReceiveStream::hold(Seqno seqno) {
+void ReceiveStream::hold(Time now, Seqno seqno) {
     ++counters_.packets;
     ++counters_.out_of_order;
+    // A packet that merely follows the last one held tells the sender of no loss. An ack for each would keep the sender
+    // from reading the one that does, and so keep the gap open (compare RFC 9000 §13.2.1).
+    const bool is_news = window_.out_of_order_pkts() < kPromptSacks || seqno != window_.last_held() + 1 ||
+                         mutated(Mutant::r9_sack_for_every_packet);
     window_.hold(seqno);
-    ack_now_ = true;
+    held_at_ = now;
     sack_due_ = true;
+    if (is_news || ++unacked_pkts_ >= ack_every_pkts_) {
+        ack_now_ = true;
+    } else if (unacked_pkts_ == 1) {
+        ack_deadline_ = now + ack_delay_;
+    }
 }
 
 void ReceiveStream::check_invariants() const {
     window_.check_invariants();
     BOWLINE_CHECK(!open_ || known_);
     BOWLINE_CHECK(open_ || !ack_now_);
-    BOWLINE_CHECK(!sack_due_ || (ack_now_ && window_.out_of_order_pkts() > 0));
+    BOWLINE_CHECK(!sack_due_ || (!ack_deadline().is_never() && window_.out_of_order_pkts() > 0));
     BOWLINE_CHECK(open_ || window_.out_of_order_pkts() == 0);
 }
 

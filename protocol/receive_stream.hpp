@@ -140,7 +140,7 @@ public:
     }
     /// Call once the admitted packet is in the ring; only then may it be acknowledged (R1).
     void advance(Time now, std::uint64_t consumed);
-    void hold(Seqno seqno);
+    void hold(Time now, Seqno seqno);
     /// Like advance(), for a packet the node sends to itself, which needs no ack.
     void advance_own() {
         ++counters_.packets;
@@ -175,7 +175,7 @@ public:
     /// How long the newest packet has waited for an ack sent now. Returns 0 for an immediate ack: any wait then means
     /// this end was busy, which the sender may count as path delay.
     [[nodiscard]] Duration ack_delay(Time now) const {
-        return ack_now_ || ack_deadline_.is_never() ? Duration() : now - newest_at_;
+        return ack_now_ || ack_deadline_.is_never() ? Duration() : now - (sack_due_ ? held_at_ : newest_at_);
     }
     void ask_for_ack() {
         ack_now_ = open_;
@@ -210,7 +210,7 @@ public:
         ack_deadline_ = Time::never();
     }
 
-    /// Packets have arrived in order since the last ack.
+    /// Packets have been admitted since the last ack.
     [[nodiscard]] bool has_unacked() const { return unacked_pkts_ > 0; }
     [[nodiscard]] bool is_open() const { return open_; }
     [[nodiscard]] std::uint32_t conn_id() const { return conn_id_; }
@@ -236,6 +236,8 @@ private:
         }
     }
 
+    /// So many packets behind a gap make the sender repair it without waiting (RFC 8985 §6.2 step 4).
+    static constexpr std::uint32_t kPromptSacks = 3;
     /// A packet whose timestamp is this far behind the newest is treated as predating a wrap of the 32-bit seqnos. RFC
     /// 7323 §5 rejects any older timestamp, but a packet overtaken by a retransmission is older too, and still useful.
     /// Retransmissions carry fresh timestamps, so only a packet that spent this long in the network is rejected.
@@ -263,6 +265,7 @@ private:
     ReceiveCounters counters_;
 
     // Cold fields.
+    Time held_at_;      ///< when the latest packet came out of order
     Seqno drained_at_;  ///< the sender's snd_una when it last had nothing unacknowledged
     std::uint64_t incarnation_ = 0;
     std::uint64_t stream_id_ = 0;

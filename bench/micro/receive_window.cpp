@@ -93,7 +93,7 @@ void receive_stream(benchmark::State& state) {
         if (admission.verdict == Verdict::in_order) {
             stream.advance(now, consumed);
         } else if (admission.verdict == Verdict::out_of_order) {
-            stream.hold(admission.seqno);
+            stream.hold(now, admission.seqno);
         }
         if (stream.ack_due(now)) {
             stream.on_ack_sent(kWindow, true);

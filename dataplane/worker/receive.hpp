@@ -240,7 +240,7 @@ bool Worker<P>::on_data(protocol::Time now, Peer& peer, Packet* packet, const pr
     if (admission.verdict == Verdict::out_of_order) {
         receive_budget_.take();
         peer.ring.store(admission.position, slot);
-        peer.receive.hold(admission.seqno);
+        peer.receive.hold(now, admission.seqno);
         return true;
     }
     if (admission.verdict == Verdict::duplicate) {

@@ -42,7 +42,7 @@ struct ReceiveStreamTest : testing::Test {
         if (admission.verdict == Verdict::in_order) {
             receive.advance(now, consumed);
         } else if (admission.verdict == Verdict::out_of_order) {
-            receive.hold(admission.seqno);
+            receive.hold(now, admission.seqno);
         }
         receive.check_invariants();
         return admission;
@@ -103,6 +103,32 @@ TEST_F(ReceiveStreamTest, ANewConnectionOverALiveWindowKeepsWhatItHoldsAndSaysSo
     EXPECT_EQ(receive.ack_conn_id(), 2U);
     EXPECT_EQ(verdict(2, 2), Verdict::in_order);
     EXPECT_EQ(receive.window().rcv_nxt(), Seqno(4));
+}
+
+// Guards R9.
+TEST_F(ReceiveStreamTest, BehindAGapOnlyNewsIsAcknowledgedAtOnce) {
+    bind();
+    verdict(1, 1, 1);
+    acked();
+    const auto is_prompt = [&](std::uint64_t seqno) {
+        EXPECT_EQ(verdict(1, seqno), Verdict::out_of_order);
+        const bool is_due = receive.ack_due(now);
+        acked(is_due);  // otherwise data leaves, which carries no SACK
+        return is_due;
+    };
+    EXPECT_TRUE(is_prompt(3) && is_prompt(4) && is_prompt(5));
+    EXPECT_FALSE(is_prompt(6) || is_prompt(7) || is_prompt(8));
+    EXPECT_TRUE(is_prompt(9)) << "a quarter of the window";
+    EXPECT_TRUE(is_prompt(11)) << "a second gap";
+    EXPECT_TRUE(is_prompt(10)) << "which closes";
+
+    const Time deadline = now + settings().ack_delay;
+    EXPECT_FALSE(is_prompt(12));
+    now = now + Duration::us(5);
+    EXPECT_FALSE(is_prompt(13));
+    EXPECT_EQ(receive.ack_deadline(), deadline);
+    EXPECT_TRUE(receive.needs_sack());
+    EXPECT_EQ(receive.ack_delay(deadline), settings().ack_delay - Duration::us(5));
 }
 
 TEST_F(ReceiveStreamTest, GoesOnBehindWhatTheSenderGaveUpAndDropsWhatWasHeld) {

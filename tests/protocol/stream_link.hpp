@@ -252,7 +252,7 @@ private:
             receive.advance(now_, consumed_);
         } else if (admission.verdict == ReceiveStream::Verdict::out_of_order) {
             ring(admission.position) = data.message;
-            receive.hold(admission.seqno);
+            receive.hold(now_, admission.seqno);
         }
         receive.check_invariants();
     }
