@@ -13,18 +13,28 @@ DeadlineWheel::DeadlineWheel(std::size_t peers, Time now) : entries_(peers), tic
     heads_.fill(kNoPeer);
 }
 
-void DeadlineWheel::insert(PeerIndex peer) {
-    if (entries_[peer].placed != kNever) {
+[[gnu::flatten]] void DeadlineWheel::insert(PeerIndex peer) {
+    Entry& entry = entries_[peer];
+    if (entry.placed != kNever) {
         unlink(peer);
     }
-    place(peer);
-    // A higher-level slot is processed when time enters it, before its entries are due.
-    const unsigned shift = kSlotBits * (entries_[peer].slot / kSlots);
-    set_next(std::min(next_tick_, entries_[peer].placed >> shift << shift));
+    std::int64_t looked_at = entry.due;
+    if (entry.due > tick_ && entry.due - tick_ < kSlots) [[likely]] {
+        entry.placed = entry.due;
+        link(peer, static_cast<std::uint32_t>(entry.due) % kSlots);
+    } else {
+        place(peer);
+        // A higher-level slot is processed when time enters it, before its entries are due.
+        const unsigned shift = kSlotBits * (entry.slot / kSlots);
+        looked_at = entry.placed >> shift << shift;
+    }
+    if (looked_at < next_tick_) {
+        set_next(looked_at);
+    }
 }
 
 /// Places the entry to fire in its due tick, or as late as possible if that is beyond the horizon.
-void DeadlineWheel::place(PeerIndex peer) {
+inline void DeadlineWheel::place(PeerIndex peer) {
     Entry& entry = entries_[peer];
     constexpr std::int64_t horizon = (std::int64_t{1} << (kSlotBits * kLevels)) - 1;
     const std::int64_t delta = std::clamp<std::int64_t>(entry.due - tick_, 1, horizon);
@@ -33,7 +43,7 @@ void DeadlineWheel::place(PeerIndex peer) {
     link(peer, level * kSlots + static_cast<std::uint32_t>(entry.placed >> (kSlotBits * level)) % kSlots);
 }
 
-void DeadlineWheel::link(PeerIndex peer, std::uint32_t slot) {
+inline void DeadlineWheel::link(PeerIndex peer, std::uint32_t slot) {
     Entry& entry = entries_[peer];
     entry.slot = static_cast<std::uint16_t>(slot);
     entry.previous = kNoPeer;
@@ -46,7 +56,7 @@ void DeadlineWheel::link(PeerIndex peer, std::uint32_t slot) {
     occupied_[slot / kSlots][index / 64] |= std::uint64_t{1} << (index % 64);
 }
 
-void DeadlineWheel::unlink(PeerIndex peer) {
+inline void DeadlineWheel::unlink(PeerIndex peer) {
     Entry& entry = entries_[peer];
     if (entry.next != kNoPeer) {
         entries_[entry.next].previous = entry.previous;
@@ -60,12 +70,10 @@ void DeadlineWheel::unlink(PeerIndex peer) {
             occupied_[entry.slot / kSlots][index / 64] &= ~(std::uint64_t{1} << (index % 64));
         }
     }
-    entry.next = kNoPeer;
-    entry.previous = kNoPeer;
     entry.placed = kNever;
 }
 
-std::int64_t DeadlineWheel::next_occupied(unsigned level) const {
+inline std::int64_t DeadlineWheel::next_occupied(unsigned level) const {
     // The current slot has already expired or cascaded to the lower levels, so the search starts after it and ends on
     // it, one full rotation later.
     const std::int64_t current = tick_ >> (kSlotBits * level);
@@ -82,6 +90,11 @@ std::int64_t DeadlineWheel::next_occupied(unsigned level) const {
 }
 
 void DeadlineWheel::find_next() {
+    // On a busy wheel something is due in the same word of the bitmap, and so before any higher level's next slot.
+    const auto index = static_cast<std::uint32_t>(tick_) % kSlots;
+    if (const std::uint64_t later = occupied_[0][index / 64] >> (index % 64) >> 1U; later != 0) [[likely]] {
+        return set_next(tick_ + 1 + std::countr_zero(later));
+    }
     next_tick_ = next_occupied(0);
     for (unsigned level = 1; level < kLevels; ++level) {
         // No occupied slot at this level or above starts before this tick; usually something else is due sooner.
@@ -93,8 +106,7 @@ void DeadlineWheel::find_next() {
     set_next(next_tick_);
 }
 
-void DeadlineWheel::turn_to_next() {
-    tick_ = next_tick_;
+void DeadlineWheel::cascade() {
     for (unsigned level = kLevels - 1; level > 0; --level) {
         if ((tick_ & ((std::int64_t{1} << (kSlotBits * level)) - 1)) != 0) {
             continue;  // time has not entered a slot of this level
@@ -108,7 +120,6 @@ void DeadlineWheel::turn_to_next() {
             const PeerIndex following = entries_[peer].next;
             Entry& entry = entries_[peer];
             if (entry.due == kNever) {
-                entry.next = entry.previous = kNoPeer;
                 entry.placed = kNever;
             } else if (entry.due <= tick_) {
                 entry.placed = tick_;
@@ -122,21 +133,24 @@ void DeadlineWheel::turn_to_next() {
 }
 
 PeerIndex DeadlineWheel::pop_due() {
-    for (;;) {
-        const PeerIndex peer = heads_[static_cast<std::uint32_t>(tick_) % kSlots];
-        if (peer == kNoPeer) {
-            return kNoPeer;
-        }
+    const std::uint32_t slot = static_cast<std::uint32_t>(tick_) % kSlots;
+    for (PeerIndex peer = heads_[slot]; peer != kNoPeer; peer = heads_[slot]) {
         Entry& entry = entries_[peer];
-        unlink(peer);
+        heads_[slot] = entry.next;
+        if (entry.next != kNoPeer) {
+            entries_[entry.next].previous = kNoPeer;
+        }
+        entry.placed = kNever;
         if (entry.due <= tick_) {
             entry.due = kNever;
             return peer;
         }
         if (entry.due != kNever) {
-            place(peer);  // its deadline was postponed
+            insert(peer);  // its deadline was postponed
         }
     }
+    occupied_[0][slot / 64] &= ~(std::uint64_t{1} << (slot % 64));
+    return kNoPeer;
 }
 
 void DeadlineWheel::check_invariants() const {

@@ -28,6 +28,7 @@ public:
             insert(peer);
         }
     }
+    void clear(PeerIndex peer) { entries_[peer].due = kNever; }
     /// Like schedule(), but keeps an earlier deadline.
     void bring_forward(PeerIndex peer, protocol::Time deadline) {
         if (tick_up(deadline) < entries_[peer].due) {
@@ -53,7 +54,10 @@ public:
     template <typename Expired>
     void expire(protocol::Time now, Expired&& expired) {
         while (now >= next_) {
-            turn_to_next();
+            tick_ = next_tick_;
+            if (tick_ % kSlots == 0) [[unlikely]] {
+                cascade();
+            }
             for (PeerIndex peer = pop_due(); peer != kNoPeer; peer = pop_due()) {
                 expired(peer);
             }
@@ -88,7 +92,8 @@ private:
     void place(PeerIndex peer);
     void link(PeerIndex peer, std::uint32_t slot);
     void unlink(PeerIndex peer);
-    void turn_to_next();
+    /// Moves the entries of the higher-level slots that time has just entered down.
+    void cascade();
     PeerIndex pop_due();
     [[nodiscard]] std::int64_t next_occupied(unsigned level) const;
     void find_next();
