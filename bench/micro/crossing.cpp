@@ -63,8 +63,10 @@ double raw_crossings() {
     });
 }
 
-/// Round trip between two nodes, with the application on the worker's thread.
+/// Round trip between two nodes, with the application on the worker's thread. It runs on the CPU that
+/// dedicated_trip() gives the worker, since two CPUs need not be equally fast.
 double inline_trip() {
+    const Pinned pinned(1);
     WorkerPair pair;
     pair.set_wire_delay(kWireDelay);
     std::array<std::byte, kMessage> message{};
@@ -95,8 +97,7 @@ double dedicated_trip() {
     Doorbells to_application(worker.peer_count());
     RemoteApplication application({{&worker.peer(0), &to_worker}, {&worker.peer(1), &to_worker}}, to_application);
     Attention attention;
-    const OtherCpu other([&] {
-        const Time now = pair.tick();
+    const OtherCpu other([&, now = pair.tick()]() mutable {
         worker.receive(now);
         attention.turn(
             to_worker, [&](PeerIndex peer) { return worker.has_news(peer); },
@@ -105,6 +106,9 @@ double dedicated_trip() {
         worker.take_ready([&](PeerIndex peer) { to_application.ring(peer); });
         if (pair.has_arrived(1)) {
             pair.turn(1, [&](const std::byte* bytes, std::size_t size) { pair.send(1, bytes, size); });
+            // The clock goes as in inline_trip(). A tick in every idle turn would make timers fire in each round trip.
+            pair.tick();
+            now = pair.tick();
         }
     });
     std::array<std::byte, kMessage> message{};

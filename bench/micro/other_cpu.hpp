@@ -30,16 +30,31 @@ inline void pin_to(int nth) {
     }
 }
 
+/// Keeps this thread on the `nth` CPU until destroyed.
+class Pinned {
+public:
+    explicit Pinned(int nth) {
+        cpus(before_);
+        pin_to(nth);
+    }
+    Pinned(const Pinned&) = delete;
+    Pinned& operator=(const Pinned&) = delete;
+    ~Pinned() { release(); }
+    /// Gives the calling thread the CPUs that this one had before.
+    void release() const { sched_setaffinity(0, sizeof(before_), &before_); }
+
+private:
+    cpu_set_t before_{};
+};
+
 /// Calls a function in a loop on a separate CPU until destroyed. Meanwhile the creating thread is pinned to another
 /// CPU.
 class OtherCpu {
 public:
     template <typename Turn>
     explicit OtherCpu(Turn turn) {
-        cpus(before_);
-        pin_to(0);
         thread_ = std::thread([this, turn = std::move(turn)]() mutable {
-            sched_setaffinity(0, sizeof(before_), &before_);  // a new thread inherits its creator's affinity
+            creator_.release();  // a new thread inherits its creator's affinity
             pin_to(1);
             while (!stop_.load(std::memory_order_relaxed)) {
                 turn();
@@ -51,13 +66,12 @@ public:
     ~OtherCpu() {
         stop_.store(true, std::memory_order_relaxed);
         thread_.join();
-        sched_setaffinity(0, sizeof(before_), &before_);
     }
 
 private:
-    cpu_set_t before_{};
-    std::atomic<bool> stop_{false};
-    std::thread thread_;
+    Pinned creator_{0};
+    alignas(64) std::atomic<bool> stop_{false};  ///< polled, so apart from the creator's other variables
+    alignas(64) std::thread thread_;
 };
 
 }  // namespace bowline::bench
