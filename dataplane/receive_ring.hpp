@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <span>
 
+#include "dataplane/prefetch_for_writing.hpp"
 #include "dataplane/spsc_ring.hpp"
 #include "protocol/check.hpp"
 #include "protocol/packet.hpp"
@@ -81,7 +82,7 @@ public:
     bool reclaim(Release&& release) {
         return reclaim(consumed(), release);
     }
-    /// The same for a worker that is the consumer too, and knows consumed().
+    /// The same for a caller that knows consumed().
     template <typename Release>
     bool reclaim(std::uint64_t consumed, Release&& release) {
         std::uint64_t position = reclaimed_;
@@ -94,6 +95,16 @@ public:
         } while (++position != consumed);
         return true;
     }
+    /// Takes back from the consumer's core what the next packet is likely to be written to: its slot, and the start of
+    /// the buffer that is reclaimed last. Call before reclaim(), if that has anything to do.
+    void prefetch_next(std::uint64_t consumed) const {
+        const std::byte* const content = at(consumed - 1).content;
+        prefetch_for_writing(content);
+        prefetch_for_writing(content + kCacheLine);
+        prefetch_for_writing(&at(published()));
+    }
+    /// reclaim() of the one packet that has been consumed, which it returns.
+    [[nodiscard]] protocol::Packet* reclaim_one() { return at(reclaimed_++).packet; }
 
     // — owner: application —
 
@@ -102,12 +113,13 @@ public:
     [[nodiscard]] std::uint64_t events() const { return events_.load(std::memory_order_acquire); }
     [[nodiscard]] const Slot& slot(std::uint64_t position) const { return at(position); }
     /// Prefetches the next packet, just written by another core. Fetches slot and content in parallel to avoid a
-    /// dependent load.
+    /// dependent load, and with them the line that consume() writes.
     void prefetch(std::uint64_t position) const {
         const std::byte* const latest = latest_.load(std::memory_order_relaxed);
         __builtin_prefetch(latest);
         __builtin_prefetch(latest + 64);
         __builtin_prefetch(&at(position));
+        prefetch_for_writing(&consumed_);
     }
     void consume(std::uint64_t position) { consumed_.store(position, std::memory_order_release); }
 

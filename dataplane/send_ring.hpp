@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "dataplane/large_buffer.hpp"
+#include "dataplane/prefetch_for_writing.hpp"
 #include "dataplane/spsc_ring.hpp"
 #include "protocol/check.hpp"
 
@@ -59,6 +60,12 @@ public:
         }
         producer_.skip = skip;
         return &storage_[(skip == 0 ? at : 0) + kLengthBytes];
+    }
+    /// Takes the lines of the next short record from the consumer's core, which read them last.
+    void prefetch_room() const {
+        const std::uint64_t at = producer_.head.load(std::memory_order_relaxed) + producer_.shift;
+        prefetch_for_writing(&storage_[at & mask_]);
+        prefetch_for_writing(&storage_[(at + kCacheLine) & mask_]);
     }
     void commit(std::size_t size) { publish(static_cast<std::uint32_t>(size), size); }
     /// Commits the claimed record (size 0) as a marker for the message in the large buffer.

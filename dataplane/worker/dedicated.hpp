@@ -51,8 +51,10 @@ void Worker<P>::take_ready(Ready&& ready) {
 template <Port P>
 void Worker<P>::take_back(Peer& peer) {
     peer.has_read = false;
-    if (peer.ring.reclaim([this](Packet* packet) { release_received(packet); })) {
-        peer.receive.on_consumed(peer.ring.reclaimed());
+    if (const std::uint64_t consumed = peer.ring.consumed(); consumed != peer.ring.reclaimed()) {
+        peer.ring.prefetch_next(consumed);
+        peer.ring.reclaim(consumed, [this](Packet* packet) { release_received(packet); });
+        peer.receive.on_consumed(consumed);
     }
 }
 
