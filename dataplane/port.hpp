@@ -66,4 +66,18 @@ concept Port = requires(P port, const P cport, Packet* packet, Packet** packets,
     { cport.checksum_offload() } -> std::same_as<bool>;
 };
 
+/// Whether the port's alloc() would succeed.
+template <Port P>
+[[nodiscard]] bool has_packet(P& port) {
+    if constexpr (requires { port.has_packet(); }) {
+        return port.has_packet();
+    } else {
+        Packet* const packet = port.alloc();
+        if (packet != nullptr) {
+            port.free(packet);
+        }
+        return packet != nullptr;
+    }
+}
+
 }  // namespace bowline::dataplane

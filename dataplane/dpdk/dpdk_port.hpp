@@ -72,6 +72,7 @@ public:
         return rte_eth_tx_burst(port_id_, queue_, mbufs(packets), count);
     }
 
+    static constexpr bool kAllocatesSlowly = true;  ///< an mbuf is reset field by field
     Packet* alloc() {
         rte_mbuf* m = rte_pktmbuf_alloc(pool_);
         if (m == nullptr) [[unlikely]] {

@@ -68,7 +68,22 @@ public:
         return protocol::wire::is_host_mac(P::rx_frame(packet).data + 6) ? 0 : P::waited_ns(packet);
     }
 
-    // No driver sees these packets, so they can be reused as they are.
+    /// Takes the two packets of a short message out of the pool, so that the next one does not wait for that.
+    void allocate_ahead() {
+        if constexpr (requires { P::kAllocatesSlowly; }) {
+            while (spare_count_ < 2) {
+                Packet* const packet = P::alloc();
+                if (packet == nullptr) {
+                    return;
+                }
+                spare_[spare_count_++] = packet;
+            }
+        }
+    }
+    /// Whether alloc() would succeed. Takes no spare packet, since control asks this of a worker that does not poll.
+    [[nodiscard]] bool has_packet() { return spare_count_ != 0 || dataplane::has_packet<P>(*this); }
+
+    // Without a device no driver sees the packets, so they can be reused as they are.
     Packet* alloc() { return spare_count_ != 0 ? spare_[--spare_count_] : P::alloc(); }
     void free(Packet* packet) {
         if (spare_count_ < spare_max_ && P::exclusive(packet)) {

@@ -68,11 +68,7 @@ void Worker<P>::copy_obstacles(const Peer& peer, ConnectionSnapshot::Send& out) 
                 (peer.inbox != nullptr && !peer.inbox->ring().empty());
     out.device_full = !tx_.empty();
     if (out.waits || peer.send.window().una() != peer.send.window().nxt()) {
-        Packet* const packet = send_budget_.left_for(peer.send.window().size()) > 0 ? port_.alloc() : nullptr;
-        out.lacks_packets = packet == nullptr;
-        if (packet != nullptr) {
-            port_.free(packet);
-        }
+        out.lacks_packets = send_budget_.left_for(peer.send.window().size()) == 0 || !has_packet(port_);
     }
 }
 

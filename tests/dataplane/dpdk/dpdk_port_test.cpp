@@ -6,6 +6,7 @@
 
 #include <gtest/gtest.h>
 
+#include "dataplane/host/host_port.hpp"
 #include "tests/dataplane/dpdk/eal_fixture.hpp"
 
 namespace bowline::dataplane::dpdk {
@@ -46,6 +47,28 @@ TEST_F(DpdkPortTest, RingsEndsReceiveFromEachOther) {
     EXPECT_EQ(bytes_of(b, received[0]), "fourteen-bytesone");
     EXPECT_EQ(bytes_of(b, received[1]), "fourteen-bytestwo");
     b.free_bulk(received.data(), 2);
+}
+
+TEST_F(DpdkPortTest, PacketsAllocatedAheadAreUsedFirstAndGivenBack) {
+    const auto device = open_device("ring:ahead");
+    ASSERT_TRUE(device);
+    const WorkerThread worker;
+    const auto taken = [&, before = rte_mempool_in_use_count(device->pool())] {
+        return rte_mempool_in_use_count(device->pool()) - before;
+    };
+    {
+        host::HostPort<DpdkPort> port(*device);
+        port.allocate_ahead();
+        port.allocate_ahead();
+        EXPECT_EQ(taken(), 2U);
+        EXPECT_TRUE(has_packet(port));
+        EXPECT_EQ(taken(), 2U) << "asking takes none";
+        Packet* const packet = port.alloc();
+        EXPECT_EQ(taken(), 2U);
+        port.free(packet);
+        EXPECT_EQ(taken(), 1U) << "what a driver may have seen goes back to the pool";
+    }
+    EXPECT_EQ(taken(), 0U);
 }
 
 TEST_F(DpdkPortTest, AThirdEndOfARingIsRefused) {
