@@ -21,11 +21,13 @@ struct LogLinear {
     static constexpr std::size_t kBuckets = kOctave * (40 - kBits + 1) + 1;
 
     static constexpr std::size_t bucket_of(std::uint64_t ns) {
-        if (ns <= 2 * kOctave) {
-            return ns;
-        }
-        if (ns > kLargest) [[unlikely]] {
-            return kBuckets - 1;
+        if (ns - (2 * kOctave + 1) > INT32_MAX) {  // one comparison for all that is neither tiny nor seconds long
+            if (ns <= 2 * kOctave) {
+                return ns;
+            }
+            if (ns > kLargest) [[unlikely]] {
+                return kBuckets - 1;
+            }
         }
         // Values are told apart by the highest kBits + 1 bits of their predecessor, which are the exponent and the
         // top of the mantissa of a double.

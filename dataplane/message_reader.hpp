@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <cstring>
@@ -50,6 +51,8 @@ public:
     [[nodiscard]] bool has_packets() const { return position_ != ring_->readable(); }
     /// Prefetches for read(). Call after has_packets() when the worker is on another core.
     void prefetch() const { ring_->prefetch(position_); }
+    /// The ring position of the packet that is read next.
+    [[nodiscard]] std::uint64_t position() const { return position_; }
     /// Total packets and events read.
     [[nodiscard]] std::uint64_t progress() const { return position_ + events_taken_; }
     /// The next message's number: the last delivered plus one.
@@ -60,22 +63,12 @@ public:
     /// A gap is an `opened` event in which first..last are the missing messages.
     template <typename OnMessage, typename OnEvent, typename OnFragment = NoFragments>
     std::size_t read(std::size_t limit, OnMessage&& on_message, OnEvent&& on_event, OnFragment&& on_fragment = {});
-    /// read() if all there is to read is one packet with one message. Otherwise returns false.
-    template <typename OnMessage>
-    bool read_lone(OnMessage&& on_message) {
-        constexpr std::size_t header = protocol::wire::kFrameHeaderBytes;
-        const ReceiveRing& ring = *ring_;
-        const std::uint64_t position = position_;
-        if (ring.readable() != position + 1 || events_taken_ != ring.events()) {
-            return false;
-        }
-        const ReceiveRing::Slot& slot = ring.slot(position);
-        if (slot.each + header != slot.bytes) {
-            return false;
-        }
-        position_ = position + 1;
-        on_message(slot.content + header, slot.each, next_message_++, slot.packet);
-        return true;
+    /// In place of read(), for a caller that delivers the next packet itself. That must hold one whole message, and
+    /// no event may be waiting. Returns the message's number.
+    std::uint64_t pass_lone() {
+        BOWLINE_DCHECK(has_packets() && offset_ == 0 && events_taken_ == ring_->events());
+        ++position_;
+        return next_message_++;
     }
     /// Ends the batch, so that its packets can be reclaimed. Returns the position of the first that cannot.
     std::uint64_t finish_batch() {
@@ -164,19 +157,23 @@ template <typename OnMessage>
 std::size_t MessageReader::take_equal(const ReceiveRing::Slot& slot, std::size_t limit, OnMessage&& on_message) {
     // Copies, because the handler's stores could alias the slot.
     const auto [packet, content, bytes, each] = slot;
-    const std::size_t step = each + protocol::wire::kFrameHeaderBytes;
-    const std::size_t end = std::min<std::size_t>(bytes, offset_ + std::min<std::size_t>(limit, bytes) * step);
+    const auto step = static_cast<std::uint32_t>(each + protocol::wire::kFrameHeaderBytes);
+    const std::size_t left = (bytes - static_cast<std::uint32_t>(offset_)) / step;
+    const std::size_t count = std::min(limit, left);
     const std::uint64_t first = next_message_;
-    std::uint64_t number = first;
-    std::size_t at = offset_;
-    for (; at != end; at += step) {
-        on_message(content + at + protocol::wire::kFrameHeaderBytes, each, number++, packet);
+    const std::byte* const at = content + offset_ + protocol::wire::kFrameHeaderBytes;
+#pragma GCC unroll 4
+    for (std::size_t i = 0; i != count; ++i) {
+        on_message(at + i * step, each, first + i, packet);
     }
-    next_message_ = number;
-    const bool done = at == bytes;
-    position_ += done ? 1U : 0U;
-    offset_ = done ? 0 : at;
-    return number - first;
+    next_message_ = first + count;
+    if (count == left) [[likely]] {
+        ++position_;
+        offset_ = 0;
+    } else {
+        offset_ += count * step;
+    }
+    return count;
 }
 
 template <typename OnMessage, typename OnEvent, typename OnFragment>
@@ -187,7 +184,7 @@ std::size_t MessageReader::read(std::size_t limit, OnMessage&& on_message, OnEve
     const std::uint64_t readable = ring_->readable();
     std::size_t count = 0;
     while (count < limit) {
-        if (offset_ == 0 && events_taken_ != ring_->events()) [[unlikely]] {
+        if (events_taken_ != ring_->events() && offset_ == 0) [[unlikely]] {
             if (PeerEvent event; events_->front(position_, event)) {
                 if (apply(event)) {
                     on_event(std::as_const(event));

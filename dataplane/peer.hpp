@@ -3,12 +3,14 @@
 #include <algorithm>
 #include <array>
 #include <atomic>
+#include <bit>
 #include <cstdint>
 #include <memory>
 #include <span>
 #include <utility>
 
 #include "dataplane/control_messages.hpp"
+#include "dataplane/copy_message.hpp"
 #include "dataplane/event_ring.hpp"
 #include "dataplane/inbox.hpp"
 #include "dataplane/large_buffer.hpp"
@@ -20,6 +22,7 @@
 #include "protocol/send_stream.hpp"
 #include "protocol/settings.hpp"
 #include "protocol/wire/header_template.hpp"
+#include "protocol/wire/prepared_header.hpp"
 
 namespace bowline::dataplane {
 
@@ -58,20 +61,21 @@ struct OpenPacket {
     std::byte* at = nullptr;
     std::byte* end = nullptr;
     protocol::Time begun_at;
-    /// Bytes that may be appended with no other check. Not 0 only while the peer waits to be served in this turn.
-    std::size_t unchecked_room = 0;
+    /// The address up to which frames may be appended with no other check. Not 0 only while the peer waits to be served
+    /// in this turn.
+    std::uintptr_t unchecked_end = 0;
     bool boundary = false;  ///< its first frame begins a message
 
     [[nodiscard]] bool has_frames() const { return at != begin; }
     [[nodiscard]] std::size_t room() const { return static_cast<std::size_t>(end - at); }
+    void allow_unchecked(std::size_t bytes) { unchecked_end = std::bit_cast<std::uintptr_t>(at + bytes); }
     [[nodiscard]] bool takes_unchecked(std::size_t size) const {
-        return size <= protocol::wire::kFrameLengthMax && size + protocol::wire::kFrameHeaderBytes <= unchecked_room;
+        return size <= protocol::wire::kFrameLengthMax &&
+               std::bit_cast<std::uintptr_t>(at) + protocol::wire::kFrameHeaderBytes + size <= unchecked_end;
     }
-    /// Adds the frame of a message that it takes_unchecked(), and returns where the bytes go.
+    /// Adds the frame of a message that fits, and returns where the bytes go.
     std::byte* append(std::size_t size) {
-        const std::size_t bytes = size + protocol::wire::kFrameHeaderBytes;
-        std::byte* const frame = std::exchange(at, at + bytes);
-        unchecked_room -= bytes;
+        std::byte* const frame = std::exchange(at, at + protocol::wire::kFrameHeaderBytes + size);
         return frame + protocol::wire::encode_whole_frame(frame, static_cast<std::uint32_t>(size));
     }
 };
@@ -161,14 +165,39 @@ struct Peer {
         membership = next;
         shared.in_view.store(in_view(), std::memory_order_relaxed);
     }
-    /// Nothing is lost, queued or unusual, so the fast path applies.
-    [[nodiscard]] bool is_quiet() const { return quiet_room != 0; }
+    /// Nothing is lost, left from an earlier turn or unusual, so the fast path applies.
+    [[nodiscard]] bool is_quiet() const { return quiet_below != 0; }
+    /// The fast path may admit its DATA. Only commands and packets on the general way change this.
+    [[nodiscard]] bool takes_in_order() const { return receive.is_in_order() && has_timestamp && !stopping; }
     /// The longest frame of a whole message that the peer takes.
     [[nodiscard]] std::uint32_t whole_frame_max() const {
         return std::min(message_max + std::uint32_t{protocol::wire::kFrameHeaderBytes}, frames_bytes_max);
     }
     /// The incarnation that accepted messages are meant for; 0: whichever comes next.
     [[nodiscard]] std::uint64_t addressee() const { return has_stopped ? 0 : association.peer_incarnation; }
+
+    /// Accepts a message that fits the open packet, and returns its number.
+    std::uint64_t append(const std::byte* bytes, std::size_t size) {
+        const std::uint64_t number = next_message++;
+        copy_message(open.append(size), bytes, size);
+        return number;
+    }
+    /// The start of Worker::offer(): adds a short message to others in the open packet, without a call. False, with
+    /// nothing changed, otherwise.
+    bool try_append(const std::byte* bytes, std::size_t size, std::uint64_t& number) {
+        const auto append_if_room = [&] {
+            if (!open.takes_unchecked(size)) {
+                return false;
+            }
+            number = append(bytes, size);
+            return true;
+        };
+        // The ranges of copy_message(), so that each is compiled with its own copy and tested only once.
+        if (size >= 32 && size <= 64) [[likely]] {
+            return append_if_room();
+        }
+        return size > 64 && size <= 128 && append_if_room();
+    }
 
     // — owner: worker; seldom needed —
 
@@ -199,17 +228,19 @@ struct Peer {
     bool stopping = false;                   ///< we are stopping: admit nothing more from the peer
     bool dirty = false;                      ///< in the worker's list of peers to be served
     bool ready = false;                      ///< in the worker's list of peers with something to read
+    bool clear_to_send = false;              ///< known since its last turn: it is quiet, and may_send_at_once()
     bool timer_is_near = false;              ///< it fires before any deadline that quiet traffic can cause
     bool loan_is_timed = false;              ///< the timer has been set to take back its lent windows
     bool answer_probe = false;
     bool inbox_waiting = false;  ///< there may be something in the inbox
     bool has_read = false;       ///< the application on another thread may have read something
     bool has_timestamp = false;
-    std::uint32_t newest_timestamp = 0;  ///< the peer's timestamp that we echo
+    std::uint32_t newest_timestamp = 0;  ///< the peer's timestamp that we echo; 0 unless has_timestamp
     std::uint32_t frames_bytes_max = 0;  ///< per packet
     std::uint32_t message_max = 0;
-    /// whole_frame_max() while the peer is quiet, else 0. Set at the end of a turn, cleared by Worker::mark_dirty().
-    std::uint32_t quiet_room = 0;
+    /// While the peer is quiet, one more than the longest message that fits a packet; else 0. Set at the end of a turn,
+    /// cleared by Worker::leave_fast_path().
+    std::uint32_t quiet_below = 0;
     std::uint64_t next_message = 1;    ///< the number of the next message accepted
     PeerActivity* activity = nullptr;  ///< nullptr for the node itself
     OpenPacket open;
@@ -218,6 +249,7 @@ struct Peer {
     ReceivingWindow* lent_receiving = nullptr;  ///< nullptr: the small window is in use
     AssociationInUse association;
     protocol::wire::HeaderTemplate headers;
+    protocol::wire::PreparedHeader quiet_header;  ///< of its DATA, while it is quiet
     protocol::ReceiveStream receive;
 
     // — shared: worker and application —

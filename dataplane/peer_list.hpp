@@ -11,33 +11,34 @@ namespace bowline::dataplane {
 template <typename Entry>
 class PeerList {
 public:
-    explicit PeerList(std::size_t peers) : entries_(std::make_unique<Entry[]>(peers)), end_(entries_.get()) {}
+    explicit PeerList(std::size_t peers) : entries_(std::make_unique<Entry[]>(peers)) {}
 
-    [[nodiscard]] bool empty() const { return end_ == begin(); }
-    [[nodiscard]] bool has_one() const { return end_ == begin() + 1; }
+    [[nodiscard]] bool empty() const { return size_ == 0; }
+    [[nodiscard]] bool has_one() const { return size_ == 1; }
+    [[nodiscard]] Entry front() const { return entries_[0]; }
     [[nodiscard]] const Entry* begin() const { return entries_.get(); }
-    [[nodiscard]] const Entry* end() const { return end_; }
+    [[nodiscard]] const Entry* end() const { return begin() + size_; }
 
-    void push(Entry entry) { *end_++ = entry; }
-    void clear() { end_ = entries_.get(); }
+    void push(Entry entry) { entries_[size_++] = entry; }
+    void clear() { size_ = 0; }
 
     /// Calls `serve` for each entry in order, and keeps those for which it returns true.
     template <typename Serve>
     [[gnu::always_inline]] void keep_if(Serve&& serve) {
-        Entry* kept = entries_.get();
-        for (const Entry* at = kept; at != end_; ++at) {
-            if (const Entry entry = *at; serve(entry)) {
-                *kept++ = entry;
+        std::size_t kept = 0;
+        for (std::size_t at = 0; at != size_; ++at) {
+            if (const Entry entry = entries_[at]; serve(entry)) {
+                entries_[kept++] = entry;
             }
         }
-        end_ = kept;
+        size_ = kept;
     }
 
     /// Reads up to `limit` items, an equal share from each peer, so that one that floods cannot starve the others.
     /// `read(entry, most)` returns how many it has read, `has_more(entry)` whether the peer stays in the list.
     template <typename Read, typename HasMore>
     [[gnu::always_inline]] std::size_t read_fairly(std::size_t limit, Read&& read, HasMore&& has_more) {
-        const auto size = static_cast<std::size_t>(end_ - begin());
+        const std::size_t size = size_;
         const std::size_t share = size <= 1 ? limit : std::max<std::size_t>(limit / size, 1);
         std::size_t count = 0;
         keep_if([&](Entry entry) {
@@ -46,15 +47,15 @@ public:
             }
             return has_more(entry);
         });
-        if (size > 1 && end_ == begin() + size) {
-            std::rotate(entries_.get(), entries_.get() + 1, end_);  // another one goes first
+        if (size > 1 && size_ == size) {
+            std::rotate(entries_.get(), entries_.get() + 1, entries_.get() + size);  // another one goes first
         }
         return count;
     }
 
 private:
     std::unique_ptr<Entry[]> entries_;
-    Entry* end_;
+    std::size_t size_ = 0;
 };
 
 }  // namespace bowline::dataplane

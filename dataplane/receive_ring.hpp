@@ -64,10 +64,11 @@ public:
         published_.store(position, std::memory_order_release);
     }
     /// store() and publish() for the packet that follows all published ones.
-    void append(std::uint64_t position, const Slot& slot) {
-        at(position) = slot;
+    const Slot& append(std::uint64_t position, const Slot& slot) {
+        const Slot& stored = at(position) = slot;
         latest_.store(slot.content, std::memory_order_relaxed);
         published_.store(position + 1, std::memory_order_release);
+        return stored;
     }
     [[nodiscard]] std::uint64_t published() const { return published_.load(std::memory_order_relaxed); }
     /// Counts an event pushed to the event ring. Keeping the count here lets the reader detect the usual case, no

@@ -89,9 +89,8 @@ void copy_pieces(std::span<const Piece> pieces, std::byte* to) {
     if (engine.sends_detour) [[unlikely]] {
         return send_by_detour(peer, bytes);
     }
-    if (std::uint64_t number = 0;
-        engine.inline_peers != nullptr &&
-        detail::EngineWorker::try_append(engine.inline_peers[peer.index], bytes.data(), bytes.size(), number)) {
+    if (std::uint64_t number = 0; engine.inline_peers != nullptr &&
+                                  engine.inline_peers[peer.index].try_append(bytes.data(), bytes.size(), number)) {
         peer.accepted = number;
         return {.status = SendStatus::accepted, .number = number};
     }

@@ -70,15 +70,16 @@ public:
         if (seqno.after(highest_delivered_)) {
             highest_delivered_ = seqno;
         }
-        note_newest(now, seqno, packet.sent_at);
+        if (sent_before(newest_sent_at_, newest_, packet.sent_at, seqno)) [[likely]] {
+            newest_sent_at_ = packet.sent_at;
+            newest_ = seqno;
+            newest_rtt_ = now - packet.sent_at;
+        }
         return delivery;
     }
-    /// on_delivered() for `count` packets up to `last`, each sent once, with nothing missing before them.
-    void on_delivered_in_order(Time now, Seqno last, Time last_sent_at, std::uint64_t count) {
-        in_flight_pkts_ -= count;
-        highest_delivered_ = last;
-        note_newest(now, last, last_sent_at);
-    }
+    /// on_delivered() for the oldest `count` packets, if all in flight were sent once. They need not be remembered:
+    /// nothing that was sent before them is left to be judged.
+    void on_delivered_in_order(std::uint64_t count) { in_flight_pkts_ -= count; }
 
     /// Marks overdue packets as lost and returns their count.
     std::uint32_t detect(Time now, SendWindow& window, const Rtt& rtt, std::uint64_t sacked_pkts);
@@ -123,13 +124,6 @@ private:
     friend struct bowline::Inspector;
     static bool sent_before(Time a_at, Seqno a, Time b_at, Seqno b) {
         return a_at < b_at || (a_at == b_at && a.before(b));
-    }
-    void note_newest(Time now, Seqno seqno, Time sent_at) {
-        if (sent_before(newest_sent_at_, newest_, sent_at, seqno)) [[likely]] {
-            newest_sent_at_ = sent_at;
-            newest_ = seqno;
-            newest_rtt_ = now - sent_at;
-        }
     }
     Delivery judge_resent(Time now, const SentPacket& packet, std::optional<std::uint32_t> echo, const Rtt& rtt);
     [[nodiscard]] Duration reorder_window(const Rtt& rtt, std::uint64_t sacked_pkts) const;

@@ -147,19 +147,23 @@ public:
         window_.advance();
     }
 
-    /// True in the common case: the packet is in order, opens no connection and has no gap around it. No side effects.
-    [[nodiscard]] bool is_next(Time now, std::uint32_t conn_id, std::uint32_t seqno, std::uint32_t timestamp,
+    /// A connection is open and has no gap. Packets that are taken with take_next() keep it so.
+    [[nodiscard]] bool is_in_order() const { return open_ && window_.out_of_order_pkts() == 0; }
+    /// For a stream that is_in_order(): true if the packet is its next, has room, and is not older than the newest.
+    [[nodiscard]] bool is_next(std::uint32_t conn_id, std::uint32_t seqno, std::uint32_t timestamp,
                                std::uint64_t consumed) const {
-        return open_ && conn_id == conn_id_ && seqno == window_.rcv_nxt().wire() && window_.out_of_order_pkts() == 0 &&
-               window_.free_pkts(consumed) != 0 && now - newest_at_ < kComparable &&
-               !timestamp_before(timestamp, newest_timestamp_);
+        // Up to a quarter of the timestamps' range ahead, it does not matter to place() whether they are comparable.
+        constexpr std::uint32_t kQuarter = 1U << 30U;
+        BOWLINE_DCHECK(is_in_order());
+        return conn_id == conn_id_ && seqno == window_.rcv_nxt().wire() && window_.free_pkts(consumed) != 0 &&
+               timestamp - newest_timestamp_ < kQuarter;
     }
     /// admit() plus advance() for a packet that is_next(). Its position is window().next_position() before the call.
     void take_next(Time now, std::uint32_t timestamp, std::uint64_t consumed) {
         newest_timestamp_ = timestamp;
         newest_at_ = now;
         ++counters_.packets;
-        window_.advance();
+        window_.step();
         count_towards_ack(now, consumed);
     }
 
@@ -232,7 +236,7 @@ private:
             [[unlikely]] {
             ack_now_ = true;
         } else if (unacked_pkts_ == 1) [[likely]] {
-            ack_deadline_ = now + ack_delay_;
+            ack_deadline_ = Time::at_ns(now.ns() + ack_delay_.ns());  // too short to overflow
         }
     }
 

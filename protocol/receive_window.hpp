@@ -88,6 +88,11 @@ public:
             step();
         }
     }
+    /// advance() if the packet behind that at rcv_nxt is not held.
+    void step() {
+        ++rcv_nxt_;
+        ++next_position_;
+    }
     /// Resumes at `seqno`. No out-of-order packets may be held.
     void jump(Seqno seqno) {
         BOWLINE_CHECK(out_of_order_pkts_ == 0);
@@ -116,10 +121,6 @@ public:
 
 private:
     friend struct bowline::Inspector;
-    void step() {
-        ++rcv_nxt_;
-        ++next_position_;
-    }
     [[nodiscard]] bool test(std::uint64_t position) const {
         const std::uint64_t bit = position & mask_;
         return ((bits_[bit / 64] >> (bit % 64)) & 1U) != 0;

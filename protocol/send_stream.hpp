@@ -121,6 +121,12 @@ public:
     [[nodiscard]] bool may_send_new() const {
         return window_.nxt().before(window_.end()) && window_.nxt().before(limit_) && may_fly();
     }
+    /// How many queued packets may be sent, one after the other.
+    [[nodiscard]] std::uint64_t sendable_pkts() const {
+        return may_send_new() ? std::min({window_.queued_pkts(), limit_.value() - window_.nxt().value(),
+                                          congestion_word_.cwnd_pkts - loss_.in_flight_pkts()})
+                              : 0;
+    }
     /// True if a new packet could be sent immediately: the queue is empty and the window is open.
     [[nodiscard]] bool open_for_new() const {
         return window_.nxt() == window_.end() && window_.nxt().before(limit_) && may_fly();
@@ -175,7 +181,7 @@ public:
 
     /// Open and measured, and no recovery of any kind is under way: what is unacknowledged is in flight, sent once.
     [[nodiscard]] bool is_lossless() const;
-    /// With an empty queue: whether a new packet may leave, without the FIRST extension.
+    /// Whether the queue is empty and a new packet may leave, without the FIRST extension.
     [[nodiscard]] bool may_send_at_once() const;
     /// queue() plus on_sent_new(), for a packet that begins with a message.
     void on_sent_at_once(Time now, Packet* packet, std::uint64_t next_message, std::uint16_t payload_bytes);

@@ -11,9 +11,8 @@ inline bool SendStream::is_lossless() const {
 }
 
 inline bool SendStream::may_send_at_once() const {
-    const std::uint64_t in_flight = loss_.in_flight_pkts();
-    return !opening_ && window_.nxt().before(limit_) && in_flight < congestion_word_.cwnd_pkts &&
-           in_flight != window_.capacity();
+    return !opening_ && window_.nxt() == window_.end() && window_.nxt().before(limit_) &&
+           window_.size() < congestion_word_.cwnd_pkts && !window_.full();
 }
 
 inline void SendStream::on_sent_at_once(Time now, Packet* packet, std::uint64_t next_message,
@@ -54,7 +53,7 @@ Duration SendStream::on_lossless_ack(Time now, const wire::PlainAck& ack, Releas
     const Duration rtt = now - last.sent_at;
     const Duration delay = Duration::ns(ack.delay_ns());
     acknowledged_message_ = last.next_message - 1;
-    loss_.on_delivered_in_order(now, cum - 1, last.sent_at, newly);
+    loss_.on_delivered_in_order(newly);
     if (last.sent_at >= opened_at_) [[likely]] {  // as in on_delivered()
         rtt_.sample(rtt, delay);
     }

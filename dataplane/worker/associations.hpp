@@ -44,6 +44,7 @@ bool Worker<P>::associate(protocol::Time now, Peer& peer, const Association& ass
     peer.associated = true;
     peer.association = AssociationInUse(agreed);
     peer.has_timestamp = false;
+    peer.newest_timestamp = 0;
     peer.wanted_said = false;
     peer.rotation_asked = 0;
     peer.asks.reset();

@@ -29,6 +29,7 @@ void Worker<P>::apply_commands(protocol::Time now) {
 
 template <Port P>
 void Worker<P>::apply(protocol::Time now, Command& command) {
+    expected_ = {};
     Peer* peer = command.peer < peers_.size() ? peers_[command.peer].get() : nullptr;
     switch (command.kind) {
         case Command::Kind::adopt:

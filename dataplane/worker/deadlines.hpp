@@ -29,12 +29,16 @@ template <Port P>
 void Worker<P>::set_quiet_timer(protocol::Time now, Peer& peer) {
     constexpr protocol::Duration kUnpublishedMost = protocol::Duration::us(100);
     const protocol::Time deadline = earlier(peer.send.lossless_deadline(), peer.receive.ack_deadline());
-    schedule(now, peer, deadline);
-    publish_progress(peer);
-    if (!deadline.is_never() && !WindowLender::has_lent_to(peer)) {
-        const protocol::Time next_ack = now + std::min(config_.settings.ack_delay, kUnpublishedMost);
-        peer.timer_is_near = wheel_.keep_if_by(peer.index, earlier(next_ack, peer.send.soonest_lossless_deadline(now)));
+    publish_progress(peer, peer.send.drained());
+    if (WindowLender::has_lent_to(peer)) [[unlikely]] {
+        return schedule(now, peer, deadline);
     }
+    if (deadline.is_never()) {
+        return wheel_.clear(peer.index);
+    }
+    wheel_.schedule(peer.index, deadline);
+    const protocol::Time next_ack = now + std::min(config_.settings.ack_delay, kUnpublishedMost);
+    peer.timer_is_near = wheel_.keep_if_by(peer.index, earlier(next_ack, peer.send.soonest_lossless_deadline(now)));
 }
 
 template <Port P>

@@ -45,6 +45,7 @@ void Worker<P>::take_ready(Ready&& ready) {
         ready(peer->index);
     }
     ready_.clear();
+    lone_packet_ = nullptr;
 }
 
 /// Reclaims the buffers that the application's thread has read.

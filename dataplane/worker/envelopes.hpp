@@ -120,8 +120,7 @@ void Worker<P>::receive_protected(protocol::Time now, Packet* packet) {
     const std::span<const std::byte> bytes = envelope.first(envelope.size() - wire::kTrailerBytes);
     const wire::PlainPacket plain(frame.data, bytes.data() + wire::kHeaderBytes,
                                   static_cast<std::uint32_t>(bytes.size() - wire::kHeaderBytes));
-    if (!short_cuts_ || peer_of_slot(plain.slot()) != name.peer || !tags_.is_in_use(plain.slot(), plain.tag()) ||
-        !take_plain(now, packet, plain)) [[unlikely]] {
+    if (!short_cuts_ || peer_of_slot(plain.slot()) != name.peer || !take_plain(now, packet, plain)) [[unlikely]] {
         on_authentic(now, name.peer, packet, bytes);
     }
 }

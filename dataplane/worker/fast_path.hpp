@@ -8,57 +8,35 @@
 
 namespace bowline::dataplane {
 
-/// Makes no call but a tail call, so that a flood saves no registers.
 template <Port P>
-Offer Worker<P>::offer(PeerIndex index, protocol::Time now, const std::byte* bytes, std::size_t size,
-                       std::uint64_t& number) {
-    return try_append(*peers_[index], bytes, size, number) ? Offer::accepted
-                                                           : offer_any(index, now, bytes, size, number);
+[[gnu::always_inline]] inline Offer Worker<P>::offer(PeerIndex index, protocol::Time now, const std::byte* bytes,
+                                                     std::size_t size, std::uint64_t& number) {
+    Peer& peer = *peers_[index];
+    return peer.try_append(bytes, size, number) ? Offer::accepted : offer_any(peer, now, bytes, size, number);
 }
 
+/// Makes no call but a tail call, so that it saves few registers.
 template <Port P>
-bool Worker<P>::try_append(Peer& peer, const std::byte* bytes, std::size_t size, std::uint64_t& number) {
-    if (!is_copied_inline(size) || !peer.open.takes_unchecked(size)) {
-        return false;
-    }
-    number = peer.next_message++;
-    copy_message(peer.open.append(size), bytes, size);
-    return true;
-}
-
-template <Port P>
-Offer Worker<P>::offer_any(PeerIndex index, protocol::Time now, const std::byte* bytes, std::size_t size,
+Offer Worker<P>::offer_any(Peer& peer, protocol::Time now, const std::byte* bytes, std::size_t size,
                            std::uint64_t& number) {
-    Peer& peer = prefetched(index);
-    if (!has_room_unchecked(now, peer, size)) [[unlikely]] {
-        return offer_checked(peer, now, bytes, size, number);
+    if (!has_room_unchecked(now, prefetched(peer), size)) [[unlikely]] {
+        return offer_in_next_packet(peer, now, bytes, size, number);
     }
-    number = peer.next_message++;
-    copy_message(peer.open.append(size), bytes, size);
-    return Offer::accepted;
-}
-
-template <Port P>
-Offer Worker<P>::try_claim(PeerIndex index, protocol::Time now, std::size_t size, std::byte*& at) {
-    Peer& peer = prefetched(index);
-    if (!has_room_unchecked(now, peer, size)) [[unlikely]] {
-        return claim_checked(peer, now, size, at);
-    }
-    at = peer.open.at + kClaimOverhead;
+    number = peer.append(bytes, size);
     return Offer::accepted;
 }
 
 /// Whether the message fits the open packet, or the new one that a quiet peer gets without further questions.
 template <Port P>
 bool Worker<P>::has_room_unchecked(protocol::Time now, Peer& peer, std::size_t size) {
-    const std::size_t room = peer.quiet_room;
-    if (peer.open.packet != nullptr) {
+    if (peer.open.packet != nullptr) [[unlikely]] {
         return peer.open.takes_unchecked(size);
     }
-    if (size >= room || size + kClaimOverhead > room || !open_packet(now, peer)) [[unlikely]] {
+    const std::size_t too_long = peer.quiet_below;
+    if (size >= too_long || !open_packet(now, peer)) [[unlikely]] {
         return false;
     }
-    peer.open.unchecked_room = room;
+    peer.open.allow_unchecked(too_long - 1 + kClaimOverhead);
     enlist(peer);
     return true;
 }
@@ -66,30 +44,38 @@ bool Worker<P>::has_room_unchecked(protocol::Time now, Peer& peer, std::size_t s
 /// Data leaves first; acks, timers and statistics follow while it is in flight.
 template <Port P>
 void Worker<P>::serve_dirty(protocol::Time now) {
-    if (Peer& only = **dirty_.begin(); dirty_.has_one() && only.is_quiet() && send_open(now, only, true)) [[likely]] {
-        if (!finish_turn(now, only)) {
-            dirty_.clear();
-        }
-        return;
+    Peer& only = *dirty_.front();
+    if (!dirty_.has_one() || !only.is_quiet() || !tx_.empty() || !send_open(now, only, true)) [[unlikely]] {
+        return serve_several(now);
     }
-    serve_several(now);
+    if (!finish_turn(now, only)) {
+        dirty_.clear();
+        only.clear_to_send = only.is_quiet() && only.send.may_send_at_once();  // for the next message, like the buffers
+    }
+    if constexpr (requires { port_.allocate_ahead(); }) {
+        port_.allocate_ahead();
+    }
 }
 
 /// Sends a quiet peer's open packet, if it has one, past the queue. False, with nothing changed, if it cannot leave.
+/// `at_once`: to the device; otherwise into the batch, which must have room.
 template <Port P>
-bool Worker<P>::send_open(protocol::Time now, Peer& peer, bool flush) {
+bool Worker<P>::send_open(protocol::Time now, Peer& peer, bool at_once) {
     if (!peer.open.has_frames()) {
         return peer.open.packet == nullptr;
     }
-    if (!peer.send.may_send_at_once() || !tx_.has_room()) [[unlikely]] {
+    if (!peer.clear_to_send && !peer.send.may_send_at_once()) [[unlikely]] {
         return false;
     }
     const auto bytes = static_cast<std::size_t>(peer.open.at - peer.open.begin);
-    const protocol::wire::Header header = make_header(now, peer, protocol::wire::Type::data);
+    const auto window = static_cast<std::uint16_t>(window_of(peer));
     Packet* const kept =
-        send_in_place(peer, header, bytes) ? peer.open.packet : send_to_device(peer, header, bytes, flush);
+        send_in_place(now, peer, window, bytes) ? peer.open.packet : send_to_device(now, peer, window, bytes, at_once);
 
-    note_sent(now, peer, header);
+    if (peer.quiet_header.acknowledges()) [[likely]] {
+        peer.receive.on_ack_sent(window, false);
+    }
+    peer.activity->last_sent_ns.store(now.ns(), std::memory_order_relaxed);
     peer.send.on_sent_at_once(now, kept, peer.next_message, static_cast<std::uint16_t>(bytes));
     if (recorder_ != nullptr) {
         recorder_->on_sent(now, peer.open.begun_at);
@@ -101,12 +87,11 @@ bool Worker<P>::send_open(protocol::Time now, Peer& peer, bool flush) {
 /// Takes a plain ACK, or the next packet of an open connection. False, with nothing changed, for anything else.
 template <Port P>
 bool Worker<P>::receive_plain(protocol::Time now, Packet* packet) {
-    settle_ack();
     const RxFrame frame = port_.rx_frame(packet);
     const protocol::wire::PlainPacket plain = matcher_.match({frame.data, frame.length});
-    if (!plain || !tags_.is_in_use(plain.slot(), plain.tag()) ||
-        (needs_checksums(frame) && !plain.checksums_hold(frame.ip_checksum != RxChecksum::good,
-                                                         frame.udp_checksum != RxChecksum::good))) [[unlikely]] {
+    if (!plain || (needs_checksums(frame) && !plain.checksums_hold(frame.ip_checksum != RxChecksum::good,
+                                                                   frame.udp_checksum != RxChecksum::good)))
+        [[unlikely]] {
         return false;
     }
     return take_plain(now, packet, plain);
@@ -114,49 +99,56 @@ bool Worker<P>::receive_plain(protocol::Time now, Packet* packet) {
 
 template <Port P>
 bool Worker<P>::take_plain(protocol::Time now, Packet* packet, protocol::wire::PlainPacket plain) {
-    Peer& peer = prefetched(peer_of_slot(plain.slot()));
-    const bool is_data = plain.is_data();
-    if (is_data ? !admit_next(now, peer, packet, plain) : !plain.is_ack() || !peer.send.is_open()) [[unlikely]] {
-        return false;
+    // Type, slot and tag are one word. If it is that of the last DATA, all that depends on them is known.
+    if (plain.first_word() != expected_.first_word) [[unlikely]] {
+        if (!tags_.is_in_use(plain.slot(), plain.tag())) {
+            return false;
+        }
+        Peer& sender = prefetched(*peers_[peer_of_slot(plain.slot())]);
+        if (plain.is_ack() && sender.send.is_open()) {
+            defer_ack(now, sender, packet, plain.ack());
+            ++counters_.rx_ack_only;
+            port_.free(packet);
+            return true;
+        }
+        if (!plain.is_data() || !sender.takes_in_order()) {
+            return false;
+        }
+        expected_ = {.first_word = plain.first_word(), .peer = &sender};
     }
-    peer.activity->last_heard_ns.store(now.ns(), std::memory_order_relaxed);
-    enlist(peer);
-    deferred_ack_ = plain.ack();
-    ack_deferred_of_ = deferred_ack_.is_present() ? &peer : nullptr;
-    if (const protocol::Duration waited = device_wait(port_, packet); waited.ns() != 0 && deferred_ack_.is_present()) {
-        apply_ack(now, *std::exchange(ack_deferred_of_, nullptr), deferred_ack_, waited);
-    }
-    if (!is_data) [[unlikely]] {
-        ++counters_.rx_ack_only;
-        port_.free(packet);
-    }
-    return true;
-}
-
-template <Port P>
-bool Worker<P>::admit_next(protocol::Time now, Peer& peer, Packet* packet, protocol::wire::PlainPacket plain) {
+    Peer& peer = *expected_.peer;
     const std::uint64_t consumed = peer.ring.reclaimed();
     const std::uint32_t timestamp = plain.timestamp();
     std::uint32_t each = 0;
-    if (!plain.content_holds(config_.settings.message_max, each) || peer.stopping || receive_budget_.exhausted() ||
-        !peer.receive.is_next(now, plain.conn_id(), plain.seqno(), timestamp, consumed)) [[unlikely]] {
+    if (!plain.content_holds(config_.settings.message_max, each) || receive_budget_.exhausted() ||
+        !peer.receive.is_next(plain.conn_id(), plain.seqno(), timestamp, consumed)) [[unlikely]] {
         return false;
     }
     const std::uint64_t position = peer.receive.window().next_position();
     peer.receive.take_next(now, timestamp, consumed);
     receive_budget_.take();
-    peer.ring.append(position,
-                     {.packet = packet, .content = plain.content(), .bytes = plain.content_bytes(), .each = each});
     peer.newest_timestamp = timestamp;
-    peer.has_timestamp = true;
-    mark_ready(peer);
+    const ReceiveRing::Slot& slot = peer.ring.append(position, {packet, plain.content(), plain.content_bytes(), each});
+    mark_ready(peer, &slot);
+    defer_ack(now, peer, packet, plain.ack());
     return true;
 }
 
-/// The ack in a turn's last packet is deferred, so that the application's reply leaves first.
+/// The ack in a turn's last packet waits, so that the application's reply leaves first.
 template <Port P>
-void Worker<P>::apply_deferred_ack() {
-    Peer& peer = *std::exchange(ack_deferred_of_, nullptr);
+void Worker<P>::defer_ack(protocol::Time now, Peer& peer, Packet* packet, protocol::wire::PlainAck ack) {
+    peer.activity->last_heard_ns.store(now.ns(), std::memory_order_relaxed);
+    enlist(peer);
+    if (const protocol::Duration waited = device_wait(port_, packet); waited.ns() != 0 && ack.is_present()) {
+        peer.clear_to_send = false;
+        return apply_ack(now, peer, ack, waited);
+    }
+    deferred_ack_ = ack;
+    ack_deferred_of_ = &peer;
+}
+
+template <Port P>
+void Worker<P>::apply_deferred_ack(Peer& peer) {
     const protocol::wire::PlainAck& ack = deferred_ack_;
     if ((!peer.is_quiet() && !peer.send.is_lossless()) || !peer.send.expects(ack.conn_id(), ack.cum_ack()))
         [[unlikely]] {
@@ -168,7 +160,9 @@ void Worker<P>::apply_deferred_ack() {
 /// Sends an ack that is due and sets the peer's timer. Returns whether the peer has work left for the next turn.
 template <Port P>
 bool Worker<P>::finish_turn(protocol::Time now, Peer& peer) {
-    settle_ack();
+    if (Peer* const acknowledged = take_deferred_ack()) {
+        apply_deferred_ack(*acknowledged);
+    }
     if (peer.has_read) {
         take_back(peer);  // this late because the read position is on the application core's cache line
     }
@@ -185,9 +179,9 @@ bool Worker<P>::finish_turn(protocol::Time now, Peer& peer) {
 template <Port P>
 void Worker<P>::leave_fast_path(Peer& peer) {
     settle_ack();
-    peer.quiet_room = 0;
-    peer.open.unchecked_room = 0;
-    peer.timer_is_near = false;
+    peer.quiet_below = 0;
+    peer.open.unchecked_end = 0;
+    peer.clear_to_send = peer.timer_is_near = false;
 }
 
 }  // namespace bowline::dataplane

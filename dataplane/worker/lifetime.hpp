@@ -142,6 +142,27 @@ bool Worker<P>::drained() const {
     return true;
 }
 
+/// What the fast path remembers is what the general way would compute.
+template <Port P>
+void Worker<P>::check_fast_path(const Peer& peer) const {
+    if (peer.is_quiet()) {
+        BOWLINE_CHECK(may_be_quiet(peer));
+        BOWLINE_CHECK(peer.send.window().queued_pkts() == 0 || (peer.dirty && peer.open.has_frames()));
+        BOWLINE_CHECK(peer.quiet_below == quiet_below_of(peer));
+        BOWLINE_CHECK(peer.quiet_header == quiet_header_of(peer));
+    }
+    BOWLINE_CHECK(peer.is_quiet() || !peer.timer_is_near);
+    BOWLINE_CHECK(!peer.clear_to_send || (peer.is_quiet() && peer.send.may_send_at_once()));
+    if (peer.open.unchecked_end != 0) {
+        BOWLINE_CHECK(peer.dirty && peer.send.is_open() && !peer.large.active() && !stopping_);
+        BOWLINE_CHECK(!peer.open.takes_unchecked(peer.open.room()));
+    }
+    if (&peer == expected_.peer) {
+        BOWLINE_CHECK(peer.takes_in_order());
+        BOWLINE_CHECK(tags_.is_in_use(peer.association.local_slot, peer.association.local_tag));
+    }
+}
+
 template <Port P>
 void Worker<P>::check_invariants() const {
     std::uint64_t data_packets = 0;
@@ -152,10 +173,7 @@ void Worker<P>::check_invariants() const {
         data_packets += peer->send.window().size() + (peer->open.packet != nullptr ? 1 : 0) +
                         (peer->inbox != nullptr && peer->inbox->blank() != nullptr ? 1 : 0);
         BOWLINE_CHECK(peer->open.packet == nullptr || peer->open.at <= peer->open.end);
-        BOWLINE_CHECK(peer->is_quiet() ? may_be_quiet(*peer) && peer->quiet_room == peer->whole_frame_max()
-                                       : !peer->timer_is_near);
-        BOWLINE_CHECK(peer->open.unchecked_room == 0 || (peer->dirty && peer->send.is_open() && !peer->large.active() &&
-                                                         !stopping_ && peer->open.unchecked_room <= peer->open.room()));
+        check_fast_path(*peer);
         received_packets += peer->receive.window().next_position() - peer->ring.reclaimed() +
                             peer->receive.window().out_of_order_pkts();
         BOWLINE_CHECK(peer->ring.published() == peer->receive.window().next_position());

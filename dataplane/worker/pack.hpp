@@ -42,7 +42,7 @@ void Worker<P>::ask_for_greeting(Peer& peer) {
 
 template <Port P>
 bool Worker<P>::open_packet(protocol::Time now, Peer& peer) {
-    if (!send_budget_.admits(peer.send.window().size())) [[unlikely]] {
+    if (!send_budget_.is_ample() && !send_budget_.admits(peer.send.window().size())) [[unlikely]] {
         return false;
     }
     Packet* packet = port_.alloc();
@@ -67,7 +67,16 @@ bool Worker<P>::seal_open(protocol::Time now, Peer& peer) {
     if (!windows_.make_queue_room(peer)) {
         return false;
     }
-    const bool queued =
+    queue_open(now, peer);
+    peer.open = {};
+    mark_dirty(peer);
+    return true;
+}
+
+/// Needs room in the queue. The caller replaces the open packet.
+template <Port P>
+void Worker<P>::queue_open(protocol::Time now, Peer& peer) {
+    [[maybe_unused]] const bool queued =
         peer.send.queue(now, {.packet = peer.open.packet,
                               .sent_at = peer.open.begun_at,
                               .next_message = peer.next_message,
@@ -75,9 +84,37 @@ bool Worker<P>::seal_open(protocol::Time now, Peer& peer) {
                               .state = protocol::SentPacket::State::queued,
                               .boundary = peer.open.boundary});
     BOWLINE_DCHECK(queued);
-    peer.open = {};
-    mark_dirty(peer);
-    return queued;
+}
+
+/// offer() of a message that the open packet does not take. If that is only because it is full, the peer has passed all
+/// checks in this turn, and a quiet one stays quiet.
+template <Port P>
+Offer Worker<P>::offer_in_next_packet(Peer& peer, protocol::Time now, const std::byte* bytes, std::size_t size,
+                                      std::uint64_t& number) {
+    const std::size_t frame_max = peer.whole_frame_max();
+    if (peer.open.unchecked_end == 0 || size > frame_max - kClaimOverhead ||
+        size + kClaimOverhead <= peer.open.room() || peer.send.queue_full()) {
+        return offer_checked(peer, now, bytes, size, number);
+    }
+    queue_open(now, peer);
+    peer.clear_to_send = false;
+    if (!open_packet(now, peer)) [[unlikely]] {
+        peer.open = {};
+        return offer_checked(peer, now, bytes, size, number);
+    }
+    peer.open.allow_unchecked(frame_max);
+    number = peer.append(bytes, size);
+    return Offer::accepted;
+}
+
+template <Port P>
+Offer Worker<P>::try_claim(PeerIndex index, protocol::Time now, std::size_t size, std::byte*& at) {
+    Peer& peer = prefetched(*peers_[index]);
+    if (!has_room_unchecked(now, peer, size)) [[unlikely]] {
+        return claim_checked(peer, now, size, at);
+    }
+    at = peer.open.at + kClaimOverhead;
+    return Offer::accepted;
 }
 
 template <Port P>
@@ -141,7 +178,7 @@ std::uint64_t Worker<P>::commit(Peer& peer, std::size_t size) {
     protocol::wire::encode_whole_frame(peer.open.at, static_cast<std::uint32_t>(size));
     peer.open.at += protocol::wire::kFrameHeaderBytes + size;
     if (short_cuts_ && peer.send.is_open() && !stopping_) [[likely]] {
-        peer.open.unchecked_room = std::min<std::size_t>(peer.open.room(), peer.whole_frame_max());
+        peer.open.allow_unchecked(std::min<std::size_t>(peer.open.room(), peer.whole_frame_max()));
         enlist(peer);
     } else {
         mark_dirty(peer);

@@ -24,6 +24,7 @@ public:
         limit_ = config.data_packets_max;
         reserved_ = kGuaranteed * peers;
         rationed_ = peers > 1 && peers * each + kOwnPackets > limit_;
+        ample_below_ = rationed_ ? 0 : limit_;
     }
 
     void take() { ++used_; }
@@ -41,6 +42,8 @@ public:
         const std::uint64_t kept = reserved_ + held;
         return std::min(left, std::max(guaranteed, left > kept ? (left - kept) / 2 : std::uint64_t{0}));
     }
+    /// It admits() a packet of any peer.
+    [[nodiscard]] bool is_ample() const { return used_ < ample_below_; }
     /// left_for(held) > 0.
     [[nodiscard]] bool admits(std::uint64_t held) const {
         return !exhausted() && (!rationed_ || held < kGuaranteed || used_ + reserved_ + held + 2 <= limit_);
@@ -51,6 +54,7 @@ public:
 private:
     std::uint64_t used_ = 0;
     std::uint64_t limit_ = 0;
+    std::uint64_t ample_below_ = 0;
     std::uint64_t reserved_ = 0;
     bool rationed_ = false;
 };

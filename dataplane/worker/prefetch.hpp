@@ -18,41 +18,43 @@ namespace bowline::dataplane {
 }
 
 template <Port P>
-Peer& Worker<P>::prefetched(PeerIndex index) {
-    Peer& peer = *peers_[index];
-    if (index != latest_peer_) [[unlikely]] {
-        latest_peer_ = index;
+Peer& Worker<P>::prefetched(Peer& peer) {
+    if (&peer != latest_peer_) [[unlikely]] {
+        latest_peer_ = &peer;
         if (own_count_ > kPeersInCache) {
-            prefetch(peer, index);
+            prefetch(peer);
         }
     }
     return peer;
 }
 
 template <Port P>
-[[gnu::always_inline]] inline void Worker<P>::prefetch(const Peer& peer, PeerIndex index) {
+[[gnu::always_inline]] inline void Worker<P>::prefetch(const Peer& peer) {
     prefetch_lines(peer.send.busy_part(), &peer.ring);
     prefetch_lines(&peer.windows.slots, &peer.send);
     if (!has_application_thread_) {
         prefetch_lines(&peer.ring, &peer.next_offered);  // skips the lines that the application's thread writes
     }
-    __builtin_prefetch(activity_.data() + index, 1);
+    __builtin_prefetch(peer.activity, 1);
 }
 
 /// Reads the slot at its offset without a VLAN tag or IP options, in IPv4 if the node has it. For other packets the
-/// prefetch is useless but harmless.
+/// prefetch is useless but harmless. Returns the peer, if it has prefetched one.
 template <Port P>
-[[gnu::always_inline]] inline void Worker<P>::prefetch_peer_of(Packet* packet) {
+[[gnu::always_inline]] inline const Peer* Worker<P>::prefetch_peer_of(Packet* packet) {
     namespace wire = protocol::wire;
     const std::size_t slot_at = wire::kEthernetBytes + usual_ip_udp_bytes_ + wire::offset::kSlot;
     const RxFrame frame = port_.rx_frame(packet);
-    if (frame.length >= slot_at + 2) {
-        const std::uint16_t slot = wire::load_le16(frame.data + slot_at);
-        if (const PeerIndex index = peer_of_slot(slot);
-            tags_.has_slot(slot) && index != latest_peer_ && peers_[index] != nullptr) {
-            prefetch(*peers_[index], index);
-        }
+    if (frame.length < slot_at + 2) {
+        return nullptr;
     }
+    const std::uint16_t slot = wire::load_le16(frame.data + slot_at);
+    const Peer* const peer = tags_.has_slot(slot) ? peers_[peer_of_slot(slot)].get() : nullptr;
+    if (peer == nullptr || peer == latest_peer_) {
+        return nullptr;
+    }
+    prefetch(*peer);
+    return peer;
 }
 
 }  // namespace bowline::dataplane

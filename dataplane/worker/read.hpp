@@ -8,24 +8,24 @@ namespace bowline::dataplane {
 template <Port P>
 template <typename OnMessage, typename OnEvent, typename OnFragment>
 std::size_t Worker<P>::read(std::size_t limit, OnMessage&& on_message, OnEvent&& on_event, OnFragment&& on_fragment) {
-    if (ready_.empty()) {
-        return 0;
+    constexpr std::uint32_t header = protocol::wire::kFrameHeaderBytes;
+    const ReceiveRing::Slot* const slot = lone_packet_;
+    if (slot == nullptr || slot->each + header != slot->bytes || limit == 0) {
+        return ready_.empty() ? 0 : read_any(limit, on_message, on_event, on_fragment);
     }
-    Peer& first = **ready_.begin();
-    const auto deliver = [&](const std::byte* bytes, std::uint32_t size, std::uint64_t number, Packet* packet) {
-        first.ready = false;
-        ready_.clear();
-        reading_.push(&first);
-        on_message(first.index, bytes, size, number, packet);
-    };
-    return ready_.has_one() && limit > 0 && first.reader.read_lone(deliver)
-               ? 1
-               : read_any(limit, on_message, on_event, on_fragment);
+    Peer& peer = *ready_.front();
+    lone_packet_ = nullptr;
+    peer.ready = false;
+    ready_.clear();
+    reading_.push(&peer);
+    on_message(peer.index, slot->content + header, slot->each, peer.reader.pass_lone(), slot->packet);
+    return 1;
 }
 
 template <Port P>
 template <typename OnMessage, typename OnEvent, typename OnFragment>
 std::size_t Worker<P>::read_any(std::size_t limit, OnMessage& on_message, OnEvent& on_event, OnFragment& on_fragment) {
+    lone_packet_ = nullptr;
     const auto read_from = [&](Peer* peer, std::size_t most) {
         reading_.push(peer);
         return peer->reader.read(
@@ -43,22 +43,31 @@ std::size_t Worker<P>::read_any(std::size_t limit, OnMessage& on_message, OnEven
     return ready_.read_fairly(limit, read_from, has_more_to_read);
 }
 
+/// reclaim_all() if one packet of a quiet peer has been read.
 template <Port P>
 void Worker<P>::reclaim_read() {
-    const auto reclaim = [this](Peer& peer) {
-        const std::uint64_t consumed = peer.reader.finish_batch();
-        if (peer.ring.reclaim(consumed, [this](Packet* packet) { release_received(packet); }) &&
-            peer.receive.on_consumed(consumed)) [[unlikely]] {
-            enlist(peer);
+    Peer& peer = *reading_.front();
+    if (peer.reader.position() != peer.ring.reclaimed() + 1 || !reading_.has_one() || !peer.is_quiet()) {
+        return reclaim_all();
+    }
+    reading_.clear();
+    if (peer.receive.on_consumed(peer.reader.finish_batch())) [[unlikely]] {
+        enlist(peer);
+    }
+    release_received(peer.ring.reclaim_one());
+}
+
+template <Port P>
+void Worker<P>::reclaim_all() {
+    for (Peer* const peer : reading_) {
+        const std::uint64_t consumed = peer->reader.finish_batch();
+        if (peer->ring.reclaim(consumed, [this](Packet* packet) { release_received(packet); }) &&
+            peer->receive.on_consumed(consumed)) [[unlikely]] {
+            enlist(*peer);
         }
-        if (!peer.is_quiet()) [[unlikely]] {
-            after_reading(peer);
+        if (!peer->is_quiet()) [[unlikely]] {
+            after_reading(*peer);
         }
-    };
-    if (reading_.has_one()) [[likely]] {
-        reclaim(**reading_.begin());
-    } else {
-        std::ranges::for_each(reading_, [&](Peer* peer) { reclaim(*peer); });
     }
     reading_.clear();
 }

@@ -42,16 +42,18 @@ void Worker<P>::receive_burst(protocol::Time now, std::size_t count) {
         __builtin_prefetch(port_.rx_frame(burst_[i]).data);
     }
     for (std::size_t i = 0; i < count; ++i) {
-        if (has_many_peers && i + 1 < count) {
-            prefetch_peer_of(burst_[i + 1]);
-        }
+        const Peer* const next = has_many_peers && i + 1 < count ? prefetch_peer_of(burst_[i + 1]) : nullptr;
         receive_one(now, burst_[i]);
+        if (next != nullptr) {
+            latest_peer_ = next;  // or it would be prefetched again
+        }
     }
 }
 
 template <Port P>
 void Worker<P>::receive_one(protocol::Time now, Packet* packet) {
     ++counters_.rx_packets;
+    settle_ack();
     if (!receive_plain(now, packet)) [[unlikely]] {
         keys_ == nullptr ? receive_packet(now, packet) : receive_protected(now, packet);
     }
@@ -121,6 +123,7 @@ void Worker<P>::on_segment(protocol::Time now, Packet* packet, const RxFrame& fr
         default:
             break;
     }
+    expected_ = {};
     if (!tags_.is_known(header.slot, header.tag)) [[unlikely]] {
         ++counters_.rx_unknown_tag;
         note(LogKind::unknown_tag, nullptr);

@@ -19,8 +19,12 @@ template <Port P>
 /// For control, which expires idle connections and watches for stalls.
 template <Port P>
 void Worker<P>::publish_progress(const Peer& peer) {
-    const bool is_settled =
-        peer.send.drained() && !peer.open.has_frames() && !peer.large.active() && !peer.inbox_waiting;
+    publish_progress(peer,
+                     peer.send.drained() && !peer.open.has_frames() && !peer.large.active() && !peer.inbox_waiting);
+}
+
+template <Port P>
+void Worker<P>::publish_progress(const Peer& peer, bool is_settled) {
     PeerActivity& activity = *peer.activity;
     activity.data_packets.store(peer.send.counters().packets + peer.receive.counters().packets,
                                 std::memory_order_relaxed);

@@ -34,7 +34,8 @@ void Worker<P>::transmit(protocol::Time now) {
 template <Port P>
 void Worker<P>::serve_several(protocol::Time now) {
     for (Peer* const peer : dirty_) {
-        if (!peer->is_quiet() || !send_open(now, *peer, false)) {
+        peer->clear_to_send = false;
+        if (!peer->is_quiet() || !send_quietly(now, *peer)) {
             serve_data(now, *peer);
         }
     }
@@ -45,20 +46,39 @@ void Worker<P>::serve_several(protocol::Time now) {
     dirty_.keep_if([&](Peer* peer) { return finish_turn(now, *peer); });
 }
 
+/// Sends what a quiet peer has been given in this turn. False if some is left.
+template <Port P>
+bool Worker<P>::send_quietly(protocol::Time now, Peer& peer) {
+    if (const std::uint64_t queued = peer.send.window().queued_pkts(); queued != 0 && queued < kTurnPackets) {
+        settle_ack();
+        send_queued(now, peer, queued);
+    }
+    return tx_.has_room() && send_open(now, peer, false);
+}
+
 /// finish_turn() for any peer. Decides whether its next turn may take the fast path.
 template <Port P>
 bool Worker<P>::finish_checked(protocol::Time now, Peer& peer) {
     serve_acks(now, peer);
     leave_fast_path(peer);
-    peer.quiet_room = may_be_quiet(peer) ? peer.whole_frame_max() : 0;
+    if (peer.send.window().queued_pkts() == 0 && may_be_quiet(peer)) {
+        peer.quiet_below = quiet_below_of(peer);
+        peer.quiet_header = quiet_header_of(peer);
+    }
     return peer.dirty = has_more(now, peer);
 }
 
 template <Port P>
 bool Worker<P>::may_be_quiet(const Peer& peer) const {
-    return short_cuts_ && !stopping_ && peer.send.window().queued_pkts() == 0 && peer.send.is_lossless() &&
-           !peer.large.active() && !peer.inbox_waiting && !peer.answer_probe &&
-           (peer.open.packet == nullptr || peer.open.boundary);
+    return short_cuts_ && !stopping_ && peer.send.is_lossless() && !peer.large.active() && !peer.inbox_waiting &&
+           !peer.answer_probe && (peer.open.packet == nullptr || peer.open.boundary);
+}
+
+template <Port P>
+protocol::wire::PreparedHeader Worker<P>::quiet_header_of(const Peer& peer) const {
+    protocol::wire::Header header = make_header(protocol::Time(), peer, protocol::wire::Type::data);
+    header.flags |= protocol::wire::kFlagBoundary;
+    return protocol::wire::PreparedHeader(header);
 }
 
 template <Port P>

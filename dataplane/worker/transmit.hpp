@@ -78,51 +78,51 @@ bool Worker<P>::send_data(protocol::Time now, Peer& peer, protocol::Seqno seqno)
     return true;
 }
 
-/// Writes the header of a DATA packet without extensions, and goes on as finish_data().
+/// make_header() and encode() for the open packet of a quiet peer.
 template <Port P>
-bool Worker<P>::finish_plain(Peer& peer, Packet* packet, protocol::wire::Header header, bool boundary,
-                             std::size_t bytes) {
-    namespace wire = protocol::wire;
-    std::byte* const bowline = port_.payload(packet) - wire::kHeaderBytes;
-    header.flags |= boundary ? wire::kFlagBoundary : std::uint8_t{0};
-    wire::encode(header, bowline);
-    return finish_data(peer, packet, bowline, wire::kHeaderBytes + bytes);
+void Worker<P>::write_quiet_header(protocol::Time now, const Peer& peer, std::uint16_t window, std::byte* out) {
+    peer.quiet_header.write(out, peer.send.window().nxt().wire(), protocol::wire_timestamp(now));
+    if (!peer.quiet_header.acknowledges()) [[unlikely]] {
+        return peer.quiet_header.write_ack(out, 0, 0, 0);
+    }
+    peer.quiet_header.write_ack(out, peer.receive.cum_ack(), peer.newest_timestamp, window);
 }
 
 /// Sends the open packet, and returns the one that the window keeps. A short one is a copy: dropping one of two
 /// references would cost the driver an atomic operation in mid-transmit, which stalls until all earlier writes reach
 /// the other core.
 template <Port P>
-[[gnu::always_inline]] inline Packet* Worker<P>::send_to_device(Peer& peer, const protocol::wire::Header& header,
-                                                                std::size_t bytes, bool flush) {
+[[gnu::always_inline]] inline Packet* Worker<P>::send_to_device(protocol::Time now, Peer& peer, std::uint16_t window,
+                                                                std::size_t bytes, bool at_once) {
     constexpr std::size_t kCopiedMost = 240;  // bytes; a larger packet costs more to copy than the driver's wait
     Packet* const packet = peer.open.packet;
-    if (!finish_plain(peer, packet, header, true, bytes)) [[unlikely]] {
-        if (flush) {
+    std::byte* const bowline = port_.payload(packet) - protocol::wire::kHeaderBytes;
+    write_quiet_header(now, peer, window, bowline);
+    if (!finish_data(peer, packet, bowline, protocol::wire::kHeaderBytes + bytes)) [[unlikely]] {
+        if (at_once) {
             flush_envelope();
         }
         return packet;
     }
     Packet* kept = bytes <= kCopiedMost ? port_.alloc() : nullptr;
     if (kept != nullptr) [[likely]] {
-        copy_blocks(port_.payload(kept), peer.open.begin, bytes);
+        copy_blocks(port_.payload(kept), bowline + protocol::wire::kHeaderBytes, bytes);
     } else {
         port_.ref(kept = packet);
     }
-    flush ? tx_.send_now(packet) : tx_.push(packet);
+    at_once ? tx_.send_now(packet) : tx_.push(packet);
     return kept;
 }
 
 /// Writes a short open packet straight into the ring of a peer on this machine, if the port has such rings.
 template <Port P>
-[[gnu::always_inline]] inline bool Worker<P>::send_in_place(Peer& peer, protocol::wire::Header header,
+[[gnu::always_inline]] inline bool Worker<P>::send_in_place(protocol::Time now, Peer& peer, std::uint16_t window,
                                                             std::size_t bytes) {
     namespace wire = protocol::wire;
     if constexpr (requires { P::kInPlaceBytes; }) {
         const auto write = [&](std::byte* to) {
             copy_message(to + wire::kHeaderBytes, peer.open.begin, bytes);
-            header.flags |= wire::kFlagBoundary;
-            wire::encode(header, to);
+            write_quiet_header(now, peer, window, to);
         };
         const auto length = static_cast<std::uint32_t>(wire::kHeaderBytes + bytes);
         if (!peer.headers.stays_on_host()) {
@@ -137,45 +137,50 @@ template <Port P>
 }
 
 /// send_data() and on_sent_new() for the queued packets that may be sent now, whose headers differ only in their
-/// numbers. Returns the count, up to `most`; 0 if the next packet is blocked or is not a first transmission.
+/// numbers. Returns the count, up to `most`; 0 if the next packet is blocked or needs the FIRST extension.
 template <Port P>
 std::size_t Worker<P>::send_queued(protocol::Time now, Peer& peer, std::size_t most) {
     namespace wire = protocol::wire;
-    const auto next_leaves = [&] {
-        return tx_.has_room() && peer.send.may_send_new() &&
-               peer.send.packet(peer.send.window().nxt()).transmissions == 0;
-    };
-    if (!short_cuts_ || peer.send.opening() || !next_leaves()) [[unlikely]] {
+    const std::size_t count = std::min({most, tx_.room(), peer.send.sendable_pkts()});
+    if (!short_cuts_ || peer.send.opening() || count == 0) [[unlikely]] {
         return 0;
     }
-    wire::Header header = make_header(now, peer, wire::Type::data);
-    protocol::Time begun_at;
+    const wire::Header header = make_header(now, peer, wire::Type::data);
+    const protocol::SentPacket& first = peer.send.packet(peer.send.window().nxt());
+    std::byte* const model = port_.payload(first.packet) - wire::kHeaderBytes;
+    wire::encode(header, model);
+    note_sent(now, peer, header);
+
+    protocol::Time begun_at = first.sent_at;
     std::size_t begun_together = 0;
     const auto record = [&] {
-        if (recorder_ != nullptr && begun_together > 0) {
+        if (recorder_ != nullptr) {
             recorder_->on_sent(now, begun_at, begun_together);
         }
     };
-    std::size_t sent = 0;
-    for (; sent < most && next_leaves(); ++sent) {
-        const protocol::SentPacket& next = peer.send.packet(peer.send.window().nxt());
-        Packet* const packet = next.packet;
-        if (finish_plain(peer, packet, header, next.boundary, next.payload_bytes)) [[likely]] {
-            port_.ref(packet);
-            tx_.push(packet);
-        }
-        if (next.sent_at != begun_at) {
+    for (std::size_t left = count; left != 0; --left, ++begun_together) {
+        const protocol::Seqno seqno = peer.send.window().nxt();
+        const protocol::SentPacket& next = peer.send.packet(seqno);
+        if (next.sent_at != begun_at) [[unlikely]] {
             record();
             begun_at = next.sent_at;
             begun_together = 0;
         }
-        ++begun_together;
         peer.send.on_sent_new(now);
-        ++header.seqno;
+        Packet* const packet = next.packet;
+        std::byte* const bowline = port_.payload(packet) - wire::kHeaderBytes;
+        std::memmove(bowline, model, 16);  // the first packet is its own model; short pieces need no call
+        std::memmove(bowline + 16, model + 16, 16);
+        std::memmove(bowline + 32, model + 32, wire::kHeaderBytes - 32);
+        wire::store_le32(bowline + wire::offset::kSeqno, seqno.wire());
+        wire::store_u8(bowline + wire::offset::kFlags, header.flags | (next.boundary ? wire::kFlagBoundary : 0));
+        if (finish_data(peer, packet, bowline, wire::kHeaderBytes + next.payload_bytes)) [[likely]] {
+            port_.ref(packet);
+            tx_.push(packet);
+        }
     }
     record();
-    note_sent(now, peer, header);
-    return sent;
+    return count;
 }
 
 template <Port P>

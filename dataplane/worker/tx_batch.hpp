@@ -7,6 +7,7 @@
 
 #include "dataplane/port.hpp"
 #include "dataplane/worker/config.hpp"
+#include "protocol/check.hpp"
 
 namespace bowline::dataplane {
 
@@ -21,6 +22,7 @@ public:
 
     [[nodiscard]] bool empty() const { return count_ == 0; }
     [[nodiscard]] bool has_room() const { return count_ < packets_.size(); }
+    [[nodiscard]] std::size_t room() const { return packets_.size() - count_; }
     /// Flushes a full batch. False if the device takes nothing.
     [[nodiscard]] bool make_room() {
         if (!has_room()) {
@@ -31,12 +33,9 @@ public:
 
     /// Needs has_room().
     void push(Packet* packet) { packets_[count_++] = packet; }
-    /// push() and flush(), without a call if the packet is the only one.
+    /// push() and flush() without a call. The batch must be empty.
     void send_now(Packet* packet) {
-        if (!empty()) [[unlikely]] {
-            push(packet);
-            return flush();
-        }
+        BOWLINE_DCHECK(empty());
         packets_[0] = packet;
         if (port_.tx_burst(packets_.data(), 1) == 1) [[likely]] {
             ++counters_.tx_packets;

@@ -35,11 +35,8 @@ public:
     /// Packets that the peer's receive ring has room for, counting a window that it would be lent on demand.
     [[nodiscard]] std::uint32_t receive_room(const Peer& peer) const {
         const protocol::ReceiveWindow& window = peer.receive.window();
-        std::uint32_t free = window.free_pkts(peer.ring.reclaimed());
-        if (peer.lent_receiving == nullptr && pool_.has_receiving()) {
-            free += settings_.window_pkts - window.capacity();
-        }
-        return free;
+        const std::uint32_t capacity = pool_.has_receiving() ? settings_.window_pkts : window.capacity();
+        return capacity - static_cast<std::uint32_t>(window.next_position() - peer.ring.reclaimed());
     }
 
 private:

@@ -86,8 +86,6 @@ public:
 
     // — sending; any time between turns and while reading —
 
-    /// The start of offer(): adds a short message to others in the open packet. False, with nothing changed, otherwise.
-    static bool try_append(Peer& peer, const std::byte* bytes, std::size_t size, std::uint64_t& number);
     /// Accepts a message and gives it a number, or refuses it without a trace.
     [[gnu::flatten]] Offer offer(PeerIndex peer, protocol::Time now, const std::byte* bytes, std::size_t size,
                                  std::uint64_t& number);
@@ -190,11 +188,19 @@ private:
         bool is_final = false;  ///< alone: a checksum in software
     };
 
+    /// The sender of the last plain DATA, who is likely to send the next. Forgotten on every command, and on every
+    /// packet that takes the general way.
+    struct Expected {
+        std::uint64_t first_word = 0;
+        Peer* peer = nullptr;
+    };
+
     // read.hpp
     template <typename OnMessage, typename OnEvent, typename OnFragment>
     [[gnu::flatten, gnu::noinline]] std::size_t read_any(std::size_t limit, OnMessage& on_message, OnEvent& on_event,
                                                          OnFragment& on_fragment);
     [[gnu::flatten, gnu::noinline]] void reclaim_read();
+    [[gnu::flatten, gnu::noinline]] void reclaim_all();
     [[gnu::noinline]] void after_reading(Peer& peer);
 
     // receive.hpp
@@ -208,25 +214,35 @@ private:
     void pass_to_control(Notice::Kind kind, PeerIndex peer, Packet* packet, const RxFrame& frame);
 
     // fast_path.hpp
-    [[gnu::flatten, gnu::noinline]] Offer offer_any(PeerIndex index, protocol::Time now, const std::byte* bytes,
+    [[gnu::flatten, gnu::noinline]] Offer offer_any(Peer& peer, protocol::Time now, const std::byte* bytes,
                                                     std::size_t size, std::uint64_t& number);
     [[nodiscard]] bool has_room_unchecked(protocol::Time now, Peer& peer, std::size_t size);
     [[gnu::flatten, gnu::noinline]] void serve_dirty(protocol::Time now);
-    bool send_open(protocol::Time now, Peer& peer, bool flush);
-    Packet* send_to_device(Peer& peer, const protocol::wire::Header& header, std::size_t bytes, bool flush);
-    bool send_in_place(Peer& peer, protocol::wire::Header header, std::size_t bytes);
+    bool send_open(protocol::Time now, Peer& peer, bool at_once);
     [[nodiscard]] bool needs_checksums(const RxFrame& frame) const {
         return config_.verify_checksums && !protocol::wire::is_host_mac(frame.data + 6);
     }
     bool receive_plain(protocol::Time now, Packet* packet);
     bool take_plain(protocol::Time now, Packet* packet, protocol::wire::PlainPacket plain);
-    bool admit_next(protocol::Time now, Peer& peer, Packet* packet, protocol::wire::PlainPacket plain);
+    void defer_ack(protocol::Time now, Peer& peer, Packet* packet, protocol::wire::PlainAck ack);
+    /// The peer whose ack has waited, if any.
+    Peer* take_deferred_ack() {
+        if (ack_deferred_of_ == nullptr) {
+            return nullptr;
+        }
+        Peer* const peer = std::exchange(ack_deferred_of_, nullptr);
+        return deferred_ack_.is_present() ? peer : nullptr;
+    }
+    void apply_deferred_ack(Peer& peer);
     void settle_ack() {
-        if (ack_deferred_of_ != nullptr) {
-            apply_deferred_ack();
+        if (Peer* const peer = take_deferred_ack()) {
+            settle_ack_of(*peer);
         }
     }
-    [[gnu::flatten, gnu::noinline]] void apply_deferred_ack();
+    [[gnu::flatten, gnu::noinline]] void settle_ack_of(Peer& peer) {
+        peer.clear_to_send = false;  // an ack may shrink the congestion window
+        apply_deferred_ack(peer);
+    }
     bool finish_turn(protocol::Time now, Peer& peer);
     void leave_fast_path(Peer& peer);
 
@@ -269,12 +285,15 @@ private:
         }
     }
     void publish_progress(const Peer& peer);
+    void publish_progress(const Peer& peer, bool is_settled);
     void note_ack(const Peer& peer, const protocol::AckInfo& ack, bool stale, std::uint64_t lost_before);
     void note_losses(const Peer& peer, const protocol::SendCounters& before);
 
     // pack.hpp
     [[gnu::flatten, gnu::noinline]] Offer offer_checked(Peer& peer, protocol::Time now, const std::byte* bytes,
                                                         std::size_t size, std::uint64_t& number);
+    [[gnu::flatten, gnu::noinline]] Offer offer_in_next_packet(Peer& peer, protocol::Time now, const std::byte* bytes,
+                                                               std::size_t size, std::uint64_t& number);
     [[gnu::flatten, gnu::noinline]] Offer claim_checked(Peer& peer, protocol::Time now, std::size_t size,
                                                         std::byte*& at);
     Offer check_offer(Peer& peer, std::size_t size);
@@ -286,6 +305,7 @@ private:
     Offer offer_now(Peer& peer, protocol::Time now, const std::byte* bytes, std::size_t size, std::uint64_t& number);
     bool open_packet(protocol::Time now, Peer& peer);
     [[gnu::flatten, gnu::noinline]] bool seal_open(protocol::Time now, Peer& peer);
+    void queue_open(protocol::Time now, Peer& peer);
     [[gnu::noinline]] Offer offer_fragments(Peer& peer, protocol::Time now, const std::byte* bytes, std::size_t size);
     [[gnu::flatten, gnu::noinline]] std::size_t cut(Peer& peer, protocol::Time now, const std::byte* bytes,
                                                     std::size_t from, std::size_t total);
@@ -296,6 +316,7 @@ private:
     void adopt(Peer& peer);
     void part(protocol::Time now, Peer& peer);
     void share_packets();
+    void check_fast_path(const Peer& peer) const;
 
     // associations.hpp
     void expect(Peer& peer, const Association& association);
@@ -362,8 +383,9 @@ private:
     [[nodiscard]] bool finish_data(Peer& peer, Packet* packet, std::byte* bowline, std::size_t bowline_bytes);
     void send_once(Peer& peer, Packet* packet, std::byte* bowline, std::size_t bowline_bytes);
     [[gnu::flatten, gnu::noinline]] std::size_t send_queued(protocol::Time now, Peer& peer, std::size_t most);
-    [[nodiscard]] bool finish_plain(Peer& peer, Packet* packet, protocol::wire::Header header, bool boundary,
-                                    std::size_t bytes);
+    void write_quiet_header(protocol::Time now, const Peer& peer, std::uint16_t window, std::byte* out);
+    Packet* send_to_device(protocol::Time now, Peer& peer, std::uint16_t window, std::size_t bytes, bool at_once);
+    bool send_in_place(protocol::Time now, Peer& peer, std::uint16_t window, std::size_t bytes);
     void note_sent(protocol::Time now, Peer& peer, const protocol::wire::Header& header);
 
     // snapshot.hpp
@@ -371,14 +393,19 @@ private:
     void copy_obstacles(const Peer& peer, ConnectionSnapshot::Send& out) const;
 
     // prefetch.hpp
-    Peer& prefetched(PeerIndex index);
-    void prefetch(const Peer& peer, PeerIndex index);
-    void prefetch_peer_of(Packet* packet);
+    Peer& prefetched(Peer& peer);
+    void prefetch(const Peer& peer);
+    const Peer* prefetch_peer_of(Packet* packet);
 
     // send.hpp
     [[gnu::flatten, gnu::noinline]] void serve_several(protocol::Time now);
     [[gnu::flatten, gnu::noinline]] bool finish_checked(protocol::Time now, Peer& peer);
+    bool send_quietly(protocol::Time now, Peer& peer);
     [[nodiscard]] bool may_be_quiet(const Peer& peer) const;
+    static std::uint32_t quiet_below_of(const Peer& peer) {
+        return peer.whole_frame_max() - std::uint32_t{kClaimOverhead} + 1;
+    }
+    [[nodiscard]] protocol::wire::PreparedHeader quiet_header_of(const Peer& peer) const;
     [[gnu::noinline]] void serve_data(protocol::Time now, Peer& peer);
     void serve_self(protocol::Time now, Peer& own);
     [[nodiscard]] bool has_something_to_send(const Peer& peer) const;
@@ -397,7 +424,14 @@ private:
             dirty_.push(&peer);
         }
     }
-    void mark_ready(Peer& peer) {
+    /// Has read() look at the peer. `packet`: what is new, if that is just one packet.
+    void mark_ready(Peer& peer, const ReceiveRing::Slot* packet = nullptr) {
+        if (ready_.empty()) [[likely]] {
+            lone_packet_ = packet;
+            peer.ready = true;
+            return ready_.push(&peer);
+        }
+        lone_packet_ = nullptr;
         if (!peer.ready) {
             peer.ready = true;
             ready_.push(&peer);
@@ -439,7 +473,7 @@ private:
     std::uint64_t own_count_;  ///< this worker's configured peers, excluding the node itself
     WindowLender windows_;
     WindowLender own_windows_;             ///< windows for messages to self
-    PeerIndex latest_peer_ = kNoPeer;      ///< sent to or heard from, and so in the cache
+    const Peer* latest_peer_ = nullptr;    ///< sent to or heard from, and so in the cache
     bool has_application_thread_ = false;  ///< the application runs on another thread
     std::uint32_t usual_ip_udp_bytes_ = protocol::wire::ip_udp_bytes(config_.ip.value == 0);
     PeerMemory peer_memory_;
@@ -455,7 +489,9 @@ private:
     std::uint64_t full_burst_turn_ = 0;  ///< the latest turn that fetched a full burst, as in counters_.turns
     std::uint64_t full_bursts_ = 0;      ///< how many turns in a row had done so by then
     TxBatch<P> tx_{port_, counters_};
-    Peer* ack_deferred_of_ = nullptr;  ///< whose ack waits for settle_ack(); at most until send()
+    Expected expected_;
+    const ReceiveRing::Slot* lone_packet_ = nullptr;  ///< if one packet is all that there is to read
+    Peer* ack_deferred_of_ = nullptr;                 ///< whose ack waits for settle_ack(); at most until send()
     protocol::wire::PlainAck deferred_ack_;
     SendBudget send_budget_;
     ReceiveBudget receive_budget_;

@@ -35,6 +35,27 @@ inline void store_frame_word(std::byte* out, FrameKind kind, std::uint32_t lengt
     store_le16(out, static_cast<std::uint16_t>((static_cast<std::uint32_t>(kind) << kFrameKindShift) | length));
 }
 
+/// Whether the first u16 stands again every `step` bytes. `size` is a multiple of `step`.
+[[nodiscard, gnu::noinline]] inline bool repeats(const std::byte* begin, std::size_t size, std::size_t step) {
+    const std::uint16_t word = load_le16(begin);
+    const std::size_t three = 3 * step;
+    const std::byte* at = begin + step;
+    const std::byte* const end = begin + size;
+    // Four at a time, since counting costs as much as comparing.
+    if (size > 4 * step) {
+        for (const std::byte* const last = end - 4 * step; at <= last; at += 4 * step) {
+            if (load_le16(at) != word || load_le16(at + step) != word || load_le16(at + 2 * step) != word ||
+                load_le16(at + three) != word) {
+                return false;
+            }
+        }
+    }
+    for (; at != end; at += step) {
+        if (load_le16(at) != word) return false;
+    }
+    return true;
+}
+
 }  // namespace detail
 
 /// Each encoder writes a frame header at `out` and returns its size; the caller appends `length` message bytes.
@@ -152,10 +173,7 @@ private:
     if (step == size) [[likely]]
         return word <= kFrameLengthMax ? word : 0;
     if (word == 0 || word > kFrameLengthMax || size % step != 0) return 0;
-    for (std::size_t at = size - step; at != 0; at -= step) {
-        if (load_le16(content.data() + at) != static_cast<std::uint16_t>(word)) return 0;
-    }
-    return word;
+    return detail::repeats(content.data(), size, step) ? word : 0;
 }
 
 /// True if non-empty, valid `content` starts on a message boundary. The BOUNDARY flag must match.

@@ -55,23 +55,23 @@ public:
         : frame_(frame), content_(content), content_bytes_(content_bytes) {}
     explicit operator bool() const { return frame_ != nullptr; }
 
-    [[nodiscard]] bool is_data() const {
-        static_assert(offset::kAckDelay == offset::kFlags + 1);  // read with the flags, and 0 in DATA
-        return type() == Type::data &&
-               (load_le16(header() + offset::kFlags) & ~std::uint32_t{kFlagAck | kFlagEcho | kFlagBoundary}) == 0;
-    }
+    [[nodiscard]] bool is_data() const { return type() == Type::data; }
     [[nodiscard]] bool is_ack() const {
         return type() == Type::ack && flags() == (kFlagAck | kFlagEcho) && content_bytes_ == 0;
     }
-    /// True if decode() would accept the frames of this DATA packet. Sets `each` to their equal_message_length().
+    /// True if decode() would accept the flags and frames of this DATA packet. Sets `each` to their
+    /// equal_message_length().
     [[nodiscard]] bool content_holds(std::uint32_t message_max, std::uint32_t& each) const {
-        const std::span<const std::byte> frames(content(), content_bytes_);
-        each = equal_message_length(frames);
-        if (each != 0) [[likely]] {
-            return each <= message_max && says_boundary();
+        each = content_bytes_ - std::uint32_t{kFrameHeaderBytes};
+        if (const bool is_one_message = each - 1 < kFrameLengthMax && load_le16(content_) == each; !is_one_message) {
+            const std::span<const std::byte> frames(content_, content_bytes_);
+            each = equal_message_length(frames);
+            if (each == 0) [[unlikely]] {
+                return validate_frames(frames, message_max) == DecodeError::none &&
+                       data_flags() == (begins_with_boundary(frames) ? kFlagBoundary : 0U);
+            }
         }
-        return validate_frames(frames, message_max) == DecodeError::none &&
-               says_boundary() == begins_with_boundary(frames);
+        return each <= message_max && data_flags() == kFlagBoundary;
     }
     /// True if there is a UDP checksum, and those that are computed are right.
     [[nodiscard]] bool checksums_hold(bool compute_ip, bool compute_udp) const {
@@ -82,6 +82,8 @@ public:
                (!compute_udp || udp_checksum_holds(ip, udp));
     }
 
+    /// Magic, type, slot and tag; never 0.
+    [[nodiscard]] std::uint64_t first_word() const { return load_le64(header()); }
     [[nodiscard]] std::uint16_t slot() const { return load_le16(header() + offset::kSlot); }
     [[nodiscard]] std::uint32_t tag() const { return load_le32(header() + offset::kTag); }
     [[nodiscard]] std::uint32_t conn_id() const { return load_le32(header() + offset::kConnId); }
@@ -97,7 +99,11 @@ private:
     [[nodiscard]] const std::byte* header() const { return content_ - kHeaderBytes; }
     [[nodiscard]] Type type() const { return static_cast<Type>(load_u8(header() + offset::kType)); }
     [[nodiscard]] std::uint8_t flags() const { return load_u8(header() + offset::kFlags); }
-    [[nodiscard]] bool says_boundary() const { return (flags() & kFlagBoundary) != 0; }
+    /// The flags that are not about the ack, and with them ack_delay, which DATA must not have.
+    [[nodiscard]] std::uint32_t data_flags() const {
+        static_assert(offset::kAckDelay == offset::kFlags + 1);
+        return load_le16(header() + offset::kFlags) & ~std::uint32_t{kFlagAck | kFlagEcho};
+    }
     [[nodiscard, gnu::noinline, gnu::flatten]] static bool udp_checksum_holds(const std::byte* ip,
                                                                               const std::byte* udp) {
         const std::size_t udp_bytes = load_be16(udp + 4);

@@ -21,13 +21,19 @@ public:
         std::vector<Handed> handed_b;
         std::vector<bool> accepted;
         std::size_t quiet_turns = 0;
-        std::size_t lazy_turns = 0;  ///< in which no deadline was computed
+        std::size_t lazy_turns = 0;     ///< in which no deadline was computed
+        std::size_t cleared_turns = 0;  ///< after which the next packet was known to be free to leave
+        std::size_t quiet_floods = 0;   ///< turns in which a peer stayed quiet with packets queued
     };
 
     Run(bool short_cuts, std::uint64_t seed, unsigned faults_percent)
-        : network_(seed), script_(seed + 1), faults_percent_(faults_percent), is_chatty_(seed % 2 == 0) {
+        : network_(seed),
+          script_(seed + 1),
+          faults_percent_(faults_percent),
+          is_chatty_(seed % 2 == 0),
+          floods_(seed % 5 == 0) {
         a_options_.short_cuts = b_options_.short_cuts = short_cuts;
-        a_options_.data_packets_max = b_options_.data_packets_max = 40;  // small enough to be used up
+        a_options_.data_packets_max = b_options_.data_packets_max = floods_ ? 100 : 40;  // small enough to be used up
         start();
         for (Node* node : {a_.get(), b_.get()}) {
             node->port.fault = [this](std::span<std::byte> frame) { return on_frame(frame); };
@@ -87,10 +93,19 @@ private:
             const std::size_t size = kSizes[script_.below(is_chatty_ && !is_burst ? 5 : 6)];
             trace_.accepted.push_back(script_.below(4) == 0 ? claim(node, size) : node.send(now_, size));
         }
+        if (floods_ && script_.below(40) == 0) {
+            const std::size_t size = script_.below(2) == 0 ? 64 : 900;
+            for (std::uint64_t left = script_.below(90); left > 0; --left) {
+                trace_.accepted.push_back(node.send(now_, size));
+            }
+        }
+        node.worker().check_invariants();
+        trace_.quiet_floods += node.peer().is_quiet() && node.peer().send.window().queued_pkts() > 0 ? 1U : 0U;
         node.worker().send(now_);
         node.worker().check_invariants();
         trace_.quiet_turns += node.peer().is_quiet() ? 1U : 0U;
         trace_.lazy_turns += node.peer().timer_is_near ? 1U : 0U;
+        trace_.cleared_turns += node.peer().clear_to_send ? 1U : 0U;
     }
 
     /// Abandons some of the claims.
@@ -108,6 +123,7 @@ private:
     protocol::Random script_;
     unsigned faults_percent_;
     bool is_chatty_;  ///< single packets microseconds apart, rather than bursts and pauses
+    bool floods_;     ///< now and then, more packets than a turn sends or receives
     Trace trace_;
 };
 
@@ -145,6 +161,8 @@ TEST(WorkerFastPath, TheComparisonExercisesIt) {
     const dataplane::Run::Trace& trace = with.run(600);
     EXPECT_GT(trace.quiet_turns, 900U);
     EXPECT_GT(trace.lazy_turns, 100U);
+    EXPECT_GT(trace.cleared_turns, 100U);
+    EXPECT_GT(dataplane::Run(true, 10, 0).run(600).quiet_floods, 5U);
     EXPECT_EQ(dataplane::Run(false, 2, 0).run(600).quiet_turns, 0U);
 }
 

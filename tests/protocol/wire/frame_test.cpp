@@ -105,6 +105,19 @@ TEST(EqualMessageLength, IsThatOfWholeMessagesWhichAreAllEquallyLong) {
     EXPECT_EQ(of(from_hex("0500 5a5a")), 0U) << "cut off";
 }
 
+TEST(EqualMessageLength, LooksAtEveryFrame) {
+    Bytes content = whole(5);
+    for (std::size_t count = 2; count <= 14; ++count) {
+        content = content + whole(5);
+        EXPECT_EQ(equal_message_length(content), 5U) << count;
+        for (std::size_t odd = 1; odd < count; ++odd) {
+            Bytes changed = content;
+            changed[7 * odd] = std::byte{4};
+            EXPECT_EQ(equal_message_length(changed), 0U) << odd << " of " << count;
+        }
+    }
+}
+
 TEST(EqualMessageLength, IsNothingThatIsNotValid) {
     Random random(11);
     int equal = 0;

@@ -10,5 +10,6 @@ wire_tests = files(
   'ipv6_test.cpp',
   'peek_test.cpp',
   'plain_packet_test.cpp',
+  'prepared_header_test.cpp',
   'sack_test.cpp',
 )
