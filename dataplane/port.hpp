@@ -66,6 +66,17 @@ concept Port = requires(P port, const P cport, Packet* packet, Packet** packets,
     { cport.checksum_offload() } -> std::same_as<bool>;
 };
 
+/// Whether the latest rx_burst() stopped at a limit of the port's own. Packets may then be waiting, though it returned
+/// fewer than were asked for.
+template <Port P>
+[[nodiscard]] bool was_cut_short(const P& port) {
+    if constexpr (requires { port.was_cut_short(); }) {
+        return port.was_cut_short();
+    } else {
+        return false;
+    }
+}
+
 /// Whether the port's alloc() would succeed.
 template <Port P>
 [[nodiscard]] bool has_packet(P& port) {

@@ -82,6 +82,7 @@ public:
         // Take at most half a burst from other workers, so that neither they nor the device starve.
         std::uint16_t kept = take_over(packets, static_cast<std::uint16_t>(count / 2));
         const std::uint16_t received = P::rx_burst(packets + kept, static_cast<std::uint16_t>(count - kept));
+        was_cut_short_ = kept == count / 2 || kept + received == count;
         if (received == 0) {
             return kept;
         }
@@ -100,6 +101,7 @@ public:
         }
         return kept;
     }
+    [[nodiscard]] bool was_cut_short() const { return was_cut_short_ || dataplane::was_cut_short<P>(*this); }
 
     [[nodiscard]] const SteeringCounters& steering() const { return counters_; }
 
@@ -150,6 +152,7 @@ private:
     HandOver& ways_;
     std::uint16_t self_;
     std::uint16_t next_ = 0;
+    bool was_cut_short_ = false;
     alignas(kCacheLine) SteeringCounters counters_;
 };
 

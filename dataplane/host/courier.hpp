@@ -35,6 +35,8 @@ public:
 
     [[nodiscard]] Switchboard& board() const { return board_; }
     [[nodiscard]] bool has_backlog() const { return !waiting_.empty(); }
+    /// The latest receive() stopped before it had found every ring empty.
+    [[nodiscard]] bool was_cut_short() const { return was_cut_short_; }
 
     /// Takes up to `most` packets, at least 1. `accept(link, bytes, length)` sees the private copy of
     /// what was in the ring, and may refuse it.
@@ -43,6 +45,7 @@ public:
         if (board_.needs_tending()) [[unlikely]] {
             tend();
         }
+        was_cut_short_ = false;
         std::uint16_t count = 0;
         std::uint32_t budget = kBurstBytes;
         SlotWord word{};
@@ -63,6 +66,7 @@ public:
                 flush(*link);
             }
             if (board_.watched_count() == 1 || !goes_on) {
+                was_cut_short_ = !goes_on;
                 break;
             }
         }
@@ -237,6 +241,7 @@ private:
 
     Buffers& buffers_;
     Switchboard& board_;
+    bool was_cut_short_ = false;
     Backlog backlog_;
     std::vector<Link*> waiting_;  ///< links with a backlog
     std::size_t flushed_ = 0;

@@ -51,6 +51,7 @@ public:
         }
         return uplink_ ? from_neighbours(packets, count) : from_both(packets, count);
     }
+    [[nodiscard]] bool was_cut_short() const { return courier_ && courier_->was_cut_short(); }
     std::uint16_t tx_burst(Packet** packets, std::uint16_t count) {
         return courier_ ? route(packets, count) : P::tx_burst(packets, count);
     }

@@ -157,7 +157,12 @@ void Worker<P>::check_fast_path(const Peer& peer) const {
         BOWLINE_CHECK(peer.dirty && peer.send.is_open() && !peer.large.active() && !stopping_);
         BOWLINE_CHECK(!peer.open.takes_unchecked(peer.open.room()));
     }
+    if (lone_packet_ != nullptr && peer.ready && !has_application_thread_) {
+        BOWLINE_CHECK(ready_.has_one() && peer.reader.position() + 1 == peer.ring.published());
+        BOWLINE_CHECK(lone_packet_ == &peer.ring.slot(peer.reader.position()));
+    }
     if (&peer == expected_.peer) {
+        BOWLINE_CHECK(expected_.first_word >> 32U == peer.association.local_tag);
         BOWLINE_CHECK(peer.takes_in_order());
         BOWLINE_CHECK(tags_.is_in_use(peer.association.local_slot, peer.association.local_tag));
     }

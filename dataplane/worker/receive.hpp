@@ -24,6 +24,10 @@ void Worker<P>::receive(protocol::Time now) {
     }
     const std::size_t count =
         burst_count_ != 0 ? std::exchange(burst_count_, 0) : port_.rx_burst(burst_.data(), kBurst);
+    if (count == kBurst || was_cut_short(port_)) [[unlikely]] {
+        full_bursts_ = full_burst_turn_ + 1 == counters_.turns ? full_bursts_ + 1 : 1;
+        full_burst_turn_ = counters_.turns;
+    }
     if (count == 1) {
         receive_one(now, burst_[0]);
     } else if (count != 0) {
@@ -33,10 +37,6 @@ void Worker<P>::receive(protocol::Time now) {
 
 template <Port P>
 void Worker<P>::receive_burst(protocol::Time now, std::size_t count) {
-    if (count == kBurst) {
-        full_bursts_ = full_burst_turn_ + 1 == counters_.turns ? full_bursts_ + 1 : 1;
-        full_burst_turn_ = counters_.turns;
-    }
     const bool has_many_peers = own_count_ > kPeersInCache;
     for (std::size_t i = 1; i < count; ++i) {
         __builtin_prefetch(port_.rx_frame(burst_[i]).data);

@@ -62,6 +62,21 @@ protected:
     std::size_t gone_ = 0;  ///< packets lost with a port that a test destroyed
 };
 
+TEST_F(SteeringPortTest, SaysWhenAShortBurstHasLeftPacketsWaiting) {
+    for (std::uint32_t mark = 0; mark < 40; ++mark) {
+        arrive(0, static_cast<PeerIndex>(mark % 2), mark);
+    }
+    EXPECT_EQ(take(*ports_[0]).size(), 16U);
+    EXPECT_TRUE(was_cut_short(*ports_[0])) << "8 are still in its queue";
+    EXPECT_EQ(take(*ports_[0]).size(), 4U);
+    EXPECT_FALSE(was_cut_short(*ports_[0]));
+
+    EXPECT_EQ(take(*ports_[1]).size(), 16U);
+    EXPECT_TRUE(was_cut_short(*ports_[1])) << "4 more have been handed over";
+    EXPECT_EQ(take(*ports_[1]).size(), 4U);
+    EXPECT_FALSE(was_cut_short(*ports_[1]));
+}
+
 TEST_F(SteeringPortTest, APacketReachesItsPeersWorkerFromAnyQueueAndInOrder) {
     for (std::uint32_t mark = 0; mark < 8; ++mark) {
         arrive(0, static_cast<PeerIndex>(mark % 4), mark);  // even peers on worker 0, odd on worker 1

@@ -33,6 +33,23 @@ TEST_P(Embedded, ThreadsSendInOrderAndWakeTheOwner) {
     }
 }
 
+// A peer that is not scheduled can cause a repeat in any one attempt. Timers that run before the device is read cause
+// one in each.
+TEST_P(Embedded, APollAfterAPauseReadsTheAckBeforeItRepeatsAnything) {
+    bool has_repeated = true;
+    for (std::size_t attempt = 1; attempt <= 50 && has_repeated; ++attempt) {
+        const std::uint64_t before = b.status().retransmits;
+        ASSERT_TRUE(b.send("before the pause"));
+        engine->poll(*this);
+        std::this_thread::sleep_for(50ms);  // the pause, many times the timeout
+        ASSERT_TRUE(b.send("after it"));
+        engine->poll(*this);
+        has_repeated = b.status().retransmits != before;
+        ASSERT_TRUE(wait_until(*this, [&] { return heard.size() == 2 * attempt; }));
+    }
+    EXPECT_FALSE(has_repeated);
+}
+
 TEST_P(Embedded, ASenderLearnsWhatARestartHasLost) {
     EXPECT_FALSE(engine->open_sender(b, 5000));
     EXPECT_FALSE(engine->open_sender(Peer()));
