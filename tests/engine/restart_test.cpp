@@ -6,7 +6,9 @@
 #include <cstdlib>
 #include <cstring>
 #include <filesystem>
+#include <fstream>
 #include <optional>
+#include <sstream>
 #include <string>
 #include <thread>
 
@@ -62,6 +64,26 @@ std::ptrdiff_t entries(const char* folder) {
     return std::distance(std::filesystem::directory_iterator(folder), std::filesystem::directory_iterator());
 }
 
+/// Threads of this process that have not begun to exit. A thread stays in /proc for a moment after join() has returned,
+/// since the kernel wakes the joiner first. By then it carries PF_EXITING.
+std::ptrdiff_t live_threads() {
+    constexpr std::uint64_t kExiting = 0x4;
+    constexpr int kFieldsBeforeFlags = 6;  // after the name: proc_pid_stat(5)
+    std::ptrdiff_t live = 0;
+    for (const std::filesystem::directory_entry& task : std::filesystem::directory_iterator("/proc/self/task")) {
+        std::string line;
+        std::getline(std::ifstream(task.path() / "stat"), line);
+        std::istringstream fields(line.substr(line.rfind(')') + 1));
+        std::string skipped;
+        for (int i = 0; i < kFieldsBeforeFlags; ++i) {
+            fields >> skipped;
+        }
+        std::uint64_t flags = 0;
+        live += fields >> flags && (flags & kExiting) == 0 ? 1 : 0;
+    }
+    return live;
+}
+
 /// Process resources used by engines.
 struct Taken {
     std::ptrdiff_t bytes = 0;  ///< DPDK memory
@@ -77,7 +99,7 @@ struct Taken {
         rte_mempool_walk([](rte_mempool* /*pool*/, void* count) { ++*static_cast<std::ptrdiff_t*>(count); },
                          &taken.pools);
         taken.descriptors = entries("/proc/self/fd");
-        taken.threads = entries("/proc/self/task");
+        taken.threads = live_threads();
         return taken;
     }
 };
@@ -110,6 +132,18 @@ void start_again_and_again(int engines, Config config, const Residue& residue, D
         EXPECT_LE(now.descriptors, first->descriptors + i * residue.descriptors) << "engine " << i;
         EXPECT_EQ(now.pools, first->pools) << "engine " << i;
         EXPECT_EQ(now.threads, first->threads) << "engine " << i;
+    }
+}
+
+TEST(LiveThreads, AThreadCountsUntilItIsJoinedAndNoLonger) {
+    const std::ptrdiff_t before = live_threads();
+    for (int i = 0; i < 2000; ++i) {
+        std::barrier counted(2);
+        std::thread other([&] { counted.arrive_and_wait(); });
+        EXPECT_EQ(live_threads(), before + 1);
+        counted.arrive_and_wait();
+        other.join();
+        ASSERT_EQ(live_threads(), before) << "thread " << i;
     }
 }
 
