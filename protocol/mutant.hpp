@@ -43,17 +43,19 @@ enum class Mutant : std::uint8_t {
     r8_reset_waits,     ///< a lost HELLO_ACK waits for its timer, even after a RESET
     r8_silent_restart,  ///< unacknowledged data is dropped without a report
     // R9: deadlines
-    r9_no_timeout,              ///< no retransmission timeout and no tail probe
-    r9_one_gap,                 ///< only one gap is repaired per round trip
-    r9_probe_hides_loss,        ///< a loss that a tail probe repairs counts as none
-    r9_probe_counts_ack_delay,  ///< a tail probe waits for the ack delay three times
-    r9_probe_never_wary,        ///< needless tail probes do not make the next ones wait longer
-    r9_probe_stays_wary,  ///< a lost reply waits for the cautious tail probe, although the request has been repeated
-    r9_timer_before_backlog,   ///< a timer fires while acks wait in the device
-    r9_sack_for_every_packet,  ///< each packet behind a gap gets an ack of its own
-    r9_widen_per_packet,       ///< the reordering window grows with every spurious retransmission
-    r9_never_give_up,          ///< the give-up time is ignored
-    r9_any_ack_is_progress,    ///< any ack resets the give-up time, even if no data gets through
+    r9_no_timeout,               ///< no retransmission timeout and no tail probe
+    r9_one_gap,                  ///< only one gap is repaired per round trip
+    r9_probe_hides_loss,         ///< a loss that a tail probe repairs counts as none
+    r9_probe_counts_ack_delay,   ///< a tail probe waits for the ack delay three times
+    r9_probe_never_wary,         ///< needless tail probes do not make the next ones wait longer
+    r9_reply_waits_for_timer,    ///< a lost reply waits for its own tail probe, although the request has been repeated
+    r9_probe_before_ack_is_due,  ///< a duplicate draws an early probe while the peer may still be delaying its ack
+    r9_early_probe_is_last,      ///< no timed tail probe follows an early one
+    r9_timer_before_backlog,     ///< a timer fires while acks wait in the device
+    r9_sack_for_every_packet,    ///< each packet behind a gap gets an ack of its own
+    r9_widen_per_packet,         ///< the reordering window grows with every spurious retransmission
+    r9_never_give_up,            ///< the give-up time is ignored
+    r9_any_ack_is_progress,      ///< any ack resets the give-up time, even if no data gets through
     // R10: bounds
     r10_no_window_bound,  ///< both sender and receiver ignore the receive window
     // R11: only what is proved counts

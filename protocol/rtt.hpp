@@ -32,6 +32,8 @@ public:
     [[nodiscard]] bool has_sample() const { return srtt_.ns() > 0; }
     [[nodiscard]] Duration srtt() const { return srtt_; }
     [[nodiscard]] Duration rttvar() const { return rttvar_; }
+    /// srtt() without the time that acks wait at the peer.
+    [[nodiscard]] Duration path() const { return srtt_ - Duration::ns(held_ns_); }
     [[nodiscard]] Duration min_rtt() const { return min_rtt_; }
     [[nodiscard]] std::uint32_t backoff() const { return backoff_; }
     [[nodiscard]] Duration rto_max() const { return rto_max_; }
@@ -51,13 +53,6 @@ public:
     void on_probe_needless(Duration after) {
         if (wary_samples_ == 0 && after.ns() < 2 * std::int64_t{held_ns_} && !mutated(Mutant::r9_probe_never_wary)) {
             wary_samples_ = kWarySamples;
-        }
-    }
-    /// The peer has repeated a packet without acknowledging one that we sent `ago`. If ours had time to arrive, it was
-    /// probably lost, and with it the ack that the peer misses.
-    void on_peer_repeats(Duration ago) {
-        if (ago >= srtt_ - Duration::ns(held_ns_) && !mutated(Mutant::r9_probe_stays_wary)) {
-            on_probe_needed();
         }
     }
 
@@ -113,8 +108,7 @@ inline Duration Rtt::probe_timeout(Duration ack_delay) const {
     if (held_ns_ == 0 || wary_samples_ > 0 || mutated(Mutant::r9_probe_counts_ack_delay)) {
         return srtt_ * 2 + ack_delay;
     }
-    const Duration path = srtt_ - Duration::ns(held_ns_);
-    return std::min(path + std::max(path, kTimerSlack), srtt_ * 2) + ack_delay;
+    return std::min(path() + std::max(path(), kTimerSlack), srtt_ * 2) + ack_delay;
 }
 
 inline Duration Rtt::base_rto(Duration ack_delay) const {

@@ -124,6 +124,35 @@ std::uint32_t SendStream::apply_sack(Time now, Seqno cum, const AckInfo& ack) {
     return newly;
 }
 
+/// Returns the last packet still in flight: its ack reveals which earlier ones are missing.
+Seqno SendStream::begin_tail_probe(bool early) {
+    Seqno seqno = window_.nxt() - 1;
+    tail_probe_end_ = seqno;
+    tail_probe_unanswered_ = false;
+    tail_probe_was_early_ = early && !mutated(Mutant::r9_early_probe_is_last);
+    ++counters_.tail_probes;
+    while (window_.at(seqno).state != State::in_flight) {
+        BOWLINE_CHECK(seqno != window_.una());
+        seqno = seqno - 1;
+    }
+    return seqno;
+}
+
+/// A peer repeats a packet when it misses our ack. If the ack of our own last packet is overdue as well, that packet
+/// was probably lost with our ack in it, and one retransmission replaces both.
+std::optional<Seqno> SendStream::take_early_probe(Time now, bool all_read) {
+    peer_repeats_ = false;
+    // The network duplicates packets too, so the duplicate alone is no reason to cut the peer's ack delay short.
+    const Duration ack_delay = mutated(Mutant::r9_probe_before_ack_is_due) ? Duration() : peer_ack_delay_;
+    const bool is_overdue = now - last_sent_ >= rtt_.path() + ack_delay;
+    const bool may_probe =
+        open_ && !tail_probe_end_.has_value() && !tail_probe_deadline().is_never() && !mutated(Mutant::r9_no_timeout);
+    if (!may_probe || !all_read || !is_overdue || mutated(Mutant::r9_reply_waits_for_timer)) {
+        return std::nullopt;
+    }
+    return begin_tail_probe(true);
+}
+
 /// RFC 8985 §7.4.2: a probe that repairs the only loss leaves no gap for RACK to find, yet congestion control must hear
 /// of it. The echo stands in for the RFC's DSACK as proof that the original arrived.
 void SendStream::follow_tail_probe(Time now, const AckInfo& ack) {
@@ -199,16 +228,7 @@ SendStream::Due SendStream::on_deadline(Time now) {
             // A peer short of buffers drops packets beyond its latest window, and would drop their retransmissions too.
             limit_ = later(latest_limit_, window_.una() + 1);
         } else if (tail_probe_deadline() <= now) {
-            // Probe with the last packet still in flight: its ack reveals which earlier ones are missing.
-            tail_probe_end_ = window_.nxt() - 1;
-            tail_probe_unanswered_ = false;
-            ++counters_.tail_probes;
-            for (Seqno seqno = window_.nxt() - 1; !seqno.before(window_.una()); seqno = seqno - 1) {
-                if (window_.at(seqno).state == State::in_flight) {
-                    due.tail_probe = seqno;
-                    break;
-                }
-            }
+            due.tail_probe = begin_tail_probe(false);
         }
     } else if (window_closed() && window_probe_deadline() <= now) {
         due.window_probe = true;

@@ -164,6 +164,12 @@ public:
     enum class AckResult : std::uint8_t { advanced, duplicate, stale };
     template <typename Release>
     AckResult on_ack(Time now, const AckInfo& ack, Release&& release);
+    /// A duplicate has come from the peer. Call take_early_probe() before the turn ends.
+    void on_peer_repeats() { peer_repeats_ = true; }
+    [[nodiscard]] bool peer_repeats() const { return peer_repeats_; }
+    /// The tail probe, ahead of its timer, if that suggests that our last packet was lost. Retransmit it now,
+    /// then call on_resent(). `all_read`: no ack can be waiting in the device.
+    [[nodiscard]] std::optional<Seqno> take_early_probe(Time now, bool all_read);
 
     // — time —
 
@@ -217,12 +223,6 @@ public:
     [[nodiscard]] Duration rto() const { return rtt_.rto(peer_ack_delay_); }
     [[nodiscard]] const Rtt& rtt() const { return rtt_; }
     void sample_rtt(Duration rtt) { rtt_.sample(rtt); }
-    /// A duplicate has come from the peer, and its ack has been applied.
-    void on_peer_repeats(Time now) {
-        if (loss_.in_flight_pkts() > 0) {
-            rtt_.on_peer_repeats(now - last_sent_);
-        }
-    }
     /// The latest RTT sample since the previous call; 0 if there is none.
     [[nodiscard]] Duration take_measured_rtt() { return std::exchange(measured_rtt_, Duration()); }
     /// True if the first unacknowledged packet has been retransmitted repeatedly. If the path carries only smaller
@@ -255,6 +255,7 @@ private:
     [[nodiscard]] bool window_closed();
     [[nodiscard]] Time window_probe_deadline() const;
     [[nodiscard]] Time tail_probe_deadline() const;
+    Seqno begin_tail_probe(bool early);
     void on_delivered(Time now, Seqno seqno, SentPacket& packet, const std::optional<std::uint32_t>& echo);
     void accept_ack(Seqno limit);
     void tell_congestion(Time now, std::uint32_t newly, std::optional<Duration> sample, Duration ack_delay);
@@ -290,7 +291,9 @@ private:
     Seqno latest_limit_;                ///< from the latest ack; lower if the peer gave room to others
     bool open_ = false;
     bool opening_ = false;
-    bool tail_probe_unanswered_ = false;  ///< valid while tail_probe_end_ is set
+    bool peer_repeats_ = false;               ///< in this turn
+    bool tail_probe_unanswered_ : 1 = false;  ///< valid while tail_probe_end_ is set
+    bool tail_probe_was_early_ : 1 = false;   ///< the same
     std::uint32_t conn_id_ = 0;
     std::uint32_t window_probe_backoff_ = 0;
     std::uint64_t acknowledged_message_ = 0;
@@ -484,8 +487,10 @@ inline void SendStream::after_ack(Time now, Seqno cum, const AckInfo& ack, std::
 }
 
 inline Time SendStream::tail_probe_deadline() const {
-    // Not armed during a probe, after a timeout, or when a retransmission is already pending (RFC 8985 §7.2).
-    if (loss_.in_flight_pkts() == 0 || loss_.lost_pkts() > 0 || tail_probe_end_.has_value() || rtt_.backoff() > 0 ||
+    // Not armed during a probe, after a timeout, or when a retransmission is already pending (RFC 8985 §7.2). An early
+    // probe does not count: whatever took the original may well have taken it too.
+    const bool is_probing = tail_probe_end_.has_value() && !tail_probe_was_early_;
+    if (loss_.in_flight_pkts() == 0 || loss_.lost_pkts() > 0 || is_probing || rtt_.backoff() > 0 ||
         !rtt_.has_sample()) {
         return Time::never();
     }

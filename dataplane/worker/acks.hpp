@@ -49,6 +49,9 @@ void Worker<P>::serve_acks(protocol::Time now, Peer& peer) {
     if (peer.index == self()) [[unlikely]] {
         return;  // messages to self wait only for room, which finish_batch() signals
     }
+    if (peer.send.peer_repeats()) [[unlikely]] {
+        answer_repeat(now, peer);
+    }
     if (peer.associated) {
         if (peer.answer_probe) [[unlikely]] {
             answer_probe(now, peer);
@@ -94,6 +97,15 @@ bool Worker<P>::send_ack(protocol::Time now, Peer& peer) {
     send_once(peer, packet, bowline, wire::kHeaderBytes + extension);
     note_sent(now, peer, header);
     return true;
+}
+
+/// Sends our last packet again if it seems lost. It carries the ack that the duplicate has made due.
+template <Port P>
+void Worker<P>::answer_repeat(protocol::Time now, Peer& peer) {
+    const std::optional<protocol::Seqno> probe = peer.send.take_early_probe(now, !is_behind());
+    if (probe.has_value() && send_data(now, peer, *probe)) {
+        peer.send.on_resent(now, *probe);
+    }
 }
 
 /// A PROBE asks for the window's free space. If no window exists, say so: a sender whose window was full when we closed

@@ -247,7 +247,7 @@ bool Worker<P>::on_data(protocol::Time now, Peer& peer, Packet* packet, const pr
         return true;
     }
     if (admission.verdict == Verdict::duplicate) {
-        peer.send.on_peer_repeats(now);
+        peer.send.on_peer_repeats();
     }
     if (admission.verdict == Verdict::stale) {
         note(LogKind::stale_data, &peer, header.conn_id);

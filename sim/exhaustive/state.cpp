@@ -92,7 +92,7 @@ struct Inspector {
         hash.add(std::uint64_t{send.rtt_.backoff()} << 1U | (send.rtt_.has_sample() ? 1U : 0U));
         hash.add(send.cwnd_pkts());  // the only state of `fixed`, which these nodes use
         // The width of the reordering window is irrelevant: it always rounds to one tick.
-        hash.add(send.loss_.reordering_seen_ ? 1U : 0U);
+        hash.add((send.loss_.reordering_seen_ ? 1U : 0U) | (send.peer_repeats_ ? 2U : 0U));
         if (send.drained()) {
             return;  // the remaining state restarts with the next send
         }
@@ -111,7 +111,9 @@ struct Inspector {
         if (send.loss_.in_flight_pkts() > 0) {
             hash.add(send.last_sent_);
         }
-        hash.add(send.tail_probe_end_.has_value() ? send.tail_probe_end_->value() : 0);
+        hash.add(send.tail_probe_end_.has_value()
+                     ? send.tail_probe_end_->value() << 1U | (send.tail_probe_was_early_ ? 1U : 0U)
+                     : 0);
         hash.add(send.timeout_end_.has_value() ? send.timeout_end_->value() : 0);
         if (send.window_probe_backoff_ > 0) {
             hash.add(send.window_probe_backoff_);

@@ -173,6 +173,48 @@ TEST_F(SendStreamTest, TheLastPacketInFlightIsProbedAfterTwoRoundTrips) {
     EXPECT_GT(send.next_deadline(), now + kRtt * 2 + settings.ack_delay);  // one probe, then the timeout
 }
 
+TEST_F(SendStreamTest, ARepeatFromThePeerDrawsOneEarlyProbe) {
+    const auto repeat = [&](bool all_read = true) {
+        send.on_peer_repeats();
+        const std::optional<Seqno> probe = send.take_early_probe(now, all_read);
+        EXPECT_FALSE(send.peer_repeats());
+        return probe;
+    };
+    open();
+    send.sample_rtt(kRtt);
+    EXPECT_EQ(repeat(), std::nullopt) << "nothing is in flight";
+    queue(3);
+    send_all();
+    pass(kRtt + settings.ack_delay - Duration::ns(1));
+    EXPECT_EQ(repeat(), std::nullopt) << "our ack is not overdue yet";
+    pass(Duration::ns(1));
+    EXPECT_EQ(repeat(false), std::nullopt) << "the ack may be waiting behind it";
+    ASSERT_EQ(repeat(), Seqno(kFirst + 2));
+    send.on_resent(now, Seqno(kFirst + 2));
+    send.check_invariants();
+    pass(kRtt + settings.ack_delay);
+    EXPECT_EQ(repeat(), std::nullopt) << "a probe is out";
+
+    now = send.next_deadline();
+    ASSERT_EQ(send.on_deadline(now).tail_probe, Seqno(kFirst + 2)) << "the timed probe is still to come";
+    send.on_resent(now, Seqno(kFirst + 2));
+    now = send.next_deadline();
+    EXPECT_EQ(send.on_deadline(now).tail_probe, std::nullopt);
+    EXPECT_EQ(send.counters().tail_probes, 2U);
+    EXPECT_EQ(send.counters().timeouts, 1U);
+}
+
+TEST_F(SendStreamTest, ARepeatFromThePeerDrawsNothingWithoutAConnection) {
+    open();
+    send.sample_rtt(kRtt);
+    queue(1);
+    send_all();
+    send.suspend();
+    pass(kRtt + settings.ack_delay);
+    send.on_peer_repeats();
+    EXPECT_EQ(send.take_early_probe(now, true), std::nullopt);
+}
+
 TEST_F(SendStreamTest, AnswersDoNotPutOffTheDeadlineOfAPacket) {
     open();
     queue(1);
