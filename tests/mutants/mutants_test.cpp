@@ -2,7 +2,10 @@
 // or the exploration to detect it. They print which one did.
 #include <algorithm>
 #include <filesystem>
+#include <fstream>
+#include <regex>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include <fmt/format.h>
@@ -31,6 +34,19 @@ std::vector<std::string> scenario_files() {
         }
     }
     std::ranges::sort(files);
+    return files;
+}
+
+/// All scenarios, beginning with those that say they guard the mutant's rule: one of them usually notices it.
+std::vector<std::string> likeliest_first(Mutant mutant) {
+    const std::string_view name = name_of(mutant);
+    const std::regex guards(fmt::format(R"(Guards[^.]*\b{}\b)", name.substr(0, name.find('_'))), std::regex::icase);
+    std::vector<std::string> files = scenario_files();
+    std::ranges::stable_partition(files, [&](const std::string& file) {
+        std::string text;
+        std::getline(std::ifstream(file), text, '\0');
+        return std::regex_search(text, guards);
+    });
     return files;
 }
 
@@ -113,7 +129,7 @@ std::string what_notices(Mutant mutant) {
     if (std::string_view(name_of(mutant)).starts_with("members_")) {
         return lying_source_that_notices(mutant);
     }
-    const std::string file = file_that_notices(mutant, scenario_files());
+    const std::string file = file_that_notices(mutant, likeliest_first(mutant));
     return file.empty() ? seeds_that_notice(mutant) : file;
 }
 
