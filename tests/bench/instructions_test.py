@@ -2,6 +2,8 @@
 a change that wall-clock noise would hide. Usage: instructions_test.py INSTRUCTIONS INSTRUCTIONS_WAITED
 """
 
+import concurrent.futures
+import os
 import re
 import subprocess
 import sys
@@ -19,11 +21,15 @@ def count(command, messages):
 
 
 def main(program, waited):
-    exceeded = False
-    for pattern, bound in BOUNDS.items():
+    def per_message(pattern):
         command = ["--collect-atstart=no", waited] if pattern == "waited for" else [program, pattern]
         # The difference of two runs leaves out start-up and warm-up.
-        each = (count(command, 2 * MESSAGES) - count(command, MESSAGES)) / MESSAGES
+        return (count(command, 2 * MESSAGES) - count(command, MESSAGES)) / MESSAGES
+
+    with concurrent.futures.ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
+        counts = list(pool.map(per_message, BOUNDS))
+    exceeded = False
+    for (pattern, bound), each in zip(BOUNDS.items(), counts):
         print(f"{pattern}: {each:.1f} instructions, at most {bound}")
         exceeded |= not 0 < each <= bound
     return exceeded

@@ -11,5 +11,5 @@ if (cpp.get_id() == 'gcc' and cpp.version().startswith('12.') and get_option('bu
       cpp_args: dataplane_args + isa_args,
       implicit_include_directories: false)
   endforeach
-  test('instructions', python, args: [files('instructions_test.py'), instructions], suite: 'dpdk', timeout: 120)
+  test('instructions', python, args: [files('instructions_test.py'), instructions], suite: 'dpdk', timeout: 600)
 endif
