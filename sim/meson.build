@@ -1,5 +1,6 @@
 # Lets the pools poison free buffers; clang defines no macro for AddressSanitizer.
 asan_args = get_option('b_sanitize').contains('address') ? ['-DBOWLINE_ASAN'] : []
+sim_deps = [protocol, dataplane_dep, host_dep, control_dep, fmt, tbb, threads]
 sim_lib = static_library('bowline-sim',
   files(
     'abort_note.cpp',
@@ -7,12 +8,6 @@ sim_lib = static_library('bowline-sim',
     'bottleneck.cpp',
     'content.cpp',
     'envelope_audit.cpp',
-    'exhaustive/budget.cpp',
-    'exhaustive/exhaustive.cpp',
-    'exhaustive/search.cpp',
-    'exhaustive/snapshot.cpp',
-    'exhaustive/state.cpp',
-    'exhaustive/world.cpp',
     'explore.cpp',
     'explore_scenario.cpp',
     'faults.cpp',
@@ -37,11 +32,23 @@ sim_lib = static_library('bowline-sim',
     'simulation.cpp',
     'trace.cpp',
   ),
-  dependencies: [protocol, dataplane_dep, host_dep, control_dep, fmt, tbb, threads],
+  dependencies: sim_deps,
   cpp_args: sim_args + isa_args + asan_args,
-  # exhaustive/snapshot.cpp replaces operator new, which must stay out of sanitized tests.
-  override_options: get_option('b_sanitize') == 'none' ? batched : [],
+  override_options: batched,
   implicit_include_directories: false)
-sim_dep = declare_dependency(
-  link_with: sim_lib,
-  dependencies: [protocol, dataplane_dep, host_dep, control_dep, fmt, tbb, threads])
+# A library of its own: snapshot.cpp replaces operator new, which must stay out of sanitized tests.
+exhaustive_lib = static_library('bowline-exhaustive',
+  files(
+    'exhaustive/budget.cpp',
+    'exhaustive/exhaustive.cpp',
+    'exhaustive/search.cpp',
+    'exhaustive/snapshot.cpp',
+    'exhaustive/state.cpp',
+    'exhaustive/world.cpp',
+  ),
+  dependencies: sim_deps,
+  cpp_args: sim_args + isa_args + asan_args,
+  override_options: batched,
+  implicit_include_directories: false)
+sim_dep = declare_dependency(link_with: sim_lib, dependencies: sim_deps)
+exhaustive_dep = declare_dependency(link_with: exhaustive_lib, dependencies: sim_dep)

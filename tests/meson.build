@@ -2,7 +2,7 @@
 python = find_program('python3')
 # Sanitizer builds compile tests unoptimized, which halves compile time. Our libraries stay optimized, as do tests that
 # simulate heavily or race threads.
-quick_to_compile = get_option('b_sanitize') == 'none' ? [] : ['optimization=0']
+quick_to_compile = batched + (get_option('b_sanitize') == 'none' ? [] : ['optimization=0'])
 subdir('bench')
 subdir('protocol')
 subdir('control')

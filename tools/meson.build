@@ -48,6 +48,7 @@ subdir('bench')
 
 bowline_sources = files(
   'bench/command.cpp',
+  'bench/two_hosts.cpp',
   'key.cpp',
   'keys.cpp',
   'main.cpp',
@@ -88,7 +89,7 @@ bowline_sources = files(
 )
 bowline = executable('bowline', bowline_sources,
   link_with: [bench_lib, tools_lib],
-  dependencies: [engine_dep, sim_dep, fmt, json, ncurses],
+  dependencies: [engine_dep, exhaustive_dep, fmt, json, ncurses],
   cpp_args: tools_args,
   override_options: batched,
   implicit_include_directories: false,

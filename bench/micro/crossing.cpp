@@ -153,7 +153,7 @@ void dedicated_mode_adds(benchmark::State& state) {
 }
 
 // Both threads spin, so on a single CPU this would measure the scheduler.
-[[maybe_unused]] const bool kBetweenThreads = [] {
+[[maybe_unused]] const bool kCrossingsRegistered = [] {
     cpu_set_t set;
     if (cpus(set) < 2) {
         return false;

@@ -17,5 +17,6 @@ if benchmark_dep.found()
     dependencies: [dataplane_dep, host_dep, benchmark_dep, threads],
     include_directories: bench_include,
     cpp_args: dataplane_args + isa_args,
+    override_options: batched,
     implicit_include_directories: false)
 endif

@@ -17,14 +17,14 @@ namespace wire = protocol::wire;
 using protocol::Seqno;
 using protocol::Time;
 
-constexpr std::uint32_t kWindow = 1024;
-constexpr std::size_t kWords = kWindow / 64;
+constexpr std::uint32_t kSackedWindow = 1024;
+constexpr std::size_t kWords = kSackedWindow / 64;
 
 /// A window that lacks its first packet and 5% of the next `span`.
 class HoledWindow {
 public:
     explicit HoledWindow(std::uint64_t span) {
-        window_.attach(bits_, kWindow);
+        window_.attach(bits_, kSackedWindow);
         window_.jump(Seqno(1));
         LossPattern loss(5);
         for (std::uint64_t i = 1; i < span; ++i) {
@@ -65,12 +65,12 @@ BENCHMARK(ack_build)->ArgName("span")->Arg(0)->Arg(64)->Arg(1000);
 void sack_apply(benchmark::State& state) {
     const auto span = static_cast<std::uint64_t>(state.range(0));
     protocol::Settings settings;
-    std::vector<protocol::SentPacket> window(2 * kWindow);
-    std::vector<protocol::LossDetector::Resent> resent(4 * kWindow);
-    std::vector<Seqno> lost(4 * kWindow);
+    std::vector<protocol::SentPacket> window(2 * kSackedWindow);
+    std::vector<protocol::LossDetector::Resent> resent(4 * kSackedWindow);
+    std::vector<Seqno> lost(4 * kSackedWindow);
     protocol::SendStream stream(settings, 7, {.window = window, .resent = resent, .lost = lost});
     Time now = Time::at_ns(1'000'000);
-    stream.open(now, kWindow, settings.ack_delay);
+    stream.open(now, kSackedWindow, settings.ack_delay);
     for (std::uint64_t i = 1; i <= span; ++i) {
         protocol::SentPacket packet;
         packet.packet = reinterpret_cast<protocol::Packet*>(i);  // never dereferenced
@@ -88,7 +88,7 @@ void sack_apply(benchmark::State& state) {
     protocol::AckInfo info;
     info.conn_id = stream.conn_id();
     info.cum_ack = Seqno(1).wire();
-    info.window_pkts = kWindow;
+    info.window_pkts = kSackedWindow;
     info.sack = wire::SackView(encoded.data() + wire::kSackFixedBytes, count);
     const auto release = [](protocol::Packet*) {};
     stream.on_ack(now, info, release);

@@ -19,8 +19,8 @@ using protocol::SentPacket;
 using protocol::Seqno;
 using protocol::Time;
 
-constexpr std::uint32_t kWindow = 1024;
-constexpr std::uint32_t kBatch = 32;  // packets per ack
+constexpr std::uint32_t kSendWindow = 1024;
+constexpr std::uint32_t kPacketsPerAck = 32;
 
 SentPacket packet(std::uint64_t number) {
     SentPacket result;
@@ -31,12 +31,12 @@ SentPacket packet(std::uint64_t number) {
 }
 
 void send_window_push_send_pass(benchmark::State& state) {
-    std::vector<SentPacket> storage(kWindow);
+    std::vector<SentPacket> storage(kSendWindow);
     protocol::SendWindow window;
     window.attach(storage, Seqno(1));
     std::uint64_t number = 0;
     for (auto _ : state) {
-        for (std::uint32_t i = 0; i < kBatch; ++i) {
+        for (std::uint32_t i = 0; i < kPacketsPerAck; ++i) {
             if (!window.push(packet(++number))) {
                 state.SkipWithError("the window is full");
                 return;
@@ -45,7 +45,7 @@ void send_window_push_send_pass(benchmark::State& state) {
         }
         window.advance(window.nxt());
     }
-    state.SetItemsProcessed(state.iterations() * kBatch);
+    state.SetItemsProcessed(state.iterations() * kPacketsPerAck);
 }
 BENCHMARK(send_window_push_send_pass);
 
@@ -53,7 +53,7 @@ BENCHMARK(send_window_push_send_pass);
 class Receiver {
 public:
     Receiver() {
-        window_.attach(bits_, kWindow);
+        window_.attach(bits_, kSendWindow);
         window_.jump(Seqno(1));
     }
     void on_packet(Seqno seqno) {
@@ -69,9 +69,9 @@ public:
         protocol::AckInfo info;
         info.conn_id = conn_id;
         info.cum_ack = window_.rcv_nxt().wire();
-        info.window_pkts = kWindow;
+        info.window_pkts = kSendWindow;
         info.echo = protocol::wire_timestamp(sent_at);
-        std::array<std::uint64_t, kWindow / 64> words{};
+        std::array<std::uint64_t, kSendWindow / 64> words{};
         if (const std::size_t count = window_.sack_words(words); count > 0) {
             protocol::wire::encode_sack(std::span(words).first(count), sack_.data());
             info.sack = protocol::wire::SackView(sack_.data() + protocol::wire::kSackFixedBytes, count);
@@ -80,27 +80,27 @@ public:
     }
 
 private:
-    std::vector<std::uint64_t> bits_ = std::vector<std::uint64_t>(kWindow / 64);
+    std::vector<std::uint64_t> bits_ = std::vector<std::uint64_t>(kSendWindow / 64);
     protocol::ReceiveWindow window_;
-    std::array<std::byte, protocol::wire::sack_bytes(kWindow / 64)> sack_{};
+    std::array<std::byte, protocol::wire::sack_bytes(kSendWindow / 64)> sack_{};
 };
 
 /// A stream to a receiver 20 us away that loses the given percentage of packets, including retransmissions. Each turn
 /// sends 32 packets; one item is an acknowledged packet.
 void send_stream(benchmark::State& state) {
     protocol::Settings settings;
-    std::vector<SentPacket> window(2 * kWindow);
-    std::vector<protocol::LossDetector::Resent> resent(4 * kWindow);
-    std::vector<Seqno> lost(4 * kWindow);
+    std::vector<SentPacket> window(2 * kSendWindow);
+    std::vector<protocol::LossDetector::Resent> resent(4 * kSendWindow);
+    std::vector<Seqno> lost(4 * kSendWindow);
     protocol::SendStream stream(settings, 7, {.window = window, .resent = resent, .lost = lost});
     Time now = Time::at_ns(1'000'000);
-    stream.open(now, kWindow, settings.ack_delay);
+    stream.open(now, kSendWindow, settings.ack_delay);
     Receiver receiver;
     LossPattern loss(state.range(0));
     std::uint64_t queued = 0;
     std::uint64_t released = 0;
     for (auto _ : state) {
-        for (std::uint32_t i = 0; i < kBatch && !stream.queue_full(); ++i) {
+        for (std::uint32_t i = 0; i < kPacketsPerAck && !stream.queue_full(); ++i) {
             static_cast<void>(stream.queue(now, packet(++queued)));
         }
         for (auto seqno = stream.next_to_resend(); seqno.has_value(); seqno = stream.next_to_resend()) {

@@ -29,6 +29,9 @@ using protocol::Duration;
 using protocol::Time;
 using Bytes = std::vector<std::byte>;
 
+constexpr PeerIndex kA = 0;  ///< the first peer, whose name sorts before ours
+constexpr PeerIndex kC = 1;  ///< the second, whose name sorts after ours
+
 inline wire::MacAddress mac(std::uint8_t last) { return {{0x02, 0, 0, 0, 0, last}}; }
 inline wire::IpAddress ip(const char* text) { return *wire::IpAddress::parse(text); }
 inline wire::NodeName name(const std::string& text) { return *wire::NodeName::make(text); }

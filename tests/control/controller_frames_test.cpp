@@ -12,8 +12,6 @@ using Kind = Command::Kind;
 using protocol::HandshakeRefusal;
 using wire::Type;
 
-constexpr PeerIndex kA = 0;
-
 class ControllerFramesTest : public testing::Test {
 protected:
     static std::vector<PeerSpec> peers() { return {{.name = name("a"), .ip = ip("10.0.0.2"), .static_mac = {}}}; }

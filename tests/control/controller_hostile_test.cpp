@@ -14,7 +14,6 @@ using namespace test;
 using Kind = Command::Kind;
 using wire::Type;
 
-constexpr PeerIndex kA = 0;
 constexpr std::array kWithPacket = {Notice::Kind::frame, Notice::Kind::unknown_tag, Notice::Kind::reset,
                                     Notice::Kind::close};
 

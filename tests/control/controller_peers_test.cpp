@@ -14,7 +14,6 @@ using dataplane::DownReason;
 using Kind = Command::Kind;
 using wire::Type;
 
-constexpr PeerIndex kA = 0;
 constexpr PeerIndex kSecond = 1;
 
 PeerSpec a() { return {.name = name("a"), .ip = ip("10.0.0.2"), .static_mac = mac(2)}; }

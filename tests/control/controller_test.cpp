@@ -14,9 +14,6 @@ using dataplane::DownReason;
 using Kind = Command::Kind;
 using wire::Type;
 
-constexpr PeerIndex kA = 0;  // name sorts before ours
-constexpr PeerIndex kC = 1;  // name sorts after ours; static MAC
-
 class ControllerTest : public testing::Test {
 protected:
     static std::vector<PeerSpec> peers() {

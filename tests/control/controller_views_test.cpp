@@ -14,9 +14,6 @@ using dataplane::DownReason;
 using Kind = Command::Kind;
 using wire::Type;
 
-constexpr PeerIndex kA = 0;
-constexpr PeerIndex kC = 1;
-
 std::vector<PeerSpec> two_peers() {
     return {{.name = name("a"), .ip = ip("10.0.0.2"), .static_mac = mac(2)},
             {.name = name("c"), .ip = ip("10.0.0.3"), .static_mac = mac(3)}};

@@ -16,7 +16,6 @@ using protocol::Duration;
 using protocol::Time;
 using Action = Registration::Action;
 using Peers = Registration::Peers;
-using State = Registration::State;
 using Changes = std::vector<EntryChange>;
 
 EntryChange put(const std::string& name, std::int64_t revision) { return {name, revision, MemberEntry{.name = name}}; }
@@ -86,15 +85,15 @@ TEST_F(Rivals, WithoutOneANodeJoinsAtOnceAndRestoresALostEntry) {
     EXPECT_EQ(decide({}), Action::write);
     EXPECT_EQ(decide({own(2, 2)}), Action::none);
     EXPECT_EQ(decide({}), Action::write);
-    EXPECT_EQ(node_.state(), State::member);
+    EXPECT_EQ(node_.state(), Registration::State::member);
 }
 
 TEST_F(Rivals, OneThatDoesNotDefendItselfIsDead) {
     EXPECT_EQ(decide({rival(1, 1), own(2, 2)}), Action::none);
-    EXPECT_EQ(node_.state(), State::joining);
+    EXPECT_EQ(node_.state(), Registration::State::joining);
     now_ = now_ + Registration::kDefenceWithin;
     EXPECT_EQ(decide({rival(1, 1), own(2, 2)}), Action::none);
-    EXPECT_EQ(node_.state(), State::member);
+    EXPECT_EQ(node_.state(), Registration::State::member);
     EXPECT_EQ(node_.conflict(), "");
 }
 
@@ -107,7 +106,7 @@ TEST_F(Rivals, TheFirstDefendsItselfOnce) {
 TEST_F(Rivals, TheSecondGivesWayUntilTheFirstIsGone) {
     EXPECT_EQ(decide({rival(1, 3), own(2, 2)}), Action::withdraw);
     EXPECT_EQ(decide({rival(1, 3)}), Action::none);
-    EXPECT_EQ(node_.state(), State::standing_by);
+    EXPECT_EQ(node_.state(), Registration::State::standing_by);
     EXPECT_EQ(decide({}), Action::write);
 }
 

@@ -45,6 +45,7 @@ dataplane_thread_tests = executable('dataplane-thread-tests',
   ),
   dependencies: [dataplane_dep, gtest, threads],
   cpp_args: dataplane_args + isa_args,
+  override_options: batched,
   implicit_include_directories: false)
 test('dataplane-threads', dataplane_thread_tests, suite: ['unit', 'tsan'], timeout: 300)
 

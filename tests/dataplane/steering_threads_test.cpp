@@ -17,7 +17,7 @@ namespace {
 constexpr std::uint16_t kWorkers = 3;
 constexpr std::uint16_t kPeers = 6;
 constexpr std::uint32_t kRounds = 1000;  // a round is one packet per peer on every queue
-constexpr auto kTooLong = std::chrono::seconds(120);
+constexpr auto kPatience = std::chrono::seconds(120);
 
 /// What one worker's thread has seen.
 struct Seen {
@@ -45,7 +45,7 @@ TEST(SteeringPortThreads, EveryPacketReachesItsWorkerOnceAndInTheOrderOfItsQueue
     std::array<Seen, kWorkers> seen{};
     std::atomic<std::uint64_t> taken{0};
     const std::uint64_t all = std::uint64_t{kRounds} * kPeers * kWorkers;
-    const auto deadline = std::chrono::steady_clock::now() + kTooLong;
+    const auto deadline = std::chrono::steady_clock::now() + kPatience;
     const auto work = [&](std::uint16_t self) {
         std::array<Packet*, 32> packets{};
         while (taken.load(std::memory_order_relaxed) < all && std::chrono::steady_clock::now() < deadline) {

@@ -34,6 +34,7 @@ if get_option('b_sanitize') == 'none'
     files('engine_test.cpp', 'snapshot_taker_test.cpp'),
     dependencies: [engine_dep, gtest],
     cpp_args: engine_args + isa_args,
+    override_options: batched,
     implicit_include_directories: false)
   test('engine', engine_tests, suite: 'dpdk', is_parallel: false, timeout: 120)
 
@@ -50,6 +51,7 @@ if get_option('b_sanitize') == 'none'
     dependencies: [engine_dep, gtest, threads],
     include_directories: include_directories('../..'),
     cpp_args: engine_args + isa_args,
+    override_options: batched,
     implicit_include_directories: false)
   test('restart', restart_tests, suite: 'dpdk', is_parallel: false, timeout: 300)
 
@@ -58,7 +60,7 @@ if get_option('b_sanitize') == 'none'
     link_with: shared_lib,
     dependencies: [gtest, threads],
     include_directories: [public_include, include_directories('../..')],
-    override_options: ['optimization=0'],
+    override_options: batched + ['optimization=0'],
     implicit_include_directories: false)
   test('embedding', embedding_tests, suite: 'dpdk', is_parallel: false, timeout: 300)
 

@@ -4,6 +4,7 @@ if get_option('mutants')
     files('../sim/members.cpp', 'mutants_test.cpp'),
     dependencies: [sim_dep, gtest],
     cpp_args: sim_args + isa_args + ['-DBOWLINE_SCENARIOS="' + meson.project_source_root() / 'tests/scenarios' + '"'],
+    override_options: batched,
     implicit_include_directories: false)
   test('mutants', mutants_tests, suite: 'mutants', timeout: 900)
 
@@ -11,7 +12,7 @@ if get_option('mutants')
   # restored memory snapshots.
   exhaustive_tests = executable('exhaustive-tests',
     files('../sim/exhaustive/exhaustive_test.cpp'),
-    dependencies: [sim_dep, gtest],
+    dependencies: [exhaustive_dep, gtest],
     cpp_args: sim_args + isa_args,
     implicit_include_directories: false)
   test('exhaustive', exhaustive_tests, suite: 'mutants', timeout: 900)

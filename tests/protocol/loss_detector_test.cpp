@@ -15,7 +15,7 @@ namespace {
 using State = SentPacket::State;
 using Delivery = LossDetector::Delivery;
 
-constexpr Duration kRtt = Duration::us(20);
+constexpr Duration kPathRtt = Duration::us(20);
 
 /// A send window and a LossDetector, driven manually.
 struct Sender {
@@ -84,11 +84,11 @@ struct Sender {
 
 TEST(LossDetector, ThreeDeliveriesBeyondAGapProveTheLossAtOnce) {
     Sender s(8);
-    s.rtt.sample(kRtt);
+    s.rtt.sample(kPathRtt);
     for (int i = 0; i < 4; ++i) {
         s.send();
     }
-    s.now = s.now + kRtt;
+    s.now = s.now + kPathRtt;
     s.sack(Seqno(2));
     s.sack(Seqno(3));
     EXPECT_EQ(s.detect(), 0U);
@@ -100,15 +100,15 @@ TEST(LossDetector, ThreeDeliveriesBeyondAGapProveTheLossAtOnce) {
 
 TEST(LossDetector, OneDeliveryBeyondAGapProvesItAfterTheReorderingWindow) {
     Sender s(2);
-    s.rtt.sample(kRtt);
+    s.rtt.sample(kPathRtt);
     s.send();
     s.send();
     const Time sent = s.now;
-    s.now = s.now + kRtt;
+    s.now = s.now + kPathRtt;
     s.sack(Seqno(2));
     EXPECT_EQ(s.detect(), 0U);
     const Time deadline = s.detector.reorder_deadline();
-    EXPECT_EQ(deadline, sent + kRtt + kRtt / 4);  // RFC 8985 §6.2: min_rtt / 4
+    EXPECT_EQ(deadline, sent + kPathRtt + kPathRtt / 4);  // RFC 8985 §6.2: min_rtt / 4
     s.now = deadline;
     EXPECT_EQ(s.detect(), 1U);
     EXPECT_TRUE(s.detector.reorder_deadline().is_never());
@@ -117,11 +117,11 @@ TEST(LossDetector, OneDeliveryBeyondAGapProvesItAfterTheReorderingWindow) {
 // Guards R9.
 TEST(LossDetector, ManyGapsAreFoundAtOnce) {
     Sender s(256);
-    s.rtt.sample(kRtt);
+    s.rtt.sample(kPathRtt);
     for (int i = 0; i < 200; ++i) {
         s.send();
     }
-    s.now = s.now + kRtt;
+    s.now = s.now + kPathRtt;
     for (std::uint64_t i = 2; i <= 200; i += 2) {
         s.sack(Seqno(i));
     }
@@ -132,11 +132,11 @@ TEST(LossDetector, ManyGapsAreFoundAtOnce) {
 
 TEST(LossDetector, ALostRetransmissionIsFoundByWhatWasSentAfterIt) {
     Sender s(16);
-    s.rtt.sample(kRtt);
+    s.rtt.sample(kPathRtt);
     for (int i = 0; i < 4; ++i) {
         s.send();
     }
-    s.now = s.now + kRtt;
+    s.now = s.now + kPathRtt;
     for (std::uint64_t i = 2; i <= 4; ++i) {
         s.sack(Seqno(i));
     }
@@ -144,7 +144,7 @@ TEST(LossDetector, ALostRetransmissionIsFoundByWhatWasSentAfterIt) {
     s.resend(Seqno(1));
     s.now = s.now + Duration::us(1);
     const Seqno later = s.send();
-    s.now = s.now + kRtt;
+    s.now = s.now + kPathRtt;
     s.sack(later);
     EXPECT_EQ(s.detect(), 1U);
     EXPECT_EQ(s.detector.next_lost(s.window), Seqno(1));
@@ -152,13 +152,13 @@ TEST(LossDetector, ALostRetransmissionIsFoundByWhatWasSentAfterIt) {
 
 TEST(LossDetector, ARetransmissionThatArrivesProvesOlderOriginalsLost) {
     Sender s(16);
-    s.rtt.sample(kRtt);
+    s.rtt.sample(kPathRtt);
     s.send();
     s.now = s.now + Duration::us(300);
     s.send();
     s.now = s.now + Duration::us(300);
     s.resend(Seqno(1));
-    s.now = s.now + kRtt;
+    s.now = s.now + kPathRtt;
     EXPECT_EQ(s.sack(Seqno(1)), Delivery::sample);
     s.pass_sacked();
     EXPECT_TRUE(s.detector.resent_delivered());
@@ -168,10 +168,10 @@ TEST(LossDetector, ARetransmissionThatArrivesProvesOlderOriginalsLost) {
 
 TEST(LossDetector, AnEarlierTransmissionThatArrivesIsSpuriousAndWidensTheReorderingWindow) {
     Sender s(16);
-    s.rtt.sample(kRtt);
+    s.rtt.sample(kPathRtt);
     const Time original = s.now;
     s.send();
-    s.now = s.now + kRtt;
+    s.now = s.now + kPathRtt;
     s.resend(Seqno(1));
     s.now = s.now + Duration::us(1);
     EXPECT_EQ(s.sack(Seqno(1), original), Delivery::spurious);
@@ -182,28 +182,28 @@ TEST(LossDetector, AnEarlierTransmissionThatArrivesIsSpuriousAndWidensTheReorder
     for (int i = 0; i < 4; ++i) {
         s.send();
     }
-    s.now = s.now + kRtt;
+    s.now = s.now + kPathRtt;
     for (std::uint64_t i = 3; i <= 5; ++i) {
         s.sack(Seqno(i));
     }
     EXPECT_EQ(s.detect(), 0U);  // three SACKs are not enough once reordering has been seen
-    EXPECT_EQ(s.detector.reorder_deadline(), sent + kRtt + kRtt / 2);
+    EXPECT_EQ(s.detector.reorder_deadline(), sent + kPathRtt + kPathRtt / 2);
 }
 
 TEST(LossDetector, WithoutAnEchoAResentPacketIsAmbiguous) {
     Sender s(4);
-    s.rtt.sample(kRtt);
+    s.rtt.sample(kPathRtt);
     s.send();
-    s.now = s.now + kRtt;
+    s.now = s.now + kPathRtt;
     s.resend(Seqno(1));
     s.now = s.now + Duration::us(1);
     const SentPacket& packet = s.window.at(Seqno(1));
     EXPECT_EQ(s.detector.on_delivered(s.now, Seqno(1), packet, std::nullopt, s.rtt), Delivery::spurious);
     s.window.at(Seqno(1)).state = State::sacked;
     s.send();
-    s.now = s.now + kRtt;
+    s.now = s.now + kPathRtt;
     s.resend(Seqno(2));
-    s.now = s.now + kRtt * 2;
+    s.now = s.now + kPathRtt * 2;
     EXPECT_EQ(s.detector.on_delivered(s.now, Seqno(2), s.window.at(Seqno(2)), std::nullopt, s.rtt),
               Delivery::ambiguous);
 }
@@ -262,7 +262,7 @@ TEST(LossDetector, RestartMakesEverythingSentLost) {
     for (int i = 0; i < 5; ++i) {
         s.send();
     }
-    s.now = s.now + kRtt;
+    s.now = s.now + kPathRtt;
     s.sack(Seqno(3));
     s.detector.restart(s.window);
     EXPECT_EQ(s.lost_set(), (std::set<std::uint64_t>{0, 1, 2, 3, 4}));
@@ -277,17 +277,17 @@ TEST(LossDetector, RestartMakesEverythingSentLost) {
 
 TEST(LossDetector, NarrowsAWidenedWindowAfterSixteenRecoveries) {
     Sender s(64);
-    s.rtt.sample(kRtt);
+    s.rtt.sample(kPathRtt);
     // A packet arrives after being declared lost and retransmitted: reordering exceeds the reordering window.
     const auto lose_first_of_two = [&] {
         const Seqno seqno = s.send();
         const Time sent = s.now;
         s.send();
-        s.now = s.now + kRtt;
+        s.now = s.now + kPathRtt;
         s.sack(seqno + 1);
-        s.now = s.now + kRtt * 5;
+        s.now = s.now + kPathRtt * 5;
         EXPECT_EQ(s.detect(), 1U);
-        s.now = s.now + kRtt;
+        s.now = s.now + kPathRtt;
         s.resend(*s.detector.next_lost(s.window));
         return sent;
     };
@@ -295,10 +295,10 @@ TEST(LossDetector, NarrowsAWidenedWindowAfterSixteenRecoveries) {
         const Seqno seqno = s.send();
         const Time sent = s.now;
         s.send();
-        s.now = s.now + kRtt;
+        s.now = s.now + kPathRtt;
         s.sack(seqno + 1);
         EXPECT_EQ(s.detect(), 0U);
-        const Duration result = s.detector.reorder_deadline() - sent - kRtt;
+        const Duration result = s.detector.reorder_deadline() - sent - kPathRtt;
         s.sack(seqno);
         s.pass_sacked();
         return result;
@@ -306,15 +306,15 @@ TEST(LossDetector, NarrowsAWidenedWindowAfterSixteenRecoveries) {
     const Time sent = lose_first_of_two();
     EXPECT_EQ(s.sack(s.window.una(), sent), Delivery::spurious);
     s.pass_sacked();
-    EXPECT_EQ(patience(), kRtt / 2);
+    EXPECT_EQ(patience(), kPathRtt / 2);
     for (int recovery = 1; recovery <= 16; ++recovery) {
-        EXPECT_EQ(patience(), kRtt / 2) << recovery;
+        EXPECT_EQ(patience(), kPathRtt / 2) << recovery;
         lose_first_of_two();
-        s.now = s.now + kRtt;
+        s.now = s.now + kPathRtt;
         s.sack(s.window.una());
         s.pass_sacked();
     }
-    EXPECT_EQ(patience(), kRtt / 4);
+    EXPECT_EQ(patience(), kPathRtt / 4);
 }
 
 /// Reference model: RFC 8985 §6.2 with a single list, scanned in full each time.
@@ -419,7 +419,7 @@ void walk(std::uint64_t seed) {
     const std::uint64_t capacity = std::uint64_t{2} << random.below(6);
     const std::uint64_t starts[] = {1, 0xFFFF'FFF8ULL, 0xFFFF'FFFF'FFFF'FFF8ULL};
     Sender s(capacity, Seqno(starts[random.below(3)]));
-    s.rtt.sample(kRtt);
+    s.rtt.sample(kPathRtt);
     Rack rack;
     std::map<std::uint64_t, std::vector<Time>> transmissions;
     const auto number = [&](Seqno seqno) { return seqno.value() - s.first.value(); };
@@ -455,8 +455,8 @@ void walk(std::uint64_t seed) {
                 s.resend(*seqno);
             }
         } else if (random.below(4) == 0) {
-            s.detector.expire(s.now, s.window, kRtt * 3);
-            rack.expire(s.now, kRtt * 3);
+            s.detector.expire(s.now, s.window, kPathRtt * 3);
+            rack.expire(s.now, kPathRtt * 3);
         }
         if (random.below(3) > 0) {
             s.detect();

@@ -13,10 +13,10 @@ namespace {
 
 using protocol::CongestionAlgorithm;
 
-constexpr std::uint64_t kRate = 10'000'000'000;
+constexpr std::uint64_t kLineRate = 10'000'000'000;
 /// 344 full packets, 420 us: a switch port with a generous buffer.
 constexpr std::uint32_t kQueueBytes = 512 * 1024;
-constexpr Duration kOneWay = Duration::us(10);
+constexpr Duration kLinkDelay = Duration::us(10);
 constexpr std::uint32_t kMessageBytes = 1400;
 constexpr Duration kMeasureFor = Duration::ms(10);
 
@@ -59,11 +59,11 @@ public:
             config.settings.message_max = 64U << 10U;
         }
         sim_ = std::make_unique<Simulation>(7, configs, arena_);
-        bottleneck_ = sim_->network().add_bottleneck({.rate_bps = kRate, .queue_bytes = kQueueBytes});
+        bottleneck_ = sim_->network().add_bottleneck({.rate_bps = kLineRate, .queue_bytes = kQueueBytes});
         for (NodeId from = 0; from < nodes_; ++from) {
             for (NodeId to = 0; to < nodes_; ++to) {
                 Link& link = sim_->network().link(from, to);
-                link.delay = kOneWay;
+                link.delay = kLinkDelay;
                 link.bottleneck = from < senders && to >= senders ? bottleneck_ : kNoBottleneck;
             }
         }
@@ -94,7 +94,7 @@ public:
         const double frame_bits = static_cast<double>(seen.wire_bytes) * 8 / static_cast<double>(seen.frames);
         result.utilisation = bottleneck().utilisation(kMeasureFor);
         result.goodput =
-            packets * frame_bits / (static_cast<double>(kRate) * static_cast<double>(kMeasureFor.ns()) / 1e9);
+            packets * frame_bits / (static_cast<double>(kLineRate) * static_cast<double>(kMeasureFor.ns()) / 1e9);
         result.wait_mean_us = static_cast<double>(seen.wait_sum.ns()) / 1000 / static_cast<double>(seen.frames);
         result.wait_p99_us = static_cast<double>(bottleneck().wait_quantile(990).ns()) / 1000;
         result.dropped = static_cast<double>(seen.dropped) / static_cast<double>(seen.dropped + seen.frames);

@@ -23,5 +23,6 @@ sim_tests = executable('sim-tests',
   dependencies: [sim_dep, gtest, rapidcheck],
   cpp_args: sim_args + isa_args + [
     '-DBOWLINE_SCENARIOS="' + meson.project_source_root() / 'tests' / 'scenarios' + '"'],
+  override_options: batched,
   implicit_include_directories: false)
 test('sim', sim_tests, timeout: 900)

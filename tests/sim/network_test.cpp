@@ -6,16 +6,11 @@
 #include <gtest/gtest.h>
 
 #include "protocol/wire/ethernet.hpp"
+#include "recording_sink.hpp"
 #include "sim/trace.hpp"
 
 namespace bowline::sim {
 namespace {
-
-class Sink final : public FrameSink {
-public:
-    void on_frame(std::span<const std::byte> frame) override { frames.emplace_back(frame.begin(), frame.end()); }
-    std::vector<std::vector<std::byte>> frames;
-};
 
 class NetworkTest : public testing::Test {
 protected:
@@ -44,7 +39,7 @@ protected:
 
     Clock clock_;
     Network network_{clock_, protocol::Random(7), 3};
-    Sink sinks_[3];
+    RecordingSink sinks_[3];
 };
 
 TEST_F(NetworkTest, DeliversAfterTheDelayOfItsDirection) {

@@ -5,14 +5,10 @@
 
 #include <gtest/gtest.h>
 
+#include "recording_sink.hpp"
+
 namespace bowline::sim {
 namespace {
-
-class Sink final : public FrameSink {
-public:
-    void on_frame(std::span<const std::byte> frame) override { frames.emplace_back(frame.begin(), frame.end()); }
-    std::vector<std::vector<std::byte>> frames;
-};
 
 class SimPortTest : public testing::Test {
 protected:
@@ -35,7 +31,7 @@ protected:
     Clock clock_;
     Network network_{clock_, protocol::Random(1), 2};
     PacketPool pool_;
-    Sink sinks_[2];
+    RecordingSink sinks_[2];
     std::optional<SimPort> port_;
 };
 using SimPortDeathTest = SimPortTest;

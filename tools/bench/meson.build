@@ -1,6 +1,12 @@
-# `bowline bench`: what it measures, how it runs both ends, and its report.
+# `bowline bench`: what it measures, how it runs both ends, and its report. What needs DPDK is compiled with the command,
+# so that tests can link this library without it.
 build_commit = vcs_tag(input: 'build_commit.cpp.in', output: 'build_commit.cpp',
   command: ['git', 'describe', '--always', '--dirty'], fallback: 'unknown')
+# Apart from the batch, which would be compiled again after every commit.
+build_commit_lib = static_library('bowline-commit', build_commit,
+  dependencies: [config, json],
+  cpp_args: tools_args,
+  implicit_include_directories: false)
 bench_lib = static_library('bowline-bench',
   files(
     'contestant.cpp',
@@ -16,10 +22,9 @@ bench_lib = static_library('bowline-bench',
     'runner.cpp',
     'sampler.cpp',
     'statistics.cpp',
-    'two_hosts.cpp',
     'wires.cpp',
-  ) + [build_commit],
-  link_with: tools_lib,
+  ),
+  link_with: [build_commit_lib, tools_lib],
   dependencies: [config, fmt, json, threads],
   cpp_args: tools_args + build_facts_args + [
     '-DBOWLINE_BUILD_FLAGS="-O@0@@1@@2@"'.format(get_option('optimization'), get_option('b_lto') ? ' -flto' : '',
@@ -27,5 +32,5 @@ bench_lib = static_library('bowline-bench',
     # Helper locations: the installed path, and a relative one for relocated trees.
     '-DBOWLINE_HELPERS_DIR="' + get_option('prefix') / helpers_dir + '"',
     '-DBOWLINE_HELPERS_FROM_PREFIX="' + helpers_dir + '"'],
-  # Not batched: its tests link only the files that need no DPDK.
+  override_options: batched,
   implicit_include_directories: false)

@@ -13,6 +13,7 @@ if get_option('b_sanitize') == 'none'
     dependencies: [dpdk_port_dep, dataplane_dep, protocol, gtest],
     include_directories: include_directories('../../..'),
     cpp_args: dataplane_args + isa_args,
+    override_options: batched,
     implicit_include_directories: false)
   test('dpdk', dpdk_tests, suite: 'dpdk', is_parallel: false, timeout: 120)
 
@@ -32,7 +33,7 @@ if get_option('b_sanitize') == 'none'
     include_directories: include_directories('../../..'),
     cpp_args: dataplane_args + isa_args + ['-DALLOW_EXPERIMENTAL_API'],
     link_args: faked,
-    override_options: ['optimization=0'],
+    override_options: batched + ['optimization=0'],
     implicit_include_directories: false)
   test('fake-cards', card_tests, suite: 'dpdk', is_parallel: false, timeout: 180)
 

@@ -2,6 +2,7 @@ host_tests = executable('host-tests',
   files('host_port_test.cpp', 'mesh_test.cpp'),
   dependencies: [host_dep, gtest],
   cpp_args: tools_args,
+  override_options: batched,
   implicit_include_directories: false)
 test('host', host_tests, suite: ['unit', 'tsan'], timeout: 300)
 

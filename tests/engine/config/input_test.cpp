@@ -42,10 +42,10 @@ std::string error_of(const Result<Value>& result) {
     return result ? "" : result.error().message;
 }
 
-std::string parse_error(const std::string& text) { return error_of(Config::parse(text, "a.toml")); }
+std::string error_in(const std::string& text) { return error_of(Config::parse(text, "a.toml")); }
 
 TEST(ConfigInput, ParsingPeersTakesLinearTime) {
-    const auto parse = [](std::size_t peers) { EXPECT_EQ(parse_error(text_with(peers)), ""); };
+    const auto parse = [](std::size_t peers) { EXPECT_EQ(error_in(text_with(peers)), ""); };
     EXPECT_LT(fuzz::growth(32'767, parse), fuzz::kLinear);
 }
 
@@ -64,7 +64,7 @@ TEST(ConfigInput, SettingCheckingComparingAndFindingPeersTakeLinearTime) {
 
 TEST(ConfigInput, OnePeerTooManyIsRefusedWithTheLimit) {
     const std::string limit = "too many peers: a node can have 32767, the limit of 'peers_max'";
-    EXPECT_EQ(parse_error(text_with(32'768)), "a.toml:98305: " + limit);
+    EXPECT_EQ(error_in(text_with(32'768)), "a.toml:98305: " + limit);
     Config config = config_with(32'767);
     EXPECT_EQ(error_of(config.set("peer", "z=10.2.0.1")), "key 'peer': " + limit);
     config.peers.push_back(peer(32'767));
@@ -82,17 +82,17 @@ TEST(ConfigInput, SetFindsDuplicatesInALongList) {
 }
 
 TEST(ConfigInput, ErrorsSayWhatToDo) {
-    EXPECT_EQ(parse_error(text_with(1) + "mtu = 9000\n"),
+    EXPECT_EQ(error_in(text_with(1) + "mtu = 9000\n"),
               "a.toml:7:1: key 'mtu': belongs to the node, not to a peer: move it above the first [[peer]]");
-    EXPECT_TRUE(parse_error("name = 'Büro'").ends_with("ASCII characters without space, not 'Büro'"));
-    EXPECT_TRUE(parse_error("give_up = '1m'").ends_with("the units are ns, us, ms, s, min and h"));
-    EXPECT_TRUE(parse_error("message_max = '64k'").ends_with("the units are B, KiB, MiB and GiB"));
-    EXPECT_TRUE(parse_error("\xff\xfen").ends_with("save it as UTF-8"));
-    EXPECT_TRUE(parse_error("# a\rname = 'a'\r").ends_with("TOML needs LF or CR LF"));
+    EXPECT_TRUE(error_in("name = 'Büro'").ends_with("ASCII characters without space, not 'Büro'"));
+    EXPECT_TRUE(error_in("give_up = '1m'").ends_with("the units are ns, us, ms, s, min and h"));
+    EXPECT_TRUE(error_in("message_max = '64k'").ends_with("the units are B, KiB, MiB and GiB"));
+    EXPECT_TRUE(error_in("\xff\xfen").ends_with("save it as UTF-8"));
+    EXPECT_TRUE(error_in("# a\rname = 'a'\r").ends_with("TOML needs LF or CR LF"));
 }
 
 TEST(ConfigInput, ErrorsEscapeControlCharacters) {
-    EXPECT_TRUE(parse_error(R"(log_level = "x\ny\r")").ends_with(R"(not 'x\ny\r')"));
+    EXPECT_TRUE(error_in(R"(log_level = "x\ny\r")").ends_with(R"(not 'x\ny\r')"));
     EXPECT_TRUE(error_of(Config::load("no\nfile")).starts_with("no\\nfile: "));
     EXPECT_TRUE(error_of(engine::Roster(config_with(1)).find("\x1b")).starts_with("no peer '\\x1b'"));
 }
@@ -115,7 +115,7 @@ TEST(ConfigInput, HugeWordsAndDeepNestingGetShortErrors) {
     const std::string word(1'000'000, 'x');
     for (const std::string& text : {word + " = 1", "mode = '" + word + "'", fuzz::repeated("a.", 500'000) + "a = 1",
                                     "a = " + fuzz::repeated("[ ", 500'000)}) {
-        const std::string error = parse_error(text);
+        const std::string error = error_in(text);
         EXPECT_TRUE(error.starts_with("a.toml:1:"));
         EXPECT_LT(error.size(), 400U);
     }
@@ -123,7 +123,7 @@ TEST(ConfigInput, HugeWordsAndDeepNestingGetShortErrors) {
 
 TEST(ConfigInput, DotsInStringsAndCommentsAreNotNesting) {
     const std::string dots(1000, '.');
-    EXPECT_EQ(parse_error("name = '''a'''' # it's" + dots + "\ndevice = \"\\\"" + dots + '"'), "");
+    EXPECT_EQ(error_in("name = '''a'''' # it's" + dots + "\ndevice = \"\\\"" + dots + '"'), "");
 }
 
 TEST(ConfigInput, ADamagedFileIsReadOrRefusedInOneLine) {

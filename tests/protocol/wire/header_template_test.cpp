@@ -25,7 +25,7 @@ Endpoints endpoints() {
 
 constexpr const char* kPayload =
     "b1 04 0102 11121314 21222324 31323334 41424344 51525354 61626364 71727374 8182 29 00 0300 616263";
-constexpr const char* kEthernet = "020000000002 020000000001 0800";
+constexpr const char* kMacHeader = "020000000002 020000000001 0800";
 constexpr const char* kIpv4 = "4500 0045 0000 4000 4011 26a6 0a00 0001 0a00 0002";
 
 struct Buffer {
@@ -45,7 +45,7 @@ TEST(HeaderTemplate, WritesAGoldenFrame) {
     Buffer buffer(from_hex(kPayload));
     const std::byte* const start = headers.write(buffer.payload(), buffer.payload_bytes());
     EXPECT_EQ(to_hex(buffer.frame(start)),
-              packed(kEthernet) + packed(kIpv4) + packed("b01e b01f 0031 0000") + packed(kPayload));
+              packed(kMacHeader) + packed(kIpv4) + packed("b01e b01f 0031 0000") + packed(kPayload));
 }
 
 TEST(HeaderTemplate, FillsInAGoldenUdpChecksum) {
@@ -53,7 +53,7 @@ TEST(HeaderTemplate, FillsInAGoldenUdpChecksum) {
     Buffer buffer(from_hex(kPayload));
     const std::byte* const start = headers.write(buffer.payload(), buffer.payload_bytes());
     headers.fill_udp_checksum(buffer.payload(), buffer.payload_bytes());
-    const std::string golden = packed(kEthernet) + packed(kIpv4) + packed("b01e b01f 0031 c7b1") + packed(kPayload);
+    const std::string golden = packed(kMacHeader) + packed(kIpv4) + packed("b01e b01f 0031 c7b1") + packed(kPayload);
     EXPECT_EQ(to_hex(buffer.frame(start)), golden);
     // Recompute over the previous result, as on a retransmission.
     headers.fill_udp_checksum(buffer.payload(), buffer.payload_bytes());

@@ -14,15 +14,15 @@ namespace {
 
 using Frame = std::vector<std::byte>;
 
-constexpr MacAddress kMac1 = {{2, 0, 0, 0, 0, 1}};
-constexpr MacAddress kMac2 = {{2, 0, 0, 0, 0, 2}};
-constexpr IpAddress kIp1 = IpAddress::from_words({0xFD00'0000, 0, 0, 1});
-constexpr IpAddress kIp2 = IpAddress::from_words({0xFD00'0000, 0, 0, 0x1234'5678});
-constexpr std::size_t kIp = kEthernetBytes;
-constexpr std::size_t kBody = kIp + kIpv6Bytes;
+constexpr MacAddress kOurMac = {{2, 0, 0, 0, 0, 1}};
+constexpr MacAddress kTheirMac = {{2, 0, 0, 0, 0, 2}};
+constexpr IpAddress kOurIp = IpAddress::from_words({0xFD00'0000, 0, 0, 1});
+constexpr IpAddress kTheirIp = IpAddress::from_words({0xFD00'0000, 0, 0, 0x1234'5678});
+constexpr std::size_t kIpv6 = kEthernetBytes;
+constexpr std::size_t kBody = kIpv6 + kIpv6Bytes;
 
 Frame datagram(std::uint16_t vlan = kNoVlan) {
-    const HeaderTemplate headers({kMac1, kMac2, kIp1, kIp2, 7727, 7727, vlan});
+    const HeaderTemplate headers({kOurMac, kTheirMac, kOurIp, kTheirIp, 7727, 7727, vlan});
     Frame buffer(HeaderTemplate::kWriteBytes + kHeaderBytes);
     std::byte* const payload = buffer.data() + HeaderTemplate::kWriteBytes;
     Header header;
@@ -43,13 +43,13 @@ Frame discovery(const Arp& arp, MacAddress to = MacAddress::broadcast()) {
 /// Changes a byte and mends the ICMPv6 checksum.
 Frame with(Frame frame, std::size_t at, std::uint8_t value) {
     frame[at] = std::byte{value};
-    fill_icmpv6_checksum(&frame[kIp], std::span(frame).subspan(kBody));
+    fill_icmpv6_checksum(&frame[kIpv6], std::span(frame).subspan(kBody));
     return frame;
 }
 
 TEST(IpAddress, HasOneSpellingAndRefusesWhatIsAmbiguous) {
-    EXPECT_EQ(IpAddress::parse("FD00:0:0::1234:5678"), kIp2);
-    EXPECT_EQ(kIp2.to_string(), "fd00::1234:5678");
+    EXPECT_EQ(IpAddress::parse("FD00:0:0::1234:5678"), kTheirIp);
+    EXPECT_EQ(kTheirIp.to_string(), "fd00::1234:5678");
     EXPECT_EQ(IpAddress::parse("10.0.0.1")->to_string(), "10.0.0.1");
     for (const char* text : {"", ":", "1::2::3", "[fd00::1]", "fe80::1%eth0", "fd00::1/64", "::ffff:10.0.0.1"}) {
         EXPECT_FALSE(IpAddress::parse(text)) << text;
@@ -62,10 +62,10 @@ TEST(Ipv6, ADatagramIsParsedAndSteered) {
         const Frame bytes = datagram(vlan);
         const ParsedFrame frame = parse_frame(bytes, {.demand_udp_checksum = true});
         ASSERT_EQ(frame.kind, FrameClass::udp);
-        EXPECT_EQ(frame.dst_mac, kMac2);
+        EXPECT_EQ(frame.dst_mac, kTheirMac);
         EXPECT_EQ(frame.vlan, vlan);
-        EXPECT_EQ(frame.src_ip, kIp1);
-        EXPECT_EQ(frame.dst_ip, kIp2);
+        EXPECT_EQ(frame.src_ip, kOurIp);
+        EXPECT_EQ(frame.dst_ip, kTheirIp);
         EXPECT_EQ(peek_slot(bytes), 9U);
         EXPECT_EQ(parse_frame(bytes, {.takes_ipv6 = false}).stray, Stray::other_ethertype);
     }
@@ -73,11 +73,11 @@ TEST(Ipv6, ADatagramIsParsedAndSteered) {
 
 TEST(Ipv6, TheChecksumCoversAddressesAndDatagramOnBothPaths) {
     const auto is_plain = [](const Frame& frame) {
-        const PlainPacket plain = PlainMatcher({}, 7727, kIp2).match(frame);
+        const PlainPacket plain = PlainMatcher({}, 7727, kTheirIp).match(frame);
         return plain && plain.checksums_hold(true, true);
     };
     ASSERT_TRUE(is_plain(datagram()));
-    for (std::size_t at = kIp + 8; at < datagram().size(); ++at) {
+    for (std::size_t at = kIpv6 + 8; at < datagram().size(); ++at) {
         Frame frame = datagram();
         frame[at] ^= std::byte{4};
         EXPECT_EQ(parse_frame(frame, {}).kind, FrameClass::stray) << at;
@@ -87,15 +87,15 @@ TEST(Ipv6, TheChecksumCoversAddressesAndDatagramOnBothPaths) {
 
 TEST(Ipv6, NoLengthLeadsOutOfTheFrame) {
     Frame report(kDiscoveryFrameMax);
-    report.resize(encode_listener_report(ListenerReport::joined, kMac1, kIp1, kNoVlan, report.data()));
-    for (const Frame& good : {datagram(), discovery(make_arp_request(kMac1, kIp1, kIp2)), report}) {
+    report.resize(encode_listener_report(ListenerReport::joined, kOurMac, kOurIp, kNoVlan, report.data()));
+    for (const Frame& good : {datagram(), discovery(make_arp_request(kOurMac, kOurIp, kTheirIp)), report}) {
         for (std::size_t size = 0; size < good.size(); ++size) {
             Frame cut(good.data(), good.data() + size);
             EXPECT_EQ(parse_frame(cut, {}).stray, Stray::truncated) << size;
             EXPECT_EQ(peek_slot(cut), kNoSlot);
             if (size >= kBody + 4) {
-                cut = with(cut, kIp + 5, static_cast<std::uint8_t>(size - kBody));
-                const bool lost_only_its_option = size == kBody + 24 && load_u8(&cut[kIp + 6]) == kIpProtocolIcmpv6;
+                cut = with(cut, kIpv6 + 5, static_cast<std::uint8_t>(size - kBody));
+                const bool lost_only_its_option = size == kBody + 24 && load_u8(&cut[kIpv6 + 6]) == kIpProtocolIcmpv6;
                 EXPECT_EQ(parse_frame(cut, {}).kind, lost_only_its_option ? FrameClass::arp : FrameClass::stray);
             }
         }
@@ -103,7 +103,7 @@ TEST(Ipv6, NoLengthLeadsOutOfTheFrame) {
 }
 
 TEST(NeighbourDiscovery, EachMessageGoesToItsGroupOrTarget) {
-    const Arp request = make_arp_request(kMac1, kIp1, kIp2);
+    const Arp request = make_arp_request(kOurMac, kOurIp, kTheirIp);
     const auto destination = [](const Arp& arp, MacAddress to) {
         const Frame bytes = discovery(arp, to);
         const ParsedFrame frame = parse_frame(bytes, {});
@@ -111,22 +111,23 @@ TEST(NeighbourDiscovery, EachMessageGoesToItsGroupOrTarget) {
         return frame.dst_ip.to_string() + ' ' + frame.dst_mac.to_string();
     };
     EXPECT_EQ(destination(request, MacAddress::broadcast()), "ff02::1:ff34:5678 33:33:ff:34:56:78");
-    EXPECT_EQ(destination(request, kMac2), "fd00::1234:5678 02:00:00:00:00:02");
-    EXPECT_EQ(destination(make_arp_reply(request, kMac2), kMac1), "fd00::1 02:00:00:00:00:01");
-    EXPECT_EQ(destination(make_arp_reply(make_arp_probe(kMac1, kIp2), kMac2), kMac1), "ff02::1 33:33:00:00:00:01");
+    EXPECT_EQ(destination(request, kTheirMac), "fd00::1234:5678 02:00:00:00:00:02");
+    EXPECT_EQ(destination(make_arp_reply(request, kTheirMac), kOurMac), "fd00::1 02:00:00:00:00:01");
+    EXPECT_EQ(destination(make_arp_reply(make_arp_probe(kOurMac, kTheirIp), kTheirMac), kOurMac),
+              "ff02::1 33:33:00:00:00:01");
 }
 
 TEST(NeighbourDiscovery, InvalidMessagesAreRefused) {
     const auto stray_of = [](const Frame& frame) { return parse_frame(frame, {}).stray; };
-    Frame good = discovery(make_arp_request(kMac1, kIp1, kIp2));
-    EXPECT_EQ(stray_of(with(good, kIp + 7, 254)), Stray::bad_arp) << "has passed a router";
+    Frame good = discovery(make_arp_request(kOurMac, kOurIp, kTheirIp));
+    EXPECT_EQ(stray_of(with(good, kIpv6 + 7, 254)), Stray::bad_arp) << "has passed a router";
     EXPECT_EQ(stray_of(with(good, kBody + 8, 0xFF)), Stray::bad_arp) << "multicast target";
     EXPECT_EQ(stray_of(with(good, kBody + 25, 0)), Stray::bad_arp) << "option of length 0";
     EXPECT_EQ(stray_of(with(good, kBody + 25, 2)), Stray::bad_arp) << "option beyond the end";
-    EXPECT_EQ(stray_of(with(with(good, kIp + 8, 0), kIp + 23, 0)), Stray::bad_arp) << "a probe with a MAC option";
-    EXPECT_EQ(stray_of(with(discovery(make_arp_announcement(kMac1, kIp1)), kBody + 4, 0x60)), Stray::bad_arp)
+    EXPECT_EQ(stray_of(with(with(good, kIpv6 + 8, 0), kIpv6 + 23, 0)), Stray::bad_arp) << "a probe with a MAC option";
+    EXPECT_EQ(stray_of(with(discovery(make_arp_announcement(kOurMac, kOurIp)), kBody + 4, 0x60)), Stray::bad_arp)
         << "solicited, yet multicast";
-    EXPECT_EQ(stray_of(with(good, kIp + 6, 44)), Stray::fragment);
+    EXPECT_EQ(stray_of(with(good, kIpv6 + 6, 44)), Stray::fragment);
     good.back() ^= std::byte{1};
     EXPECT_EQ(stray_of(good), Stray::bad_icmp_checksum);
 }

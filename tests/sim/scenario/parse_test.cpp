@@ -294,11 +294,11 @@ rc::Gen<Duration> any_duration() {
         [](std::int64_t ns) { return Duration::ns(ns); });
 }
 
-constexpr NodeId kNodes = 3;
+constexpr NodeId kNamedNodes = 3;
 
 LinkRef any_link() {
-    const auto from = *any_of<NodeId>(0, kNodes - 1);
-    const auto to = static_cast<NodeId>((from + *any_of<NodeId>(1, kNodes - 1)) % kNodes);
+    const auto from = *any_of<NodeId>(0, kNamedNodes - 1);
+    const auto to = static_cast<NodeId>((from + *any_of<NodeId>(1, kNamedNodes - 1)) % kNamedNodes);
     return *any_of(0, 3) == 0 ? LinkRef() : LinkRef{.from = from, .to = to, .both = *rc::gen::arbitrary<bool>()};
 }
 
@@ -339,8 +339,8 @@ Action any_action(bool first) {
     action.kind = static_cast<Kind>(*any_of<std::size_t>(0, kActionWords.size() - 1));
     action.when = static_cast<Action::When>(*any_of(0, action.kind == Kind::link && !first ? 2 : 1));
     action.time = action.when == Action::When::now ? Duration() : *any_duration();
-    const auto node = *any_of<NodeId>(0, kNodes - 1);
-    const auto peer = static_cast<NodeId>((node + 1) % kNodes);
+    const auto node = *any_of<NodeId>(0, kNamedNodes - 1);
+    const auto peer = static_cast<NodeId>((node + 1) % kNamedNodes);
     switch (action.kind) {
         case Kind::send:
             action.node = node;
@@ -395,13 +395,13 @@ Expectation any_expectation() {
     using Kind = Expectation::Kind;
     Expectation expectation;
     expectation.kind = static_cast<Kind>(*any_of(0, 9));
-    const auto node = *any_of<NodeId>(0, kNodes - 1);
+    const auto node = *any_of<NodeId>(0, kNamedNodes - 1);
     if (expectation.kind == Kind::packets) {
         expectation.link = any_link();
         expectation.packet = *any_of<PacketKind>(0, Network::kTypes - 1);
     } else {
         expectation.node = node;
-        expectation.peer = static_cast<NodeId>((node + 1) % kNodes);
+        expectation.peer = static_cast<NodeId>((node + 1) % kNamedNodes);
     }
     switch (expectation.kind) {
         case Kind::delivered:

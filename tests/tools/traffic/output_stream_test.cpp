@@ -12,7 +12,7 @@
 namespace bowline::tools {
 namespace {
 
-std::span<const std::byte> bytes_of(const std::string& text) { return std::as_bytes(std::span(text)); }
+std::span<const std::byte> as_output(std::string_view text) { return std::as_bytes(std::span(text)); }
 
 std::string read_some(int fd, std::size_t most) {
     std::string text(most, '\0');
@@ -29,7 +29,7 @@ TEST(OutputStream, WritesAtOnceWhatAPipeTakesAndKeepsTheRest) {
     for (std::size_t i = 0; i < 300'000; ++i) {
         sent += static_cast<char>('a' + i % 23);
     }
-    output.write(bytes_of(sent));  // returns even though the pipe is not read
+    output.write(as_output(sent));  // returns even though the pipe is not read
     EXPECT_GT(output.pending(), 0U);
     EXPECT_EQ(output.flush_some(), 0U) << "the pipe is full";
     std::string received;
@@ -49,7 +49,7 @@ TEST(OutputStream, SaysThatItsReaderIsGone) {
     ASSERT_EQ(::pipe(ends.data()), 0);
     ::close(ends[0]);
     OutputStream output(ends[1]);
-    output.write(bytes_of("hello"));
+    output.write(as_output("hello"));
     EXPECT_EQ(output.error(), "Broken pipe");
     EXPECT_EQ(output.pending(), 0U) << "kept for nobody";
     ::close(ends[1]);
@@ -61,7 +61,7 @@ TEST(OutputStream, WritesFilesWithoutABacklog) {
     ASSERT_GE(fd, 0);
     OutputStream output(fd);
     const std::string text(1'000'000, 'x');
-    output.write(bytes_of(text));
+    output.write(as_output(text));
     EXPECT_EQ(output.pending(), 0U);
     EXPECT_EQ(::lseek(fd, 0, SEEK_END), static_cast<off_t>(text.size()));
     ::close(fd);
@@ -72,7 +72,7 @@ TEST(OutputStream, SaysThatTheDiskIsFull) {
     const int fd = ::open("/dev/full", O_WRONLY);
     ASSERT_GE(fd, 0);
     OutputStream output(fd);
-    output.write(bytes_of("hello"));
+    output.write(as_output("hello"));
     EXPECT_EQ(output.error(), "No space left on device");
     ::close(fd);
 }
