@@ -47,6 +47,9 @@ isa_args = ['-march=' + get_option('isa')]
 
 # Nearly all of a compile is spent on the same few headers, which a unity build reads once for many files.
 batched = get_option('batched') ? ['unity=on', 'unity_size=100'] : []
+# Optimizing instrumented code takes longer than running it, so sanitizer builds optimize only what simulates heavily
+# or races threads.
+quick_to_compile = batched + (get_option('b_sanitize') == 'none' ? [] : ['optimization=0'])
 
 # Helper programs that only `bowline` runs.
 helpers_dir = get_option('libexecdir') / 'bowline'

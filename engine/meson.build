@@ -48,7 +48,7 @@ report_lib = static_library('bowline-report',
   include_directories: public_include,
   dependencies: [dataplane_dep, fmt, json, threads],
   cpp_args: engine_args + isa_args,
-  override_options: batched,
+  override_options: quick_to_compile,
   implicit_include_directories: false)
 
 engine_lib = static_library('bowline-engine',

@@ -41,7 +41,7 @@ tools_lib = static_library('bowline-tools',
   link_with: report_lib,
   dependencies: [config, cli11, fmt, json, pcap, threads, zlib],
   cpp_args: tools_args + build_facts_args,
-  override_options: batched,
+  override_options: quick_to_compile,
   implicit_include_directories: false)
 
 subdir('bench')

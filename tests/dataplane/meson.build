@@ -33,7 +33,7 @@ dataplane_tests = executable('dataplane-tests',
   cpp_args: dataplane_args + isa_args,
   override_options: quick_to_compile,
   implicit_include_directories: false)
-test('dataplane', dataplane_tests, suite: 'unit', timeout: 300)
+test('dataplane', dataplane_tests, suite: 'unit', timeout: 600, priority: 1)
 
 # Tests of state shared between threads, also meant for ThreadSanitizer.
 dataplane_thread_tests = executable('dataplane-thread-tests',

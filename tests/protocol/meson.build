@@ -27,4 +27,4 @@ protocol_tests = executable('protocol-tests',
   cpp_args: protocol_args + isa_args,
   override_options: quick_to_compile,
   implicit_include_directories: false)
-test('protocol', protocol_tests, timeout: 300)
+test('protocol', protocol_tests, timeout: 600, priority: 1)

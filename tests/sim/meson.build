@@ -25,4 +25,4 @@ sim_tests = executable('sim-tests',
     '-DBOWLINE_SCENARIOS="' + meson.project_source_root() / 'tests' / 'scenarios' + '"'],
   override_options: batched,
   implicit_include_directories: false)
-test('sim', sim_tests, timeout: 900)
+test('sim', sim_tests, timeout: 900, priority: 2)  # the longest starts first

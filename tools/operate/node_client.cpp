@@ -3,8 +3,11 @@
 #include "engine/operate/ctl_socket.hpp"
 
 namespace bowline::tools {
+namespace {
 
 using Json = nlohmann::ordered_json;
+
+}  // namespace
 
 Result<std::string> ask_node(const std::string& path, const engine::CtlCall& call, std::chrono::milliseconds patience) {
     return engine::ask_socket(path, engine::write_call(call), patience);
