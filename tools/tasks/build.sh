@@ -6,7 +6,7 @@
 configure() {
     local folder=$1
     shift
-    [[ -f $folder/build.ninja ]] || meson setup "$folder" -Dwerror=true -Dbatched=true "$@"
+    [[ -f $folder/build.ninja ]] || meson setup "$folder" -Dwerror=true "$@"
 }
 
 # With the tests, also if the folder was first set up without their libraries.
