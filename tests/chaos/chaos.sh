@@ -1,0 +1,20 @@
+#!/usr/bin/env bash
+# The short runs of continuous integration: `chaos.sh host` or `chaos.sh network`. Each medium gets a seed with keys and
+# one without, and one of the two has expire_after.
+chaos=$(dirname "$0")
+# shellcheck source=tests/e2e/lib.sh
+source "$chaos/../e2e/lib.sh"
+need_bowline
+
+case ${1:-} in
+    host) options=(--seeds 1..2) ;;
+    network)
+        need_root "network namespaces"
+        need_command ip nft
+        unshare --net true || leave_out "needs network namespaces, which this kernel or container refuses"
+        options=(--network --seeds 3..4)
+        ;;
+    *) fail "expected host or network" ;;
+esac
+"$chaos/driver.py" "${options[@]}" --seconds 15 --bowline "$BOWLINE" \
+    --node "${CHAOS_NODE:-$source_root/build/tests/chaos/chaos-node}"
