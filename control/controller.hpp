@@ -17,7 +17,7 @@
 #include "control/deadline_queue.hpp"
 #include "control/group_listener.hpp"
 #include "control/key_exchange.hpp"
-#include "control/keyring.hpp"
+#include "control/key_trust.hpp"
 #include "control/liveness.hpp"
 #include "control/log.hpp"
 #include "control/neighbours.hpp"
@@ -136,6 +136,16 @@ public:
     void secure(Keyring keyring, protocol::Entropy entropy, std::uint64_t first_stamp, KeyLog key_log = {});
     /// Requires secure(). See KeyExchange for what becomes of the sessions.
     void change_keys(protocol::Time now, Keyring keyring);
+    /// The keys that the source of members has revoked; see KeyTrust. Their sessions end at once.
+    void revoke_keys(protocol::Time now, std::span<const protocol::PublicKey> keys);
+    /// nullptr if security is off.
+    [[nodiscard]] const KeyTrust* key_trust() const { return is_secured() ? &keys_->trust : nullptr; }
+    /// Grows whenever key_trust() may answer differently.
+    [[nodiscard]] std::uint64_t trust_version() const { return is_secured() ? keys_->version : 0; }
+    /// Requires secure(). No session sends any more, and all are replaced; see ClockWatch.
+    void on_clock_jump(protocol::Time now);
+    /// True until poll_command() has been given all commands with which on_clock_jump() stops the sessions.
+    [[nodiscard]] bool has_halts_due() const { return keys_->halts_due != 0; }
     /// Replaces the session with the peer. Streams notice nothing.
     void rekey(protocol::Time now, dataplane::PeerIndex peer);
     [[nodiscard]] protocol::Security security() const { return settings_.security; }
@@ -219,9 +229,11 @@ private:
     };
     struct Keys {
         KeyTerms terms;
-        Keyring ring;
+        KeyTrust trust;
         KeyLog log;
         std::vector<std::unique_ptr<PeerKeys>> peers;
+        std::uint64_t version = 0;
+        std::size_t halts_due = 0;
     };
 
     /// Length of the reply to send in a notice's packet; 0 returns the packet to its pool.
@@ -251,6 +263,7 @@ private:
     [[nodiscard]] bool is_secured() const { return settings_.security != protocol::Security::none; }
     [[nodiscard]] KeyExchange& exchange_of(dataplane::PeerIndex index) { return keys_->peers[index]->exchange; }
     void list_key(protocol::Time now, dataplane::PeerIndex index, std::optional<protocol::PublicKey> listed);
+    void list_keys_again(protocol::Time now);
     void say_keys(protocol::Time now, dataplane::PeerIndex index);
     void send_key_message(dataplane::PeerIndex index, const protocol::KeyMessage& message,
                           protocol::wire::MacAddress mac);

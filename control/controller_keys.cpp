@@ -28,20 +28,48 @@ void Controller::secure(Keyring keyring, protocol::Entropy entropy, std::uint64_
                    .max_packet = local_.max_packet,
                    .entropy = std::move(entropy),
                    .first_stamp = first_stamp};
-    keys_ = std::make_unique<Keys>(Keys{std::move(terms), std::move(keyring), std::move(key_log), {}});
+    KeyTrust trust(terms.name, std::move(keyring));
+    keys_ = std::make_unique<Keys>(Keys{std::move(terms), std::move(trust), std::move(key_log), {}});
     for (std::size_t i = 0; i < peers_.size(); ++i) list_key(Time(), static_cast<PeerIndex>(i), std::nullopt);
 }
 
 void Controller::change_keys(Time now, Keyring keyring) {
     const bool own_changes = keyring.own.public_key() != keys_->terms.key.public_key();
     keys_->terms.key = keyring.own;
-    keys_->ring = std::move(keyring);
+    keys_->trust.change(std::move(keyring));
+    for (std::size_t i = 0; own_changes && i < peers_.size(); ++i) keys_->peers[i]->exchange.on_own_key_changed(now);
+    list_keys_again(now);
+}
+
+void Controller::revoke_keys(Time now, std::span<const protocol::PublicKey> keys) {
+    if (!is_secured() || !keys_->trust.revoke(keys)) return;
+    list_keys_again(now);
+    for (const std::unique_ptr<PeerKeys>& peer : keys_->peers) {
+        const std::optional<protocol::PublicKey>& key = peer->exchange.peer_key();
+        if (!key || !keys_->trust.is_revoked(*key)) continue;
+        warn(now, fmt::format("the key {} is revoked in etcd, but `public_keys_file` decides here; remove the key "
+                              "from this node's configuration and reload",
+                              protocol::to_hex(key->bytes)));
+    }
+}
+
+void Controller::list_keys_again(Time now) {
+    ++keys_->version;
+    for (std::size_t i = 0; i < peers_.size(); ++i) {
+        list_key(now, static_cast<PeerIndex>(i), keys_->peers[i]->listed);
+        due_.hasten(static_cast<PeerIndex>(i), now);
+    }
+}
+
+void Controller::on_clock_jump(Time now) {
+    keys_->halts_due = 0;
     for (std::size_t i = 0; i < peers_.size(); ++i) {
         const auto index = static_cast<PeerIndex>(i);
-        if (own_changes) exchange_of(index).on_own_key_changed(now);
-        list_key(now, index, keys_->peers[i]->listed);
+        exchange_of(index).on_clock_jump(now);
+        keys_->halts_due += exchange_of(index).has_halt() ? 1U : 0U;
         due_.hasten(index, now);
     }
+    log(LogLevel::info, "the clocks have jumped, as after a pause or a snapshot: all session keys are replaced");
 }
 
 /// Works out which key the peer must prove. `listed` is the one that the source of members gives.
@@ -53,7 +81,7 @@ void Controller::list_key(Time now, PeerIndex index, std::optional<protocol::Pub
             std::make_unique<PeerKeys>(PeerKeys{{keys_->terms, std::string(peer.name()), index}, {}}));
     }
     keys_->peers[index]->listed = listed;
-    exchange_of(index).set_peer_key(now, peer.configured ? keys_->ring.key_of(peer.name(), listed) : std::nullopt);
+    exchange_of(index).set_peer_key(now, peer.configured ? keys_->trust.key_of(peer.name(), listed) : std::nullopt);
 }
 
 void Controller::rekey(Time now, PeerIndex peer) {
@@ -76,6 +104,10 @@ void Controller::say_keys(Time now, PeerIndex index) {
         push(command);
     }
     protocol::wipe(command.keys);
+    if (exchange.poll_halt()) {
+        --keys_->halts_due;
+        say(Command::Kind::send_with_keys, index, protocol::kSessionsPerPeer);
+    }
     if (const std::optional<std::size_t> place = exchange.poll_switch()) {
         counters_.add(Counter::key_sessions);
         say(Command::Kind::send_with_keys, index, *place);
@@ -216,7 +248,9 @@ void Controller::log_refusal(Time now, PeerIndex index, KeyExchange::Verdict ver
                           word_of(settings_.security));
     } else if (verdict == KeyExchange::Verdict::no_key) {
         counters_.add(Counter::key_refused);
-        why = "this node has no usable public key for it; give it a key, and name its public half here";
+        why = keys_->trust.objection_to(peer.name(), keys_->peers[index]->listed);
+        if (why.empty())
+            why = "this node has no usable public key for it; give it a key, and name its public half here";
     } else {
         counters_.add(Counter::key_refused);
         why = fmt::format(

@@ -64,6 +64,21 @@ void KeyExchange::on_own_key_changed(Time now) {
     if (is_needed) want(now);
 }
 
+void KeyExchange::on_clock_jump(Time now) {
+    const bool is_needed = is_wanted() || has_session();
+    // An unanswered INIT goes too: a recording of its RESPONSE would give the copy's keys again.
+    drop(candidate_);
+    end_initiation();
+    if (has_session() && !mutated(Mutant::r11_sends_after_jump)) {
+        drop(previous_);
+        previous_ = std::exchange(current_, kNowhere);
+        retire_at_ = now + kOverlap;
+        renew_at_ = Time::never();
+        halt_due_ = true;
+    }
+    if (is_needed) want(now);
+}
+
 /// On first use, so that thousands of peers do not hold up a start or a reload. False without a usable key.
 bool KeyExchange::derive_mac() {
     if (!std::exchange(mac_is_derived_, true) && peer_key_) {
@@ -252,8 +267,11 @@ void KeyExchange::add_candidate(const NoiseKk& noise, std::uint32_t local_id, Se
 
 void KeyExchange::promote(Time now, NoiseKk::Role role) {
     is_initiator_ = role == NoiseKk::Role::initiator;
-    drop(previous_);
-    previous_ = std::exchange(current_, std::exchange(candidate_, kNowhere));
+    if (has_session()) {
+        drop(previous_);
+        previous_ = current_;
+    }
+    current_ = std::exchange(candidate_, kNowhere);
     switch_due_ = true;
     ++sessions_made_;
     retire_at_ = mutated(Mutant::r11_old_key_kept) ? Time::never() : now + kOverlap;

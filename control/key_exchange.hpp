@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "control/token_bucket.hpp"
@@ -66,6 +67,8 @@ public:
     /// The key in `terms` has changed. The session stays until it is replaced or expires, which gives the peer's
     /// operator time to follow.
     void on_own_key_changed(protocol::Time now);
+    /// A copy of this process may have used every secret in it. The session stops sending, and receives for kOverlap.
+    void on_clock_jump(protocol::Time now);
     /// Asks for a new session, unless one is being made.
     void want(protocol::Time now);
     /// There is a new way to the peer, so an unanswered INIT is repeated at once.
@@ -86,6 +89,9 @@ public:
     [[nodiscard]] bool poll_change(std::size_t& place, protocol::SessionKeys& keys);
     /// Pops the place to send with from now on.
     [[nodiscard]] std::optional<std::size_t> poll_switch();
+    /// Pops whether the worker must stop sending. It precedes poll_switch().
+    [[nodiscard]] bool poll_halt() { return std::exchange(halt_due_, false); }
+    [[nodiscard]] bool has_halt() const { return halt_due_; }
     [[nodiscard]] bool has_init() const { return init_due_; }
     /// Pops the INIT to send at `now`. Returns nullopt if none is due, or for lack of a usable key.
     [[nodiscard]] std::optional<protocol::KeyMessage> poll_init(protocol::Time now, bool wants_hello);
@@ -145,6 +151,7 @@ private:
     std::size_t candidate_ = kNowhere;
     bool is_initiator_ = false;
     bool switch_due_ = false;
+    bool halt_due_ = false;
     std::uint64_t sessions_made_ = 0;
     protocol::Time retire_at_;  ///< of `previous_`
     protocol::Time expire_at_;  ///< of `current_`

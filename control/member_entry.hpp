@@ -21,7 +21,10 @@ struct MemberEntry {
     std::int64_t modified = 0;                        ///< and at the latest
     bool readable = true;                             ///< if not, `name` is the entry's key, escaped
     std::optional<protocol::PublicKey> public_key{};
+    bool is_revocation = false;  ///< no process, but an operator's word that `public_key` proves nobody
 
+    /// Whether it describes a process that others can talk to.
+    [[nodiscard]] bool is_node() const { return readable && !is_revocation; }
     [[nodiscard]] bool has(protocol::wire::IpAddress address) const { return address == ip || address == ip6; }
     [[nodiscard]] bool shares_address(const MemberEntry& other) const {
         return other.has(ip) || (ip6 && other.has(*ip6));

@@ -12,6 +12,7 @@ bool MemberList::is_behind(const StoreVersion& version) const {
 bool MemberList::replace(const StoreVersion& version, std::span<const EntryChange> listing) {
     if (is_behind(version)) return false;
     version_ = version;
+    complete_ = version.revision;
     entries_.clear();
     for (const EntryChange& change : listing) store(change);
     return true;
@@ -24,7 +25,19 @@ void MemberList::apply(std::span<const EntryChange> changes) {
         if (change.revision <= known) continue;
         store(change);
         version_.revision = std::max(version_.revision, change.revision);
+        if (change.revision == complete_ + 1) ++complete_;
     }
+}
+
+bool MemberList::confirm(const StoreVersion& version, std::size_t count, std::span<const EntryChange> written) {
+    const auto is_known = [this](const EntryChange& change) {
+        const auto known = entries_.find(change.key);
+        return known != entries_.end() && known->second == change.entry;
+    };
+    if (is_behind(version) || count != entries_.size() || !std::ranges::all_of(written, is_known)) return false;
+    version_ = version;
+    complete_ = version.revision;
+    return true;
 }
 
 void MemberList::store(const EntryChange& change) {

@@ -39,16 +39,24 @@ public:
     bool replace(const StoreVersion& version, std::span<const EntryChange> listing);
     /// Takes changes from a watch, in order, skipping those already known.
     void apply(std::span<const EntryChange> changes);
+    /// Holds the copy against a store that has `count` entries, of which `written` are those written after
+    /// complete_revision(). If they agree, the copy is complete up to `version`.
+    [[nodiscard]] bool confirm(const StoreVersion& version, std::size_t count, std::span<const EntryChange> written);
     /// The store has lost its history, so the next listing counts whatever its version.
     void forget_version() { version_ = {}; }
 
     [[nodiscard]] std::int64_t revision() const { return version_.revision; }
+    /// No change up to this revision has been missed. Beyond a revision without a change, nobody can tell whether that
+    /// was lost, or another user of the store wrote.
+    [[nodiscard]] std::int64_t complete_revision() const { return complete_; }
+    [[nodiscard]] std::size_t size() const { return entries_.size(); }
     [[nodiscard]] std::vector<MemberEntry> entries() const;
 
 private:
     void store(const EntryChange& change);
 
     StoreVersion version_;
+    std::int64_t complete_ = 0;
     std::map<std::string, MemberEntry> entries_;
 };
 

@@ -36,6 +36,11 @@ Membership::Membership(Controller& controller, std::span<const PeerSpec> configu
 
 void Membership::set_entries(std::vector<MemberEntry> entries) {
     entries_ = std::move(entries);
+    revoked_.clear();
+    for (const MemberEntry& entry : entries_) {
+        if (entry.is_revocation) revoked_.push_back(*entry.public_key);
+    }
+    std::erase_if(entries_, [](const MemberEntry& entry) { return entry.is_revocation; });
     // Both ends must choose the same family: IPv4 if both have it.
     for (MemberEntry& entry : entries_) {
         if (entry.ip6 && controller_.local().address.subnet_for(entry.ip) == nullptr) entry.ip = *entry.ip6;
@@ -51,10 +56,11 @@ void Membership::set_entries(std::vector<MemberEntry> entries) {
     due_at_ = Time();
 }
 
-/// Grows whenever a peer begins or ceases to answer, or restarts.
+/// Grows whenever a peer begins or ceases to answer, or restarts, and with other keys.
 std::uint64_t Membership::controller_version() const {
     const Counters& counters = controller_.counters();
-    return controller_.view().id + counters.get(Counter::associations) + counters.get(Counter::peers_forgotten);
+    return controller_.view().id + counters.get(Counter::associations) + counters.get(Counter::peers_forgotten) +
+           controller_.trust_version();
 }
 
 Time Membership::next_deadline() const {
@@ -63,23 +69,48 @@ Time Membership::next_deadline() const {
                    decided_at_ + kPausePerEntry * static_cast<std::int64_t>(entries_.size() + members_.size()));
 }
 
-/// Returns false if the name or the address is taken.
-bool Membership::Plan::add(const Member& member) {
-    if (members.contains(member.entry.name) || !holders.emplace(member.entry.ip, member.entry.name).second)
-        return false;
-    members.emplace(member.entry.name, member);
+/// Returns false if the name or the address is taken, or the key will not do.
+bool Membership::add(const Member& member, Plan& plan) const {
+    const MemberEntry& entry = member.entry;
+    if (plan.members.contains(entry.name) || !objection_to_key(entry, plan).empty()) return false;
+    if (!plan.holders.emplace(entry.ip, entry.name).second) return false;
+    if (const std::optional<protocol::PublicKey> key = key_of(entry)) plan.key_holders.emplace(key->bytes, entry.name);
+    plan.members.emplace(entry.name, member);
     return true;
+}
+
+void Membership::remove(const std::string& name, Plan& plan) const {
+    const MemberEntry& entry = plan.members.at(name).entry;
+    plan.holders.erase(entry.ip);
+    if (const std::optional<protocol::PublicKey> key = key_of(entry)) plan.key_holders.erase(key->bytes);
+    plan.members.erase(name);
+}
+
+std::optional<protocol::PublicKey> Membership::key_of(const MemberEntry& entry) const {
+    const KeyTrust* const trust = controller_.key_trust();
+    return trust != nullptr ? trust->key_of(entry.name, entry.public_key) : std::nullopt;
+}
+
+std::string Membership::objection_to_key(const MemberEntry& entry, const Plan& plan) const {
+    const KeyTrust* const trust = controller_.key_trust();
+    if (trust == nullptr) return {};
+    const std::optional<protocol::PublicKey> key = key_of(entry);
+    if (!key) return trust->objection_to(entry.name, entry.public_key);
+    const auto holder = plan.key_holders.find(key->bytes);
+    if (holder == plan.key_holders.end() || mutated(Mutant::members_share_key)) return {};
+    return KeyTrust::shared_with(holder->second);
 }
 
 std::vector<PeerChange> Membership::decide(Time now) {
     decided_at_ = now;
     due_at_ = Time::never();
+    controller_.revoke_keys(now, revoked_);
     version_seen_ = controller_version();
 
     Plan plan{.members = {}, .refusals = {}, .holders = fixed_holders_};
     for (const auto& [name, member] : members_) {
         if (controller_.answers(now, member.peer) && !mutated(Mutant::members_obey_source)) {
-            plan.add({.entry = member.entry, .peer = member.peer});
+            add({.entry = member.entry, .peer = member.peer}, plan);
         }
     }
     for (const MemberEntry& entry : entries_) consider(now, entry, plan);
@@ -89,7 +120,8 @@ std::vector<PeerChange> Membership::decide(Time now) {
         const Time until =
             controller_.in_view(member.peer) ? Time::never() : controller_.changed_at(member.peer) + linger_;
         const bool may_return = controller_.associated(member.peer) || controller_.in_view(member.peer);
-        if (may_return && now < until && plan.add({.entry = member.entry, .peer = member.peer})) {
+        if (may_return && now < until && !plan.shut_out.contains(name) &&
+            add({.entry = member.entry, .peer = member.peer}, plan)) {
             due_at_ = earlier(due_at_, until);
         }
     }
@@ -108,7 +140,12 @@ void Membership::consider(Time now, const MemberEntry& entry, Plan& plan) {
         if (!controller_.answers(now, member.peer)) return;
         if (entry.incarnation == controller_.handshake(member.peer).agreement().peer.incarnation) {
             member.listed = true;
-            member.entry.public_key = entry.public_key;  // it may have been replaced by a reload
+            if (member.entry.public_key == entry.public_key) return;
+            // The peer has replaced its key by a reload, and the new one is judged as a newcomer's is.
+            Member renewed = member;
+            renewed.entry.public_key = entry.public_key;
+            remove(entry.name, plan);
+            if (!add(renewed, plan)) refuse(now, entry, objection_to_key(entry, plan), plan);
         } else if (member.listed) {
             superseded_.emplace(entry.incarnation, entry);
         }
@@ -117,11 +154,16 @@ void Membership::consider(Time now, const MemberEntry& entry, Plan& plan) {
     std::string reason = objection_to(entry, plan);
     if (reason.empty()) {
         if (const dataplane::PeerIndex peer = slot_of_(entry.name); peer != dataplane::kNoPeer) {
-            plan.add({.entry = entry, .peer = peer, .listed = true});
+            add({.entry = entry, .peer = peer, .listed = true}, plan);
             return;
         }
         reason = "there is no room for another name; raise `peers_max` and restart";
     }
+    refuse(now, entry, reason, plan);
+}
+
+void Membership::refuse(Time now, const MemberEntry& entry, const std::string& reason, Plan& plan) const {
+    if (!objection_to_key(entry, plan).empty()) plan.shut_out.insert(entry.name);
     const auto before = refusals_.find(entry.name);
     const bool is_new = before == refusals_.end() || before->second.reason != reason;
     if (is_new) log(LogLevel::warning, fmt::format("member '{}' is refused: {}", entry.name, reason));
@@ -145,7 +187,7 @@ std::string Membership::objection_to(const MemberEntry& entry, const Plan& plan)
     if (!local.address.next_hop(entry.ip, entry.mac.has_value())) {
         return fmt::format("its address {} is outside this node's network; set `gateway`", entry.ip.to_string());
     }
-    return {};
+    return objection_to_key(entry, plan);
 }
 
 /// A move is a removal and an addition. If the association survived it, a packet from the old address would pass for an

@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <optional>
 #include <set>
 #include <span>
 #include <string>
@@ -14,12 +15,14 @@
 namespace bowline::control {
 
 /// Decides who the peers are, from a list of entries that may be stale or wrong. The list says who exists, and the
-/// controller says who answers. Names and addresses go, in this order, to:
+/// controller says who answers. Names, addresses and keys go, in this order, to:
 ///
 ///  1. this node and its configured peers;
 ///  2. peers that answer, whatever the list says;
 ///  3. the list's entries, the one written last first;
 ///  4. unlisted peers that have been silent for less than `linger`.
+///
+/// Whoever KeyTrust shuts out gets nothing, even if it answers.
 ///
 /// Owner: the control thread. Sans-IO.
 class Membership {
@@ -47,7 +50,7 @@ public:
     void set_entries(std::vector<MemberEntry> entries);
     /// When decide() is due. Depends on the controller's state.
     [[nodiscard]] protocol::Time next_deadline() const;
-    /// The caller passes the result to Controller::change_peers() at once.
+    /// Tells the controller of revoked keys. The caller passes the result to Controller::change_peers() at once.
     [[nodiscard]] std::vector<PeerChange> decide(protocol::Time now);
 
     /// By name, without the configured peers.
@@ -57,20 +60,25 @@ public:
 private:
     /// The outcome of decide() as it takes shape.
     struct Plan {
-        bool add(const Member& member);
-
         Members members;
         Refusals refusals;
         std::map<protocol::wire::IpAddress, std::string> holders;
+        std::map<protocol::KeyBytes, std::string> key_holders{};
+        std::set<std::string> shut_out{};  ///< refused for their key
     };
 
+    bool add(const Member& member, Plan& plan) const;
+    void remove(const std::string& name, Plan& plan) const;
+    void refuse(protocol::Time now, const MemberEntry& entry, const std::string& reason, Plan& plan) const;
+    [[nodiscard]] std::optional<protocol::PublicKey> key_of(const MemberEntry& entry) const;
+    [[nodiscard]] std::string objection_to_key(const MemberEntry& entry, const Plan& plan) const;
     void consider(protocol::Time now, const MemberEntry& entry, Plan& plan);
     [[nodiscard]] std::string objection_to(const MemberEntry& entry, const Plan& plan) const;
     [[nodiscard]] std::vector<PeerChange> changes_for(const Plan& plan) const;
     [[nodiscard]] std::uint64_t controller_version() const;
     void log(LogLevel level, const std::string& text) const;
 
-    const Controller& controller_;
+    Controller& controller_;
     protocol::Duration linger_;
     SlotOf slot_of_;
     LogSink log_;
@@ -79,6 +87,7 @@ private:
 
     std::vector<MemberEntry> entries_;                 ///< the one written last first
     std::map<std::uint64_t, MemberEntry> superseded_;  ///< listed entries whose successor has answered, by incarnation
+    std::vector<protocol::PublicKey> revoked_;
     Members members_;
     Refusals refusals_;
     std::uint64_t version_seen_ = 0;

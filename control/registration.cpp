@@ -10,7 +10,8 @@ Registration::Action Registration::decide(Time now, std::span<const MemberEntry>
     const MemberEntry* own = nullptr;
     const MemberEntry* rival = nullptr;  // the one written last
     for (const MemberEntry& entry : entries) {
-        if (!entry.readable || (entry.name != self_.name && !entry.shares_address(self_))) continue;
+        const bool same_key = self_.public_key && entry.public_key == self_.public_key;
+        if (!entry.is_node() || (entry.name != self_.name && !entry.shares_address(self_) && !same_key)) continue;
         if (entry.name == self_.name && entry.incarnation == self_.incarnation) {
             own = &entry;
         } else if (rival == nullptr || entry.modified > rival->modified) {
@@ -38,13 +39,19 @@ Registration::Action Registration::decide(Time now, std::span<const MemberEntry>
 Registration::Action Registration::contest(Time now, const MemberEntry& own, const MemberEntry& rival, Peers peers) {
     give_way_at_ = peers == Peers::all_silent ? earlier(give_way_at_, now + patience_) : Time::never();
     const bool gives_way = peers != Peers::some_answer && (rival.created < own.created || give_way_at_ <= now);
-    const bool same_name = rival.name == self_.name;
-    conflict_ = same_name
-                    ? fmt::format("the name '{}' is also used by the node at {}", self_.name, rival.ip.to_string())
-                    : fmt::format("the address {} is also used by node '{}'",
-                                  (rival.has(self_.ip) ? self_.ip : *self_.ip6).to_string(), rival.name);
-    conflict_ += fmt::format("; this node {}. Give one of them another `{}`", gives_way ? "gives way" : "stays",
-                             same_name ? "name" : "address");
+    const char* shared = "key";
+    if (rival.name == self_.name) {
+        shared = "name";
+        conflict_ = fmt::format("the name '{}' is also used by the node at {}", self_.name, rival.ip.to_string());
+    } else if (rival.shares_address(self_)) {
+        shared = "address";
+        conflict_ = fmt::format("the address {} is also used by node '{}'",
+                                (rival.has(self_.ip) ? self_.ip : *self_.ip6).to_string(), rival.name);
+    } else {
+        conflict_ = fmt::format("'{}' and '{}' have the same key, and each node needs its own", self_.name, rival.name);
+    }
+    conflict_ +=
+        fmt::format("; this node {}. Give one of them another `{}`", gives_way ? "gives way" : "stays", shared);
     if (gives_way) {
         state_ = State::standing_by;
         give_way_at_ = Time::never();

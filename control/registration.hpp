@@ -11,7 +11,7 @@
 namespace bowline::control {
 
 /// Decides about this node's own entry: when to write it, and whether to give way to a rival, which is another entry
-/// with the same name or address.
+/// with the same name, address or key.
 ///
 /// A rival is usually left over from a crash. To tell, a node defends its entry as RFC 5227 defends an address: it
 /// writes it again whenever a rival appears. A rival written after our entry was created is therefore alive. A node

@@ -87,7 +87,7 @@ struct Command {
         send_close,         ///< peer: announce that we are stopping (CLOSE)
         snapshot,           ///< snapshot: copy the statistics of the requested range of peers
         put_keys,           ///< peer, number (place), keys: see KeyTable::put()
-        send_with_keys,     ///< peer, number (place)
+        send_with_keys,     ///< peer, number (place; kSessionsPerPeer: none)
     };
 
     Kind kind = Kind::release_packet;

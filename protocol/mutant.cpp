@@ -55,6 +55,7 @@ const char* name_of(Mutant mutant) {
         "r11_replayed_init_taken",
         "r11_stamp_forgotten",
         "r11_greets_twice",
+        "r11_sends_after_jump",
         "greeted_in_one_family",
         "own_wait_is_congestion",
         "host_loss_waits",
@@ -65,6 +66,9 @@ const char* name_of(Mutant mutant) {
         "members_obey_source",
         "members_oldest_wins",
         "members_move_in_use",
+        "members_revoked_stays",
+        "members_withdrawn_listed",
+        "members_share_key",
     };
     static_assert(names.size() == static_cast<std::size_t>(Mutant::count));
     return names[static_cast<std::size_t>(mutant)];

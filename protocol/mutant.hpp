@@ -67,6 +67,7 @@ enum class Mutant : std::uint8_t {
     r11_replayed_init_taken,  ///< an INIT is answered whatever its ticket
     r11_stamp_forgotten,      ///< the stamp in a RESPONSE is ignored, so its sender's earlier INITs look new
     r11_greets_twice,         ///< an unsent HELLO does not give way to the one that comes with the keys
+    r11_sends_after_jump,     ///< a session goes on sending after a jump of the clocks
     // Addresses
     greeted_in_one_family,  ///< a node with two addresses takes handshakes only at the first
     // Receive timestamps
@@ -78,9 +79,12 @@ enum class Mutant : std::uint8_t {
     host_rubbish_stays,     ///< a ring with rubbish in it is kept
     host_heartbeats_apart,  ///< each neighbour gets its heartbeat at a time of its own
     // Membership (docs/MEMBERSHIP.md)
-    members_obey_source,  ///< a peer that answers is moved or removed on the source's word
-    members_oldest_wins,  ///< the entry of a dead incarnation hides that of its successor
-    members_move_in_use,  ///< a silent peer keeps its association when it is given another address
+    members_obey_source,       ///< a peer that answers is moved or removed on the source's word
+    members_oldest_wins,       ///< the entry of a dead incarnation hides that of its successor
+    members_move_in_use,       ///< a silent peer keeps its association when it is given another address
+    members_revoked_stays,     ///< a key that the source has revoked counts again once the source forgets that
+    members_withdrawn_listed,  ///< a key that a reload took away is taken from the source instead
+    members_share_key,         ///< two names are proved by one key from the source
     count
 };
 [[nodiscard]] const char* name_of(Mutant mutant);

@@ -184,6 +184,11 @@ void Node::change_keys(control::Keyring keyring) {
     wake();
 }
 
+void Node::on_clock_jump() {
+    process_->controller.on_clock_jump(local(clock_.now()));
+    wake();
+}
+
 void Node::start_discovery() {
     for (const control::PeerSpec& peer : peers_) {
         process_->controller.reserve_peer(peer.name);

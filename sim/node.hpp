@@ -90,6 +90,8 @@ public:
     void rekey(NodeId peer);
     /// Replaces the node's keys, as a reload does. Needs security and alive().
     void change_keys(control::Keyring keyring);
+    /// What a ClockWatch reports. Needs security and alive().
+    void on_clock_jump();
 
     // — its application and device —
 

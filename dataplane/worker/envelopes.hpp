@@ -44,14 +44,18 @@ bool Worker<P>::protect_frame(const ControlFrame& frame, std::byte* bytes) {
 template <Port P>
 bool Worker<P>::protect(PeerIndex peer, std::span<const std::byte> plain, std::byte* out) {
     KeyTable::Session* const session = keys_->sending(peer);
-    if (session == nullptr) [[unlikely]] {
+    if (session == nullptr || !keys_->pause_guard().allows(turn_at_)) [[unlikely]] {
         ++counters_.tx_no_key;
         return false;
     }
     keys_->protect(*session, plain, out);
-    if (keys_->is_worn(*session) && !session->wear_reported) [[unlikely]] {
+    if (keys_->is_worn(*session)) [[unlikely]] {
         session->wear_reported =
+            session->wear_reported ||
             notices_.try_push({.kind = Notice::Kind::key_worn, .peer = peer, .number = session->local_id});
+        if (keys_->is_spent(*session)) {
+            keys_->send_with(peer, protocol::kSessionsPerPeer);
+        }
     }
     return true;
 }

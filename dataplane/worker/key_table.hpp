@@ -8,6 +8,7 @@
 #include <span>
 #include <vector>
 
+#include "dataplane/worker/pause_guard.hpp"
 #include "protocol/mutant.hpp"
 #include "protocol/security/aes_gcm.hpp"
 #include "protocol/security/replay_window.hpp"
@@ -59,17 +60,21 @@ public:
             }
         }
     }
-    void send_with(std::uint16_t peer, std::size_t place) { peers_[peer]->sending = &at(peer, place); }
+    /// With kSessionsPerPeer for a place, nothing is sent until the next call.
+    void send_with(std::uint16_t peer, std::size_t place) {
+        peers_[peer]->sending = place == protocol::kSessionsPerPeer ? nullptr : &at(peer, place);
+    }
     /// The place must not be empty.
     [[nodiscard]] Session& at(std::uint16_t peer, std::size_t place) {
         BOWLINE_CHECK(peers_[peer]->places[place].local_id != 0);
         return peers_[peer]->places[place];
     }
 
-    /// The session to send with; nullptr if there is none, or it has reached its limit.
-    [[nodiscard]] Session* sending(std::uint16_t peer) {
-        Session* const session = peers_[peer]->sending;
-        return session != nullptr && session->bytes_sent < kLimitFactor * rekey_bytes_ ? session : nullptr;
+    /// The session to send with, or nullptr.
+    [[nodiscard]] Session* sending(std::uint16_t peer) { return peers_[peer]->sending; }
+    [[nodiscard]] PauseGuard& pause_guard() { return pause_guard_; }
+    [[nodiscard]] bool is_spent(const Session& session) const {
+        return session.bytes_sent >= kLimitFactor * rekey_bytes_;
     }
     [[nodiscard]] bool is_worn(const Session& session) const { return session.bytes_sent >= rekey_bytes_; }
 
@@ -141,6 +146,7 @@ private:
     protocol::AesGcm cipher_;
     bool encrypts_;
     std::uint64_t rekey_bytes_;
+    PauseGuard pause_guard_;
     std::vector<std::unique_ptr<Sessions>> peers_;  ///< by peer index; null for other workers' peers
 };
 

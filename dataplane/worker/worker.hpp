@@ -58,6 +58,12 @@ public:
     Worker& operator=(const Worker&) = delete;
     /// Enables recording. Call before the first turn; `recorder` must outlive the worker.
     void record_to(FlightRecorder& recorder) { recorder_ = &recorder; }
+    /// See PauseGuard::follow().
+    void guard_pauses(const std::atomic<protocol::Time>& vouched) {
+        if (keys_ != nullptr) {
+            keys_->pause_guard().follow(vouched);
+        }
+    }
 
     // — the turn —
 

@@ -45,6 +45,20 @@ TEST(MemberList, AdvancesOnlyByWhatWasRead) {
     EXPECT_EQ(list.revision(), 13);
 }
 
+TEST(MemberList, IsCompleteUpToTheFirstRevisionWithoutAChangeUnlessTheStoreConfirmsIt) {
+    MemberList list;
+    list.replace({1, 1, 10}, {});
+    list.apply(Changes{put("a", 11), put("b", 11), put("c", 13), put("d", 14)});
+    EXPECT_EQ(list.complete_revision(), 11);
+    EXPECT_FALSE(list.confirm({1, 1, 20}, 3, Changes{put("c", 13), put("d", 14)})) << "a deletion was missed";
+    EXPECT_FALSE(list.confirm({1, 1, 20}, 4, Changes{put("e", 12)})) << "and a write too";
+    EXPECT_FALSE(list.confirm({1, 1, 20}, 4, Changes{{"a", 12, MemberEntry{.name = "a", .port = 9}}}));
+    EXPECT_FALSE(list.confirm({2, 1, 20}, 4, {}));
+    EXPECT_EQ(list.complete_revision(), 11);
+    EXPECT_TRUE(list.confirm({1, 1, 20}, 4, Changes{put("c", 13), put("d", 14)}));
+    EXPECT_EQ(list.complete_revision(), 20);
+}
+
 TEST(RetryPace, SpreadsNodesOutFromTheFirstReadAndIsBounded) {
     std::set<std::int64_t> first_ms;
     for (std::uint64_t node = 0; node < 100; ++node) {

@@ -1,5 +1,6 @@
 control_tests = executable('control-tests',
   files(
+    'clock_watch_test.cpp',
     'controller_address_test.cpp',
     'controller_frames_test.cpp',
     'controller_hostile_test.cpp',

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <filesystem>
 #include <fstream>
+#include <map>
 #include <regex>
 #include <string>
 #include <string_view>
@@ -11,6 +12,7 @@
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 
+#include "../sim/key_drills.hpp"
 #include "../sim/members.hpp"
 #include "protocol/mutant.hpp"
 #include "sim/explore.hpp"
@@ -126,6 +128,16 @@ std::string lying_source_that_notices(Mutant mutant) {
 }
 
 std::string what_notices(Mutant mutant) {
+    const std::map<Mutant, std::string (*)(Arena&)> drills = {{Mutant::r11_sends_after_jump, drill_clock_jump},
+                                                              {Mutant::members_revoked_stays, drill_revocation},
+                                                              {Mutant::members_withdrawn_listed, drill_withdrawal},
+                                                              {Mutant::members_share_key, drill_shared_key}};
+    if (drills.contains(mutant)) {
+        return with_mutant(mutant, [&] {
+            Arena arena;
+            return drills.at(mutant)(arena);
+        });
+    }
     if (std::string_view(name_of(mutant)).starts_with("members_")) {
         return lying_source_that_notices(mutant);
     }
