@@ -55,6 +55,9 @@ void ControlThread::run() {
 /// Returns true if more work may be ready.
 bool ControlThread::step(Time now) {
     bool worked = false;
+    if (controller_.security() != protocol::Security::none) {
+        resume_guard_.look(now, controller_, links_, has_command_);
+    }
     if (host_ != nullptr) {
         follow_host(now);
     }

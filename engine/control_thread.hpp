@@ -17,6 +17,7 @@
 #include "engine/parker.hpp"
 #include "engine/progress_watchdog.hpp"
 #include "engine/report.hpp"
+#include "engine/security/resume_guard.hpp"
 #include "engine/snapshot_taker.hpp"
 #include "engine/worker_link.hpp"
 
@@ -131,6 +132,7 @@ private:
     Parker parker_;
     ControlInbox inbox_;
     SnapshotTaker snapshots_;
+    ResumeGuard resume_guard_;
     ProgressWatchdog& watchdog_;
     control::LogSink log_;
     MakeReport make_report_;

@@ -247,6 +247,7 @@ void make_dedicated_workers(EngineState& state, const dataplane::WorkerConfig& c
                                                                           *state.links[number], state.activity,
                                                                           protocol::Random(entropy()), state.clock));
         state.workers.back()->worker().record_to(*state.recorders[number]);
+        state.workers.back()->worker().guard_pauses(state.links[number]->vouched);
     }
 }
 
@@ -397,6 +398,7 @@ Result<Engine> engine::start_engine(const Config& config, const Serving& serving
                                                                dataplane::make_key_table(wconfig));
         state->inline_peers = &state->worker->peer(0);
         state->worker->record_to(*state->recorders.front());
+        state->worker->guard_pauses(link.vouched);
     }
     if (Result<void> joined = join_host_group(*state, wconfig); !joined) {
         return joined.error();

@@ -6,6 +6,7 @@
 
 #include "dataplane/control_messages.hpp"
 #include "dataplane/spsc_ring.hpp"
+#include "protocol/time.hpp"
 
 namespace bowline::engine {
 
@@ -19,6 +20,8 @@ struct WorkerLink {
     /// Number of commands that the worker has executed and whose effects it has published to the application. A
     /// dedicated worker writes this after its turn.
     alignas(dataplane::kCacheLine) std::atomic<std::uint64_t> told{0};
+    /// With security on, control writes this for the worker's PauseGuard.
+    alignas(dataplane::kCacheLine) std::atomic<protocol::Time> vouched{};
 };
 
 }  // namespace bowline::engine
