@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "engine/config/paths.hpp"
 #include "engine/log.hpp"
 #include "engine/state.hpp"
 
@@ -59,7 +60,8 @@ Discovery::Discovery(EngineState& state)
       membership_(
           *state.controller, configured_peers(state.config), protocol::Duration::ns(state.config.etcd_lease_ns),
           [this](const std::string& name) { return slot_of(name); }, log_of(state)),
-      session_(state.config, entry_of(state.controller->local()), state.clock, hooks_of(state)) {}
+      session_(with_files_in(starting_directory(), state.config), entry_of(state.controller->local()), state.clock,
+               hooks_of(state)) {}
 
 Result<void> Discovery::join() {
     if (state_.secrets) {

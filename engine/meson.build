@@ -12,6 +12,7 @@ config_sources = files(
   'config/cpu_list.cpp',
   'config/etcd.cpp',
   'config/keys.cpp',
+  'config/paths.cpp',
   'config/peer.cpp',
   'config/security.cpp',
   'config/source.cpp',

@@ -10,6 +10,7 @@
 
 #include "bowline/engine.hpp"
 #include "engine/config/change.hpp"
+#include "engine/config/paths.hpp"
 #include "engine/log.hpp"
 #include "engine/security/key_files.hpp"
 #include "engine/state.hpp"
@@ -113,7 +114,8 @@ Result<std::vector<ConfigChange>> Engine::reload(const Config& wanted) {
     }
     std::optional<control::Keyring> keyring;
     if (engine.secrets) {
-        Result<control::Keyring> loaded = engine::load_keyring(merged, engine.config.peers);
+        Result<control::Keyring> loaded =
+            engine::load_keyring(engine::with_files_in(engine.secrets->directory, merged), engine.config.peers);
         if (!loaded) {
             return loaded.error();
         }
@@ -141,7 +143,8 @@ Result<std::vector<ConfigChange>> Engine::reload(const Config& wanted) {
         BOWLINE_CHECK(engine.roster.put(peer).has_value());
     }
     if (keyring) {
-        std::ranges::move(engine::compare_keyrings(engine.secrets->keyring, *keyring), std::back_inserter(differences));
+        std::ranges::move(engine::compare_keyrings(merged, engine.secrets->keyring, *keyring),
+                          std::back_inserter(differences));
         if (engine.discovery != nullptr) {
             engine.discovery->session().publish_key(keyring->own.public_key());
         }

@@ -49,7 +49,8 @@ std::optional<std::string> check_security_keys(const Config& config) {
     const bool is_meant = config.security != Config::Security::auto_ || !config.public_keys.empty() ||
                           !config.public_keys_file.empty() || !config.key_log.empty();
     if (config.key.empty() && is_meant && config.security != Config::Security::none) {
-        return "key 'key' is missing: security needs this node's own key; make one with `bowline key new FILE`, or set "
+        return "key 'key' is missing: security needs this node's own key; make one with `bowline key new FILE` and set "
+               "key = \"FILE\", or set "
                "security = \"none\"";
     }
     return std::nullopt;

@@ -1,5 +1,6 @@
 #include "engine/security/key_files.hpp"
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <map>
@@ -51,7 +52,39 @@ Result<void> check_cryptography() {
     return {};
 }
 
-const char* objection_to_file(const struct stat& file, Holds holds) {
+/// What makes any file a secret that this process can read.
+std::string advice_to_take_over() { return "as root, `chown " + std::to_string(geteuid()) + "` it and `chmod 600` it"; }
+
+/// A mode that closes the secret to others, and leaves it open to this process and to a service that it is meant for.
+std::string advice_to_close(const struct stat& file) {
+    if (file.st_uid != 0) {
+        return "`chmod 600` it";
+    }
+    if (geteuid() == 0) {
+        return file.st_gid != 0 && (file.st_mode & S_IRGRP) != 0 ? "`chmod 640` it" : "`chmod 600` it";
+    }
+    const bool is_our_group = file.st_gid == getegid() || group_member(file.st_gid) != 0;
+    return is_our_group ? "as root, `chmod 640` it, or mount it with that mode" : advice_to_take_over();
+}
+
+std::string why_it_does_not_open(const std::string& path, Holds holds) {
+    const int error = errno;
+    const std::string why = std::generic_category().message(error);
+    struct stat file {};
+    if (error != EACCES) {
+        return why;
+    }
+    if (::stat(path.c_str(), &file) != 0) {
+        return why + "; this user may not enter one of its folders";
+    }
+    if (holds == Holds::public_keys) {
+        return why + "; it holds no secret, so its owner can `chmod 644` it";
+    }
+    return why + "; " + (file.st_uid == 0 || file.st_uid == geteuid() ? advice_to_close(file) : advice_to_take_over());
+}
+
+/// Empty if there is none.
+std::string objection_to_file(const struct stat& file, Holds holds) {
     if (!S_ISREG(file.st_mode)) {
         return "must be a regular file, since a reload reads it again";
     }
@@ -59,15 +92,16 @@ const char* objection_to_file(const struct stat& file, Holds holds) {
         return "is larger than 16MiB: is it the right file?";
     }
     if (holds == Holds::public_keys) {
-        return (file.st_mode & S_IWOTH) != 0 ? "any user can add a key to it; `chmod o-w` it" : nullptr;
+        return (file.st_mode & S_IWOTH) != 0 ? "any user can add a key to it; `chmod o-w` it" : "";
     }
     if (file.st_uid != geteuid() && file.st_uid != 0 && geteuid() != 0) {
-        return "belongs to another user; `chown` it to this one or to root";
+        return "belongs to another user; " + advice_to_take_over();
     }
     // Root may share a key with a service's group, as systemd's credentials do.
     const mode_t allowed = file.st_uid == 0 ? S_IRWXU | S_IRGRP : S_IRWXU;
-    return (file.st_mode & ACCESSPERMS & ~allowed) != 0 ? "other users have access to this secret; `chmod 600` it"
-                                                        : nullptr;
+    return (file.st_mode & ACCESSPERMS & ~allowed) != 0
+               ? "other users have access to this secret; " + advice_to_close(file)
+               : "";
 }
 
 /// Reads the file into `text` and returns it without a byte order mark or trailing white space.
@@ -75,9 +109,9 @@ Result<std::string_view> read_guarded(const std::string& path, Holds holds, Wipe
     const UniqueFd fd(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY));
     struct stat file {};
     if (!fd || ::fstat(fd.get(), &file) != 0) {
-        return key_file_error(path, std::generic_category().message(errno));
+        return key_file_error(path, why_it_does_not_open(path, holds));
     }
-    if (const char* const objection = objection_to_file(file, holds)) {
+    if (const std::string objection = objection_to_file(file, holds); !objection.empty()) {
         return key_file_error(path, objection);
     }
     text.resize(static_cast<std::size_t>(file.st_size));
@@ -129,7 +163,7 @@ Result<void> check_holders(const Config& config, const std::vector<PeerConfig>& 
         if (name == config.name && key != keyring.own.public_key()) {
             return key_file_error(
                 config.key, "this is not the key that is listed for '" + name +
-                                "'; if it is meant to replace that one, put its public half into 'public_keys_file': " +
+                                "'; if it is meant to replace that one, list its public half in that one's place: " +
                                 protocol::to_hex(keyring.own.public_key().bytes));
         }
         if (const std::string& holder = holders.try_emplace(key.bytes, name).first->second; holder != name) {
@@ -145,7 +179,8 @@ Result<void> check_holders(const Config& config, const std::vector<PeerConfig>& 
         if (!keyring.peers.contains(peer.name) && !may_lack.contains(peer.name)) {
             return usage_error("peer '" + peer.name +
                                "' has no public key: give it a 'public_key', or a line in "
-                               "'public_keys_file'; `bowline key show FILE` on that node prints it");
+                               "'public_keys_file'; `bowline key show FILE --name " +
+                               peer.name + "` on that node prints the line");
         }
     }
     return {};
@@ -195,7 +230,8 @@ Result<protocol::PrivateKey> read_key_file(const std::string& path) {
     protocol::Secret secret;
     if (!content->starts_with(kSecretKeyPrefix) ||
         !protocol::from_hex(content->substr(kSecretKeyPrefix.size()), secret.bytes)) {
-        return key_file_error(path, "is not a secret key; `bowline key new FILE` makes one");
+        return key_file_error(
+            path, "is not a secret key; `bowline key new FILE` makes one, in a file that does not exist yet");
     }
     return protocol::PrivateKey(secret);
 }
@@ -221,14 +257,18 @@ Result<control::Keyring> load_keyring(const Config& config, const std::vector<Pe
     return keyring;
 }
 
-std::vector<ConfigChange> compare_keyrings(const control::Keyring& running, const control::Keyring& wanted) {
+std::vector<ConfigChange> compare_keyrings(const Config& config, const control::Keyring& running,
+                                           const control::Keyring& wanted) {
     std::vector<ConfigChange> changes;
     if (running.own.public_key() != wanted.own.public_key()) {
         changes.push_back({"this node has the public key " + protocol::to_hex(wanted.own.public_key().bytes)});
     }
+    const bool hands_over = config.views == Config::Views::etcd && wanted.trusts_source && !running.trusts_source;
     for (const auto& [name, key] : running.peers) {
         if (!wanted.peers.contains(name)) {
-            changes.push_back({"the public key of '" + protocol::printable(name) + "' is gone"});
+            const bool is_listed = hands_over && std::ranges::count(config.peers, name, &PeerConfig::name) == 0;
+            changes.push_back({"the public key of '" + protocol::printable(name) +
+                               (is_listed ? "' is taken from etcd" : "' is gone")});
         }
     }
     for (const auto& [name, key] : wanted.peers) {

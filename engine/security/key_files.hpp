@@ -23,7 +23,7 @@ void system_entropy(std::span<std::byte> bytes);
 /// is among the `running` ones: refusing that reload would leave a revoked key in force.
 [[nodiscard]] Result<control::Keyring> load_keyring(const Config& config, const std::vector<PeerConfig>& running = {});
 /// What a reload reports about keys.
-[[nodiscard]] std::vector<ConfigChange> compare_keyrings(const control::Keyring& running,
+[[nodiscard]] std::vector<ConfigChange> compare_keyrings(const Config& config, const control::Keyring& running,
                                                          const control::Keyring& wanted);
 
 }  // namespace bowline::engine

@@ -10,6 +10,7 @@
 #include <sys/prctl.h>
 #include <sys/stat.h>
 
+#include "engine/config/paths.hpp"
 #include "engine/errors.hpp"
 #include "engine/security/key_files.hpp"
 #include "engine/unique_fd.hpp"
@@ -59,7 +60,7 @@ Result<Secrets> gather_secrets(const Config& config, const control::LogSink& log
     if (!keyring) {
         return keyring.error();
     }
-    Secrets secrets{*std::move(keyring)};
+    Secrets secrets{*std::move(keyring), starting_directory()};
     if (!config.key_log.empty()) {
         if (const Result<void> opened = open_key_log(config.key_log, log, secrets); !opened) {
             return opened.error();

@@ -2,6 +2,7 @@
 
 #include <functional>
 #include <optional>
+#include <string>
 
 #include "bowline/config.hpp"
 #include "control/keyring.hpp"
@@ -12,6 +13,7 @@ namespace bowline::engine {
 /// What an engine with security on gathers before it starts.
 struct Secrets {
     control::Keyring keyring;
+    std::string directory;  ///< where the relative paths of a reload start
     /// Appends a session's keys to `key_log`, one direction a line: the id that packets carry, and the key. Or empty.
     std::function<void(const protocol::SessionKeys&)> key_log{};
 };

@@ -19,6 +19,7 @@ e2e_seconds = {
   'ipv6': 240,
   'kernel_devices': 180,
   'kernel_neighbour': 180,
+  'key_advice': 60,
   'market_data': 120,
   'memif_cat': 300,
   'memif_faults': 120,
