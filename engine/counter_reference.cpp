@@ -200,7 +200,7 @@ constexpr Meaning kMembership[] = {
     {"members_listed", "Peers that etcd lists. A gauge."},
     {"members_answering", "Peers found in etcd that answer, whether it still lists them or not. A gauge."},
     {"members_refused", "Nodes in etcd that cannot be peers; `bowline ctl members` says why. A gauge."},
-    {"members_conflict", "1 while another node has this one's name or address, otherwise 0. A gauge."},
+    {"members_conflict", "1 while another node has this one's name, address or key, otherwise 0. A gauge."},
     {"etcd_connected", "1 while this node follows etcd, otherwise 0. A gauge."},
     {"etcd_revision", "The latest revision read from etcd. A gauge."},
     {"etcd_failures", "Times an endpoint was given up for the next one."},

@@ -5,6 +5,7 @@
 #include "engine/config/keys.hpp"
 #include "engine/security/key_files.hpp"
 #include "tools/command.hpp"
+#include "tools/key_revoke.hpp"
 
 namespace bowline::tools {
 
@@ -42,10 +43,11 @@ void bind(Command& command, KeyOptions& options) {
 }  // namespace
 
 void add_key(Command& root, Run& chosen) {
-    Command key = root.add_subcommand("key", "make a node's secret key, or print its public half");
+    Command key = root.add_subcommand("key", "make a node's secret key, print its public half, or revoke it");
     key.require_subcommand(1);
     add_command<KeyOptions>(key, chosen, "new", "write a new secret key and print its public half", bind, run_new);
     add_command<KeyOptions>(key, chosen, "show", "print the public half of a secret key", bind, run_show);
+    add_key_revoke(key, chosen);
 }
 
 }  // namespace bowline::tools

@@ -50,6 +50,7 @@ bowline_sources = files(
   'bench/command.cpp',
   'bench/two_hosts.cpp',
   'key.cpp',
+  'key_revoke.cpp',
   'keys.cpp',
   'main.cpp',
   'operate/capture.cpp',

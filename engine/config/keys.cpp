@@ -230,8 +230,8 @@ const std::array kKeys = {
     text("etcd_key_file", &Config::etcd_key_file, protocol::is_printable, "empty or a path",
          "That certificate's private key (PEM), without a passphrase."),
     duration("etcd_lease", &Config::etcd_lease_ns, {2000 * kMs, 60 * kMinute},
-             "How long a dead node's entry stays in etcd, and the longest time between two complete listings. Failures "
-             "are detected by `suspect_after`, not by this."),
+             "How long a dead node's entry stays in etcd, and the longest time between two checks of the watch. "
+             "Failures are detected by `suspect_after`, not by this."),
     duration("etcd_timeout", &Config::etcd_timeout_ns, {100 * kMs, kMinute},
              "How long an endpoint has to answer before the next one is tried."),
     choice("etcd_publish_mac", &Config::etcd_publish_mac, kOffOn,

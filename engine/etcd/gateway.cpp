@@ -23,6 +23,8 @@ namespace {
 
 using Json = nlohmann::json;
 
+constexpr std::chrono::seconds kRefusedPauseMax(30);
+
 std::string to_base64(std::string_view text) {
     std::string out((text.size() + 2) / 3 * 4, '\0');
     EVP_EncodeBlock(reinterpret_cast<unsigned char*>(out.data()), reinterpret_cast<const unsigned char*>(text.data()),
@@ -65,12 +67,12 @@ Number number(const Json& object, const char* name, int base = 10) {
     return value;
 }
 
-std::string key_of(const std::string& prefix, const MemberEntry& entry) {
+std::string member_key(const std::string& prefix, const MemberEntry& entry) {
     return fmt::format("{}{}/{:016x}", prefix, entry.name, entry.incarnation);
 }
 
-EntryChange read_pair(const std::string& prefix, const Json& pair) {
-    const std::string key = from_base64(text(pair, "key"));
+/// Nullopt if it is malformed.
+std::optional<MemberEntry> read_member(const std::string& prefix, const std::string& key, const Json& pair) {
     const Json value = Json::parse(from_base64(text(pair, "value")), nullptr, false);
     const Json& port = field(value, "port");
     MemberEntry entry;
@@ -86,14 +88,14 @@ EntryChange read_pair(const std::string& prefix, const Json& pair) {
     entry.public_key = protocol::parse_public_key(text(value, "public_key"));
     const bool mac_is_good =
         entry.mac ? !entry.mac->is_zero() && !entry.mac->is_multicast() : field(value, "mac").is_null();
-    if (!is_legal_name(entry.name) || key != key_of(prefix, entry) || !is_unicast(entry.ip) || entry.port == 0 ||
+    if (!is_legal_name(entry.name) || key != member_key(prefix, entry) || !is_unicast(entry.ip) || entry.port == 0 ||
         !mac_is_good || !ip6_is_good) {
-        entry = {.name = protocol::excerpt(key), .readable = false};
+        return std::nullopt;
     }
-    entry.created = number(pair, "create_revision");
-    entry.modified = number(pair, "mod_revision");
-    return {.key = key, .revision = entry.modified, .entry = entry};
+    return entry;
 }
+
+bool is_denied(const Error& error) { return error.message.find("permission denied") != std::string::npos; }
 
 std::string lease_request(Gateway::LeaseId lease) { return fmt::format(R"({{"ID":"{}"}})", lease); }
 
@@ -109,7 +111,8 @@ Result<void> outcome_of(const Result<Value>& result) {
 }  // namespace
 
 struct Gateway::Reply {
-    Reply(std::int64_t status, std::string_view line) : json(Json::parse(line, nullptr, false)) {
+    Reply(std::int64_t http_status, std::string_view line)
+        : status(http_status), json(Json::parse(line, nullptr, false)) {
         complaint = text(json, "message") + text(field(json, "error"), "message");
         if (complaint.empty() && status != 200) {
             complaint = fmt::format("HTTP status {}: {}", status, line);
@@ -121,16 +124,46 @@ struct Gateway::Reply {
     [[nodiscard]] bool is_good() const { return complaint.empty() && field(body(), "header").is_object(); }
     [[nodiscard]] bool says(const char* words) const { return complaint.find(words) != std::string::npos; }
     [[nodiscard]] bool wants_login() const {
-        return says("invalid auth token") || says("user name is empty") || says("revision of auth store is old") ||
-               says("revision in header is old");
+        return status == 401 || says("authentication is not enabled") || says("invalid auth token") ||
+               says("user name is empty") || says("revision of auth store is old") || says("revision in header is old");
+    }
+    /// The gateway is a client of its own etcd, to which it shows the server's certificate.
+    [[nodiscard]] bool cannot_reach_itself() const {
+        return status == 503 && (says("bad certificate") || says("connection closed") || says("connection error") ||
+                                 says("transport is closing") || says("failed to write client preface"));
     }
 
+    std::int64_t status;
     Json json;
     std::string complaint;
 };
 
 Gateway::Gateway(const Config& config, Http& http)
-    : config_(config), http_(http), prefix_("/bowline/" + config.cluster + "/members/") {}
+    : config_(config),
+      http_(http),
+      prefix_("/bowline/" + config.cluster + "/members/"),
+      revoked_prefix_("/bowline/" + config.cluster + "/members-revoked/") {}
+
+std::string Gateway::key_of(const MemberEntry& entry) const {
+    return entry.is_revocation ? revoked_prefix_ + protocol::to_hex(entry.public_key->bytes)
+                               : member_key(prefix_, entry);
+}
+
+EntryChange Gateway::change_of(const Json& pair) const {
+    const std::string key = from_base64(text(pair, "key"));
+    std::optional<MemberEntry> entry;
+    if (!key.starts_with(revoked_prefix_)) {
+        entry = read_member(prefix_, key, pair);
+    } else if (const auto revoked = protocol::parse_public_key(std::string_view(key).substr(revoked_prefix_.size()))) {
+        entry = {.name = {}, .public_key = revoked, .is_revocation = true};
+    }
+    if (!entry) {
+        entry = {.name = protocol::excerpt(key), .readable = false};
+    }
+    entry->created = number(pair, "create_revision");
+    entry->modified = number(pair, "mod_revision");
+    return {.key = key, .revision = entry->modified, .entry = entry};
+}
 
 Error Gateway::error_of(const Reply& reply) const {
     if (reply.complaint.empty()) {
@@ -144,16 +177,36 @@ Error Gateway::error_of(const Reply& reply) const {
         return {Error::Kind::configuration, said + "; check `etcd_user` and its password"};
     }
     if (reply.says("permission denied")) {
-        return {Error::Kind::configuration, said + "; `etcd_user` must be allowed to read and write " + prefix_};
+        return {Error::Kind::configuration,
+                said + "; `etcd_user` must be allowed to read and write /bowline/" + config_.cluster + '/'};
     }
     if (reply.says("CommonName")) {
-        return {Error::Kind::configuration, said + "; use a client certificate without a CN"};
+        return {Error::Kind::configuration,
+                said + "; use a client certificate without a CN, and log in with `etcd_user`"};
+    }
+    if (reply.says("database space exceeded")) {
+        return {Error::Kind::system, said +
+                                         "; make room with `etcdctl compact` and `etcdctl defrag`, or raise its "
+                                         "--quota-backend-bytes, and then run `etcdctl alarm disarm`"};
+    }
+    if (reply.status == 404 && !reply.json.is_object()) {
+        return {Error::Kind::system,
+                fmt::format("{} is off, or this is not its client port ({}); start etcd with --enable-grpc-gateway, or "
+                            "put `enable-grpc-gateway: true` into its --config-file",
+                            kAboutGateway, said)};
+    }
+    if (reply.cannot_reach_itself() && !config_.etcd_cert_file.empty()) {
+        return {Error::Kind::system,
+                fmt::format("{} cannot connect to its own server ({}); with --client-cert-auth, the certificate in "
+                            "etcd's --cert-file must allow clientAuth as well as serverAuth, and be signed by an "
+                            "authority in its --trusted-ca-file",
+                            kAboutGateway, said)};
     }
     return {Error::Kind::system, said};
 }
 
-Result<Gateway::Reply> Gateway::send(const char* path, const std::string& body) {
-    const Result<Http::Response> response = http_.post({endpoint_ + path, body, token_.value_or("")});
+Result<Gateway::Reply> Gateway::send(const char* path, const std::string& body, const std::string& token) {
+    const Result<Http::Response> response = http_.post({endpoint_ + path, body, token});
     if (!response) {
         return response.error();
     }
@@ -173,48 +226,88 @@ Result<void> Gateway::log_in() {
         }
         password_ = *password;
     }
+    Refusal& refusal = refusals_[endpoint_];
+    if (refusal.password != password_) {
+        refusal = {};
+    } else if (std::chrono::steady_clock::now() < refusal.until) {
+        return refusal.error;
+    }
     const Json request = {{"name", config_.etcd_user}, {"password", password_}};
     const Result<Reply> reply =
-        send("/v3/auth/authenticate", request.dump(-1, ' ', false, Json::error_handler_t::replace));
+        send("/v3/auth/authenticate", request.dump(-1, ' ', false, Json::error_handler_t::replace), "");
     if (!reply) {
         return reply.error();
+    }
+    if (reply->says("authentication failed")) {
+        const std::chrono::seconds pause = std::clamp(2 * refusal.pause, std::chrono::seconds(1), kRefusedPauseMax);
+        refusal = {password_, error_of(*reply), pause, std::chrono::steady_clock::now() + pause};
+        return refusal.error;
     }
     const std::string token = text(reply->body(), "token");
     if ((!reply->is_good() && !reply->says("authentication is not enabled")) || !protocol::is_printable(token)) {
         return error_of(*reply);
     }
     token_ = token;
+    refusal = {};
+    return {};
+}
+
+/// An etcd that has lost its history does not refuse an old token, but hangs on it. An overloaded one, which a login
+/// would only burden more, hangs without it too.
+Result<void> Gateway::test_token() {
+    if (const Result<Reply> without = send("/v3/kv/range", smallest_read(), ""); !without) {
+        return without.error();
+    }
+    if (const Result<Reply> with = send("/v3/kv/range", smallest_read(), *token_); !with) {
+        if (!http_.timed_out() || http_.interrupted()) {
+            return with.error();
+        }
+        token_.reset();
+    }
+    doubts_token_ = false;
     return {};
 }
 
 Result<Gateway::Reply> Gateway::call(const char* path, const std::string& body) {
+    if (const Result<void> tested = doubts_token_ ? test_token() : Result<void>(); !tested) {
+        return tested.error();
+    }
     for (bool is_retry = false;; is_retry = true) {
         if (!token_ && !config_.etcd_user.empty()) {
             if (const Result<void> logged_in = log_in(); !logged_in) {
                 return logged_in.error();
             }
         }
-        Result<Reply> reply = send(path, body);
-        if (reply && reply->is_good()) {
+        Result<Reply> reply = send(path, body, token_.value_or(""));
+        if (!reply) {
+            doubts_token_ = http_.timed_out() && !http_.interrupted() && token_ && !token_->empty();
             return reply;
         }
-        const Error error = reply ? error_of(*reply) : reply.error();
-        // After any failure: an etcd that has lost its history does not refuse an old token, but hangs on it.
-        token_.reset();
-        if (is_retry || !reply || !reply->wants_login()) {
+        if (reply->is_good()) {
+            return reply;
+        }
+        const Error error = error_of(*reply);
+        if (reply->wants_login()) {
+            token_.reset();
+        }
+        if (is_retry || !reply->wants_login()) {
             return error;
         }
     }
 }
 
-/// The members of a request that select all keys with the prefix. '0' follows '/'.
-std::string Gateway::range() const {
-    return fmt::format(R"("key":"{}","range_end":"{}")", to_base64(prefix_),
+/// The members of a request that select all keys of the cluster. '0' follows '/'.
+std::string Gateway::range(bool with_revocations) const {
+    return fmt::format(R"("key":"{}","range_end":"{}")", to_base64(with_revocations ? revoked_prefix_ : prefix_),
                        to_base64(prefix_.substr(0, prefix_.size() - 1) + '0'));
 }
 
-Result<Gateway::Listing> Gateway::list() {
-    const Result<Reply> reply = call("/v3/kv/range", '{' + range() + '}');
+std::string Gateway::smallest_read() const {
+    return fmt::format(R"({{"key":"{}","count_only":true}})", to_base64(prefix_));
+}
+
+Result<Gateway::Listing> Gateway::read(const std::string& request) {
+    const Result<Reply> reply = call("/v3/kv/range", request);
     if (!reply) {
         return reply.error();
     }
@@ -223,21 +316,71 @@ Result<Gateway::Listing> Gateway::list() {
     listing.version = {.cluster_id = number<std::uint64_t>(header, "cluster_id"),
                        .term = number<std::uint64_t>(header, "raft_term"),
                        .revision = number(header, "revision")};
+    listing.count = number<std::size_t>(reply->body(), "count");
     const Json& pairs = field(reply->body(), "kvs");
-    if (listing.version.revision <= 0 || pairs.size() != number<std::size_t>(reply->body(), "count")) {
+    if (listing.version.revision <= 0 || pairs.size() > listing.count) {
         return not_etcd();
     }
-    if (pairs.size() > control::MemberList::kEntriesMax) {
+    if (listing.count > control::MemberList::kEntriesMax) {
         return Error{Error::Kind::system,
                      fmt::format("{} has more than {} keys", prefix_, control::MemberList::kEntriesMax)};
     }
     for (const Json& pair : pairs) {
-        listing.entries.push_back(read_pair(prefix_, pair));
+        listing.entries.push_back(change_of(pair));
     }
     return listing;
 }
 
+Result<Gateway::Listing> Gateway::list() {
+    Result<Listing> listing = read('{' + range(reads_revocations_) + '}');
+    if (!listing && reads_revocations_ && is_denied(listing.error())) {
+        listing = read('{' + range(false) + '}');
+        reads_revocations_ = !listing;
+    }
+    if (listing && listing->entries.size() != listing->count) {
+        return not_etcd();
+    }
+    return listing;
+}
+
+Result<control::StoreVersion> Gateway::version() {
+    const Result<Listing> answer = read(smallest_read());
+    return answer ? Result<control::StoreVersion>(answer->version) : answer.error();
+}
+
+Result<Gateway::Listing> Gateway::count() {
+    return read(fmt::format(R"({{{},"count_only":true}})", range(reads_revocations_)));
+}
+
+Result<Gateway::Listing> Gateway::written_after(std::int64_t revision) {
+    return read(fmt::format(R"({{{},"min_mod_revision":"{}"}})", range(reads_revocations_),
+                            static_cast<std::uint64_t>(revision) + 1));
+}
+
+Result<void> Gateway::ask_for_revocations() {
+    const Result<Listing> answer = read(fmt::format(R"({{{},"count_only":true}})", range(true)));
+    reads_revocations_ = answer.has_value();
+    return answer || is_denied(answer.error()) ? Result<void>() : answer.error();
+}
+
+std::string Gateway::revocations_denied() const {
+    return fmt::format(
+        "this node cannot see which keys are revoked; `etcd_user` must be allowed to read all of /bowline/{}/",
+        config_.cluster);
+}
+
+Result<void> Gateway::try_put(const MemberEntry& entry) {
+    // No key has a negative version, but etcd checks permission and room for both branches of a transaction.
+    return outcome_of(
+        call("/v3/kv/txn", fmt::format(R"({{"compare":[{{"key":"{0}","target":"VERSION","result":"LESS",)"
+                                       R"("version":"0"}}],"success":[{{"request_put":{{"key":"{0}"}}}}]}})",
+                                       to_base64(key_of(entry)))));
+}
+
 Result<void> Gateway::put(const MemberEntry& entry, LeaseId lease) {
+    if (entry.is_revocation) {
+        return outcome_of(call("/v3/kv/put", fmt::format(R"({{"key":"{}"}})", to_base64(key_of(entry)))));
+    }
     Json value = {{"name", entry.name},
                   {"address", entry.ip.to_string()},
                   {"port", entry.port},
@@ -251,13 +394,12 @@ Result<void> Gateway::put(const MemberEntry& entry, LeaseId lease) {
     if (entry.mac) {
         value["mac"] = entry.mac->to_string();
     }
-    return outcome_of(
-        call("/v3/kv/put", fmt::format(R"({{"key":"{}","value":"{}","lease":"{}"}})", to_base64(key_of(prefix_, entry)),
-                                       to_base64(value.dump()), lease)));
+    return outcome_of(call("/v3/kv/put", fmt::format(R"({{"key":"{}","value":"{}","lease":"{}"}})",
+                                                     to_base64(key_of(entry)), to_base64(value.dump()), lease)));
 }
 
 Result<void> Gateway::remove(const MemberEntry& entry) {
-    return outcome_of(call("/v3/kv/deleterange", fmt::format(R"({{"key":"{}"}})", to_base64(key_of(prefix_, entry)))));
+    return outcome_of(call("/v3/kv/deleterange", fmt::format(R"({{"key":"{}"}})", to_base64(key_of(entry)))));
 }
 
 Result<Gateway::LeaseId> Gateway::grant() {
@@ -284,8 +426,8 @@ Result<bool> Gateway::knows(LeaseId lease) {
 Result<void> Gateway::revoke(LeaseId lease) { return outcome_of(call("/v3/lease/revoke", lease_request(lease))); }
 
 Result<void> Gateway::watch(std::int64_t revision) {
-    const std::string request = fmt::format(R"({{"create_request":{{{},"start_revision":"{}"}}}})", range(),
-                                            static_cast<std::uint64_t>(revision) + 1);
+    const std::string request = fmt::format(R"({{"create_request":{{{},"start_revision":"{}"}}}})",
+                                            range(reads_revocations_), static_cast<std::uint64_t>(revision) + 1);
     return http_.open_stream({endpoint_ + "/v3/watch", request, token_.value_or("")});
 }
 
@@ -307,7 +449,7 @@ Result<std::vector<EntryChange>> Gateway::changes(protocol::Duration patience) {
             return Error{Error::Kind::system, "the watch was cancelled"};
         }
         for (const Json& event : field(reply.body(), "events")) {
-            changes.push_back(read_pair(prefix_, field(event, "kv")));
+            changes.push_back(change_of(field(event, "kv")));
             if (text(event, "type") == "DELETE") {
                 changes.back().entry.reset();
             }

@@ -1,10 +1,15 @@
 #pragma once
 
+#include <chrono>
+#include <cstddef>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <utility>
 #include <vector>
+
+#include <nlohmann/json_fwd.hpp>
 
 #include "bowline/config.hpp"
 #include "control/member_list.hpp"
@@ -12,8 +17,9 @@
 
 namespace bowline::engine::etcd {
 
-/// The calls that membership needs of etcd's JSON gateway, and the format of the entries. Logs in when it has to. An
-/// error is of kind `configuration` if credentials are at fault.
+/// The calls that membership needs of etcd's JSON gateway, and the format of the entries. Logs in when it has to,
+/// and no more often, since a login costs etcd as much as hundreds of other calls. An error is of kind `configuration`
+/// if credentials are at fault.
 ///
 /// Thread: one. Every request blocks for at most `etcd_timeout`.
 class Gateway {
@@ -21,6 +27,7 @@ public:
     using LeaseId = std::int64_t;
     struct Listing {
         control::StoreVersion version;
+        std::size_t count = 0;  ///< of all entries
         std::vector<control::EntryChange> entries;
     };
 
@@ -31,7 +38,23 @@ public:
 
     /// A linearizable read of the cluster's entries.
     Result<Listing> list();
+    /// Cheaper reads: only the version, at the same cost for any cluster; also the count; also the entries written
+    /// after a revision.
+    Result<control::StoreVersion> version();
+    Result<Listing> count();
+    Result<Listing> written_after(std::int64_t revision);
+
+    /// False once list() has found that this user may read the members, but not the revoked keys.
+    [[nodiscard]] bool reads_revocations() const { return reads_revocations_; }
+    /// Finds out whether it may by now.
+    Result<void> ask_for_revocations();
+    /// Why it may not, and what to do.
+    [[nodiscard]] std::string revocations_denied() const;
+
+    /// A revocation gets no lease.
     Result<void> put(const control::MemberEntry& entry, LeaseId lease);
+    /// Fails where put() would, and changes nothing.
+    Result<void> try_put(const control::MemberEntry& entry);
     Result<void> remove(const control::MemberEntry& entry);
 
     Result<LeaseId> grant();
@@ -52,19 +75,35 @@ public:
 
 private:
     struct Reply;
+    /// An endpoint's last refusal of a password.
+    struct Refusal {
+        std::string password;
+        Error error;
+        std::chrono::seconds pause{};
+        std::chrono::steady_clock::time_point until;
+    };
 
-    Result<Reply> send(const char* path, const std::string& body);
+    Result<Reply> send(const char* path, const std::string& body, const std::string& token);
     Result<Reply> call(const char* path, const std::string& body);
     Result<void> log_in();
+    Result<void> test_token();
+    Result<Listing> read(const std::string& request);
+    [[nodiscard]] std::string key_of(const control::MemberEntry& entry) const;
+    [[nodiscard]] control::EntryChange change_of(const nlohmann::json& pair) const;
     [[nodiscard]] Error error_of(const Reply& reply) const;
-    [[nodiscard]] std::string range() const;
+    [[nodiscard]] std::string range(bool with_revocations) const;
+    [[nodiscard]] std::string smallest_read() const;
 
     Config config_;
     Http& http_;
     std::string prefix_;
+    std::string revoked_prefix_;  ///< sorts right before `prefix_`, so that one range has both
+    bool reads_revocations_ = true;
     std::string endpoint_;
     std::string password_;
     std::optional<std::string> token_;  ///< nullopt: not logged in; empty: etcd asks for none
+    bool doubts_token_ = false;
+    std::map<std::string, Refusal> refusals_;  ///< by endpoint
     std::optional<std::int64_t> server_time_;
     std::optional<std::int64_t> certificate_end_;
 };

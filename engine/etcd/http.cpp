@@ -19,6 +19,7 @@ using protocol::Duration;
 namespace {
 
 constexpr std::size_t kBodyMax = 32U << 20U;  // twice the listing of the largest cluster
+constexpr const char* kHttpPort = "; if etcd runs with --listen-client-http-urls, set `etcd` to those URLs";
 
 std::size_t collect(const char* bytes, std::size_t /*one*/, std::size_t count, void* to) {
     std::string& body = *static_cast<std::string*>(to);
@@ -75,6 +76,11 @@ struct Http::Transfer {
         if (outcome == CURLE_SSL_CERTPROBLEM || rejected) {
             return {Error::Kind::configuration, text + "; check `etcd_cert_file` and `etcd_key_file`"};
         }
+        // A gRPC server greets in HTTP/2, which libcurl takes for HTTP/0.9.
+        if (outcome == CURLE_UNSUPPORTED_PROTOCOL || outcome == CURLE_WEIRD_SERVER_REPLY) {
+            return {Error::Kind::system,
+                    std::string(kAboutGateway) + " is not on this port (" + text + ")" + kHttpPort};
+        }
         return {Error::Kind::system, outcome == CURLE_WRITE_ERROR ? "the answer is larger than 32 MiB"
                                      : outcome == CURLE_OK        ? "the server ended the watch"
                                                                   : text};
@@ -128,6 +134,13 @@ Result<std::unique_ptr<Http::Transfer>> Http::begin(const Request& request) {
     set(CURLOPT_NOSIGNAL, 1L);
     set(CURLOPT_QUICK_EXIT, 1L);  // do not wait for a name lookup that hangs
     set(CURLOPT_CERTINFO, 1L);
+    // With either cache, a new connection would go by certificates that have been replaced.
+    set(CURLOPT_CA_CACHE_TIMEOUT, 0L);
+    set(CURLOPT_SSL_SESSIONID_CACHE, 0L);
+    // A quiet watch must outlast the memory of a firewall, and end if its server is gone.
+    set(CURLOPT_TCP_KEEPALIVE, 1L);
+    set(CURLOPT_TCP_KEEPIDLE, 30L);
+    set(CURLOPT_TCP_KEEPINTVL, 3L);
     if (!ca_file_.empty()) {
         set(CURLOPT_CAINFO, ca_file_.c_str());
         set(CURLOPT_CAPATH, static_cast<const char*>(nullptr));
@@ -164,6 +177,7 @@ void Http::run_until(Duration patience, Condition condition) {
 }
 
 Result<Http::Response> Http::post(const Request& request) {
+    timed_out_ = false;
     const Result<std::unique_ptr<Transfer>> begun = begin(request);
     if (!begun) {
         return begun.error();
@@ -171,11 +185,21 @@ Result<Http::Response> Http::post(const Request& request) {
     Transfer& transfer = **begun;
     run_until(timeout_, [&] { return transfer.outcome.has_value(); });
     if (!transfer.outcome) {
+        timed_out_ = true;
         return Error{Error::Kind::system, "no answer within " + protocol::format_duration(timeout_)};
     }
     if (transfer.outcome != CURLE_OK) {
-        return transfer.error();
+        Error error = transfer.error();
+        // The greeting of a gRPC server can be lost in the reset that follows it.
+        const bool is_cut = transfer.outcome == CURLE_GOT_NOTHING || transfer.outcome == CURLE_RECV_ERROR ||
+                            transfer.outcome == CURLE_SEND_ERROR;
+        if (is_cut && !was_answered_ && error.kind == Error::Kind::system) {
+            error.message += request.url.starts_with("http:") ? "; if etcd has TLS, write https://" : "";
+            error.message += kHttpPort;
+        }
+        return error;
     }
+    was_answered_ = true;
     Response response;
     curl_easy_getinfo(transfer.easy, CURLINFO_RESPONSE_CODE, &response.status);
     response.body = std::move(transfer.body);
@@ -198,6 +222,15 @@ Result<void> Http::open_stream(const Request& request) {
 
 void Http::close_stream() { stream_.reset(); }
 
+// libcurl keeps its idle connections in the multi handle, and has no call that closes them.
+void Http::hang_up() {
+    close_stream();
+    if (CURLM* const fresh = curl_multi_init()) {
+        const std::lock_guard lock(multi_mutex_);
+        curl_multi_cleanup(std::exchange(multi_, fresh));
+    }
+}
+
 Result<std::string> Http::read_lines(Duration patience) {
     std::string& body = stream_->body;
     std::size_t searched = 0;
@@ -219,6 +252,7 @@ void Http::pause(Duration duration) {
 
 void Http::interrupt() {
     interrupted_ = true;
+    const std::lock_guard lock(multi_mutex_);
     curl_multi_wakeup(multi_);
 }
 

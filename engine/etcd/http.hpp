@@ -3,13 +3,18 @@
 #include <atomic>
 #include <cstdint>
 #include <memory>
+#include <mutex>
 #include <optional>
 #include <string>
+#include <string_view>
 
 #include "bowline/config.hpp"
 #include "protocol/time.hpp"
 
 namespace bowline::engine::etcd {
+
+/// In each error that says how etcd must be set up for its JSON gateway to work.
+inline constexpr std::string_view kAboutGateway = "etcd's JSON gateway";
 
 /// HTTP and TLS through libcurl: one request at a time, and one streamed response on a connection of its own. Uses no
 /// proxy and follows no redirect. An error is of kind `configuration` if a certificate is at fault.
@@ -35,6 +40,10 @@ public:
     Http& operator=(const Http&) = delete;
 
     Result<Response> post(const Request& request);
+    /// Whether the last post() failed for lack of an answer in time.
+    [[nodiscard]] bool timed_out() const { return timed_out_; }
+    /// Closes all connections. The next one reads the files of the certificates again.
+    void hang_up();
 
     /// Replaces the stream.
     Result<void> open_stream(const Request& request);
@@ -60,7 +69,10 @@ private:
     std::string cert_file_;
     std::string key_file_;
     protocol::Duration timeout_;
-    void* multi_ = nullptr;  ///< a CURLM
+    std::mutex multi_mutex_;  ///< between hang_up() and interrupt()
+    void* multi_ = nullptr;   ///< a CURLM
+    bool timed_out_ = false;
+    bool was_answered_ = false;  ///< ever, by any endpoint
     std::unique_ptr<Transfer> stream_;
     std::atomic<bool> interrupted_{false};
 };

@@ -9,6 +9,7 @@
 
 #include "control/retry_pace.hpp"
 #include "engine/config/etcd.hpp"
+#include "protocol/security/primitives.hpp"
 
 namespace bowline::engine::etcd {
 
@@ -24,6 +25,8 @@ constexpr Duration kWarnEvery = Duration::s(60);
 /// A connection that breaks sooner, such as one whose watch is always cancelled, does not end the backoff.
 constexpr Duration kLasting = Duration::s(1);
 constexpr Duration kWhileWaiting = Duration::ms(20);
+/// A node has etcd read this many entries per lease, on average, to find what its watch may have missed.
+constexpr std::size_t kEntriesPerCheck = 32;
 
 }  // namespace
 
@@ -31,6 +34,7 @@ Session::Session(const Config& config, control::MemberEntry self, const Clock& c
     : endpoints_(etcd_endpoints(config)),
       lease_time_(Duration::ns(config.etcd_lease_ns)),
       timeout_(Duration::ns(config.etcd_timeout_ns)),
+      trusts_etcd_(config.public_keys_file.empty()),
       clock_(clock),
       hooks_(std::move(hooks)),
       random_(self.incarnation),
@@ -85,13 +89,15 @@ void Session::run() {
         http_.pause(control::retry_pause(failures_ / endpoints_.size(), random_));
         status_.endpoint = endpoints_[attempt % endpoints_.size()];
         gateway_.use(status_.endpoint);
-        list_at_ = renew_at_ = Time();
+        check_at_ = renew_at_ = Time();
+        is_watching_ = false;
         Result<void> well;
         while (well && !http_.interrupted()) {
             well = step();
         }
         http_.close_stream();
         if (!http_.interrupted()) {
+            http_.hang_up();
             on_failure(well.error());
         }
     }
@@ -102,18 +108,16 @@ void Session::run() {
 }
 
 Result<void> Session::step() {
-    // A watch can starve or lose events without a sign, so it is regularly replaced, starting from a new listing.
-    if (list_at_ <= clock_.now()) {
-        if (Result<void> listed = list(); !listed) {
-            return listed;
-        }
-        if (Result<void> watching = gateway_.watch(list_.revision()); !watching) {
-            return watching;
-        }
-        list_at_ = clock_.now() + control::jittered(lease_time_, random_);
+    if (Result<void> followed = check_at_ <= clock_.now() ? follow() : Result<void>(); !followed) {
+        return followed;
     }
-    if (Result<void> kept = renew_at_ <= clock_.now() ? keep_lease() : Result<void>(); !kept) {
-        return kept;
+    if (renew_at_ <= clock_.now()) {
+        if (Result<void> kept = keep_lease(); !kept) {
+            return kept;
+        }
+        if (Result<void> restored = restore_revocations(); !restored) {
+            return restored;
+        }
     }
     if (Result<void> settled = settle_own_entry(); !settled) {
         return settled;
@@ -121,7 +125,7 @@ Result<void> Session::step() {
     on_success();
 
     const Time look_for_key_at = registration_.self().public_key ? clock_.now() + Duration::s(1) : Time::never();
-    const Duration idle = std::min({list_at_, renew_at_, look_for_key_at}) - clock_.now();
+    const Duration idle = std::min({check_at_, renew_at_, look_for_key_at}) - clock_.now();
     const Result<std::vector<control::EntryChange>> changes =
         gateway_.changes(registration_.is_waiting() ? std::min(idle, kWhileWaiting) : idle);
     if (!changes) {
@@ -129,6 +133,97 @@ Result<void> Session::step() {
     }
     list_.apply(*changes);
     return {};
+}
+
+/// A watch can starve or lose events without a sign. If it has, it is replaced, starting from a new listing.
+Result<void> Session::follow() {
+    if (is_watching_ && !gateway_.reads_revocations()) {
+        if (Result<void> asked = gateway_.ask_for_revocations(); !asked) {
+            return asked;
+        }
+        is_watching_ = !gateway_.reads_revocations();
+    }
+    const Result<bool> current = is_watching_ ? is_current() : Result<bool>(false);
+    if (!current) {
+        return current.error();
+    }
+    if (!*current) {
+        if (Result<void> listed = list(); !listed) {
+            return listed;
+        }
+        if (Result<void> watching = gateway_.watch(list_.revision()); !watching) {
+            return watching;
+        }
+        is_watching_ = true;
+    }
+    check_at_ = clock_.now() + control::jittered(lease_time_, random_);
+    return {};
+}
+
+/// Asks as little as it can: if every node read every entry, etcd's work would grow with the square of their number.
+Result<bool> Session::is_current() {
+    const Result<control::StoreVersion> version = gateway_.version();
+    if (!version) {
+        return version.error();
+    }
+    if (list_.is_behind(*version) || version->revision == list_.complete_revision()) {
+        return !list_.is_behind(*version);
+    }
+    const bool compares = ++counts_ * kEntriesPerCheck >= list_.size();
+    const Result<Gateway::Listing> answer =
+        compares ? gateway_.written_after(list_.complete_revision()) : gateway_.count();
+    if (!answer) {
+        return answer.error();
+    }
+    if (!compares) {
+        return answer->count == list_.size();
+    }
+    counts_ = 0;
+    return list_.confirm(answer->version, answer->count, answer->entries);
+}
+
+/// Or a node that starts after etcd has lost them would let their holders in. Nodes get here at random times, so the
+/// first one usually does it for all.
+Result<void> Session::restore_revocations() {
+    if (revoked_.empty() || !gateway_.reads_revocations()) {
+        return {};
+    }
+    std::set<protocol::KeyBytes> missing = revoked_;
+    for (const control::MemberEntry& entry : list_.entries()) {
+        if (entry.is_revocation) {
+            missing.erase(entry.public_key->bytes);
+        }
+    }
+    for (const protocol::KeyBytes& key : missing) {
+        const Result<void> put =
+            gateway_.put({.name = {}, .public_key = protocol::PublicKey{key}, .is_revocation = true}, 0);
+        if (!put) {
+            // Revoking may be reserved for another user.
+            return put.error().kind == Error::Kind::configuration ? Result<void>() : put;
+        }
+    }
+    return {};
+}
+
+void Session::note_revocations(const std::vector<control::MemberEntry>& entries) {
+    for (const control::MemberEntry& entry : entries) {
+        if (entry.is_revocation && revoked_.size() < control::MemberList::kEntriesMax &&
+            revoked_.insert(entry.public_key->bytes).second) {
+            hooks_.log(LogLevel::info, "the key " + protocol::to_hex(entry.public_key->bytes) + " is revoked");
+        }
+    }
+    const std::optional<protocol::PublicKey>& own = registration_.self().public_key;
+    if (!own || !revoked_.contains(own->bytes)) {
+        own_key_revoked_.clear();
+    } else if (own_key_revoked_.empty()) {
+        own_key_revoked_ = "this node's key is revoked in cluster '" + status_.cluster +
+                           "'; make another with `bowline key new FILE` and set `key` to it";
+        hooks_.log(LogLevel::warning, own_key_revoked_);
+    }
+    const bool is_blind = own && trusts_etcd_ && !gateway_.reads_revocations();
+    if (!std::exchange(has_warned_of_revocations_, is_blind) && is_blind) {
+        hooks_.log(LogLevel::warning, gateway_.revocations_denied());
+    }
 }
 
 Result<void> Session::list() {
@@ -152,7 +247,7 @@ Result<void> Session::list() {
                      fmt::format("it is behind, or of another etcd cluster (term {}, revision {}; {} was read before)",
                                  listing->version.term, listing->version.revision, list_.revision())};
     }
-    unlisted_ = 0;
+    unlisted_ = counts_ = 0;
     ++status_.listings;
     return {};
 }
@@ -210,12 +305,16 @@ void Session::on_success() {
     if (!std::exchange(status_.connected, true)) {
         connected_at_ = clock_.now();
         status_.trouble.clear();
+        has_explained_ = false;
         hooks_.log(std::exchange(has_warned_, false) ? LogLevel::warning : LogLevel::info,
                    "connected to etcd at " + status_.endpoint);
     }
     const Registration::State state = registration_.state();
-    std::vector<control::MemberEntry> entries =
-        state == Registration::State::member ? list_.entries() : std::vector<control::MemberEntry>();
+    std::vector<control::MemberEntry> entries = list_.entries();
+    note_revocations(entries);
+    if (state != Registration::State::member) {
+        std::erase_if(entries, [](const control::MemberEntry& entry) { return !entry.is_revocation; });
+    }
     if (entries != handed_over_) {
         handed_over_ = entries;
         {
@@ -223,6 +322,9 @@ void Session::on_success() {
             entries_ = std::move(entries);
         }
         hooks_.has_entries();
+    }
+    if (trusts_etcd_ && !own_key_revoked_.empty()) {
+        return publish(Error{Error::Kind::configuration, own_key_revoked_});
     }
     switch (state) {
         case Registration::State::joining:
@@ -246,7 +348,9 @@ void Session::on_failure(const Error& error) {
         refusal_ = Error{error.kind, text};
     }
     const bool all_failed = failures_ >= endpoints_.size();
-    const bool warns = warn_at_ <= now;
+    // An etcd that comes back with another set-up must not hide behind the warning that it was away.
+    const bool is_lasting = error.kind == Error::Kind::configuration || error.message.starts_with(kAboutGateway);
+    const bool warns = (is_lasting && !std::exchange(has_explained_, true)) || warn_at_ <= now;
     if (warns) {
         warn_at_ = now + kWarnEvery;
         has_warned_ = true;

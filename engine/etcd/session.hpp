@@ -5,6 +5,7 @@
 #include <functional>
 #include <mutex>
 #include <optional>
+#include <set>
 #include <thread>
 #include <vector>
 
@@ -34,7 +35,8 @@ public:
     Session(const Config& config, control::MemberEntry self, const Clock& clock, Hooks hooks);
     ~Session() { stop(); }
 
-    /// Returns once the node has joined, or etcd has proved unreachable. Errors: refused credentials; a rival.
+    /// Returns once the node has joined, or etcd has proved unreachable. Errors: refused credentials; a rival; a
+    /// revoked key.
     Result<void> start();
     /// Puts the node's public key into its entry. If first called before start(), later calls take a second at most.
     void publish_key(const protocol::PublicKey& key);
@@ -49,7 +51,11 @@ public:
 private:
     void run();
     Result<void> step();
+    Result<void> follow();
+    Result<bool> is_current();
     Result<void> list();
+    Result<void> restore_revocations();
+    void note_revocations(const std::vector<control::MemberEntry>& entries);
     Result<void> keep_lease();
     Result<void> settle_own_entry();
     void on_success();
@@ -59,6 +65,7 @@ private:
     const std::vector<std::string> endpoints_;
     const protocol::Duration lease_time_;
     const protocol::Duration timeout_;
+    const bool trusts_etcd_;  ///< with keys
     Clock clock_;
     Hooks hooks_;
     protocol::Random random_;
@@ -67,16 +74,22 @@ private:
     control::MemberList list_;
     control::Registration registration_;
     std::vector<control::MemberEntry> handed_over_;
+    std::set<protocol::KeyBytes> revoked_;  ///< all that etcd has ever listed
+    std::string own_key_revoked_;           ///< what to tell the user; empty if it is not
     Status status_;
     Gateway::LeaseId lease_ = 0;
     std::size_t failures_ = 0;      ///< since the last connection that lasted
     std::size_t unlisted_ = 0;      ///< failures since the last good listing
     std::optional<Error> refusal_;  ///< of credentials, by any endpoint
     protocol::Time connected_at_;
-    protocol::Time list_at_;
+    bool is_watching_ = false;
+    std::size_t counts_ = 0;  ///< checks in a row that only counted the entries
+    protocol::Time check_at_;
     protocol::Time renew_at_;
     protocol::Time warn_at_;
     bool has_warned_ = false;
+    bool has_explained_ = false;  ///< a failure that needs an operator, since the last success
+    bool has_warned_of_revocations_ = false;
     std::atomic<control::Registration::Peers> peers_{control::Registration::Peers::none};
 
     mutable std::mutex mutex_;  ///< guards the next three members

@@ -10,7 +10,7 @@ struct Status {
     std::string cluster;
     std::string endpoint;  ///< in use, or tried last
     std::string trouble;   ///< why it is not connected
-    std::string conflict;  ///< another node has this one's name or address
+    std::string conflict;  ///< another node has this one's name, address or key
     bool connected = false;
     std::uint64_t revision = 0;
     std::uint64_t failures = 0;

@@ -2,15 +2,19 @@
 
 #include <cstdlib>
 #include <ctime>
+#include <map>
+#include <optional>
 #include <set>
 
 #include <fmt/format.h>
 
 #include "engine/config/address.hpp"
 #include "engine/config/etcd.hpp"
+#include "engine/config/security.hpp"
 #include "engine/etcd/credentials.hpp"
 #include "engine/etcd/gateway.hpp"
 #include "engine/roster.hpp"
+#include "engine/security/key_files.hpp"
 #include "tools/stop_flag.hpp"
 
 namespace bowline::tools {
@@ -37,7 +41,8 @@ void check_server(const Config& config, const std::string& endpoint, const Gatew
                                   "renew etcd's certificate"));
     } else if (endpoint.starts_with("http:") && !config.etcd_user.empty()) {
         findings.push_back({"etcd certificate", Verdict::slows,
-                            endpoint + " has no TLS, so the password travels in the clear", "use https://"});
+                            endpoint + " has no TLS, so the password travels in the clear",
+                            "give etcd a certificate with --cert-file, and use https://"});
     }
     if (gateway.server_time()) {
         const std::int64_t skew = std::abs(*gateway.server_time() - now);
@@ -55,6 +60,9 @@ void check_members(const Config& config, bool runs, const std::vector<control::M
         names.insert(peer.name);
     }
     for (const control::MemberEntry& entry : entries) {
+        if (entry.is_revocation) {
+            continue;
+        }
         const bool has_our_address = own.has(entry.ip) || (entry.ip6 && own.has(*entry.ip6));
         if (!entry.readable) {
             findings.push_back(
@@ -85,6 +93,57 @@ void check_members(const Config& config, bool runs, const std::vector<control::M
                "raise `peers_max`"));
 }
 
+/// Revoked keys and shared ones, this node's and the members'.
+void check_listed_keys(const Config& config, bool runs, const std::vector<control::MemberEntry>& entries,
+                       Findings& findings) {
+    const Result<protocol::PrivateKey> own = engine::read_key_file(config.key);
+    if (!own) {
+        return;  // a finding of its own
+    }
+    std::set<protocol::KeyBytes> revoked;
+    for (const control::MemberEntry& entry : entries) {
+        if (entry.is_revocation) {
+            revoked.insert(entry.public_key->bytes);
+        }
+    }
+    const std::string mend = "make another with `bowline key new FILE` and set `key` to it";
+    if (revoked.contains(own->public_key().bytes)) {
+        findings.push_back({"etcd keys",
+                            runs || !config.public_keys_file.empty() ? Verdict::unreachable : Verdict::stops,
+                            "this node's key is revoked", mend});
+    }
+    std::map<protocol::KeyBytes, std::string> holders = {{own->public_key().bytes, config.name}};
+    for (const control::MemberEntry& entry : entries) {
+        if (!entry.is_node() || !entry.public_key || entry.name == config.name) {
+            continue;
+        }
+        const std::string& holder = holders.try_emplace(entry.public_key->bytes, entry.name).first->second;
+        if (revoked.contains(entry.public_key->bytes)) {
+            findings.push_back({"etcd keys", Verdict::unreachable,
+                                fmt::format("the key of '{}' is revoked", entry.name), "on that node, " + mend});
+        } else if (holder != entry.name) {
+            findings.push_back({"etcd keys", Verdict::unreachable,
+                                fmt::format("'{}' and '{}' have the same key", holder, entry.name),
+                                "on one of them, " + mend});
+        }
+    }
+}
+
+/// Reading is not enough for a node, and etcd goes on answering when it is out of space.
+void check_access(const Config& config, bool runs, Gateway& gateway, Findings& findings) {
+    const Result<void> written = gateway.try_put({.name = config.name});
+    findings.push_back(
+        {"etcd entry",
+         written ? Verdict::good
+         : runs  ? Verdict::unreachable
+                 : Verdict::stops,
+         written ? "this node may write its entry" : "this node cannot register: " + written.error().message, ""});
+    const bool takes_keys = engine::security_of(config) != protocol::Security::none && config.public_keys_file.empty();
+    if (takes_keys && !gateway.reads_revocations()) {
+        findings.push_back({"etcd keys", Verdict::slows, gateway.revocations_denied(), ""});
+    }
+}
+
 }  // namespace
 
 Findings check_etcd(const Config& config, bool runs) {
@@ -94,6 +153,7 @@ Findings check_etcd(const Config& config, bool runs) {
     Findings findings;
     control::MemberList list;
     bool is_refused = false;
+    bool lacks_gateway = false;
     std::vector<std::string> answering;
     for (const std::string& endpoint : engine::etcd_endpoints(config)) {
         if (stop_requested()) {
@@ -105,11 +165,15 @@ Findings check_etcd(const Config& config, bool runs) {
         const Result<Gateway::Listing> listing = gateway.list();
         if (!listing) {
             is_refused = is_refused || listing.error().kind == Error::Kind::configuration;
+            lacks_gateway = lacks_gateway || listing.error().message.starts_with(engine::etcd::kAboutGateway);
             findings.push_back({"etcd endpoint", Verdict::unreachable, endpoint + ": " + listing.error().message, ""});
             continue;
         }
         findings.push_back({"etcd endpoint", Verdict::good, endpoint + " answers", ""});
         check_server(config, endpoint, gateway, findings);
+        if (answering.empty()) {
+            check_access(config, runs, gateway, findings);
+        }
         list.replace(listing->version, listing->entries);
         answering.push_back(endpoint);
     }
@@ -127,8 +191,13 @@ Findings check_etcd(const Config& config, bool runs) {
     }
     if (!answering.empty()) {
         check_members(config, runs, list.entries(), findings);
+        if (engine::security_of(config) != protocol::Security::none) {
+            check_listed_keys(config, runs, list.entries(), findings);
+        }
     } else if (is_refused && !runs) {
         findings.push_back({"etcd credentials", Verdict::stops, "they work with no endpoint", ""});
+    } else if (lacks_gateway && !runs) {
+        findings.push_back({"etcd gateway", Verdict::stops, "no endpoint has a JSON gateway that works", ""});
     }
     return findings;
 }

@@ -4,7 +4,7 @@ import ssl
 import subprocess
 
 from cluster import Cluster
-from servers import b64
+from servers import b64, wait_for
 
 PASSWORD = 'open "sesame"'
 
@@ -56,8 +56,9 @@ class Access(Cluster):
     def test_an_expired_token_is_renewed(self):
         self.etcd = self.new_etcd(f"--auth-token=jwt,priv-key={self.signing_key()},sign-method=ES256,ttl=2s")
         login = self.require_login()
-        a = self.node("a", 1, etcd_lease="3s", **login)
-        a.counts("etcd_listings", 5)  # takes at least 4.5 s
+        relay = self.relay()
+        a = self.node("a", 1, etcd=relay.url, etcd_lease="3s", **login)
+        wait_for("a second login", lambda: len(relay.times_of("auth/authenticate")) >= 2)
         self.node("b", 2, **login).sees("a")
         self.assertNotIn("invalid auth token", a.log())
 

@@ -79,6 +79,16 @@ class Program(Process):
         return json.loads(self.process.stdout.readline())
 
 
+class Daemon(Node):
+    """daemon.py."""
+
+    def configure(self, **changes):
+        """None removes a key. Returns what the engine says has changed."""
+        self.keys = {key: str(value) for key, value in {**self.keys, **changes}.items() if value is not None}
+        print(json.dumps(self.keys), file=self.process.stdin, flush=True)
+        return json.loads(self.process.stdout.readline())
+
+
 class Cluster(unittest.TestCase):
     def setUp(self):
         self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
@@ -103,7 +113,7 @@ class Cluster(unittest.TestCase):
         return relay
 
     def node(self, name, host, command=("node",), env=None, **keys):
-        """Starts a `bowline` command at 10.0.0.HOST or, without a command, program.py."""
+        """Starts a `bowline` command at 10.0.0.HOST or, without a command, program.py. The command "daemon" is daemon.py."""
         number = next(NUMBERS)
         ip(f"link add port{number} up master {self.bridge} type veth peer name eth{number}", f"link set eth{number} up")
         files = self.folder / f"{name}-{number}"
@@ -111,7 +121,11 @@ class Cluster(unittest.TestCase):
                 "etcd": self.etcd.url, "cluster": "desk", "peers_max": 8, "window": 64, "send_queue": 64, "hugepages": "off",
                 "control_socket": f"{files}.sock", "log_level": "info", **keys}
         settings = [f"{key}={value}" for key, value in keys.items()]
-        if command:
+        if command == "daemon":
+            started = Daemon([sys.executable, "-B", pathlib.Path(__file__).with_name("daemon.py"), LIBRARY, self.folder], files, env or {})
+            started.keys = {"mode": "dedicated", "idle_sleep": "1ms", **keys}
+            started.configure()
+        elif command:
             started = Node([BOWLINE, *command, *(word for setting in settings for word in ("-o", setting))], files, env or {})
         else:
             started = Program([sys.executable, "-B", pathlib.Path(__file__).with_name("program.py"), LIBRARY, *settings], files, env or {})

@@ -9,6 +9,7 @@ import shutil
 import subprocess
 import threading
 import time
+import urllib.error
 import urllib.request
 
 PREFIX = "/bowline/desk/members/"
@@ -28,12 +29,14 @@ def b64(text):
     return base64.b64encode(text.encode()).decode()
 
 
-def http_open(url, body=None, tls=None):
+def http_open(url, body=None, tls=None, token=None):
     opener = urllib.request.build_opener(urllib.request.ProxyHandler({}), urllib.request.HTTPSHandler(context=tls))
-    return opener.open(url, body, timeout=60)
+    return opener.open(urllib.request.Request(url, body, {"Authorization": token} if token else {}), timeout=60)
 
 
 class Etcd:
+    token = None
+
     def __init__(self, folder, *options, tls=None, peer=None):
         port, peer = next(PORTS), peer or f"http://127.0.0.1:{next(PORTS)}"
         self.url, self.tls, self.data = f"{'https' if tls else 'http'}://127.0.0.1:{port}", tls, folder / f"etcd-{port}"
@@ -42,6 +45,7 @@ class Etcd:
                         "--heartbeat-interval=10", "--election-timeout=100", "--bcrypt-cost=4", *options]
 
     def start(self, empty=False, wait=True):
+        self.token = None
         if empty:
             shutil.rmtree(self.data)
         self.process = subprocess.Popen(self.command, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
@@ -59,7 +63,7 @@ class Etcd:
         self.process.wait()
 
     def call(self, path, **request):
-        with http_open(f"{self.url}/v3/{path}", json.dumps(request).encode(), self.tls) as answer:
+        with http_open(f"{self.url}/v3/{path}", json.dumps(request).encode(), self.tls, self.token) as answer:
             return json.load(answer)
 
     def put(self, key, value=""):
@@ -74,6 +78,25 @@ class Etcd:
     def entries(self):
         pairs = self.call("kv/range", key=b64(PREFIX), range_end=b64(PREFIX[:-1] + "0")).get("kvs", [])
         return [json.loads(base64.b64decode(pair["value"])) for pair in pairs]
+
+    def add_user(self, name, password, *permissions):
+        """Each permission is a type and a prefix that ends in a slash."""
+        self.call("auth/user/add", name=name, password=password)
+        self.call("auth/role/add", name=name)
+        self.call("auth/user/grant", user=name, role=name)
+        for kind, prefix in permissions:
+            self.permit(name, kind, prefix)
+
+    def permit(self, name, kind, prefix):
+        self.call("auth/role/grant", name=name, perm={"permType": kind, "key": b64(prefix), "range_end": b64(prefix[:-1] + "0")})
+
+    def require_login(self, password, *permissions):
+        """Adds the user desk, and goes on as root. Returns the keys of a node that logs in."""
+        self.add_user("root", password)
+        self.add_user("desk", password, *(permissions or [("READWRITE", "/bowline/desk/")]))
+        self.call("auth/enable")
+        self.token = self.call("auth/authenticate", name="root", password=password)["token"]
+        return {"etcd_user": "desk", "env": {"BOWLINE_ETCD_PASSWORD": password}}
 
     def names(self):
         return [entry["name"] for entry in self.entries()]
@@ -116,8 +139,12 @@ class Relaying(http.server.BaseHTTPRequestHandler):
             if own := relay.answer(path, body):
                 self.reply(own[0], [own[1]])
             else:
-                with http_open(relay.etcd.url + self.path, body) as answer:
-                    self.reply(200, (relay.edit(path, line) for line in answer))
+                try:
+                    answer = http_open(relay.etcd.url + self.path, body, token=self.headers["Authorization"])
+                except urllib.error.HTTPError as refusal:
+                    answer = refusal
+                with answer:
+                    self.reply(answer.status, (relay.edit(path, line) for line in answer))
         except (OSError, http.client.HTTPException):
             pass  # one side has hung up, and so will we
 
