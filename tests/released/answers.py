@@ -3,13 +3,15 @@
 import json
 import pathlib
 import re
+import shutil
 import signal
 import socket
 import subprocess
 import tempfile
 import time
+import urllib.request
 
-CAPTURES = pathlib.Path(__file__).parent / "0.1.0" / "captures"
+RELEASES = pathlib.Path(__file__).parent
 QUESTIONS = ("peers", "connections", "view", "counters", "timings", "events")
 ORDERS = ("rotate b", "close b", "forget b", "exclude b", "install-view b", "counters --reset", "stop")
 
@@ -88,7 +90,7 @@ def traffic(programs, shapes, exact):
         output = finish(process)
         shapes["cat --from"] = objects(output)[-1]
         exact["cat"] = output[:8]
-    for capture in sorted(CAPTURES.glob("*.pcapng")):
+    for capture in sorted(RELEASES.glob("*/captures/*.pcapng")):
         with Pair(programs) as pair:
             process = pair.start("b", "record --from a --json", pair.path("out.pcapng"))
             shapes["replay"] = objects(run(pair.command("a", "replay --to b --speed max --json", capture)))[-1]
@@ -119,6 +121,50 @@ def operating(programs, shapes, names):
             shapes.setdefault("node " + event["event"], event)
 
 
+def free_port():
+    with socket.create_server(("127.0.0.1", 0)) as listener:
+        return listener.getsockname()[1]
+
+
+def secured(programs, shapes, names, exact):
+    """Two sealed nodes with the key files of 0.2.0, which git cannot keep closed to others."""
+    with Pair(programs) as pair:
+        for name in ("a.key", "b.key", "all.keys", "sealed.log"):
+            shutil.copyfile(RELEASES / "0.2.0" / "keys" / name, pair.path(name))
+            pair.path(name).chmod(0o600)
+        exact["key show"] = run([programs["a"], "key", "show", pair.path("a.key"), "--name", "a"])
+        exact["key new"] = re.sub("[0-9a-f]", "x", run([programs["a"], "key", "new", pair.path("z.key"), "--name", "z"]))
+        exact["a new key file"] = re.sub("[0-9a-f]", "x", pair.path("z.key").read_text())
+        keys = {node: f"-o key={pair.path(node + '.key')} -o public_keys_file={pair.path('all.keys')}" for node in "ab"}
+        metrics = f"127.0.0.1:{free_port()}"
+        node = pair.start("a", f"node --json {keys['a']} -o key_log={pair.path('sealed.log')} -o metrics={metrics}")
+        until("the control socket", pair.path("a.sock").exists)
+        pair.start("b", "node " + keys["b"])
+        until("b to be up", lambda: objects(pair.operate("ctl --json peers"))[0]["peers"][0]["up"])
+        peers = shapes["sealed ctl peers"] = objects(pair.operate("ctl --json peers"))[0]
+        exact["a proved peer"] = [peers["peers"][0][field] for field in ("proved", "public_key")]
+        for line in ("members", "counters", "rekey b"):
+            shapes["sealed ctl " + line] = objects(pair.operate("ctl --json " + line))[0]
+        names["columns of ctl members"] = next(line.split() for line in pair.operate("ctl members").splitlines()
+                                               if line.startswith("NODE"))
+        shapes["sealed capture"] = objects(pair.operate(f"capture --count 1 --json --key-log {pair.path('sealed.log')}",
+                                                        pair.path("a.pcapng")))[0]
+        with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(f"http://{metrics}/metrics", timeout=30) as page:
+            names["metrics"] = sorted(re.findall(r"^# TYPE (bowline_\w+ \w+)", page.read().decode(), re.MULTILINE))
+        finish(node, stop=True)
+
+
+def sharing(bowline, shapes):
+    with Pair({}) as pair:
+        share = subprocess.Popen([bowline, "share", "--device", "null", "--host", pair.path("group"), "--sleep-after", "1ms",
+                                  "--json"], stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
+        pair.started.append(share)
+        events = objects(share.stdout.readline())
+        for event in events + objects(finish(share, stop=True)):
+            if event.get("event") in ("started", "stopped"):
+                shapes["share " + event["event"]] = event
+
+
 def options_of(bowline, words=()):
     """Yields every subcommand with its options."""
     page = run([bowline, *words, "--help"])
@@ -132,6 +178,9 @@ def collect(bowline, other):
     shapes, names, exact = {}, dict(options_of(bowline)), {}
     traffic({"a": bowline, "b": other}, shapes, exact)
     operating({"a": bowline, "b": other}, shapes, names)
+    has_keys = subprocess.run([other, "key", "new", "--help"], capture_output=True, check=False).stdout.count(b"secret key")
+    secured({"a": bowline, "b": other if has_keys else bowline}, shapes, names, exact)  # 0.1.0 has no security
+    sharing(bowline, shapes)
     for line in ("version", "devices", "doctor --name a --device null --address 10.0.0.1/24"):
         done = subprocess.run([bowline, *line.split(), "--json"], capture_output=True, timeout=60, check=False)
         shapes[line] = json.loads(done.stdout)

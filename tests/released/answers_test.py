@@ -29,8 +29,8 @@ def faults_of(release, found):
     for what, names in expected["names"].items():
         yield from (f"{what}: no {name}" for name in names if name not in found["names"].get(what, []))
     for what, value in expected["exact"].items():
-        if found["exact"][what] != value:
-            yield f"{what} was {value!r} and is {found['exact'][what]!r}"
+        if found["exact"].get(what) != value:
+            yield f"{what} was {value!r} and is {found['exact'].get(what)!r}"
 
 
 def main(bowline, other=None):

@@ -1,23 +1,31 @@
 // Packets that released versions have sent, as hexadecimal digits, each with what that version read in it
-// (RELEASE/packets.txt): they mean the same to this one, which writes the same bytes for the same values.
+// (RELEASE/packets.txt): they mean the same to this one, which writes the same bytes for the same values. So do key
+// messages and envelopes (RELEASE/envelopes.txt), which nodes a and b exchanged with the keys in RELEASE/keys.
 
+#include <algorithm>
 #include <array>
 #include <cstddef>
+#include <cstdint>
 #include <fstream>
+#include <map>
 #include <sstream>
 #include <string>
 #include <vector>
 
 #include <gtest/gtest.h>
 
+#include "protocol/security/key_message.hpp"
+#include "protocol/security/noise.hpp"
+#include "protocol/security/open_envelope.hpp"
 #include "protocol/wire/control_body.hpp"
+#include "protocol/wire/envelope.hpp"
 #include "protocol/wire/frame.hpp"
 #include "protocol/wire/header.hpp"
 
 namespace bowline::protocol::wire {
 namespace {
 
-std::vector<std::byte> from_hex(const std::string& text) {
+std::vector<std::byte> bytes_of(const std::string& text) {
     std::vector<std::byte> bytes;
     for (std::size_t i = 0; i + 1 < text.size(); i += 2) {
         bytes.push_back(static_cast<std::byte>(std::stoul(text.substr(i, 2), nullptr, 16)));
@@ -115,13 +123,105 @@ TEST_P(ReleasedPackets, MeanWhatTheyMeant) {
     std::string meaning;
     std::size_t packets = 0;
     while (std::getline(file, packet) && std::getline(file, meaning)) {
-        EXPECT_EQ(meaning_of(from_hex(packet)), meaning) << packet;
+        EXPECT_EQ(meaning_of(bytes_of(packet)), meaning) << packet;
         ++packets;
     }
     EXPECT_GE(packets, 50U);
 }
 
-INSTANTIATE_TEST_SUITE_P(Releases, ReleasedPackets, testing::Values("0.1.0"));
+INSTANTIATE_TEST_SUITE_P(Releases, ReleasedPackets, testing::Values("0.1.0", "0.2.0"));
+
+/// What nodes a and b of a release knew.
+class Eavesdropper {
+public:
+    explicit Eavesdropper(const std::string& folder) : a_(key_in(folder + "/a.key")), b_(key_in(folder + "/b.key")) {
+        for (const char* const name : {"/authenticated.log", "/sealed.log"}) {
+            std::ifstream log(folder + name);
+            for (std::string session, key; log >> session >> key;) {
+                EXPECT_TRUE(from_hex(key, sessions_[static_cast<std::uint32_t>(std::stoul(session, nullptr, 16))]));
+            }
+        }
+    }
+
+    [[nodiscard]] std::string read(ByteView payload) const {
+        const ByteView envelope = skip_key_message(payload);
+        return (is_key_message(payload) ? read_key_message(payload) : "") +
+               (envelope.empty() ? "" : read_envelope(envelope));
+    }
+
+private:
+    static PrivateKey key_in(const std::string& path) {
+        std::string text;
+        std::ifstream(path) >> text;
+        Secret secret;
+        EXPECT_TRUE(text.size() > 64 && from_hex(text.substr(text.size() - 64), secret.bytes)) << path;
+        return PrivateKey(secret);
+    }
+
+    [[nodiscard]] std::string read_key_message(ByteView payload) const {
+        const auto message = KeyMessage::decode(payload);
+        const auto at_a = PairMac::make("a", a_, "b", b_.public_key());
+        const auto at_b = PairMac::make("b", b_, "a", a_.public_key());
+        if (!message || !at_a || !at_b) {
+            return "refused";
+        }
+        EXPECT_TRUE(std::ranges::equal(message->encode(), payload.first(kKeyMessageBytes)));
+        const bool is_from_a = at_b->verifies(*message);
+        std::ostringstream out;
+        out << "key_message type=" << static_cast<int>(message->type) << " level=" << word_of(message->level)
+            << " wants_hello=" << message->wants_hello << " session=" << message->session
+            << " ticket=" << message->ticket << " stamp=" << message->stamp << " max_packet=" << message->max_packet
+            << " signed_by=" << (is_from_a ? "a" : "") << (at_a->verifies(*message) ? "b" : "");
+        if (message->type == KeyMessage::Type::init) {
+            const std::string prologue =
+                "Bowline 1 " + std::string(word_of(message->level)) + (is_from_a ? " a b" : " b a");
+            NoiseKk noise(NoiseKk::Role::responder, view_of(prologue), is_from_a ? b_ : a_,
+                          (is_from_a ? a_ : b_).public_key());
+            std::array<std::byte, sizeof message->body - NoiseKk::kOverheadBytes> inside{};
+            out << " noise=" << (noise.read(message->body, inside) ? to_hex(inside) : "refused");
+        }
+        return out.str() + ";";
+    }
+
+    [[nodiscard]] std::string read_envelope(ByteView envelope) const {
+        if (!is_envelope(envelope)) {
+            return "refused";
+        }
+        const Nonce nonce = nonce_of(envelope);
+        std::array<std::byte, Nonce::kBytes> again{};
+        nonce.store(again.data());
+        EXPECT_TRUE(std::ranges::equal(again, envelope.last(kTrailerBytes).first(Nonce::kBytes)));
+        const Security level =
+            load_u8(envelope.data()) == magic_of(Security::sealed) ? Security::sealed : Security::authenticated;
+        const auto packet = open_envelope(sessions_.at(nonce.session.id), level, envelope);
+        std::ostringstream out;
+        out << word_of(level) << " peer=" << nonce.session.peer << " counter=" << nonce.counter
+            << " session=" << nonce.session.id << ": " << (packet ? meaning_of(*packet) : "refused");
+        return out.str();
+    }
+
+    PrivateKey a_;
+    PrivateKey b_;
+    std::map<std::uint32_t, KeyBytes> sessions_;
+};
+
+class ReleasedEnvelopes : public testing::TestWithParam<const char*> {};
+
+TEST_P(ReleasedEnvelopes, OpenAndMeanWhatTheyMeant) {
+    const std::string release = std::string(BOWLINE_RELEASED) + "/" + GetParam();
+    const Eavesdropper eavesdropper(release + "/keys");
+    std::ifstream file(release + "/envelopes.txt");
+    std::string payload;
+    std::string meaning;
+    std::size_t payloads = 0;
+    while (std::getline(file, payload) && std::getline(file, meaning)) {
+        EXPECT_EQ(eavesdropper.read(bytes_of(payload)), meaning) << payload;
+        ++payloads;
+    }
+    EXPECT_GE(payloads, 50U);
+}
+
+INSTANTIATE_TEST_SUITE_P(Releases, ReleasedEnvelopes, testing::Values("0.2.0"));
 
 }  // namespace
 }  // namespace bowline::protocol::wire

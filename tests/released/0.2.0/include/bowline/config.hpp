@@ -1,0 +1,223 @@
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "bowline/result.hpp"
+
+namespace bowline {
+
+/// A manually configured peer.
+struct PeerConfig {
+    std::string name = {};     ///< 1..63 printable characters, no spaces
+    std::string address = {};  ///< IPv4 or IPv6
+    std::string mac = {};      ///< aa:bb:cc:dd:ee:ff, or empty to resolve by ARP
+};
+
+/// An engine's configuration. A plain value; `docs/CONFIGURATION.md` explains every key.
+///
+/// Thread: any. Errors give the file, line, key and expected value.
+///
+/// The ABI tag names this layout, so that the library can also serve programs compiled with an earlier one.
+struct [[gnu::abi_tag("v2")]] Config {
+    /// Which thread runs the worker.
+    enum class Mode {
+        inline_,    ///< "inline": the thread that calls poll() is the worker; lowest latency
+        dedicated,  ///< "dedicated": the worker has its own thread and core; applications use rings
+    };
+    /// UDP checksums.
+    enum class Integrity {
+        auto_,  ///< "auto": on, except for shared-memory devices (memif, ring)
+        always,
+        never,
+    };
+    enum class Hugepages { auto_, on, off };
+    /// Format of the engine's log on standard error.
+    enum class LogFormat {
+        plain,  ///< `bowline: warning: …`
+        json,   ///< one JSON object per line
+    };
+    enum class LogLevel { error, warning, info, debug };
+    /// Whether a network card wakes a thread that waits in inline mode.
+    enum class RxInterrupts { off, on };
+    /// Whether to use a network card's receive timestamps. `auto_`: with Congestion::swift.
+    enum class RxTimestamps { auto_, on, off };
+    /// Whether a network card computes the UDP checksums of the packets that it sends.
+    enum class TxChecksumOffload { off, on };
+    /// DPDK's telemetry socket, which serves the `/bowline/...` commands.
+    enum class Telemetry { off, on };
+    /// How view membership is decided.
+    enum class Views {
+        static_,   ///< "static": the configured peers, while they respond
+        external,  ///< "external": the application calls Engine::install_view()
+        etcd,      ///< "etcd": the configured peers and those registered in etcd, while they respond
+    };
+    /// Whether a node's entry in etcd has its MAC address, which peers then use instead of ARP.
+    enum class PublishMac { off, on };
+    /// What happens to unacknowledged messages when their peer leaves the view.
+    enum class Exclusion {
+        retain,   ///< keep them for retain_time in case the peer returns
+        discard,  ///< report them immediately
+    };
+    /// What happens to messages whose delivery is unknown because the peer had to forget this node.
+    enum class OnUncertain { report, resend };
+    /// How many packets may be in flight to a peer.
+    enum class Congestion {
+        fixed,  ///< up to `window`: for links without competing traffic
+        swift,  ///< adapts to keep the delay at a target: for shared networks
+    };
+    /// What protects packets. It must be the same on all nodes; see `docs/SECURITY.md`.
+    enum class Security {
+        auto_,  ///< "auto": `sealed` if `key` is set, else `none`
+        none,
+        authenticated,  ///< peers, headers and content are proved
+        sealed,         ///< and the content is encrypted
+    };
+    enum class CoreDumps {
+        auto_,  ///< "auto": with security on, the engine turns them off for the whole process, since they hold keys
+        on,     ///< the engine leaves them alone
+    };
+
+    std::string name = {};
+    std::string device = {};
+    std::string address = {};   ///< 10.0.0.1/24, fd00::1/64, or both with a comma between
+    std::string gateway = {};   ///< at most one address of each family, likewise
+    std::uint16_t port = 7727;  ///< UDP
+    std::uint32_t mtu = 1500;   ///< maximum IP packet size in bytes; 0: "auto", what the device takes
+    std::uint16_t vlan = 0;     ///< 802.1Q id, 0: none
+    std::vector<PeerConfig> peers = {};
+    std::uint16_t peers_max = 0;  ///< peer capacity, including peers added later; 0: initial count + 16
+
+    Mode mode = Mode::inline_;
+    std::uint16_t workers = 1;       ///< dedicated mode; each has a device queue pair and a share of the peers
+    int cpu = -1;                    ///< the dedicated worker's CPU; -1: not pinned
+    std::string cpus = {};           ///< one CPU per worker, such as `2,4-6`; empty: as for a single worker
+    std::int64_t idle_sleep_ns = 0;  ///< length of each sleep of an idle dedicated worker; 0: spin
+    Integrity integrity = Integrity::auto_;
+    Hugepages hugepages = Hugepages::auto_;
+    std::uint32_t memory_mb = 0;        ///< DPDK memory; 0: sized for the pools
+    std::uint32_t packet_pool = 0;      ///< packets; 0: derived from windows and peers
+    std::string log_level = "warning";  ///< error, warning, info, debug
+    LogFormat log_format = LogFormat::plain;
+    std::int64_t stall_after_ns = 1'000'000;  ///< a longer worker turn counts as a stall
+    Telemetry telemetry = Telemetry::off;
+    /// Where the engine serves Prometheus metrics: `ADDRESS:PORT` or `none`. If it cannot, it warns and runs without.
+    std::string metrics = "none";
+    /// Where the engine listens for `bowline ctl`: a path, `auto` or `none`. If it cannot, it warns and runs without.
+    std::string control_socket = "auto";
+
+    // Protocol: durations in nanoseconds, sizes in packets or bytes as named.
+    std::uint32_t window = 1024;             ///< packets in flight and in the receive ring, a power of two
+    std::uint32_t send_queue = 1024;         ///< packets waiting for the window
+    std::uint16_t active_peers = 64;         ///< peers that can have a full window at the same time
+    std::uint32_t message_max = 16U << 20U;  ///< bytes
+    std::uint32_t held_max = 256;            ///< messages that may be held after their handler returns
+    std::uint32_t ack_every = 16;            ///< packets
+    std::int64_t ack_delay_ns = 25'000;
+    std::int64_t rto_min_ns = 500'000;
+    std::int64_t rto_max_ns = 1'000'000'000;
+    std::int64_t give_up_ns = 60'000'000'000;
+    std::int64_t heartbeat_ns = 200'000'000;
+    std::int64_t suspect_after_ns = 1'000'000'000;
+    Views views = Views::static_;
+    Exclusion exclusion = Exclusion::retain;
+    std::int64_t retain_time_ns = 10'000'000'000;
+    OnUncertain on_uncertain = OnUncertain::report;
+    std::int64_t conn_expiry_ns = 0;
+    Congestion congestion = Congestion::fixed;
+    std::int64_t swift_base_target_ns = 50'000;
+    std::int64_t swift_fs_range_ns = 250'000;
+    std::uint32_t swift_fs_min_cwnd_milli = 100;      ///< thousandths of a packet
+    std::uint32_t swift_fs_max_cwnd_milli = 100'000;  ///< thousandths of a packet
+    std::uint32_t swift_ai_milli = 1000;              ///< thousandths of a packet
+    std::uint32_t swift_beta_milli = 800;             ///< thousandths
+    std::uint32_t swift_max_mdf_milli = 500;          ///< thousandths
+    std::uint32_t swift_min_cwnd_milli = 10;          ///< thousandths of a packet
+
+    // With `views = "etcd"`; see `docs/MEMBERSHIP.md`.
+    std::vector<std::string> etcd = {};   ///< endpoints, such as `https://10.0.0.9:2379`
+    std::string cluster = {};             ///< nodes with the same value find each other
+    std::string etcd_user = {};           ///< empty: no login
+    std::string etcd_password_file = {};  ///< empty: the environment variable BOWLINE_ETCD_PASSWORD
+    std::string etcd_ca_file = {};        ///< empty: the system's certificate authorities
+    std::string etcd_cert_file = {};      ///< client certificate, or empty
+    std::string etcd_key_file = {};
+    std::int64_t etcd_lease_ns = 60'000'000'000;
+    std::int64_t etcd_timeout_ns = 2'000'000'000;
+    PublishMac etcd_publish_mac = PublishMac::off;
+
+    std::string host = {};  ///< a group of this machine's processes, joined beside `device`; empty: none
+    RxInterrupts rx_interrupts = RxInterrupts::off;
+    /// Takes the log, DPDK's included, instead of standard error: one printable line per call, without a newline.
+    /// Called from any thread but a dedicated worker, one call at a time, until the engine has stopped. It must return
+    /// quickly and not call the engine. Engine::reload() keeps the callback that the engine started with.
+    std::function<void(LogLevel level, std::string_view line)> on_log = {};
+    RxTimestamps rx_timestamps = RxTimestamps::auto_;
+    TxChecksumOffload tx_checksum_offload = TxChecksumOffload::on;
+
+    Security security = Security::auto_;
+    std::string key = {};                                 ///< the file with this node's secret key
+    std::map<std::string, std::string> public_keys = {};  ///< by peer name; each is 64 hexadecimal digits
+    std::string public_keys_file = {};                    ///< more of them: a name and a key on each line
+    std::int64_t rekey_after_ns = 600'000'000'000;
+    std::string key_log = {};  ///< a file that gets the session keys, for debugging; empty: none
+    CoreDumps core_dumps = CoreDumps::auto_;
+
+    // The `_ns` fields as std::chrono durations.
+    [[nodiscard]] std::chrono::nanoseconds idle_sleep() const { return std::chrono::nanoseconds(idle_sleep_ns); }
+    void set_idle_sleep(std::chrono::nanoseconds value) { idle_sleep_ns = value.count(); }
+    [[nodiscard]] std::chrono::nanoseconds stall_after() const { return std::chrono::nanoseconds(stall_after_ns); }
+    void set_stall_after(std::chrono::nanoseconds value) { stall_after_ns = value.count(); }
+    [[nodiscard]] std::chrono::nanoseconds ack_delay() const { return std::chrono::nanoseconds(ack_delay_ns); }
+    void set_ack_delay(std::chrono::nanoseconds value) { ack_delay_ns = value.count(); }
+    [[nodiscard]] std::chrono::nanoseconds rto_min() const { return std::chrono::nanoseconds(rto_min_ns); }
+    void set_rto_min(std::chrono::nanoseconds value) { rto_min_ns = value.count(); }
+    [[nodiscard]] std::chrono::nanoseconds rto_max() const { return std::chrono::nanoseconds(rto_max_ns); }
+    void set_rto_max(std::chrono::nanoseconds value) { rto_max_ns = value.count(); }
+    [[nodiscard]] std::chrono::nanoseconds give_up() const { return std::chrono::nanoseconds(give_up_ns); }
+    void set_give_up(std::chrono::nanoseconds value) { give_up_ns = value.count(); }
+    [[nodiscard]] std::chrono::nanoseconds heartbeat() const { return std::chrono::nanoseconds(heartbeat_ns); }
+    void set_heartbeat(std::chrono::nanoseconds value) { heartbeat_ns = value.count(); }
+    [[nodiscard]] std::chrono::nanoseconds suspect_after() const { return std::chrono::nanoseconds(suspect_after_ns); }
+    void set_suspect_after(std::chrono::nanoseconds value) { suspect_after_ns = value.count(); }
+    [[nodiscard]] std::chrono::nanoseconds retain_time() const { return std::chrono::nanoseconds(retain_time_ns); }
+    void set_retain_time(std::chrono::nanoseconds value) { retain_time_ns = value.count(); }
+    [[nodiscard]] std::chrono::nanoseconds conn_expiry() const { return std::chrono::nanoseconds(conn_expiry_ns); }
+    void set_conn_expiry(std::chrono::nanoseconds value) { conn_expiry_ns = value.count(); }
+    [[nodiscard]] std::chrono::nanoseconds swift_base_target() const {
+        return std::chrono::nanoseconds(swift_base_target_ns);
+    }
+    void set_swift_base_target(std::chrono::nanoseconds value) { swift_base_target_ns = value.count(); }
+    [[nodiscard]] std::chrono::nanoseconds swift_fs_range() const {
+        return std::chrono::nanoseconds(swift_fs_range_ns);
+    }
+    void set_swift_fs_range(std::chrono::nanoseconds value) { swift_fs_range_ns = value.count(); }
+    [[nodiscard]] std::chrono::nanoseconds etcd_lease() const { return std::chrono::nanoseconds(etcd_lease_ns); }
+    void set_etcd_lease(std::chrono::nanoseconds value) { etcd_lease_ns = value.count(); }
+    [[nodiscard]] std::chrono::nanoseconds etcd_timeout() const { return std::chrono::nanoseconds(etcd_timeout_ns); }
+    void set_etcd_timeout(std::chrono::nanoseconds value) { etcd_timeout_ns = value.count(); }
+    [[nodiscard]] std::chrono::nanoseconds rekey_after() const { return std::chrono::nanoseconds(rekey_after_ns); }
+    void set_rekey_after(std::chrono::nanoseconds value) { rekey_after_ns = value.count(); }
+
+    /// Reads a TOML file.
+    static Result<Config> load(const std::string& path);
+    /// Parses TOML text. Errors use `source` as the file name.
+    static Result<Config> parse(std::string_view text, const std::string& source);
+    /// Sets one key from text, as `-o KEY=VALUE` does: durations as `10us`, `5ms`, `2s`, sizes as `64KiB`, `16MiB`.
+    Result<void> set(std::string_view key, std::string_view value);
+    /// Checks the configuration as a whole (missing name, duplicate peer, unreachable address, ...).
+    [[nodiscard]] Result<void> validate() const;
+};
+
+/// A difference between the running configuration and a new one.
+struct ConfigChange {
+    std::string what = {};       ///< `log_level: warning -> debug`, `peer 'c' at 10.0.0.3 is new`
+    bool needs_restart = false;  ///< cannot be applied to a running engine
+};
+
+}  // namespace bowline

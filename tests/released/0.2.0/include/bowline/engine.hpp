@@ -1,0 +1,471 @@
+#pragma once
+
+#include <chrono>
+#include <concepts>
+#include <cstddef>
+#include <cstdint>
+#include <initializer_list>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "bowline/config.hpp"
+#include "bowline/result.hpp"
+
+namespace bowline {
+
+class Engine;
+class PeerGroup;
+class Sender;
+
+namespace engine {
+class Admin;
+Admin& admin_of(Engine& engine);
+}  // namespace engine
+
+class HeldMessage;
+class Message;
+
+namespace detail {
+struct EngineState;
+struct PeerState;
+struct Group;
+class Batch;
+struct Item;
+struct Access;  // gives the C API access to handle internals
+struct Opaque;  // a packet buffer
+inline constexpr std::uint32_t kLaterFragment = 1U << 31U;
+}  // namespace detail
+
+/// The result of a send. Only `accepted` has any effect; a refused message gets no number.
+enum class SendStatus : std::uint8_t {
+    accepted,
+    back_pressured,  ///< queue, window or packet pool full: poll and retry
+    excluded,        ///< the peer is not in the view
+    closed,          ///< the engine is stopping or has stopped
+    too_large,       ///< larger than message_max (for a claim: than claim_max() once the peer is up)
+    wrong_thread,    ///< called from a thread that does not own this engine
+    wrong_process,   ///< called in a forked child, on the engine of its parent
+};
+const char* to_string(SendStatus status);
+
+struct SendResult {
+    SendStatus status = SendStatus::closed;
+    std::uint64_t number = 0;  ///< the accepted message's number; consecutive from 1
+
+    [[nodiscard]] bool accepted() const { return status == SendStatus::accepted; }
+    explicit operator bool() const { return accepted(); }
+};
+
+/// Part of a message for Peer::send_pieces(): a view of bytes or text.
+struct Piece {
+    template <std::convertible_to<std::span<const std::byte>> Bytes>
+    Piece(const Bytes& from) : bytes(from) {}  // NOLINT(google-explicit-constructor): reads as the bytes
+    template <std::convertible_to<std::string_view> Text>
+    Piece(const Text& from)  // NOLINT(google-explicit-constructor): reads as the text
+        : bytes(std::as_bytes(std::span<const char>(std::string_view(from)))) {}
+    Piece(const void* data, std::size_t size) : bytes(static_cast<const std::byte*>(data), size) {}
+
+    std::span<const std::byte> bytes;
+};
+
+/// Space for one message in its outgoing packet, to be filled in place. Discarded unless committed.
+///
+/// Thread: owner. One claim per peer at a time; end it before the next send to that peer and before the next poll.
+class Claim {
+public:
+    Claim(Claim&& other) noexcept : peer_(std::exchange(other.peer_, nullptr)), bytes_(other.bytes_) {}
+    /// Discards this claim.
+    Claim& operator=(Claim&& other) noexcept {
+        peer_ = std::exchange(other.peer_, nullptr);
+        bytes_ = other.bytes_;
+        return *this;
+    }
+    ~Claim();
+
+    [[nodiscard]] std::span<std::byte> bytes() const { return bytes_; }
+    /// Sends the message. Returns `closed` once the engine is stopping.
+    SendResult commit();
+
+private:
+    friend class Peer;
+    Claim(detail::PeerState* peer, std::span<std::byte> bytes) : peer_(peer), bytes_(bytes) {}
+    detail::PeerState* peer_;
+    std::span<std::byte> bytes_;
+};
+
+/// A peer's status as of the last poll. Numbers are message numbers; 0 means none yet.
+struct PeerStatus {
+    bool up = false;                      ///< associated and responding
+    std::uint64_t sent = 0;               ///< last message accepted by send
+    std::uint64_t acknowledged = 0;       ///< all messages up to this one have reached the peer's ring
+    std::uint64_t delivered = 0;          ///< last message from the peer delivered to this application
+    std::uint64_t queued_packets = 0;     ///< not yet sent
+    std::uint64_t in_flight_packets = 0;  ///< sent and not yet acknowledged
+    std::uint64_t packets_sent = 0;       ///< data packets, including retransmissions
+    std::uint64_t retransmits = 0;
+    std::uint64_t acks_received = 0;
+    std::int64_t srtt_ns = 0;  ///< smoothed round-trip time (RFC 6298); 0: not measured yet
+};
+
+/// A handle to a peer: cheap to copy, valid for the engine's lifetime.
+///
+/// Thread: owner (the thread that polls), or the thread of the peer's PeerGroup. On any other thread send() returns
+/// `wrong_thread`.
+class Peer {
+public:
+    Peer() = default;
+
+    /// Accepts a message for exactly-once, in-order delivery, or refuses it. Never blocks; copies `bytes` once.
+    SendResult send(std::span<const std::byte> bytes);
+    SendResult send(std::string_view text) { return send(std::as_bytes(std::span(text.data(), text.size()))); }
+    /// Sends the pieces as one message. Above claim_max() they are first copied together on the heap.
+    SendResult send_pieces(std::span<const Piece> pieces);
+    SendResult send_pieces(std::initializer_list<Piece> pieces) {
+        return send_pieces(std::span(pieces.begin(), pieces.size()));
+    }
+
+    /// Room for a message of `size` bytes, or nothing when send() would refuse it (`why`, if given, says so).
+    /// In inline mode a claim must fit in one packet, whose size the handshake settles. Until the peer is up, a claim
+    /// above claim_max() that this node's `mtu` allows is `back_pressured`: poll and claim again, or use send().
+    /// In dedicated mode any size up to message_max is granted from the start.
+    std::optional<Claim> try_claim(std::size_t size, SendStatus* why = nullptr);
+    /// The largest size that try_claim grants at present, in bytes; 0 on another thread and once the engine stops.
+    [[nodiscard]] std::size_t claim_max() const;
+
+    /// Delivers this peer's long messages packet by packet, where they arrived, instead of copying them together first.
+    /// The handler gets one Message for each fragment: see Message::remaining(). Applies from the next message that
+    /// poll() has not begun to read. Errors: wrong thread, engine stopping.
+    Result<void> deliver_fragments(bool on = true);
+
+    // The next three calls queue a request for the control thread and return; any results arrive as events. Errors:
+    // wrong thread, engine stopping, too many pending requests.
+
+    /// Closes the connections to and from the peer, as if they had been idle for conn_expiry. The peer stays in the
+    /// view, nothing is lost, and the next message opens a new connection without delay.
+    Result<void> close();
+    /// Gives the connection to the peer a new id and retransmits all unacknowledged data under it.
+    Result<void> rotate();
+    /// Drops the association with the peer and all state of its stream. If the peer reconnects, it may have to report
+    /// its sent but unacknowledged messages as uncertain.
+    Result<void> forget();
+
+    [[nodiscard]] std::string_view name() const;
+    [[nodiscard]] PeerStatus status() const;
+
+    bool operator==(const Peer&) const = default;
+
+private:
+    friend class Engine;
+    friend class PeerGroup;
+    friend class Message;
+    friend class HeldMessage;
+    friend struct detail::Item;
+    friend class detail::Batch;
+    friend struct detail::Access;
+    explicit Peer(detail::PeerState* state) : state_(state) {}
+    detail::PeerState* state_ = nullptr;
+};
+
+/// Keeps a message's bytes valid after the poll that delivered them, until the engine stops. The destructor releases
+/// the buffer; it must run on the owner thread, before the engine is destroyed.
+class HeldMessage {
+public:
+    HeldMessage(HeldMessage&& other) noexcept;
+    HeldMessage& operator=(HeldMessage&& other) noexcept;
+    ~HeldMessage();
+
+    [[nodiscard]] std::span<const std::byte> bytes() const { return bytes_; }
+    [[nodiscard]] std::uint64_t number() const { return number_; }
+    [[nodiscard]] Peer peer() const { return peer_; }
+
+private:
+    friend class Message;
+    HeldMessage(Peer peer, std::uint64_t number, std::span<const std::byte> bytes, detail::Opaque* buffer)
+        : peer_(peer), number_(number), bytes_(bytes), buffer_(buffer) {}
+    void release();
+    Peer peer_;
+    std::uint64_t number_;
+    std::span<const std::byte> bytes_;
+    detail::Opaque* buffer_;
+};
+
+/// A message as the handler sees it: valid until the handler returns.
+class Message {
+public:
+    [[nodiscard]] Peer peer() const { return peer_; }
+    /// The message's number in the sender's stream, starting at 1.
+    [[nodiscard]] std::uint64_t number() const { return number_; }
+    [[nodiscard]] std::span<const std::byte> bytes() const { return {data_, size_}; }
+    [[nodiscard]] std::string_view text() const {
+        return {static_cast<const char*>(static_cast<const void*>(data_)), size_};
+    }
+    /// With Peer::deliver_fragments(): whether these bytes begin the message, and how many more of it follow. A message
+    /// has arrived only once remaining() is 0. If its sender dies or gives up before that, the next is_first() begins
+    /// another. Without fragments, always true and 0.
+    [[nodiscard]] bool is_first() const { return (fragment_ & detail::kLaterFragment) == 0; }
+    [[nodiscard]] std::size_t remaining() const { return fragment_ & ~detail::kLaterFragment; }
+    /// Keeps the bytes after the handler returns, without a copy unless the message was reassembled from fragments.
+    /// Returns nullopt if `held_max` messages are already held: they tie up buffers of the receive pool.
+    [[nodiscard]] std::optional<HeldMessage> hold() const;
+
+private:
+    friend struct detail::Item;
+    Message(Peer peer, std::uint64_t number, const std::byte* data, std::size_t size, detail::Opaque* buffer,
+            std::uint32_t fragment)
+        : peer_(peer), number_(number), data_(data), size_(size), buffer_(buffer), fragment_(fragment) {}
+    Peer peer_;
+    std::uint64_t number_;
+    const std::byte* data_;
+    std::size_t size_;
+    detail::Opaque* buffer_;
+    std::uint32_t fragment_;  ///< the library must not read this: programs built against 0.1.0 lack it
+};
+
+/// What the sender knows about a reported message.
+enum class Certainty : std::uint8_t {
+    undelivered,  ///< never sent: certainly not delivered
+    uncertain,    ///< sent but never acknowledged: possibly delivered
+};
+
+struct Event {
+    enum class Kind : std::uint8_t {
+        peer_up,       ///< associated: messages flow; `first` is the incarnation of the peer's process
+        peer_down,     ///< `down` gives the reason
+        undelivered,   ///< messages first..last to this peer, with `certainty`
+        gap,           ///< the peer gave up on its messages first..last
+        view_changed,  ///< a view takes effect; `first` is its id, `peer` is this node; see Engine::view()
+    };
+    enum class Down : std::uint8_t {
+        none,
+        stopped,    ///< the peer shut down cleanly
+        silent,     ///< nothing received from the peer for suspect_after
+        restarted,  ///< a new process has replaced the peer
+        gave_up,    ///< the peer acknowledged nothing for give_up
+        excluded,   ///< the peer is not in the installed view
+    };
+
+    Kind kind = Kind::peer_up;
+    Peer peer = {};
+    std::uint64_t first = 0;
+    std::uint64_t last = 0;
+    Certainty certainty = Certainty::undelivered;
+    Down down = Down::none;
+
+    /// The enumerator's name, such as "peer_up" or "gave_up": the spelling of logs, scenarios and documents.
+    static const char* name_of(Kind value);
+    static const char* name_of(Down value);
+    [[nodiscard]] const char* name() const { return name_of(kind); }
+};
+/// The spelling of version 0.1.0, such as "PeerUp". Prefer Event::name().
+const char* to_string(Event::Kind kind);
+const char* to_string(Event::Down down);
+const char* to_string(Certainty certainty);
+
+/// A member of the view, as seen by this node.
+struct ViewMember {
+    std::string name = {};
+    std::string address = {};       ///< IPv4 or IPv6
+    std::uint64_t incarnation = 0;  ///< last known incarnation; 0: never seen
+    bool up = false;                ///< as of the latest event
+};
+
+/// The members of the cluster as this node sees them. Another node's view may differ.
+struct View {
+    std::uint64_t id = 0;                  ///< increases with each view on this node
+    std::string self = {};                 ///< this node's name: always a member
+    std::vector<ViewMember> members = {};  ///< the other members, in order
+};
+
+/// A node that this one knows of, whether it is in the view or not.
+struct MemberStatus {
+    std::string name = {};
+    std::string address = {};       ///< IPv4 or IPv6; empty if its entry is unreadable
+    std::string source = {};        ///< "config" or "etcd"
+    std::string refusal = {};       ///< why it cannot be a peer; empty if it is one
+    std::uint64_t incarnation = 0;  ///< 0: unknown
+    std::int64_t since_ns = 0;      ///< when it appeared, came up or went down; since the Unix epoch
+    bool listed = false;            ///< its source names it at present
+    bool answers = false;
+};
+
+/// A named engine statistic.
+struct Counter {
+    std::string name = {};
+    std::uint64_t value = 0;
+};
+
+namespace detail {
+/// Two functions as a handler.
+template <typename OnMessage, typename OnEvent>
+struct Callbacks {
+    OnMessage& on_message;
+    OnEvent& on_event;
+};
+}  // namespace detail
+
+/// An engine: one node of the cluster on one device.
+///
+/// Thread: one thread, the owner, starts, polls, sends on and stops the engine. In `inline` mode poll() runs a worker
+/// turn. In `dedicated` mode workers run on other cores, poll() only collects what they have received, and other
+/// threads may take over some of the peers (open_group). A process has one engine at a time: start() refuses a second
+/// until the first has stopped or failed to start. Successive engines share one DPDK instance, whose memory lasts until
+/// the process exits; start() refuses a configuration that would need DPDK restarted, and names the key that differs.
+///
+/// Process: the one that started it. In a forked child every call is refused as on a wrong thread, with the status
+/// `wrong_process`; destructors do nothing there, and start() fails until the child has called exec.
+class Engine {
+public:
+    /// Starts on what `config` says, or explains what failed and what to do about it; then nothing is left behind.
+    /// On a network it spends 0.1 s probing the address (RFC 5227), and fails if another host has it.
+    /// With `views = "etcd"` it also registers, and fails on refused credentials or a name in use, but not if etcd is
+    /// down.
+    static Result<Engine> start(const Config& config);
+
+    Engine(Engine&& other) noexcept;
+    /// Stops this engine first, as the destructor does.
+    Engine& operator=(Engine&& other) noexcept;
+    /// Like stop(); waits at most one second.
+    ~Engine();
+
+    /// Looks up a configured peer by name. With `views = "etcd"` any name will do while `peers_max` has room for it:
+    /// sends are `excluded` until that node has registered and answers.
+    Result<Peer> peer(std::string_view name) const;
+    [[nodiscard]] std::vector<Peer> peers() const;
+
+    /// Transfers these peers to another thread: the first to poll the group. Dedicated mode only. Waits for one turn of
+    /// each worker. Errors: `mode = "inline"`; no names; an unknown or duplicate name; a peer in a group or with a
+    /// Sender; wrong thread; called from a handler; engine stopping.
+    Result<PeerGroup> open_group(std::span<const std::string_view> names);
+
+    /// Opens a queue through which another thread sends to `peer`. `queue_bytes`: a power of two from 4 KiB to 1 GiB;
+    /// a message may fill a quarter. Errors: another size; the peer is in a group; wrong thread; engine stopping.
+    Result<Sender> open_sender(Peer peer, std::size_t queue_bytes = std::size_t{1} << 20U);
+
+    /// Sets the view to the named nodes plus this one, whose name is optional. Requires `views = "external"`. Returns
+    /// as soon as the request is queued; Event::view_changed signals that the control thread has applied it. Removed
+    /// peers go down (`excluded`), and handshakes start with added peers. Errors: an unknown or duplicate name; `views
+    /// = "static"`; wrong thread; engine stopping; too many pending requests.
+    Result<void> install_view(std::span<const std::string_view> names);
+    /// Applies the changes that need no restart: added, removed or moved peers, `log_level` and `log_format`. Returns
+    /// all differences in `wanted`; those that need a restart are marked and not applied. New peers get a handshake
+    /// immediately and join a static view. A removed peer is notified as on a stop and goes down (`excluded`); its
+    /// handle still refers to it if it is added again. Returns once the request is queued, like install_view(). Errors,
+    /// which change nothing: `wanted` is invalid, alone or combined with the settings that cannot change; more peers
+    /// than `peers_max`; wrong thread; engine stopping; too many pending requests.
+    Result<std::vector<ConfigChange>> reload(const Config& wanted);
+    /// The current view, which may be newer than the latest Event::view_changed. For diagnostics and tests; briefly
+    /// takes a lock. On any thread but the owner, the member list is empty.
+    [[nodiscard]] View view() const;
+    /// Who exists, who answers, and since when. Any thread; waits for the control thread. Error: the engine has
+    /// stopped.
+    [[nodiscard]] Result<std::vector<MemberStatus>> members() const;
+
+    /// Runs one turn and passes up to `limit` items to `handler`, in order: `handler.on_message(const Message&)` and
+    /// `handler.on_event(const Event&)`. The handler may send but must not poll. Returns the number of items; 0 on any
+    /// thread but the owner. A function as `handler` gets the messages, and events are discarded.
+    template <typename Handler>
+    std::size_t poll(Handler&& handler, std::size_t limit = 256);
+    /// The same with one function for messages and one for events.
+    template <std::invocable<const Message&> OnMessage, std::invocable<const Event&> OnEvent>
+    std::size_t poll(OnMessage&& on_message, OnEvent&& on_event, std::size_t limit = 256) {
+        return poll(detail::Callbacks<OnMessage, OnEvent>{on_message, on_event}, limit);
+    }
+
+    /// A descriptor for poll(2), epoll, Asio or libuv: whenever it is readable, call poll(). It is level-triggered, and
+    /// readable while there is something to take, once there is room after `back_pressured`, and when the engine has
+    /// work of its own, so that poll() may return 0. From this call on, poll() makes system calls to keep it so.
+    /// It is valid until the engine is destroyed; do not read or close it. Errors: wrong thread; engine stopping; out
+    /// of descriptors.
+    Result<int> descriptor();
+    /// Sleeps until descriptor() would be readable, and returns true; false after `timeout` or on a signal. A negative
+    /// timeout never expires. Not for use in a handler. Errors: as for descriptor().
+    Result<bool> wait(std::chrono::nanoseconds timeout = std::chrono::nanoseconds(-1));
+
+    /// Whether `bowline ctl stop` has asked the program to stop, which also ends a wait. The request is refused until
+    /// the program has called this once. Any thread.
+    [[nodiscard]] bool stop_requested() const;
+
+    /// Graceful shutdown: refuses new messages, waits up to `linger` for accepted ones to be acknowledged and reports
+    /// the rest, notifies the peers, flushes acks and frees everything. `handler` receives anything that arrives
+    /// meanwhile. Threads with a PeerGroup poll it until is_over(); memory and device are freed when the last group
+    /// ends.
+    template <typename Handler>
+    void stop(Handler&& handler, std::chrono::nanoseconds linger = std::chrono::seconds(1));
+
+    /// Named counters, for diagnostics and tests. Too expensive for the hot path.
+    [[nodiscard]] std::vector<Counter> counters() const;
+
+    /// A one-line description of the device: name, driver, MTU and software fallbacks.
+    [[nodiscard]] std::string describe() const;
+
+private:
+    friend engine::Admin& engine::admin_of(Engine& engine);
+    friend struct detail::Access;
+    explicit Engine(std::shared_ptr<detail::EngineState> state);
+    std::span<const detail::Item> begin_poll(std::size_t limit);
+    void end_poll();
+    bool begin_stop(std::chrono::nanoseconds linger);
+    bool stop_done();
+    void finish_stop();
+
+    std::shared_ptr<detail::EngineState> state_;
+};
+
+namespace detail {
+
+/// A message or an event of one turn, in order.
+struct Item {
+    const std::byte* data;  ///< the message's bytes, or the Event
+    std::uint64_t number;   ///< 0: an event
+    PeerState* peer;
+    Opaque* buffer;
+    std::uint32_t size;
+    std::uint32_t fragment;  ///< bytes of the message that follow, plus kLaterFragment if some came before
+
+    [[nodiscard]] Message message() const { return {Peer(peer), number, data, size, buffer, fragment}; }
+    [[nodiscard]] const Event& event() const { return *static_cast<const Event*>(static_cast<const void*>(data)); }
+};
+
+template <typename Handler>
+void hand_out(std::span<const Item> items, Handler& handler) {
+    for (const Item& item : items) {
+        if constexpr (!requires { handler.on_message(item.message()); }) {
+            if (item.number != 0) [[likely]] {
+                handler(item.message());
+            }
+        } else if (item.number != 0) [[likely]] {
+            handler.on_message(item.message());
+        } else {
+            handler.on_event(item.event());
+        }
+    }
+}
+
+}  // namespace detail
+
+template <typename Handler>
+std::size_t Engine::poll(Handler&& handler, std::size_t limit) {
+    const std::span<const detail::Item> items = begin_poll(limit);
+    detail::hand_out(items, handler);
+    const std::size_t count = items.size();
+    end_poll();
+    return count;
+}
+
+template <typename Handler>
+void Engine::stop(Handler&& handler, std::chrono::nanoseconds linger) {
+    if (!begin_stop(linger)) {
+        return;
+    }
+    while (!stop_done()) {
+        poll(handler);
+    }
+    finish_stop();
+}
+
+}  // namespace bowline

@@ -1,0 +1,61 @@
+#pragma once
+
+#include <cstddef>
+#include <memory>
+#include <span>
+#include <vector>
+
+#include "bowline/engine.hpp"
+
+namespace bowline {
+
+/// A subset of an engine's peers, handled by a thread other than the owner (Engine::open_group). That thread polls the
+/// group for their messages and events and sends through their handles, under the same contract as the owner: no locks,
+/// and no thread waits for another.
+///
+/// Thread: the first to poll the group. From then on it owns the group's peers, with their claims and held messages.
+/// Calls from any other thread, including the owner, fail with `wrong_thread`. Event::view_changed and the node's
+/// messages to itself still go to the owner.
+class PeerGroup {
+public:
+    PeerGroup(PeerGroup&& other) noexcept;
+    PeerGroup& operator=(PeerGroup&& other) noexcept;
+    /// Returns the peers to the owner, along with any items not yet polled. Release their held messages first. Must not
+    /// run in a handler; may run on any thread while no other thread uses the group. Waits for one turn of each worker.
+    ~PeerGroup();
+
+    /// Passes received items to `handler`, like Engine::poll(). Returns 0 on the wrong thread.
+    template <typename Handler>
+    std::size_t poll(Handler&& handler, std::size_t limit = 256) {
+        const std::span<const detail::Item> items = begin_poll(limit);
+        detail::hand_out(items, handler);
+        const std::size_t count = items.size();
+        end_poll();
+        return count;
+    }
+    /// The same with one function for messages and one for events.
+    template <std::invocable<const Message&> OnMessage, std::invocable<const Event&> OnEvent>
+    std::size_t poll(OnMessage&& on_message, OnEvent&& on_event, std::size_t limit = 256) {
+        return poll(detail::Callbacks<OnMessage, OnEvent>{on_message, on_event}, limit);
+    }
+    /// Like Engine::descriptor() and Engine::wait(), and always ready once the engine has stopped. Like poll(), they
+    /// make the first caller the group's thread.
+    Result<int> descriptor();
+    Result<bool> wait(std::chrono::nanoseconds timeout = std::chrono::nanoseconds(-1));
+    /// The engine has stopped and everything has been handed out, reports of what was not delivered included: nothing
+    /// will come any more. Until then a thread that wants to know polls on. Always true in a forked child.
+    [[nodiscard]] bool is_over() const;
+    [[nodiscard]] std::vector<Peer> peers() const;
+
+private:
+    friend class Engine;
+    friend struct detail::Access;
+    PeerGroup(std::shared_ptr<detail::EngineState> engine, std::unique_ptr<detail::Group> group);
+    std::span<const detail::Item> begin_poll(std::size_t limit);
+    void end_poll();
+
+    std::shared_ptr<detail::EngineState> engine_;
+    std::unique_ptr<detail::Group> group_;
+};
+
+}  // namespace bowline

@@ -1,0 +1,194 @@
+#pragma once
+
+#include <algorithm>
+#include <array>
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <set>
+#include <span>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "bowline/engine.hpp"
+
+// Request and reply on top of Peer::send(); the engine knows nothing of them.
+//
+// Both are ordinary messages with a header of 12 bytes: FF 'B' 'L', then 'Q' for a request or 'R' for a reply, then the
+// request's id in 8 bytes, little-endian. Other messages can share the stream if they begin differently. Do not use
+// Peer::deliver_fragments() on such a peer.
+
+namespace bowline {
+
+namespace detail {
+
+inline constexpr std::size_t kCallHeaderBytes = 12;
+inline constexpr std::string_view kRequestMark = "\377BLQ";
+inline constexpr std::string_view kReplyMark = "\377BLR";
+
+inline SendResult send_call(Peer peer, std::string_view mark, std::uint64_t id, Piece body) {
+    std::array<std::byte, 8> digits{};
+    for (std::size_t i = 0; i < digits.size(); ++i) {
+        digits[i] = static_cast<std::byte>(id >> (8 * i));
+    }
+    return peer.send_pieces({mark, digits, body});
+}
+
+inline std::optional<std::uint64_t> call_id(const Message& message, std::string_view mark) {
+    if (message.bytes().size() < kCallHeaderBytes || !message.text().starts_with(mark) || !message.is_first() ||
+        message.remaining() != 0) {
+        return std::nullopt;
+    }
+    std::uint64_t id = 0;
+    for (std::size_t i = kCallHeaderBytes; i-- > mark.size();) {
+        id = id << 8U | static_cast<std::uint64_t>(message.bytes()[i]);
+    }
+    return id;
+}
+
+}  // namespace detail
+
+/// A request as the server sees it. Keep a copy to reply later; only `bytes` ends with the handler.
+struct Request {
+    Peer peer = {};
+    std::uint64_t id = 0;
+    std::span<const std::byte> bytes = {};
+
+    /// Nothing if the message is not a request.
+    static std::optional<Request> from(const Message& message) {
+        const std::optional<std::uint64_t> found = detail::call_id(message, detail::kRequestMark);
+        if (!found) {
+            return std::nullopt;
+        }
+        return Request{message.peer(), *found, message.bytes().subspan(detail::kCallHeaderBytes)};
+    }
+    /// May be refused like any send.
+    SendResult reply(Piece body) const { return detail::send_call(peer, detail::kReplyMark, id, body); }
+};
+
+/// How a request has ended. Unless it is `undelivered`, the peer may have acted on it.
+struct Reply {
+    enum class Outcome : std::uint8_t {
+        answered,
+        timed_out,
+        cancelled,
+        peer_down,    ///< the peer has stopped, restarted or left, or the request's delivery is uncertain
+        undelivered,  ///< the request was never sent
+    };
+    Outcome outcome = Outcome::answered;
+    std::uint64_t id = 0;
+    std::span<const std::byte> bytes = {};  ///< if answered; valid until the callback returns
+
+    explicit operator bool() const { return outcome == Outcome::answered; }
+};
+
+/// A client's open requests, to any number of peers. Pass it to poll() as the handler, or call on_message() and
+/// on_event() from your own, and call expire() after each poll. Every accepted request gets exactly one callback,
+/// unless this object is destroyed first. Callbacks may send and cancel.
+///
+/// Thread: the peers'. Use one for each polling thread.
+class Requests {
+public:
+    using Clock = std::chrono::steady_clock;
+    using Callback = std::function<void(const Reply&)>;
+
+    /// Beyond `open_max` open requests, send() is `back_pressured`.
+    explicit Requests(std::size_t open_max = 65'536) : open_max_(open_max) {}
+    Requests(Requests&&) = default;
+    Requests& operator=(Requests&&) = default;
+
+    /// Like Peer::send(), but the result's `number` is the request's id. A negative timeout never expires.
+    SendResult send(Peer peer, Piece body, std::chrono::nanoseconds timeout, Callback on_reply) {
+        if (open_.size() >= open_max_) {
+            return {.status = SendStatus::back_pressured};
+        }
+        const SendResult sent = detail::send_call(peer, detail::kRequestMark, next_id_, body);
+        if (!sent) {
+            return sent;
+        }
+        const Clock::time_point now = Clock::now();
+        const bool expires = timeout.count() >= 0 && timeout < Clock::time_point::max() - now;
+        const Clock::time_point deadline = expires ? now + timeout : Clock::time_point::max();
+        open_.emplace(next_id_, Open{peer, sent.number, deadline, std::move(on_reply)});
+        if (expires) {
+            deadlines_.emplace(deadline, next_id_);
+        }
+        return {.status = SendStatus::accepted, .number = next_id_++};
+    }
+    /// Ends the request as `cancelled`; false if it has ended already. The peer is not told, and its reply is dropped.
+    bool cancel(std::uint64_t id) { return finish({Reply::Outcome::cancelled, id}); }
+
+    /// Returns whether the message is a reply, even a late one.
+    bool on_message(const Message& message) {
+        const std::optional<std::uint64_t> id = detail::call_id(message, detail::kReplyMark);
+        if (const auto found = id ? open_.find(*id) : open_.end();
+            found != open_.end() && found->second.peer == message.peer()) {
+            finish({Reply::Outcome::answered, found->first, message.bytes().subspan(detail::kCallHeaderBytes)});
+        }
+        return id.has_value();
+    }
+    void on_event(const Event& event) {
+        const bool is_down = event.kind == Event::Kind::peer_down;
+        if (!is_down && event.kind != Event::Kind::undelivered) {
+            return;
+        }
+        std::vector<std::uint64_t> ids;  // collected first, because callbacks change the table
+        for (const auto& [id, request] : open_) {
+            if (request.peer == event.peer &&
+                (is_down || (event.first <= request.number && request.number <= event.last))) {
+                ids.push_back(id);
+            }
+        }
+        const bool never_sent = !is_down && event.certainty == Certainty::undelivered;
+        for (const std::uint64_t id : ids) {
+            finish({never_sent ? Reply::Outcome::undelivered : Reply::Outcome::peer_down, id});
+        }
+    }
+    /// Ends the requests whose deadline has passed.
+    void expire() {
+        const Clock::time_point now = Clock::now();
+        while (!deadlines_.empty() && deadlines_.begin()->first < now) {
+            finish({Reply::Outcome::timed_out, deadlines_.begin()->second});
+        }
+    }
+
+    /// Until the next deadline, for Engine::wait(); negative if there is none.
+    [[nodiscard]] std::chrono::nanoseconds time_left() const {
+        return deadlines_.empty() ? Clock::duration(-1)
+                                  : std::max(deadlines_.begin()->first - Clock::now(), Clock::duration(0));
+    }
+    [[nodiscard]] std::size_t open() const { return open_.size(); }
+
+private:
+    struct Open {
+        Peer peer;
+        std::uint64_t number;  ///< of its message
+        Clock::time_point deadline;
+        Callback on_reply;
+    };
+
+    bool finish(const Reply& reply) {
+        const auto entry = open_.extract(reply.id);
+        if (entry.empty()) {
+            return false;
+        }
+        deadlines_.erase({entry.mapped().deadline, reply.id});
+        if (entry.mapped().on_reply) {
+            entry.mapped().on_reply(reply);
+        }
+        return true;
+    }
+
+    std::size_t open_max_;
+    /// Starts at the time of day, so that a late reply to an earlier process matches nothing.
+    std::uint64_t next_id_ = static_cast<std::uint64_t>(
+        std::chrono::nanoseconds(std::chrono::system_clock::now().time_since_epoch()).count());
+    std::map<std::uint64_t, Open> open_;
+    std::set<std::pair<Clock::time_point, std::uint64_t>> deadlines_;
+};
+
+}  // namespace bowline

@@ -1,0 +1,46 @@
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <utility>
+
+#include "bowline/engine.hpp"
+
+namespace bowline {
+
+namespace detail {
+class SenderQueue;
+}
+
+/// Sends to one peer from a thread that does not poll (Engine::open_sender). Messages wait in a bounded, lock-free
+/// queue until the owner's next poll, and wake the owner if it waits. They keep their order.
+///
+/// Thread: any one at a time; give each thread its own. It may outlive the engine. Messages that are queued when it is
+/// destroyed are still sent.
+class Sender {
+public:
+    /// Messages first..last of this sender were given up.
+    struct Report {
+        std::uint64_t first = 0;
+        std::uint64_t last = 0;
+        Certainty certainty = Certainty::undelivered;
+    };
+
+    Sender(Sender&& other) noexcept = default;
+    Sender& operator=(Sender&& other) noexcept;
+    ~Sender();
+
+    /// Like Peer::send(). The numbers are this sender's own, consecutive from 1.
+    SendResult send(Piece message);
+    /// The next report, if any; only then does it take a lock. Beyond 1,024 unread reports, the last grows into one
+    /// uncertain range.
+    std::optional<Report> take_report();
+
+private:
+    friend class Engine;
+    explicit Sender(std::shared_ptr<detail::SenderQueue> queue) : queue_(std::move(queue)) {}
+    std::shared_ptr<detail::SenderQueue> queue_;
+};
+
+}  // namespace bowline

@@ -1,0 +1,28 @@
+"""The statuses of bowline.h as exceptions."""
+
+
+class Error(Exception):
+    """A call has failed and changed nothing. The text says why, and what to do."""
+
+
+class BackPressured(Error):
+    """The queue is full: poll, then send again."""
+
+
+class Excluded(Error):
+    """The peer is not in the view: wait for PEER_UP."""
+
+
+class Closed(Error):
+    """The engine is stopping or has stopped."""
+
+
+class TooLarge(Error):
+    """The message is longer than message_max."""
+
+
+class ConfigurationError(Error):
+    """A file, key, value or name is wrong."""
+
+
+BY_STATUS: dict[int, type[Error]] = {1: BackPressured, 2: Excluded, 3: Closed, 4: TooLarge, 6: ConfigurationError}

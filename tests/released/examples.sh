@@ -1,0 +1,9 @@
+#!/usr/bin/env bash
+# Runs the examples of a release as ../e2e/examples.sh runs today's. Usage: examples.sh PREFIX, with which their paths begin.
+set -euo pipefail
+EXAMPLES=$(mktemp -d)
+trap 'rm -r "$EXAMPLES"' EXIT
+for program in "$1"*; do
+    ln -s "$program" "$EXAMPLES/${program#"$1"}"
+done
+EXAMPLES=$EXAMPLES "$(dirname "$0")/../e2e/examples.sh"
