@@ -159,10 +159,8 @@ def sharing(bowline, shapes):
         share = subprocess.Popen([bowline, "share", "--device", "null", "--host", pair.path("group"), "--sleep-after", "1ms",
                                   "--json"], stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
         pair.started.append(share)
-        events = objects(share.stdout.readline())
-        for event in events + objects(finish(share, stop=True)):
-            if event.get("event") in ("started", "stopped"):
-                shapes["share " + event["event"]] = event
+        shapes["share started"] = next(event for event in map(json.loads, share.stdout) if event["event"] == "started")
+        shapes["share stopped"] = objects(finish(share, stop=True))[-1]
 
 
 def options_of(bowline, words=()):

@@ -158,7 +158,7 @@ class Neighbour(unittest.TestCase):
 
     def call(self, name="10.0.0.2@7727"):
         connection = self.new_socket()
-        connection.connect(str(self.folder / name))
+        until("the socket", lambda: connection.connect_ex(str(self.folder / name)) == 0)
         socket.send_fds(connection, [greeting(CALL)], [self.bells])
         bell_class, (bells, pair) = self.hear(connection, ACCEPT, name == "share")
         link = Link(connection, 1, mapped(pair, 2 * RING_BYTES), mapped(self.bells, BELLS_BYTES),
