@@ -1,0 +1,123 @@
+#include "dataplane/process/threads.hpp"
+
+#include <cerrno>
+#include <chrono>
+#include <csignal>
+#include <exception>
+#include <mutex>
+#include <stdexcept>
+#include <string>
+#include <system_error>
+
+#include <pthread.h>
+#include <sys/mman.h>
+#include <sys/resource.h>
+
+#include "dataplane/process/memory_limit.hpp"
+
+namespace bowline::dataplane::process {
+namespace {
+
+// A thread that has been joined still counts against the limits until the kernel has cleared it away.
+constexpr int kThreadAttempts = 50;
+constexpr std::chrono::milliseconds kBetweenThreadAttempts{2};
+
+class SignalsBlocked {
+public:
+    SignalsBlocked() {
+        sigset_t blocked;
+        sigfillset(&blocked);
+        // A fault with its signal blocked kills the process without running a crash handler.
+        for (const int fault : {SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGTRAP, SIGSYS}) {
+            sigdelset(&blocked, fault);
+        }
+        pthread_sigmask(SIG_BLOCK, &blocked, &before_);
+    }
+    ~SignalsBlocked() { pthread_sigmask(SIG_SETMASK, &before_, nullptr); }
+    SignalsBlocked(const SignalsBlocked&) = delete;
+    SignalsBlocked& operator=(const SignalsBlocked&) = delete;
+
+private:
+    sigset_t before_{};
+};
+
+/// pthread_create() says EAGAIN for every limit, so this looks whether a stack would fit.
+std::string why_no_thread(int error) {
+    std::size_t bytes = 0;
+    if (pthread_attr_t defaults; pthread_getattr_default_np(&defaults) == 0) {
+        pthread_attr_getstacksize(&defaults, &bytes);
+        pthread_attr_destroy(&defaults);
+    }
+    bytes += std::size_t{64} << 10U;  // its guard, and what pthread_create() allocates
+    void* const stack = mmap(nullptr, bytes, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+    if (stack == MAP_FAILED) {
+        return "no memory for its stack of " + std::to_string(bytes >> 20U) + " MiB (ulimit -s): " + kRaiseMemoryLimit;
+    }
+    munmap(stack, bytes);
+    if (error != EAGAIN) {
+        return std::generic_category().message(error) + ": allow clone() in this process's sandbox";
+    }
+    rlimit limit{};
+    const bool is_limited = getrlimit(RLIMIT_NPROC, &limit) == 0 && limit.rlim_cur != RLIM_INFINITY;
+    return "no more threads are allowed: raise the limit (ulimit -u, which " +
+           (is_limited ? "is " + std::to_string(limit.rlim_cur) : std::string("is not set")) +
+           "; TasksMax= in a service; the container's pids limit)";
+}
+
+}  // namespace
+
+bool& EngineScope::inside() {
+    static thread_local bool flag = false;
+    return flag;
+}
+
+int create_without_signals(const std::function<int()>& create) {
+    const SignalsBlocked blocked;
+    int error = create();
+    for (int attempt = 1; error == EAGAIN && attempt < kThreadAttempts; ++attempt) {
+        std::this_thread::sleep_for(kBetweenThreadAttempts);
+        error = create();
+    }
+    return error;
+}
+
+std::thread start_thread(std::function<void()> body) {
+    std::thread thread;
+    const int error = create_without_signals([&] {
+        try {
+            thread = std::thread([body] {
+                const EngineScope scope;
+                body();
+            });
+            return 0;
+        } catch (const std::system_error& refusal) {
+            return refusal.code().value();
+        }
+    });
+    if (error != 0) {
+        throw std::runtime_error("cannot start a thread: " + why_no_thread(error));
+    }
+    return thread;
+}
+
+void require_threads(unsigned count) {
+    if (count == 0) {
+        return;
+    }
+    std::mutex gate;
+    std::unique_lock closed(gate);
+    std::thread thread = start_thread([&gate] { const std::lock_guard passed(gate); });
+    std::exception_ptr refusal;
+    try {
+        require_threads(count - 1);
+    } catch (const std::exception&) {
+        refusal = std::current_exception();
+    }
+    closed.unlock();
+    thread.join();
+    if (refusal) {
+        std::rethrow_exception(refusal);
+    }
+}
+
+}  // namespace bowline::dataplane::process

@@ -1,0 +1,38 @@
+#pragma once
+
+#include <functional>
+#include <thread>
+#include <utility>
+
+/// How the engine's threads are started: they leave signals to the application, and a refusal names its limit.
+namespace bowline::dataplane::process {
+
+/// Starts a thread that blocks every signal but those of its own faults, and lives in an EngineScope.
+///
+/// Like std::thread it throws, here a std::runtime_error for the user. Engine::start makes an Error of it.
+[[nodiscard]] std::thread start_thread(std::function<void()> body);
+
+/// Throws likewise unless `count` more threads can run at once. For libraries that do not survive a refusal.
+void require_threads(unsigned count);
+
+/// Calls `create`, which starts a thread and returns an errno value, so that the thread blocks those signals from its
+/// first instruction on.
+int create_without_signals(const std::function<int()>& create);
+
+/// Marks the calling thread as working for the engine: see library_calls.hpp.
+class EngineScope {
+public:
+    EngineScope() : was_inside_(std::exchange(inside(), true)) {}
+    ~EngineScope() { inside() = was_inside_; }
+    EngineScope(const EngineScope&) = delete;
+    EngineScope& operator=(const EngineScope&) = delete;
+
+    [[nodiscard]] static bool is_inside() { return inside(); }
+
+private:
+    static bool& inside();
+
+    bool was_inside_;
+};
+
+}  // namespace bowline::dataplane::process
