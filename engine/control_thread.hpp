@@ -11,6 +11,7 @@
 #include "control/controller.hpp"
 #include "dataplane/control_messages.hpp"
 #include "dataplane/dpdk/device.hpp"
+#include "dataplane/process/threads.hpp"
 #include "dataplane/spread.hpp"
 #include "engine/clock.hpp"
 #include "engine/control_inbox.hpp"
@@ -63,7 +64,7 @@ public:
         peek_ = std::move(peek);
     }
     void start() {
-        thread_ = std::thread([this] { run(); });
+        thread_ = dataplane::process::start_thread([this] { run(); });
     }
     /// Worker: call after each turn with its own link. Wakes the control thread if notices are pending.
     void worker_turned(const WorkerLink& link) {

@@ -4,6 +4,7 @@
 #include <cstring>
 #include <new>
 
+#include "dataplane/process/memory_limit.hpp"
 #include "engine/admin.hpp"
 #include "engine/state.hpp"
 
@@ -189,7 +190,7 @@ PeerStatus Peer::status() const {
 
 namespace {
 
-Result<void> ask_of_peer(PeerState& peer, engine::ControlRequest::Kind kind) {
+Result<void> ask_of_peer(PeerState& peer, engine::ControlRequest::Kind kind) try {
     if (peer.index == peer.engine->roster.capacity()) {
         return Error{Error::Kind::misuse,
                      "'" + peer.engine->name_of(peer.index) + "' is this node itself: there is no connection to it"};
@@ -201,6 +202,8 @@ Result<void> ask_of_peer(PeerState& peer, engine::ControlRequest::Kind kind) {
     request.kind = kind;
     request.peer = peer.index;
     return peer.engine->post(std::move(request));
+} catch (const std::bad_alloc&) {
+    return dataplane::process::no_memory();
 }
 
 }  // namespace
@@ -303,7 +306,7 @@ Engine::~Engine() {
     }
 }
 
-Result<Peer> Engine::peer(std::string_view name) const {
+Result<Peer> Engine::peer(std::string_view name) const try {
     if (detail::is_inherited()) {
         return detail::not_owner_error("engine");
     }
@@ -312,9 +315,11 @@ Result<Peer> Engine::peer(std::string_view name) const {
     }
     const Result<dataplane::PeerIndex> number = state_->roster.find_or_expect(name);
     return number ? Result<Peer>(Peer(state_->peers[*number])) : number.error();
+} catch (const std::bad_alloc&) {
+    return dataplane::process::no_memory();
 }
 
-std::vector<Peer> Engine::peers() const {
+std::vector<Peer> Engine::peers() const try {
     std::vector<Peer> peers;
     for (std::size_t i = 0; i < state_->roster.size(); ++i) {
         if (state_->roster.is_configured(i)) {
@@ -322,6 +327,8 @@ std::vector<Peer> Engine::peers() const {
         }
     }
     return peers;
+} catch (const std::bad_alloc&) {
+    return {};
 }
 
 std::span<const detail::Item> Engine::begin_poll(std::size_t limit) {
@@ -379,16 +386,18 @@ void Engine::finish_stop() {
     }
 }
 
-std::vector<Counter> Engine::counters() const {
+std::vector<Counter> Engine::counters() const try {
     if (state_->stop == EngineState::Stop::done || !state_->on_owner_thread()) {
         return {};
     }
     dataplane::WorkerSnapshot figures(state_->peers.size());
     state_->copy_figures(figures);
     return state_->counters_with(figures);
+} catch (const std::bad_alloc&) {
+    return {};
 }
 
-Result<void> Engine::install_view(std::span<const std::string_view> names) {
+Result<void> Engine::install_view(std::span<const std::string_view> names) try {
     if (!state_->on_owner_thread()) {
         return detail::not_owner_error("engine");
     }
@@ -400,9 +409,11 @@ Result<void> Engine::install_view(std::span<const std::string_view> names) {
     request.kind = engine::ControlRequest::Kind::install_view;
     request.peers = *std::move(peers);
     return state_->post(std::move(request));
+} catch (const std::bad_alloc&) {
+    return dataplane::process::no_memory();
 }
 
-View Engine::view() const {
+View Engine::view() const try {
     View view;
     view.self = state_->config.name;
     if (!state_->on_owner_thread()) {
@@ -418,14 +429,18 @@ View Engine::view() const {
                                 .up = peer.up});
     }
     return view;
+} catch (const std::bad_alloc&) {
+    return {};
 }
 
-Result<std::vector<MemberStatus>> Engine::members() const {
+Result<std::vector<MemberStatus>> Engine::members() const try {
     if (detail::is_inherited()) {
         return detail::not_owner_error("engine");
     }
     Result<engine::Report> report = state_->admin->view();
     return report ? Result<std::vector<MemberStatus>>(std::move(report->members)) : report.error();
+} catch (const std::bad_alloc&) {
+    return dataplane::process::no_memory();
 }
 
 std::string Engine::describe() const { return state_->description; }

@@ -3,6 +3,7 @@
 #include <string>
 
 #include "bowline/peer_group.hpp"
+#include "dataplane/process/memory_limit.hpp"
 #include "engine/state.hpp"
 
 namespace bowline {
@@ -51,7 +52,7 @@ Result<std::vector<PeerIndex>> find_members(EngineState& engine, std::span<const
     return thread == detail::thread_token();
 }
 
-Result<void> make_group_waiter(EngineState& engine, Group& group) {
+Result<void> make_group_waiter(EngineState& engine, Group& group) try {
     if (!enter_group(engine, group)) {
         return detail::not_owner_error("group");
     }
@@ -64,6 +65,8 @@ Result<void> make_group_waiter(EngineState& engine, Group& group) {
         group.waiter = std::move(made);
     }
     return opened;
+} catch (const std::bad_alloc&) {
+    return dataplane::process::no_memory();
 }
 
 }  // namespace
@@ -90,7 +93,7 @@ void detail::EngineState::give(std::span<const PeerIndex> members, Conversation&
     }
 }
 
-Result<PeerGroup> Engine::open_group(std::span<const std::string_view> names) {
+Result<PeerGroup> Engine::open_group(std::span<const std::string_view> names) try {
     EngineState& engine = *state_;
     if (!engine.on_owner_thread()) {
         return detail::not_owner_error("engine");
@@ -120,6 +123,8 @@ Result<PeerGroup> Engine::open_group(std::span<const std::string_view> names) {
     engine.conversation->application.release(group->members);
     engine.open_groups.fetch_add(1, std::memory_order_relaxed);
     return PeerGroup(state_, std::move(group));
+} catch (const std::bad_alloc&) {
+    return dataplane::process::no_memory();
 }
 
 PeerGroup::PeerGroup(std::shared_ptr<EngineState> engine, std::unique_ptr<Group> group)

@@ -44,6 +44,8 @@ Result<std::unique_ptr<HostGroup>> HostGroup::open(const Config& config, datapla
     }
     meshing.own.port = config.port;
     meshing.own.packet_bytes_max = group->options_.packet_bytes_max;
+    using Checksums = host::Greeting::Checksums;
+    meshing.own.set_checksums(config.integrity == Config::Integrity::always ? Checksums::wanted : Checksums::known);
     meshing.expects_strangers = config.views == Config::Views::etcd;
     meshing.on_change = [raw = group.get()] { raw->wake_(); };
     Result<std::unique_ptr<host::Mesh>> mesh = host::Mesh::open(group->folder_, meshing);
@@ -117,7 +119,7 @@ bool HostGroup::tend(protocol::Time now, control::Controller& controller, const 
             return plug_uplink(static_cast<std::uint16_t>(place - spread_.peers()), connection);
         }
         const auto peer = static_cast<PeerIndex>(place);
-        const control::HostLink link{seated_[peer], static_cast<std::uint16_t>(connection.link.packet_bytes_max)};
+        const control::HostLink link{seated_[peer], static_cast<std::uint16_t>(connection.link.bytes_max())};
         connection.link.headers = protocol::wire::HeaderTemplate(controller.on_host_link(now, peer, link));
         ++links_;
         return board(spread_.owner(peer));

@@ -47,7 +47,7 @@ report_lib = static_library('bowline-report',
     'stall.cpp',
   ),
   include_directories: public_include,
-  dependencies: [dataplane_dep, fmt, json, threads],
+  dependencies: [dataplane_dep, fmt, json, process_dep],
   cpp_args: engine_args + isa_args,
   override_options: quick_to_compile,
   implicit_include_directories: false)
@@ -113,7 +113,7 @@ engine_dep = declare_dependency(
 soversion = '1'
 library_map = meson.current_source_dir() / 'bowline.map'
 library_parts = [engine_lib, report_lib, config_lib, system_lib, control_lib, bowline_dpdk_lib, host_lib,
-  dataplane_lib, protocol_lib]
+  process_lib, dataplane_lib, protocol_lib]
 library_deps = [dpdk, dpdk_drivers, fmt, crypto, curl, ipsec_mb, prometheus, spdlog, tbb, threads]
 shared_lib = shared_library('bowline', 'abi_v1.cpp',
   include_directories: public_include,

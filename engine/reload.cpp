@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "bowline/engine.hpp"
+#include "dataplane/process/memory_limit.hpp"
 #include "engine/config/change.hpp"
 #include "engine/config/paths.hpp"
 #include "engine/log.hpp"
@@ -92,7 +93,7 @@ Result<void> check_packets(const EngineState& engine, Config merged) {
 
 }  // namespace
 
-Result<std::vector<ConfigChange>> Engine::reload(const Config& wanted) {
+Result<std::vector<ConfigChange>> Engine::reload(const Config& wanted) try {
     EngineState& engine = *state_;
     if (!engine.on_owner_thread()) {
         return detail::not_owner_error("engine");
@@ -160,6 +161,8 @@ Result<std::vector<ConfigChange>> Engine::reload(const Config& wanted) {
     engine::configure_logger(*engine.logger, engine.config);
     engine.records->format_dump(engine.config);
     return differences;
+} catch (const std::bad_alloc&) {
+    return dataplane::process::no_memory();
 }
 
 }  // namespace bowline

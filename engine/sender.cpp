@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <bit>
 
+#include "dataplane/process/memory_limit.hpp"
 #include "engine/sender_queue.hpp"
 #include "engine/state.hpp"
 
@@ -84,7 +85,7 @@ bool Senders::send_to(const PeerState& peer) const {
 
 }  // namespace detail
 
-Result<Sender> Engine::open_sender(Peer peer, std::size_t queue_bytes) {
+Result<Sender> Engine::open_sender(Peer peer, std::size_t queue_bytes) try {
     if (const Result<void> usable = state_->check_running(); !usable) {
         return usable.error();
     }
@@ -104,6 +105,8 @@ Result<Sender> Engine::open_sender(Peer peer, std::size_t queue_bytes) {
     state_->senders.add(*peer.state_, queue);
     state_->plain_poller.store(nullptr, std::memory_order_relaxed);
     return Sender(std::move(queue));
+} catch (const std::bad_alloc&) {
+    return dataplane::process::no_memory();
 }
 
 Sender& Sender::operator=(Sender&& other) noexcept {

@@ -2,7 +2,9 @@
 #include <bit>
 #include <cctype>
 #include <charconv>
+#include <exception>
 #include <memory>
+#include <new>
 
 #include <sched.h>
 #include <spdlog/spdlog.h>
@@ -12,6 +14,9 @@
 #include "bowline/engine.hpp"
 #include "dataplane/dpdk/device_check.hpp"
 #include "dataplane/dpdk/device_spec.hpp"
+#include "dataplane/dpdk/process_limits.hpp"
+#include "dataplane/process/memory_limit.hpp"
+#include "dataplane/process/threads.hpp"
 #include "engine/address_check.hpp"
 #include "engine/capture_switch.hpp"
 #include "engine/config/address.hpp"
@@ -38,6 +43,7 @@ namespace {
 constexpr std::size_t kCommands = 1024;
 constexpr std::size_t kFrameNotices = 1024;  // maximum frames queued for the control thread
 constexpr std::size_t kInboxBytes = 1U << 18U;
+constexpr unsigned kDescriptorsLeast = 4;  // for what comes before the device, which counts its own
 
 std::uint64_t entropy() {
     std::uint64_t value = 0;
@@ -293,16 +299,16 @@ void delete_unless_inherited(const EngineState* state) {
 /// For errors that quote the user's device string.
 Error escaped(const Error& error) { return {error.kind, protocol::printable(error.message)}; }
 
-}  // namespace
-
-Result<Engine> Engine::start(const Config& config) { return engine::start_engine(config, {}); }
-
-Result<Engine> engine::start_engine(const Config& config, const Serving& serving) {
+/// May throw when a limit of the process is reached.
+Result<Engine> build_engine(const Config& config, const engine::Serving& serving) {
     if (Result<void> valid = config.validate(); !valid) {
         return valid.error();
     }
     if (Result<void> opened = engine::open_standard_descriptors(); !opened) {
         return opened.error();
+    }
+    if (std::string shortage = dataplane::dpdk::descriptor_shortage(kDescriptorsLeast); !shortage.empty()) {
+        return Error{Error::Kind::system, std::move(shortage)};
     }
     const bool uses_etcd = config.views == Config::Views::etcd;
     if (Result<void> readable = uses_etcd ? engine::etcd::check_credentials(config) : Result<void>(); !readable) {
@@ -327,7 +333,7 @@ Result<Engine> engine::start_engine(const Config& config, const Serving& serving
         }
         state->secrets = *std::move(secrets);
     }
-    state->services = std::make_unique<Services>(*state, serving);
+    state->services = std::make_unique<engine::Services>(*state, serving);
     if (Result<void> listening = state->services->listen(); !listening) {
         return listening.error();
     }
@@ -370,7 +376,6 @@ Result<Engine> engine::start_engine(const Config& config, const Serving& serving
         logger->warn(warning);
     }
 
-    dataplane::dpdk::close_device_on_exec();
     if (config.workers > 1) {
         sort_by_worker(*state, *logger);
     }
@@ -465,6 +470,21 @@ Result<Engine> engine::start_engine(const Config& config, const Serving& serving
         return served.error();
     }
     return detail::Access::handle(std::move(state));
+}
+
+}  // namespace
+
+Result<Engine> Engine::start(const Config& config) { return engine::start_engine(config, {}); }
+
+Result<Engine> engine::start_engine(const Config& config, const Serving& serving) {
+    const dataplane::process::EngineScope scope;
+    try {
+        return build_engine(config, serving);
+    } catch (const std::bad_alloc&) {
+        return dataplane::process::no_memory();
+    } catch (const std::exception& refusal) {
+        return Error{Error::Kind::system, refusal.what()};
+    }
 }
 
 }  // namespace bowline

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "dataplane/counter_names.hpp"
+#include "dataplane/process/memory_limit.hpp"
 #include "engine/capture_switch.hpp"
 #include "engine/host_group.hpp"
 #include "engine/log.hpp"
@@ -94,7 +95,7 @@ Result<void> EngineState::check_running() const {
     return stop == Stop::running ? Result<void>() : Error{Error::Kind::misuse, "the engine is stopping or has stopped"};
 }
 
-Result<void> EngineState::make_waiter() {
+Result<void> EngineState::make_waiter() try {
     if (Result<void> usable = check_running(); !usable || waiter != nullptr) {
         return usable;
     }
@@ -105,6 +106,8 @@ Result<void> EngineState::make_waiter() {
         plain_poller.store(nullptr, std::memory_order_relaxed);
     }
     return opened;
+} catch (const std::bad_alloc&) {
+    return dataplane::process::no_memory();
 }
 
 bool EngineState::take_hold() {

@@ -1,6 +1,7 @@
 #include "dataplane/dpdk/device.hpp"
 
 #include <chrono>
+#include <new>
 #include <utility>
 
 #include <rte_mempool.h>
@@ -9,6 +10,7 @@
 #include "dataplane/dpdk/driver_thread.hpp"
 #include "dataplane/dpdk/eal.hpp"
 #include "dataplane/dpdk/slow_start.hpp"
+#include "dataplane/process/memory_limit.hpp"
 
 namespace bowline::dataplane::dpdk {
 namespace {
@@ -63,7 +65,13 @@ Result<std::unique_ptr<Device>> Device::open(const DeviceSpec& spec, const Devic
     state->spec = spec;
     const std::shared_ptr<DeviceKeeper> keeper = state->keeper;
     const auto opened = std::make_shared<Result<void>>();
-    const auto open = [=] { *opened = keeper->open(spec, options); };
+    const auto open = [=] {
+        try {
+            *opened = keeper->open(spec, options);
+        } catch (const std::bad_alloc&) {
+            *opened = process::no_memory();
+        }
+    };
     if (const Result<void> ended = run_start_step(state->thread, open, "the device's driver", kOpenTimeout); !ended) {
         state->never_opened = true;
         return Error{Error::Kind::system, "device '" + spec.text + "': " + ended.error().message};

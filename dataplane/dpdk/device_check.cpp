@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
+#include <filesystem>
 
+#include <linux/capability.h>
 #include <net/if.h>
 #include <net/if_arp.h>
 #include <sys/ioctl.h>
@@ -23,6 +25,11 @@ constexpr std::uint64_t kXdpLockedLeast = 12U << 20U;
 
 Error failed(const DeviceSpec& spec, const std::string& what) {
     return {Error::Kind::system, "device '" + spec.text + "': " + what};
+}
+
+Error lacks(const DeviceSpec& spec, const std::string& privilege) {
+    return failed(spec, privilege + ": run as root, or once 'sudo " + setcap_command(spec.kind) +
+                            "'; host and memif: need no privilege");
 }
 
 std::string interfaces() {
@@ -57,13 +64,11 @@ Result<void> check_interface(const DeviceSpec& spec, std::uint32_t mtu) {
                                 "; set mtu = " + std::to_string(state.mtu) + ", or run 'ip link set dev " +
                                 spec.target + " mtu " + std::to_string(mtu) + "'");
     }
-    std::string why_not;
-    if (!may_open_packet_socket(why_not)) {
-        return failed(spec,
-                      "raw packets need the privilege CAP_NET_RAW (" + why_not +
-                          "): run as root, or once 'sudo setcap cap_net_raw,cap_net_admin+ep PROGRAM'; without it "
-                          "memif: and ring: "
-                          "devices work");
+    if (std::string why_not; !may_open_packet_socket(why_not)) {
+        return lacks(spec, "raw packets need the privilege CAP_NET_RAW (" + why_not + ")");
+    }
+    if (spec.kind == DeviceKind::af_xdp && !has_capability(CAP_NET_ADMIN)) {
+        return lacks(spec, "AF_XDP needs the privilege CAP_NET_ADMIN");
     }
     if (const std::string shortage = locked_memory_shortage(kXdpLockedLeast);
         spec.kind == DeviceKind::af_xdp && !shortage.empty()) {
@@ -77,8 +82,12 @@ Result<void> check_tap(const DeviceSpec& spec) {
         return failed(spec, "interface '" + spec.target + "' exists and is in use: choose another name");
     }
     if (access("/dev/net/tun", R_OK | W_OK) != 0) {
-        return failed(spec, std::string("cannot use /dev/net/tun (") + std::strerror(errno) +
-                                "): run as root, load the module with 'modprobe tun'");
+        const char* const remedy = errno == ENOENT ? "run 'modprobe tun' as root, or pass the device to the container"
+                                                   : "run as root, or let this user read and write it";
+        return failed(spec, std::string("cannot use /dev/net/tun (") + std::strerror(errno) + "): " + remedy);
+    }
+    if (!has_capability(CAP_NET_ADMIN)) {
+        return lacks(spec, "creating an interface needs the privilege CAP_NET_ADMIN");
     }
     return {};
 }
@@ -89,13 +98,14 @@ Result<void> check_pci(const DeviceSpec& spec) {
         return failed(spec, "there is no PCI device " + spec.target + "; 'bowline devices' lists the available ones");
     }
     if (!pci.usable()) {
-        return failed(spec, (pci.driver.empty() ? std::string("it is not bound to a driver")
-                                                : "it is bound to the kernel's driver " + pci.driver) +
-                                ": run '" + pci.bind_command() + "' from the package dpdk" +
-                                (pci.interfaces.empty()
-                                     ? ""
-                                     : " (this takes interface " + pci.interfaces.front() +
-                                           " away from the kernel), or use af_packet:" + pci.interfaces.front()));
+        return failed(
+            spec,
+            (pci.driver.empty() ? std::string("it is not bound to a driver")
+                                : "it is bound to the kernel's driver " + pci.driver) +
+                ": " + pci.warning() + "run '" + pci.bind_command() + "' (" + pci.prerequisites() + ")" +
+                (pci.interfaces.empty() ? ""
+                                        : ", which takes interface " + pci.interfaces.front() +
+                                              " away from the kernel, or use af_packet:" + pci.interfaces.front()));
     }
     const std::string node = "/dev/vfio/" + pci.iommu_group;
     if (pci.driver == "vfio-pci" && !pci.iommu_group.empty() && access(node.c_str(), R_OK | W_OK) != 0 &&
@@ -106,6 +116,20 @@ Result<void> check_pci(const DeviceSpec& spec) {
 }
 
 }  // namespace
+
+std::string setcap_command(DeviceKind kind) {
+    // No more than is needed: a program does not even start with a capability that its container lacks.
+    const char* const capabilities = kind == DeviceKind::af_xdp ? "cap_net_raw,cap_net_admin,cap_ipc_lock,cap_sys_admin"
+                                     : kind == DeviceKind::tap  ? "cap_net_admin"
+                                                                : "cap_net_raw";
+    std::error_code error;
+    const std::string program = std::filesystem::read_symlink("/proc/self/exe", error);
+    const bool is_plain = program.find_first_of(" \t$&()*;<>?[]`|") == std::string::npos;
+    return std::string("setcap ") + capabilities + "+ep " +
+           (error      ? "PROGRAM"
+            : is_plain ? program
+                       : '"' + program + '"');
+}
 
 InterfaceState interface_state(const std::string& name) {
     InterfaceState state;

@@ -33,4 +33,7 @@ InterfaceState interface_state(const std::string& name);
 /// False: the kernel refuses.
 bool set_interface_mac(const std::string& name, const std::array<std::uint8_t, 6>& mac);
 
+/// The command that gives this program the privileges of such a device.
+std::string setcap_command(DeviceKind kind);
+
 }  // namespace bowline::dataplane::dpdk

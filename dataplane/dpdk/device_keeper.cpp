@@ -6,7 +6,6 @@
 #include <rte_ethdev.h>
 
 #include "dataplane/dpdk/dpdk_log.hpp"
-#include "dataplane/dpdk/fork_guard.hpp"
 
 namespace bowline::dataplane::dpdk {
 namespace {
@@ -163,7 +162,6 @@ void DeviceKeeper::resume() {
     if (!rules_.empty()) {
         sort_by_sender(udp_port_, rules_);
     }
-    close_device_on_exec();
     ++link_.reopened;
     link_.mac = port_->info.mac;
     const std::lock_guard lock(mutex_);

@@ -5,9 +5,11 @@
 #include <fstream>
 #include <sstream>
 
+#include <linux/capability.h>
 #include <unistd.h>
 
 #include "dataplane/dpdk/pci_device.hpp"
+#include "dataplane/dpdk/process_limits.hpp"
 
 namespace bowline::dataplane::dpdk {
 namespace {
@@ -43,21 +45,9 @@ std::vector<std::string> names_in(const fs::path& directory) {
     return names;
 }
 
-/// CAP_NET_RAW in the effective set, as the kernel prints it.
-bool may_use_raw_packets() {
-    constexpr unsigned kCapNetRaw = 13;
-    std::ifstream in("/proc/self/status");
-    for (std::string line; std::getline(in, line);) {
-        if (line.starts_with("CapEff:")) {
-            return ((std::stoull(line.substr(7), nullptr, 16) >> kCapNetRaw) & 1U) != 0;
-        }
-    }
-    return false;
-}
-
 void list_interfaces(const fs::path& root, std::vector<DeviceListing>& out) {
     constexpr int kEthernet = 1;  // ARPHRD_ETHER
-    const bool privileged = may_use_raw_packets();
+    const bool privileged = has_capability(CAP_NET_RAW);
     for (const std::string& name : names_in(root / "class/net")) {
         const fs::path net = root / "class/net" / name;
         if (read_int(net / "type", 0) != kEthernet) {
@@ -101,11 +91,11 @@ void list_pci(const fs::path& root, std::vector<DeviceListing>& out) {
         if (listing.usable) {
             listing.note = pci.bifurcated() ? "keeps its kernel driver" : "bound for DPDK";
         } else {
-            listing.note = pci.bind_command();
+            listing.note = pci.warning() + pci.bind_command();
             if (!nets.empty()) {
                 listing.note += " (takes " + nets.front() + " from the kernel)";
             }
-            listing.note += "; the script is in the package dpdk";
+            listing.note += "; " + pci.prerequisites();
         }
         if (listing.driver.empty()) {
             listing.driver = "none";
@@ -136,7 +126,7 @@ std::vector<DeviceListing> list_devices(const std::string& root) {
         always("memif:PATH", "net_memif", true, "shared memory between two processes; needs no privilege"));
     listings.push_back(
         always("ring:NAME", "net_ring", true, "for tests: reaches no other process, and a process has one engine"));
-    const bool tun = access("/dev/net/tun", R_OK | W_OK) == 0 && may_use_raw_packets();
+    const bool tun = access("/dev/net/tun", R_OK | W_OK) == 0 && has_capability(CAP_NET_ADMIN);
     listings.push_back(always("tap:IFACE", "net_tap", tun,
                               tun ? "creates a kernel interface" : "needs /dev/net/tun and CAP_NET_ADMIN: run as root",
                               "checksums"));

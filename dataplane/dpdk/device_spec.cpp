@@ -8,6 +8,8 @@
 #include <filesystem>
 #include <optional>
 
+#include <rte_version.h>
+
 #include "dataplane/host/group_name.hpp"
 
 namespace bowline::dataplane::dpdk {
@@ -87,11 +89,18 @@ std::vector<std::string_view> split(std::string_view s, char at) {
 
 /// The memif driver silently ignores all options if one of them is unknown.
 Result<void> check_memif_options(const DeviceSpec& spec) {
-    constexpr std::array<std::string_view, 9> known = {"role", "bsize",     "rsize",     "zero-copy", "secret",
-                                                       "mac",  "owner-uid", "owner-gid", "id"};
+    constexpr std::array<std::string_view, 7> known = {"role", "bsize", "rsize", "zero-copy", "secret", "mac", "id"};
     for (const auto& [key, value] : spec.options) {
         if (key == "socket" || key == "socket-abstract") {
             return wrong(spec.text, "'" + key + "' is set by the path after 'memif:'; leave it out");
+        }
+        if (key == "owner-uid" || key == "owner-gid") {
+            if (RTE_VERSION >= RTE_VERSION_NUM(23, 3, 0, 0)) {
+                continue;
+            }
+            return wrong(spec.text, "the memif driver has '" + key +
+                                        "' only from DPDK 23.03 on: leave it out, and 'chown' the socket and its "
+                                        ".lock file once the server has started");
         }
         if (std::ranges::find(known, key) == known.end()) {
             std::string names;
@@ -151,7 +160,11 @@ Result<void> check_target(DeviceSpec& spec, const Prefix& prefix) {
             return {};
         }
         case DeviceKind::memif: {
-            spec.target = std::filesystem::absolute(spec.target).lexically_normal().string();
+            std::error_code error;
+            spec.target = std::filesystem::absolute(spec.target, error).lexically_normal().string();
+            if (error) {
+                return wrong(spec.text, "the working directory is gone: give the socket's whole path");
+            }
             if (spec.target.size() > kSocketPathMax) {
                 return wrong(spec.text, "the socket's path has " + std::to_string(spec.target.size()) +
                                             " characters and the system limit is " + std::to_string(kSocketPathMax));

@@ -29,6 +29,7 @@
 #include "dataplane/dpdk/ring_pair.hpp"
 #include "dataplane/dpdk/xdp_memory.hpp"
 #include "dataplane/port.hpp"
+#include "dataplane/process/library_calls.hpp"
 
 namespace bowline::dataplane::dpdk {
 namespace {
@@ -238,7 +239,7 @@ void DriverPort::join_groups() {
         for (const std::string& missing : open_receive_filters(port_id, options)) {
             info.warnings.push_back(device + missing);
         }
-    } else if (spec.on_interface() && (options.all_multicast || !options.multicast.empty()) &&
+    } else if (spec.on_interface() && (options.promiscuous || options.all_multicast || !options.multicast.empty()) &&
                !groups_.emplace(spec.target).join(options)) {
         info.warnings.push_back(device + "cannot join multicast groups (" + std::strerror(errno) +
                                 "): if IPv6 peers do not find this node, give them its 'mac'");
@@ -288,6 +289,14 @@ Result<void> DriverPort::create_vdev() {
         }
         if (const std::string shortage = locked_memory_shortage(each * needs.descriptors);
             !shortage.empty() && spec.option("framecnt") == nullptr) {
+            return failed(shortage);
+        }
+    }
+    if (spec.kind == DeviceKind::memif && needs.role == MemifRole::client && spec.option("zero-copy") == nullptr) {
+        // The client makes the memory of both rings. A buffer's descriptor takes less than a cache line.
+        const std::uint64_t bytes = std::uint64_t{2} * needs.descriptors * (needs.buffer_bytes + RTE_CACHE_LINE_SIZE);
+        if (const std::string shortage = file_size_shortage(bytes);
+            !shortage.empty() && spec.option("rsize") == nullptr && spec.option("bsize") == nullptr) {
             return failed(shortage);
         }
     }
@@ -420,6 +429,11 @@ Result<void> DriverPort::start() {
     if (memif) {
         auto begun = memif->start(port_id, gates);
         return begun ? begun : failed(begun.error().message);
+    }
+    // DPDK would set the interface's address anew and end its promiscuous mode, which takes CAP_NET_ADMIN.
+    std::optional<process::InterfaceUntouched> untouched;
+    if (spec.kind == DeviceKind::af_packet) {
+        untouched.emplace();  // join_groups() asks for promiscuous mode
     }
     if (const int result = rte_eth_dev_start(port_id); result != 0) {
         return failed_with_log("failed to start", result);

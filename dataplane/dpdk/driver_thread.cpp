@@ -7,6 +7,9 @@
 #include <optional>
 #include <utility>
 
+#include "dataplane/process/memory_limit.hpp"
+#include "dataplane/process/threads.hpp"
+
 namespace bowline::dataplane::dpdk {
 
 using std::chrono::steady_clock;
@@ -22,7 +25,8 @@ struct DriverThread::Shared {
     bool ending = false;
 };
 
-DriverThread::DriverThread() : shared_(std::make_shared<Shared>()), thread_(run, shared_) {}
+DriverThread::DriverThread()
+    : shared_(std::make_shared<Shared>()), thread_(process::start_thread([shared = shared_] { run(shared); })) {}
 
 DriverThread::~DriverThread() {
     std::unique_lock lock(shared_->mutex);
@@ -55,7 +59,7 @@ DriverThread::Duration DriverThread::busy_for() const {
 
 void DriverThread::run(const std::shared_ptr<Shared>& shared) {
     std::unique_lock lock(shared->mutex);
-    const auto unlocked = [&](const std::function<void()>& work) {
+    const auto unlocked = [&](const auto& work) {
         shared->busy_since = steady_clock::now();
         lock.unlock();
         work();
@@ -71,7 +75,7 @@ void DriverThread::run(const std::shared_ptr<Shared>& shared) {
             shared->changed.notify_all();
         } else if (const std::function<Duration()> step = shared->step) {
             Duration pause{};
-            unlocked([&] { pause = step(); });
+            unlocked([&] { process::outlast_memory_shortage([&] { pause = step(); }); });
             shared->changed.wait_for(lock, pause, wanted);
         } else {
             shared->changed.wait(lock);

@@ -27,8 +27,12 @@
 #include "dataplane/dpdk/found_port.hpp"
 #include "dataplane/dpdk/hugepage_info.hpp"
 #include "dataplane/dpdk/port_io.hpp"
+#include "dataplane/dpdk/process_limits.hpp"
 #include "dataplane/dpdk/slow_start.hpp"
 #include "dataplane/dpdk/telemetry_socket.hpp"
+#include "dataplane/process/library_calls.hpp"
+#include "dataplane/process/memory_limit.hpp"
+#include "dataplane/process/threads.hpp"
 
 namespace bowline::dataplane::dpdk {
 namespace {
@@ -48,7 +52,7 @@ struct Process {
     std::vector<char*> argv;
 };
 
-Process& process() {
+Process& this_process() {
     static Process* p = new Process;  // never destroyed: EAL's own threads may outlive static destruction
     return *p;
 }
@@ -74,6 +78,14 @@ struct PageChoice {
     std::string refusal;
 };
 
+std::string how_to_reserve(std::uint64_t bytes) {
+    constexpr std::uint64_t kScriptsDefault = 256;
+    const std::uint64_t pages = (bytes + hugepage_bytes_taken() + (2U << 20U) - 1) >> 21U;
+    return pages <= kScriptsDefault
+               ? kMendHugepages
+               : "reserve more with 'hugepage-setup --apply --pages " + std::to_string(pages) + "'";
+}
+
 PageChoice choose_pages(const EalOptions& options) {
     if (options.hugepages == EalOptions::Hugepages::off) {
         return {};
@@ -84,6 +96,10 @@ PageChoice choose_pages(const EalOptions& options) {
     if (available < needed) {
         trouble = std::to_string(needed >> 20U) + " MB of hugepages are needed and " +
                   std::to_string(available >> 20U) + " MB are free";
+    } else if (const std::string shortage = file_size_shortage(needed); !shortage.empty()) {
+        return {.hugepages = false,
+                .warning = "running without hugepages: " + shortage,
+                .refusal = options.hugepages == EalOptions::Hugepages::on ? "hugepages: " + shortage : ""};
     } else {
         std::string why_not;
         if (can_get_hugepages(needed, why_not)) {
@@ -94,13 +110,13 @@ PageChoice choose_pages(const EalOptions& options) {
     if (options.hugepages == EalOptions::Hugepages::on) {
         return {.hugepages = false,
                 .warning = {},
-                .refusal = trouble + ": " + kMendHugepages + ", or use hugepages = \"auto\""};
+                .refusal = trouble + ": " + how_to_reserve(needed) + ", or use hugepages = \"auto\""};
     }
     return {.hugepages = false,
             .warning = "running without hugepages: " + trouble +
                        ". This adds a few tenths of a microsecond per round trip, lowers "
                        "throughput under load, and rules out PCI devices without an IOMMU; " +
-                       kMendHugepages,
+                       how_to_reserve(needed),
             .refusal = {}};
 }
 
@@ -113,15 +129,16 @@ public:
         if (stays || geteuid() == 0 || std::getenv("XDG_RUNTIME_DIR") != nullptr) {
             return;
         }
-        std::string path = (std::filesystem::temp_directory_path() / "bowline-XXXXXX").string();
+        std::error_code ignored;
+        std::string path = (std::filesystem::temp_directory_path(ignored) / "bowline-XXXXXX").string();
         if (mkdtemp(path.data()) != nullptr) {
             path_ = path;
-            setenv("XDG_RUNTIME_DIR", path_.c_str(), 1);
+            process::set_libraries_runtime_folder(&path_);
         }
     }
     ~RuntimeDirectory() {
         if (!path_.empty()) {
-            unsetenv("XDG_RUNTIME_DIR");
+            process::set_libraries_runtime_folder(nullptr);
             std::error_code ignored;
             std::filesystem::remove_all(path_, ignored);
         }
@@ -152,7 +169,7 @@ std::string mend(const std::string& log, int error, bool hugepages) {
         return std::string("not enough hugepages: ") + kMendHugepages + ", or use hugepages = \"off\"";
     }
     if (error == ENOMEM || said("Cannot allocate memory")) {
-        return "not enough memory: lower memory, or raise the limit (ulimit -v, the container's)";
+        return std::string("not enough memory: lower memory, or ") + process::kRaiseMemoryLimit;
     }
     if (error == EACCES || error == EPERM || said("Permission denied")) {
         return "a privilege is missing: run as root, or give this user access to what the log names";
@@ -171,8 +188,7 @@ Result<void> check_address_space(std::uint32_t memory_mb) {
     void* const room = mmap(nullptr, bytes, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
     if (room == MAP_FAILED) {
         return Error{Error::Kind::system, "memory: cannot reserve " + std::to_string(memory_mb) + " MB for DPDK (" +
-                                              std::strerror(errno) +
-                                              "): lower it, or raise the limit (ulimit -v, the container's)"};
+                                              std::strerror(errno) + "): lower it, or " + process::kRaiseMemoryLimit};
     }
     munmap(room, bytes);
     return {};
@@ -265,7 +281,7 @@ std::vector<std::string> eal_arguments(const EalOptions& options, std::span<cons
 }
 
 Result<EalInfo> start_eal(const EalOptions& options, std::span<const DeviceSpec> devices) {
-    Process& p = process();
+    Process& p = this_process();
     const std::lock_guard lock(p.mutex);
     if (p.running) {
         if (auto does = check_reuse(p.footprint, options, devices, hugepage_bytes_available()); !does) {
@@ -285,6 +301,8 @@ Result<EalInfo> start_eal(const EalOptions& options, std::span<const DeviceSpec>
             return checked.error();
         }
     }
+    // The caller of rte_eal_init(), the interrupt thread and telemetry's two.
+    process::require_threads(options.telemetry ? 4 : 2);
     std::optional<HugepageTurn> turn;  // held until EAL has taken the pages counted here
     if (options.hugepages != EalOptions::Hugepages::off) {
         turn.emplace();
@@ -308,6 +326,11 @@ Result<EalInfo> start_eal(const EalOptions& options, std::span<const DeviceSpec>
         p.info.warnings.push_back(std::move(pages.warning));
     }
 
+    if (!process::redirect_library_calls(rte_version())) {
+        p.info.warnings.emplace_back(
+            "child processes may inherit DPDK's descriptors, and with them its packets: allow mprotect() in this "
+            "process's sandbox");
+    }
     install_dpdk_log();
     std::optional<int> error;
     std::string log;
@@ -340,7 +363,7 @@ Result<EalInfo> start_eal(const EalOptions& options, std::span<const DeviceSpec>
     return p.info;
 }
 
-bool eal_running() { return process().running; }
+bool eal_running() { return this_process().running; }
 
 std::string dpdk_version_built() {
     return std::to_string(RTE_VER_YEAR) + (RTE_VER_MONTH < 10 ? ".0" : ".") + std::to_string(RTE_VER_MONTH) + "." +

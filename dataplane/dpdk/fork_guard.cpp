@@ -7,7 +7,6 @@
 #include <string>
 #include <vector>
 
-#include <fcntl.h>
 #include <linux/if_tun.h>
 #include <net/if.h>
 #include <pthread.h>
@@ -146,20 +145,6 @@ ForkGuard::ForkGuard(const DeviceSpec& device) {
 ForkGuard::~ForkGuard() {
     const std::lock_guard lock(guarded().mutex);
     guarded().device.reset();
-}
-
-void close_device_on_exec() {
-    Guarded& state = guarded();
-    const std::lock_guard lock(state.mutex);
-    if (!state.device.has_value()) {
-        return;
-    }
-    for (const int fd : open_descriptors()) {
-        struct stat status {};
-        if (fstat(fd, &status) == 0 && belongs_to(*state.device, fd, status)) {
-            fcntl(fd, F_SETFD, FD_CLOEXEC);
-        }
-    }
 }
 
 }  // namespace bowline::dataplane::dpdk

@@ -20,8 +20,4 @@ public:
     ForkGuard& operator=(const ForkGuard&) = delete;
 };
 
-/// Marks the guarded device's descriptors close-on-exec, which the drivers do not. system() and posix_spawn() run no
-/// fork handlers. To be called when the link has come up; any thread.
-void close_device_on_exec();
-
 }  // namespace bowline::dataplane::dpdk

@@ -5,7 +5,7 @@
 #include <chrono>
 #include <cstring>
 #include <filesystem>
-#include <fstream>
+#include <sstream>
 #include <thread>
 
 #include <fcntl.h>
@@ -14,11 +14,13 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
+#include "dataplane/process/text_file.hpp"
+
 namespace bowline::dataplane::dpdk {
 namespace {
 
 std::uint64_t read_number(const std::filesystem::path& path) {
-    std::ifstream in(path);
+    std::istringstream in = process::read_text_file(path);
     std::uint64_t value = 0;
     return in >> value ? value : 0;
 }
@@ -47,6 +49,15 @@ std::vector<HugepageSize> hugepage_sizes(const std::string& root) {
     }
     std::ranges::sort(sizes, {}, &HugepageSize::page_bytes);
     return sizes;
+}
+
+std::uint64_t hugepage_bytes_taken(const std::string& root) {
+    for (const auto& size : hugepage_sizes(root)) {
+        if (size.page_bytes == 2U << 20U && size.total > size.available()) {
+            return (size.total - size.available()) * size.page_bytes;
+        }
+    }
+    return 0;
 }
 
 std::uint64_t hugepage_bytes_available(const std::string& root) {

@@ -23,6 +23,9 @@ std::vector<HugepageSize> hugepage_sizes(const std::string& root = "/sys");
 /// Bytes of hugepages available to a new process, over all sizes.
 std::uint64_t hugepage_bytes_available(const std::string& root = "/sys");
 
+/// What processes hold of the 2 MiB pages. hugepage-setup is told the size of the whole pool, which includes them.
+std::uint64_t hugepage_bytes_taken(const std::string& root = "/sys");
+
 /// True when this process can have `bytes` of hugepages: it takes them and gives them back, since a cgroup's limit
 /// applies only when a page is allocated, not when it is mapped. `why_not` says what stood in the way.
 bool can_get_hugepages(std::uint64_t bytes, std::string& why_not);

@@ -13,7 +13,6 @@
 #include <unistd.h>
 
 #include "dataplane/dpdk/driver_sockets.hpp"
-#include "dataplane/dpdk/fork_guard.hpp"
 #include "dataplane/dpdk/process_limits.hpp"
 
 namespace bowline::dataplane::dpdk {
@@ -73,7 +72,10 @@ void silence_listener(const std::string& path) {
 }  // namespace
 
 MemifLink::MemifLink(MemifSocket socket, std::string path, const std::atomic<int>& open_devices)
-    : socket_(std::move(socket)), path_(std::move(path)), open_devices_(open_devices) {}
+    : socket_(std::move(socket)),
+      path_(std::move(path)),
+      folder_(std::filesystem::path(path_).parent_path()),
+      open_devices_(open_devices) {}
 
 MemifLink::~MemifLink() {
     stop_watching();
@@ -180,9 +182,14 @@ bool MemifLink::restore_socket() {
     if (listener_ < 0 || (socket_.holds_lock() && access(path_.c_str(), F_OK) == 0)) {
         restore_at_.reset();
         socket_trouble_.clear();
+        note_rights();
         return false;
     }
     socket_trouble_ = "its socket or lock file is gone: recreating it as soon as the directory allows";
+    if (const Result<void> usable = folder_.check_owner(); !usable) {
+        socket_trouble_ = usable.error().message;
+        return false;
+    }
     const bool due = restore_at_ && steady_clock::now() >= *restore_at_;
     if (due || !restore_at_) {
         restore_at_ = steady_clock::now() + kRestoreDelay;
@@ -192,7 +199,28 @@ bool MemifLink::restore_socket() {
     }
     const Result<bool> ours = socket_.lock_again();
     displaced_ = ours && !*ours;
-    return ours && *ours && listen_again();
+    if (!ours || !*ours || !listen_again()) {
+        return false;
+    }
+    for (std::size_t i = 0; i < rights_.size(); ++i) {
+        if (rights_.at(i)) {
+            static_cast<void>(rights_.at(i)->give_to(files().at(i)));  // otherwise they are as at the start
+        }
+    }
+    return true;
+}
+
+/// An administrator may have opened the socket to a client of another user.
+void MemifLink::note_rights() {
+    if (listener_ < 0 || steady_clock::now() < rights_due_) {
+        return;
+    }
+    rights_due_ = steady_clock::now() + kRestoreDelay;
+    for (std::size_t i = 0; i < rights_.size(); ++i) {
+        if (std::optional<process::Rights> seen = process::Rights::of(files().at(i))) {
+            rights_.at(i) = std::move(seen);
+        }
+    }
 }
 
 /// Puts a new socket under the driver's descriptor.
@@ -227,7 +255,6 @@ bool MemifLink::gates_aside() const {
 
 void MemifLink::come_up() {
     was_connected_ = true;
-    close_device_on_exec();
     trouble_.clear();
     if (open_devices_ == 1) {
         hold_.emplace();
@@ -260,6 +287,8 @@ void MemifLink::connect_again() {
     const std::string folder = std::filesystem::path(path_).parent_path().string();
     if (access(folder.c_str(), F_OK) != 0) {
         trouble_ = "the directory " + folder + " is gone: waiting for it to come back";
+    } else if (const Result<void> usable = folder_.check_owner(); !usable) {
+        trouble_ = usable.error().message;
     } else if (const Result<void> place = socket_.take_client_place(); !place) {
         trouble_ = place.error().message;
     } else {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <array>
 #include <atomic>
 #include <chrono>
 #include <cstdint>
@@ -12,6 +13,7 @@
 #include "dataplane/dpdk/device.hpp"
 #include "dataplane/dpdk/interrupt_thread.hpp"
 #include "dataplane/dpdk/memif_socket.hpp"
+#include "dataplane/process/kept_folder.hpp"
 
 namespace bowline::dataplane::dpdk {
 
@@ -64,11 +66,16 @@ private:
     void await_server();
     void connect_again();
     bool listen_again();
+    [[nodiscard]] std::array<std::string, 2> files() const { return {path_, path_ + ".lock"}; }
+    void note_rights();
     [[nodiscard]] bool peer_speaks() const;
     void stop_watching();
 
     MemifSocket socket_;
     std::string path_;
+    process::KeptFolder folder_;                            ///< the user's, who also makes it again
+    std::array<std::optional<process::Rights>, 2> rights_;  ///< of a server's socket and lock file, when last seen
+    std::chrono::steady_clock::time_point rights_due_;
     const std::atomic<int>& open_devices_;
     std::uint16_t port_id_ = 0;
     std::vector<std::unique_ptr<PortGate>>* gates_ = nullptr;

@@ -49,7 +49,7 @@ bowline_dpdk_lib = static_library('bowline-dpdk',
     'telemetry_socket.cpp',
     'xdp_memory.cpp',
   ),
-  dependencies: [dpdk, dpdk_drivers, threads],
+  dependencies: [dpdk, dpdk_drivers, process_dep],
   include_directories: public_include,
   # Interrupt handles and rte_pcapng are marked experimental in DPDK 22.11; later releases keep them.
   cpp_args: dataplane_args + isa_args + ['-DALLOW_EXPERIMENTAL_API'],
@@ -58,4 +58,4 @@ bowline_dpdk_lib = static_library('bowline-dpdk',
 dpdk_port_dep = declare_dependency(
   link_with: bowline_dpdk_lib,
   include_directories: public_include,
-  dependencies: [dpdk, dpdk_drivers, threads])
+  dependencies: [dpdk, dpdk_drivers, process_dep])

@@ -17,6 +17,8 @@
 
 #include "dataplane/dpdk/dpdk_log.hpp"
 #include "dataplane/dpdk/port_io.hpp"
+#include "dataplane/dpdk/process_limits.hpp"
+#include "dataplane/process/threads.hpp"
 #include "protocol/wire/envelope.hpp"
 #include "protocol/wire/ethernet.hpp"
 #include "protocol/wire/header.hpp"
@@ -158,6 +160,12 @@ std::uint16_t on_tx(std::uint16_t port, std::uint16_t queue, rte_mbuf** packets,
     return count;
 }
 
+std::string why_unwritable(int error) {
+    return std::strerror(error) + std::string(error == EFBIG    ? ": raise the node's limit (ulimit -f)"
+                                              : error == EMFILE ? ": raise the node's limit (ulimit -n)"
+                                                                : "");
+}
+
 std::int64_t steady_seconds() {
     return std::chrono::duration_cast<std::chrono::seconds>(std::chrono::steady_clock::now().time_since_epoch())
         .count();
@@ -172,7 +180,7 @@ Result<std::unique_ptr<PacketCapture>> PacketCapture::start(Device& device, cons
     };
     const int fd = ::open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK, 0600);
     if (fd < 0) {
-        return unwritable(errno == ENXIO || errno == ELOOP ? kNoFile : std::strerror(errno));
+        return unwritable(errno == ENXIO || errno == ELOOP ? kNoFile : why_unwritable(errno));
     }
     std::unique_ptr<PacketCapture> capture(new PacketCapture(device.port_id(), fd));
     struct stat file {};
@@ -186,7 +194,7 @@ Result<std::unique_ptr<PacketCapture>> PacketCapture::start(Device& device, cons
     allow_port_io();  // the file begins with what the driver says about its port
     capture->file_ = rte_pcapng_fdopen(fd, nullptr, nullptr, "bowline", nullptr);
     if (capture->file_ == nullptr) {
-        return unwritable(std::strerror(errno));
+        return unwritable(why_unwritable(errno));
     }
     Tap& t = tap();
     std::copy(filter.peer_ip.words().begin(), filter.peer_ip.words().end(), t.peer_ip.begin());
@@ -198,7 +206,7 @@ Result<std::unique_ptr<PacketCapture>> PacketCapture::start(Device& device, cons
         return hooked.error();
     }
     capture->asked_at_ = steady_seconds();
-    capture->writer_ = std::thread([raw = capture.get()] { raw->write_until_end(); });
+    capture->writer_ = process::start_thread([raw = capture.get()] { raw->write_until_end(); });
     return capture;
 }
 
@@ -263,7 +271,9 @@ bool PacketCapture::write_some() {
         errno = 0;
         const ssize_t written = rte_pcapng_write_packets(file_, copies.data(), static_cast<std::uint16_t>(count));
         if (written != bytes) {
-            error_ = errno != 0 ? errno : ENOSPC;  // a full disk first causes a short write
+            // A full disk and a file at its limit first cause a short write.
+            const auto end = static_cast<std::uint64_t>(lseek(fd_, 0, SEEK_CUR));
+            error_ = written < 0 && errno != 0 ? errno : file_size_shortage(end + 1).empty() ? ENOSPC : EFBIG;
         } else {
             packets_ += count;
         }
@@ -292,7 +302,7 @@ CaptureFigures PacketCapture::figures() {
     return {.packets = packets_,
             .missed = tap().missed.load(std::memory_order_relaxed),
             .running = running_,
-            .failure = error_ == 0 ? "" : std::strerror(error_)};
+            .failure = error_ == 0 ? "" : why_unwritable(error_)};
 }
 
 CaptureFigures PacketCapture::stop() {

@@ -16,6 +16,9 @@ struct PciDevice {
     std::string driver;                   ///< the kernel's; empty: none
     std::string iommu_group;              ///< empty: it is not behind an IOMMU
     std::vector<std::string> interfaces;  ///< the kernel's, sorted
+    std::vector<std::string> interfaces_up;
+    bool is_only_link = false;  ///< no other card has an interface that is up
+    bool has_default_route = false;
 
     /// `folder` holds the devices. Empty: where DPDK looks for them.
     static PciDevice read(const std::string& address, const std::string& folder = "");
@@ -24,8 +27,12 @@ struct PciDevice {
     [[nodiscard]] bool bifurcated() const { return driver.starts_with("mlx") || driver == "mana"; }
     [[nodiscard]] bool on_uio() const { return driver == "uio_pci_generic" || driver == "igb_uio"; }
     [[nodiscard]] bool usable() const { return driver == "vfio-pci" || on_uio() || bifurcated(); }
+    /// To go before bind_command() if that would cut the machine off; otherwise empty.
+    [[nodiscard]] std::string warning() const;
     /// The command that makes it usable.
     [[nodiscard]] std::string bind_command() const;
+    /// What that command needs.
+    [[nodiscard]] std::string prerequisites() const;
 };
 
 }  // namespace bowline::dataplane::dpdk

@@ -30,11 +30,25 @@ std::string descriptor_shortage(unsigned count) {
            "): raise the limit with 'ulimit -n', or LimitNOFILE= in a service";
 }
 
-std::uint64_t lockable_bytes() {
+std::string file_size_shortage(std::uint64_t bytes) {
+    rlimit limit{};
+    if (getrlimit(RLIMIT_FSIZE, &limit) != 0 || bytes <= limit.rlim_cur) {
+        return {};
+    }
+    return std::to_string(bytes >> 10U) + " KiB of shared memory count as a file, and this process's files may have " +
+           std::to_string(limit.rlim_cur >> 10U) +
+           " KiB: raise the limit with 'ulimit -f', or LimitFSIZE= in a service";
+}
+
+bool has_capability(unsigned capability) {
     __user_cap_header_struct header{.version = _LINUX_CAPABILITY_VERSION_3, .pid = 0};
     std::array<__user_cap_data_struct, _LINUX_CAPABILITY_U32S_3> sets{};
-    const bool capable =
-        syscall(SYS_capget, &header, sets.data()) == 0 && (sets[0].effective & (1U << CAP_IPC_LOCK)) != 0;
+    return syscall(SYS_capget, &header, sets.data()) == 0 &&
+           (sets.at(capability / 32).effective >> capability % 32 & 1U) != 0;
+}
+
+std::uint64_t lockable_bytes() {
+    const bool capable = has_capability(CAP_IPC_LOCK);
     rlimit limit{};
     return capable || getrlimit(RLIMIT_MEMLOCK, &limit) != 0 ? std::numeric_limits<std::uint64_t>::max()
                                                              : limit.rlim_cur;

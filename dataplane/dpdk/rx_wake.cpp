@@ -4,8 +4,8 @@
 #include <cinttypes>
 #include <cstdio>
 #include <filesystem>
-#include <fstream>
 #include <span>
+#include <sstream>
 #include <string>
 #include <utility>
 
@@ -19,6 +19,7 @@
 #include <unistd.h>
 
 #include "dataplane/dpdk/driver_sockets.hpp"
+#include "dataplane/process/text_file.hpp"
 
 namespace bowline::dataplane::dpdk {
 namespace {
@@ -57,7 +58,7 @@ struct MemifInterrupt {
 /// The shared memory that holds the rings. Empty unless the process has exactly one.
 std::span<std::byte> memif_ring_region() {
     std::span<std::byte> region;
-    std::ifstream maps("/proc/self/maps");
+    std::istringstream maps = process::read_text_file("/proc/self/maps");
     for (std::string line; std::getline(maps, line);) {
         std::uintptr_t begin = 0;
         std::uintptr_t end = 0;

@@ -5,9 +5,9 @@
 #include <cinttypes>
 #include <cstdio>
 #include <cstring>
-#include <fstream>
 #include <map>
 #include <span>
+#include <sstream>
 #include <string>
 #include <utility>
 #include <vector>
@@ -21,6 +21,7 @@
 #include <unistd.h>
 
 #include "dataplane/dpdk/driver_sockets.hpp"
+#include "dataplane/process/text_file.hpp"
 
 namespace bowline::dataplane::dpdk {
 namespace {
@@ -40,7 +41,7 @@ using Mappings = std::map<std::uint64_t, std::span<std::byte>>;
 Mappings mappings_of(ino_t inode) {
     const std::string name = "socket:[" + std::to_string(inode) + "]";
     Mappings found;
-    std::ifstream maps("/proc/self/maps");
+    std::istringstream maps = process::read_text_file("/proc/self/maps");
     for (std::string line; std::getline(maps, line);) {
         std::uintptr_t begin = 0;
         std::uintptr_t end = 0;

@@ -9,6 +9,7 @@
 #include "dataplane/host/backlog.hpp"
 #include "dataplane/host/switchboard.hpp"
 #include "dataplane/port.hpp"
+#include "protocol/wire/checksum.hpp"
 
 namespace bowline::dataplane::host {
 
@@ -103,17 +104,20 @@ private:
 
     std::byte* landing(Packet* packet) { return buffers_.payload(packet) - kLead; }
 
-    /// nullptr if the pool is empty or the link has broken.
-    Packet* copy_out(Link& link, SlotWord word) {
+    /// nullptr if the pool is empty or the link has broken. Leaves the plain length in `word`.
+    Packet* copy_out(Link& link, SlotWord& word) {
         Packet* const packet = buffers_.alloc();
         if (packet == nullptr) [[unlikely]] {
             return nullptr;
         }
         std::byte* const to = landing(packet);
-        const std::uint32_t length = word.length();
+        std::uint32_t length = word.length();
         if (length >= kLead && length <= kInlineBytes) [[likely]] {
             copy_slot(to, link.in.short_packet());
-        } else if (!copy_long(link, packet, length)) {
+        } else if (copy_long(link, packet, length)) {
+            word.value &= ~(std::uint64_t{SlotWord::kChecked} << 32U);
+            length = word.length();
+        } else {
             return nullptr;
         }
         link.in.pop();
@@ -139,11 +143,43 @@ private:
         const bool fits = length >= kLead && length <= link.packet_bytes_max;
         const std::byte* const from = fits ? link.in.long_packet(length) : nullptr;
         if (from == nullptr) {
-            buffers_.free(packet);
-            board_.break_off(link);
-            return false;
+            return copy_out_checked(link, packet, length ^ SlotWord::kChecked);
         }
         std::memcpy(landing(packet), from, length);
+        return true;
+    }
+
+    static std::uint32_t checksum_of(const std::byte* bytes, std::uint32_t length) {
+        return protocol::wire::checksum_fold(protocol::wire::checksum_add(length, {bytes, length}));
+    }
+
+    /// Also where rubbish ends, on any link.
+    [[gnu::noinline]] bool copy_out_checked(Link& link, Packet* packet, std::uint32_t length) {
+        const bool fits = length >= kLead && length <= link.checked_bytes_max;
+        if (const std::byte* const from = fits ? link.in.long_packet(length) : nullptr; from != nullptr) {
+            std::memcpy(landing(packet), from, length);
+            if (checksum_of(landing(packet), length) == link.in.checksum()) {
+                return true;
+            }
+        }
+        buffers_.free(packet);
+        board_.break_off(link);
+        return false;
+    }
+
+    /// Also where a packet of the wrong length ends, on any link.
+    [[gnu::noinline]] bool copy_in_checked(Link& link, const std::byte* from, std::uint32_t length) {
+        if (length < kLead || length > link.checked_bytes_max) {
+            board_.counters.tx_dropped.add();
+            return true;
+        }
+        std::byte* const at = link.out.try_claim(std::max(length, kInlineBytes + 1));
+        if (at == nullptr) {
+            return false;
+        }
+        std::memcpy(at, from, length);
+        link.out.set_checksum(checksum_of(from, length));
+        publish(link, length | SlotWord::kChecked);
         return true;
     }
 
@@ -158,8 +194,7 @@ private:
         const RxFrame frame = buffers_.rx_frame(packet);
         const auto length = static_cast<std::uint32_t>(frame.length - link.headers.size());
         if (length < kLead || length > link.packet_bytes_max) [[unlikely]] {
-            board_.counters.tx_dropped.add();
-            return true;
+            return copy_in_checked(link, frame.data + link.headers.size(), length);
         }
         std::byte* const at = link.out.try_claim(length);
         if (at == nullptr) [[unlikely]] {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <cstdint>
 #include <initializer_list>
@@ -30,6 +31,15 @@ struct Greeting {
         linked_already = 5,
         knock = 6,  ///< `share` has started, and asks to be called
     };
+
+    /// A link between members has checksums if one wants them and both know them.
+    enum class Checksums : std::uint8_t { unknown = 0, known = 1, wanted = 2 };
+
+    /// A member has no use for `mac`, and says it there.
+    void set_checksums(Checksums checksums) { mac.bytes[0] = static_cast<std::uint8_t>(checksums); }
+    [[nodiscard]] Checksums checksums() const {
+        return address_count == 0 ? Checksums::unknown : std::min(Checksums{mac.bytes[0]}, Checksums::wanted);
+    }
 
     /// None for `share`.
     [[nodiscard]] std::span<const protocol::wire::IpAddress> addresses() const {

@@ -71,15 +71,18 @@ bool is_socket_name(const std::string& name) {
                                     name.find_first_not_of("0123456789", at + 1) == std::string::npos);
 }
 
-}  // namespace
-
-pid_t pid_behind(const Descriptor& socket) {
+std::optional<ucred> credentials_behind(const Descriptor& socket) {
     ucred credentials{};
     socklen_t bytes = sizeof credentials;
-    return ::getsockopt(socket.get(), SOL_SOCKET, SO_PEERCRED, &credentials, &bytes) == 0 ? credentials.pid : 0;
+    const bool is_known = ::getsockopt(socket.get(), SOL_SOCKET, SO_PEERCRED, &credentials, &bytes) == 0;
+    return is_known ? std::optional(credentials) : std::nullopt;
 }
 
-GroupFolder::GroupFolder(std::string_view group) {
+}  // namespace
+
+pid_t pid_behind(const Descriptor& socket) { return credentials_behind(socket).value_or(ucred{}).pid; }
+
+GroupFolder::GroupFolder(std::string_view group) : user_(::geteuid()) {
     std::error_code ignored;
     path_ = is_group_path(group) ? fs::absolute(group, ignored) : fs::path(kCommonRoot) / group;
     if (!is_group_path(group) && !fs::exists(path_, ignored)) {
@@ -111,15 +114,15 @@ Error GroupFolder::failure(const std::string& what, int error) const {
 }
 
 /// The lock keeps two processes from both replacing a dead one's socket.
-Result<Descriptor> GroupFolder::create_and_lock() const {
+Result<Descriptor> GroupFolder::lock(bool creates) const {
     const auto deadline = std::chrono::steady_clock::now() + kLockPatience;
     for (;; std::this_thread::sleep_for(std::chrono::milliseconds(1))) {
         const bool is_late = std::chrono::steady_clock::now() > deadline;
-        if (::mkdir(path_.c_str(), 0700) != 0 && errno != EEXIST) {
+        if (creates && ::mkdir(path_.c_str(), 0700) != 0 && errno != EEXIST) {
             return failure("create the folder", errno);
         }
         Descriptor folder = open_folder(path_, is_private_ ? O_NOFOLLOW : 0);
-        if (!folder && (errno != ENOENT || is_late)) {
+        if (!folder && (errno != ENOENT || is_late || !creates)) {
             return failure("open the folder", errno);
         }
         struct stat status {};
@@ -128,16 +131,17 @@ Result<Descriptor> GroupFolder::create_and_lock() const {
         if (::fstat(folder.get(), &status) != 0 || (!is_late && (!is_ready || status.st_nlink == 0))) {
             continue;
         }
-        if (is_private_ && status.st_uid != ::geteuid()) {
-            return Error{Error::Kind::system,
-                         "the folder '" + path_ + "' belongs to another user: remove it, or choose another group"};
+        if (is_private_ && status.st_uid != user_) {
+            return Error{
+                Error::Kind::system,
+                "the folder '" + path_ + "' belongs to another user: have root remove it, or choose another group"};
         }
         return folder;
     }
 }
 
-Result<GroupFolder::Listener> GroupFolder::listen(const std::string& name) const {
-    const Result<Descriptor> locked = create_and_lock();
+Result<GroupFolder::Listener> GroupFolder::listen(const std::string& name, bool creates) const {
+    const Result<Descriptor> locked = lock(creates);
     if (!locked) {
         return locked.error();
     }
@@ -172,7 +176,7 @@ void GroupFolder::leave(const Listener& listener) const {
     if (!has(listener)) {
         return;
     }
-    const Result<Descriptor> locked = create_and_lock();
+    const Result<Descriptor> locked = lock(false);
     ::unlink((path_ + "/" + listener.name).c_str());
     for (const std::string& name : names().value_or(std::vector<std::string>())) {
         if (connect(name) || errno != ECONNREFUSED || socket_inode(path_ + "/" + name) == 0) {
@@ -185,7 +189,26 @@ void GroupFolder::leave(const Listener& listener) const {
     }
 }
 
-Descriptor GroupFolder::connect(const std::string& name) const { return socket_at(path_, name, ::connect); }
+bool GroupFolder::admits(const Descriptor& socket) const {
+    const std::optional<ucred> other = credentials_behind(socket);
+    return !is_private_ || (other && (other->uid == user_ || other->uid == 0));
+}
+
+/// Anybody can make a folder of that name once it has been removed. The look at the folder keeps a stranger from even
+/// being called; that at the socket leaves no moment in which to swap the folder.
+Descriptor GroupFolder::connect(const std::string& name) const {
+    struct stat folder {};
+    if (is_private_ && ::lstat(path_.c_str(), &folder) != 0) {
+        return {};
+    }
+    if (!is_private_ || (S_ISDIR(folder.st_mode) && folder.st_uid == user_)) {
+        if (Descriptor socket = socket_at(path_, name, ::connect); !socket || admits(socket)) {
+            return socket;
+        }
+    }
+    errno = EPERM;
+    return {};
+}
 
 std::optional<std::vector<std::string>> GroupFolder::names() const {
     std::error_code error;

@@ -39,13 +39,17 @@ public:
     [[nodiscard]] bool is_private() const { return is_private_; }
 
     /// Creates the folder if need be, and takes the name unless a living process has it.
-    Result<Listener> listen(const std::string& name) const;
+    Result<Listener> listen(const std::string& name) const { return listen(name, true); }
+    /// The same for a member that has lost its socket. It leaves the folder to process::KeptFolder.
+    Result<Listener> listen_again(const std::string& name) const { return listen(name, false); }
     /// False if the socket's file has been removed or replaced.
     [[nodiscard]] bool has(const Listener& listener) const;
     /// Removes the socket, those of dead members, and a private folder that is then empty.
     void leave(const Listener& listener) const;
 
-    /// Never blocks. Empty, with errno, on failure.
+    /// False if the group is private and the process at the other end is neither this user's nor root's.
+    [[nodiscard]] bool admits(const Descriptor& socket) const;
+    /// Never blocks. Empty, with errno, on failure: EPERM if a private group's folder or socket is another user's.
     [[nodiscard]] Descriptor connect(const std::string& name) const;
     /// The sockets, dead or alive. Nullopt, with errno, on failure.
     [[nodiscard]] std::optional<std::vector<std::string>> names() const;
@@ -53,12 +57,14 @@ public:
     [[nodiscard]] std::vector<Member> members() const;
 
 private:
-    Result<Descriptor> create_and_lock() const;
+    Result<Listener> listen(const std::string& name, bool creates) const;
+    Result<Descriptor> lock(bool creates) const;
     [[nodiscard]] std::optional<Member> holder_of(const std::string& name) const;
     [[nodiscard]] Error failure(const std::string& what, int error) const;
 
     std::string path_;
     bool is_private_ = false;
+    uid_t user_;  ///< whose a private group is
 };
 
 /// The process at the other end; 0 if unknown.

@@ -44,6 +44,8 @@ struct Link {
           their_bell(std::uint64_t{1} << (bell_class % kBellClasses)),
           socket(connected_socket) {}
 
+    /// With or without checksums.
+    [[nodiscard]] std::uint32_t bytes_max() const { return packet_bytes_max + checked_bytes_max; }
     [[nodiscard]] bool has_packet() const { return in.is_next(in.peek()); }
 
     RingReader in;
@@ -60,6 +62,8 @@ struct Link {
     BellWord* their_bells;
     std::uint64_t their_bell;
     int socket;  ///< carries wake-ups; -1 in a simulation
+    /// On a link with checksums. Its `packet_bytes_max` is 0, which turns every packet off the usual way for free.
+    std::uint32_t checked_bytes_max = 0;
     Attention attention = Attention::none;
     std::uint32_t taken_at_review = 0;
     std::uint32_t taken_at_detach = 0;

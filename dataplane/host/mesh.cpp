@@ -9,6 +9,9 @@
 #include <sys/eventfd.h>
 #include <sys/socket.h>
 
+#include "dataplane/process/memory_limit.hpp"
+#include "dataplane/process/threads.hpp"
+
 namespace bowline::dataplane::host {
 namespace {
 
@@ -60,11 +63,12 @@ Result<std::unique_ptr<Mesh>> Mesh::open(const GroupFolder& folder, Options opti
         }
         mesh->listeners_.push_back(*std::move(listener));
     }
+    mesh->kept_ = process::KeptFolder(folder.path());  // which may be new
     return mesh;
 }
 
 void Mesh::start() {
-    thread_ = std::thread([this] { run(); });
+    thread_ = process::start_thread([this] { process::outlast_memory_shortage([this] { run(); }); });
 }
 
 Mesh::~Mesh() {
@@ -164,8 +168,10 @@ void Mesh::look_soon(Clock::duration delay) {
 void Mesh::look_around() {
     look_pause_ = std::clamp<Clock::duration>(4 * look_pause_, kLookPauseMin, kLookPauseMax);
     look_at_ = Clock::now() + look_pause_;
-    keep_names();
     const bool is_first = !std::exchange(has_looked_, true);
+    if (!keep_names()) {
+        return;
+    }
     const std::optional<std::vector<std::string>> names = folder_.names();
     if (!names) {
         return report("cannot read '" + folder_.path() + "': " + explain_errno(errno));
@@ -180,18 +186,27 @@ void Mesh::look_around() {
     }
 }
 
-/// Cleaners of /tmp remove old sockets. This also resumes listening after a shortage of descriptors.
-void Mesh::keep_names() {
+/// Cleaners of /tmp remove old sockets and folders. This also resumes listening after a shortage of descriptors. False
+/// if the folder cannot be used.
+bool Mesh::keep_names() {
+    const Result<std::string> kept = kept_.keep();
+    if (!kept) {
+        report("new neighbours cannot call: " + kept.error().message);
+    } else if (!kept->empty()) {
+        tell(*kept);
+    }
     for (GroupFolder::Listener& listener : listeners_) {
-        if (!folder_.has(listener)) {
-            if (Result<GroupFolder::Listener> again = folder_.listen(listener.name)) {
+        if (kept && !folder_.has(listener)) {
+            if (Result<GroupFolder::Listener> again = folder_.listen_again(listener.name)) {
                 listener = *std::move(again);
+                tell("the socket " + listener.name + " had been removed from '" + folder_.path() + "', and is back");
             } else {
                 report("its socket has been removed, so new neighbours cannot call: " + again.error().message);
             }
         }
         watch(listener.socket, Source::listener, 0, EPOLLIN);
     }
+    return kept.has_value();
 }
 
 Greeting Mesh::greeting(Kind kind, const Seat& seat) const {
@@ -219,7 +234,10 @@ void Mesh::call(std::uint32_t number) {
 void Mesh::accept_callers() {
     for (const GroupFolder::Listener& listener : listeners_) {
         Descriptor socket(::accept4(listener.socket.get(), nullptr, nullptr, SOCK_CLOEXEC | SOCK_NONBLOCK));
-        if (socket && watch(socket, Source::caller, static_cast<std::uint32_t>(socket.get()), EPOLLIN)) {
+        if (socket && !folder_.admits(socket)) {
+            report("another user's process calls, and is refused: for a group of several users, make a folder in " +
+                   std::string(GroupFolder::kCommonRoot));
+        } else if (socket && watch(socket, Source::caller, static_cast<std::uint32_t>(socket.get()), EPOLLIN)) {
             if (callers_.size() == kSilentCallersMax) {
                 callers_.pop_front();
             }
@@ -358,8 +376,18 @@ void Mesh::establish(std::uint32_t number, Descriptor socket, const ReceivedGree
     place.connection =
         std::make_shared<Connection>(std::move(socket), *std::move(rings), *std::move(bells), received.greeting);
     place.connection->link.id = place.seat.link_id;
-    place.connection->link.packet_bytes_max =
+    const std::uint32_t bytes_max =
         std::min({options_.own.packet_bytes_max, received.greeting.packet_bytes_max, kPacketBytesMax});
+    using Checksums = Greeting::Checksums;
+    const auto [less, more] = std::minmax({options_.own.checksums(), received.greeting.checksums()});
+    Link& link = place.connection->link;
+    (less != Checksums::unknown && more == Checksums::wanted ? link.checked_bytes_max : link.packet_bytes_max) =
+        bytes_max;
+    if (less == Checksums::unknown && options_.own.checksums() == Checksums::wanted &&
+        place.seat.name != kShareSocket) {
+        report(place.seat.name +
+               " has a version without checksums in shared memory, so `integrity` does not hold for it: upgrade it");
+    }
     changes_.places[number] = place.connection;
     announce_change();
 }
@@ -392,9 +420,13 @@ void Mesh::report(const std::string& text) {
     const Clock::time_point now = Clock::now();
     std::erase_if(reported_, [&](const auto& entry) { return now - entry.second > std::chrono::minutes(1); });
     if (reported_.size() < kReportsPerMinute && reported_.emplace(text, now).second) {
-        changes_.news.push_back(text);
-        announce_change();
+        tell(text);
     }
+}
+
+void Mesh::tell(const std::string& text) {
+    changes_.news.push_back(text);
+    announce_change();
 }
 
 void Mesh::announce_change() {

@@ -18,6 +18,7 @@
 #include "dataplane/host/group_folder.hpp"
 #include "dataplane/host/link.hpp"
 #include "dataplane/host/shared_memory.hpp"
+#include "dataplane/process/kept_folder.hpp"
 
 namespace bowline::dataplane::host {
 
@@ -71,6 +72,7 @@ public:
     /// Takes the process's names in the folder. Callers wait until start().
     static Result<std::unique_ptr<Mesh>> open(const GroupFolder& folder, Options options);
     ~Mesh();
+    /// Throws as process::start_thread() does.
     void start();
 
     /// Hangs up on whoever had the place before.
@@ -92,12 +94,13 @@ private:
         std::shared_ptr<Connection> connection;
     };
 
-    Mesh(GroupFolder folder, Options options) : folder_(std::move(folder)), options_(std::move(options)) {}
+    Mesh(GroupFolder folder, Options options)
+        : folder_(std::move(folder)), kept_(folder_.path()), options_(std::move(options)) {}
     void run();
     bool watch(const Descriptor& socket, Source source, std::uint32_t number, std::uint32_t events) const;
     void look_around();
     void look_soon(Clock::duration delay);
-    void keep_names();
+    [[nodiscard]] bool keep_names();
     void call(std::uint32_t number);
     void accept_callers();
     void on_caller(int fd);
@@ -110,11 +113,13 @@ private:
     void hang_up(std::uint32_t number);
     void unseat(std::uint32_t number);
     void report(const std::string& text);
+    void tell(const std::string& text);
     void announce_change();
 
     const GroupFolder folder_;
     std::mutex mutex_;  ///< for everything below
     std::condition_variable stepped_;
+    process::KeptFolder kept_;
     Options options_;
     Descriptor epoll_;
     Descriptor nudge_;

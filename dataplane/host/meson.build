@@ -14,5 +14,5 @@ host_lib = static_library('bowline-host',
   cpp_args: dataplane_args + isa_args,
   override_options: batched,
   implicit_include_directories: false,
-  dependencies: [protocol, threads])
-host_dep = declare_dependency(link_with: host_lib, include_directories: public_include, dependencies: [protocol, threads])
+  dependencies: [protocol, process_dep])
+host_dep = declare_dependency(link_with: host_lib, include_directories: public_include, dependencies: [protocol, process_dep])

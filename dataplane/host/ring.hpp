@@ -24,6 +24,10 @@ struct alignas(128) Slot {
 };
 
 struct SlotWord {
+    /// In the length, on a link with checksums: the packet lies in RingMemory::data however short it is, and its
+    /// checksum follows the offset in the slot.
+    static constexpr std::uint32_t kChecked = 0x8000;
+
     static constexpr SlotWord make(std::uint32_t sequence, std::uint32_t length, std::uint32_t taken) {
         return {sequence | std::uint64_t{length} << 32U | std::uint64_t{taken} << 48U};
     }
@@ -66,6 +70,8 @@ public:
         slot().word.store(SlotWord::make(next_, length, taken_opposite).value, std::memory_order_release);
         data_before_[++next_ % kSlots] = data_end_;
     }
+    /// Between try_claim() of more than kInlineBytes and publish().
+    void set_checksum(std::uint32_t checksum) { protocol::wire::store_le32(slot().bytes.data() + 4, checksum); }
     /// Ignores a value that is stale or impossible.
     void on_taken(std::uint16_t taken) {
         const auto ahead = static_cast<std::uint16_t>(taken - taken_);
@@ -137,6 +143,7 @@ public:
             *static_cast<const volatile std::uint32_t*>(static_cast<const void*>(short_packet()));
         return offset <= kDataBytes - length ? &memory_->data[offset] : nullptr;
     }
+    [[nodiscard]] std::uint32_t checksum() const { return protocol::wire::load_le32(short_packet() + 4); }
     void pop() { slot_ = &memory_->slots[++next_ % kSlots]; }
     /// Gives what has been popped back to the writer.
     void release() { memory_->taken.store(told_ = next_, std::memory_order_release); }

@@ -13,6 +13,22 @@ namespace bowline::dataplane::host {
 
 using Attention = Link::Attention;
 
+namespace {
+
+/// Each wake-up is a message of its own, which pins kernel memory until it is read. Bounded, against a neighbour that
+/// writes without end.
+void drain(int socket) {
+    constexpr int kBatchesMax = 16;
+    std::array<mmsghdr, 32> messages{};  // without buffers: the content is dropped
+    for (int batch = 0; batch < kBatchesMax; ++batch) {
+        if (::recvmmsg(socket, messages.data(), messages.size(), MSG_DONTWAIT, nullptr) < std::ssize(messages)) {
+            return;
+        }
+    }
+}
+
+}  // namespace
+
 Switchboard::Switchboard(std::size_t places, BellWord& bells)
     : bells_(&bells), by_id_(places), post_(std::bit_ceil(2 * places)) {
     watched_.reserve(places);
@@ -21,6 +37,16 @@ Switchboard::Switchboard(std::size_t places, BellWord& bells)
 }
 
 // — links come and go —
+
+void Switchboard::attach(Link& link) {
+    if (link.checked_bytes_max != 0) {
+        // With a tap no packet is built in a ring, where it would get no checksum. So the worker needs no other test.
+        resting_tap_ = [](protocol::Packet* /*packet*/, bool /*outgoing*/) {};
+        Tap none = nullptr;
+        tap_.compare_exchange_strong(none, resting_tap_);
+    }
+    post(link);
+}
 
 void Switchboard::post(Link& link) {
     const bool posted = post_.try_push(&link);
@@ -185,8 +211,7 @@ void Switchboard::take_wake_ups(int epoll) {
     const int count = ::epoll_wait(epoll, events.data(), events.size(), 0);
     for (int i = 0; i < count; ++i) {
         if (Link* const link = find(events[static_cast<std::size_t>(i)].data.u32); link != nullptr) {
-            std::array<char, 256> ignored{};
-            ::recv(link->socket, ignored.data(), ignored.size(), MSG_DONTWAIT);
+            drain(link->socket);
             watch(*link);
         }
     }

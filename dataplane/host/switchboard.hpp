@@ -30,13 +30,13 @@ public:
     // — the control thread —
 
     /// The link's place must be free: any link before it has been released.
-    void attach(Link& link) { post(link); }
+    void attach(Link& link);
     /// The worker reads what the neighbour has left, then sets Link::released.
     void detach(Link& link) { post(link); }
 
     // — any thread —
 
-    void set_tap(Tap to) { tap_.store(to, std::memory_order_relaxed); }
+    void set_tap(Tap to) { tap_.store(to != nullptr ? to : resting_tap_.load(), std::memory_order_relaxed); }
     [[nodiscard]] Tap tap() const { return tap_.load(std::memory_order_relaxed); }
     HostCounters counters;
 
@@ -106,6 +106,7 @@ private:
     std::vector<Link*> by_id_;
     std::atomic<Tap> tap_{nullptr};
 
+    std::atomic<Tap> resting_tap_{nullptr};
     std::uint32_t review_at_ = kTurnsPerReview;
     std::vector<Link*> attached_;
     std::vector<Link*> detached_;

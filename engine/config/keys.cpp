@@ -46,7 +46,11 @@ bool is_metrics(std::string_view text) {
         return text == "none";
     }
     const std::optional<std::int64_t> port = protocol::parse_integer(text.substr(colon + 1));
-    return Ipv4Address::parse(text.substr(0, colon)).has_value() && port && *port >= 1 && *port <= 65535;
+    const std::string_view host = text.substr(0, colon);
+    const bool is_v6 = host.starts_with('[') && host.ends_with(']');
+    const std::optional<IpAddress> ip = IpAddress::parse(is_v6 ? host.substr(1, host.size() - 2) : host);
+    const bool is_address = is_v6 ? ip && ip->is_v6() : Ipv4Address::parse(host).has_value();
+    return is_address && port && *port >= 1 && *port <= 65535;
 }
 bool is_cpu_list(std::string_view text) { return parse_cpu_list(text).has_value(); }
 bool is_network(std::string_view text) { return !parse_subnets(text).empty(); }
@@ -147,7 +151,8 @@ const std::array kKeys = {
              "Dedicated workers that have been idle for a few milliseconds sleep this long at a time; new "
              "work waits up to that long. 0: they spin."),
     choice("integrity", &Config::integrity, kIntegrities,
-           "UDP checksums. `auto`: on, except for shared-memory devices (memif, ring)."),
+           "UDP checksums. `auto`: on, except for shared-memory devices (memif, ring) and between neighbours in a "
+           "`host` group."),
     choice("hugepages", &Config::hugepages, kAutoOnOff,
            "Memory from hugepages. `auto`: if any are free; `on`: required; `off`: ordinary pages, which "
            "need no preparation and cost some speed."),
@@ -182,7 +187,8 @@ const std::array kKeys = {
     choice("telemetry", &Config::telemetry, kOffOn,
            "DPDK's telemetry socket, for `dpdk-telemetry.py -f NAME` (this node's name), with `/bowline/peers` and the "
            "like among its commands."),
-    text("metrics", &Config::metrics, is_metrics, "none or an address with a port such as '127.0.0.1:9464'",
+    text("metrics", &Config::metrics, is_metrics,
+         "none or an address with a port such as '127.0.0.1:9464' or '[::1]:9464'",
          "Where this process serves metrics to Prometheus, by HTTP at `/metrics`. "
          "There is no authentication: use an address that only trusted clients can reach."),
     shared(keys::kWindow, &Config::window,

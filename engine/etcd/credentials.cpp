@@ -1,16 +1,18 @@
 #include "engine/etcd/credentials.hpp"
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <cstdlib>
 #include <filesystem>
-#include <fstream>
 #include <string_view>
 #include <system_error>
 #include <utility>
 
+#include <fcntl.h>
 #include <unistd.h>
 
+#include "engine/unique_fd.hpp"
 #include "protocol/printable.hpp"
 
 namespace bowline::engine::etcd {
@@ -48,9 +50,9 @@ Result<std::string> read_password(const Config& config) {
         return readable.error();
     }
     std::array<char, 2048> bytes{};
-    std::ifstream file(path, std::ios::binary);
-    file.read(bytes.data(), bytes.size());
-    std::string_view text(bytes.data(), static_cast<std::size_t>(file.gcount()));
+    const UniqueFd file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
+    const ssize_t length = std::max<ssize_t>(::read(file.get(), bytes.data(), bytes.size()), 0);
+    std::string_view text(bytes.data(), static_cast<std::size_t>(length));
     text.remove_prefix(text.starts_with("\xEF\xBB\xBF") ? 3 : 0);
     text = text.substr(0, text.find_first_of("\r\n"));
     if (text.empty() || text.size() > 1024) {

@@ -2,12 +2,12 @@
 
 #include <algorithm>
 #include <chrono>
-#include <csignal>
 #include <utility>
 
 #include <fmt/format.h>
 
 #include "control/retry_pace.hpp"
+#include "dataplane/process/threads.hpp"
 #include "engine/config/etcd.hpp"
 #include "protocol/security/primitives.hpp"
 
@@ -47,7 +47,7 @@ Session::Session(const Config& config, control::MemberEntry self, const Clock& c
 }
 
 Result<void> Session::start() {
-    thread_ = std::thread([this] { run(); });
+    thread_ = dataplane::process::start_thread([this] { run(); });
     const std::chrono::nanoseconds patience((timeout_ + Duration::s(1)).ns());
     std::unique_lock lock(mutex_);
     if (!started_.wait_for(lock, patience, [this] { return start_outcome_.has_value(); })) {
@@ -79,12 +79,6 @@ Status Session::status() const {
 }
 
 void Session::run() {
-    // TLS may write to a closed socket, and the application may not be ignoring the signal.
-    sigset_t pipe;
-    sigemptyset(&pipe);
-    sigaddset(&pipe, SIGPIPE);
-    pthread_sigmask(SIG_BLOCK, &pipe, nullptr);
-
     for (std::size_t attempt = 0; !http_.interrupted(); ++attempt) {
         http_.pause(control::retry_pause(failures_ / endpoints_.size(), random_));
         status_.endpoint = endpoints_[attempt % endpoints_.size()];

@@ -3,16 +3,17 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
-#include <csignal>
 #include <cstdint>
 #include <exception>
 #include <utility>
 #include <vector>
 
 #include <poll.h>
-#include <pthread.h>
 #include <sys/eventfd.h>
 #include <sys/socket.h>
+
+#include "dataplane/process/memory_limit.hpp"
+#include "dataplane/process/threads.hpp"
 
 namespace bowline::engine {
 
@@ -20,6 +21,7 @@ namespace {
 
 // Pause after accept() runs out of descriptors. Pending clients stay in the backlog.
 constexpr std::chrono::milliseconds kAcceptPause{100};
+constexpr std::chrono::seconds kBetweenLooks{1};
 
 }  // namespace
 
@@ -28,25 +30,22 @@ CtlServer::CtlServer(ListeningSocket socket, const Limits& limits)
 
 CtlServer::~CtlServer() {
     if (thread_.joinable()) {
+        ending_ = true;  // in case there was no descriptor left for `end_`
         ::eventfd_write(end_.get(), 1);
         thread_.join();
     }
 }
 
-void CtlServer::serve(Answer answer, Refuse refuse) {
+void CtlServer::serve(Answer answer, Refuse refuse, Warn warn) {
+    warn_ = std::move(warn);
     answer_ = std::move(answer);
     refuse_ = std::move(refuse);
-    // Leave signals to the application's thread, so that they interrupt its sleep.
-    sigset_t all;
-    sigset_t before;
-    sigfillset(&all);
-    pthread_sigmask(SIG_SETMASK, &all, &before);
-    thread_ = std::thread([this] { run(); });
-    pthread_sigmask(SIG_SETMASK, &before, nullptr);
+    thread_ =
+        dataplane::process::start_thread([this] { dataplane::process::outlast_memory_shortage([this] { run(); }); });
 }
 
 int CtlServer::timeout_ms() const {
-    Clock::time_point first = Clock::time_point::max();
+    Clock::time_point first = look_at_;
     for (const Client& client : clients_) {
         first = std::min(first, client.deadline);
     }
@@ -54,16 +53,16 @@ int CtlServer::timeout_ms() const {
     if (accept_at_ > now) {
         first = std::min(first, accept_at_);
     }
-    if (first == Clock::time_point::max()) {
-        return -1;
-    }
     const auto left = std::chrono::ceil<std::chrono::milliseconds>(first - now).count();
     return static_cast<int>(std::max<std::int64_t>(left, 0));
 }
 
 void CtlServer::run() {
     std::vector<pollfd> polled;
-    for (;;) {
+    while (!ending_) {
+        if (look_at_ <= Clock::now()) {
+            keep_socket();
+        }
         const bool accepts = accept_at_ <= Clock::now();
         polled.clear();
         polled.push_back({.fd = end_.get(), .events = POLLIN, .revents = 0});
@@ -74,7 +73,9 @@ void CtlServer::run() {
             polled.push_back({.fd = client.fd.get(), .events = events, .revents = 0});
         }
         if (::poll(polled.data(), polled.size(), timeout_ms()) < 0 && errno != EINTR) {
-            return;
+            std::this_thread::sleep_for(
+                kAcceptPause);  // out of memory, or `ulimit -n` has been lowered below our count
+            continue;
         }
         if (polled[0].revents != 0) {
             return;
@@ -93,6 +94,16 @@ void CtlServer::run() {
         if (polled[1].revents != 0) {
             accept();
         }
+    }
+}
+
+void CtlServer::keep_socket() {
+    look_at_ = Clock::now() + kBetweenLooks;
+    const Result<std::string> kept = socket_.keep();
+    const std::string trouble = kept ? "" : "`bowline ctl` cannot reach this node: " + kept.error().message;
+    const bool is_new = std::exchange(trouble_, trouble) != trouble;
+    if (const std::string& line = kept ? *kept : trouble; !line.empty() && (kept || is_new) && warn_) {
+        warn_(line);
     }
 }
 

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <atomic>
 #include <chrono>
 #include <cstddef>
 #include <functional>
@@ -29,6 +30,8 @@ public:
     using Answer = std::function<std::string(std::string_view)>;
     /// Formats the reply when the server itself rejects a client.
     using Refuse = std::function<std::string(std::string_view reason)>;
+    /// Takes a line for the log.
+    using Warn = std::function<void(const std::string&)>;
 
     explicit CtlServer(ListeningSocket socket) : CtlServer(std::move(socket), Limits()) {}
     CtlServer(ListeningSocket socket, const Limits& limits);
@@ -36,8 +39,9 @@ public:
     CtlServer(const CtlServer&) = delete;
     CtlServer& operator=(const CtlServer&) = delete;
 
-    /// Starts the thread, which also serves clients that have already connected.
-    void serve(Answer answer, Refuse refuse);
+    /// Starts the thread, which also serves clients that have already connected, and puts the socket back if it is
+    /// removed. Throws as process::start_thread() does.
+    void serve(Answer answer, Refuse refuse, Warn warn = {});
     [[nodiscard]] const std::string& path() const { return socket_.path(); }
 
 private:
@@ -53,6 +57,7 @@ private:
     };
 
     void run();
+    void keep_socket();
     void accept();
     void turn(Client& client);
     void read(Client& client);
@@ -65,6 +70,10 @@ private:
     UniqueFd end_;  ///< an eventfd
     Answer answer_;
     Refuse refuse_;
+    Warn warn_;
+    std::string trouble_;  ///< with the socket's file, as last logged
+    Clock::time_point look_at_;
+    std::atomic<bool> ending_{false};
     std::list<Client> clients_;
     Clock::time_point accept_at_;
     std::thread thread_;

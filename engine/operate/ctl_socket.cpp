@@ -6,8 +6,11 @@
 #include <cstdlib>
 #include <cstring>
 #include <filesystem>
+#include <iterator>
 #include <optional>
 #include <system_error>
+#include <thread>
+#include <tuple>
 #include <utility>
 
 #include <fcntl.h>
@@ -30,7 +33,11 @@ using std::chrono::steady_clock;
 constexpr std::string_view kSuffix = ".sock";
 constexpr std::size_t kAnswerBytesMax = std::size_t{256} << 20U;
 
-std::string words(int error) { return std::generic_category().message(error); }
+constexpr std::chrono::seconds kLockPatience{1};  // whoever holds a folder's lock for longer is not starting a node
+
+std::string words(int error) {
+    return std::generic_category().message(error) + (error == EMFILE ? " (raise the limit: ulimit -n)" : "");
+}
 
 std::optional<sockaddr_un> address_of(const std::string& path) {
     sockaddr_un address{};
@@ -175,10 +182,10 @@ Result<void> clear(const std::string& path, const sockaddr_un& address) {
     }
     const int error = connect_to(address, {}).error;
     if (error == 0 || error == EAGAIN) {
-        return system_error(
-            path +
-            ": another process listens here: a node of this name is already running; stop it (`bowline ctl stop`), or "
-            "set control_socket to another path or to none");
+        return system_error(fmt::format(
+            "{0}: another process listens here: a node of this name is already running; stop it (`bowline ctl --socket "
+            "{0} stop`), or set control_socket to another path or to none",
+            path));
     }
     if (error != ECONNREFUSED) {
         return system_error(fmt::format("{}: a socket exists, but checking whether its process is alive failed: {}",
@@ -188,6 +195,59 @@ Result<void> clear(const std::string& path, const sockaddr_un& address) {
         return system_error(fmt::format("{}: the socket of a dead process cannot be removed: {}", path, words(errno)));
     }
     return {};
+}
+
+Result<UniqueFd> listen_at(const std::filesystem::path& file) {
+    const std::string path = file;
+    const std::string folder = file.parent_path();
+    // Lock, so that a process starting concurrently does not mistake our new socket for a stale one.
+    const UniqueFd lock(::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+    if (!lock) {
+        return system_error(fmt::format("{}: the control socket's folder: {}", folder, words(errno)));
+    }
+    const steady_clock::time_point deadline = steady_clock::now() + kLockPatience;
+    while (::flock(lock.get(), LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK && steady_clock::now() < deadline) {
+        std::this_thread::sleep_for(std::chrono::milliseconds(1));
+    }
+    // A short relative path may be a long absolute one.
+    const std::optional<sockaddr_un> address =
+        address_of(address_of(path) ? path : fmt::format("/proc/self/fd/{}/{}", lock.get(), file.filename().string()));
+    if (!address) {
+        return too_long(path);
+    }
+    if (const Result<void> cleared = clear(path, *address); !cleared) {
+        return cleared.error();
+    }
+    UniqueFd fd(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
+    // The file inherits the socket's mode, so there is no window in which other users could connect.
+    const bool made =
+        fd && ::fchmod(fd.get(), 0600) == 0 &&
+        with_address(*address, [&](const sockaddr* at, socklen_t size) { return ::bind(fd.get(), at, size); }) == 0 &&
+        ::listen(fd.get(), 64) == 0;
+    if (!made) {
+        return system_error(
+            fmt::format("{}: cannot create the control socket: {}; set control_socket to another path, or to none",
+                        path, words(errno)));
+    }
+    return fd;
+}
+
+// The default folders of this user's other sessions and, for root, of all users, without those in `known`.
+std::vector<std::string> further_folders(const std::vector<std::string>& known) {
+    std::vector<std::string> folders;
+    for (const auto& [root, before, after] : {std::tuple("/run/user", "", "/bowline"), {"/tmp", "bowline-", ""}}) {
+        std::error_code error;
+        for (std::filesystem::directory_iterator at(root, error), end; at != end; at.increment(error)) {
+            const std::string folder = at->path().string() + after;
+            struct stat info {};
+            if (at->path().filename().string().starts_with(before) && ::lstat(folder.c_str(), &info) == 0 &&
+                S_ISDIR(info.st_mode) && at->path().filename() == before + std::to_string(info.st_uid) &&
+                (::geteuid() == 0 || ::geteuid() == info.st_uid) && std::ranges::count(known, folder) == 0) {
+                folders.push_back(folder);
+            }
+        }
+    }
+    return folders;
 }
 
 std::string listed(const std::vector<LiveSocket>& sockets) {
@@ -250,49 +310,60 @@ std::vector<LiveSocket> find_sockets(std::span<const std::string> folders) {
 
 // — ListeningSocket —
 
-ListeningSocket::ListeningSocket(std::string path, UniqueFd fd) : path_(std::move(path)), fd_(std::move(fd)) {
+ListeningSocket::ListeningSocket(std::string path, const std::filesystem::path& file, UniqueFd fd)
+    : path_(std::move(path)), file_(file), folder_(file.parent_path()), fd_(std::move(fd)) {
+    note_file();
+}
+
+ListeningSocket::~ListeningSocket() {
+    if (fd_ && has_file()) {
+        ::unlink(file_.c_str());
+    }
+}
+
+void ListeningSocket::note_file() {
     struct stat info {};
-    if (::lstat(path_.c_str(), &info) == 0) {
+    if (::lstat(file_.c_str(), &info) == 0) {
         device_ = info.st_dev;
         inode_ = info.st_ino;
     }
 }
 
-ListeningSocket::~ListeningSocket() {
+bool ListeningSocket::has_file() const {
     struct stat info {};
-    if (fd_ && ::lstat(path_.c_str(), &info) == 0 && info.st_dev == device_ && info.st_ino == inode_) {
-        ::unlink(path_.c_str());
-    }
+    return ::lstat(file_.c_str(), &info) == 0 && info.st_dev == device_ && info.st_ino == inode_;
 }
 
 Result<ListeningSocket> ListeningSocket::at(const std::string& path) {
-    const std::optional<sockaddr_un> address = address_of(path);
-    if (!address) {
+    if (!address_of(path)) {
         return too_long(path);
     }
-    const std::string folder = std::filesystem::path(path).parent_path().string();
-    // Lock, so that a process starting concurrently does not mistake our new socket for a stale one.
-    const UniqueFd lock(::open(folder.empty() ? "." : folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-    if (!lock) {
-        return system_error(fmt::format("{}: the control socket's folder: {}", folder, words(errno)));
+    std::error_code error;
+    const std::filesystem::path file = std::filesystem::absolute(path, error);
+    Result<UniqueFd> fd = error ? system_error(path + ": " + error.message()) : listen_at(file);
+    return fd ? Result<ListeningSocket>(ListeningSocket(path, file, *std::move(fd))) : fd.error();
+}
+
+Result<std::string> ListeningSocket::keep() {
+    Result<std::string> folder = folder_.keep();
+    if (!folder) {
+        return folder;
     }
-    while (::flock(lock.get(), LOCK_EX) != 0 && errno == EINTR) {
+    if (has_file()) {
+        if (std::optional<dataplane::process::Rights> seen = dataplane::process::Rights::of(file_)) {
+            rights_ = std::move(seen);
+        }
+        return std::string();
     }
-    if (const Result<void> cleared = clear(path, *address); !cleared) {
-        return cleared.error();
+    const Result<UniqueFd> fd = listen_at(file_);
+    if (!fd) {
+        return fd.error();
     }
-    UniqueFd fd(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
-    // The file inherits the socket's mode, so there is no window in which other users could connect.
-    const bool made =
-        fd && ::fchmod(fd.get(), 0600) == 0 &&
-        with_address(*address, [&](const sockaddr* at, socklen_t size) { return ::bind(fd.get(), at, size); }) == 0 &&
-        ::listen(fd.get(), 64) == 0;
-    if (!made) {
-        return system_error(
-            fmt::format("{}: cannot create the control socket: {}; set control_socket to another path, or to none",
-                        path, words(errno)));
-    }
-    return ListeningSocket(path, std::move(fd));
+    ::dup3(fd->get(), fd_.get(), O_CLOEXEC);
+    note_file();
+    const bool is_as_before = !rights_ || rights_->give_to(file_);
+    return fmt::format("the control socket '{}' had been removed, and is back{}{}{}", file_,
+                       is_as_before ? "" : ", for this user only", folder->empty() ? "" : "; ", *folder);
 }
 
 // — asking —
@@ -326,24 +397,29 @@ Result<std::string> choose_node(const std::string& socket, const std::string& na
         return socket;
     }
     const std::vector<std::string> folders = control_folders();
-    const std::vector<LiveSocket> sockets = find_sockets(folders);
-    std::vector<LiveSocket> meant;
-    for (const LiveSocket& live : sockets) {
-        if (name.empty() || live.node == name) {
-            meant.push_back(live);
-        }
+    std::vector<LiveSocket> sockets = find_sockets(folders);
+    const auto is_meant = [&](const LiveSocket& live) { return name.empty() || live.node == name; };
+    if (std::ranges::none_of(sockets, is_meant)) {
+        // A link of another user's could lead root to any service.
+        std::ranges::copy_if(find_sockets(further_folders(folders)), std::back_inserter(sockets),
+                             [](const LiveSocket& live) {
+                                 std::error_code ignored;
+                                 return !std::filesystem::is_symlink(live.path, ignored);
+                             });
     }
+    std::vector<LiveSocket> meant;
+    std::ranges::copy_if(sockets, std::back_inserter(meant), is_meant);
     if (meant.size() == 1) {
         return meant.front().path;
     }
     if (meant.size() > 1) {
-        return Error{Error::Kind::configuration,
-                     "several nodes listen here: " + listed(meant) + ": name one with --name NAME or --socket PATH"};
+        return Error{Error::Kind::configuration, "several nodes listen here: " + listed(meant) + ": name one with " +
+                                                     (name.empty() ? "--name NAME or " : "") + "--socket PATH"};
     }
     if (!sockets.empty()) {
-        return Error{Error::Kind::configuration,
-                     fmt::format("no node '{}' listens here; found: {}. Another user's node needs --socket PATH", name,
-                                 listed(sockets))};
+        return Error{Error::Kind::configuration, fmt::format("no node '{}' listens here; found: {}. A node elsewhere "
+                                                             "needs --socket PATH, and another user's needs root",
+                                                             name, listed(sockets))};
     }
     std::string looked_in;
     for (const std::string& folder : folders) {

@@ -1,6 +1,8 @@
 #pragma once
 
 #include <chrono>
+#include <filesystem>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -9,6 +11,7 @@
 #include <sys/types.h>
 
 #include "bowline/result.hpp"
+#include "dataplane/process/kept_folder.hpp"
 #include "engine/unique_fd.hpp"
 
 // A node's control socket for `bowline ctl`: a Unix stream socket with mode 0600, named after the node, in one of a few
@@ -35,7 +38,8 @@ struct LiveSocket {
 /// to.
 std::vector<LiveSocket> find_sockets(std::span<const std::string> folders);
 
-/// Selects the node given by --socket or --name, or else the only running one.
+/// Selects the node given by --socket or --name, or else the only running one. If control_folders() have none, it looks
+/// in those of this user's other sessions and, for root, of all users.
 Result<std::string> choose_node(const std::string& socket, const std::string& name);
 
 /// A listening socket whose file is removed on destruction.
@@ -48,13 +52,22 @@ public:
     ListeningSocket& operator=(ListeningSocket&& other) noexcept = delete;
     ~ListeningSocket();
 
+    /// Makes the file and its folder again as they were, if they have been removed; fd() keeps its number. Returns a
+    /// line for the log if it has, otherwise an empty one.
+    Result<std::string> keep();
+
     [[nodiscard]] int fd() const { return fd_.get(); }
     [[nodiscard]] const std::string& path() const { return path_; }
 
 private:
-    ListeningSocket(std::string path, UniqueFd fd);
+    ListeningSocket(std::string path, const std::filesystem::path& file, UniqueFd fd);
+    void note_file();
+    [[nodiscard]] bool has_file() const;
 
-    std::string path_;
+    std::string path_;  ///< as the user gave it
+    std::string file_;  ///< absolute, since the program may change its directory
+    dataplane::process::KeptFolder folder_;
+    std::optional<dataplane::process::Rights> rights_;
     UniqueFd fd_;
     dev_t device_ = 0;  ///< identifies our file, so that we never remove another process's
     ino_t inode_ = 0;

@@ -12,11 +12,15 @@ namespace bowline::engine {
 /// engine on demand.
 class MetricsEndpoint {
 public:
-    /// `admin` must outlive the endpoint. Fails if the address is not local or the port is in use.
+    /// `admin` must outlive the endpoint. Fails if the address is not local or the port is in use. Throws as
+    /// process::start_thread() does.
     static Result<std::unique_ptr<MetricsEndpoint>> open(const std::string& address, Admin& admin);
     virtual ~MetricsEndpoint() = default;
     MetricsEndpoint(const MetricsEndpoint&) = delete;
     MetricsEndpoint& operator=(const MetricsEndpoint&) = delete;
+
+    /// The listening socket; -1: unknown.
+    [[nodiscard]] virtual int listener() const = 0;
 
 protected:
     MetricsEndpoint() = default;

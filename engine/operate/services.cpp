@@ -1,16 +1,11 @@
 #include "engine/operate/services.hpp"
 
 #include <atomic>
-#include <csignal>
-#include <cstdlib>
 #include <mutex>
-#include <vector>
 
-#include <arpa/inet.h>
 #include <pthread.h>
-#include <sys/socket.h>
+#include <unistd.h>
 
-#include "dataplane/dpdk/driver_sockets.hpp"
 #include "engine/log.hpp"
 #include "engine/operate/ctl_call.hpp"
 #include "engine/operate/ctl_desk.hpp"
@@ -29,21 +24,6 @@ void close_listeners_in_child() {
             ::close(fd);
         }
     }
-}
-
-/// The HTTP server does not tell its descriptor. -1: not found.
-int find_tcp_listener(const std::string& address) {
-    const std::size_t colon = address.rfind(':');
-    const in_addr_t host = inet_addr(address.substr(0, colon).c_str());
-    const int port = std::atoi(address.c_str() + colon + 1);
-    const std::vector<int> found = dataplane::dpdk::find_descriptors([&](int fd) {
-        sockaddr_in bound{};
-        socklen_t size = sizeof bound;
-        return dataplane::dpdk::socket_option(fd, SO_ACCEPTCONN) == 1 &&
-               getsockname(fd, reinterpret_cast<sockaddr*>(&bound), &size) == 0 && bound.sin_family == AF_INET &&
-               bound.sin_addr.s_addr == host && ntohs(bound.sin_port) == port;
-    });
-    return found.empty() ? -1 : found.front();
 }
 
 }  // namespace
@@ -84,26 +64,22 @@ Result<void> Services::listen() {
 Result<void> Services::serve() {
     if (control_ != nullptr) {
         const RequestStop stop = [this] { return request_stop(); };
-        control_->serve([this, stop](std::string_view line) { return answer_call(*state_.admin, stop, line); },
-                        [](std::string_view reason) {
-                            return write_refusal({Error::Kind::system, std::string(reason)});
-                        });
+        control_->serve(
+            [this, stop](std::string_view line) { return answer_call(*state_.admin, stop, line); },
+            [](std::string_view reason) {
+                return write_refusal({Error::Kind::system, std::string(reason)});
+            },
+            [log = make_log_sink(state_.logger)](const std::string& line) { log(control::LogLevel::warning, line); });
     }
     if (state_.config.metrics == "none") {
         return {};
     }
-    // The server's threads inherit this mask, which leaves signals to the application.
-    sigset_t all;
-    sigset_t before;
-    sigfillset(&all);
-    pthread_sigmask(SIG_SETMASK, &all, &before);
     Result<std::unique_ptr<MetricsEndpoint>> metrics = MetricsEndpoint::open(state_.config.metrics, *state_.admin);
-    pthread_sigmask(SIG_SETMASK, &before, nullptr);
     if (!metrics) {
         return do_without("metrics", metrics.error());
     }
     metrics_ = *std::move(metrics);
-    metrics_listener = find_tcp_listener(state_.config.metrics);
+    metrics_listener = metrics_->listener();
     return {};
 }
 

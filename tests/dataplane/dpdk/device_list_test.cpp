@@ -89,6 +89,7 @@ TEST_F(SysTest, HugepagesThatAreSpokenForAreNotAvailable) {
     EXPECT_EQ(sizes[0].page_bytes, 2U << 20U);
     EXPECT_EQ(sizes[0].total, 100U);
     EXPECT_EQ(sizes[0].available(), 50U);
+    EXPECT_EQ(hugepage_bytes_taken(root_), 100ULL << 20U);
     EXPECT_EQ(hugepage_bytes_available(root_), (100ULL << 20U) + (1ULL << 30U));
 }
 

@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 #include <poll.h>
+#include <sys/epoll.h>
 #include <sys/socket.h>
 
 #include "dataplane/host/routes.hpp"
@@ -110,6 +111,23 @@ TEST_F(Star, ATurnServesSeveralNeighboursAndNoneStarvesTheOthers) {
     }
     hub.turns(2);
     EXPECT_EQ(std::count(&hub.received[1], &hub.received[8], 1U), 7);
+}
+
+TEST_F(Star, EveryWakeUpIsTakenOutOfTheSocket) {
+    Station& talker = add();
+    const int socket = spokes.front().sockets[0].get();
+    const Descriptor epoll(epoll_create1(EPOLL_CLOEXEC));
+    epoll_event event{.events = EPOLLIN | EPOLLET, .data = {.u32 = talker.number}};
+    ASSERT_EQ(epoll_ctl(epoll.get(), EPOLL_CTL_ADD, socket, &event), 0);
+    for (int i = 0; i < 100; ++i) {
+        static_cast<void>(hub.board.prepare_to_sleep());
+        talker.send(0);
+        hub.turn();
+    }
+    ASSERT_GT(talker.board.counters.wakes_sent.get(), 50U);
+    hub.board.take_wake_ups(epoll.get());
+    char wake_up = 0;
+    EXPECT_EQ(recv(socket, &wake_up, 1, MSG_DONTWAIT), -1);
 }
 
 TEST_F(Star, ABellThatAThirdHasWipedOnlyDelays) {

@@ -1,5 +1,6 @@
 #include <filesystem>
 #include <fstream>
+#include <tuple>
 
 #include <gtest/gtest.h>
 #include <sys/mman.h>
@@ -83,6 +84,34 @@ TEST_F(Group, ARemovedFolderComesBack) {
     Member a(folder, 0, {1});
     std::filesystem::rename(folder, folder + ".old");
     EXPECT_TRUE(turn_until({&a}, [&] { return GroupFolder(folder).members().size() == 1; }));
+}
+
+TEST_F(Group, ChecksumsAreUsedIfOneWantsAndBothKnowThem) {
+    using enum Greeting::Checksums;
+    for (const auto& [ours, theirs, are_used] :
+         {std::tuple(wanted, known, true), {known, wanted, true}, {known, known, false}, {wanted, unknown, false}}) {
+        Member a(folder, 0, {1}, ours);
+        Member b(folder, 1, {0}, theirs);
+        for (int i = 0; i < 20; ++i) {
+            ASSERT_TRUE(talk(a, b) && talk(b, a));
+        }
+        EXPECT_EQ(a.links.at(1)->link.checked_bytes_max != 0, are_used);
+        EXPECT_TRUE(turn_until({&a}, [&, warns = theirs == unknown] { return a.says("without checksums") == warns; }));
+    }
+}
+
+TEST_F(Group, AChecksumCatchesOneFlippedBit) {
+    Member a(folder, 0, {1}, Greeting::Checksums::wanted);
+    Member b(folder, 1, {0}, Greeting::Checksums::known);
+    ASSERT_TRUE(turn_until({&a, &b}, [&] { return a.links_made == 1 && b.links_made == 1; }));
+    a.station.send(1);
+    for (RingMemory& ring : a.links.at(1)->pair.as<PairMemory>().towards) {
+        ring.data[20] ^= std::byte{4};
+    }
+    EXPECT_TRUE(
+        turn_until({&a, &b}, [&] { return b.says("has written rubbish") && a.links_made == 2 && b.links_made == 2; }));
+    EXPECT_EQ(b.station.wrong[0], 0U);
+    EXPECT_TRUE(talk(a, b));
 }
 
 TEST_F(Group, WipedMemoryIsReplaced) {

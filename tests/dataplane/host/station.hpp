@@ -104,9 +104,12 @@ public:
         return options;
     }
 
-    Member(const std::string& folder, PeerIndex self, std::initializer_list<PeerIndex> peers)
+    Member(const std::string& folder, PeerIndex self, std::initializer_list<PeerIndex> peers,
+           Greeting::Checksums checksums = Greeting::Checksums::known)
         : station(self, bells.mapping.as<BellWord>()) {
-        Result<std::unique_ptr<Mesh>> opened = Mesh::open(GroupFolder(folder), options_of(self));
+        Mesh::Options options = options_of(self);
+        options.own.set_checksums(checksums);
+        Result<std::unique_ptr<Mesh>> opened = Mesh::open(GroupFolder(folder), options);
         BOWLINE_CHECK(opened.has_value());
         mesh = *std::move(opened);
         for (const PeerIndex peer : peers) {
