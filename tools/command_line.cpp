@@ -244,6 +244,11 @@ Result<void> Program::parse(int argc, const char* const* argv) {
         if (error.get_exit_code() == static_cast<int>(CLI::ExitCodes::RequiredError) && !left.empty()) {
             return refused(fmt::format("there is no '{}' here", left.front()));
         }
+        // CLI11 lists them backwards.
+        if (const std::vector<std::string> extras = app_->remaining(true);
+            error.get_exit_code() == static_cast<int>(CLI::ExitCodes::ExtrasError) && extras.size() > 1) {
+            return refused(fmt::format("The following arguments were not expected: {}", fmt::join(extras, " ")));
+        }
         return refused(error.what());
     }
     return {};

@@ -2,11 +2,14 @@
 
 #include <cstdio>
 #include <exception>
+#include <new>
 #include <string>
 
 #include <fmt/format.h>
+#include <sys/resource.h>
 
 #include "dataplane/dpdk/slow_start.hpp"
+#include "dataplane/process/memory_limit.hpp"
 #include "engine/standard_descriptors.hpp"
 #include "protocol/printable.hpp"
 #include "tools/standard_error.hpp"
@@ -28,6 +31,14 @@ int fail(const Program& program, const std::string& message, int code) {
     return code;
 }
 
+/// Each neighbour takes a descriptor. The library leaves this to the program.
+void raise_descriptor_limit() {
+    if (rlimit limit{}; getrlimit(RLIMIT_NOFILE, &limit) == 0) {
+        limit.rlim_cur = limit.rlim_max;
+        setrlimit(RLIMIT_NOFILE, &limit);
+    }
+}
+
 int run(std::initializer_list<AddCommand> subcommands, int argc, char** argv) {
     Program program("bowline", "Reliable, ordered, exactly-once messages between nodes, at the speed of the device.");
     if (const Result<void> opened = engine::open_standard_descriptors(); !opened) {
@@ -47,6 +58,7 @@ int run(std::initializer_list<AddCommand> subcommands, int argc, char** argv) {
         return kDone;
     }
     catch_stop_signals();
+    raise_descriptor_limit();
     dataplane::dpdk::abandon_slow_starts_when(stop_requested);
     const Result<void> done = chosen();
     if (done) {
@@ -61,6 +73,9 @@ int run(std::initializer_list<AddCommand> subcommands, int argc, char** argv) {
 int run_program(std::initializer_list<AddCommand> subcommands, int argc, char** argv) {
     try {
         return run(subcommands, argc, argv);
+    } catch (const std::bad_alloc&) {
+        say("bowline: out of memory: {}\n", dataplane::process::kRaiseMemoryLimit);
+        return 1;
     } catch (const std::exception& error) {
         say("bowline: {}\n", protocol::printable(error.what()));
         return 1;

@@ -10,6 +10,7 @@
 #include <ifaddrs.h>
 #include <nlohmann/json.hpp>
 #include <sys/resource.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "dataplane/dpdk/device.hpp"
@@ -80,6 +81,13 @@ Finding look_for_stale_files(bool remove) {
         (remove && reclaim(file) ? removed : left).push_back(file.path);
     }
     Finding finding = check_stale_files(left);
+    const auto is_anothers = [](const std::string& path) {
+        struct stat status {};
+        return lstat(path.c_str(), &status) == 0 && status.st_uid != geteuid();
+    };
+    if (geteuid() != 0 && std::ranges::any_of(left, is_anothers)) {
+        finding.mend = "sudo " + finding.mend;
+    }
     for (const std::string& path : removed) {
         finding.reason += "; removed " + path;
     }
@@ -96,8 +104,9 @@ void look_at_machine(const Config& config, const DoctorOptions& options, const D
     }
     const std::uint64_t needed = runs ? 0 : memory_mb(*sizing);
     if (spec.kind != DeviceKind::host || config.hugepages == Config::Hugepages::on) {
-        diagnosis.add(
-            check_hugepages(config.hugepages, needed, dataplane::dpdk::hugepage_bytes_available("/sys") >> 20U));
+        diagnosis.add(check_hugepages(config.hugepages, needed,
+                                      dataplane::dpdk::hugepage_bytes_available("/sys") >> 20U,
+                                      dataplane::dpdk::hugepage_bytes_taken() >> 20U));
     }
     diagnosis.add(look_for_stale_files(options.reclaim));
     rlimit limit{};
@@ -168,11 +177,12 @@ void look_at_device(const Config& config, const DoctorOptions& options, const De
         diagnosis.add(lost);
     }
     if (const Result<void> usable = dataplane::dpdk::check_device(spec, 0); !usable) {
-        const std::string mend = on_interface(spec.kind)
-                                     ? "setcap cap_net_raw,cap_net_admin,cap_ipc_lock+ep $(command -v bowline)"
-                                 : listed != listings.end()     ? listed->note
-                                 : spec.kind == DeviceKind::tap ? "modprobe tun, as root"
-                                                                : "bowline devices";
+        // Every other error has its own remedy.
+        const bool lacks_privilege = usable.error().message.find("CAP_") != std::string::npos;
+        const bool is_unbound = listed != listings.end() && spec.on_pci() && !listed->usable;
+        const std::string mend = lacks_privilege ? dataplane::dpdk::setcap_command(spec.kind)
+                                 : is_unbound    ? listed->note
+                                                 : "";
         diagnosis.add({"privilege and driver", Verdict::stops, usable.error().message, mend});
     } else {
         diagnosis.add({"privilege and driver", Verdict::good,

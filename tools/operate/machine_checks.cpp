@@ -80,8 +80,10 @@ std::vector<int> parse_cpu_list(const std::string& text) {
     return cpus;
 }
 
-Finding check_hugepages(Config::Hugepages wanted, std::uint64_t needed_mb, std::uint64_t available_mb) {
-    const std::string mend = fmt::format("hugepage-setup --apply --pages {}", (needed_mb + kPageMb - 1) / kPageMb);
+Finding check_hugepages(Config::Hugepages wanted, std::uint64_t needed_mb, std::uint64_t available_mb,
+                        std::uint64_t taken_mb) {
+    const std::string mend =
+        fmt::format("hugepage-setup --apply --pages {}", (taken_mb + needed_mb + kPageMb - 1) / kPageMb);
     if (wanted == Config::Hugepages::off) {
         return {"hugepages", Verdict::slows, "hugepages = \"off\": packets use ordinary pages", "-o hugepages=auto"};
     }
@@ -212,7 +214,9 @@ Finding check_own_address(const std::string& address, const std::string& holder)
     return {"kernel address", Verdict::slows,
             fmt::format("the kernel has {} on '{}', too, and answers every packet with \"port unreachable\"", address,
                         holder),
-            fmt::format("ip address del {} dev {}, or another address for the engine", address, holder)};
+            fmt::format("give the engine another address or, if ssh and other programs do not need this one: ip "
+                        "address del {} dev {}",
+                        address, holder)};
 }
 
 Finding check_forwarding(const std::string& root, const std::string& interface) {

@@ -15,7 +15,8 @@
 namespace bowline::tools {
 
 /// Compares available huge page memory with the configured engine's needs, in megabytes.
-Finding check_hugepages(Config::Hugepages wanted, std::uint64_t needed_mb, std::uint64_t available_mb);
+Finding check_hugepages(Config::Hugepages wanted, std::uint64_t needed_mb, std::uint64_t available_mb,
+                        std::uint64_t taken_mb = 0);
 
 /// Files left by dead DPDK processes; see stale_files.hpp.
 Finding check_stale_files(const std::vector<std::string>& stale);

@@ -4,13 +4,16 @@
 #include <cstdio>
 #include <optional>
 #include <thread>
+#include <vector>
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
+#include "bowline/config.hpp"
 #include "dataplane/dpdk/eal.hpp"
 #include "dataplane/host/group_name.hpp"
 #include "dataplane/pool_shares.hpp"
+#include "dataplane/process/threads.hpp"
 #include "engine/json_line.hpp"
 #include "protocol/printable.hpp"
 #include "tools/cpu.hpp"
@@ -29,6 +32,8 @@ namespace {
 struct ShareOptions {
     std::string device;
     std::string group{host::kDefaultGroup};
+    std::vector<std::string> settings;
+    std::string hugepages = "auto";
     unsigned mtu = 1500;
     unsigned vlan = 0;
     unsigned queues = 1;
@@ -53,7 +58,29 @@ void print_event(const ShareOptions& options, const char* event, const std::stri
     std::fflush(to);
 }
 
+/// The keys that DPDK's errors advise, read as a node reads them.
+Result<Config> memory_settings(const ShareOptions& options) {
+    Config config;
+    std::vector<std::string> settings = options.settings;
+    settings.insert(settings.begin(), "hugepages=" + options.hugepages);
+    for (const std::string& setting : settings) {
+        const std::size_t equals = setting.find('=');
+        const std::string key = setting.substr(0, equals);
+        if (equals == std::string::npos || (key != "hugepages" && key != "memory")) {
+            return usage_error(fmt::format("-o '{}': expected hugepages=VALUE or memory=SIZE", setting));
+        }
+        if (const Result<void> set = config.set(key, setting.substr(equals + 1)); !set) {
+            return set.error();
+        }
+    }
+    return config;
+}
+
 Result<std::unique_ptr<dpdk::Device>> open_shared_device(const ShareOptions& options, const dpdk::DeviceSpec& spec) {
+    const Result<Config> config = memory_settings(options);
+    if (!config) {
+        return config.error();
+    }
     dpdk::DeviceOptions wanted;
     wanted.mtu = options.mtu;
     wanted.vlan = static_cast<std::uint16_t>(options.vlan);
@@ -69,8 +96,12 @@ Result<std::unique_ptr<dpdk::Device>> open_shared_device(const ShareOptions& opt
         return static_cast<std::uint32_t>(bytes >> 20U) + 32;
     };
     dpdk::EalOptions eal;
-    eal.memory_mb = memory_mb(true);
-    eal.ordinary_memory_mb = memory_mb(false);
+    using Pages = dpdk::EalOptions::Hugepages;
+    eal.hugepages = config->hugepages == Config::Hugepages::on    ? Pages::on
+                    : config->hugepages == Config::Hugepages::off ? Pages::off
+                                                                  : Pages::automatic;
+    eal.memory_mb = config->memory_mb != 0 ? config->memory_mb : memory_mb(true);
+    eal.ordinary_memory_mb = config->memory_mb != 0 ? config->memory_mb : memory_mb(false);
     const Result<dpdk::EalInfo> started = dpdk::start_eal(eal, {&spec, 1});
     Result<std::unique_ptr<dpdk::Device>> device = started ? dpdk::Device::open(spec, wanted) : started.error();
     if (device) {
@@ -119,7 +150,7 @@ Result<void> share_device(const ShareOptions& options) {
     print_event(options, "started",
                 fmt::format("{} is shared with the processes in {}{}", options.device, folder.path(),
                             folder.is_private() ? ", which only this user can join" : ""));
-    std::thread control([&] { (*sharer)->control(); });
+    std::thread control = dataplane::process::start_thread([&] { (*sharer)->control(); });
     const Result<void> pinned = options.cpu ? pin_this_thread(*options.cpu) : Result<void>();
     pinned ? (*sharer)->forward(options.sleep_after) : request_stop();
     control.join();
@@ -152,6 +183,12 @@ void bind(Command& command, ShareOptions& options) {
         .type_name("N")
         .range(1U, 16U)
         .capture_default_str();
+    command.add_option("--hugepages", options.hugepages, "auto, on or off, as a node's `hugepages`")
+        .type_name("WHEN")
+        .capture_default_str();
+    command.add_option("-o", options.settings, "sets `hugepages` or `memory`, as for a node")
+        .type_name("KEY=VALUE")
+        .one_each_time();
     command.add_option("--cpu", options.cpu, "CPU to pin the polling thread to").type_name("N");
     add_duration(command, "--sleep-after", options.sleep_after,
                  "sleep once no frame has come for this long; 0s: always poll");

@@ -46,6 +46,7 @@ TEST(MachineChecks, WantsAsManyHugepagesAsTheEngineTakes) {
     const Finding few = check_hugepages(Config::Hugepages::auto_, 83, 82);
     EXPECT_EQ(few.verdict, Verdict::slows);
     EXPECT_EQ(few.mend, "hugepage-setup --apply --pages 42");
+    EXPECT_EQ(check_hugepages(Config::Hugepages::auto_, 83, 82, 200).mend, "hugepage-setup --apply --pages 142");
     EXPECT_EQ(check_hugepages(Config::Hugepages::on, 83, 82).verdict, Verdict::stops);
     EXPECT_EQ(check_hugepages(Config::Hugepages::off, 83, 1000).verdict, Verdict::slows);
 }
