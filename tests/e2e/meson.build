@@ -11,6 +11,7 @@ e2e_seconds = {
   'etcd': 600,
   'examples': 120,
   'goodput_under_loss': 1200,
+  'guest': 400,
   'host': 400,
   'hugepage_setup': 60,
   'idle': 60,
@@ -47,6 +48,12 @@ embedded = executable('embedded', 'embedded.c',
   c_args: '-D_POSIX_C_SOURCE=200809L',
   dependencies: threads,
   implicit_include_directories: false)
+landlord = executable('landlord', 'guest/landlord.cpp',
+  link_with: shared_lib,
+  include_directories: public_include,
+  dependencies: threads,
+  override_options: ['optimization=0'],
+  implicit_include_directories: false)
 foreach scenario, seconds : e2e_seconds
   test(scenario, files(scenario + '.sh'),
     suite: 'e2e',
@@ -57,6 +64,6 @@ foreach scenario, seconds : e2e_seconds
       'EMBEDDED=' + embedded.full_path(),
       'EXAMPLES=' + meson.project_build_root() / 'examples',
     ],
-    depends: [bowline, embedded, examples, shared_lib] + (scenario in ['install', 'packages'] ? [static_lib] + bench_helpers + pages : []))
+    depends: [bowline, embedded, landlord, examples, shared_lib] + (scenario in ['install', 'packages'] ? [static_lib] + bench_helpers + pages : []))
 endforeach
 test('demo', files('../../run'), args: 'demo', suite: 'e2e', is_parallel: false, timeout: 900)

@@ -97,6 +97,19 @@ class Neighbours(Group):
         self.command("node", *self.as_node(2, 1, "host:desk"), program=nobody)
         wait_for("the other user", lambda: a.ask()["up"] == ["n2"])
 
+    def test_integrity_always_puts_checksums_into_the_rings(self):
+        a, b = self.member(1, [2], integrity="always"), self.member(2, [1])
+        self.flows(a, b)
+        self.is_untouched(a, b)
+        process = pathlib.Path(f"/proc/{a.process.pid}")
+        rings = max(([int(address, 16) for address in found] for found in
+                     re.findall(r"(?m)^(\w+)-(\w+).*memfd:bowline-host", (process / "maps").read_text())),
+                    key=lambda ends: ends[1] - ends[0])
+        with open(process / "mem", "rb", buffering=0) as memory:
+            for ring in (rings[0], sum(rings) // 2):
+                memory.seek(ring + 5)  # the high byte of the first slot's length
+                self.assertTrue(memory.read(1)[0] & 0x80)
+
     def test_operators_see_it(self):
         a, b = self.member(1, [2]), self.member(2, [1])
         self.flows(a, b)
