@@ -212,11 +212,10 @@ Finding check_own_address(const std::string& address, const std::string& holder)
         return {"kernel address", Verdict::good, fmt::format("the kernel does not have {}", address), ""};
     }
     return {"kernel address", Verdict::slows,
-            fmt::format("the kernel has {} on '{}', too, and answers every packet with \"port unreachable\"", address,
-                        holder),
-            fmt::format("give the engine another address or, if ssh and other programs do not need this one: ip "
-                        "address del {} dev {}",
-                        address, holder)};
+            fmt::format("the kernel has {} on '{}', too, and answers every packet with \"port unreachable\". If ssh or "
+                        "another program uses that address, leave it there and give the engine another",
+                        address, holder),
+            fmt::format("ip address del {} dev {}, or another address for the engine", address, holder)};
 }
 
 Finding check_forwarding(const std::string& root, const std::string& interface) {
