@@ -191,8 +191,8 @@ Result<Http::Response> Http::post(const Request& request) {
     if (transfer.outcome != CURLE_OK) {
         Error error = transfer.error();
         // The greeting of a gRPC server can be lost in the reset that follows it.
-        const bool is_cut = transfer.outcome == CURLE_GOT_NOTHING || transfer.outcome == CURLE_RECV_ERROR ||
-                            transfer.outcome == CURLE_SEND_ERROR;
+        const CURLcode code = *transfer.outcome;
+        const bool is_cut = code == CURLE_GOT_NOTHING || code == CURLE_RECV_ERROR || code == CURLE_SEND_ERROR;
         if (is_cut && !was_answered_ && error.kind == Error::Kind::system) {
             error.message += request.url.starts_with("http:") ? "; if etcd has TLS, write https://" : "";
             error.message += kHttpPort;
