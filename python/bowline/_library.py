@@ -12,8 +12,8 @@ from ._errors import BY_STATUS, Error
 BATCH_ITEM = struct.Struct("PQQIiII")
 PEER_STATUS = struct.Struct("N9Qq")
 
-# ctypes.string_at() ends at 2 GiB.
-bytes_at = ctypes.PYFUNCTYPE(ctypes.py_object, c_void_p, c_size_t)(("PyBytes_FromStringAndSize", ctypes.pythonapi))
+# ctypes.string_at() ends at 2 GiB. Takes a c_void_p and a c_size_t.
+bytes_at = ctypes.PYFUNCTYPE(ctypes.py_object)(("PyBytes_FromStringAndSize", ctypes.pythonapi))
 
 
 class BatchContent(ctypes.Structure):
@@ -26,6 +26,7 @@ SIGNATURES: dict[str, list[Any]] = {
     "config_create": [c_int, c_void_p],
     "config_load": [c_int, c_char_p, c_void_p],
     "config_set": [c_int, c_void_p, c_char_p, c_char_p],
+    "config_get": [c_int, c_void_p, c_char_p, c_char_p, c_size_t, c_void_p],
     "config_destroy": [None, c_void_p],
     "engine_start": [c_int, c_void_p, c_void_p],
     "engine_poll": [c_int, c_void_p, c_void_p, c_size_t, c_void_p],
@@ -50,6 +51,8 @@ SIGNATURES: dict[str, list[Any]] = {
     "batch_handler": [c_void_p, c_void_p],
     "batch_take": [c_int, c_void_p, c_void_p],
 }
+# Each poll calls these, and passes nothing but objects of ctypes. Checking them would take as long as the call.
+UNCHECKED = {"engine_poll", "batch_take"}
 
 
 @functools.cache
@@ -59,11 +62,25 @@ def library() -> ctypes.CDLL:
         loaded = ctypes.CDLL(path)
         for name, (result, *arguments) in SIGNATURES.items():
             function = getattr(loaded, "bowline_" + name)
-            function.restype, function.argtypes = result, arguments
+            function.restype = result
+            if name not in UNCHECKED:
+                function.argtypes = arguments
     except (OSError, AttributeError) as error:
         raise Error(f"cannot use {path} ({error}): install a libbowline1 as new as this package, or set "
                     "BOWLINE_LIBRARY to the library's path") from None
     return loaded
+
+
+@functools.cache
+def _handle_type(free: str) -> type[c_void_p]:
+    # A __del__ that is written in C: one in Python could be interrupted, and would swallow the KeyboardInterrupt.
+    bind = functools.partial(functools.partial, getattr(library(), "bowline_" + free))
+    return type("Handle", (c_void_p,), {"__del__": property(bind)})
+
+
+def new_handle(free: str) -> c_void_p:
+    """A NULL for the library to fill in. The function bowline_`free` gets it after its last reference."""
+    return _handle_type(free)()
 
 
 def check(status: int) -> None:

@@ -20,4 +20,9 @@ printf 'import bowline\nbowline.Engine().peer("b").send("text")\n' >wrong.py
 [[ $("$python" -m mypy --strict wrong.py) == *'incompatible type "str"'* ]] || fail "mypy does not see the package's types"
 
 step "in use"
-BOWLINE_LIBRARY=$(dirname "$BOWLINE")/../engine/libbowline.so.1 "$python" "$source_root/tests/e2e/python_package.py"
+BOWLINE_LIBRARY=$(dirname "$BOWLINE")/../engine/libbowline.so.1
+# glibc then overwrites what is freed, so that a use after it shows.
+export BOWLINE_LIBRARY GLIBC_TUNABLES=glibc.malloc.tcache_count=0:glibc.malloc.perturb=165 PYTHONDONTWRITEBYTECODE=1
+for part in package lifetime signals; do
+    "$python" "$source_root/tests/e2e/python_$part.py"
+done
