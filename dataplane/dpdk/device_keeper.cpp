@@ -6,6 +6,7 @@
 #include <rte_ethdev.h>
 
 #include "dataplane/dpdk/dpdk_log.hpp"
+#include "dataplane/dpdk/telemetry_socket.hpp"
 
 namespace bowline::dataplane::dpdk {
 namespace {
@@ -51,6 +52,7 @@ milliseconds DeviceKeeper::step() {
         port_->tend();
     }
     publish();
+    keep_telemetry_socket();
     if (!port_->info.shared_interface.empty()) {
         return kPauseShared;
     }

@@ -102,6 +102,18 @@ class Files(House):
         landlord.do("stop")
         self.assertEqual(list(home.glob("*/*")), [])
 
+    def test_the_telemetry_socket_comes_back(self):
+        landlord = self.landlord(name="watched", telemetry="on")
+        for removals in (1, 2):
+            pathlib.Path("/run/dpdk/watched").rename(f"/run/removed{removals}")
+            wait_for("the line", lambda: landlord.log().count("dpdk_telemetry.v2' had been removed") == removals)
+            with socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET) as client:
+                client.settimeout(30)
+                client.connect("/run/dpdk/watched/dpdk_telemetry.v2")
+                self.assertIn(b"pid", client.recv(1000))
+        self.ends(landlord, 0)
+        self.assertEqual(os.listdir("/run/dpdk/watched"), [])
+
     def test_a_memif_comes_back_with_its_rights_after_a_change_of_directory(self):
         landlord = self.landlord("memif:m,role=server", wrap=("env", f"--chdir={self.folder}"))
         landlord.do("chdir /")

@@ -16,6 +16,7 @@
 
 #include <fcntl.h>
 #include <sched.h>
+#include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
@@ -152,6 +153,9 @@ std::string obey(const std::string& command, const std::string& argument) {
     if (command == "wait") {
         const Result<bool> woken = engine->wait(std::chrono::milliseconds(1));
         return woken ? "waited" : woken.error().message;
+    }
+    if (command == "lock") {
+        return mlockall(MCL_FUTURE | MCL_ONFAULT) == 0 ? "done" : "failed";
     }
     const bool done = command == "chdir" ? chdir(argument.c_str()) == 0
                                          : command == "user" && setuid(static_cast<uid_t>(std::stoi(argument))) == 0;

@@ -138,6 +138,12 @@ class Limits(House):
     def test_address_space(self):
         self.sweep(resource.RLIMIT_AS, [0, *(int(1.5 ** step) << 20 for step in range(4, 25))], "ulimit -v")
 
+    def test_locked_memory(self):
+        wrap = ("prlimit", "--memlock=4194304", "setpriv", "--bounding-set=-ipc_lock")
+        landlord = self.landlord(start=None, wrap=wrap)
+        self.assertEqual(landlord.do("lock"), "done")
+        self.assertIn("ulimit -l", landlord.do("start"))
+
     def test_file_size(self):
         self.sweep(resource.RLIMIT_FSIZE, [4096, 1 << 20, 1 << 26], "ulimit -f", f"memif:{self.folder}/m,role=client")
 
