@@ -3,11 +3,11 @@
 #include <cerrno>
 #include <chrono>
 #include <csignal>
-#include <exception>
 #include <mutex>
 #include <stdexcept>
 #include <string>
 #include <system_error>
+#include <vector>
 
 #include <pthread.h>
 #include <sys/mman.h>
@@ -41,8 +41,7 @@ private:
     sigset_t before_{};
 };
 
-/// pthread_create() says EAGAIN for every limit, so this looks whether a stack would fit.
-std::string why_no_thread(int error) {
+bool stack_fits() {
     std::size_t bytes = 0;
     if (pthread_attr_t defaults; pthread_getattr_default_np(&defaults) == 0) {
         pthread_attr_getstacksize(&defaults, &bytes);
@@ -50,10 +49,14 @@ std::string why_no_thread(int error) {
     }
     bytes += std::size_t{64} << 10U;  // its guard, and what pthread_create() allocates
     void* const stack = mmap(nullptr, bytes, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
-    if (stack == MAP_FAILED) {
-        return "no memory for its stack of " + std::to_string(bytes >> 20U) + " MiB (ulimit -s): " + kRaiseMemoryLimit;
+    return stack != MAP_FAILED && munmap(stack, bytes) == 0;
+}
+
+/// pthread_create() says EAGAIN for every limit. `has_room`: a stack would have fitted.
+std::string why_no_thread(int error, bool has_room) {
+    if (!has_room) {
+        return std::string("no memory for its stack: lower ulimit -s, or ") + kRaiseMemoryLimit;
     }
-    munmap(stack, bytes);
     if (error != EAGAIN) {
         return std::generic_category().message(error) + ": allow clone() in this process's sandbox";
     }
@@ -62,6 +65,10 @@ std::string why_no_thread(int error) {
     return "no more threads are allowed: raise the limit (ulimit -u, which " +
            (is_limited ? "is " + std::to_string(limit.rlim_cur) : std::string("is not set")) +
            "; TasksMax= in a service; the container's pids limit)";
+}
+
+std::runtime_error refusal_of(int error, bool has_room) {
+    return std::runtime_error("cannot start a thread: " + why_no_thread(error, has_room));
 }
 
 }  // namespace
@@ -95,28 +102,33 @@ std::thread start_thread(std::function<void()> body) {
         }
     });
     if (error != 0) {
-        throw std::runtime_error("cannot start a thread: " + why_no_thread(error));
+        throw refusal_of(error, stack_fits());
     }
     return thread;
 }
 
+/// Not with std::thread, whose use of the heap would make each thread reserve 64 MiB of address space.
 void require_threads(unsigned count) {
-    if (count == 0) {
-        return;
-    }
+    const auto pass = [](void* closed) -> void* {
+        const std::lock_guard passed(*static_cast<std::mutex*>(closed));
+        return nullptr;
+    };
+    std::vector<pthread_t> threads(count);
     std::mutex gate;
     std::unique_lock closed(gate);
-    std::thread thread = start_thread([&gate] { const std::lock_guard passed(gate); });
-    std::exception_ptr refusal;
-    try {
-        require_threads(count - 1);
-    } catch (const std::exception&) {
-        refusal = std::current_exception();
+    std::size_t started = 0;
+    const auto create = [&] { return pthread_create(&threads[started], nullptr, pass, &gate); };
+    int error = 0;
+    while (started < count && (error = create_without_signals(std::cref(create))) == 0) {
+        ++started;
     }
+    const bool has_room = error == 0 || stack_fits();
     closed.unlock();
-    thread.join();
-    if (refusal) {
-        std::rethrow_exception(refusal);
+    for (std::size_t i = 0; i < started; ++i) {
+        pthread_join(threads[i], nullptr);
+    }
+    if (error != 0) {
+        throw refusal_of(error, has_room);
     }
 }
 

@@ -24,7 +24,7 @@ namespace bowline::engine {
 
 namespace {
 
-constexpr unsigned kServerThreads = 4;  // one accepts, two answer, one keeps timers
+constexpr unsigned kServerThreads = 3;  // one accepts, two answer
 constexpr unsigned kServerDescriptors = 3;
 
 /// Called by the Prometheus library on each scrape.
