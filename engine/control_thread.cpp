@@ -67,6 +67,7 @@ bool ControlThread::step(Time now) {
     }
     if (!stopping_ && stop_asked_.load(std::memory_order_acquire)) {
         stopping_ = true;
+        take_notices(now, worked);  // an association that the worker has just put into use is owed a farewell too
         controller_.begin_stop(now);
     }
     const bool has_requests = inbox_.check();
