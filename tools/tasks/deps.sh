@@ -11,7 +11,7 @@ declare -A deps=(
             valgrind libgtest-dev libgmock-dev librapidcheck-dev libbenchmark-dev etcd-server openssl libfaketime
             cmake libasio-dev mypy python3-pip python3-setuptools python3-wheel qemu-system-x86"
     [bench]="libacl1-dev libenet-dev libfabric-dev libiceoryx-posh-dev libucx-dev libzmq3-dev"
-    [lint]="clang-14 clang-format-14 clang-tidy-14 libclang-14-dev llvm-14-dev shellcheck"
+    [lint]="clang-14 clang-format-14 clang-tidy-14 libclang-14-dev llvm-14-dev shellcheck flake8 mypy"
 )
 
 # deps_of GROUP…: prints the groups' packages, one per line.

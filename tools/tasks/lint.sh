@@ -27,6 +27,16 @@ lint_shell() {
     scripts | xargs -0 shellcheck --external-sources --source-path=SCRIPTDIR --source-path=tests/e2e --source-path=.
 }
 
+# The Python files that are older than this check are left out of it. Tests need no type annotations.
+lint_python() {
+    local files sources
+    mapfile -t files < <(find . -name 'build*' -prune -o -path './tests/released/[0-9]*' -prune -o -name '*.py' -printf '%P\n' |
+        grep -vxFf tools/tasks/python_unchecked.txt)
+    mapfile -t sources < <(printf '%s\n' "${files[@]}" | grep -v '^tests/')
+    flake8 --max-line-length 120 "${files[@]}"
+    ((${#sources[@]} == 0)) || mypy --strict --follow-imports=silent --cache-dir=/dev/null "${sources[@]}"
+}
+
 # Public headers must be self-contained and depend only on the standard library.
 lint_headers() {
     local header
@@ -48,12 +58,12 @@ lint_docs() {
 }
 
 checks=("$@")
-((${#checks[@]} > 0)) || checks=(format shell headers docs tidy)
+((${#checks[@]} > 0)) || checks=(format shell python headers docs tidy)
 passed=0
 failed=()
 for check in "${checks[@]}"; do
     declare -F "lint_$check" >/dev/null || {
-        printf './run lint: unknown check "%s" (known: format tidy shell headers docs)\n' "$check" >&2
+        printf './run lint: unknown check "%s" (known: format tidy shell python headers docs)\n' "$check" >&2
         exit 2
     }
     printf '== %s ==\n' "$check"
