@@ -31,6 +31,7 @@ struct ConnectionSnapshot {
         std::uint64_t lost_pkts = 0;  ///< declared lost, not yet retransmitted
         std::uint64_t queued_pkts = 0;
         std::uint64_t acknowledged_message = 0;
+        std::uint64_t handled_message = 0;
         std::uint64_t next_message = 1;
         std::int64_t srtt_ns = 0;  ///< 0: not measured
         std::int64_t rto_ns = 0;   ///< current value, including backoff and the peer's ack delay

@@ -29,20 +29,21 @@ constexpr PeerIndex peer_of_slot(std::uint16_t slot) { return static_cast<PeerIn
 
 /// An association's negotiated parameters, as this end needs them (§4 of docs/PROTOCOL.md).
 struct Association {
-    std::uint16_t local_slot = 0;  ///< our slot, carried by the peer's packets
-    std::uint32_t local_tag = 0;
+    std::uint16_t local_slot = 0;   ///< our slot, carried by the peer's packets
     std::uint16_t remote_slot = 0;  ///< the peer's slot, carried by our packets
+    std::uint32_t local_tag = 0;
     std::uint32_t remote_tag = 0;
+    std::uint32_t peer_window_pkts = 0;  ///< free packet slots in the peer's ring for us
     std::uint64_t peer_incarnation = 0;
     std::uint64_t peer_stream_id = 0;
-    protocol::StreamMemory peer_memory;  ///< what the peer remembers of our stream
-    bool peer_dropped_dirty = false;     ///< the peer had to forget a stream whose end was unknown (R5)
-    bool peer_stream_new = false;        ///< the peer had never had a message for us at handshake time
-    std::uint16_t packet_bytes_max = 0;  ///< UDP payload: the smaller of the two ends' limits
-    std::uint32_t peer_window_pkts = 0;  ///< free packet slots in the peer's ring for us
-    std::uint32_t message_max = 0;       ///< bytes: the smaller of the two ends' limits
-    bool peer_takes_ack_delay = false;   ///< ACKs may report their delay
-    bool admit = true;                   ///< the peer enters the view on activation
+    protocol::StreamMemory peer_memory;     ///< what the peer remembers of our stream
+    std::uint32_t message_max = 0;          ///< bytes: the smaller of the two ends' limits
+    std::uint16_t packet_bytes_max = 0;     ///< UDP payload: the smaller of the two ends' limits
+    bool peer_dropped_dirty : 1 = false;    ///< the peer had to forget a stream whose end was unknown (R5)
+    bool peer_stream_new : 1 = false;       ///< every message of the peer's stream is for this incarnation
+    bool peer_takes_ack_delay : 1 = false;  ///< ACKs may report their delay
+    bool peer_takes_handled : 1 = false;    ///< packets may tell how far the application has got (R12)
+    bool admit = true;                      ///< the peer enters the view on activation
     protocol::Duration peer_ack_delay;
     protocol::Duration rtt;  ///< handshake RTT; 0: not measured
 };

@@ -42,6 +42,7 @@ enum class LogKind : std::uint8_t {
     stale_data,
     stale_close,
     unknown_tag,
+    withdrawn,
     stalled,
 };
 inline constexpr std::size_t kLogKinds = static_cast<std::size_t>(LogKind::stalled) + 1;

@@ -50,6 +50,7 @@ inline constexpr std::array kLogNames = {
     LogName{LogKind::stale_data, "stale_data", {"conn_id", LogValue::number}},
     LogName{LogKind::stale_close, "stale_close"},
     LogName{LogKind::unknown_tag, "unknown_tag"},
+    LogName{LogKind::withdrawn, "withdrawn", {"first", LogValue::number}, {"last", LogValue::number}},
     LogName{LogKind::stalled, "stalled", {"turn_ns", LogValue::duration}},
 };
 static_assert(kLogNames.size() == kLogKinds);

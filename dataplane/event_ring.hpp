@@ -32,7 +32,7 @@ public:
         if (free() == 0) {
             return false;
         }
-        // The range covers accepted but unacknowledged messages, so the windows bound it.
+        // The range covers accepted but unhandled messages, so the windows bound it.
         const std::uint64_t count = event.last == 0 ? 0 : event.last - event.first + 1;
         BOWLINE_CHECK(count <= UINT32_MAX);
         const std::uint32_t head = head_.load(std::memory_order_relaxed);
@@ -47,27 +47,35 @@ public:
         return true;
     }
 
+    /// Events that are pushed from here on name no message up to `message`.
+    void settle(std::uint64_t message) { settled_.store(message, std::memory_order_release); }
+
     // — application —
 
-    /// Gets the oldest event for a reader at packet position `at`. Returns false if no event precedes that packet.
-    [[nodiscard]] bool front(std::uint64_t at, PeerEvent& event) const {
-        const std::uint32_t tail = tail_.load(std::memory_order_relaxed);
-        if (tail == head_.load(std::memory_order_acquire)) {
-            return false;
-        }
-        const Slot& slot = slots_[tail % kPeerEvents];
-        const std::uint32_t ahead = (slot.position - static_cast<std::uint32_t>(at)) & kPositionMask;
-        if (ahead != 0 && ahead < kReachPkts) {
-            return false;
-        }
-        event = {.first = slot.first,
-                 .last = slot.count == 0 ? 0 : slot.first + slot.count - 1,
-                 .kind = slot.kind,
-                 .down = slot.down,
-                 .certain = slot.certain};
-        return true;
+    [[nodiscard]] std::uint64_t settled() const { return settled_.load(std::memory_order_acquire); }
+    /// Total events pushed and popped, modulo 2^32.
+    [[nodiscard]] std::uint32_t pushed() const { return head_.load(std::memory_order_acquire); }
+    [[nodiscard]] std::uint32_t popped() const { return tail_.load(std::memory_order_relaxed); }
+
+    /// The event with this count, from popped() to before pushed().
+    [[nodiscard]] PeerEvent at(std::uint32_t index) const {
+        const Slot& slot = slots_[index % kPeerEvents];
+        return {.first = slot.first,
+                .last = slot.count == 0 ? 0 : slot.first + slot.count - 1,
+                .kind = slot.kind,
+                .down = slot.down,
+                .certain = slot.certain};
     }
-    void pop() { tail_.store(tail_.load(std::memory_order_relaxed) + 1, std::memory_order_release); }
+    /// Whether there is such an event, and it precedes the packet at `position`.
+    [[nodiscard]] bool is_due(std::uint32_t index, std::uint64_t position) const {
+        if (index == pushed()) {
+            return false;
+        }
+        const std::uint32_t ahead =
+            (slots_[index % kPeerEvents].position - static_cast<std::uint32_t>(position)) & kPositionMask;
+        return ahead == 0 || ahead >= kReachPkts;
+    }
+    void pop_before(std::uint32_t index) { tail_.store(index, std::memory_order_release); }
 
 private:
     static constexpr std::uint32_t kPositionMask = 2 * kReachPkts - 1;
@@ -81,13 +89,14 @@ private:
         bool certain : 1 = false;
     };
     static_assert(sizeof(Slot) == 16, "every peer has kPeerEvents of them");
-    static_assert(static_cast<unsigned>(PeerEvent::Kind::view_changed) < 8 &&
+    static_assert(static_cast<unsigned>(PeerEvent::Kind::undelivered_ahead) < 8 &&
                   static_cast<unsigned>(DownReason::excluded) < 8);
     static_assert(std::has_single_bit(kPeerEvents), "the counts wrap");
 
     std::array<Slot, kPeerEvents> slots_{};
     std::atomic<std::uint32_t> head_{0};  ///< total events pushed
     std::atomic<std::uint32_t> tail_{0};  ///< total events popped
+    std::atomic<std::uint64_t> settled_{0};
 };
 
 }  // namespace bowline::dataplane

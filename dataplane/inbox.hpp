@@ -7,6 +7,7 @@
 
 #include "dataplane/flight_recorder.hpp"
 #include "dataplane/large_buffer.hpp"
+#include "dataplane/send_progress.hpp"
 #include "dataplane/send_ring.hpp"
 #include "protocol/packet.hpp"
 
@@ -24,6 +25,9 @@ public:
         : ring_(ring_bytes), large_(message_max), blank_bytes_(blank_bytes) {}
     /// False if the address space was refused.
     [[nodiscard]] bool is_usable() const { return ring_.is_usable() && !large_.bytes().empty(); }
+
+    /// What has become of the messages.
+    [[nodiscard]] SharedSendProgress& progress() { return progress_; }
 
     // — application —
 
@@ -71,10 +75,10 @@ public:
         blank_room_.store(room, std::memory_order_release);
     }
 
-    /// Drops every message that waits, and returns how many there were.
-    std::uint64_t discard() {
+    /// Drops the first `most` messages that wait, and returns how many there were.
+    std::uint64_t discard(std::uint64_t most = UINT64_MAX) {
         std::uint64_t count = 0;
-        for (SendRing::Record record; ring_.front(record); ring_.pop(record), ++count) {
+        for (SendRing::Record record; count < most && ring_.front(record); ring_.pop(record), ++count) {
             if (record.large) {
                 release_large();
             } else if (record.in_packet) {
@@ -102,6 +106,7 @@ public:
 
 private:
     SendRing ring_;
+    SharedSendProgress progress_;
 
     // — shared —
     LargeBuffer large_;

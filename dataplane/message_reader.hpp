@@ -4,11 +4,13 @@
 #include <cstddef>
 #include <cstdint>
 #include <cstring>
+#include <memory>
 #include <span>
 #include <utility>
 
 #include "dataplane/event_ring.hpp"
 #include "dataplane/receive_ring.hpp"
+#include "dataplane/report_ledger.hpp"
 #include "protocol/inspector.hpp"
 #include "protocol/packet.hpp"
 #include "protocol/wire/frame.hpp"
@@ -32,86 +34,148 @@ struct NoFragments {
 /// Turns one peer's packets and events into ordered messages and events: unpacks, reassembles and numbers them. Runs on
 /// the application's side of the receive ring.
 ///
-/// read() reads a batch, which stays valid until finish_batch().
+/// read() reads a batch, which stays valid until finish_batch(). Until then rewind() can put some of it back.
 class MessageReader {
 public:
     /// `assembly`: a reassembly buffer for the longest message.
     void attach(ReceiveRing& ring, EventRing& events, std::span<std::byte> assembly) {
         ring_ = &ring;
         events_ = &events;
-        assembly_ = assembly;
+        assembly_ = assembly.data();
+        assembly_bytes_ = static_cast<std::uint32_t>(assembly.size());
     }
 
     /// From the next message on, passes fragments to `on_fragment` instead of copying them together.
-    void deliver_fragments(bool on) { wants_fragments_ = on; }
+    void deliver_fragments(bool on) { at_.wants_fragments = on; }
 
     /// True when read() might find something.
-    [[nodiscard]] bool has_work() const { return has_packets() || events_taken_ != ring_->events(); }
+    [[nodiscard]] bool has_work() const { return has_packets() || has_events() || has_untold_; }
     /// Like has_work(), for messages only: one load of the worker's state.
-    [[nodiscard]] bool has_packets() const { return position_ != ring_->readable(); }
+    [[nodiscard]] bool has_packets() const { return at_.position != ring_->readable(); }
     /// Prefetches for read(). Call after has_packets() when the worker is on another core.
-    void prefetch() const { ring_->prefetch(position_); }
+    void prefetch() const { ring_->prefetch(at_.position); }
     /// The ring position of the packet that is read next.
-    [[nodiscard]] std::uint64_t position() const { return position_; }
-    /// Total packets and events read.
-    [[nodiscard]] std::uint64_t progress() const { return position_ + events_taken_; }
+    [[nodiscard]] std::uint64_t position() const { return at_.position; }
+    /// Changes with each packet and event that is read.
+    [[nodiscard]] std::uint64_t progress() const { return at_.position + at_.events; }
     /// The next message's number: the last delivered plus one.
-    [[nodiscard]] std::uint64_t next_message() const { return next_message_; }
+    [[nodiscard]] std::uint64_t next_message() const { return at_.next_message; }
+    /// How far the application has got once it has had the present batch.
+    [[nodiscard]] ReceiveRing::Handled handled() const { return at_.handled(); }
+    /// How far it had got before the latest read().
+    [[nodiscard]] ReceiveRing::Handled handled_before() const { return begun_.handled(); }
 
     /// Delivers at most `limit` messages and events through `on_message(bytes, size, number, packet)` and
     /// `on_event(PeerEvent)`, and returns the count. `packet` holds the bytes, or is nullptr for a reassembled message.
     /// A gap is an `opened` event in which first..last are the missing messages.
     template <typename OnMessage, typename OnEvent, typename OnFragment = NoFragments>
-    std::size_t read(std::size_t limit, OnMessage&& on_message, OnEvent&& on_event, OnFragment&& on_fragment = {});
-    /// In place of read(), for a caller that delivers the next packet itself. That must hold one whole message, and
-    /// no event may be waiting. Returns the message's number.
-    std::uint64_t pass_lone() {
-        BOWLINE_DCHECK(has_packets() && offset_ == 0 && events_taken_ == ring_->events());
-        ++position_;
-        return next_message_++;
+    std::size_t read(std::size_t limit, OnMessage&& on_message, OnEvent&& on_event, OnFragment&& on_fragment = {}) {
+        begun_ = at_;
+        const std::size_t told = has_untold_ ? tell(limit, on_event) : 0;
+        return read_on<false>(told, limit, on_message, on_event, on_fragment);
     }
+    /// In place of read(), for a caller that delivers the next packet itself and will not rewind(). That must hold one
+    /// whole message, and no event may be waiting. Returns the message's number.
+    std::uint64_t pass_lone() {
+        BOWLINE_DCHECK(has_packets() && at_.offset == 0 && !has_events() && !has_untold_);
+        ++at_.position;
+        return at_.next_message++;
+    }
+    /// The application has had only the first `count` items of the batch. The next read() delivers the others again.
+    void rewind(std::size_t count);
     /// Ends the batch, so that its packets can be reclaimed. Returns the position of the first that cannot.
     std::uint64_t finish_batch() {
-        const std::uint64_t position = position_;
-        assembly_handed_out_ = false;
+        const std::uint64_t position = at_.position;
+        if (batch_is_unusual_) [[unlikely]] {
+            finish_unusual_batch();
+        }
         ring_->consume(position);
         return position;
     }
 
+    // — reports of this node's own messages —
+
+    /// Has the next read() report this message as undelivered. No report will name a message up to `settled` unless it
+    /// is in the event ring already. May throw std::bad_alloc.
+    void report_withdrawn(std::uint64_t number, std::uint64_t settled);
+    /// The lowest message in a report that the application has not had; UINT64_MAX if there is none. `has_had_batch`:
+    /// whether to count the present batch as had.
+    [[nodiscard]] std::uint64_t first_unreported(bool has_had_batch) const;
+    /// Whether a report of this message as certainly undelivered waits, or is in the present batch.
+    [[nodiscard]] bool reports_as_undelivered(std::uint64_t number) const;
+
 private:
     friend struct bowline::Inspector;
+    /// All that reading changes.
+    struct Cursor {
+        std::uint64_t position = 0;  ///< the packet being read
+        std::uint64_t next_message = 1;
+        std::uint32_t assembled = 0;  ///< bytes
+        std::uint32_t total = 0;
+        std::uint32_t events = 0;    ///< taken
+        std::uint16_t offset = 0;    ///< into the packet's content
+        std::uint8_t stream = 0;     ///< counts `restarted` events
+        bool known : 1 = false;      ///< next_message is valid: a higher number is a gap
+        bool forgotten : 1 = false;  ///< a lower number is also possible
+        bool assembling : 1 = false;
+        bool wants_fragments : 1 = false;
+        bool in_fragments : 1 = false;  ///< wants_fragments when the present message began
+
+        [[nodiscard]] ReceiveRing::Handled handled() const { return {known ? next_message - 1 : 0, stream}; }
+    };
+
+    [[nodiscard]] bool has_events() const { return at_.events != static_cast<std::uint32_t>(ring_->events()); }
+    /// Goes on with a batch of `count` items. `IsReplay`: they have been read before.
+    template <bool IsReplay, typename OnMessage, typename OnEvent, typename OnFragment>
+    std::size_t read_on(std::size_t count, std::size_t limit, OnMessage& on_message, OnEvent& on_event,
+                        OnFragment& on_fragment);
     /// Processes one frame. Returns false if it must wait for the next batch.
     template <typename OnMessage, typename OnFragment>
     bool take(const protocol::wire::Frame& frame, protocol::Packet* packet, std::size_t& count, OnMessage&& on_message,
               OnFragment&& on_fragment);
     template <typename OnMessage>
     std::size_t take_equal(const ReceiveRing::Slot& slot, std::size_t limit, OnMessage&& on_message);
+    /// Delivers from the ledger. These reports are always the first items of a batch.
+    template <typename OnEvent>
+    std::size_t tell(std::size_t limit, OnEvent& on_event);
+    /// Moves the next event, a report, into the ledger. False if there is no memory for that.
+    bool enter_in_ledger(const PeerEvent& report);
     /// Returns true when the application should see the event.
     bool apply(PeerEvent& event);
+    void finish_unusual_batch();
 
+    // These share a cache line with the ring's read position, which is written once in a batch too.
+    Cursor begun_;  ///< where the batch began
+    std::unique_ptr<ReportLedger> ledger_;
+    std::byte* assembly_ = nullptr;
+
+    Cursor at_;
     ReceiveRing* ring_ = nullptr;
     EventRing* events_ = nullptr;
-    std::uint64_t position_ = 0;  ///< the packet being read
-    std::size_t offset_ = 0;      ///< offset into that packet's content
-    std::uint64_t next_message_ = 1;
-    std::uint64_t events_taken_ = 0;
-    bool known_ = false;      ///< next_message_ is valid: a higher number is a gap
-    bool forgotten_ = false;  ///< a lower number is also possible
-    bool assembling_ = false;
+    std::uint32_t assembly_bytes_ = 0;
     bool assembly_handed_out_ = false;
-    bool wants_fragments_ = false;
-    bool in_fragments_ = false;    ///< wants_fragments_ when the present message began
-    std::uint32_t assembled_ = 0;  ///< bytes
-    std::uint32_t total_ = 0;
-    std::span<std::byte> assembly_;
+    bool batch_is_unusual_ = false;  ///< it has an event, or the assembly
+    bool has_untold_ = false;        ///< the ledger's
 };
+
+template <typename OnEvent>
+std::size_t MessageReader::tell(std::size_t limit, OnEvent& on_event) {
+    batch_is_unusual_ = true;
+    std::size_t count = 0;
+    for (; count < limit && ledger_->has_untold(); ++count) {
+        const PeerEvent report = ledger_->tell();
+        on_event(report);
+    }
+    has_untold_ = ledger_->has_untold();
+    return count;
+}
 
 template <typename OnMessage, typename OnFragment>
 bool MessageReader::take(const protocol::wire::Frame& frame, protocol::Packet* packet, std::size_t& count,
                          OnMessage&& on_message, OnFragment&& on_fragment) {
     using protocol::wire::FrameKind;
     if (frame.kind == FrameKind::whole) [[likely]] {
-        on_message(frame.bytes, frame.length, next_message_++, packet);
+        on_message(frame.bytes, frame.length, at_.next_message++, packet);
         ++count;
         return true;
     }
@@ -119,35 +183,35 @@ bool MessageReader::take(const protocol::wire::Frame& frame, protocol::Packet* p
         if (assembly_handed_out_) {
             return false;
         }
-        assembling_ = frame.total <= assembly_.size();
-        in_fragments_ = wants_fragments_;
-        total_ = frame.total;
-        assembled_ = 0;
+        at_.assembling = frame.total <= assembly_bytes_;
+        at_.in_fragments = at_.wants_fragments;
+        at_.total = frame.total;
+        at_.assembled = 0;
     }
     const bool is_last = frame.kind == FrameKind::last;
-    const std::uint32_t missing = total_ - assembled_;
-    if (!assembling_ || (is_last ? frame.length != missing : frame.length >= missing)) [[unlikely]] {
-        assembling_ = false;  // the head came before a gap, or the peer is inconsistent
-    } else if (in_fragments_) {
+    const std::uint32_t missing = at_.total - at_.assembled;
+    if (!at_.assembling || (is_last ? frame.length != missing : frame.length >= missing)) [[unlikely]] {
+        at_.assembling = false;  // the head came before a gap, or the peer is inconsistent
+    } else if (at_.in_fragments) {
         on_fragment(Fragment{.bytes = frame.bytes,
                              .size = frame.length,
                              .remaining = missing - frame.length,
-                             .number = next_message_,
+                             .number = at_.next_message,
                              .packet = packet,
-                             .is_first = assembled_ == 0});
+                             .is_first = at_.assembled == 0});
         ++count;
     } else {
-        std::memcpy(assembly_.data() + assembled_, frame.bytes, frame.length);
+        std::memcpy(assembly_ + at_.assembled, frame.bytes, frame.length);
         if (is_last) {
-            assembly_handed_out_ = true;
-            on_message(assembly_.data(), total_, next_message_, nullptr);
+            assembly_handed_out_ = batch_is_unusual_ = true;
+            on_message(assembly_, at_.total, at_.next_message, nullptr);
             ++count;
         }
     }
-    assembled_ += frame.length;
+    at_.assembled += frame.length;
     if (is_last) {
-        assembling_ = false;
-        ++next_message_;  // also for an undeliverable message, so that later ones keep their numbers
+        at_.assembling = false;
+        ++at_.next_message;  // also for an undeliverable message, so that later ones keep their numbers
     }
     return true;
 }
@@ -158,57 +222,62 @@ std::size_t MessageReader::take_equal(const ReceiveRing::Slot& slot, std::size_t
     // Copies, because the handler's stores could alias the slot.
     const auto [packet, content, bytes, each] = slot;
     const auto step = static_cast<std::uint32_t>(each + protocol::wire::kFrameHeaderBytes);
-    const std::size_t left = (bytes - static_cast<std::uint32_t>(offset_)) / step;
+    const std::size_t left = (bytes - at_.offset) / step;
     const std::size_t count = std::min(limit, left);
-    const std::uint64_t first = next_message_;
-    const std::byte* const at = content + offset_ + protocol::wire::kFrameHeaderBytes;
+    const std::uint64_t first = at_.next_message;
+    const std::byte* const at = content + at_.offset + protocol::wire::kFrameHeaderBytes;
 #pragma GCC unroll 4
     for (std::size_t i = 0; i != count; ++i) {
         on_message(at + i * step, each, first + i, packet);
     }
-    next_message_ = first + count;
+    at_.next_message = first + count;
     if (count == left) [[likely]] {
-        ++position_;
-        offset_ = 0;
+        ++at_.position;
+        at_.offset = 0;
     } else {
-        offset_ += count * step;
+        at_.offset = static_cast<std::uint16_t>(at_.offset + count * step);
     }
     return count;
 }
 
-template <typename OnMessage, typename OnEvent, typename OnFragment>
-std::size_t MessageReader::read(std::size_t limit, OnMessage&& on_message, OnEvent&& on_event,
-                                OnFragment&& on_fragment) {
+template <bool IsReplay, typename OnMessage, typename OnEvent, typename OnFragment>
+std::size_t MessageReader::read_on(std::size_t count, std::size_t limit, OnMessage& on_message, OnEvent& on_event,
+                                   OnFragment& on_fragment) {
     // Events are pushed before the packets that follow them are published. Loading in this order keeps a packet from
     // overtaking an event.
     const std::uint64_t readable = ring_->readable();
-    std::size_t count = 0;
     while (count < limit) {
-        if (events_taken_ != ring_->events() && offset_ == 0) [[unlikely]] {
-            if (PeerEvent event; events_->front(position_, event)) {
-                if (apply(event)) {
-                    on_event(std::as_const(event));
-                    ++count;
+        if (has_events() && at_.offset == 0 && events_->is_due(at_.events, at_.position)) [[unlikely]] {
+            PeerEvent event = events_->at(at_.events);
+            const bool needs_ledger = event.kind == PeerEvent::Kind::undelivered_ahead ||
+                                      (event.kind == PeerEvent::Kind::undelivered && ledger_ != nullptr);
+            if (needs_ledger && !IsReplay) {
+                if (count != 0 || !enter_in_ledger(event)) {
+                    break;
                 }
-                events_->pop();
-                ++events_taken_;
+                count = tell(limit, on_event);
                 continue;
             }
+            if (apply(event)) {
+                on_event(std::as_const(event));
+                ++count;
+            }
+            continue;
         }
-        if (position_ == readable) {
+        if (at_.position == readable) {
             break;
         }
-        const ReceiveRing::Slot& slot = ring_->slot(position_);
+        const ReceiveRing::Slot& slot = ring_->slot(at_.position);
         if (slot.each != 0) [[likely]] {
             count += take_equal(slot, limit - count, on_message);
             continue;
         }
-        protocol::wire::FrameReader frames({slot.content, slot.bytes}, offset_);
+        protocol::wire::FrameReader frames({slot.content, slot.bytes}, at_.offset);
         bool blocked = false;
         while (!frames.done() && count < limit) {
-            const std::size_t at = frames.offset();
+            const auto offset = static_cast<std::uint16_t>(frames.offset());
             if (!take(frames.next(), slot.packet, count, on_message, on_fragment)) {
-                offset_ = at;
+                at_.offset = offset;
                 blocked = true;
                 break;
             }
@@ -217,48 +286,13 @@ std::size_t MessageReader::read(std::size_t limit, OnMessage&& on_message, OnEve
             break;
         }
         if (frames.done()) {
-            ++position_;
-            offset_ = 0;
+            ++at_.position;
+            at_.offset = 0;
         } else {
-            offset_ = frames.offset();
+            at_.offset = static_cast<std::uint16_t>(frames.offset());
         }
     }
     return count;
-}
-
-inline bool MessageReader::apply(PeerEvent& event) {
-    switch (event.kind) {
-        case PeerEvent::Kind::restarted:
-            known_ = event.first != 0;
-            next_message_ = known_ ? event.first : next_message_;
-            forgotten_ = false;
-            assembling_ = false;
-            return false;
-        case PeerEvent::Kind::forgotten:
-            forgotten_ = true;
-            assembling_ = false;
-            return false;
-        case PeerEvent::Kind::opened: {
-            const bool gap = known_ && event.first > next_message_;
-            const std::uint64_t missing = next_message_;
-            // After a forgotten stream, the sender may choose to restart at a lower number (on_uncertain).
-            if (!known_ || gap || forgotten_) {
-                next_message_ = event.first;
-                assembling_ = false;
-            }
-            known_ = true;
-            forgotten_ = false;
-            event.last = event.first - 1;
-            event.first = missing;
-            return gap;
-        }
-        case PeerEvent::Kind::up:
-        case PeerEvent::Kind::down:
-        case PeerEvent::Kind::undelivered:
-        case PeerEvent::Kind::view_changed:
-            return true;
-    }
-    return false;
 }
 
 }  // namespace bowline::dataplane

@@ -17,7 +17,9 @@
 #include "dataplane/message_reader.hpp"
 #include "dataplane/receive_ring.hpp"
 #include "dataplane/window_pool.hpp"
+#include "protocol/handled_report.hpp"
 #include "protocol/inspector.hpp"
+#include "protocol/number_set.hpp"
 #include "protocol/receive_stream.hpp"
 #include "protocol/send_stream.hpp"
 #include "protocol/settings.hpp"
@@ -127,6 +129,7 @@ struct AssociationInUse {
           local_tag(agreed.local_tag),
           packet_bytes_max(agreed.packet_bytes_max),
           peer_takes_ack_delay(agreed.peer_takes_ack_delay),
+          peer_takes_handled(agreed.peer_takes_handled),
           peer_incarnation(agreed.peer_incarnation) {}
 
     std::uint16_t remote_slot = 0;
@@ -135,6 +138,7 @@ struct AssociationInUse {
     std::uint32_t local_tag = 0;
     std::uint16_t packet_bytes_max = 0;
     bool peer_takes_ack_delay = false;
+    bool peer_takes_handled = false;
     std::uint64_t peer_incarnation = 0;
 };
 
@@ -176,6 +180,15 @@ struct Peer {
     /// The incarnation that accepted messages are meant for; 0: whichever comes next.
     [[nodiscard]] std::uint64_t addressee() const { return has_stopped ? 0 : association.peer_incarnation; }
 
+    /// The application's thread: holds the watermarks back before any message whose report it has not had (R12).
+    /// `progress` must have been read before this call. `has_had_batch`: see MessageReader::first_unreported().
+    void show(SendProgress& progress, bool has_had_batch = false) {
+        const std::uint64_t most = reader.first_unreported(has_had_batch) - 1;
+        progress.acknowledged = acknowledged_shown =
+            std::max(acknowledged_shown, std::min(progress.acknowledged, most));
+        progress.handled = handled_shown = std::max(handled_shown, std::min(progress.handled, most));
+    }
+
     /// Accepts a message that fits the open packet, and returns its number.
     std::uint64_t append(const std::byte* bytes, std::size_t size) {
         const std::uint64_t number = next_message++;
@@ -202,15 +215,18 @@ struct Peer {
     // — owner: worker; seldom needed —
 
     Association candidate;
-    AskLimiter asks;                     ///< NEED_FIRST, and CLOSE to a peer that is out of view
-    protocol::Time answered_at;          ///< time of the last HELLO_ACK offering `candidate`
-    std::uint32_t answers_sent = 0;      ///< number of those HELLO_ACKs
-    std::uint32_t rotation_asked = 0;    ///< conn-id of the NEED_FIRST reported to control
-    std::uint32_t probe_conn_id = 0;     ///< conn-id of the latest PROBE
-    std::uint32_t longest_unagreed = 0;  ///< longest message accepted without an association, in bytes
-    std::unique_ptr<Inbox> inbox;        ///< messages from another thread (dedicated mode), or nullptr
-    bool has_stopped = false;            ///< the incarnation of `association` has said farewell
-    bool may_have_unacked = false;       ///< it may have delivered more than its farewell acknowledges
+    AskLimiter asks;                         ///< NEED_FIRST, and CLOSE to a peer that is out of view
+    protocol::Time answered_at;              ///< time of the last HELLO_ACK offering `candidate`
+    std::uint32_t answers_sent = 0;          ///< number of those HELLO_ACKs
+    std::uint32_t rotation_asked = 0;        ///< conn-id of the NEED_FIRST reported to control
+    std::uint32_t probe_conn_id = 0;         ///< conn-id of the latest PROBE
+    std::uint32_t longest_unagreed = 0;      ///< longest message accepted without an association, in bytes
+    std::unique_ptr<Inbox> inbox;            ///< messages from another thread (dedicated mode), or nullptr
+    bool said_where_it_stopped : 1 = false;  ///< its farewell has named the last message that its application gets
+    bool is_unread : 1 = false;              ///< our application will read no more of its messages
+    bool has_given_up : 1 = false;           ///< on any message, ever
+    bool has_stopped = false;                ///< the incarnation of `association` has said farewell
+    bool may_have_unacked = false;           ///< it may have delivered more than its farewell acknowledges
     bool wanted_said = false;
     bool heard_said = false;     ///< control knows the peer is alive though out of view
     bool dropped_dirty = false;  ///< the remembered state of its stream is lost (R5)
@@ -235,6 +251,7 @@ struct Peer {
     bool inbox_waiting = false;  ///< there may be something in the inbox
     bool has_read = false;       ///< the application on another thread may have read something
     bool has_timestamp = false;
+    bool withdrawing = false;            ///< a withdrawn message may be among those that have not left
     std::uint32_t newest_timestamp = 0;  ///< the peer's timestamp that we echo; 0 unless has_timestamp
     std::uint32_t frames_bytes_max = 0;  ///< per packet
     std::uint32_t message_max = 0;
@@ -251,15 +268,16 @@ struct Peer {
     protocol::wire::HeaderTemplate headers;
     protocol::wire::PreparedHeader quiet_header;  ///< of its DATA, while it is quiet
     protocol::ReceiveStream receive;
+    protocol::HandledReport handled_report;
 
     // — shared: worker and application —
 
-    ReceiveRing ring;
+    [[no_unique_address]] ReceiveRing ring;  ///< the reader begins in the rest of the line that it writes
 
     // — owner: application —
 
-    alignas(kCacheLine) MessageReader reader;
-    std::uint64_t next_offered = 1;  ///< number of the next message offered from another thread
+    MessageReader reader;
+    std::atomic<std::uint64_t> next_offered{1};  ///< number of the next message offered from another thread
 
     // — shared: worker and application; seldom written —
 
@@ -273,6 +291,12 @@ struct Peer {
     Shared shared;
     /// The bells of the thread that has this peer (dedicated mode). Only the worker reads it; here it fills padding.
     Doorbells* application = nullptr;
+    /// The worker's: the messages that a call has withdrawn, until the stream has passed them; nullptr before the
+    /// first.
+    std::unique_ptr<protocol::NumberSet> withdrawn;
+    /// The application's: the watermarks that it has been shown, which must not go back.
+    std::uint64_t acknowledged_shown = 0;
+    std::uint64_t handled_shown = 0;
 };
 
 }  // namespace bowline::dataplane

@@ -11,12 +11,16 @@ struct PeerEvent {
     enum class Kind : std::uint8_t {
         up,            ///< `first`: the peer's incarnation
         down,          ///< `down` says why
-        undelivered,   ///< messages first..last to this peer; `certain`: they have never been sent
+        undelivered,   ///< messages first..last to this peer; `certain`: the peer's application has none
         opened,        ///< the peer's messages continue at `first`: a gap unless that is the next number
         restarted,     ///< the peer has a new stream, whose messages from `first` on are all for us; 0: unknown
         forgotten,     ///< the peer's stream is forgotten; its position is reported when it resumes
         view_changed,  ///< `first`: the view's id; an event of the node itself
+        /// `undelivered` while the fate of earlier messages is open, so a later report may span it (ReportLedger)
+        undelivered_ahead,
     };
+
+    [[nodiscard]] bool is_report() const { return kind == Kind::undelivered || kind == Kind::undelivered_ahead; }
 
     std::uint64_t first = 0;
     std::uint64_t last = 0;

@@ -31,6 +31,12 @@ public:
         std::uint32_t each = 0;  ///< wire::equal_message_length() of the content; also 0 if unchecked
     };
 
+    /// How far the application has got.
+    struct Handled {
+        std::uint64_t message = 0;  ///< the last that it has had; 0: none
+        std::uint8_t stream = 0;    ///< of the peer's streams, counted modulo 256
+    };
+
     /// The size of `own` must be a power of two.
     void attach(std::span<Slot> own) {
         BOWLINE_CHECK(std::has_single_bit(own.size()));
@@ -76,6 +82,11 @@ public:
     void count_event() { events_.store(events_.load(std::memory_order_relaxed) + 1, std::memory_order_release); }
     /// The consumer has read everything before this position.
     [[nodiscard]] std::uint64_t consumed() const { return consumed_.load(std::memory_order_acquire); }
+    /// The latest set_handled(). If read after consumed(), it covers all that.
+    [[nodiscard]] Handled handled() const {
+        const std::uint64_t word = handled_.load(std::memory_order_relaxed);
+        return {.message = word >> 8U, .stream = static_cast<std::uint8_t>(word)};
+    }
     /// Every slot before this position is free and available to the window.
     [[nodiscard]] std::uint64_t reclaimed() const { return reclaimed_; }
     /// Calls `release` for each consumed packet. Returns true if there were any.
@@ -122,6 +133,10 @@ public:
         __builtin_prefetch(&at(position));
         prefetch_for_writing(&consumed_);
     }
+    /// For a worker on another thread; call before consume().
+    void set_handled(Handled handled) {
+        handled_.store(handled.message << 8U | handled.stream, std::memory_order_relaxed);
+    }
     void consume(std::uint64_t position) { consumed_.store(position, std::memory_order_release); }
 
 private:
@@ -145,6 +160,7 @@ private:
 
     // Written by the application.
     alignas(kCacheLine) std::atomic<std::uint64_t> consumed_{0};
+    std::atomic<std::uint64_t> handled_{0};
 };
 static_assert(sizeof(ReceiveRing) == 2 * kCacheLine, "a line for each thread");
 

@@ -64,18 +64,34 @@ public:
         } else {
             peer.inbox->commit(size);
         }
+        const std::uint64_t number = peer.next_offered.load(std::memory_order_relaxed);
+        peer.next_offered.store(number + 1, std::memory_order_release);
         ring(index);
-        return peer.next_offered++;
+        return number;
     }
     [[nodiscard]] std::size_t claim_max(PeerIndex index) const {
         return lines_[index].peer->shared.message_max.load(std::memory_order_relaxed);
     }
     /// The number of the last message accepted for the peer; 0: none.
-    [[nodiscard]] std::uint64_t last_message(PeerIndex index) const { return lines_[index].peer->next_offered - 1; }
+    [[nodiscard]] std::uint64_t last_message(PeerIndex index) const {
+        return lines_[index].peer->next_offered.load(std::memory_order_relaxed) - 1;
+    }
 
-    /// Once the peer's worker has stopped: the number of the first message it did not see, or the last plus one if it
-    /// saw them all.
-    [[nodiscard]] std::uint64_t first_unseen(PeerIndex index) const { return lines_[index].peer->next_message; }
+    /// Once the peer's worker has stopped: reports the messages that it did not see, in its place. False if there are
+    /// none. The event ring must be empty.
+    bool report_unseen(PeerIndex index) {
+        Peer& peer = *lines_[index].peer;
+        const std::uint64_t first = std::exchange(peer.next_message, last_message(index) + 1);
+        if (first == peer.next_message) {
+            return false;
+        }
+        BOWLINE_CHECK(peer.events.try_push(
+            {.first = first, .last = last_message(index), .kind = PeerEvent::Kind::undelivered, .certain = true},
+            peer.ring.published()));
+        peer.ring.count_event();
+        note_ready(index);
+        return true;
+    }
     /// Releases peers that now belong to another application; our bells no longer ring for them.
     void release(std::span<const PeerIndex> peers) {
         tell_what_was_read();
@@ -138,9 +154,15 @@ public:
             return has_more;
         });
     }
+    /// Before finish_batch(): the application has had only the first `count` of the peer's items.
+    void rewind(PeerIndex index, std::size_t count) {
+        reader(index).rewind(count);
+        note_ready(index);
+    }
     void finish_batch() {
         for (const PeerIndex index : reading_) {
             MessageReader& reader = lines_[index].peer->reader;
+            lines_[index].peer->ring.set_handled(reader.handled());
             reader.finish_batch();
             if (reader.progress() - lines_[index].told == 1) {
                 untold_.push(index);

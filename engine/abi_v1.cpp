@@ -102,6 +102,11 @@ Result<OldConfig> narrow(const Result<Config>& config) {
         return Error{Error::Kind::configuration,
                      "this program was compiled against Bowline 0.1.0, which has no security: compile it again"};
     }
+    if (config->expire_after_ns != 0) {
+        return Error{
+            Error::Kind::configuration,
+            "this program was compiled against Bowline 0.1.0, which has no key 'expire_after': compile it again"};
+    }
     OldConfig old{};
     common_fields(old) = common_fields(*config);
     return old;

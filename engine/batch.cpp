@@ -27,7 +27,7 @@ Event::Down down_of(dataplane::DownReason reason) {
 }  // namespace
 
 void Batch::add_event(PeerState& peer, const PeerEvent& event) {
-    Event& out = events_.emplace_back();
+    Event out;
     out.peer.state_ = &peer;
     out.first = event.first;
     out.last = event.last;
@@ -43,6 +43,7 @@ void Batch::add_event(PeerState& peer, const PeerEvent& event) {
             peer.up.store(false, std::memory_order_relaxed);
             break;
         case PeerEvent::Kind::undelivered:
+        case PeerEvent::Kind::undelivered_ahead:
             out.kind = Event::Kind::undelivered;
             out.certainty = event.certain ? Certainty::undelivered : Certainty::uncertain;
             break;
@@ -55,12 +56,28 @@ void Batch::add_event(PeerState& peer, const PeerEvent& event) {
             out.kind = Event::Kind::gap;
             break;
     }
-    add() = {.data = static_cast<const std::byte*>(static_cast<const void*>(&out)),
+    add_event(out);
+}
+
+void Batch::add_event(const Event& event) {
+    add() = {.data = static_cast<const std::byte*>(static_cast<const void*>(&events_.emplace_back(event))),
              .number = 0,
-             .peer = &peer,
+             .peer = event.peer.state_,
              .buffer = nullptr,
              .size = 0,
              .fragment = 0};
+}
+
+/// A peer's status tells what has been handed out, so it goes back too.
+void Batch::forget_rest() {
+    for (const Item* item = end; item-- != next;) {
+        if (item->number != 0) {
+            item->peer->delivered = item->number - 1;
+        } else if (const Event::Kind kind = item->event().kind;
+                   kind == Event::Kind::peer_up || kind == Event::Kind::peer_down) {
+            item->peer->up.store(kind == Event::Kind::peer_down, std::memory_order_relaxed);
+        }
+    }
 }
 
 }  // namespace bowline::detail

@@ -184,6 +184,7 @@ void ControlThread::push_commands(bool& worked) {
 
 void ControlThread::wake_worker() {
     if (worker_alarm_ != nullptr) {
+        worker_waits_->store(true, std::memory_order_relaxed);
         worker_alarm_->ring();
     }
 }

@@ -59,7 +59,9 @@ public:
     /// Before start(). True if `bowline share` connects the group to a network.
     bool follow(HostGroup& host);
     /// Before start(), in inline mode. `alarm` wakes the worker's thread, and `peek` makes a report without it.
-    void serve_inline(Alarm& alarm, std::function<Report()> peek) {
+    /// `worker_waits` is set with each wake-up, for a thread that is busy in a handler.
+    void serve_inline(Alarm& alarm, std::atomic<bool>& worker_waits, std::function<Report()> peek) {
+        worker_waits_ = &worker_waits;
         worker_alarm_ = &alarm;
         peek_ = std::move(peek);
     }
@@ -139,6 +141,7 @@ private:
     MakeReport make_report_;
     std::function<Report()> peek_;
     Alarm* worker_alarm_ = nullptr;
+    std::atomic<bool>* worker_waits_ = nullptr;
     bool link_was_up_ = false;
     mutable std::mutex view_mutex_;
     control::View view_;           ///< copy of the controller's view, for other threads

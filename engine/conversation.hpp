@@ -25,8 +25,7 @@ struct Conversation {
                  std::size_t batch_most)
         : peers(all_peers), bells(lines.size()), application(std::move(lines), bells), batch(batch_most) {}
 
-    [[gnu::flatten, gnu::noinline]] std::span<const Item> begin_poll(std::size_t limit) {
-        in_poll = true;
+    [[gnu::flatten, gnu::noinline]] Turn* begin_poll(std::size_t limit) {
         batch.clear();
         application.read(
             std::min(limit, batch.most()),
@@ -38,31 +37,30 @@ struct Conversation {
             [this](dataplane::PeerIndex peer, const dataplane::Fragment& fragment) {
                 batch.add_fragment(*peers[peer], fragment);
             });
-        return batch.items();
+        return batch.begin_handing_out();
     }
     [[gnu::noinline]] void end_poll() {
-        application.finish_batch();
-        in_poll = false;
-    }
-    /// After the workers exit: returns events for messages accepted too late for any worker to see.
-    std::span<const Item> report_unseen(std::span<const dataplane::PeerIndex> members) {
-        batch.clear();
-        for (const dataplane::PeerIndex index : members) {
-            if (const std::uint64_t first = application.first_unseen(index); first <= application.last_message(index)) {
-                batch.add_event(*peers[index], {.first = first,
-                                                .last = application.last_message(index),
-                                                .kind = dataplane::PeerEvent::Kind::undelivered,
-                                                .certain = true});
-            }
+        if (batch.next != batch.end) [[unlikely]] {
+            batch.put_back_rest(
+                [this](dataplane::PeerIndex peer, std::size_t count) { application.rewind(peer, count); });
         }
-        return batch.items();
+        application.finish_batch();
+        batch.phase = Batch::Phase::idle;
+    }
+    /// After the workers exit: has the next poll report the messages that were accepted too late for any to see.
+    /// Returns whether there are any.
+    bool report_unseen(std::span<const dataplane::PeerIndex> members) {
+        bool any = false;
+        for (const dataplane::PeerIndex index : members) {
+            any = application.report_unseen(index) || any;
+        }
+        return any;
     }
 
     std::span<PeerState* const> peers;
     dataplane::Doorbells bells;
     dataplane::RemoteApplication application;
     Batch batch;
-    bool in_poll = false;
     Waiter* waiter = nullptr;  ///< once the thread has waited
 };
 

@@ -41,6 +41,8 @@ constexpr Meaning kWorker[] = {
     {"forgotten_clean", "Peers' streams forgotten without loss."},
     {"forgotten_dirty", "Peers' streams forgotten with their end unknown."},
     {"expects_over_live", "Associations expected in a slot that was still in use."},
+    {"messages_withdrawn", "Messages that the application withdrew before they had left."},
+    {"messages_expired", "Messages that had not left after `expire_after`."},
     {"rx_authentic", "Protected packets that were proved to come from their peer."},
     {"rx_forged", "Protected packets with a wrong authentication tag: forged, or damaged on the way."},
     {"rx_replayed", "Protected packets whose counter was used before, or is too old to tell."},

@@ -60,8 +60,10 @@ void DedicatedWorker::run(ControlThread& control, int cpu) {
         prctl(PR_SET_TIMERSLACK, kTimerSlackNs);
     }
     const dataplane::dpdk::WorkerThread registration;
+    protocol::Time before = clock_.now();
     while (!end_.load(std::memory_order_acquire)) {
         const protocol::Time now = clock_.now();
+        worker_.on_gap(std::exchange(before, now), now);
         worker_.receive(now);
         attention_.turn(
             bells_, [this](PeerIndex peer) { return worker_.has_news(peer); },

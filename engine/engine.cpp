@@ -42,19 +42,39 @@ SendStatus status_of(dataplane::Offer offer) {
     }
 }
 
-/// See EngineState::sends_detour.
-[[gnu::noinline]] SendResult send_by_detour(PeerState& peer, std::span<const std::byte> bytes) {
+/// What a send does first when EngineState::sends_detour is set. False if the engine is stopping.
+[[gnu::noinline]] bool prepare_detour(PeerState& peer) {
     EngineState& engine = *peer.engine;
     if (engine.stop != EngineState::Stop::running) {
+        return false;
+    }
+    const protocol::Time now = engine.clock.now();
+    engine.stamp(peer, now);
+    if (!engine.is_dedicated()) {
+        engine.now = now;  // the last poll may have been long ago
+    }
+    return true;
+}
+
+/// The inline worker has got work between polls.
+void wake_for_work(EngineState& engine) {
+    if (engine.sends_wake) {
+        engine.waiter->on_accepted();
+    }
+}
+
+[[gnu::noinline]] SendResult send_by_detour(PeerState& peer, std::span<const std::byte> bytes) {
+    if (!prepare_detour(peer)) {
         return {.status = SendStatus::closed, .number = 0};
     }
-    engine.now = engine.clock.now();  // the last poll may have been long ago
     const SendResult sent = detail::offer_message(peer, bytes);
     if (sent) {
-        engine.waiter->on_accepted();
+        wake_for_work(*peer.engine);
     }
     return sent;
 }
+
+Error no_peer_error() { return {Error::Kind::misuse, "this handle names no peer: get one from Engine::peer()"}; }
 
 void copy_pieces(std::span<const Piece> pieces, std::byte* to) {
     for (const Piece& piece : pieces) {
@@ -82,6 +102,9 @@ void copy_pieces(std::span<const Piece> pieces, std::byte* to) {
 // — Peer —
 
 [[gnu::flatten]] SendResult Peer::send(std::span<const std::byte> bytes) {
+    if (state_ == nullptr) [[unlikely]] {
+        return {.status = SendStatus::closed, .number = 0};
+    }
     PeerState& peer = *state_;
     EngineState& engine = *peer.engine;
     if (!peer.on_its_thread()) [[unlikely]] {
@@ -99,6 +122,9 @@ void copy_pieces(std::span<const Piece> pieces, std::byte* to) {
 }
 
 SendResult Peer::send_pieces(std::span<const Piece> pieces) {
+    if (state_ == nullptr) {
+        return {.status = SendStatus::closed, .number = 0};
+    }
     std::size_t size = 0;
     for (const Piece& piece : pieces) {
         if (piece.bytes.size() > state_->engine->config.message_max - size) {
@@ -124,9 +150,9 @@ SendResult Peer::send_pieces(std::span<const Piece> pieces) {
 }
 
 std::optional<Claim> Peer::try_claim(std::size_t size, SendStatus* why) {
-    EngineState& engine = *state_->engine;
     SendStatus status = SendStatus::closed;
-    if (state_->on_its_thread()) [[likely]] {
+    if (state_ != nullptr && state_->on_its_thread()) [[likely]] {
+        EngineState& engine = *state_->engine;
         std::byte* at = nullptr;
         dataplane::Offer offer = dataplane::Offer::closed;
         if (engine.stop == EngineState::Stop::running) [[likely]] {
@@ -139,7 +165,7 @@ std::optional<Claim> Peer::try_claim(std::size_t size, SendStatus* why) {
         }
         count_refusal(*state_, offer);
         status = status_of(offer);
-    } else {
+    } else if (state_ != nullptr) {
         status = detail::not_owner_status();
     }
     if (why != nullptr) {
@@ -149,15 +175,35 @@ std::optional<Claim> Peer::try_claim(std::size_t size, SendStatus* why) {
 }
 
 std::size_t Peer::claim_max() const {
-    const EngineState& engine = *state_->engine;
-    if (!state_->on_its_thread() || engine.stop != EngineState::Stop::running) {
+    if (state_ == nullptr || !state_->on_its_thread() || state_->engine->stop != EngineState::Stop::running) {
         return 0;
     }
     return state_->conversation != nullptr ? state_->conversation->application.claim_max(state_->index)
-                                           : engine.worker->claim_max(state_->index);
+                                           : state_->engine->worker->claim_max(state_->index);
+}
+
+bool Peer::withdraw(std::uint64_t number) {
+    if (state_ == nullptr || !state_->on_its_thread() || state_->engine->stop == EngineState::Stop::done) {
+        return false;
+    }
+    bool withdrawn = false;
+    state_->engine->ask_worker_of(state_->index,
+                                  [&](auto& worker) { withdrawn = worker.withdraw(state_->index, number); });
+    if (withdrawn) {
+        wake_for_work(*state_->engine);
+    }
+    return withdrawn;
+}
+
+std::weak_ptr<const void> detail::lifetime_of(Peer peer) {
+    const PeerState* const state = Access::pointer(peer);
+    return state != nullptr ? state->engine->weak_from_this() : std::weak_ptr<EngineState>();
 }
 
 Result<void> Peer::deliver_fragments(bool on) {
+    if (state_ == nullptr) {
+        return no_peer_error();
+    }
     EngineState& engine = *state_->engine;
     if (!state_->on_its_thread()) {
         return detail::not_owner_error("peer");
@@ -177,20 +223,30 @@ std::string_view Peer::name() const {
 }
 
 PeerStatus Peer::status() const {
-    const EngineState& engine = *state_->engine;
-    if (!state_->on_its_thread() || engine.stop == EngineState::Stop::done) {
+    if (state_ == nullptr || !state_->on_its_thread() || state_->engine->stop == EngineState::Stop::done) {
         return {};
     }
-    PeerStatus status = engine.status_of(state_->index);
-    status.up = state_->up;
-    status.sent = state_->accepted;
-    status.delivered = state_->delivered;
-    return status;
+    const dataplane::SendProgress progress = state_->engine->progress_of(*state_);
+    return {.up = state_->up,
+            .sent = state_->accepted,
+            .acknowledged = progress.acknowledged,
+            .delivered = state_->delivered,
+            .queued_packets = progress.queued_pkts,
+            .in_flight_packets = progress.unacked_pkts,
+            .packets_sent = progress.packets,
+            .retransmits = progress.retransmits,
+            .acks_received = progress.acks,
+            .srtt_ns = progress.srtt_ns,
+            .handled = progress.handled};
 }
 
 namespace {
 
-Result<void> ask_of_peer(PeerState& peer, engine::ControlRequest::Kind kind) try {
+Result<void> ask_of_peer(PeerState* state, engine::ControlRequest::Kind kind) try {
+    if (state == nullptr) {
+        return no_peer_error();
+    }
+    const PeerState& peer = *state;
     if (peer.index == peer.engine->roster.capacity()) {
         return Error{Error::Kind::misuse,
                      "'" + peer.engine->name_of(peer.index) + "' is this node itself: there is no connection to it"};
@@ -208,9 +264,9 @@ Result<void> ask_of_peer(PeerState& peer, engine::ControlRequest::Kind kind) try
 
 }  // namespace
 
-Result<void> Peer::close() { return ask_of_peer(*state_, engine::ControlRequest::Kind::close); }
-Result<void> Peer::rotate() { return ask_of_peer(*state_, engine::ControlRequest::Kind::rotate); }
-Result<void> Peer::forget() { return ask_of_peer(*state_, engine::ControlRequest::Kind::forget); }
+Result<void> Peer::close() { return ask_of_peer(state_, engine::ControlRequest::Kind::close); }
+Result<void> Peer::rotate() { return ask_of_peer(state_, engine::ControlRequest::Kind::rotate); }
+Result<void> Peer::forget() { return ask_of_peer(state_, engine::ControlRequest::Kind::forget); }
 
 // — Claim —
 
@@ -223,10 +279,10 @@ SendResult Claim::commit() {
     }
     EngineState& engine = *peer->engine;
     if (engine.sends_detour) [[unlikely]] {
-        if (engine.stop != EngineState::Stop::running) {
+        if (!prepare_detour(*peer)) {
             return {.status = SendStatus::closed, .number = 0};  // the claimed space may be gone
         }
-        engine.waiter->on_accepted();
+        wake_for_work(engine);
     }
     peer->accepted = peer->conversation != nullptr
                          ? peer->conversation->application.commit_claim(peer->index, bytes_.size())
@@ -297,16 +353,20 @@ Engine& Engine::operator=(Engine&& other) noexcept {
 }
 
 Engine::~Engine() {
-    if (state_ != nullptr && state_->stop != EngineState::Stop::done && state_->on_owner_thread()) {
-        struct Ignore {
-            void on_message(const Message& /*message*/) {}
-            void on_event(const Event& /*event*/) {}
-        };
-        stop(Ignore());
+    EngineState* const state = state_.get();
+    detail::notice_throw(state, __builtin_frame_address(0));
+    if (state != nullptr && state->on_owner_thread() && state->owners_batch().is_in_handler()) {
+        state->orphan = std::move(state_);
     }
+    detail::stop_unread(state);
 }
 
+void Engine::stop() { detail::stop_unread(state_.get()); }
+
 Result<Peer> Engine::peer(std::string_view name) const try {
+    if (state_ == nullptr) {
+        return detail::moved_from_error();
+    }
     if (detail::is_inherited()) {
         return detail::not_owner_error("engine");
     }
@@ -320,6 +380,9 @@ Result<Peer> Engine::peer(std::string_view name) const try {
 }
 
 std::vector<Peer> Engine::peers() const try {
+    if (state_ == nullptr) {
+        return {};
+    }
     std::vector<Peer> peers;
     for (std::size_t i = 0; i < state_->roster.size(); ++i) {
         if (state_->roster.is_configured(i)) {
@@ -331,62 +394,36 @@ std::vector<Peer> Engine::peers() const try {
     return {};
 }
 
-std::span<const detail::Item> Engine::begin_poll(std::size_t limit) {
-    if (state_->plain_poller.load(std::memory_order_relaxed) != detail::thread_token()) [[unlikely]] {
-        return state_->begin_full_poll(limit);
-    }
-    return state_->begin_poll(limit);
-}
-
-void Engine::end_poll() {
-    if (state_->plain_poller.load(std::memory_order_relaxed) != detail::thread_token()) [[unlikely]] {
-        return state_->end_full_poll();
-    }
-    state_->end_poll();
-}
-
 Result<int> Engine::descriptor() {
+    if (state_ == nullptr) {
+        return detail::moved_from_error();
+    }
     const Result<void> made = state_->make_waiter();
     return made ? Result<int>(state_->waiter->descriptor()) : made.error();
 }
 
 Result<bool> Engine::wait(std::chrono::nanoseconds timeout) {
+    if (state_ == nullptr) {
+        return detail::moved_from_error();
+    }
     const Result<void> made = state_->make_waiter();
-    return made ? state_->waiter->wait(timeout) : made.error();
+    return made ? state_->waiter->wait(timeout, __builtin_frame_address(0)) : made.error();
 }
 
 bool Engine::stop_requested() const {
+    if (state_ == nullptr) {
+        return false;
+    }
     if (!state_->heeds_stop.load(std::memory_order_relaxed)) {
         state_->heeds_stop = true;
     }
     return state_->stop_asked;
 }
 
-bool Engine::begin_stop(std::chrono::nanoseconds linger) {
-    if (!state_->on_owner_thread() || state_->stop != EngineState::Stop::running) {
-        return false;
-    }
-    state_->stop = EngineState::Stop::draining;
-    state_->stop_deadline = state_->clock.now() + protocol::Duration::ns(linger.count());
-    state_->sends_detour = true;
-    return true;
-}
-
-bool Engine::stop_done() {
-    if (detail::is_inherited()) {
-        return true;  // the handler has forked during stop()
-    }
-    state_->step_stop();
-    return state_->stop == EngineState::Stop::done;
-}
-
-void Engine::finish_stop() {
-    if (!detail::is_inherited()) {
-        state_->tear_down();
-    }
-}
-
 std::vector<Counter> Engine::counters() const try {
+    if (state_ == nullptr) {
+        return {};
+    }
     if (state_->stop == EngineState::Stop::done || !state_->on_owner_thread()) {
         return {};
     }
@@ -398,6 +435,9 @@ std::vector<Counter> Engine::counters() const try {
 }
 
 Result<void> Engine::install_view(std::span<const std::string_view> names) try {
+    if (state_ == nullptr) {
+        return detail::moved_from_error();
+    }
     if (!state_->on_owner_thread()) {
         return detail::not_owner_error("engine");
     }
@@ -414,6 +454,9 @@ Result<void> Engine::install_view(std::span<const std::string_view> names) try {
 }
 
 View Engine::view() const try {
+    if (state_ == nullptr) {
+        return {};
+    }
     View view;
     view.self = state_->config.name;
     if (!state_->on_owner_thread()) {
@@ -434,6 +477,9 @@ View Engine::view() const try {
 }
 
 Result<std::vector<MemberStatus>> Engine::members() const try {
+    if (state_ == nullptr) {
+        return detail::moved_from_error();
+    }
     if (detail::is_inherited()) {
         return detail::not_owner_error("engine");
     }
@@ -443,7 +489,7 @@ Result<std::vector<MemberStatus>> Engine::members() const try {
     return dataplane::process::no_memory();
 }
 
-std::string Engine::describe() const { return state_->description; }
+std::string Engine::describe() const { return state_ != nullptr ? state_->description : std::string(); }
 
 engine::Admin& engine::admin_of(Engine& engine) { return *engine.state_->admin; }
 

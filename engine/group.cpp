@@ -39,21 +39,13 @@ Result<std::vector<PeerIndex>> find_members(EngineState& engine, std::span<const
     return members;
 }
 
-/// Whether the caller is the group's thread, which the first to ask becomes.
-[[gnu::always_inline]] inline bool enter_group(EngineState& engine, Group& group) {
-    const void* thread = group.thread.load(std::memory_order_relaxed);
-    if (thread == nullptr && !detail::is_inherited() &&
-        group.thread.compare_exchange_strong(thread, detail::thread_token())) {
-        thread = detail::thread_token();
-        for (const PeerIndex index : group.members) {
-            engine.peers[index]->thread.store(thread, std::memory_order_release);
-        }
+Result<void> make_group_waiter(Group* state) try {
+    if (state == nullptr) {
+        return detail::moved_from_error();
     }
-    return thread == detail::thread_token();
-}
-
-Result<void> make_group_waiter(EngineState& engine, Group& group) try {
-    if (!enter_group(engine, group)) {
+    Group& group = *state;
+    EngineState& engine = *group.engine;
+    if (!detail::enter_group(group)) {
         return detail::not_owner_error("group");
     }
     if (group.waiter != nullptr) {
@@ -69,7 +61,30 @@ Result<void> make_group_waiter(EngineState& engine, Group& group) try {
     return dataplane::process::no_memory();
 }
 
+void close_group(std::unique_ptr<Group> group) {
+    const std::shared_ptr<EngineState> engine = group->engine;
+    if (group->waiter != nullptr) {
+        group->waiter->close();
+    }
+    engine->give(group->members, *engine->conversation, engine->owner);
+    engine->alarm->ring();  // for what the group has left unread
+    group.reset();
+    // After this the engine's memory may be freed, by the owner's stop or when this function drops its pointer.
+    engine->open_groups.fetch_sub(1, std::memory_order_release);
+}
+
 }  // namespace
+
+bool detail::enter_group(Group& group) {
+    const void* thread = group.thread.load(std::memory_order_relaxed);
+    if (thread == nullptr && !is_inherited() && group.thread.compare_exchange_strong(thread, thread_token())) {
+        thread = thread_token();
+        for (const PeerIndex index : group.members) {
+            group.engine->peers[index]->thread.store(thread, std::memory_order_release);
+        }
+    }
+    return thread == thread_token();
+}
 
 /// Transfers the peers to `thread`, which reaches them through `to`. Called by their previous owner.
 void detail::EngineState::give(std::span<const PeerIndex> members, Conversation& to, const void* thread) {
@@ -94,6 +109,9 @@ void detail::EngineState::give(std::span<const PeerIndex> members, Conversation&
 }
 
 Result<PeerGroup> Engine::open_group(std::span<const std::string_view> names) try {
+    if (state_ == nullptr) {
+        return detail::moved_from_error();
+    }
     EngineState& engine = *state_;
     if (!engine.on_owner_thread()) {
         return detail::not_owner_error("engine");
@@ -106,9 +124,10 @@ Result<PeerGroup> Engine::open_group(std::span<const std::string_view> names) tr
                      "mode = inline: the thread that polls is the worker itself, and it owns all peers; set mode = "
                      "\"dedicated\" to have several threads"};
     }
-    if (engine.conversation->in_poll) {
+    if (engine.conversation->batch.is_in_handler()) {
         return misuse("called from within a handler: return from it first");
     }
+    engine.confirm();
     if (names.empty()) {
         return misuse("a group needs at least one peer");
     }
@@ -116,24 +135,21 @@ Result<PeerGroup> Engine::open_group(std::span<const std::string_view> names) tr
     if (!members) {
         return members.error();
     }
-    // The last batch may hold a report for every member.
-    const std::size_t batch_most = std::max(EngineState::kBatchMost, members->size());
-    auto group = std::make_unique<Group>(*std::move(members), engine.lines(), engine.peers, batch_most);
+    auto group =
+        std::make_unique<Group>(state_, *std::move(members), engine.lines(), engine.peers, EngineState::kBatchMost);
     engine.give(group->members, group->conversation, nullptr);
     engine.conversation->application.release(group->members);
     engine.open_groups.fetch_add(1, std::memory_order_relaxed);
-    return PeerGroup(state_, std::move(group));
+    return PeerGroup(std::move(group));
 } catch (const std::bad_alloc&) {
     return dataplane::process::no_memory();
 }
 
-PeerGroup::PeerGroup(std::shared_ptr<EngineState> engine, std::unique_ptr<Group> group)
-    : engine_(std::move(engine)), group_(std::move(group)) {}
+PeerGroup::PeerGroup(std::unique_ptr<Group> group) : group_(std::move(group)) {}
 PeerGroup::PeerGroup(PeerGroup&& other) noexcept = default;
 
 PeerGroup& PeerGroup::operator=(PeerGroup&& other) noexcept {
     PeerGroup taken(std::move(other));
-    engine_.swap(taken.engine_);
     group_.swap(taken.group_);
     return *this;
 }
@@ -147,56 +163,68 @@ PeerGroup::~PeerGroup() {
         static_cast<void>(group_.release());
         return;
     }
-    if (group_->waiter != nullptr) {
-        group_->waiter->close();
+    const detail::Batch& batch = group_->conversation.batch;
+    if (batch.released.frame != nullptr &&
+        (group_->thread != detail::thread_token() || batch.released.has_left(__builtin_frame_address(0), false))) {
+        group_->thread = detail::thread_token();
+        detail::recover_from_throw(*group_);
     }
-    engine_->give(group_->members, *engine_->conversation, engine_->owner);
-    engine_->alarm->ring();  // for what the group has left unread
-    group_.reset();
-    // After this the engine's memory may be freed, by the owner's stop or when this object drops its pointer.
-    engine_->open_groups.fetch_sub(1, std::memory_order_release);
-}
-
-std::span<const detail::Item> PeerGroup::begin_poll(std::size_t limit) {
-    if (!enter_group(*engine_, *group_)) [[unlikely]] {
-        return {};
-    }
-    // Load this first: if the engine has already ended, the read below sees everything that is left.
-    const bool has_ended = engine_->has_ended.load(std::memory_order_acquire);
-    Conversation& conversation = group_->conversation;
-    const std::span<const detail::Item> items = conversation.begin_poll(limit);
-    if (!has_ended || !items.empty() || group_->is_over) [[likely]] {
-        return items;
-    }
-    group_->is_over = true;
-    return conversation.report_unseen(group_->members);
-}
-
-void PeerGroup::end_poll() {
-    if (group_->thread.load(std::memory_order_relaxed) == detail::thread_token()) [[likely]] {
-        group_->conversation.end_poll();
-        if (group_->waiter != nullptr) [[unlikely]] {
-            group_->waiter->after_poll();
+    if (batch.is_in_handler()) {
+        if (batch.released.frame != nullptr) {
+            detail::note_orphan(*group_);
         }
+        group_.release()->is_orphan = true;
+    } else {
+        close_group(std::move(group_));
     }
 }
+
+detail::Turn* detail::begin_turn(Group* state, std::size_t limit) {
+    if (state == nullptr || !enter_group(*state) || state->conversation.batch.is_in_handler()) [[unlikely]] {
+        return nullptr;
+    }
+    // Once the engine has ended, what can be read is all that is left.
+    if (state->engine->has_ended.load(std::memory_order_acquire) && !state->is_over) [[unlikely]] {
+        state->is_over =
+            !state->conversation.application.has_unread() && !state->conversation.report_unseen(state->members);
+    }
+    return state->conversation.begin_poll(limit);
+}
+
+bool detail::end_turn(Group* state) {
+    if (state->thread.load(std::memory_order_relaxed) != thread_token()) [[unlikely]] {
+        return false;  // the handler has forked
+    }
+    state->conversation.end_poll();
+    if (state->is_orphan) [[unlikely]] {
+        close_group(std::unique_ptr<Group>(state));
+    } else if (state->waiter != nullptr) [[unlikely]] {
+        state->waiter->after_poll();
+    }
+    return false;
+}
+
+void detail::break_turn(Group* state) noexcept { end_turn(state); }
 
 Result<int> PeerGroup::descriptor() {
-    const Result<void> made = make_group_waiter(*engine_, *group_);
+    const Result<void> made = make_group_waiter(group_.get());
     return made ? Result<int>(group_->waiter->descriptor()) : made.error();
 }
 
 Result<bool> PeerGroup::wait(std::chrono::nanoseconds timeout) {
-    const Result<void> made = make_group_waiter(*engine_, *group_);
-    return made ? group_->waiter->wait(timeout) : made.error();
+    const Result<void> made = make_group_waiter(group_.get());
+    return made ? group_->waiter->wait(timeout, __builtin_frame_address(0)) : made.error();
 }
 
-bool PeerGroup::is_over() const { return group_->is_over || detail::is_inherited(); }
+bool PeerGroup::is_over() const { return group_ == nullptr || group_->is_over || detail::is_inherited(); }
 
 std::vector<Peer> PeerGroup::peers() const {
     std::vector<Peer> peers;
+    if (group_ == nullptr) {
+        return peers;
+    }
     for (const PeerIndex index : group_->members) {
-        peers.push_back(Peer(engine_->peers[index]));
+        peers.push_back(Peer(group_->engine->peers[index]));
     }
     return peers;
 }

@@ -94,6 +94,9 @@ Result<void> check_packets(const EngineState& engine, Config merged) {
 }  // namespace
 
 Result<std::vector<ConfigChange>> Engine::reload(const Config& wanted) try {
+    if (state_ == nullptr) {
+        return detail::moved_from_error();
+    }
     EngineState& engine = *state_;
     if (!engine.on_owner_thread()) {
         return detail::not_owner_error("engine");

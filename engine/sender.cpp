@@ -36,11 +36,14 @@ void Senders::feed() {
     for (Line& line : lines_) {
         PeerState& peer = *line.peer;
         const std::uint64_t before = peer.accepted;
-        line.blocked = !line.queue->feed(kFedPerPoll,
-                                         [&](std::span<const std::byte> bytes) { return offer_message(peer, bytes); });
+        line.blocked =
+            !line.queue->feed(kFedPerPoll, [&](std::span<const std::byte> bytes, std::chrono::nanoseconds age) {
+                if (peer.engine->expires) {
+                    peer.engine->stamp(peer, peer.engine->clock.now() - protocol::Duration::ns(age.count()));
+                }
+                return offer_message(peer, bytes);
+            });
         any_fed = any_fed || peer.accepted != before;
-        const std::vector<dataplane::PeerActivity>& activity = peer.engine->activity;
-        line.acknowledged = peer.index < activity.size() ? activity[peer.index].acknowledged.load() : peer.delivered;
     }
     // Under back-pressure the first in line gets all the room, so they take turns.
     if (any_fed) {
@@ -55,9 +58,9 @@ void Senders::follow(std::span<const Item> items) {
                 line.queue->on_undelivered(item.event().first, item.event().last, item.event().certainty);
             }
         }
-        // `acknowledged` also passes messages that were given up, and their report may still be unread.
-        if (line.peer->engine->workers_peer(line.peer->index).events.free() == dataplane::kPeerEvents) {
-            line.queue->on_settled(line.acknowledged);
+        if (line.peer->on_its_thread()) {  // a sender that is finished does not keep its peer out of a group
+            const dataplane::SendProgress progress = line.peer->engine->progress_of(*line.peer);
+            line.queue->on_progress(progress.acknowledged, progress.handled);
         }
         line.queue->set_status(admission_of(*line.peer));
     }
@@ -86,6 +89,9 @@ bool Senders::send_to(const PeerState& peer) const {
 }  // namespace detail
 
 Result<Sender> Engine::open_sender(Peer peer, std::size_t queue_bytes) try {
+    if (state_ == nullptr) {
+        return detail::moved_from_error();
+    }
     if (const Result<void> usable = state_->check_running(); !usable) {
         return usable.error();
     }
@@ -97,7 +103,8 @@ Result<Sender> Engine::open_sender(Peer peer, std::size_t queue_bytes) try {
         return Error{Error::Kind::configuration,
                      "queue_bytes = " + std::to_string(queue_bytes) + ": expected a power of two from 4 KiB to 1 GiB"};
     }
-    auto queue = std::make_shared<detail::SenderQueue>(queue_bytes, state_->config.message_max, state_->alarm);
+    auto queue = std::make_shared<detail::SenderQueue>(queue_bytes, state_->config.message_max, state_->alarm,
+                                                       state_->config.expire_after());
     if (!queue->is_usable()) {
         return Error{Error::Kind::system,
                      "no address space for the sender's queue: lower queue_bytes or raise the limit (ulimit -v)"};
@@ -131,5 +138,11 @@ SendResult Sender::send(Piece message) {
 std::optional<Sender::Report> Sender::take_report() {
     return queue_ != nullptr && !detail::is_inherited() ? queue_->take_report() : std::nullopt;
 }
+
+std::uint64_t Sender::acknowledged() const {
+    return queue_ != nullptr && !detail::is_inherited() ? queue_->acknowledged() : 0;
+}
+
+std::uint64_t Sender::handled() const { return queue_ != nullptr && !detail::is_inherited() ? queue_->handled() : 0; }
 
 }  // namespace bowline

@@ -14,13 +14,15 @@ public:
     void add(PeerState& peer, std::shared_ptr<SenderQueue> queue);
     /// Before a poll: moves queued messages into their peers' streams.
     void feed();
-    /// Passes on what a poll has found, and whether the peers and the engine take messages.
+    /// After a poll: passes on the reports among its items, the watermarks, and whether the peers and the engine take
+    /// messages.
     void follow(std::span<const Item> items);
     /// The engine takes nothing more.
     void end();
 
     /// Whether a message is queued that is not known to lack room.
     [[nodiscard]] bool can_feed() const;
+    [[nodiscard]] bool empty() const { return lines_.empty(); }
     [[nodiscard]] bool drained() const;
     [[nodiscard]] bool send_to(const PeerState& peer) const;
 
@@ -28,7 +30,6 @@ private:
     struct Line {
         PeerState* peer;
         std::shared_ptr<SenderQueue> queue;
-        std::uint64_t acknowledged = 0;  ///< as of before this poll
         bool blocked = false;
     };
     std::vector<Line> lines_;

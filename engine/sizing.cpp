@@ -69,6 +69,7 @@ protocol::Settings protocol_settings(const Config& config, const Sizing& sizing)
     settings.rto_min = Duration::ns(config.rto_min_ns);
     settings.rto_max = Duration::ns(config.rto_max_ns);
     settings.give_up = Duration::ns(config.give_up_ns);
+    settings.expire_after = Duration::ns(config.expire_after_ns);
     settings.heartbeat = Duration::ns(config.heartbeat_ns);
     settings.suspect_after = Duration::ns(config.suspect_after_ns);
     settings.views =

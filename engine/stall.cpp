@@ -43,6 +43,10 @@ Stall why_not_sending(const Reachability& peer, const dataplane::ConnectionSnaps
     }
     const dataplane::ConnectionSnapshot::Send& send = connection.send;
     const bool is_unanswered = send.backoff > 0 && send.una != send.nxt;
+    // Shared memory neither loses nor delays: what is not acknowledged lies there because the peer does not fetch it.
+    if (peer.on_host && (is_unanswered || (send.waits && send.open && send.nxt >= send.limit))) {
+        return Stall::peer_not_reading;
+    }
     // With no free packets, no reply can be received even if the peer sends one.
     if (is_unanswered && !send.lacks_packets) {
         return Stall::no_answer;
@@ -60,7 +64,7 @@ Stall why_not_sending(const Reachability& peer, const dataplane::ConnectionSnaps
         return send.una >= send.limit ? Stall::peer_not_reading : Stall::window;
     }
     if (send.in_flight_pkts >= send.cwnd_pkts) {
-        return peer.congestion_controlled ? Stall::congestion : Stall::window;
+        return peer.congestion_controlled ? Stall::congestion : peer.on_host ? Stall::peer_not_reading : Stall::window;
     }
     return Stall::none;
 }

@@ -16,7 +16,7 @@ enum class Stall : std::uint8_t {
     no_answer,         ///< a transmission timed out and nothing has arrived since
     device_full,       ///< the device is not accepting packets
     pool_empty,        ///< no free packet for sending
-    peer_not_reading,  ///< the peer's ring is full: its application is not polling
+    peer_not_reading,  ///< the peer's ring is full: its application is behind
     window,            ///< packets in flight are limited by the peer's ring
     congestion,        ///< packets in flight are limited by congestion control
     not_reading,       ///< receive side: the local ring is full; the application is not polling
@@ -33,6 +33,7 @@ struct Reachability {
     bool external_views = false;
     bool neighbour_known = false;
     bool associated = false;
+    bool on_host = false;
     bool congestion_controlled = false;
 };
 

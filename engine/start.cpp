@@ -457,7 +457,8 @@ Result<Engine> build_engine(const Config& config, const engine::Serving& serving
             state->workers[i]->start(*state->control, cpus[i], protocol::Duration::ns(config.idle_sleep_ns));
         }
     } else {
-        state->control->serve_inline(*state->alarm, [raw = state.get()] { return raw->peek_report(); });
+        state->control->serve_inline(*state->alarm, state->batch.worker_waits,
+                                     [raw = state.get()] { return raw->peek_report(); });
         state->worker_thread = std::make_unique<dataplane::dpdk::WorkerThread>();
     }
     if (Result<void> checked = engine::start_control_and_check_address(*state); !checked) {

@@ -1,6 +1,7 @@
 #include "engine/state.hpp"
 
 #include <algorithm>
+#include <thread>
 
 #include "dataplane/counter_names.hpp"
 #include "dataplane/process/memory_limit.hpp"
@@ -13,80 +14,11 @@ namespace bowline::detail {
 using dataplane::PeerIndex;
 
 EngineState::EngineState(const Config& c)
-    : config(c), roster(c), spread(c.workers, static_cast<std::uint16_t>(roster.capacity())), batch(kBatchMost) {}
+    : config(c), roster(c), spread(c.workers, static_cast<std::uint16_t>(roster.capacity())), batch(kBatchMost) {
+    batch.engine = this;
+}
 
 EngineState::~EngineState() { tear_down(); }
-
-[[gnu::flatten]] std::span<const Item> EngineState::begin_poll(std::size_t limit) {
-    if (is_dedicated()) {
-        return conversation->begin_poll(limit);
-    }
-    batch.clear();
-    if (worker == nullptr) {
-        return {};
-    }
-    // Read the clock before polling the device, so that it adds no latency to a received packet.
-    now = clock.now();
-    if (worker->has_to_send()) {
-        // Transmit messages queued since the last turn first, then poll the device while they are in flight.
-        worker->transmit(now);
-        now =
-            clock.now();  // a burst can take longer than a round trip, whose ack would then seem to have taken no time
-    }
-    idle_turn = !worker->fetch() && !worker->readable() && !worker->due(now);
-    if (idle_turn) {
-        return {};
-    }
-    worker->receive(now);
-    worker->read(
-        std::min(limit, batch.most()),
-        [this](PeerIndex peer, const std::byte* bytes, std::uint32_t size, std::uint64_t number,
-               protocol::Packet* packet) { batch.add_message(*peers[peer], bytes, size, number, packet); },
-        [this](PeerIndex peer, const dataplane::PeerEvent& event) { batch.add_event(*peers[peer], event); },
-        [this](PeerIndex peer, const dataplane::Fragment& fragment) { batch.add_fragment(*peers[peer], fragment); });
-    return batch.items();
-}
-
-[[gnu::flatten]] void EngineState::end_poll() {
-    if (is_dedicated()) {
-        return conversation->end_poll();
-    }
-    if (worker == nullptr) {
-        return;
-    }
-    if (!idle_turn) {
-        // Transmit replies first, then free the requests' buffers while the replies are in flight.
-        worker->send(now);
-        worker->finish_batch();
-    }
-    worker->end_turn(now, !idle_turn);
-    control->worker_turned(*links.front());
-}
-
-std::span<const Item> EngineState::begin_full_poll(std::size_t limit) {
-    if (!on_owner_thread()) {
-        return {};
-    }
-    if (waiter != nullptr) {
-        waiter->before_poll();
-    }
-    if (stop <= Stop::draining) {
-        senders.feed();
-    }
-    const std::span<const Item> items = begin_poll(limit);
-    senders.follow(items);
-    return items;
-}
-
-void EngineState::end_full_poll() {
-    if (!on_owner_thread()) {
-        return;
-    }
-    end_poll();
-    if (waiter != nullptr) {
-        waiter->after_poll();
-    }
-}
 
 Result<void> EngineState::check_running() const {
     if (!on_owner_thread()) {
@@ -156,78 +88,10 @@ Result<void> EngineState::post(engine::ControlRequest request) {
     return Error{Error::Kind::misuse, "the engine is stopping or has stopped"};
 }
 
-// — stopping —
-
-bool EngineState::drained() {
-    if (!is_dedicated()) {
-        return worker->drained();
-    }
-    return std::ranges::all_of(workers, [](const auto& dedicated) {
-        bool is_drained = true;
-        dedicated->ask([&](const auto& asked) { is_drained = asked.drained(); });
-        return is_drained;
-    });
-}
-
-/// The farewell may be waiting behind other packets for room in a neighbour's ring.
-bool EngineState::has_backlog() const {
-    bool waits = port->has_backlog();
-    for (const auto& dedicated : workers) {
-        dedicated->ask([&](const auto& /*worker*/) { waits = waits || dedicated->port().has_backlog(); });
-    }
-    return waits;
-}
-
-void EngineState::report_all(protocol::Time time) {
-    if (!is_dedicated()) {
-        worker->send(time);
-        worker->report_all();
-    }
-    for (const auto& dedicated : workers) {
-        dedicated->ask([&](auto& asked) {
-            asked.begin_stop();  // a thread that is sending right now reports its own messages
-            asked.report_all();
-        });
-    }
-}
-
-void EngineState::step_stop() {
-    const protocol::Time time = clock.now();
-    const bool late = time >= stop_deadline;
-    switch (stop.load()) {
-        case Stop::running:
-        case Stop::done:
-            break;
-        case Stop::draining:
-            if ((senders.drained() && drained()) || late) {
-                // Nothing is admitted after this, so the state reported to the peers is final.
-                if (is_dedicated()) {
-                    conversation->application.begin_stop();
-                }
-                control->begin_stop();
-                stop = Stop::saying_farewell;
-                stop_deadline = time + protocol::Duration::ms(200);
-            }
-            break;
-        case Stop::saying_farewell:
-            if (control->farewell_said() || late) {
-                report_all(time);
-                stop = Stop::reporting;
-                stop_deadline = time + protocol::Duration::ms(200);
-            }
-            break;
-        case Stop::reporting:
-            // This loop's polls deliver the final reports; an empty poll means that all are delivered.
-            if (((is_dedicated() ? conversation->batch : batch).items().empty() && !has_backlog()) || late) {
-                stop = Stop::done;
-            }
-            break;
-    }
-}
-
 void EngineState::tear_down() {
     stop = Stop::done;
     sends_detour = true;
+    plain_poller = nullptr;
     if (!slot.is_ours()) {
         return;  // already done; process-wide state may now belong to the next engine
     }
@@ -241,6 +105,7 @@ void EngineState::tear_down() {
         discovery->session().stop();
     }
     services.reset();
+    drain_reports(*this);
     senders.end();
     if (waiter != nullptr) {
         waiter->close();
@@ -281,24 +146,24 @@ void EngineState::tear_down() {
 
 // — figures —
 
-PeerStatus EngineState::status_of(PeerIndex index) const {
-    PeerStatus status;
-    const auto look = [&](const auto& its_worker) {
-        const dataplane::Peer& peer = its_worker.peer(index);
-        status.acknowledged = peer.send.acknowledged_message();
-        status.queued_packets = peer.send.window().queued_pkts();
-        status.in_flight_packets = peer.send.window().unacked_pkts();
-        status.packets_sent = peer.send.counters().packets;
-        status.retransmits = peer.send.counters().retransmits;
-        status.acks_received = peer.send.counters().acks;
-        status.srtt_ns = peer.send.rtt().srtt().ns();
-    };
+dataplane::SendProgress EngineState::progress_of(const PeerState& state) const {
+    dataplane::Peer& peer = workers_peer(state.index);
+    dataplane::SendProgress progress;
     if (is_dedicated()) {
-        workers[spread.owner(index)]->ask(look);
+        // Whoever has seen an answer expects the question to be acknowledged. The worker is then in mid-turn.
+        while (!peer.inbox->progress().covers(peer.reader.position()) && stop != Stop::done) {
+            std::this_thread::yield();
+        }
+        progress = peer.inbox->progress().load(state.accepted + 1);
     } else {
-        look(*worker);
+        progress = dataplane::SendProgress(peer.send);
     }
-    return status;
+    const Batch& polled = state.conversation != nullptr ? state.conversation->batch : batch;
+    peer.show(progress, polled.phase == Batch::Phase::collected);
+    if (state.index == roster.capacity()) {
+        progress.handled = std::min(progress.handled, state.delivered);
+    }
+    return progress;
 }
 
 void EngineState::copy_figures(dataplane::WorkerSnapshot& out) const {
@@ -408,6 +273,7 @@ engine::Report EngineState::make_report(const dataplane::WorkerSnapshot* worker_
                 .external_views = report.external_views,
                 .neighbour_known = controller->reaches(peer.number),
                 .associated = peer.associated,
+                .on_host = peer.on_host,
                 .congestion_controlled = config.congestion != Config::Congestion::fixed};
             peer.not_sending = engine::why_not_sending(reachability, peer.connection);
             peer.not_receiving = engine::why_not_receiving(peer.connection);

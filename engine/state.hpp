@@ -20,6 +20,7 @@
 #include "dataplane/worker/worker.hpp"
 #include "engine/admin.hpp"
 #include "engine/batch.hpp"
+#include "engine/batch_pace.hpp"
 #include "engine/clock.hpp"
 #include "engine/control_thread.hpp"
 #include "engine/conversation.hpp"
@@ -49,7 +50,7 @@ using EngineWorker = dataplane::Worker<engine::EnginePort>;
 /// The parts of an Engine, in construction order; destroyed in reverse.
 ///
 /// Thread: owner, unless noted otherwise.
-struct EngineState {
+struct EngineState : std::enable_shared_from_this<EngineState> {
     explicit EngineState(const Config& c);
     ~EngineState();
     EngineState(const EngineState&) = delete;
@@ -70,8 +71,10 @@ struct EngineState {
     engine::Sizing sizing;
     engine::Clock clock;
     const void* owner = thread_token();
-    /// The owner until it waits or opens a Sender, then nullptr. So a poll's thread check also tests for those.
-    std::atomic<const void*> plain_poller{owner};
+    const bool expires = config.expire_after_ns > 0;
+    /// The owner while its polls need nothing but the worker: no waiting, Sender, expiry or stop. Otherwise nullptr. So
+    /// a poll's thread check also tests for those.
+    std::atomic<const void*> plain_poller{expires ? nullptr : owner};
     const std::shared_ptr<engine::Alarm> alarm = std::make_shared<engine::Alarm>();  ///< the owner's; any thread
     engine::EngineSlot slot;
     std::optional<dataplane::dpdk::ForkGuard> fork_guard;
@@ -103,7 +106,9 @@ struct EngineState {
 
     // the current poll() turn
     protocol::Time now;
-    Batch batch;
+    protocol::Time turn_began;  ///< inline mode; unlike `now`, sends do not move it
+    Batch batch;                ///< inline mode
+    BatchPace pace;
     std::atomic<std::size_t> held{0};  ///< messages held by all threads
     bool idle_turn = false;
 
@@ -112,15 +117,21 @@ struct EngineState {
     std::unique_ptr<engine::Services> services;
     std::unique_ptr<Waiter> waiter;  ///< the owner's, once it has waited
     Senders senders;
-    /// The one test that a send makes: the engine is stopping, or the inline owner's descriptor must become readable.
-    std::atomic<bool> sends_detour{false};
+    /// The one test that a send makes: the engine is stopping, messages expire, or `sends_wake`.
+    std::atomic<bool> sends_detour{expires};
+    bool sends_wake = false;  ///< the inline owner's descriptor must become readable
     /// Inline mode: the worker's peers, by index. Spares each send two loads that wait for each other.
     dataplane::Peer* inline_peers = nullptr;
 
     // stopping
-    enum class Stop : std::uint8_t { running, draining, saying_farewell, reporting, done };
+    enum class Stop : std::uint8_t { running, draining, handing_out, saying_farewell, reporting, done };
     std::atomic<Stop> stop{Stop::running};
     protocol::Time stop_deadline;
+    bool stops_unread = false;      ///< the stop has no handler, so polls read nothing
+    bool has_lingered = false;      ///< in vain
+    bool stop_is_deferred = false;  ///< a handler has begun the stop, and nobody has taken it up yet
+    std::shared_ptr<EngineState>
+        orphan;                          ///< this, from the destruction of the Engine in a handler until it has stopped
     std::atomic<bool> has_ended{false};  ///< all engine threads have exited
     std::atomic<std::size_t> open_groups{0};
     std::atomic<bool> heeds_stop{false};  ///< the program checks Engine::stop_requested()
@@ -133,16 +144,34 @@ struct EngineState {
     /// The application's end of every peer's rings (dedicated mode).
     [[nodiscard]] std::vector<dataplane::RemoteApplication::Line> lines() const;
     void give(std::span<const dataplane::PeerIndex> members, Conversation& to, const void* thread);
-    /// The peer's current status, from its worker.
-    [[nodiscard]] PeerStatus status_of(dataplane::PeerIndex peer) const;
+    /// The peer's thread: how sending stands, with the watermarks that the application may see.
+    [[nodiscard]] dataplane::SendProgress progress_of(const PeerState& peer) const;
     /// Copies the current statistics of all workers.
     void copy_figures(dataplane::WorkerSnapshot& out) const;
-    [[nodiscard]] bool drained();
-    std::span<const Item> begin_poll(std::size_t limit);
-    void end_poll();
-    /// The same for any thread but `plain_poller`.
-    std::span<const Item> begin_full_poll(std::size_t limit);
-    void end_full_poll();
+    /// Runs `question(worker)` between the turns of the peer's worker, and waits for it.
+    template <typename Question>
+    void ask_worker_of(dataplane::PeerIndex peer, Question&& question) {
+        is_dedicated() ? static_cast<void>(workers[spread.owner(peer)]->ask(question)) : question(*worker);
+    }
+    /// The peer's thread: with `expire_after`, call before offering a message.
+    void stamp(const PeerState& peer, protocol::Time time) {
+        is_dedicated() ? workers[spread.owner(peer.index)]->worker().stamp(peer.index, time, peer.accepted + 1)
+                       : worker->stamp(peer.index, time, peer.accepted + 1);
+    }
+    void set_sends_wake(bool on) {
+        sends_wake = on;
+        sends_detour.store(on || expires || stop != Stop::running, std::memory_order_relaxed);
+    }
+
+    // turn.cpp
+    [[nodiscard]] Batch& owners_batch() { return is_dedicated() ? conversation->batch : batch; }
+    /// A poll whose items count as handled only at confirm(), or at the next poll. nullptr as for begin_turn().
+    const Batch* collect(std::size_t limit);
+    void confirm();
+    /// Has what was collected and not confirmed read again.
+    void put_back_collected();
+    void pace_after_batch();
+
     /// Fails on another thread than the owner, and once the engine is stopping.
     [[nodiscard]] Result<void> check_running() const;
     /// Creates `waiter` if there is none.
@@ -158,12 +187,9 @@ struct EngineState {
     [[nodiscard]] engine::Report make_report(const dataplane::WorkerSnapshot* figures) const;
     /// The named counters of the whole engine, with worker statistics taken from `figures`.
     [[nodiscard]] std::vector<Counter> counters_with(const dataplane::WorkerSnapshot& figures) const;
-    void step_stop();
     void tear_down();
 
 private:
-    [[nodiscard]] bool has_backlog() const;
-    void report_all(protocol::Time time);
     [[nodiscard]] std::uint64_t port_counter(std::uint64_t dataplane::dpdk::PortCounters::*counter) const;
 };
 
@@ -174,10 +200,28 @@ struct Access {
     static const PeerState& state(const Peer& peer) { return *peer.state_; }
     static const EngineState& state(const Engine& engine) { return *engine.state_; }
     static const Group& state(const PeerGroup& group) { return *group.group_; }
+    /// nullptr for a handle that was moved from.
+    static EngineState* pointer(const Engine& engine) { return engine.state_.get(); }
+    static Group* pointer(const PeerGroup& group) { return group.group_.get(); }
+    static PeerState* pointer(const Peer& peer) { return peer.state_; }
 };
 
 /// Peer::send() for a message that a Sender has accepted, which a stopping engine still takes.
 SendResult offer_message(PeerState& peer, std::span<const std::byte> bytes);
+
+// stop.cpp
+/// Stops without a handler, or goes on with a stop so. Inside a handler that waits for the end of the poll. The state
+/// may be gone afterwards.
+void stop_unread(EngineState* engine, std::chrono::nanoseconds linger = std::chrono::seconds(1));
+/// Before a stop that is called with this stack frame: ends a poll that a throw has left open (ReleasedPoll).
+void notice_throw(EngineState* engine, const void* frame);
+/// Once the workers have ended: passes the reports that nobody has read to the Senders and the log.
+void drain_reports(EngineState& engine);
+
+/// For a call on an Engine or PeerGroup that was moved from.
+inline Error moved_from_error() {
+    return {Error::Kind::misuse, "this handle was moved from: use the one it was moved to"};
+}
 
 /// Converts a validated peer configuration for the control thread.
 control::PeerSpec peer_spec(const PeerConfig& peer);

@@ -77,8 +77,11 @@ int Waiter::descriptor() {
     return conversation_ != nullptr ? alarm_->fd() : epoll_.get();
 }
 
-Result<bool> Waiter::wait(std::chrono::nanoseconds timeout) {
-    if (conversation_ != nullptr ? conversation_->in_poll : in_poll_) {
+Result<bool> Waiter::wait(std::chrono::nanoseconds timeout, const void* frame) {
+    if (const Batch& batch = polled_batch(); batch.is_in_handler()) {
+        if (batch.released.has_left(frame, true)) {
+            return true;  // a handler has thrown, and the next poll ends that one
+        }
         return Error{Error::Kind::misuse, "called from within a handler: return from it first"};
     }
     if (!exported_ && !arm()) {
@@ -98,10 +101,14 @@ Result<bool> Waiter::wait(std::chrono::nanoseconds timeout) {
     return ready > 0;
 }
 
+const Batch& Waiter::polled_batch() const { return conversation_ != nullptr ? conversation_->batch : engine_.batch; }
+
 bool Waiter::is_owners() const { return alarm_ == engine_.alarm; }
 
 bool Waiter::has_work() {
-    if (engine_.stop == EngineState::Stop::done) {
+    if (const Batch& batch = polled_batch(); engine_.stop == EngineState::Stop::done ||
+                                             batch.phase != Batch::Phase::idle || !batch.released.owed.empty() ||
+                                             (is_owners() && engine_.stop != EngineState::Stop::running)) {
         return true;
     }
     has_room_ = alarm_->take_room() || has_room_;
@@ -144,7 +151,7 @@ bool Waiter::arm_worker() {
         worker.end_turn(now, false);
     }
     if (exported_) {
-        engine_.sends_detour.store(true, std::memory_order_relaxed);
+        engine_.set_sends_wake(true);
     }
     return true;
 }
@@ -165,7 +172,6 @@ std::uint64_t Waiter::packets_moved() const {
 }
 
 void Waiter::before_poll() {
-    in_poll_ = true;
     if (!device_) {
         return;
     }
@@ -174,12 +180,11 @@ void Waiter::before_poll() {
     if (std::exchange(asleep_, false)) {
         engine_.now = engine_.clock.now();
         engine_.worker->on_slept(engine_.now);
-        engine_.sends_detour.store(engine_.stop != EngineState::Stop::running, std::memory_order_relaxed);
+        engine_.set_sends_wake(false);
     }
 }
 
 void Waiter::after_poll() {
-    in_poll_ = false;
     has_room_ = false;
     if (device_) {
         const bool moved = packets_moved() != moved_before_ || !engine_.batch.items().empty();
@@ -195,7 +200,7 @@ void Waiter::after_poll() {
 }
 
 void Waiter::on_accepted() {
-    engine_.sends_detour.store(false, std::memory_order_relaxed);
+    engine_.set_sends_wake(false);
     alarm_->ring();
 }
 

@@ -14,6 +14,7 @@
 
 namespace bowline::detail {
 
+class Batch;
 struct Conversation;
 struct EngineState;
 
@@ -34,7 +35,8 @@ public:
 
     /// From now on, every poll leaves the descriptor up to date.
     int descriptor();
-    Result<bool> wait(std::chrono::nanoseconds timeout);
+    /// `frame`: on the stack, of the program's call; see ReleasedPoll.
+    Result<bool> wait(std::chrono::nanoseconds timeout, const void* frame);
 
     /// Needed in inline mode only.
     void before_poll();
@@ -45,6 +47,7 @@ public:
     void on_refused(dataplane::PeerIndex peer);
 
 private:
+    [[nodiscard]] const Batch& polled_batch() const;
     [[nodiscard]] bool is_owners() const;
     [[nodiscard]] bool has_work();
     /// Prepares for sleep. False if there is work instead.
@@ -58,7 +61,6 @@ private:
     std::shared_ptr<engine::Alarm> alarm_;
     engine::UniqueFd epoll_;
     bool exported_ = false;
-    bool in_poll_ = false;
     bool has_room_ = false;   ///< seen, and not followed by a poll yet
     bool stop_seen_ = false;  ///< `ctl stop` wakes once
 

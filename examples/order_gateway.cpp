@@ -73,7 +73,7 @@ int run_gateway(bowline::Engine& engine, std::uint64_t orders) {
         const auto on_reply = [&, order](const bowline::Reply& reply) mutable {
             ++(reply ? confirmed : resent);
             if (!reply) {
-                order.possible_resend |= reply.outcome != bowline::Reply::Outcome::undelivered ? 1U : 0U;
+                order.possible_resend |= reply.certainty == bowline::Certainty::uncertain ? 1U : 0U;
                 waiting[order.id] = order;
             }
         };

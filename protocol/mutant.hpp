@@ -4,7 +4,7 @@
 
 namespace bowline::protocol {
 
-/// Deliberate violations of rules R1 to R11 (§9 of docs/PROTOCOL.md), each modelled on a real or plausible protocol
+/// Deliberate violations of rules R1 to R13 (§9 of docs/PROTOCOL.md), each modelled on a real or plausible protocol
 /// bug. Only the mutation-test build (`-Dmutants=true`) can enable one; in other builds mutated() is constant false and
 /// compiles away. A test checks that the simulation catches each one.
 enum class Mutant : std::uint8_t {
@@ -56,6 +56,7 @@ enum class Mutant : std::uint8_t {
     r9_widen_per_packet,         ///< the reordering window grows with every spurious retransmission
     r9_never_give_up,            ///< the give-up time is ignored
     r9_any_ack_is_progress,      ///< any ack resets the give-up time, even if no data gets through
+    r9_own_pause_counts,         ///< a node gives up after a pause of its own
     // R10: bounds
     r10_no_window_bound,  ///< both sender and receiver ignore the receive window
     // R11: only what is proved counts
@@ -68,6 +69,23 @@ enum class Mutant : std::uint8_t {
     r11_stamp_forgotten,      ///< the stamp in a RESPONSE is ignored, so its sender's earlier INITs look new
     r11_greets_twice,         ///< an unsent HELLO does not give way to the one that comes with the keys
     r11_sends_after_jump,     ///< a session goes on sending after a jump of the clocks
+    // R12: handled, or reported
+    r12_acked_is_handled,         ///< an acknowledged message counts as handled
+    r12_progress_untold,          ///< a receiver that catches up does not say so
+    r12_heartbeat_tells_nothing,  ///< a lost word of progress is never repeated
+    r12_any_stream,               ///< the progress in a dead sender's stream is told to its successor
+    r12_death_is_certain,         ///< what a dead receiver had not confirmed is reported as undelivered
+    r12_any_farewell_is_final,    ///< a farewell says where the application stopped, although it reads on
+    r12_dead_waits_for_ever,      ///< unhandled messages of a peer that never returns are not reported
+    r12_throw_drops_batch,        ///< what follows a throwing handler in its batch counts as handled
+    // R13: withdrawal
+    r13_withdraws_sent,        ///< a message that has left can be withdrawn
+    r13_withdrawn_leaves,      ///< a withdrawn message leaves if it shares a packet with an earlier one
+    r13_skips_before_ack,      ///< the stream passes a withdrawn message while earlier ones are unacknowledged
+    r13_no_seqno_skipped,      ///< the stream passes a withdrawn message without a jump in the seqnos
+    r13_forces_closed_window,  ///< the stream passes a withdrawn message, and so sends one, into a closed window
+    r13_reported_again,        ///< a later report includes withdrawn messages
+    r13_never_expires,         ///< `expire_after` is ignored
     // Addresses
     greeted_in_one_family,  ///< a node with two addresses takes handshakes only at the first
     // Receive timestamps

@@ -16,14 +16,14 @@ public:
     void attach(std::span<T> storage) {
         BOWLINE_CHECK(std::has_single_bit(storage.size()));
         elements_ = storage.data();
-        mask_ = storage.size() - 1;
+        mask_ = static_cast<std::uint32_t>(storage.size() - 1);
         clear();
     }
     /// Moves to new storage, whose size must be a power of two and fit the queued elements.
     void move_to(std::span<T> storage) {
         BOWLINE_CHECK(std::has_single_bit(storage.size()) && storage.size() >= size());
-        const std::uint64_t mask = storage.size() - 1;
-        for (std::uint64_t i = head_; i != tail_; ++i) {
+        const auto mask = static_cast<std::uint32_t>(storage.size() - 1);
+        for (std::uint32_t i = head_; i != tail_; ++i) {
             storage[i & mask] = elements_[i & mask_];
         }
         elements_ = storage.data();
@@ -33,7 +33,7 @@ public:
     [[nodiscard]] bool empty() const { return head_ == tail_; }
     [[nodiscard]] bool full() const { return size() > mask_; }
     [[nodiscard]] std::uint64_t size() const { return tail_ - head_; }
-    [[nodiscard]] std::uint64_t capacity() const { return mask_ + 1; }
+    [[nodiscard]] std::uint64_t capacity() const { return std::uint64_t{mask_} + 1; }
     [[nodiscard]] T& front() { return elements_[head_ & mask_]; }
     [[nodiscard]] const T& front() const { return elements_[head_ & mask_]; }
     void pop() {
@@ -50,8 +50,8 @@ public:
     /// Removes the elements for which `stale` returns true, preserving order.
     template <typename Stale>
     void compact(Stale&& stale) {
-        std::uint64_t kept = head_;
-        for (std::uint64_t i = head_; i != tail_; ++i) {
+        std::uint32_t kept = head_;
+        for (std::uint32_t i = head_; i != tail_; ++i) {
             if (!stale(elements_[i & mask_])) {
                 elements_[kept & mask_] = elements_[i & mask_];
                 ++kept;
@@ -62,9 +62,9 @@ public:
 
 private:
     T* elements_ = nullptr;
-    std::uint64_t mask_ = 0;
-    std::uint64_t head_ = 0;
-    std::uint64_t tail_ = 0;
+    std::uint32_t mask_ = 0;
+    std::uint32_t head_ = 0;
+    std::uint32_t tail_ = 0;
 };
 
 }  // namespace bowline::protocol

@@ -13,13 +13,14 @@ using State = SentPacket::State;
 SendStream::SendStream(const Settings& settings, std::uint64_t stream_id, const Storage& storage)
     : congestion_(settings),
       stream_id_(stream_id),
-      queue_pkts_max_(settings.send_queue_pkts),
+      send_queue_pkts_(settings.send_queue_pkts),
       rtt_(settings.rto_min, settings.rto_max),
       congestion_word_(congestion_.word()),
       give_up_(settings.give_up) {
     const Seqno first(settings.initial_seqno);
     window_.attach(storage.window, first);
     loss_.attach(storage.resent, storage.lost, first);
+    fit_queue();
     limit_ = latest_limit_ = first;
     first_seqno_ = first;
 }
@@ -73,6 +74,51 @@ void SendStream::retain(Time retain_until) {
 void SendStream::expect_again(Time now) {
     retain_until_ = Time::never();
     last_progress_ = now;
+}
+
+void SendStream::discount(Time now, Duration pause) {
+    last_progress_ = earlier(last_progress_ + pause, now);
+    retain_until_ = retain_until_ + pause;
+}
+
+void SendStream::on_handled(std::uint64_t message) {
+    // The peer learns of messages that were given up only with the next one that it gets.
+    if (message + 1 >= given_up_first_) {
+        message = std::max(message, given_up_last_);
+    }
+    handled_message_ = std::clamp(message, handled_message_, acknowledged_message_);
+}
+
+/// The messages after the acknowledged ones, up to `last`, will not be sent, or not again.
+void SendStream::pass_over(std::uint64_t last) {
+    if (last <= acknowledged_message_) {
+        return;
+    }
+    if (given_up_last_ != acknowledged_message_ || acknowledged_message_ == 0) {
+        given_up_first_ = acknowledged_message_ + 1;
+        given_up_seqno_ = window_.una().wire();
+    }
+    if (!has_unhandled()) {
+        handled_message_ = last;
+    }
+    given_up_last_ = acknowledged_message_ = last;
+}
+
+void SendStream::skip(std::uint64_t last, std::uint64_t pkts) {
+    pass_over(last);
+    const Seqno before = window_.una();
+    window_.advance(window_.nxt() + pkts);
+    // Only a jump in the seqnos makes the receiver look at first_message.
+    if (pkts == 0 && !mutated(Mutant::r13_no_seqno_skipped)) {
+        window_.renumber();
+    }
+    // Skipped seqnos take no places in the peer's ring.
+    const std::uint64_t skipped = window_.una().value() - before.value();
+    limit_ = limit_ + skipped;
+    latest_limit_ = latest_limit_ + skipped;
+    loss_.reset(window_.una());
+    sacked_pkts_ = 0;
+    suspend();
 }
 
 Seqno SendStream::next_boundary(Seqno from) const {
@@ -256,6 +302,7 @@ void SendStream::check_invariants() const {
     BOWLINE_CHECK(sacked == sacked_pkts_);
     BOWLINE_CHECK(window_.size() <= window_.capacity());
     BOWLINE_CHECK(!opening_ || open_);
+    BOWLINE_CHECK(handled_message_ <= acknowledged_message_);
 }
 
 }  // namespace bowline::protocol

@@ -26,6 +26,7 @@ struct AckInfo {
     std::optional<std::uint32_t> echo;
     Duration delay;  ///< ack delay that the peer reports for the echoed packet, plus any wait in our own device
     wire::SackView sack;
+    bool leaves_unhandled = false;  ///< the peer's application has not had all that this acknowledges
 };
 
 /// Send counters for one peer. The per-packet and per-ack counters come last, next to the other hot fields.
@@ -43,7 +44,7 @@ struct SendCounters {
 
 /// Ranges of abandoned message numbers. A range is empty if last < first.
 struct Abandoned {
-    std::uint64_t uncertain_first = 0, uncertain_last = 0;  ///< sent and never acknowledged
+    std::uint64_t uncertain_first = 0, uncertain_last = 0;  ///< sent, and possibly delivered
     std::uint64_t unsent_first = 0, unsent_last = 0;        ///< never sent
 };
 
@@ -66,6 +67,7 @@ public:
     void move_to(const Storage& storage) {
         loss_.move_to(storage.resent, storage.lost, window_);
         window_.move_to(storage.window);
+        fit_queue();
     }
 
     // — connection —
@@ -88,6 +90,8 @@ public:
     void retain(Time retain_until);
     /// Restarts the give-up timer for a peer that is back in view but not yet associated.
     void expect_again(Time now);
+    /// This node has stood still for `pause`, which does not count towards giving up (R9).
+    void discount(Time now, Duration pause);
     /// Treats the `rcv_nxt` from the peer's handshake as a cumulative ack for this stream.
     template <typename Release>
     void acknowledge_up_to(Time now, Seqno rcv_nxt, Release&& release);
@@ -102,6 +106,34 @@ public:
     /// The first packet at or after `from` that starts on a message boundary; window().end() if there is none.
     [[nodiscard]] Seqno next_boundary(Seqno from) const;
 
+    // — the peer's application (R12) —
+
+    /// The peer's application has had every message up to `message`.
+    void on_handled(std::uint64_t message);
+    /// The same for all that is acknowledged.
+    void on_all_handled() { handled_message_ = acknowledged_message_; }
+    /// Every message up to this one has been handled, or given up.
+    [[nodiscard]] std::uint64_t handled_message() const { return handled_message_; }
+    [[nodiscard]] bool has_unhandled() const { return handled_message_ != acknowledged_message_; }
+    /// When to give up on what is acknowledged and not handled, if the peer stays silent for `patience` after `heard`.
+    [[nodiscard]] Time unhandled_deadline(Time heard, Duration patience) const {
+        return retain_until_.is_never() ? std::max(last_progress_, heard) + patience : retain_until_;
+    }
+
+    // — withdrawing (R13) —
+
+    /// The first message whose last byte has not left.
+    [[nodiscard]] std::uint64_t first_unsent_message() const {
+        return window_.unacked_pkts() > 0 ? window_.at(window_.nxt() - 1).next_message : acknowledged_message_ + 1;
+    }
+    /// The first queued packet, for cutting messages out of it.
+    [[nodiscard]] SentPacket& first_queued() { return window_.at(window_.nxt()); }
+    /// Queues `rest` directly behind the first queued packet. The window must not be full.
+    void split_first_queued(const SentPacket& rest) { window_.insert(window_.nxt() + 1, rest); }
+    /// Goes on behind message `last`, which the caller has cut from the queue with all before it. The first `pkts`
+    /// queued packets held nothing else. The connection must be reopened before sending.
+    void skip(std::uint64_t last, std::uint64_t pkts);
+
     // — sending —
 
     /// Queues a sealed packet for sending. Returns false if the queue is full.
@@ -111,11 +143,13 @@ public:
         }
         return window_.push(packet);
     }
-    [[nodiscard]] bool queue_full() const { return window_.full() || window_.queued_pkts() >= queue_pkts_max_; }
+    [[nodiscard]] bool queue_full() const { return window_.full() || window_.queued_pkts() >= queue_pkts_max(); }
     [[nodiscard]] std::uint64_t queue_free_pkts() const {
-        return std::min(queue_pkts_max_ - std::min(queue_pkts_max_, window_.queued_pkts()),
+        return std::min(queue_pkts_max() - std::min(queue_pkts_max(), window_.queued_pkts()),
                         window_.capacity() - window_.size());
     }
+    /// Queued packets never fill the storage, so that there is room to split one once nothing is in flight.
+    [[nodiscard]] std::uint64_t queue_pkts_max() const { return queue_pkts_max_; }
 
     /// True if the first queued packet may be sent.
     [[nodiscard]] bool may_send_new() const {
@@ -214,7 +248,7 @@ public:
     [[nodiscard]] bool drained() const { return window_.size() == 0; }
     /// Every message up to this one has been acknowledged or abandoned.
     [[nodiscard]] std::uint64_t acknowledged_message() const { return acknowledged_message_; }
-    /// The messages dropped by the latest abandon(); initially empty (last < first).
+    /// The latest run of messages that were given up or withdrawn; initially empty (last < first).
     [[nodiscard]] std::uint64_t given_up_first() const { return given_up_first_; }
     [[nodiscard]] std::uint64_t given_up_last() const { return given_up_last_; }
     [[nodiscard]] std::uint64_t in_flight_pkts() const { return loss_.in_flight_pkts(); }
@@ -252,6 +286,10 @@ private:
         return retain_until_.is_never() ? last_progress_ + give_up_ : retain_until_;
     }
     [[nodiscard]] bool may_fly() const { return open_ && loss_.in_flight_pkts() < congestion_word_.cwnd_pkts; }
+    void fit_queue() {
+        queue_pkts_max_ = std::min(send_queue_pkts_, static_cast<std::uint32_t>(window_.capacity() - 1));
+    }
+    void pass_over(std::uint64_t last);
     [[nodiscard]] bool window_closed();
     [[nodiscard]] Time window_probe_deadline() const;
     [[nodiscard]] Time tail_probe_deadline() const;
@@ -279,7 +317,8 @@ private:
     Time window_probe_sent_;
     Seqno first_seqno_;
     std::uint64_t first_message_ = 1;
-    std::uint64_t queue_pkts_max_;
+    std::uint32_t send_queue_pkts_;
+    std::uint32_t queue_pkts_max_ = 0;
 
     // Hot fields, used for every packet and ack: contiguous to the end of the object (see dataplane/peer.hpp).
     SendCounters counters_;
@@ -296,7 +335,9 @@ private:
     bool tail_probe_was_early_ : 1 = false;   ///< the same
     std::uint32_t conn_id_ = 0;
     std::uint32_t window_probe_backoff_ = 0;
+    std::uint32_t given_up_seqno_ = 0;  ///< snd_una before given_up_first_, as on the wire; cold, but fills padding
     std::uint64_t acknowledged_message_ = 0;
+    std::uint64_t handled_message_ = 0;
     std::uint64_t sacked_pkts_ = 0;
     Time retain_until_ = Time::never();  ///< for an out-of-view peer; never(): the give-up time applies
     Duration give_up_;
@@ -336,12 +377,20 @@ SendStream::AckResult SendStream::on_ack(Time now, const AckInfo& ack, Release&&
     const bool is_other_conn = ack.conn_id != conn_id_ && !mutated(Mutant::r4_any_conn_ack);
     if (!open_ || is_other_conn || cum.before(window_.una()) || cum.after(window_.nxt())) [[unlikely]] {
         ++counters_.stale_acks;
+        const bool covers_all =
+            cum == window_.una() || (given_up_last_ == acknowledged_message_ && ack.cum_ack == given_up_seqno_);
+        if (covers_all && !ack.leaves_unhandled) {
+            on_all_handled();  // true of the stream, under whichever connection it is said
+        }
         return AckResult::stale;
     }
     accept_ack(cum + ack.window_pkts);
 
     const bool advanced = cum != window_.una();
     std::uint32_t newly = pass(now, cum, ack.echo, release);
+    if (!ack.leaves_unhandled || mutated(Mutant::r12_acked_is_handled)) {
+        on_all_handled();
+    }
     const bool sacked = ack.sack.count() != 0;
     if (sacked) [[unlikely]] {
         newly += apply_sack(now, cum, ack);
@@ -367,7 +416,6 @@ template <typename Release>
 Abandoned SendStream::abandon_before(Seqno end, Release&& release) {
     Abandoned result;
     std::uint64_t next = acknowledged_message_ + 1;
-    given_up_first_ = next;
     result.uncertain_first = next;
     result.uncertain_last = next - 1;
     for (Seqno seqno = window_.una(); seqno.before(end); ++seqno) {
@@ -379,8 +427,7 @@ Abandoned SendStream::abandon_before(Seqno end, Release&& release) {
     }
     result.unsent_first = result.uncertain_last + 1;
     result.unsent_last = next - 1;
-    given_up_last_ = next - 1;
-    acknowledged_message_ = next - 1;
+    pass_over(next - 1);
     window_.advance(end);
     loss_.restart(window_);
     sacked_pkts_ = 0;
@@ -405,11 +452,7 @@ Abandoned SendStream::abandon(std::uint64_t next_message, Release&& release) {
         release(window_.at(seqno).packet);
     }
     result.unsent_last = next_message - 1;
-    if (next_message - 1 > acknowledged_message_) {
-        given_up_first_ = acknowledged_message_ + 1;
-        given_up_last_ = next_message - 1;
-    }
-    acknowledged_message_ = next_message - 1;
+    pass_over(next_message - 1);
     window_.advance(window_.end());
     if (next < next_message) {
         // Some numbered messages never made it into a packet. Skip a seqno; otherwise a receiver that has every packet

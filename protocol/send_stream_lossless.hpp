@@ -46,6 +46,9 @@ Duration SendStream::on_lossless_ack(Time now, const wire::PlainAck& ack, Releas
     accept_ack(cum + ack.window());
     last_progress_ = now;
     if (newly == 0) {
+        if (!ack.leaves_unhandled()) {
+            on_all_handled();
+        }
         return {};
     }
     // Only the last packet tells anything new, however many the ack covers.
@@ -53,6 +56,9 @@ Duration SendStream::on_lossless_ack(Time now, const wire::PlainAck& ack, Releas
     const Duration rtt = now - last.sent_at;
     const Duration delay = Duration::ns(ack.delay_ns());
     acknowledged_message_ = last.next_message - 1;
+    if (!ack.leaves_unhandled()) [[likely]] {
+        on_all_handled();
+    }
     loss_.on_delivered_in_order(newly);
     if (last.sent_at >= opened_at_) [[likely]] {  // as in on_delivered()
         rtt_.sample(rtt, delay);

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <bit>
 #include <cstdint>
 #include <span>
@@ -91,6 +92,26 @@ public:
         SentPacket& entry = at(nxt_);
         end_ = ++nxt_;
         return entry;
+    }
+    /// Queues a packet as `seqno`, ahead of those that are queued from there on. There must be room.
+    void insert(Seqno seqno, const SentPacket& packet) {
+        BOWLINE_CHECK(!full() && !seqno.before(nxt_) && !seqno.after(end_));
+        for (Seqno to = end_; to != seqno; to = to - 1) {
+            at(to) = at(to - 1);
+        }
+        at(seqno) = packet;
+        ++end_;
+    }
+    /// Gives each packet the next seqno. None of them may have been sent.
+    void renumber() {
+        BOWLINE_CHECK(una_ == nxt_);
+        if (full()) {
+            std::rotate(entries_, entries_ + mask_, entries_ + mask_ + 1);
+            ++end_;
+        } else {
+            insert(nxt_, {});
+        }
+        una_ = ++nxt_;
     }
     /// Marks the first queued packet as sent.
     void sent_one() {

@@ -54,6 +54,7 @@ struct Settings {
     Duration rto_min = Duration::us(500);    ///< minimum retransmission timeout (RFC 6298 §2.4 uses 1 s)
     Duration rto_max = Duration::s(1);       ///< maximum timeout after backoff
     Duration give_up = Duration::s(60);      ///< silence after which unacknowledged messages are reported
+    Duration expire_after;                   ///< withdraw messages that have not left by this age; 0: never
     Duration heartbeat = Duration::ms(200);
     Duration suspect_after = Duration::s(1);
     ViewSource views = ViewSource::fixed;

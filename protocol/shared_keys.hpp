@@ -34,6 +34,8 @@ inline constexpr KeyRule kRtoMin{.name = "rto_min", .kind = ValueKind::duration,
 inline constexpr KeyRule kRtoMax{.name = "rto_max", .kind = ValueKind::duration, .min = kMs, .max = 2 * kMinute};
 inline constexpr KeyRule kGiveUp{
     .name = "give_up", .kind = ValueKind::duration, .min = 10 * kMs, .max = 1440 * kMinute};
+inline constexpr KeyRule kExpireAfter{
+    .name = "expire_after", .kind = ValueKind::duration, .min = 10 * kUs, .max = 1440 * kMinute, .zero_allowed = true};
 inline constexpr KeyRule kHeartbeat{.name = "heartbeat", .kind = ValueKind::duration, .min = kMs, .max = kMinute};
 inline constexpr KeyRule kSuspectAfter{
     .name = "suspect_after", .kind = ValueKind::duration, .min = 2 * kMs, .max = 10 * kMinute};

@@ -1,6 +1,7 @@
 #include "sim/application.hpp"
 
 #include <algorithm>
+#include <utility>
 
 #include "protocol/check.hpp"
 
@@ -19,27 +20,71 @@ constexpr Duration kAssociationPatience = Duration::ms(100);
 
 bool Application::read(SimWorker& worker, SimPort& port, Time local) {
     release_due(port, local);
-    if (stalled_) {
+    if (stalled_ && !reads_one_) {
         return false;
     }
-    const std::size_t count = worker.read(
-        config_.read_limit,
-        [&](PeerIndex peer, const std::byte* bytes, std::uint32_t size, std::uint64_t number, Packet* packet) {
-            const NodeId from = node_of(peer);
-            oracle_.on_message(self_, from, number, {bytes, size});
-            if (packet != nullptr && chance(config_.hold_ppm)) {
-                // Like Message::hold(): the extra reference keeps the packet after the ring releases it.
-                port.ref(packet);
-                held_.push_back(
-                    {.packet = packet,
-                     .bytes = {bytes, size},
-                     .key = {.incarnation = oracle_.sender_incarnation(self_, from), .to = self_, .number = number},
-                     .until = local + config_.hold_for});
-            }
-        },
-        [&](PeerIndex peer, const PeerEvent& event) { on_event(peer, event); });
+    const std::size_t limit = std::exchange(reads_one_, false) ? 1 : config_.read_limit;
+    const auto on_message = [&](PeerIndex peer, const std::byte* bytes, std::uint32_t size, std::uint64_t number,
+                                Packet* packet) {
+        batch_.push_back({peer, {}, {bytes, size}, number, packet});
+    };
+    const auto on_event = [&](PeerIndex peer, const PeerEvent& event) {
+        batch_.push_back({peer, event, {}, 0, nullptr});
+    };
+    const bool collects = worker.readable() && chance(config_.collect_ppm);
+    const std::size_t count = collects ? worker.read_any(limit, on_message, on_event, dataplane::NoFragments())
+                                       : worker.read(limit, on_message, on_event);
+    if (!collects || count == 0) {
+        handle_batch(worker, port, local);
+    }
+    return count >= limit || !batch_.empty();
+}
+
+void Application::confirm(SimWorker& worker, SimPort& port, Time local) {
+    if (!batch_.empty()) {
+        stalled_ ? end_batch(worker, 0) : handle_batch(worker, port, local);
+    }
+}
+
+void Application::handle_batch(SimWorker& worker, SimPort& port, Time local) {
+    std::size_t handled = 0;
+    while (handled < batch_.size()) {
+        const Item& item = batch_[handled++];
+        item.number != 0 ? on_message(port, local, item) : on_event(item.peer, item.event);
+        has_died_ = doomed_ && item.number != 0;
+        if (has_died_ || chance(config_.throw_ppm)) {
+            break;
+        }
+    }
+    end_batch(worker, handled);
+}
+
+/// As the engine does when a poll ends. A peer's items are side by side.
+void Application::end_batch(SimWorker& worker, std::size_t handled) {
+    for (std::size_t begin = 0, end = 0; begin < batch_.size(); begin = end) {
+        while (end < batch_.size() && batch_[end].peer == batch_[begin].peer) {
+            ++end;
+        }
+        if (end > handled) {
+            worker.rewind(batch_[begin].peer, handled > begin ? handled - begin : 0);
+        }
+    }
+    batch_.clear();
     worker.finish_batch();
-    return count >= config_.read_limit;
+}
+
+void Application::on_message(SimPort& port, Time local, const Item& item) {
+    const NodeId from = node_of(item.peer);
+    oracle_.on_message(self_, from, item.number, item.bytes);
+    if (item.packet != nullptr && chance(config_.hold_ppm)) {
+        // Like Message::hold(): the extra reference keeps the packet after the ring releases it.
+        port.ref(item.packet);
+        held_.push_back(
+            {.packet = item.packet,
+             .bytes = item.bytes,
+             .key = {.incarnation = oracle_.sender_incarnation(self_, from), .to = self_, .number = item.number},
+             .until = local + config_.hold_for});
+    }
 }
 
 void Application::on_event(PeerIndex peer, const PeerEvent& event) {
@@ -60,6 +105,7 @@ void Application::on_event(PeerIndex peer, const PeerEvent& event) {
             return;
         case PeerEvent::Kind::restarted:
         case PeerEvent::Kind::forgotten:
+        case PeerEvent::Kind::undelivered_ahead:
             BOWLINE_CHECK(event.kind == PeerEvent::Kind::up);  // the reader consumes these internally
     }
 }
@@ -74,9 +120,6 @@ void Application::release_due(SimPort& port, Time local) {
 }
 
 bool Application::offer(SimWorker& worker, Time local, std::uint64_t incarnation) {
-    if (jobs_.empty()) {
-        return false;
-    }
     std::size_t budget = config_.offers_max;
     std::size_t blocked = 0;
     // A blocked peer does not hold up jobs for other peers. Each peer's jobs stay in order.
@@ -101,7 +144,25 @@ bool Application::offer(SimWorker& worker, Time local, std::uint64_t incarnation
             jobs_.erase(jobs_.begin() + static_cast<std::ptrdiff_t>(i));
         }
     }
+    withdraw_due(worker);
     return budget == 0;
+}
+
+void Application::withdraw_due(SimWorker& worker) {
+    std::erase_if(withdrawals_, [&](const Withdrawal& it) {
+        const bool is_due = it.number <= oracle_.last_accepted(self_, it.to) ||
+                            std::ranges::find(jobs_, it.to, &SendJob::to) == jobs_.end();
+        if (is_due) {
+            try_withdraw(worker, it.to, it.number);
+        }
+        return is_due;
+    });
+}
+
+void Application::try_withdraw(SimWorker& worker, NodeId to, std::uint64_t number) {
+    if (worker.withdraw(peer_of(to), number)) {
+        oracle_.on_withdrawn(self_, to, number);
+    }
 }
 
 /// True if the next message would get its own packet. Without an association packets are filled but not sent, and a
@@ -134,6 +195,7 @@ Application::Offered Application::offer_one(SimWorker& worker, Time local, std::
     const ContentKey key{.incarnation = incarnation, .to = job.to, .number = expected};
     Offer offer = Offer::accepted;
     std::uint64_t number = 0;
+    worker.stamp(peer, local, oracle_.last_accepted(self_, job.to) + 1);
     if (worker.peer(peer).associated && size <= worker.claim_max(peer) && chance(config_.claim_ppm)) {
         std::byte* at = nullptr;
         offer = worker.try_claim(peer, local, size, at);
@@ -158,6 +220,9 @@ Application::Offered Application::offer_one(SimWorker& worker, Time local, std::
     switch (offer) {
         case Offer::accepted:
             oracle_.on_accepted(self_, job.to, number, size);
+            if (chance(config_.withdraw_ppm)) {
+                try_withdraw(worker, job.to, number - random_.below(std::min<std::uint64_t>(number, 8)));
+            }
             return Offered::accepted;
         case Offer::back_pressured:
             return Offered::later;
@@ -185,7 +250,9 @@ Time Application::next_deadline(Time local) const {
 void Application::end(SimPort& port) {
     release_due(port, Time::never());
     jobs_.clear();
-    stalled_ = false;
+    withdrawals_.clear();
+    batch_.clear();
+    stalled_ = reads_one_ = doomed_ = has_died_ = false;
 }
 
 }  // namespace bowline::sim

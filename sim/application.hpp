@@ -40,10 +40,13 @@ struct ApplicationConfig {
     std::uint32_t claim_ppm = 0;    ///< share of sends using try_claim() and commit_claim(), not offer()
     std::uint32_t hold_ppm = 0;     ///< share of messages held for `hold_for` after their batch
     Duration hold_for = Duration::us(100);
+    std::uint32_t throw_ppm = 0;     ///< share of messages and events at which the handler throws
+    std::uint32_t collect_ppm = 0;   ///< share of batches that are copied, and handled only in the next turn
+    std::uint32_t withdraw_ppm = 0;  ///< share of sends after which it tries to withdraw one of its latest messages
 };
 
 /// The application in a simulated process. It runs send jobs, reads incoming messages, verifies every byte through the
-/// oracle, and can be stalled.
+/// oracle, and can be slow, throw or die.
 class Application {
 public:
     /// `nodes`: the simulation's node count. The worker's last peer is the node itself.
@@ -54,20 +57,35 @@ public:
     // — what it is to do —
 
     void send(const SendJob& job) { jobs_.push_back(job); }
+    /// Tries to withdraw this message as soon as it has been accepted.
+    void withdraw(NodeId to, std::uint64_t number) { withdrawals_.push_back({to, number}); }
     void set_stalled(bool stalled) { stalled_ = stalled; }
+    /// While stalled: takes one item more.
+    void read_one() { reads_one_ = true; }
+    /// The process will end inside the handler of the next message.
+    void doom() { doomed_ = true; }
+    /// The process must end before its worker does anything else.
+    [[nodiscard]] bool has_died() const { return has_died_; }
     [[nodiscard]] bool stalled() const { return stalled_; }
     [[nodiscard]] bool has_nothing_to_send() const { return jobs_.empty(); }
+    [[nodiscard]] bool has_batch() const { return !batch_.empty(); }
     /// True if all pending jobs pack their messages.
     [[nodiscard]] bool packs() const {
         return std::all_of(jobs_.begin(), jobs_.end(), [](const SendJob& job) { return job.packed; });
     }
     /// True if nothing is left to send and nothing is held.
-    [[nodiscard]] bool idle() const { return jobs_.empty() && held_.empty(); }
+    [[nodiscard]] bool idle() const { return jobs_.empty() && withdrawals_.empty() && held_.empty() && batch_.empty(); }
 
     // — in a turn of its worker, whose moment `local` is —
 
     /// Reads a batch. Returns true if there may be more.
     bool read(SimWorker& worker, SimPort& port, Time local);
+    /// Before the worker receives: handles a batch that was only collected, unless it is stalled.
+    void confirm(SimWorker& worker, SimPort& port, Time local);
+    /// Has the worker send, after read().
+    void let_send(SimWorker& worker, Time local) const {
+        batch_.empty() ? worker.send(local) : worker.send_before_handling(local);
+    }
     /// Offers pending messages. Returns true if more could be offered immediately.
     bool offer(SimWorker& worker, Time local, std::uint64_t incarnation);
     /// When the application next needs a turn.
@@ -94,8 +112,24 @@ private:
         ContentKey key;
         Time until;
     };
+    struct Item {
+        dataplane::PeerIndex peer;
+        dataplane::PeerEvent event;
+        std::span<const std::byte> bytes;
+        std::uint64_t number;  ///< 0: an event
+        Packet* packet;
+    };
+    struct Withdrawal {
+        NodeId to;
+        std::uint64_t number;
+    };
     enum class Offered : std::uint8_t { accepted, later, never };
 
+    void handle_batch(SimWorker& worker, SimPort& port, Time local);
+    void end_batch(SimWorker& worker, std::size_t handled);
+    void on_message(SimPort& port, Time local, const Item& item);
+    void try_withdraw(SimWorker& worker, NodeId to, std::uint64_t number);
+    void withdraw_due(SimWorker& worker);
     void on_event(dataplane::PeerIndex peer, const dataplane::PeerEvent& event);
     void release_due(SimPort& port, Time local);
     Offered offer_one(SimWorker& worker, Time local, std::uint64_t incarnation, SendJob& job);
@@ -109,7 +143,12 @@ private:
     protocol::Random random_;
     Listener listener_;
     bool stalled_ = false;
+    bool reads_one_ = false;
+    bool doomed_ = false;
+    bool has_died_ = false;
+    std::vector<Item> batch_;  ///< read, and not yet handled
     std::deque<SendJob> jobs_;
+    std::vector<Withdrawal> withdrawals_;
     std::vector<std::byte> buffer_;
     ContentKey buffered_;  ///< identifies the buffer's contents
     std::uint32_t buffered_size_ = 0;

@@ -71,6 +71,7 @@ public:
         }
         share_a_machine();
         secure();
+        trouble_applications();
         mend();
         return std::move(scenario_);
     }
@@ -373,6 +374,34 @@ private:
         }
         if (chance(random, 30)) {
             set(0, "rekey_bytes", between(random, 8192, 65'536));
+        }
+    }
+
+    /// In half of the seeds, applications throw, lag, withdraw messages or let them expire, and end with a backlog.
+    void trouble_applications() {
+        Random random(scenario_.seed ^ 0x48616E646C65);  // "Handle"
+        if (!chance(random, 50)) {
+            return;
+        }
+        for (NodeId node = 0; node < scenario_.nodes.size(); ++node) {
+            for (const char* const key : {"throw", "collect", "withdraw"}) {
+                if (chance(random, 40)) {
+                    set(node, key, pick(random, {"3%", "20%", "70%"}));
+                }
+            }
+            if (chance(random, 35)) {
+                set(node, "expire_after",
+                    between(random, Duration::us(10), Duration::ms(chance(random, 70) ? 2 : 200)));
+            }
+            if (chance(random, 30)) {
+                const Duration at = between(random, Duration(), kActive);
+                const Duration end = at + between(random, Duration::us(1), Duration::ms(5));
+                const Action::Kind how = pick(random, {Action::Kind::exit, Action::Kind::die, Action::Kind::stop});
+                act(at, Action::Kind::stall, node);
+                act(end, Action::Kind::unstall, node);
+                act(end, how, node).time_by = how == Action::Kind::die ? Duration() : Duration::us(100);
+                act(end + between(random, Duration::us(50), Duration::ms(20)), Action::Kind::restart, node);
+            }
         }
     }
 

@@ -132,6 +132,7 @@ void Node::start() {
     oracle_.on_start(id_, incarnation);
     pool_.set_exhausted(false);  // a new process has a new pool
     stop_ = Stop::none;
+    stops_unread_ = false;
     paused_ = false;
     orders_.clear();
     orders_under_way_ = false;
@@ -263,6 +264,11 @@ void Node::order(Order order) {
 }
 
 void Node::set_paused(bool paused) {
+    if (paused && !paused_) {
+        paused_at_ = clock_.now();
+    } else if (!paused && paused_ && alive()) {
+        process_->worker.on_gap(local(paused_at_), local(clock_.now()));
+    }
     paused_ = paused;
     wake();
 }
@@ -275,8 +281,21 @@ void Node::send(const SendJob& job) {
     wake();
 }
 
+void Node::withdraw(NodeId to, std::uint64_t number) {
+    if (!orders_.empty() || orders_under_way_) {
+        return order({.kind = Order::Kind::withdraw, .peer = to, .number = number});
+    }
+    application_.withdraw(to, number);
+    wake();
+}
+
+void Node::read_one() {
+    application_.read_one();
+    wake();
+}
+
 void Node::set_stalled(bool stalled) {
-    application_.set_stalled(stalled);
+    application_.set_stalled(stalled || stops_unread_);
     wake();
 }
 
@@ -328,6 +347,10 @@ void Node::turn() {
     next_turn_ = clock_.now() + config_.turn;
     port_.advance(clock_.now());
 
+    application_.confirm(process_->worker, port_, now);
+    if (application_.has_died()) {
+        return crash();
+    }
     receive(now);
     if (observer_) {
         observer_(id_);
@@ -337,8 +360,11 @@ void Node::turn() {
     }
     run_control(now);
     bool more = application_.read(process_->worker, port_, now);
+    if (application_.has_died()) {
+        return crash();
+    }
     run_application(now);
-    process_->worker.send(now);
+    application_.let_send(process_->worker, now);
     advance_stop(now);
     process_->worker.check_invariants();
     if (observer_) {
@@ -348,7 +374,7 @@ void Node::turn() {
         return crash();  // nothing is left to lose
     }
     more = (host_ != nullptr && !host_->end_turn()) || more || port_.has_received() || !process_->commands.empty() ||
-           !process_->notices.empty() || stop_ == Stop::saying || stop_ == Stop::reporting || !orders_.empty() ||
+           !process_->notices.empty() || (stop_ > Stop::draining && stop_ < Stop::done) || !orders_.empty() ||
            orders_under_way_ ||
            (process_->worker.readable() && !application_.stalled());  // events raised by a deadline
     plan_next(more, received || transmitted() != sent_before);
@@ -370,15 +396,17 @@ void Node::give_orders(Time local_now) {
     if (orders_under_way_) {
         return;
     }
-    while (!orders_.empty() && orders_.front().kind == Order::Kind::send) {
-        application_.send(orders_.front().job);
+    while (!orders_.empty() && orders_.front().is_for_application()) {
+        const Order& order = orders_.front();
+        order.kind == Order::Kind::send ? application_.send(order.job)
+                                        : application_.withdraw(order.peer, order.number);
         orders_.pop_front();
     }
     if (orders_.empty()) {
         return;
     }
     run_application(local_now);
-    while (!orders_.empty() && orders_.front().kind != Order::Kind::send) {
+    while (!orders_.empty() && !orders_.front().is_for_application()) {
         give(local_now, orders_.front());
         orders_.pop_front();
     }
@@ -407,9 +435,10 @@ void Node::give(Time local_now, const Order& order) {
         case Order::Kind::rekey:
             return controller.rekey(local_now, peer_of(order.peer));
         case Order::Kind::send:
+        case Order::Kind::withdraw:
             break;
     }
-    BOWLINE_CHECK(order.kind != Order::Kind::send);  // sends go to the application
+    BOWLINE_CHECK(!order.is_for_application());
 }
 
 void Node::run_control(Time local_now) {
@@ -482,7 +511,7 @@ void Node::run_application(Time local_now) {
         if (application_.packs() || application_.has_nothing_to_send()) {
             return;
         }
-        process_->worker.send(local_now);
+        application_.let_send(process_->worker, local_now);
         if (transmitted() == before) {
             return;
         }
@@ -490,13 +519,25 @@ void Node::run_application(Time local_now) {
 }
 
 void Node::advance_stop(Time local_now) {
-    if (stop_ == Stop::draining && (process_->worker.drained() || clock_.now() >= stop_deadline_)) {
+    SimWorker& worker = process_->worker;
+    const bool reads = !application_.stalled();
+    const bool has_read_all = !application_.has_batch() && (!reads || !worker.readable());
+    if (stop_ == Stop::draining &&
+        ((worker.drained() && (!reads || worker.all_handled())) || clock_.now() >= stop_deadline_)) {
+        worker.stop_admitting();
+        stop_ = Stop::handing_out;
+    }
+    if (stop_ == Stop::handing_out && has_read_all) {
+        if (!reads) {
+            worker.stop_reading(nullptr);
+        }
+        stops_unread_ = !reads;
         process_->controller.begin_stop(local_now);
         stop_ = Stop::saying;
     } else if (stop_ == Stop::saying && process_->controller.stop_said() && process_->commands.empty()) {
-        process_->worker.report_all();
+        worker.report_all();
         stop_ = Stop::reporting;
-    } else if (stop_ == Stop::reporting && (!process_->worker.readable() || application_.stalled())) {
+    } else if (stop_ == Stop::reporting && has_read_all) {
         stop_ = Stop::done;
     }
 }
@@ -555,6 +596,9 @@ const char* Node::busy_with() const {
         if (it.answer_probe) {
             return "a probe to answer";
         }
+        if (!it.handled_report.deadline().is_never()) {
+            return "progress to tell";
+        }
     }
     return nullptr;
 }
@@ -588,7 +632,8 @@ const char* Node::owes() const {
         if (!application_.stalled() && !paused_ && it.reader.has_work()) {
             return "unread messages";
         }
-        if (!paused_ && it.associated && (it.answer_probe || !it.receive.ack_deadline().is_never())) {
+        if (!paused_ && it.associated &&
+            (it.answer_probe || !earlier(it.receive.ack_deadline(), it.handled_report.deadline()).is_never())) {
             return "an acknowledgement to send";
         }
     }
@@ -596,12 +641,15 @@ const char* Node::owes() const {
 }
 
 SenderView Node::sender_view(NodeId to) const {
-    const dataplane::Peer& peer = process_->worker.peer(peer_of(to));
+    dataplane::Peer& peer = process_->worker.peer(peer_of(to));
+    dataplane::SendProgress shown(peer.send);
+    peer.show(shown);
     return {.una = peer.send.window().una().value(),
             .acknowledged_message = peer.send.acknowledged_message(),
             .given_up_first = peer.send.given_up_first(),
             .given_up_last = peer.send.given_up_last(),
-            .peer_incarnation = peer.addressee()};
+            .peer_incarnation = peer.addressee(),
+            .handled_shown = shown.handled};
 }
 
 ReceiverView Node::receiver_view(NodeId from) const {

@@ -66,7 +66,8 @@ public:
     /// Kills the process instantly. The node must be running.
     void crash();
     /// Begins a graceful stop, like the engine's: refuses new messages, drains accepted ones for up to `linger`,
-    /// notifies the peers, and reports the rest to the application. With `then_end`, the process then exits.
+    /// hands out what it has admitted, notifies the peers, and reports the rest to the application. If that is
+    /// stalled, it is a stop without a handler, as in a destructor. With `then_end`, the process then exits.
     void begin_stop(Duration linger = Duration::max(), bool then_end = false);
     [[nodiscard]] bool stopped() const { return stop_ == Stop::done; }
     /// Freezes the whole process; packets queue at the device.
@@ -96,7 +97,11 @@ public:
     // — its application and device —
 
     void send(const SendJob& job);
+    void withdraw(NodeId to, std::uint64_t number);
     void set_stalled(bool stalled);
+    /// See Application::read_one() and doom().
+    void read_one();
+    void doom() { application_.doom(); }
     void set_exhausted(bool exhausted);
     [[nodiscard]] NodeId id() const { return id_; }
     [[nodiscard]] bool paused() const { return paused_; }
@@ -155,14 +160,16 @@ private:
         SimWorker worker;
         std::unique_ptr<control::Membership> membership;  ///< with `discovers`
     };
-    enum class Stop : std::uint8_t { none, draining, saying, reporting, done };
+    enum class Stop : std::uint8_t { none, draining, handing_out, saying, reporting, done };
     /// A queued request for the controller, or an application send queued behind one.
     struct Order {
-        enum class Kind : std::uint8_t { view, remove_peer, add_peer, close, forget, rotate, rekey, send };
+        enum class Kind : std::uint8_t { view, remove_peer, add_peer, close, forget, rotate, rekey, send, withdraw };
         Kind kind;
         NodeId peer = kNoNode;
         std::vector<dataplane::PeerIndex> members = {};
         SendJob job = {};
+        std::uint64_t number = 0;
+        [[nodiscard]] bool is_for_application() const { return kind == Kind::send || kind == Kind::withdraw; }
     };
 
     void start_discovery();
@@ -206,9 +213,11 @@ private:
     std::deque<Order> orders_;
     bool orders_under_way_ = false;  ///< issued to the controller, not yet fully applied by the worker
     bool paused_ = false;
+    Time paused_at_;
     Stop stop_ = Stop::none;
     Time stop_deadline_;
     bool end_when_stopped_ = false;
+    bool stops_unread_ = false;          ///< it has told its peers where the application stopped
     Time next_turn_;                     ///< earliest time of the next turn
     Time wake_planned_ = Time::never();  ///< time of the valid wake event; others are stale
     std::uint32_t idle_turns_ = 0;       ///< consecutive turns that did nothing though work seemed due

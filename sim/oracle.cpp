@@ -117,6 +117,9 @@ void Oracle::on_message(NodeId node, NodeId from, std::uint64_t number, std::spa
     if (message.is(Fate::reported_certain)) {
         return fail(node, from, fmt::format("message {} was reported as certainly undelivered, and came", number));
     }
+    if (message.is(Fate::withdrawn)) {
+        return fail(node, from, fmt::format("message {} was withdrawn, and came", number));
+    }
     if (bytes.size() != message.size) {
         return fail(node, from, fmt::format("message {} has {} bytes, not {}", number, bytes.size(), message.size));
     }
@@ -127,6 +130,18 @@ void Oracle::on_message(NodeId node, NodeId from, std::uint64_t number, std::spa
     in.next = number + 1;
     append(in.delivered, {.first = number, .last = number});
     ++delivered_;
+}
+
+void Oracle::on_withdrawn(NodeId node, NodeId to, std::uint64_t number) {
+    Stream& stream = *nodes_[node].out[to];
+    if (number == 0 || number > stream.messages.size()) {
+        return fail(node, to, fmt::format("message {} is withdrawn, of {}", number, stream.messages.size()));
+    }
+    Message& message = stream.messages[number - 1];
+    if (message.is(Fate::delivered) || message.is(Fate::reported_uncertain)) {
+        return fail(node, to, fmt::format("message {} is withdrawn, and had left", number));
+    }
+    message.set(Fate::withdrawn);
 }
 
 void Oracle::on_refused(NodeId node, NodeId to, std::uint64_t count) { nodes_[node].out[to]->told.refused += count; }
@@ -184,24 +199,22 @@ void Oracle::on_undelivered(NodeId node, NodeId to, std::uint64_t first, std::ui
     if (last < first || first == 0 || last > stream.messages.size()) {
         return fail(node, to, fmt::format("a report of {}..{}, of {} messages", first, last, stream.messages.size()));
     }
-    if (first <= stream.reported_through) {
+    if (first <= stream.handled) {
         return fail(node, to,
-                    fmt::format("a report of {}..{} after one up to {}", first, last, stream.reported_through));
+                    fmt::format("a report of {}..{}, and {} was shown as handled", first, last, stream.handled));
     }
-    for (const Stream::Acknowledged& range : stream.acknowledged) {
-        if (first <= range.last && last >= range.first) {
-            return fail(
-                node, to,
-                fmt::format("a report of {}..{}, and {}..{} is acknowledged", first, last, range.first, range.last));
-        }
-    }
-    stream.reported_through = last;
     append(stream.told.undelivered, {.first = first, .last = last});
     if (!certain) {
         append(stream.told.uncertain, {.first = first, .last = last});
     }
     for (std::uint64_t number = first; number <= last; ++number) {
         Message& message = stream.messages[number - 1];
+        if (message.reported()) {
+            return fail(node, to, fmt::format("message {} is reported twice", number));
+        }
+        if (!certain && message.is(Fate::withdrawn)) {
+            return fail(node, to, fmt::format("message {} was withdrawn, and is reported as uncertain", number));
+        }
         if (certain && message.is(Fate::delivered)) {
             return fail(node, to, fmt::format("message {} is reported as certainly undelivered, and had come", number));
         }
@@ -230,6 +243,14 @@ void Oracle::on_state(NodeId node, NodeId to, const SenderView& sender, const Re
         return fail(
             node, to,
             fmt::format("message {} is dealt with, of {}", sender.acknowledged_message, stream.messages.size()));
+    }
+    for (; stream.handled < std::min<std::uint64_t>(sender.handled_shown, stream.messages.size()); ++stream.handled) {
+        if (const Message& message = stream.messages[stream.handled];
+            !message.is(Fate::delivered) && !message.reported()) {
+            return fail(node, to,
+                        fmt::format("message {} is shown as handled, and has neither come nor been reported",
+                                    stream.handled + 1));
+        }
     }
     if (sender.given_up_last != stream.given_up_last) {
         acknowledge(stream, sender.given_up_first - 1, stream.peer_incarnation);
@@ -263,13 +284,21 @@ void Oracle::on_end(NodeId node, NodeId to, bool owed) {
         if (message.is(Fate::gap) && !message.reported()) {
             return fail(node, to, fmt::format("message {} is a gap at the receiver and not reported", number));
         }
+        if (message.is(Fate::withdrawn) && !message.reported()) {
+            return fail(node, to, fmt::format("message {} was withdrawn and is not reported", number));
+        }
         if (message.is(Fate::delivered) || message.reported()) {
             continue;
         }
         if (range < stream.acknowledged.size() && stream.acknowledged[range].first <= number) {
-            // An acknowledgement binds the receiver's incarnation for as long as that lives.
-            if (receiver.alive && receiver.incarnation == stream.acknowledged[range].receiver) {
+            // An acknowledgement binds the receiver's incarnation for as long as that lives. The report is due once the
+            // sender knows of its end.
+            const std::uint64_t acknowledger = stream.acknowledged[range].receiver;
+            if (receiver.alive && receiver.incarnation == acknowledger) {
                 return fail(node, to, fmt::format("message {} was acknowledged and has not come", number));
+            }
+            if (stream.peer_incarnation != acknowledger) {
+                return fail(node, to, fmt::format("message {} ended with its receiver, and is not reported", number));
             }
             continue;
         }

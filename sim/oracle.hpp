@@ -20,6 +20,7 @@ struct SenderView {
     std::uint64_t given_up_first = 1;  ///< the messages most recently given up
     std::uint64_t given_up_last = 0;
     std::uint64_t peer_incarnation = 0;  ///< the receiver's incarnation; 0: none yet
+    std::uint64_t handled_shown = 0;     ///< the watermark `handled`, as the application would be told
 };
 
 /// A worker's observable receive state.
@@ -53,6 +54,8 @@ public:
 
     /// send() accepted a message for `to`.
     void on_accepted(NodeId node, NodeId to, std::uint64_t number, std::uint32_t size);
+    /// withdraw() has said that the message will never be delivered.
+    void on_withdrawn(NodeId node, NodeId to, std::uint64_t number);
     /// send() refused messages for `to`, for a reason other than back pressure.
     void on_refused(NodeId node, NodeId to, std::uint64_t count);
     void on_message(NodeId node, NodeId from, std::uint64_t number, std::span<const std::byte> bytes);
@@ -96,6 +99,9 @@ public:
         std::uint64_t refused = 0;
     };
     [[nodiscard]] const Told& told(NodeId node, NodeId to) const { return nodes_[node].out[to]->told; }
+    [[nodiscard]] std::uint64_t last_accepted(NodeId node, NodeId to) const {
+        return nodes_[node].out[to]->messages.size();
+    }
     [[nodiscard]] std::uint64_t accepted() const { return accepted_; }
     [[nodiscard]] std::uint64_t delivered() const { return delivered_; }
     [[nodiscard]] std::uint64_t reported() const { return reported_; }
@@ -107,6 +113,7 @@ private:
         reported_certain = 2,
         reported_uncertain = 4,
         gap = 8,  ///< reported to the receiver as missing
+        withdrawn = 16,
     };
     struct Message {
         std::uint32_t size = 0;
@@ -132,7 +139,7 @@ private:
         std::uint64_t given_up_last = 0;
         std::uint64_t given_up_una = 0;  ///< earlier packets may be unacknowledged
         std::uint64_t peer_incarnation = 0;
-        std::uint64_t reported_through = 0;
+        std::uint64_t handled = 0;        ///< the watermark, as far as it has been checked
         std::uint64_t twice_through = 0;  ///< messages through this one may be redelivered after a forget
         std::uint64_t repeats = 0;        ///< how many times the numbering may rewind
         Told told;

@@ -22,6 +22,8 @@ Action::Kind end_of(Action::Kind kind) {
             return Action::Kind::unstall;
         case Action::Kind::crash:
         case Action::Kind::stop:
+        case Action::Kind::exit:
+        case Action::Kind::die:
             return Action::Kind::restart;
         case Action::Kind::exhaust:
             return Action::Kind::restore;
@@ -115,7 +117,7 @@ private:
         }
         for (const Action::Kind kind :
              {Action::Kind::cut, Action::Kind::pause, Action::Kind::stall, Action::Kind::crash, Action::Kind::stop,
-              Action::Kind::exhaust, Action::Kind::hold}) {
+              Action::Kind::exit, Action::Kind::die, Action::Kind::exhaust, Action::Kind::hold}) {
             if (end_of(kind) == action.kind && has(kind)) {
                 return true;
             }

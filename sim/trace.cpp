@@ -46,6 +46,8 @@ std::string describe(Time now, const FrameInfo& frame, Outcome outcome, const st
         }
         line += header.has(wire::kFlagSack) ? " sack" : "";
         line += header.has(wire::kFlagDrained) ? " drained" : "";
+        line += header.has(wire::kFlagUnhandled) ? " unhandled" : "";
+        line += header.has(wire::kFlagHandled) ? " handled" : "";
     } else if (const std::optional<protocol::KeyMessage> key =
                    protocol::KeyMessage::decode(udp_payload_of(frame.bytes))) {
         constexpr std::array types = {"INIT", "RESPONSE", "RETRY", "LOST", "REFUSAL"};

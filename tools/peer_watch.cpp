@@ -36,7 +36,7 @@ std::string describe(const Event& event) {
         case Event::Kind::undelivered:
             return fmt::format(
                 "messages {}..{} to '{}' were not delivered ({})", event.first, event.last, name,
-                event.certainty == Certainty::undelivered ? "never sent" : "sent, but never acknowledged");
+                event.certainty == Certainty::undelivered ? "certainly not" : "sent, but never confirmed");
         case Event::Kind::gap:
             return fmt::format("messages {}..{} from '{}' were abandoned by the sender", event.first, event.last, name);
         case Event::Kind::view_changed:

@@ -20,18 +20,19 @@ local WHOLE, FIRST_FRAGMENT, MIDDLE, LAST = 0, 1, 2, 3
 local close_reasons = { [1] = "idle", [2] = "orderly stop", [3] = "excluded" }
 
 local F_ACK, F_FIRST, F_SACK, F_ECHO, F_DRAINED, F_BOUNDARY = 0x01, 0x02, 0x04, 0x08, 0x10, 0x20
+local F_UNHANDLED, F_HANDLED = 0x40, 0x80
 
 -- Which flags each type may carry (§2).
 local flags_of = {
     [HELLO] = F_ECHO,
     [HELLO_ACK] = F_ECHO,
-    [HELLO_DONE] = F_ACK + F_ECHO + F_DRAINED,
-    [DATA] = F_ACK + F_ECHO + F_FIRST + F_BOUNDARY,
-    [ACK] = F_ACK + F_ECHO + F_DRAINED + F_FIRST + F_SACK,
-    [NEED_FIRST] = F_ACK + F_ECHO + F_DRAINED,
-    [CLOSE] = F_ACK + F_ECHO + F_DRAINED,
-    [PROBE] = F_ACK + F_ECHO + F_DRAINED + F_FIRST,
-    [HEARTBEAT] = F_ACK + F_ECHO + F_DRAINED + F_FIRST,
+    [HELLO_DONE] = F_ACK + F_ECHO + F_DRAINED + F_UNHANDLED,
+    [DATA] = F_ACK + F_ECHO + F_FIRST + F_BOUNDARY + F_UNHANDLED,
+    [ACK] = F_ACK + F_ECHO + F_DRAINED + F_FIRST + F_SACK + F_UNHANDLED + F_HANDLED,
+    [NEED_FIRST] = F_ACK + F_ECHO + F_DRAINED + F_UNHANDLED,
+    [CLOSE] = F_ACK + F_ECHO + F_DRAINED + F_UNHANDLED + F_HANDLED,
+    [PROBE] = F_ACK + F_ECHO + F_DRAINED + F_FIRST + F_UNHANDLED,
+    [HEARTBEAT] = F_ACK + F_ECHO + F_DRAINED + F_FIRST + F_UNHANDLED + F_HANDLED,
     [RESET] = F_ECHO,
 }
 
@@ -65,6 +66,9 @@ local f = {
     flag_echo = ProtoField.bool("bowline.flags.echo", "ECHO", 8, nil, F_ECHO),
     flag_drained = ProtoField.bool("bowline.flags.drained", "DRAINED", 8, nil, F_DRAINED),
     flag_boundary = ProtoField.bool("bowline.flags.boundary", "BOUNDARY", 8, nil, F_BOUNDARY),
+    flag_unhandled = ProtoField.bool("bowline.flags.unhandled", "UNHANDLED", 8, nil, F_UNHANDLED),
+    flag_handled = ProtoField.bool("bowline.flags.handled", "HANDLED", 8, nil, F_HANDLED),
+    handled = ProtoField.uint64("bowline.handled", "Last message that the application has had", base.DEC),
     ack_delay = ProtoField.uint8("bowline.ack_delay", "Ack delay (1.024 us)", base.DEC),
 
     protection = ProtoField.uint8("bowline.protection", "Protection", base.HEX, protections),
@@ -102,6 +106,7 @@ local f = {
 
     features = ProtoField.uint32("bowline.hello.features", "Features", base.HEX),
     feature_ack_delay = ProtoField.bool("bowline.hello.features.ack_delay", "Accepts ack delay", 32, nil, 1),
+    feature_handled = ProtoField.bool("bowline.hello.features.handled", "Tells what is handled", 32, nil, 2),
     hello_reserved = ProtoField.uint32("bowline.hello.reserved", "Reserved", base.HEX),
     incarnation = ProtoField.uint64("bowline.hello.incarnation", "Incarnation", base.HEX),
     nonce = ProtoField.uint64("bowline.nonce", "Nonce", base.HEX),
@@ -119,7 +124,7 @@ local f = {
     memory_flags = ProtoField.uint32("bowline.hello.memory_flags", "Memory flags", base.HEX),
     memory_valid = ProtoField.bool("bowline.hello.memory_flags.valid", "Memory is valid", 32, nil, 1),
     memory_dropped = ProtoField.bool("bowline.hello.memory_flags.dropped", "Memory dropped dirty", 32, nil, 2),
-    stream_new = ProtoField.bool("bowline.hello.memory_flags.stream_new", "Sender's stream has no messages yet", 32, nil, 4),
+    stream_new = ProtoField.bool("bowline.hello.memory_flags.stream_new", "Sender's whole stream is for this incarnation", 32, nil, 4),
     from_len = ProtoField.uint8("bowline.hello.from_len", "Sender name length", base.DEC),
     to_len = ProtoField.uint8("bowline.hello.to_len", "Recipient name length", base.DEC),
     from = ProtoField.string("bowline.hello.from", "From"),
@@ -369,11 +374,12 @@ local function add_header(tvb, tree, packet)
     tree:add_le(f.window, tvb(32, 2))
     local flags = tree:add(f.flags, tvb(34, 1))
     local names = {}
-    for _, known in ipairs({ "ack", "first", "sack", "echo", "drained", "boundary" }) do
+    for _, known in ipairs({ "ack", "first", "sack", "echo", "drained", "boundary", "unhandled", "handled" }) do
         flags:add(f["flag_" .. known], tvb(34, 1))
     end
     for _, known in ipairs({ { F_ACK, "ACK" }, { F_FIRST, "FIRST" }, { F_SACK, "SACK" }, { F_ECHO, "ECHO" },
-                             { F_DRAINED, "DRAINED" }, { F_BOUNDARY, "BOUNDARY" } }) do
+                             { F_DRAINED, "DRAINED" }, { F_BOUNDARY, "BOUNDARY" }, { F_UNHANDLED, "UNHANDLED" },
+        { F_HANDLED, "HANDLED" } }) do
         if flag(packet.flags, known[1]) then
             names[#names + 1] = known[2]
         end
@@ -402,10 +408,7 @@ end
 
 -- Validates the header alone. Returns the error, or nil.
 local function header_fault(tvb, packet)
-    if math.floor(packet.flags / 64) ~= 0 then
-        return "bad_flags", "unknown flags"
-    end
-    for bit = 0, 5 do
+    for bit = 0, 7 do
         if flag(packet.flags, 2 ^ bit) and not flag(flags_of[packet.type], 2 ^ bit) then
             return "bad_flags", types[packet.type] .. " does not carry this flag"
         end
@@ -447,7 +450,7 @@ local function add_sack_ranges(tvb, at, words, tree, cum_ack)
     return held, last_held
 end
 
--- Dissects FIRST and SACK. Returns the content offset, or nil on error.
+-- Dissects FIRST, SACK and HANDLED. Returns the content offset, or nil on error.
 local function add_extensions(tvb, tree, packet)
     local at, size = HEADER_BYTES, tvb:len()
     if flag(packet.flags, F_FIRST) then
@@ -494,6 +497,13 @@ local function add_extensions(tvb, tree, packet)
         packet.sack_lacks = last_held and distance(last_held, packet.cum_ack) + 1 - held or 0
         at = at + bytes
     end
+    if flag(packet.flags, F_HANDLED) then
+        if at + 8 > size then
+            return nil, "bad_extension", "HANDLED is cut off"
+        end
+        tree:add_le(f.handled, tvb(at, 8))
+        at = at + 8
+    end
     return at
 end
 
@@ -510,6 +520,7 @@ local function add_hello(tvb, tree, at, packet)
     end
     local features = tree:add_le(f.features, tvb(at, 4))
     features:add_le(f.feature_ack_delay, tvb(at, 4))
+    features:add_le(f.feature_handled, tvb(at, 4))
     tree:add_le(f.hello_reserved, tvb(at + 4, 4))
     tree:add_le(f.incarnation, tvb(at + 8, 8))
     tree:add_le(f.nonce, tvb(at + 16, 8))

@@ -17,6 +17,7 @@ void Worker<P>::on_ack(protocol::Time now, Peer& peer, const protocol::wire::Seg
         .echo = header.has(protocol::wire::kFlagEcho) ? std::optional(header.echo) : std::nullopt,
         .delay = protocol::Duration::ns(protocol::wire::decode_ack_delay(header.ack_delay)) + waited,
         .sack = segment.sack,
+        .leaves_unhandled = header.has(protocol::wire::kFlagUnhandled),
     };
     apply_ack(now, peer, ack);
 }
@@ -30,7 +31,8 @@ void Worker<P>::apply_ack(protocol::Time now, Peer& peer, const protocol::wire::
                .window_pkts = ack.window(),
                .echo = ack.echo(),
                .delay = protocol::Duration::ns(ack.delay_ns()) + waited,
-               .sack = {}});
+               .sack = {},
+               .leaves_unhandled = ack.leaves_unhandled()});
 }
 
 template <Port P>
@@ -62,12 +64,12 @@ void Worker<P>::serve_acks(protocol::Time now, Peer& peer) {
     } else {
         peer.answer_probe = false;
     }
-    schedule(now, peer, earlier(peer.send.next_deadline(), peer.receive.ack_deadline()));
+    schedule(now, peer, deadline_of(now, peer));
     publish_progress(peer);
 }
 
 template <Port P>
-bool Worker<P>::send_ack(protocol::Time now, Peer& peer) {
+bool Worker<P>::send_ack(protocol::Time now, Peer& peer, bool with_handled) {
     namespace wire = protocol::wire;
     Packet* packet = port_.alloc();
     if (packet == nullptr) {
@@ -83,13 +85,18 @@ bool Worker<P>::send_ack(protocol::Time now, Peer& peer) {
     if (peer.receive.window().out_of_order_pkts() > 0) [[unlikely]] {
         std::array<std::uint64_t, wire::kSackWordsMax> words;
         const std::size_t room =
-            (peer.association.packet_bytes_max - wire::kHeaderBytes - wire::kSackFixedBytes) / sizeof(std::uint64_t);
+            (peer.association.packet_bytes_max - wire::kHeaderBytes - wire::kSackFixedBytes) / sizeof(std::uint64_t) -
+            (with_handled ? 1 : 0);
         const std::size_t count =
             peer.receive.sack_words(std::span(words).first(std::min<std::size_t>(room, words.size())));
         if (count > 0) {
             header.flags |= wire::kFlagSack;
             extension = wire::encode_sack(std::span(words).first(count), payload);
         }
+    }
+    if (with_handled) [[unlikely]] {
+        header.flags |= wire::kFlagHandled;
+        extension += wire::encode_handled_extension(handled_of(peer), payload + extension);
     }
     std::byte* const bowline = payload - wire::kHeaderBytes;
     wire::encode(header, bowline);
@@ -114,10 +121,9 @@ template <Port P>
 void Worker<P>::answer_probe(protocol::Time now, Peer& peer) {
     const bool lacks_window = peer.in_view() && peer.receive.is_known() && !peer.receive.is_open() &&
                               peer.probe_conn_id == peer.receive.conn_id();
-    const bool answered = peer.receive.is_open() ? send_ack(now, peer)
-                          : lacks_window && ask_first(now, peer, peer.probe_conn_id)
-                              ? true
-                              : send_control(now, peer, protocol::wire::Type::heartbeat);
+    const bool answered = peer.receive.is_open()                                     ? send_ack(now, peer)
+                          : lacks_window && ask_first(now, peer, peer.probe_conn_id) ? true
+                                                                                     : send_heartbeat(now, peer);
     peer.answer_probe = !answered;
 }
 

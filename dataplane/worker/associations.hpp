@@ -57,13 +57,16 @@ bool Worker<P>::associate(protocol::Time now, Peer& peer, const Association& ass
     }
     note(restarted ? LogKind::restarted : LogKind::associated, &peer, agreed.peer_incarnation,
          static_cast<std::uint64_t>(agreed.rtt.ns()));
+    peer.said_where_it_stopped = false;
     resume_sending(now, peer, agreed, restarted);
     if (peer.longest_unagreed > peer.message_max) {
-        report_abandoned(peer, false);  // a message exceeds the peer's limit
+        report_abandoned(peer, Loss::stream);  // a message exceeds the peer's limit
     }
     peer.longest_unagreed = 0;
     if (met_before != agreed.peer_incarnation) {  // otherwise its stream continues, even after a CLOSE
         push_event(peer, {.first = agreed.peer_stream_new ? 1U : 0U, .kind = PeerEvent::Kind::restarted});
+        peer.handled_report.on_new_stream();
+        note_lag(peer, false);
     }
     peer.has_stopped = false;
     peer.receive.bind(agreed.peer_incarnation, agreed.peer_stream_id,
@@ -97,10 +100,10 @@ void Worker<P>::resume_sending(protocol::Time now, Peer& peer, const Association
             peer.send.abandon(peer.next_message, release);
             return;
         }
-        return report_abandoned(peer, false);
+        return report_abandoned(peer, Loss::peer);
     }
     if (memory.known && memory.incarnation == config_.incarnation && memory.stream_id == peer.send.stream_id()) {
-        return peer.send.acknowledge_up_to(now, protocol::Seqno(memory.rcv_nxt), release);
+        return acknowledge_up_to(now, peer, protocol::Seqno(memory.rcv_nxt));
     }
     // The peer is alive but has no state for our stream, so it can resume at a message boundary. It has certainly not
     // delivered what we sent, unless it had to forget the stream with its end unknown.
@@ -113,7 +116,7 @@ void Worker<P>::resume_sending(protocol::Time now, Peer& peer, const Association
     const protocol::Seqno from = peer.send.next_boundary(is_uncertain ? window.nxt() : window.una());
     const bool goes_on = from != window.end() || (peer.open.has_frames() ? peer.open.boundary : peer.large.cut == 0);
     if (!goes_on) {
-        return report_abandoned(peer, false);
+        return report_abandoned(peer, Loss::stream);
     }
     if (from != window.una()) {
         report(peer, peer.send.abandon_before(from, release));
@@ -144,7 +147,7 @@ void Worker<P>::dissociate(protocol::Time now, Peer& peer, DownReason reason) {
     if (reason == DownReason::stopped && was_associated) {
         // The peer's CLOSE reported what it received; the rest was not delivered and never will be. New messages are
         // for its successor.
-        report_abandoned(peer, true);
+        report_abandoned(peer, Loss::farewell);
         peer.has_stopped = true;
         peer.frames_bytes_max = protocol::Handshake::kPacketBytesMin - kPacketOverhead;
     }

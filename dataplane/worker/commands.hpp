@@ -95,7 +95,7 @@ void Worker<P>::apply(protocol::Time now, Command& command) {
             break;
         case Command::Kind::heartbeat:
             if (peer->associated) {
-                send_control(now, *peer, protocol::wire::Type::heartbeat);
+                send_heartbeat(now, *peer);
             }
             break;
         case Command::Kind::probe:

@@ -71,10 +71,12 @@ struct WorkerCounters {
     std::uint64_t rotations = 0;            ///< new conn-ids within the same association
     std::uint64_t closes_sent = 0;
     std::uint64_t closes_received = 0;
-    std::uint64_t closes_stale = 0;       ///< CLOSEs for connections that have ended
-    std::uint64_t forgotten_clean = 0;    ///< peer streams forgotten without loss
-    std::uint64_t forgotten_dirty = 0;    ///< peer streams forgotten with their end unknown
-    std::uint64_t expects_over_live = 0;  ///< associations expected in a slot that is in use
+    std::uint64_t closes_stale = 0;        ///< CLOSEs for connections that have ended
+    std::uint64_t forgotten_clean = 0;     ///< peer streams forgotten without loss
+    std::uint64_t forgotten_dirty = 0;     ///< peer streams forgotten with their end unknown
+    std::uint64_t expects_over_live = 0;   ///< associations expected in a slot that is in use
+    std::uint64_t messages_withdrawn = 0;  ///< by a call
+    std::uint64_t messages_expired = 0;    ///< by `expire_after`
     // With security on; see worker/envelopes.hpp.
     std::uint64_t rx_authentic = 0;
     std::uint64_t rx_forged = 0;

@@ -60,7 +60,11 @@ void Worker<P>::send_close(protocol::Time now, Peer& peer, protocol::wire::Close
                         .rcv_nxt = knows_stream ? peer.receive.window().rcv_nxt().value() : 0,
                         .next_message = peer.send.acknowledged_message() + 1},
                        body.data());
-    if (send_control(now, peer, wire::Type::close, body)) {
+    // A farewell with the number promises that the application gets nothing beyond it (R12).
+    const bool is_final =
+        reason == wire::CloseReason::orderly_stop &&
+        (peer.is_unread || !lags(peer, wire::Type::close) || mutated(protocol::Mutant::r12_any_farewell_is_final));
+    if (send_control(now, peer, wire::Type::close, body, 0, is_final)) {
         ++counters_.closes_sent;
     }
 }
@@ -79,6 +83,7 @@ bool Worker<P>::on_close(protocol::Time now, Peer& peer, Packet* packet, const R
     switch (body->reason) {
         case wire::CloseReason::orderly_stop:
             take_final_ack(now, peer, segment.header, protocol::Seqno(body->rcv_nxt));
+            peer.said_where_it_stopped = peer.said_where_it_stopped || segment.header.has(wire::kFlagHandled);
             pass_to_control(Notice::Kind::close, peer.index, packet, frame);
             return true;
         case wire::CloseReason::idle: {
@@ -105,6 +110,15 @@ bool Worker<P>::on_close(protocol::Time now, Peer& peer, Packet* packet, const R
     return false;
 }
 
+/// For an `rcv_nxt` that comes without word of the peer's application.
+template <Port P>
+void Worker<P>::acknowledge_up_to(protocol::Time now, Peer& peer, protocol::Seqno rcv_nxt) {
+    peer.send.acknowledge_up_to(now, rcv_nxt, [this](Packet* p) { release_data(p); });
+    if (!peer.association.peer_takes_handled) {
+        peer.send.on_all_handled();  // it will never tell
+    }
+}
+
 /// Nothing beyond `rcv_nxt` will ever reach the stopping peer's ring. The number names no stream, and a node of 0.1.0
 /// may send an earlier stream's, so it counts only if the peer has shown that it knows ours (R4).
 template <Port P>
@@ -113,7 +127,7 @@ void Worker<P>::take_final_ack(protocol::Time now, Peer& peer, const protocol::w
     const protocol::SendWindow& window = peer.send.window();
     if (header.has(protocol::wire::kFlagAck) || (peer.send.is_open() && !peer.send.opening()) ||
         mutated(protocol::Mutant::r4_close_acks_any_stream)) {
-        peer.send.acknowledge_up_to(now, rcv_nxt, [this](Packet* p) { release_data(p); });
+        acknowledge_up_to(now, peer, rcv_nxt);
     } else if (rcv_nxt.after(window.una()) && !rcv_nxt.after(window.nxt())) {
         peer.may_have_unacked = true;
     }

@@ -10,6 +10,25 @@ protocol::Time Worker<P>::next_deadline() const {
     return !dirty_.empty() || !tx_.empty() ? protocol::Time() : wheel_.next();
 }
 
+template <Port P>
+protocol::Time Worker<P>::deadline_of(protocol::Time now, Peer& peer) const {
+    protocol::Time deadline = earlier(peer.send.next_deadline(), peer.receive.ack_deadline());
+    if (awaits_application(peer)) [[unlikely]] {
+        deadline = earlier(deadline, handled_deadline(peer));
+    }
+    return ages_ == nullptr ? deadline : earlier(deadline, next_expiry(now, peer));
+}
+
+template <Port P>
+void Worker<P>::discount(protocol::Time now, protocol::Duration pause) {
+    if (mutated(protocol::Mutant::r9_own_pause_counts)) {
+        return;
+    }
+    for (Peer* const peer : own_peers_) {
+        peer->send.discount(now, pause);
+    }
+}
+
 /// `deadline`: the protocol's deadline. A peer with borrowed windows is also scheduled to return them.
 template <Port P>
 void Worker<P>::schedule(protocol::Time now, Peer& peer, protocol::Time deadline) {
@@ -28,7 +47,10 @@ void Worker<P>::schedule(protocol::Time now, Peer& peer, protocol::Time deadline
 template <Port P>
 void Worker<P>::set_quiet_timer(protocol::Time now, Peer& peer) {
     constexpr protocol::Duration kUnpublishedMost = protocol::Duration::us(100);
-    const protocol::Time deadline = earlier(peer.send.lossless_deadline(), peer.receive.ack_deadline());
+    protocol::Time deadline = earlier(peer.send.lossless_deadline(), peer.receive.ack_deadline());
+    if (awaits_application(peer)) [[unlikely]] {
+        deadline = earlier(deadline, handled_deadline(peer));
+    }
     publish_progress(peer, peer.send.drained());
     if (WindowLender::has_lent_to(peer)) [[unlikely]] {
         return schedule(now, peer, deadline);
@@ -56,7 +78,10 @@ void Worker<P>::serve_deadline(protocol::Time now, Peer& peer) {
     if (WindowLender::has_lent_to(peer)) {
         windows_.reclaim(peer);
     }
-    const protocol::Time deadline = earlier(peer.send.next_deadline(), peer.receive.ack_deadline());
+    if (awaits_application(peer)) [[unlikely]] {
+        serve_handled_deadline(now, peer);
+    }
+    const protocol::Time deadline = deadline_of(now, peer);
     if (!DeadlineWheel::has_come(deadline, now)) {
         // An early look, for a lent window or a busy peer, must not affect what is sent, or when.
         schedule(now, peer, deadline);

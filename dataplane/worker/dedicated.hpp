@@ -9,6 +9,7 @@ template <Port P>
 bool Worker<P>::open_inboxes(std::size_t bytes) {
     has_application_thread_ = true;
     for (Peer* const peer : own_peers_) {
+        peer->handled_report.watch();
         peer->inbox = std::make_unique<Inbox>(bytes, config_.settings.message_max,
                                               port_.payload_capacity() - protocol::wire::kFrameHeaderBytes);
         if (!peer->inbox->is_usable()) {
@@ -48,6 +49,14 @@ void Worker<P>::take_ready(Ready&& ready) {
     lone_packet_ = nullptr;
 }
 
+template <Port P>
+void Worker<P>::serve_application(Peer& peer) {
+    peer.inbox->progress().store(SendProgress(peer.send), peer.next_message, peer.ring.published());
+    if (peer.has_read) {
+        take_back(peer);
+    }
+}
+
 /// Reclaims the buffers that the application's thread has read.
 template <Port P>
 void Worker<P>::take_back(Peer& peer) {
@@ -56,6 +65,7 @@ void Worker<P>::take_back(Peer& peer) {
         peer.ring.prefetch_next(consumed);
         peer.ring.reclaim(consumed, [this](Packet* packet) { release_received(packet); });
         peer.receive.on_consumed(consumed);
+        note_progress(peer);
     }
 }
 
@@ -80,7 +90,7 @@ void Worker<P>::take_inbox(protocol::Time now, Peer& peer) {
         if (peer.associated && (record.large ? peer.inbox->large_message().size() : record.size) > peer.message_max) {
             // Accepted when the peer's size limit was higher. Later messages must not overtake it, so all are reported.
             if (peer.events.free() > kEventsAtEnd + 2) {
-                report_abandoned(peer, false);
+                report_abandoned(peer, Loss::stream);
             }
             return;
         }

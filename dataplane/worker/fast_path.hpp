@@ -44,6 +44,9 @@ bool Worker<P>::has_room_unchecked(protocol::Time now, Peer& peer, std::size_t s
 /// Data leaves first; acks, timers and statistics follow while it is in flight.
 template <Port P>
 void Worker<P>::serve_dirty(protocol::Time now) {
+    if (ages_ != nullptr) [[unlikely]] {
+        expire_dirty(now);
+    }
     Peer& only = *dirty_.front();
     if (!dirty_.has_one() || !only.is_quiet() || !tx_.empty() || !send_open(now, only, true)) [[unlikely]] {
         return serve_several(now);
@@ -67,6 +70,9 @@ bool Worker<P>::send_open(protocol::Time now, Peer& peer, bool at_once) {
     if (!peer.clear_to_send && !peer.send.may_send_at_once()) [[unlikely]] {
         return false;
     }
+    if ((peer.ready || peer.handled_report.is_watched()) && peer.quiet_header.acknowledges()) [[unlikely]] {
+        note_lag(peer, peer.association.peer_takes_handled && lags(peer, protocol::wire::Type::data));
+    }
     const auto bytes = static_cast<std::size_t>(peer.open.at - peer.open.begin);
     const auto window = static_cast<std::uint16_t>(window_of(peer));
     Packet* const kept =
@@ -75,7 +81,9 @@ bool Worker<P>::send_open(protocol::Time now, Peer& peer, bool at_once) {
     if (peer.quiet_header.acknowledges()) [[likely]] {
         peer.receive.on_ack_sent(window, false);
     }
-    peer.activity->last_sent_ns.store(now.ns(), std::memory_order_relaxed);
+    if (peer.quiet_header.acknowledges() || peer.ring.published() == 0) [[likely]] {  // as in note_sent()
+        peer.activity->last_sent_ns.store(now.ns(), std::memory_order_relaxed);
+    }
     peer.send.on_sent_at_once(now, kept, peer.next_message, static_cast<std::uint16_t>(bytes));
     if (recorder_ != nullptr) {
         recorder_->on_sent(now, peer.open.begun_at);
@@ -163,8 +171,8 @@ bool Worker<P>::finish_turn(protocol::Time now, Peer& peer) {
     if (Peer* const acknowledged = take_deferred_ack()) {
         apply_deferred_ack(*acknowledged);
     }
-    if (peer.has_read) {
-        take_back(peer);  // this late because the read position is on the application core's cache line
+    if (has_application_thread_) {
+        serve_application(peer);  // this late because it touches the application core's cache lines
     }
     if (!peer.is_quiet() || (peer.receive.ack_due(now) && !send_ack(now, peer))) [[unlikely]] {
         return finish_checked(now, peer);

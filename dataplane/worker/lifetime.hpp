@@ -38,6 +38,9 @@ Worker<P>::Worker(P& port, const WorkerConfig& config, SpscRing<Command>& comman
       reading_(config.peers + std::size_t{1}),
       keys_(std::move(keys)) {
     BOWLINE_CHECK((keys_ != nullptr) == is_secured_);
+    if (config.settings.expire_after.ns() > 0 && !mutated(protocol::Mutant::r13_never_expires)) {
+        ages_ = std::make_unique<MessageAges[]>(config.peers);
+    }
     share_packets();
     BOWLINE_CHECK(activity.size() == config.peers);
     BOWLINE_CHECK(notices.capacity() > std::size_t{kNoticesPerPeer} * config.peers);
@@ -98,7 +101,7 @@ Worker<P>::~Worker() {
 
 template <Port P>
 void Worker<P>::adopt(Peer& peer) {
-    peer.stopping = false;
+    peer.stopping = !admits_;
     ++own_count_;
     share_packets();
 }
@@ -125,6 +128,15 @@ void Worker<P>::begin_stop() {
     stopping_ = true;
     for (Peer* const peer : own_peers_) {
         leave_fast_path(*peer);
+    }
+}
+
+template <Port P>
+void Worker<P>::stop_admitting() {
+    admits_ = false;
+    expected_ = {};
+    for (Peer* const peer : own_peers_) {
+        peer->stopping = true;
     }
 }
 

@@ -220,8 +220,7 @@ Offer Worker<P>::offer_fragments(Peer& peer, protocol::Time now, const std::byte
     }
     const std::uint64_t free = std::min(peer.send.queue_free_pkts(), send_budget_.left_for(peer.send.window().size()));
     // Waiting only helps a message for which room is certain to come.
-    const std::uint64_t certain = std::min(
-        {std::uint64_t{config_.settings.send_queue_pkts}, peer.send.window().capacity(), send_budget_.guaranteed()});
+    const std::uint64_t certain = std::min(peer.send.queue_pkts_max(), send_budget_.guaranteed());
     if (needed > free && needed <= certain) {
         return Offer::back_pressured;
     }

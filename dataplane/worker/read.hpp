@@ -24,7 +24,8 @@ std::size_t Worker<P>::read(std::size_t limit, OnMessage&& on_message, OnEvent&&
 
 template <Port P>
 template <typename OnMessage, typename OnEvent, typename OnFragment>
-std::size_t Worker<P>::read_any(std::size_t limit, OnMessage& on_message, OnEvent& on_event, OnFragment& on_fragment) {
+std::size_t Worker<P>::read_any(std::size_t limit, OnMessage&& on_message, OnEvent&& on_event,
+                                OnFragment&& on_fragment) {
     lone_packet_ = nullptr;
     const auto read_from = [&](Peer* peer, std::size_t most) {
         reading_.push(peer);
@@ -47,7 +48,8 @@ std::size_t Worker<P>::read_any(std::size_t limit, OnMessage& on_message, OnEven
 template <Port P>
 void Worker<P>::reclaim_read() {
     Peer& peer = *reading_.front();
-    if (peer.reader.position() != peer.ring.reclaimed() + 1 || !reading_.has_one() || !peer.is_quiet()) {
+    if (peer.reader.position() != peer.ring.reclaimed() + 1 || !reading_.has_one() || !peer.is_quiet() ||
+        peer.handled_report.is_owed()) {
         return reclaim_all();
     }
     reading_.clear();
@@ -65,6 +67,7 @@ void Worker<P>::reclaim_all() {
             peer->receive.on_consumed(consumed)) [[unlikely]] {
             enlist(*peer);
         }
+        note_progress(*peer);
         if (!peer->is_quiet()) [[unlikely]] {
             after_reading(*peer);
         }

@@ -185,6 +185,9 @@ void Worker<P>::on_segment(protocol::Time now, Packet* packet, const RxFrame& fr
             ++counters_.rx_unexpected;
             break;
     }
+    if (header.has(wire::kFlagHandled)) {
+        peer.send.on_handled(segment.handled);  // after a farewell has acknowledged
+    }
     mark_dirty(peer);
     if (!kept) {
         port_.free(packet);

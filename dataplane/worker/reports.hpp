@@ -16,7 +16,7 @@ void Worker<P>::give_up(protocol::Time /*now*/, Peer& peer) {
         return;
     }
     note(LogKind::gave_up, &peer);
-    report_abandoned(peer, false);
+    report_abandoned(peer, Loss::peer);
     if (notice != nullptr) {
         *notice = {};
         notice->kind = Notice::Kind::gave_up;
@@ -28,12 +28,15 @@ void Worker<P>::give_up(protocol::Time /*now*/, Peer& peer) {
 template <Port P>
 void Worker<P>::report_all() {
     for (Peer* const peer : own_peers_) {
-        report_abandoned(*peer, false);
+        report_abandoned(*peer, Loss::peer);
+        if (has_application_thread_) {
+            serve_application(*peer);
+        }
     }
 }
 
 template <Port P>
-void Worker<P>::report_abandoned(Peer& peer, bool nothing_uncertain) {
+void Worker<P>::report_abandoned(Peer& peer, Loss loss) {
     leave_fast_path(peer);
     if (peer.large.active()) {
         end_large(peer);  // accepted and partly fragmented
@@ -46,11 +49,22 @@ void Worker<P>::report_abandoned(Peer& peer, bool nothing_uncertain) {
         release_data(peer.open.packet);
         peer.open = {};
     }
+    const std::uint64_t first_unhandled = peer.send.handled_message() + 1;
     protocol::Abandoned abandoned = peer.send.abandon(peer.next_message, [this](Packet* p) { release_data(p); });
-    if (!std::exchange(peer.may_have_unacked, false) && nothing_uncertain) {
-        abandoned.unsent_first = abandoned.uncertain_first;
-        abandoned.uncertain_last = abandoned.uncertain_first - 1;
+    if (loss == Loss::farewell && !peer.may_have_unacked) {
+        abandoned.unsent_first = peer.said_where_it_stopped ? first_unhandled : abandoned.uncertain_first;
+        abandoned.uncertain_last = abandoned.unsent_first - 1;
+    } else if (mutated(protocol::Mutant::r12_death_is_certain) &&
+               abandoned.uncertain_last < abandoned.uncertain_first) {
+        abandoned.unsent_first = first_unhandled;
+        abandoned.uncertain_last = first_unhandled - 1;
     }
+    if (loss != Loss::stream) {
+        abandoned.uncertain_first = first_unhandled;
+        peer.send.on_all_handled();
+    }
+    peer.may_have_unacked = peer.may_have_unacked && peer.send.has_unhandled();
+    peer.said_where_it_stopped = peer.said_where_it_stopped && loss != Loss::farewell;
     report(peer, abandoned);
 }
 
@@ -58,24 +72,26 @@ template <Port P>
 void Worker<P>::report(Peer& peer, const protocol::Abandoned& abandoned) {
     const std::uint64_t last = std::max(abandoned.uncertain_last, abandoned.unsent_last);
     if (abandoned.uncertain_first <= last) {
+        peer.has_given_up = true;
         note(LogKind::undelivered, &peer, abandoned.uncertain_first, last);
     }
+    const auto kind = peer.send.has_unhandled() ? PeerEvent::Kind::undelivered_ahead : PeerEvent::Kind::undelivered;
     if (abandoned.uncertain_first <= abandoned.uncertain_last) {
-        push_event(peer, {.first = abandoned.uncertain_first,
-                          .last = abandoned.uncertain_last,
-                          .kind = PeerEvent::Kind::undelivered,
-                          .certain = false});
+        push_event(
+            peer,
+            {.first = abandoned.uncertain_first, .last = abandoned.uncertain_last, .kind = kind, .certain = false});
     }
     if (abandoned.unsent_first <= abandoned.unsent_last) {
-        push_event(peer, {.first = abandoned.unsent_first,
-                          .last = abandoned.unsent_last,
-                          .kind = PeerEvent::Kind::undelivered,
-                          .certain = true});
+        push_event(peer,
+                   {.first = abandoned.unsent_first, .last = abandoned.unsent_last, .kind = kind, .certain = true});
     }
 }
 
 template <Port P>
 void Worker<P>::push_event(Peer& peer, const PeerEvent& event) {
+    if (event.kind == PeerEvent::Kind::undelivered_ahead) {
+        peer.events.settle(peer.send.handled_message());
+    }
     // associate() has ensured there is room.
     BOWLINE_CHECK(peer.events.try_push(event, peer.receive.window().next_position()));
     peer.ring.count_event();

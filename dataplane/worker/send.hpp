@@ -71,14 +71,16 @@ bool Worker<P>::finish_checked(protocol::Time now, Peer& peer) {
 template <Port P>
 bool Worker<P>::may_be_quiet(const Peer& peer) const {
     return short_cuts_ && !stopping_ && peer.send.is_lossless() && !peer.large.active() && !peer.inbox_waiting &&
-           !peer.answer_probe && (peer.open.packet == nullptr || peer.open.boundary);
+           !peer.answer_probe && !peer.withdrawing && (peer.open.packet == nullptr || peer.open.boundary);
 }
 
 template <Port P>
 protocol::wire::PreparedHeader Worker<P>::quiet_header_of(const Peer& peer) const {
     protocol::wire::Header header = make_header(protocol::Time(), peer, protocol::wire::Type::data);
     header.flags |= protocol::wire::kFlagBoundary;
-    return protocol::wire::PreparedHeader(header);
+    protocol::wire::PreparedHeader prepared(header);
+    prepared.set_unhandled(prepared.acknowledges() && peer.handled_report.is_owed());  // until note_lag()
+    return prepared;
 }
 
 template <Port P>
@@ -91,11 +93,15 @@ bool Worker<P>::has_more(protocol::Time now, Peer& peer) {
     if (!peer.send.is_open()) [[unlikely]] {
         return peer.answer_probe || peer.receive.ack_due(now);
     }
-    const bool data = peer.send.may_send_new() || (peer.send.has_lost() && peer.send.next_to_resend().has_value()) ||
-                      (peer.open.packet != nullptr && peer.open.has_frames() && peer.send.open_for_new()) ||
-                      (peer.large.active() && peer.associated && !peer.send.queue_full()) ||
-                      (peer.inbox_waiting && peer.associated && !peer.large.active() && !peer.send.queue_full());
-    return data || peer.answer_probe || peer.receive.ack_due(now);
+    const bool is_due = peer.answer_probe || peer.receive.ack_due(now) ||
+                        (peer.send.has_lost() && peer.send.next_to_resend().has_value());
+    if (is_due || (peer.withdrawing && waits_at_withdrawn(peer))) {
+        return is_due;
+    }
+    return peer.send.may_send_new() ||
+           (peer.open.packet != nullptr && peer.open.has_frames() && peer.send.open_for_new()) ||
+           (peer.large.active() && peer.associated && !peer.send.queue_full()) ||
+           (peer.inbox_waiting && peer.associated && !peer.large.active() && !peer.send.queue_full());
 }
 
 template <Port P>
@@ -127,6 +133,7 @@ void Worker<P>::serve_self(protocol::Time now, Peer& own) {
             own.receive.advance_own();
             own.send.on_sent_new(now);
             own.send.acknowledge_up_to(now, own.send.window().nxt(), [this](Packet*) { send_budget_.give_back(); });
+            own.send.on_all_handled();  // the application knows best
         }
         if (moved == 0) {
             return;
@@ -142,6 +149,9 @@ void Worker<P>::serve_self(protocol::Time now, Peer& own) {
 template <Port P>
 void Worker<P>::serve_data(protocol::Time now, Peer& peer) {
     leave_fast_path(peer);
+    if (peer.withdrawing) [[unlikely]] {
+        pass_withdrawn(peer);
+    }
     if (!peer.send.is_open()) [[unlikely]] {
         if (peer.index == self()) {
             return serve_self(now, peer);
@@ -183,7 +193,11 @@ void Worker<P>::serve_data(protocol::Time now, Peer& peer) {
                 break;
             }
         }
-        if (const std::size_t sent = send_queued(now, peer, budget); sent > 0) [[likely]] {
+        if (peer.withdrawing) [[unlikely]] {
+            if (!part_from_withdrawn(peer)) {
+                break;
+            }
+        } else if (const std::size_t sent = send_queued(now, peer, budget); sent > 0) [[likely]] {
             budget -= sent - 1;
             continue;
         }

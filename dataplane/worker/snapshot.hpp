@@ -43,6 +43,7 @@ void Worker<P>::copy_peer(const Peer& peer, ConnectionSnapshot& out) const {
                 .lost_pkts = send.lost_pkts(),
                 .queued_pkts = send.window().queued_pkts(),
                 .acknowledged_message = send.acknowledged_message(),
+                .handled_message = send.handled_message(),
                 .next_message = peer.next_message,
                 .srtt_ns = send.rtt().srtt().ns(),
                 .rto_ns = send.rto().ns(),
@@ -66,7 +67,7 @@ void Worker<P>::copy_obstacles(const Peer& peer, ConnectionSnapshot::Send& out) 
     out.backoff = peer.send.rtt().backoff();
     out.waits = out.lost_pkts > 0 || out.queued_pkts > 0 || peer.open.has_frames() || peer.large.active() ||
                 (peer.inbox != nullptr && !peer.inbox->ring().empty());
-    out.device_full = !tx_.empty();
+    out.device_full = tx_.was_refused();
     if (out.waits || peer.send.window().una() != peer.send.window().nxt()) {
         out.lacks_packets = send_budget_.left_for(peer.send.window().size()) == 0 || !has_packet(port_);
     }

@@ -29,6 +29,10 @@ protocol::wire::Header Worker<P>::make_header(protocol::Time now, const Peer& pe
             header.flags |= wire::kFlagEcho;
             header.echo = peer.newest_timestamp;
         }
+        if ((peer.ready || peer.handled_report.is_watched()) && peer.association.peer_takes_handled && lags(peer, type))
+            [[unlikely]] {
+            header.flags |= wire::kFlagUnhandled;
+        }
     }
     return header;
 }
@@ -185,7 +189,7 @@ std::size_t Worker<P>::send_queued(protocol::Time now, Peer& peer, std::size_t m
 
 template <Port P>
 bool Worker<P>::send_control(protocol::Time now, Peer& peer, protocol::wire::Type type, std::span<const std::byte> body,
-                             std::uint32_t about_conn_id) {
+                             std::uint32_t about_conn_id, bool with_handled) {
     namespace wire = protocol::wire;
     Packet* packet = peer.headers.size() != 0 ? port_.alloc() : nullptr;
     if (packet == nullptr) {
@@ -199,20 +203,32 @@ bool Worker<P>::send_control(protocol::Time now, Peer& peer, protocol::wire::Typ
     if (about_conn_id != 0) {
         // The packet names a connection but acknowledges nothing, since there is no window.
         header.ack_conn_id = about_conn_id;
-        header.flags &= static_cast<std::uint8_t>(~(wire::kFlagAck | wire::kFlagEcho));
+        header.flags &= static_cast<std::uint8_t>(~(wire::kFlagAck | wire::kFlagEcho | wire::kFlagUnhandled));
         header.cum_ack = 0;
         header.window = 0;
         header.echo = 0;
     }
     std::byte* const payload = port_.payload(packet);
     std::byte* const bowline = payload - wire::kHeaderBytes;
+    std::size_t extension = 0;
+    if (with_handled && peer.association.peer_takes_handled) {
+        header.flags |= wire::kFlagHandled;
+        extension = wire::encode_handled_extension(handled_of(peer), payload);
+    }
     wire::encode(header, bowline);
     if (!body.empty()) {
-        std::memcpy(payload, body.data(), body.size());
+        std::memcpy(payload + extension, body.data(), body.size());
     }
-    send_once(peer, packet, bowline, wire::kHeaderBytes + body.size());
+    send_once(peer, packet, bowline, wire::kHeaderBytes + extension + body.size());
     note_sent(now, peer, header);
     return true;
+}
+
+/// Also repeats how far the application has got, in case the last word of that was lost.
+template <Port P>
+bool Worker<P>::send_heartbeat(protocol::Time now, Peer& peer) {
+    const bool with_handled = handled_of(peer) != 0 && !mutated(protocol::Mutant::r12_heartbeat_tells_nothing);
+    return send_control(now, peer, protocol::wire::Type::heartbeat, {}, 0, with_handled);
 }
 
 template <Port P>
@@ -233,6 +249,9 @@ void Worker<P>::transmit_frame(protocol::Time now, const ControlFrame& frame) {
             peer.answered_at = now;
         }
         const protocol::StreamMemory memory = peer.receive.memory();
+        // Messages that are withdrawn before the first meeting are a gap too. Those given up by then are not.
+        const bool is_stream_new =
+            peer.next_message == 1 || (peer.association.peer_incarnation == 0 && !peer.has_given_up);
         wire::fill_hello({.window = window_of(peer),
                           .stream_id = peer.send.stream_id(),
                           .memory_incarnation = memory.incarnation,
@@ -240,7 +259,7 @@ void Worker<P>::transmit_frame(protocol::Time now, const ControlFrame& frame) {
                           .memory_rcv_nxt = memory.rcv_nxt,
                           .memory_flags = (memory.known ? wire::kMemoryPresent : 0) |
                                           (peer.dropped_dirty ? wire::kMemoryDroppedDirty : 0) |
-                                          (peer.next_message == 1 ? wire::kStreamNew : 0)},
+                                          (is_stream_new ? wire::kStreamNew : 0)},
                          bytes + frame.hello_at);
     }
     if (keys_ != nullptr && frame.udp_payload_at != 0 && !protect_frame(frame, bytes)) {
@@ -304,6 +323,12 @@ template <Port P>
 void Worker<P>::note_sent(protocol::Time now, Peer& peer, const protocol::wire::Header& header) {
     if (header.has(protocol::wire::kFlagAck)) [[likely]] {
         peer.receive.on_ack_sent(header.window, header.type == protocol::wire::Type::ack);
+        if (const bool lags = header.has(protocol::wire::kFlagUnhandled); lags || peer.handled_report.is_watched())
+            [[unlikely]] {
+            note_lag(peer, lags);
+        }
+    } else if (header.type == protocol::wire::Type::data && peer.ring.published() != 0) {
+        return;  // it says nothing of our application, so it does not stand in for a heartbeat
     }
     peer.activity->last_sent_ns.store(now.ns(), std::memory_order_relaxed);
 }

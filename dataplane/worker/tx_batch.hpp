@@ -23,6 +23,8 @@ public:
     [[nodiscard]] bool empty() const { return count_ == 0; }
     [[nodiscard]] bool has_room() const { return count_ < packets_.size(); }
     [[nodiscard]] std::size_t room() const { return packets_.size() - count_; }
+    /// The device has refused some of what waits here, which is not so of packets that were only just added.
+    [[nodiscard]] bool was_refused() const { return was_refused_; }
     /// Flushes a full batch. False if the device takes nothing.
     [[nodiscard]] bool make_room() {
         if (!has_room()) {
@@ -42,6 +44,7 @@ public:
         } else {
             ++counters_.tx_refused;
             count_ = 1;
+            was_refused_ = true;
         }
     }
     /// For acks and control packets: the protocol recovers from a drop here as from one on the wire.
@@ -64,12 +67,14 @@ public:
                       packets_.begin());
         }
         count_ -= taken;
+        was_refused_ = count_ != 0;
     }
 
 private:
     P& port_;
     WorkerCounters& counters_;
     std::size_t count_ = 0;
+    bool was_refused_ = false;
     std::array<Packet*, 64> packets_{};
 };
 

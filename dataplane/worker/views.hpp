@@ -67,7 +67,7 @@ void Worker<P>::exclude(protocol::Time now, Peer& peer, DownReason reason) {
         push_event(peer, {.kind = PeerEvent::Kind::down, .down = reason});
     }
     if (config_.settings.exclusion == protocol::Exclusion::discard) {
-        report_abandoned(peer, false);
+        report_abandoned(peer, Loss::peer);
     }
     mark_dirty(peer);
 }
@@ -91,7 +91,7 @@ void Worker<P>::on_events_taken(Peer& peer) {
     if (view_untold_ != 0 && peer.index == self()) [[unlikely]] {
         tell_view(view_untold_);
     }
-    if (peer.membership == Membership::entering) [[unlikely]] {
+    if (peer.membership == Membership::entering || peer.withdrawing) [[unlikely]] {
         mark_dirty(peer);  // deferred to send(), which has `now`
     }
 }

@@ -30,7 +30,9 @@ public:
     }
     /// Whether a packet can join the peer's send queue. Lends a window if that helps.
     [[nodiscard]] bool make_queue_room(Peer& peer) {
-        return !peer.send.queue_full() || (peer.send.window().full() && lend_sending(peer) && !peer.send.queue_full());
+        const protocol::SendWindow& window = peer.send.window();
+        return !peer.send.queue_full() || ((window.full() || window.queued_pkts() + 1 >= window.capacity()) &&
+                                           lend_sending(peer) && !peer.send.queue_full());
     }
     /// Packets that the peer's receive ring has room for, counting a window that it would be lent on demand.
     [[nodiscard]] std::uint32_t receive_room(const Peer& peer) const {

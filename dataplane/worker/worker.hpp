@@ -13,6 +13,7 @@
 #include "dataplane/control_messages.hpp"
 #include "dataplane/deadline_wheel.hpp"
 #include "dataplane/flight_recorder.hpp"
+#include "dataplane/message_ages.hpp"
 #include "dataplane/offer.hpp"
 #include "dataplane/peer.hpp"
 #include "dataplane/peer_list.hpp"
@@ -43,7 +44,8 @@ namespace bowline::dataplane {
 ///
 /// A turn is receive() (commands, one burst in, admission) followed by send() (queued data, retransmissions, acks,
 /// timers, one burst out). In between, the application reads (in inline mode) and may send. A turn visits only peers
-/// with work, so idle peers add no cost. Nothing here locks, allocates, logs or makes a system call.
+/// with work, so idle peers add no cost. Nothing here locks, logs or makes a system call, and only withdrawing by a
+/// call uses the heap.
 ///
 /// Thread: the owner, for every function. `now` is monotonic.
 template <Port P>
@@ -87,6 +89,13 @@ public:
             recorder_->on_slept(now);
         }
     }
+    /// Call before a turn at `now`, with the time of the one before. A node's own pause does not count towards giving
+    /// up (R9), as far as it is longer than any sleep between turns.
+    void on_gap(protocol::Time before, protocol::Time now) {
+        if (now - before > kLongestSleep) [[unlikely]] {
+            discount(now, now - before - kLongestSleep);
+        }
+    }
     /// When send() next has work, barring new input. The simulator sleeps until then.
     [[nodiscard]] protocol::Time next_deadline() const;
 
@@ -103,12 +112,34 @@ public:
         return peers_[peer]->frames_bytes_max - kClaimOverhead;
     }
 
+    /// With `expire_after`, call before offering the peer's message `number`, on the application's thread.
+    void stamp(PeerIndex peer, protocol::Time now, std::uint64_t number) {
+        if (ages_ != nullptr && peer != self()) {
+            ages_[peer].stamp(now, number, config_.settings.expire_after);
+        }
+    }
+    /// Withdraws a message whose last byte has not left (R13). True if a report of it as certainly undelivered is to
+    /// come. The application must not be reading meanwhile. The one function here that uses the heap.
+    bool withdraw(PeerIndex peer, std::uint64_t number);
+
     // — reading, on the worker's own thread (inline mode) —
 
     /// Delivers at most `limit` messages and events across all peers; see MessageReader. Call finish_batch() before
     /// receive().
     template <typename OnMessage, typename OnEvent, typename OnFragment = NoFragments>
     std::size_t read(std::size_t limit, OnMessage&& on_message, OnEvent&& on_event, OnFragment&& on_fragment = {});
+    /// read() for a caller that may rewind() to before the first item.
+    template <typename OnMessage, typename OnEvent, typename OnFragment>
+    [[gnu::flatten, gnu::noinline]] std::size_t read_any(std::size_t limit, OnMessage&& on_message, OnEvent&& on_event,
+                                                         OnFragment&& on_fragment);
+    /// The application has had only the first `count` of the peer's items in this batch; read() delivers the others
+    /// again. Call before send(), which takes the batch for handled.
+    void rewind(PeerIndex peer, std::size_t count) {
+        peers_[peer]->reader.rewind(count);
+        mark_ready(*peers_[peer]);
+    }
+    /// send() for a batch from read_any() that counts as handled only at finish_batch().
+    void send_before_handling(protocol::Time now);
     void finish_batch() {
         if (!reading_.empty()) {
             reclaim_read();
@@ -142,10 +173,21 @@ public:
 
     /// Refuses new messages, including those in send rings.
     void begin_stop();
+    /// Admits no more data, so that the application can read all that there is.
+    void stop_admitting();
+    /// The application thread with these bells (inline: nullptr) will read no more, so the farewell to its peers can
+    /// say where it stopped.
+    void stop_reading(const Doorbells* application) {
+        for (Peer* const peer : own_peers_) {
+            peer->is_unread = peer->application == application;
+        }
+    }
     /// Reports each peer's remaining messages as undelivered, in events for a final read().
     void report_all();
     /// Nothing is queued or unacknowledged, no ack is owed and the device has taken everything.
     [[nodiscard]] bool drained() const;
+    /// Every peer that can be reached has handled all that it has acknowledged.
+    [[nodiscard]] bool all_handled() const;
 
     // — what is known —
 
@@ -179,6 +221,7 @@ private:
     static constexpr std::size_t kBurst = 32;
     /// Full bursts in a row for which loss timers wait: more than a device's queue holds, unless it keeps filling.
     static constexpr std::uint64_t kBacklogBursts = 64;
+    static constexpr protocol::Duration kLongestSleep = protocol::Duration::ms(150);
     static constexpr std::uint16_t kPeersInCache = 64;  ///< this many stay in the cache without prefetching
     static constexpr std::size_t kTurnPackets = 64;     ///< per peer per turn, so that no peer starves the others
     /// Bytes in a data packet besides its frames.
@@ -202,9 +245,6 @@ private:
     };
 
     // read.hpp
-    template <typename OnMessage, typename OnEvent, typename OnFragment>
-    [[gnu::flatten, gnu::noinline]] std::size_t read_any(std::size_t limit, OnMessage& on_message, OnEvent& on_event,
-                                                         OnFragment& on_fragment);
     [[gnu::flatten, gnu::noinline]] void reclaim_read();
     [[gnu::flatten, gnu::noinline]] void reclaim_all();
     [[gnu::noinline]] void after_reading(Peer& peer);
@@ -341,13 +381,45 @@ private:
     void send_close(protocol::Time now, Peer& peer, protocol::wire::CloseReason reason);
     bool on_close(protocol::Time now, Peer& peer, Packet* packet, const RxFrame& frame,
                   const protocol::wire::Segment& segment);
+    void acknowledge_up_to(protocol::Time now, Peer& peer, protocol::Seqno rcv_nxt);
     void take_final_ack(protocol::Time now, Peer& peer, const protocol::wire::Header& header, protocol::Seqno rcv_nxt);
     bool ask_first(protocol::Time now, Peer& peer, std::uint32_t conn_id);
     void on_need_first(Peer& peer, const protocol::wire::Segment& segment);
 
+    // handled.hpp
+    [[nodiscard]] bool lags(const Peer& peer, protocol::wire::Type type) const;
+    [[nodiscard]] std::uint64_t handled_of(const Peer& peer) const;
+    void note_lag(Peer& peer, bool lags);
+    void note_progress(Peer& peer);
+    void tell_handled(protocol::Time now, Peer& peer);
+    [[nodiscard]] bool awaits_application(const Peer& peer) const {
+        return peer.handled_report.is_owed() || peer.send.has_unhandled();
+    }
+    [[nodiscard]] protocol::Time unhandled_deadline(const Peer& peer) const;
+    [[gnu::noinline]] protocol::Time handled_deadline(const Peer& peer) const;
+    [[gnu::noinline]] void serve_handled_deadline(protocol::Time now, Peer& peer);
+
+    // withdraw.hpp
+    [[nodiscard]] static std::uint64_t last_accepted(const Peer& peer);
+    [[nodiscard]] MessageAges::Verdict judge_ages(protocol::Time now, const Peer& peer) const;
+    [[gnu::noinline]] protocol::Time next_expiry(protocol::Time now, const Peer& peer) const;
+    [[gnu::noinline]] void expire_dirty(protocol::Time now);
+    void expire(protocol::Time now, Peer& peer);
+    [[nodiscard]] protocol::NumberSet::Range next_withdrawn(const Peer& peer) const;
+    [[nodiscard]] bool waits_at_withdrawn(const Peer& peer) const;
+    [[gnu::noinline]] bool part_from_withdrawn(Peer& peer);
+    [[gnu::noinline]] void pass_withdrawn(Peer& peer);
+    void drop_withdrawn(Peer& peer, std::uint64_t last);
+
     // reports.hpp
+    /// Why messages are given up.
+    enum class Loss : std::uint8_t {
+        stream,   ///< the peer lives, and may go on handling what it has acknowledged
+        peer,     ///< nothing more will be heard of those either
+        farewell  ///< the peer has said what it has received
+    };
     void give_up(protocol::Time now, Peer& peer);
-    void report_abandoned(Peer& peer, bool nothing_uncertain);
+    void report_abandoned(Peer& peer, Loss loss);
     void report(Peer& peer, const protocol::Abandoned& abandoned);
     void push_event(Peer& peer, const PeerEvent& event);
 
@@ -360,21 +432,24 @@ private:
                                      protocol::Duration waited = {});
     void on_ack(protocol::Time now, Peer& peer, const protocol::wire::Segment& segment, protocol::Duration waited);
     void serve_acks(protocol::Time now, Peer& peer);
-    [[gnu::flatten, gnu::noinline]] bool send_ack(protocol::Time now, Peer& peer);
+    [[gnu::flatten, gnu::noinline]] bool send_ack(protocol::Time now, Peer& peer, bool with_handled = false);
     [[gnu::noinline]] void answer_repeat(protocol::Time now, Peer& peer);
     [[gnu::noinline]] void answer_probe(protocol::Time now, Peer& peer);
 
     // deadlines.hpp
+    [[nodiscard]] protocol::Time deadline_of(protocol::Time now, Peer& peer) const;
     void schedule(protocol::Time now, Peer& peer, protocol::Time deadline);
     [[gnu::flatten, gnu::noinline]] void set_quiet_timer(protocol::Time now, Peer& peer);
     [[gnu::flatten, gnu::noinline]] void serve_deadlines(protocol::Time now);
     [[gnu::noinline]] void serve_send_deadline(protocol::Time now, Peer& peer);
     void serve_deadline(protocol::Time now, Peer& peer);
     [[nodiscard]] bool is_behind() const;
+    [[gnu::noinline]] void discount(protocol::Time now, protocol::Duration pause);
     void look_for_progress(protocol::Time now, const Peer& peer);
 
     // dedicated.hpp
-    [[gnu::noinline]] void take_back(Peer& peer);
+    [[gnu::flatten, gnu::noinline]] void serve_application(Peer& peer);
+    void take_back(Peer& peer);
     void drain_inbox(protocol::Time now, Peer& peer);
     void take_inbox(protocol::Time now, Peer& peer);
     bool take_filled(protocol::Time now, Peer& peer, std::size_t size);
@@ -384,7 +459,8 @@ private:
     protocol::wire::Header make_header(protocol::Time now, const Peer& peer, protocol::wire::Type type) const;
     bool send_data(protocol::Time now, Peer& peer, protocol::Seqno seqno);
     bool send_control(protocol::Time now, Peer& peer, protocol::wire::Type type, std::span<const std::byte> body = {},
-                      std::uint32_t about_conn_id = 0);
+                      std::uint32_t about_conn_id = 0, bool with_handled = false);
+    bool send_heartbeat(protocol::Time now, Peer& peer);
     void transmit_frame(protocol::Time now, const ControlFrame& frame);
     bool finish_as(const Finish& finish, Peer& peer, Packet* packet, std::byte* bowline, std::size_t bowline_bytes);
     [[nodiscard]] bool finish_data(Peer& peer, Packet* packet, std::byte* bowline, std::size_t bowline_bytes);
@@ -482,6 +558,7 @@ private:
     WindowLender own_windows_;             ///< windows for messages to self
     const Peer* latest_peer_ = nullptr;    ///< sent to or heard from, and so in the cache
     bool has_application_thread_ = false;  ///< the application runs on another thread
+    bool batch_is_unhandled_ = false;      ///< during send_before_handling()
     std::uint32_t usual_ip_udp_bytes_ = protocol::wire::ip_udp_bytes(config_.ip.value == 0);
     PeerMemory peer_memory_;
     std::vector<PeerMemory::Pointer> peers_;  ///< by peer index; null for other workers' peers
@@ -503,7 +580,9 @@ private:
     SendBudget send_budget_;
     ReceiveBudget receive_budget_;
     bool stopping_ = false;
-    std::uint64_t view_untold_ = 0;  ///< id of a view whose event is waiting for room; 0: none
+    bool admits_ = true;
+    std::unique_ptr<MessageAges[]> ages_;  ///< by peer index, with `expire_after`
+    std::uint64_t view_untold_ = 0;        ///< id of a view whose event is waiting for room; 0: none
     std::array<std::uint64_t, protocol::wire::kDecodeErrors> decode_errors_{};
     std::array<std::uint64_t, protocol::wire::kStrays> strays_{};
     std::unique_ptr<KeyTable> keys_;  ///< with security on
@@ -520,6 +599,7 @@ private:
 #include "dataplane/worker/dedicated.hpp"     // IWYU pragma: export
 #include "dataplane/worker/envelopes.hpp"     // IWYU pragma: export
 #include "dataplane/worker/fast_path.hpp"     // IWYU pragma: export
+#include "dataplane/worker/handled.hpp"       // IWYU pragma: export
 #include "dataplane/worker/lifetime.hpp"      // IWYU pragma: export
 #include "dataplane/worker/pack.hpp"          // IWYU pragma: export
 #include "dataplane/worker/prefetch.hpp"      // IWYU pragma: export
@@ -531,3 +611,4 @@ private:
 #include "dataplane/worker/snapshot.hpp"      // IWYU pragma: export
 #include "dataplane/worker/transmit.hpp"      // IWYU pragma: export
 #include "dataplane/worker/views.hpp"         // IWYU pragma: export
+#include "dataplane/worker/withdraw.hpp"      // IWYU pragma: export

@@ -3,8 +3,10 @@
 #include <utility>
 #include <vector>
 
+#include "engine/c/handler.hpp"
 #include "engine/c/handles.hpp"
 
+using bowline::c_abi::check_may_poll;
 using bowline::c_abi::fail_null;
 
 struct bowline_batch {  // NOLINT(readability-identifier-naming): named by the C API
@@ -59,6 +61,51 @@ bowline_status bowline_batch_take(bowline_batch* batch, bowline_batch_content* c
         *content, {0, batch->items.data(), batch->items.size(), batch->payloads.data(), batch->payloads.size()});
     batch->is_taken = status == BOWLINE_OK;
     return status;
+}
+
+bowline_status bowline_engine_collect(bowline_engine* engine, bowline_batch* batch, size_t limit, size_t* count) {
+    if (count != nullptr) {
+        *count = 0;
+    }
+    if (engine == nullptr || batch == nullptr) {
+        return fail_null(engine == nullptr ? "engine" : "batch");
+    }
+    return bowline::c_abi::guarded([&] {
+        if (const bowline_status status = check_may_poll(*engine); status != BOWLINE_OK) {
+            return status;
+        }
+        bowline::detail::EngineState& state = *bowline::detail::Access::pointer(engine->engine);
+        bowline::c_abi::Adapter adapter(engine->owner, &batch->handler);
+        const std::span<const bowline::detail::Item> items = state.collect(limit)->items();
+        const std::size_t items_before = bowline_batch::ready(batch).items.size();
+        const std::size_t bytes_before = batch->payloads.size();
+        for (const bowline::detail::Item& item : items) {
+            bowline::detail::hand_over(item, adapter);
+        }
+        if (batch->items.size() != items_before + items.size()) {  // no memory for the copy
+            batch->items.resize(items_before);
+            batch->payloads.resize(bytes_before);
+            state.put_back_collected();
+            return bowline::c_abi::fail(BOWLINE_NO_MEMORY);
+        }
+        if (count != nullptr) {
+            *count = items.size();
+        }
+        return BOWLINE_OK;
+    });
+}
+
+bowline_status bowline_engine_confirm(bowline_engine* engine) {
+    if (engine == nullptr) {
+        return fail_null("engine");
+    }
+    return bowline::c_abi::guarded([&] {
+        const bowline_status status = check_may_poll(*engine);
+        if (status == BOWLINE_OK) {
+            bowline::detail::Access::pointer(engine->engine)->confirm();
+        }
+        return status;
+    });
 }
 
 bowline_status bowline_peer_send_batch(bowline_peer* peer, const void* data, const size_t* lengths, size_t count,

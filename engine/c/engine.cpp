@@ -73,9 +73,9 @@ bowline_status bowline_engine_poll(bowline_engine* engine, const bowline_handler
     if (engine == nullptr || handler == nullptr) {
         return fail_null(engine == nullptr ? "engine" : "handler");
     }
+    bowline::c_abi::notice_jump(engine->owner, __builtin_frame_address(0));
     return guarded([&] {
-        bowline_status status = check_outside_handler(engine->owner);
-        status = status == BOWLINE_OK ? check_running(*engine) : status;
+        const bowline_status status = bowline::c_abi::check_may_poll(*engine);
         return status == BOWLINE_OK ? bowline::c_abi::poll_into(*handler, engine->engine, engine->owner, limit, count)
                                     : status;
     });
@@ -102,9 +102,9 @@ bowline_status bowline_engine_wait(bowline_engine* engine, int64_t timeout_ns, i
     if (engine == nullptr) {
         return fail_null("engine");
     }
+    bowline::c_abi::notice_jump(engine->owner, __builtin_frame_address(0));
     return guarded([&] {
-        bowline_status status = check_outside_handler(engine->owner);
-        status = status == BOWLINE_OK ? check_running(*engine) : status;
+        const bowline_status status = bowline::c_abi::check_may_poll(*engine);
         return status == BOWLINE_OK ? store_int(engine->engine.wait(std::chrono::nanoseconds(timeout_ns)), ready)
                                     : status;
     });
@@ -118,6 +118,7 @@ bowline_status bowline_engine_stop(bowline_engine* engine, const bowline_handler
     if (engine == nullptr) {
         return fail_null("engine");
     }
+    bowline::c_abi::notice_jump(engine->owner, __builtin_frame_address(0));
     return guarded([&] {
         bowline_status status = check_may_end(*engine);
         status = status == BOWLINE_OK ? check_handler(handler) : status;
@@ -126,6 +127,10 @@ bowline_status bowline_engine_stop(bowline_engine* engine, const bowline_handler
         }
         if (linger_ns < 0) {
             return fail(BOWLINE_INVALID_ARGUMENT, "linger_ns: must be 0 or more");
+        }
+        if (handler == nullptr) {
+            bowline::detail::stop_unread(Access::pointer(engine->engine), std::chrono::nanoseconds(linger_ns));
+            return BOWLINE_OK;
         }
         Adapter adapter(engine->owner, handler);
         engine->engine.stop(adapter, std::chrono::nanoseconds(linger_ns));
@@ -137,6 +142,7 @@ bowline_status bowline_engine_destroy(bowline_engine* engine) {
     if (engine == nullptr) {
         return BOWLINE_OK;
     }
+    bowline::c_abi::notice_jump(engine->owner, __builtin_frame_address(0));
     return guarded([&] {
         const bowline_status status = check_may_end(*engine);
         if (status == BOWLINE_OK) {

@@ -66,6 +66,7 @@ bowline_status bowline_group_poll(bowline_group* group, const bowline_handler* h
     if (group == nullptr || handler == nullptr) {
         return fail_null(group == nullptr ? "group" : "handler");
     }
+    bowline::c_abi::notice_jump(group->poller, __builtin_frame_address(0));
     return guarded([&] {
         const bowline_status status = check_outside_handler(group->poller);
         return status == BOWLINE_OK ? bowline::c_abi::poll_into(*handler, group->group, group->poller, limit, count)
@@ -94,6 +95,7 @@ bowline_status bowline_group_wait(bowline_group* group, int64_t timeout_ns, int*
     if (group == nullptr) {
         return fail_null("group");
     }
+    bowline::c_abi::notice_jump(group->poller, __builtin_frame_address(0));
     return guarded([&] {
         const bowline_status status = check_outside_handler(group->poller);
         return status == BOWLINE_OK ? store_int(group->group.wait(std::chrono::nanoseconds(timeout_ns)), ready)
@@ -105,6 +107,7 @@ bowline_status bowline_group_close(bowline_group* group) {
     if (group == nullptr) {
         return BOWLINE_OK;
     }
+    bowline::c_abi::notice_jump(group->poller, __builtin_frame_address(0));
     return guarded([&] {
         bowline_status status = check_outside_handler(group->poller);
         status = status == BOWLINE_OK ? check_nothing_held(group->poller, "the group") : status;

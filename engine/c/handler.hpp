@@ -2,6 +2,8 @@
 
 #include <string>
 
+#include <cxxabi.h>
+
 #include "engine/c/handles.hpp"
 #include "engine/state.hpp"
 
@@ -33,6 +35,7 @@ public:
     Adapter& operator=(const Adapter&) = delete;
     ~Adapter() {
         poller_.in_poll = false;
+        poller_.current = nullptr;
         ++poller_.turn;
     }
 
@@ -71,11 +74,13 @@ public:
     }
 
 private:
-    // Catches exceptions, which would leave the turn half done.
+    // A C caller cannot catch, so the poll goes on and fails at its end.
     template <typename Call>
     void call(Call&& handler) {
         try {
             handler();
+        } catch (const abi::__forced_unwind&) {
+            throw;  // pthread_exit()
         } catch (...) {
             threw_ = true;
         }
@@ -85,6 +90,15 @@ private:
     bowline_handler handler_;
     bool threw_ = false;
 };
+
+inline bowline_status check_may_poll(const bowline_engine& engine) {
+    const bowline_status status = check_outside_handler(engine.owner);
+    return status == BOWLINE_OK ? check_running(engine) : status;
+}
+
+/// Call first, with the stack frame of the exported function, in whatever a handler may not call. Ends a poll whose
+/// handler has left by longjmp(), and notes the frame of one that begins.
+void notice_jump(bowline_poller& poller, const void* frame);
 
 /// Polls `source`, an Engine or a PeerGroup, on behalf of `poller`.
 template <typename Source>

@@ -12,6 +12,8 @@
 #include <utility>
 #include <vector>
 
+#include <cxxabi.h>
+
 #include "bowline/bowline.h"
 #include "bowline/bowline.hpp"
 #include "engine/ownership.hpp"
@@ -29,6 +31,7 @@ struct bowline_poller {
     const bowline::Message* current = nullptr;  ///< the message being handled
     std::uint64_t turn = 0;                     ///< incremented when a poll begins and when it ends
     std::size_t held = 0;                       ///< number of held messages
+    const void* frame = nullptr;                ///< on the stack, of the call that polls
     bool in_poll = false;
 };
 
@@ -89,11 +92,13 @@ bowline_status fail(const Error& error) noexcept;
 /// Reports that the argument `what` is NULL.
 bowline_status fail_null(const char* what) noexcept;
 
-/// Runs the body of a C API function and lets no exception escape.
+/// Runs the body of a C API function and lets no exception escape, but for the end of the thread in a callback.
 template <typename Body>
-bowline_status guarded(Body&& body) noexcept {
+bowline_status guarded(Body&& body) {
     try {
         return body();
+    } catch (const abi::__forced_unwind&) {
+        throw;
     } catch (const std::bad_alloc&) {
         return fail(BOWLINE_NO_MEMORY);
     } catch (const std::exception& error) {

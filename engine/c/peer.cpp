@@ -122,6 +122,14 @@ bowline_status bowline_sender_take_report(bowline_sender* sender, uint64_t* firs
     });
 }
 
+uint64_t bowline_sender_acknowledged(const bowline_sender* sender) {
+    return sender != nullptr ? sender->sender.acknowledged() : 0;
+}
+
+uint64_t bowline_sender_handled(const bowline_sender* sender) {
+    return sender != nullptr ? sender->sender.handled() : 0;
+}
+
 void bowline_sender_close(bowline_sender* sender) { delete sender; }
 
 bowline_status bowline_peer_try_claim(bowline_peer* peer, size_t length, void** data) {
@@ -191,6 +199,17 @@ bowline_status bowline_peer_deliver_fragments(bowline_peer* peer, int on) {
     return ask(peer, [on](bowline::Peer& asked) { return asked.deliver_fragments(on != 0); });
 }
 
+bowline_status bowline_peer_withdraw(bowline_peer* peer, uint64_t number, int* withdrawn) {
+    if (peer == nullptr || withdrawn == nullptr) {
+        return fail_null(peer == nullptr ? "peer" : "withdrawn");
+    }
+    return guarded([&] {
+        const bowline_status status = check_running(*peer);
+        *withdrawn = status == BOWLINE_OK && peer->peer.withdraw(number) ? 1 : 0;
+        return status;
+    });
+}
+
 bowline_status bowline_peer_get_status(const bowline_peer* peer, bowline_peer_status* status) {
     if (peer == nullptr || status == nullptr) {
         return fail_null(peer == nullptr ? "peer" : "status");
@@ -210,7 +229,8 @@ bowline_status bowline_peer_get_status(const bowline_peer* peer, bowline_peer_st
                                                                  .packets_sent = known.packets_sent,
                                                                  .retransmits = known.retransmits,
                                                                  .acks_received = known.acks_received,
-                                                                 .srtt_ns = known.srtt_ns});
+                                                                 .srtt_ns = known.srtt_ns,
+                                                                 .handled = known.handled});
     });
 }
 

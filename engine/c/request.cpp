@@ -10,6 +10,7 @@ using bowline::c_abi::set_number;
 
 struct bowline_requests {
     bowline::Requests requests;
+    bowline::Certainty certainty = bowline::Certainty::uncertain;  ///< of the request whose callback runs
 };
 
 static_assert(BOWLINE_REQUEST_UNDELIVERED == static_cast<int>(bowline::Reply::Outcome::undelivered));
@@ -62,12 +63,18 @@ bowline_status bowline_requests_send(bowline_requests* requests, bowline_peer* p
     if (on_reply == nullptr || (data == nullptr && length > 0)) {
         return fail_null(on_reply == nullptr ? "on_reply" : "data");
     }
-    const auto callback = [on_reply, context](const bowline::Reply& reply) {
+    const auto callback = [requests, on_reply, context](const bowline::Reply& reply) {
+        const bowline::Certainty outer = std::exchange(requests->certainty, reply.certainty);  // a callback may cancel
         on_reply(context, static_cast<bowline_outcome>(reply.outcome), reply.bytes.data(), reply.bytes.size());
+        requests->certainty = outer;
     };
     return send_through(*peer, id, [&] {
         return requests->requests.send(peer->peer, {data, length}, std::chrono::nanoseconds(timeout_ns), callback);
     });
+}
+
+bowline_certainty bowline_requests_certainty(const bowline_requests* requests) {
+    return requests != nullptr ? static_cast<bowline_certainty>(requests->certainty) : BOWLINE_UNCERTAIN;
 }
 
 bowline_status bowline_requests_cancel(bowline_requests* requests, uint64_t id) {

@@ -211,6 +211,9 @@ const std::array kKeys = {
     shared(keys::kRtoMax, &Config::rto_max_ns, "The longest retransmission timeout: backoff ends there."),
     shared(keys::kGiveUp, &Config::give_up_ns,
            "How long a message stays unacknowledged before it is given up and reported."),
+    shared(keys::kExpireAfter, &Config::expire_after_ns,
+           "A message that has not left this node by this age is withdrawn and reported as `undelivered`; up to an "
+           "eighth sooner if others came just before it. 0: never."),
     shared(keys::kHeartbeat, &Config::heartbeat_ns,
            "Time without sending to a peer before a heartbeat is sent; up to an eighth less with many peers, so that "
            "not all are due at the same time."),

@@ -43,6 +43,15 @@ const bowline_handler* bowline_batch_handler(bowline_batch* batch);
 bowline_status bowline_batch_take(bowline_batch* batch, bowline_batch_content* content);
 
 /**
+ * Like bowline_engine_poll() with the batch's handler, but the peers hear that these messages were handled only after
+ * bowline_engine_confirm(), the next poll or collect, or a stop with a handler. After a stop without one they report
+ * them as undelivered. Until then the engine's descriptor is readable, and a wait returns at once.
+ */
+bowline_status bowline_engine_collect(bowline_engine* engine, bowline_batch* batch, size_t limit, size_t* count);
+/** The program has had all that was collected. */
+bowline_status bowline_engine_confirm(bowline_engine* engine);
+
+/**
  * Sends `count` messages that lie one after the other in `data`, until one is refused, and returns that refusal or
  * BOWLINE_OK. `accepted` receives how many were sent, and `last_number` the number of the last of them, or 0.
  */

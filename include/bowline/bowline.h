@@ -142,8 +142,8 @@ typedef enum bowline_event_kind {
 } bowline_event_kind;
 
 typedef enum bowline_certainty {
-    BOWLINE_UNDELIVERED = 0, /**< never sent: certainly not delivered */
-    BOWLINE_UNCERTAIN = 1    /**< sent but never acknowledged: possibly delivered */
+    BOWLINE_UNDELIVERED = 0, /**< the peer's application has not had it, and never will */
+    BOWLINE_UNCERTAIN = 1    /**< it has left, and the peer has not said whether it was handled */
 } bowline_certainty;
 
 typedef enum bowline_down {
@@ -215,14 +215,15 @@ bowline_status bowline_engine_wait(bowline_engine* engine, int64_t timeout_ns, i
 int bowline_engine_stop_requested(const bowline_engine* engine);
 
 /**
- * Graceful shutdown: refuses new messages, waits up to `linger_ns` for accepted ones to be acknowledged and reports
- * the rest, notifies the peers and frees the device. `handler`, unless NULL, receives anything that arrives meanwhile.
+ * Graceful shutdown: refuses new messages, waits up to `linger_ns` for the peers to handle the accepted ones, hands
+ * `handler` everything that this node has acknowledged, notifies the peers, reports what is left and frees the device.
+ * With a NULL `handler` it waits only for acks and reads nothing more: the peers report that as undelivered.
  * The engine and its peers can still be queried; a second stop does nothing.
  * Returns BOWLINE_WRONG_STATE while messages are held, because stopping would free their bytes.
  */
 bowline_status bowline_engine_stop(bowline_engine* engine, const bowline_handler* handler, int64_t linger_ns);
 
-/** Stops the engine if needed, waiting at most one second, and frees it. BOWLINE_WRONG_STATE as for stop. */
+/** Stops the engine if needed, without a handler and for one second, and frees it. BOWLINE_WRONG_STATE as for stop. */
 bowline_status bowline_engine_destroy(bowline_engine* engine);
 
 /** One-line device description: name, driver, MTU, software fallbacks. Valid for the engine's lifetime. Any thread. */
@@ -285,6 +286,9 @@ bowline_status bowline_sender_send(bowline_sender* sender, const void* data, siz
 /** Takes the next range of this sender's messages that were given up. `*first` is 0 if there is none. */
 bowline_status bowline_sender_take_report(bowline_sender* sender, uint64_t* first, uint64_t* last,
                                           bowline_certainty* certainty);
+/** The watermarks of bowline_peer_status in this sender's numbers. Neither passes a report that has not been taken. */
+uint64_t bowline_sender_acknowledged(const bowline_sender* sender);
+uint64_t bowline_sender_handled(const bowline_sender* sender);
 /** Frees the sender. Queued messages are still sent. */
 void bowline_sender_close(bowline_sender* sender);
 
@@ -327,6 +331,12 @@ bowline_status bowline_peer_abandon(bowline_peer* peer);
 /** The largest length that try_claim grants at present; 0 after a stop, and from another thread than the owner's. */
 size_t bowline_peer_claim_max(const bowline_peer* peer);
 
+/**
+ * Withdraws a message that has not left: it is reported as undelivered, and the peer gets a gap. `*withdrawn` is 1 if
+ * that report is still to be handed out, otherwise 0. See Peer::withdraw in engine.hpp.
+ */
+bowline_status bowline_peer_withdraw(bowline_peer* peer, uint64_t number, int* withdrawn);
+
 /** Closes the connections to and from the peer. Nothing is lost; the next message opens a new connection. */
 bowline_status bowline_peer_close(bowline_peer* peer);
 /** Gives the connection to the peer a new id and retransmits all unacknowledged data under it. */
@@ -342,19 +352,23 @@ bowline_status bowline_peer_deliver_fragments(bowline_peer* peer, int on);
  */
 bowline_status bowline_message_fragment(const bowline_message* message, int* is_first, size_t* remaining);
 
-/** A peer's status as of the last poll. Numbers are message numbers; 0 means none yet. */
+/**
+ * A peer's status as of the last poll. Numbers are message numbers; 0 means none yet. `acknowledged` and `handled`
+ * include reported messages, once a poll has handed out their report. Only `handled` is final.
+ */
 typedef struct bowline_peer_status {
     size_t size;                /**< sizeof(bowline_peer_status) */
     uint64_t up;                /**< 1 if associated and responding, otherwise 0 */
     uint64_t sent;              /**< last message accepted by send */
-    uint64_t acknowledged;      /**< all messages up to this one have reached the peer's ring */
+    uint64_t acknowledged;      /**< all up to this one have reached the peer's ring, or were reported */
     uint64_t delivered;         /**< last message from the peer delivered to this application */
     uint64_t queued_packets;    /**< not yet sent */
     uint64_t in_flight_packets; /**< sent and not yet acknowledged */
     uint64_t packets_sent;      /**< data packets, including retransmissions */
     uint64_t retransmits;
     uint64_t acks_received;
-    int64_t srtt_ns; /**< smoothed round-trip time (RFC 6298); 0: not measured yet */
+    int64_t srtt_ns;  /**< smoothed round-trip time (RFC 6298); 0: not measured yet */
+    uint64_t handled; /**< all up to this one were handed to the peer's application, or reported */
 } bowline_peer_status;
 
 /** Returns BOWLINE_CLOSED after a stop. */
@@ -397,6 +411,11 @@ void bowline_requests_destroy(bowline_requests* requests);
 /** Like bowline_peer_send(). `id`, unless NULL, receives the request's id. A negative timeout never expires. */
 bowline_status bowline_requests_send(bowline_requests* requests, bowline_peer* peer, const void* data, size_t length,
                                      int64_t timeout_ns, bowline_on_reply on_reply, void* context, uint64_t* id);
+/**
+ * In a callback whose request was not answered: BOWLINE_UNDELIVERED if the peer has not acted on it and never will. A
+ * request that ends before it has left is withdrawn.
+ */
+bowline_certainty bowline_requests_certainty(const bowline_requests* requests);
 /** BOWLINE_WRONG_STATE if the request has ended already. */
 bowline_status bowline_requests_cancel(bowline_requests* requests, uint64_t id);
 /** Call these two from your handler. `is_reply`, unless NULL, receives 1 or 0. */

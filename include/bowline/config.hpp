@@ -24,7 +24,7 @@ struct PeerConfig {
 /// Thread: any. Errors give the file, line, key and expected value.
 ///
 /// The ABI tag names this layout, so that the library can also serve programs compiled with an earlier one.
-struct [[gnu::abi_tag("v2")]] Config {
+struct [[gnu::abi_tag("v3")]] Config {
     /// Which thread runs the worker.
     enum class Mode {
         inline_,    ///< "inline": the thread that calls poll() is the worker; lowest latency
@@ -168,6 +168,8 @@ struct [[gnu::abi_tag("v2")]] Config {
     std::string key_log = {};  ///< a file that gets the session keys, for debugging; empty: none
     CoreDumps core_dumps = CoreDumps::auto_;
 
+    std::int64_t expire_after_ns = 0;  ///< a message that has not left by this age is withdrawn; 0: never
+
     // The `_ns` fields as std::chrono durations.
     [[nodiscard]] std::chrono::nanoseconds idle_sleep() const { return std::chrono::nanoseconds(idle_sleep_ns); }
     void set_idle_sleep(std::chrono::nanoseconds value) { idle_sleep_ns = value.count(); }
@@ -203,6 +205,8 @@ struct [[gnu::abi_tag("v2")]] Config {
     void set_etcd_timeout(std::chrono::nanoseconds value) { etcd_timeout_ns = value.count(); }
     [[nodiscard]] std::chrono::nanoseconds rekey_after() const { return std::chrono::nanoseconds(rekey_after_ns); }
     void set_rekey_after(std::chrono::nanoseconds value) { rekey_after_ns = value.count(); }
+    [[nodiscard]] std::chrono::nanoseconds expire_after() const { return std::chrono::nanoseconds(expire_after_ns); }
+    void set_expire_after(std::chrono::nanoseconds value) { expire_after_ns = value.count(); }
 
     /// Reads a TOML file.
     static Result<Config> load(const std::string& path);

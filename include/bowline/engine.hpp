@@ -1,5 +1,6 @@
 #pragma once
 
+#include <atomic>
 #include <chrono>
 #include <concepts>
 #include <cstddef>
@@ -99,10 +100,14 @@ private:
 };
 
 /// A peer's status as of the last poll. Numbers are message numbers; 0 means none yet.
-struct PeerStatus {
+///
+/// The watermarks `acknowledged` and `handled` include messages that were reported as undelivered or uncertain, but
+/// pass none before a poll has handed out its report. Only `handled` is final: an acknowledged message is still
+/// reported if the peer ends before its application has had it.
+struct [[gnu::abi_tag("v2")]] PeerStatus {
     bool up = false;                      ///< associated and responding
     std::uint64_t sent = 0;               ///< last message accepted by send
-    std::uint64_t acknowledged = 0;       ///< all messages up to this one have reached the peer's ring
+    std::uint64_t acknowledged = 0;       ///< all up to this one have reached the peer's ring, or were reported
     std::uint64_t delivered = 0;          ///< last message from the peer delivered to this application
     std::uint64_t queued_packets = 0;     ///< not yet sent
     std::uint64_t in_flight_packets = 0;  ///< sent and not yet acknowledged
@@ -110,12 +115,15 @@ struct PeerStatus {
     std::uint64_t retransmits = 0;
     std::uint64_t acks_received = 0;
     std::int64_t srtt_ns = 0;  ///< smoothed round-trip time (RFC 6298); 0: not measured yet
+    /// All up to this one were handed to the peer's application, or reported. A peer of version 0.2.0 or older does not
+    /// tell, and for it this equals `acknowledged`.
+    std::uint64_t handled = 0;
 };
 
 /// A handle to a peer: cheap to copy, valid for the engine's lifetime.
 ///
 /// Thread: owner (the thread that polls), or the thread of the peer's PeerGroup. On any other thread send() returns
-/// `wrong_thread`.
+/// `wrong_thread`. A default-constructed handle behaves like one of an engine that has stopped.
 class Peer {
 public:
     Peer() = default;
@@ -136,6 +144,12 @@ public:
     std::optional<Claim> try_claim(std::size_t size, SendStatus* why = nullptr);
     /// The largest size that try_claim grants at present, in bytes; 0 on another thread and once the engine stops.
     [[nodiscard]] std::size_t claim_max() const;
+
+    /// Withdraws a message that has not left: it is reported as `undelivered`, and the peer gets a gap with the next
+    /// message. True if that report is still to be handed out, whether or not this call is its cause. False if the
+    /// message has left, or is to this node itself; on another thread; once the engine has stopped. In dedicated mode
+    /// it waits for one turn of the worker. See also the key `expire_after`.
+    bool withdraw(std::uint64_t number);
 
     /// Delivers this peer's long messages packet by packet, where they arrived, instead of copying them together first.
     /// The handler gets one Message for each fragment: see Message::remaining(). Applies from the next message that
@@ -228,8 +242,8 @@ private:
 
 /// What the sender knows about a reported message.
 enum class Certainty : std::uint8_t {
-    undelivered,  ///< never sent: certainly not delivered
-    uncertain,    ///< sent but never acknowledged: possibly delivered
+    undelivered,  ///< the peer's application has not had it, and never will
+    uncertain,    ///< it has left, and the peer has not said whether its application has had it
 };
 
 struct Event {
@@ -237,7 +251,7 @@ struct Event {
         peer_up,       ///< associated: messages flow; `first` is the incarnation of the peer's process
         peer_down,     ///< `down` gives the reason
         undelivered,   ///< messages first..last to this peer, with `certainty`
-        gap,           ///< the peer gave up on its messages first..last
+        gap,           ///< the peer gave up or withdrew its messages first..last
         view_changed,  ///< a view takes effect; `first` is its id, `peer` is this node; see Engine::view()
     };
     enum class Down : std::uint8_t {
@@ -329,7 +343,7 @@ public:
     Engine(Engine&& other) noexcept;
     /// Stops this engine first, as the destructor does.
     Engine& operator=(Engine&& other) noexcept;
-    /// Like stop(); waits at most one second.
+    /// Like stop() without a handler. Inside a handler, that happens when the poll ends.
     ~Engine();
 
     /// Looks up a configured peer by name. With `views = "etcd"` any name will do while `peers_max` has room for it:
@@ -366,8 +380,11 @@ public:
     [[nodiscard]] Result<std::vector<MemberStatus>> members() const;
 
     /// Runs one turn and passes up to `limit` items to `handler`, in order: `handler.on_message(const Message&)` and
-    /// `handler.on_event(const Event&)`. The handler may send but must not poll. Returns the number of items; 0 on any
-    /// thread but the owner. A function as `handler` gets the messages, and events are discarded.
+    /// `handler.on_event(const Event&)`. Returns the number of items; 0 on any thread but the owner, and inside a
+    /// handler. A function as `handler` gets the messages, and events are discarded.
+    ///
+    /// The handler may send, withdraw and stop. If it throws, its item counts as handed over, and the next poll goes on
+    /// behind it. In inline mode a poll whose handler is slow ends early, so that the node keeps answering its peers.
     template <typename Handler>
     std::size_t poll(Handler&& handler, std::size_t limit = 256);
     /// The same with one function for messages and one for events.
@@ -390,12 +407,18 @@ public:
     /// the program has called this once. Any thread.
     [[nodiscard]] bool stop_requested() const;
 
-    /// Graceful shutdown: refuses new messages, waits up to `linger` for accepted ones to be acknowledged and reports
-    /// the rest, notifies the peers, flushes acks and frees everything. `handler` receives anything that arrives
-    /// meanwhile. Threads with a PeerGroup poll it until is_over(); memory and device are freed when the last group
-    /// ends.
+    /// Graceful shutdown: refuses new messages, and waits up to `linger` for the peers to handle the accepted ones.
+    /// Then it hands `handler` everything that this node has acknowledged, however long that takes, notifies the peers,
+    /// reports what is left and frees everything. Threads with a PeerGroup poll it until is_over(); memory and device
+    /// are freed when the last group ends.
+    ///
+    /// Inside a handler it only refuses new messages and returns. The running poll does the rest before it returns,
+    /// with its own handler. If a handler throws during a stop, the next poll() or stop() resumes it.
     template <typename Handler>
     void stop(Handler&& handler, std::chrono::nanoseconds linger = std::chrono::seconds(1));
+    /// The same with one second for the peers to acknowledge, and nothing more is read: the peers report what they had
+    /// sent as undelivered. This node's own reports go to its Senders and to the log.
+    void stop();
 
     /// Named counters, for diagnostics and tests. Too expensive for the hot path.
     [[nodiscard]] std::vector<Counter> counters() const;
@@ -407,11 +430,6 @@ private:
     friend engine::Admin& engine::admin_of(Engine& engine);
     friend struct detail::Access;
     explicit Engine(std::shared_ptr<detail::EngineState> state);
-    std::span<const detail::Item> begin_poll(std::size_t limit);
-    void end_poll();
-    bool begin_stop(std::chrono::nanoseconds linger);
-    bool stop_done();
-    void finish_stop();
 
     std::shared_ptr<detail::EngineState> state_;
 };
@@ -431,41 +449,102 @@ struct Item {
     [[nodiscard]] const Event& event() const { return *static_cast<const Event*>(static_cast<const void*>(data)); }
 };
 
+/// The items of a poll, and how far its handler has got.
+struct Turn {
+    const Item* next = nullptr;  ///< the first that the handler has not been called for
+    const Item* end = nullptr;
+    std::atomic<bool> worker_waits{false};  ///< the inline worker has something to do besides
+};
+
+// The steps of a poll, for an engine and for a group. Programs are compiled against them, so they never change.
+
+/// nullptr if the caller may not poll. Otherwise end_turn() or break_turn() must follow.
+Turn* begin_turn(EngineState* state, std::size_t limit);
+Turn* begin_turn(Group* state, std::size_t limit);
+/// Whether the turn has lasted so long that the rest should wait for the next.
+bool is_overdue(const Turn* turn);
+/// Returns whether a stop has begun, which the caller goes on with.
+bool end_turn(EngineState* state);
+bool end_turn(Group* state);
+/// The handler has thrown. The state may be gone afterwards.
+void break_turn(EngineState* state) noexcept;
+void break_turn(Group* state) noexcept;
+/// False if there is nothing for the caller to do.
+bool begin_stop(EngineState* state, std::chrono::nanoseconds linger);
+/// Call between turns. Returns true once the engine has stopped; the state may then be gone.
+bool step_stop(EngineState* state);
+/// Expires with the peer's engine.
+std::weak_ptr<const void> lifetime_of(Peer peer);
+
 template <typename Handler>
-void hand_out(std::span<const Item> items, Handler& handler) {
-    for (const Item& item : items) {
-        if constexpr (!requires { handler.on_message(item.message()); }) {
-            if (item.number != 0) [[likely]] {
-                handler(item.message());
-            }
-        } else if (item.number != 0) [[likely]] {
-            handler.on_message(item.message());
-        } else {
-            handler.on_event(item.event());
+void hand_over(const Item& item, Handler& handler) {
+    if constexpr (!requires { handler.on_message(item.message()); }) {
+        if (item.number != 0) [[likely]] {
+            handler(item.message());
+        }
+    } else if (item.number != 0) [[likely]] {
+        handler.on_message(item.message());
+    } else {
+        handler.on_event(item.event());
+    }
+}
+
+struct TurnTaken {
+    std::size_t count = 0;
+    bool stops = false;
+};
+
+/// Works on the state and not on its handle, which the handler may move or destroy.
+template <typename State, typename Handler>
+TurnTaken take_turn(State* state, Handler& handler, std::size_t limit) {
+    Turn* const turn = begin_turn(state, limit);
+    if (turn == nullptr) [[unlikely]] {
+        return {};
+    }
+    struct Break {
+        void operator()(State* broken) const { break_turn(broken); }
+    };
+    std::unique_ptr<State, Break> unless_ended(state);
+    const Item* const begin = turn->next;
+    const Item* const end = turn->end;
+    const Item* at = begin;
+    while (at != end) {
+        turn->next = at + 1;
+        hand_over(*at++, handler);
+        if (turn->worker_waits.load(std::memory_order_relaxed) && is_overdue(turn)) [[unlikely]] {
+            break;
         }
     }
+    return {static_cast<std::size_t>(at - begin), end_turn(unless_ended.release())};
+}
+
+/// Returns the number of items.
+template <typename Handler>
+[[gnu::noinline]] std::size_t run_stop(EngineState* state, Handler& handler) {
+    std::size_t count = 0;
+    while (!step_stop(state)) {
+        count += take_turn(state, handler, 256).count;
+    }
+    return count;
 }
 
 }  // namespace detail
 
 template <typename Handler>
 std::size_t Engine::poll(Handler&& handler, std::size_t limit) {
-    const std::span<const detail::Item> items = begin_poll(limit);
-    detail::hand_out(items, handler);
-    const std::size_t count = items.size();
-    end_poll();
-    return count;
+    detail::EngineState* const state = state_.get();
+    const detail::TurnTaken taken = detail::take_turn(state, handler, limit);
+    if (taken.stops) [[unlikely]] {
+        return taken.count + detail::run_stop(state, handler);
+    }
+    return taken.count;
 }
 
 template <typename Handler>
 void Engine::stop(Handler&& handler, std::chrono::nanoseconds linger) {
-    if (!begin_stop(linger)) {
-        return;
+    if (detail::begin_stop(state_.get(), linger)) {
+        detail::run_stop(state_.get(), handler);
     }
-    while (!stop_done()) {
-        poll(handler);
-    }
-    finish_stop();
 }
 
 }  // namespace bowline

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <array>
 #include <cstddef>
 #include <memory>
 #include <span>
@@ -20,18 +21,15 @@ class PeerGroup {
 public:
     PeerGroup(PeerGroup&& other) noexcept;
     PeerGroup& operator=(PeerGroup&& other) noexcept;
-    /// Returns the peers to the owner, along with any items not yet polled. Release their held messages first. Must not
-    /// run in a handler; may run on any thread while no other thread uses the group. Waits for one turn of each worker.
+    /// Returns the peers to the owner, along with any items not yet polled. Release their held messages first. May run
+    /// on any thread while no other thread uses the group. Waits for one turn of each worker. Inside the group's
+    /// handler, all that happens when the poll ends.
     ~PeerGroup();
 
     /// Passes received items to `handler`, like Engine::poll(). Returns 0 on the wrong thread.
     template <typename Handler>
     std::size_t poll(Handler&& handler, std::size_t limit = 256) {
-        const std::span<const detail::Item> items = begin_poll(limit);
-        detail::hand_out(items, handler);
-        const std::size_t count = items.size();
-        end_poll();
-        return count;
+        return detail::take_turn(group_.get(), handler, limit).count;
     }
     /// The same with one function for messages and one for events.
     template <std::invocable<const Message&> OnMessage, std::invocable<const Event&> OnEvent>
@@ -50,11 +48,9 @@ public:
 private:
     friend class Engine;
     friend struct detail::Access;
-    PeerGroup(std::shared_ptr<detail::EngineState> engine, std::unique_ptr<detail::Group> group);
-    std::span<const detail::Item> begin_poll(std::size_t limit);
-    void end_poll();
+    explicit PeerGroup(std::unique_ptr<detail::Group> group);
 
-    std::shared_ptr<detail::EngineState> engine_;
+    [[maybe_unused]] std::array<void*, 2> reserved_{};  ///< programs are compiled against this class's size
     std::unique_ptr<detail::Group> group_;
 };
 

@@ -5,8 +5,10 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <span>
@@ -70,25 +72,28 @@ struct Request {
     SendResult reply(Piece body) const { return detail::send_call(peer, detail::kReplyMark, id, body); }
 };
 
-/// How a request has ended. Unless it is `undelivered`, the peer may have acted on it.
+/// How a request has ended.
 struct Reply {
     enum class Outcome : std::uint8_t {
         answered,
         timed_out,
         cancelled,
         peer_down,    ///< the peer has stopped, restarted or left, or the request's delivery is uncertain
-        undelivered,  ///< the request was never sent
+        undelivered,  ///< the request was reported as undelivered
     };
     Outcome outcome = Outcome::answered;
     std::uint64_t id = 0;
     std::span<const std::byte> bytes = {};  ///< if answered; valid until the callback returns
+    /// Unless answered. `undelivered`: the peer has not acted on the request and never will, so it is safe to repeat.
+    Certainty certainty = Certainty::uncertain;
 
     explicit operator bool() const { return outcome == Outcome::answered; }
 };
 
 /// A client's open requests, to any number of peers. Pass it to poll() as the handler, or call on_message() and
 /// on_event() from your own, and call expire() after each poll. Every accepted request gets exactly one callback,
-/// unless this object is destroyed first. Callbacks may send and cancel.
+/// unless this object is destroyed first. Callbacks may send and cancel. If one throws, the next expire() calls the
+/// others that were due. A request that ends before it has left is withdrawn (Peer::withdraw()).
 ///
 /// Thread: the peers'. Use one for each polling thread.
 class Requests {
@@ -113,7 +118,7 @@ public:
         const Clock::time_point now = Clock::now();
         const bool expires = timeout.count() >= 0 && timeout < Clock::time_point::max() - now;
         const Clock::time_point deadline = expires ? now + timeout : Clock::time_point::max();
-        open_.emplace(next_id_, Open{peer, sent.number, deadline, std::move(on_reply)});
+        open_.emplace(next_id_, Open{peer, detail::lifetime_of(peer), sent.number, deadline, std::move(on_reply)});
         if (expires) {
             deadlines_.emplace(deadline, next_id_);
         }
@@ -136,20 +141,19 @@ public:
         if (!is_down && event.kind != Event::Kind::undelivered) {
             return;
         }
-        std::vector<std::uint64_t> ids;  // collected first, because callbacks change the table
+        const bool is_certain = !is_down && event.certainty == Certainty::undelivered;
+        // Collected first, because callbacks change the table.
         for (const auto& [id, request] : open_) {
             if (request.peer == event.peer &&
                 (is_down || (event.first <= request.number && request.number <= event.last))) {
-                ids.push_back(id);
+                due_.push_back({is_certain ? Reply::Outcome::undelivered : Reply::Outcome::peer_down, id});
             }
         }
-        const bool never_sent = !is_down && event.certainty == Certainty::undelivered;
-        for (const std::uint64_t id : ids) {
-            finish({never_sent ? Reply::Outcome::undelivered : Reply::Outcome::peer_down, id});
-        }
+        finish_due();
     }
     /// Ends the requests whose deadline has passed.
     void expire() {
+        finish_due();
         const Clock::time_point now = Clock::now();
         while (!deadlines_.empty() && deadlines_.begin()->first < now) {
             finish({Reply::Outcome::timed_out, deadlines_.begin()->second});
@@ -158,6 +162,9 @@ public:
 
     /// Until the next deadline, for Engine::wait(); negative if there is none.
     [[nodiscard]] std::chrono::nanoseconds time_left() const {
+        if (!due_.empty()) {
+            return {};
+        }
         return deadlines_.empty() ? Clock::duration(-1)
                                   : std::max(deadlines_.begin()->first - Clock::now(), Clock::duration(0));
     }
@@ -166,17 +173,30 @@ public:
 private:
     struct Open {
         Peer peer;
-        std::uint64_t number;  ///< of its message
+        std::weak_ptr<const void> engine;  ///< a request may outlive it
+        std::uint64_t number;              ///< of its message
         Clock::time_point deadline;
         Callback on_reply;
     };
 
-    bool finish(const Reply& reply) {
+    void finish_due() {
+        while (!due_.empty()) {
+            const Reply reply = due_.front();
+            due_.pop_front();
+            finish(reply);
+        }
+    }
+    bool finish(Reply reply) {
         const auto entry = open_.extract(reply.id);
         if (entry.empty()) {
             return false;
         }
         deadlines_.erase({entry.mapped().deadline, reply.id});
+        if (Open& request = entry.mapped();
+            reply.outcome == Reply::Outcome::undelivered ||
+            (!reply && !request.engine.expired() && request.peer.withdraw(request.number))) {
+            reply.certainty = Certainty::undelivered;
+        }
         if (entry.mapped().on_reply) {
             entry.mapped().on_reply(reply);
         }
@@ -189,6 +209,7 @@ private:
         std::chrono::nanoseconds(std::chrono::system_clock::now().time_since_epoch()).count());
     std::map<std::uint64_t, Open> open_;
     std::set<std::pair<Clock::time_point, std::uint64_t>> deadlines_;
+    std::deque<Reply> due_;  ///< ended by an event, and not yet called back
 };
 
 }  // namespace bowline

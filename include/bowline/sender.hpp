@@ -36,6 +36,10 @@ public:
     /// The next report, if any; only then does it take a lock. Beyond 1,024 unread reports, the last grows into one
     /// uncertain range.
     std::optional<Report> take_report();
+    /// The watermarks of PeerStatus in this sender's numbers, as of the owner's last poll. Neither passes a message
+    /// before its report has been taken.
+    [[nodiscard]] std::uint64_t acknowledged() const;
+    [[nodiscard]] std::uint64_t handled() const;
 
 private:
     friend class Engine;

@@ -39,11 +39,12 @@ private:
 
 inline constexpr std::uint32_t kMemoryPresent = 1;       ///< the memory_* fields are valid
 inline constexpr std::uint32_t kMemoryDroppedDirty = 2;  ///< memory was dropped with its end unknown (rule R5)
-inline constexpr std::uint32_t kStreamNew = 4;           ///< the sender has never had a message for this peer
+inline constexpr std::uint32_t kStreamNew = 4;           ///< the whole stream is for this incarnation
 inline constexpr std::uint32_t kMemoryFlagsKnown = kMemoryPresent | kMemoryDroppedDirty | kStreamNew;
 
 inline constexpr std::uint32_t kFeatureAckDelay = 1;  ///< accepts ACKs with an ack_delay in the header
-inline constexpr std::uint32_t kFeatures = kFeatureAckDelay;
+inline constexpr std::uint32_t kFeatureHandled = 2;   ///< accepts kFlagUnhandled and kFlagHandled
+inline constexpr std::uint32_t kFeatures = kFeatureAckDelay | kFeatureHandled;
 
 /// The parameters that a HELLO or HELLO_ACK sets for the life of the association: how to address its sender, and what
 /// the sender remembers.

@@ -126,6 +126,16 @@ private:
     const std::byte* end_ = nullptr;
 };
 
+/// The size of the frames of the first `count` messages in valid `content`, or of all its frames if it has no more.
+[[nodiscard]] inline std::size_t bytes_of_messages(std::span<const std::byte> content, std::uint64_t count) {
+    FrameReader frames(content);
+    while (count > 0 && !frames.done()) {
+        const FrameKind kind = frames.next().kind;
+        count -= kind == FrameKind::whole || kind == FrameKind::last ? 1U : 0U;
+    }
+    return frames.offset();
+}
+
 /// Checks that the frames fill `content` exactly and are in a valid order. Returns DecodeError::none, empty_data or
 /// bad_frame. decode() calls it for every DATA packet, so later readers need no checks. A message over `message_max`
 /// bytes is a bad_frame, since we advertised that limit.

@@ -12,7 +12,7 @@
 #include "protocol/wire/sack.hpp"
 
 /// The Bowline header starts every UDP payload: 36 bytes at fixed offsets, little-endian. It is followed by the
-/// extensions its flags announce (FIRST, then SACK) and the content (a control body or frames). Pure; any thread.
+/// extensions its flags announce (FIRST, SACK, HANDLED) and the content (a control body or frames). Pure; any thread.
 /// Encoders need the buffer space they state.
 namespace bowline::protocol::wire {
 
@@ -38,10 +38,14 @@ inline constexpr std::uint8_t kFlagSack = 0x04;      ///< the SACK extension fol
 inline constexpr std::uint8_t kFlagEcho = 0x08;      ///< echo is valid
 inline constexpr std::uint8_t kFlagDrained = 0x10;   ///< the sender has nothing unacknowledged: snd_una == seqno
 inline constexpr std::uint8_t kFlagBoundary = 0x20;  ///< the first frame of this DATA packet begins a message
+// These two go only to a peer that has announced kFeatureHandled.
+inline constexpr std::uint8_t kFlagUnhandled = 0x40;  ///< with kFlagAck: the application lags behind cum_ack
+inline constexpr std::uint8_t kFlagHandled = 0x80;    ///< the HANDLED extension follows
 
 inline constexpr std::uint8_t kMagicVersion = 0xB1;  ///< high nibble: magic; low nibble: version
 inline constexpr std::size_t kHeaderBytes = 36;
 inline constexpr std::size_t kFirstExtensionBytes = 16;
+inline constexpr std::size_t kHandledExtensionBytes = 8;
 
 /// Unit of the timestamp and echo fields: 256 ns, so 32 bits wrap after 18 minutes.
 inline constexpr unsigned kTimestampShift = 8;
@@ -139,6 +143,7 @@ struct Segment {
     Header header;
     First first;                         ///< only with kFlagFirst
     SackView sack;                       ///< empty without kFlagSack
+    std::uint64_t handled = 0;           ///< only with kFlagHandled: the last message that the application has had
     std::span<const std::byte> content;  ///< DATA: validated frames; control types: the size-checked body
 };
 
@@ -163,6 +168,12 @@ inline void encode(const Header& header, std::byte* out) {
 inline void encode_first_extension(const First& first, std::byte* out) {
     store_le64(out, first.first_seqno);
     store_le64(out + 8, first.first_message);
+}
+
+/// Writes the HANDLED extension at `out`, after any others, and returns its size.
+inline std::size_t encode_handled_extension(std::uint64_t handled, std::byte* out) {
+    store_le64(out, handled);
+    return kHandledExtensionBytes;
 }
 
 /// Loads kHeaderBytes bytes at `from` without checks. The packet must be validated or locally built.
@@ -194,15 +205,15 @@ inline constexpr std::array<std::uint8_t, kTypes> kFlagsAllowed = [] {
     allowed[static_cast<std::size_t>(Type::hello)] = kFlagEcho;
     allowed[static_cast<std::size_t>(Type::hello_ack)] = kFlagEcho;
     allowed[static_cast<std::size_t>(Type::reset)] = kFlagEcho;
-    constexpr std::uint8_t state = kFlagAck | kFlagEcho | kFlagDrained;
+    constexpr std::uint8_t state = kFlagAck | kFlagEcho | kFlagDrained | kFlagUnhandled;
     allowed[static_cast<std::size_t>(Type::hello_done)] = state;
     allowed[static_cast<std::size_t>(Type::need_first)] = state;
-    allowed[static_cast<std::size_t>(Type::close)] = state;
+    allowed[static_cast<std::size_t>(Type::close)] = state | kFlagHandled;
     allowed[static_cast<std::size_t>(Type::probe)] = state | kFlagFirst;
-    allowed[static_cast<std::size_t>(Type::heartbeat)] = state | kFlagFirst;
-    allowed[static_cast<std::size_t>(Type::ack)] = state | kFlagFirst | kFlagSack;
+    allowed[static_cast<std::size_t>(Type::heartbeat)] = state | kFlagFirst | kFlagHandled;
+    allowed[static_cast<std::size_t>(Type::ack)] = state | kFlagFirst | kFlagSack | kFlagHandled;
     // A DATA packet is itself unacknowledged, so it cannot carry DRAINED.
-    allowed[static_cast<std::size_t>(Type::data)] = kFlagAck | kFlagEcho | kFlagFirst | kFlagBoundary;
+    allowed[static_cast<std::size_t>(Type::data)] = kFlagAck | kFlagEcho | kFlagFirst | kFlagBoundary | kFlagUnhandled;
     return allowed;
 }();
 
@@ -275,6 +286,13 @@ inline constexpr std::array<ContentBytes, kTypes> kControlContent = [] {
         at += sack_bytes(words);
         left -= sack_bytes(words);
     }
+    std::uint64_t handled = 0;
+    if ((flags & kFlagHandled) != 0) {
+        if (left < kHandledExtensionBytes) return DecodeError::bad_extension;
+        handled = load_le64(at);
+        at += kHandledExtensionBytes;
+        left -= kHandledExtensionBytes;
+    }
     const std::span<const std::byte> content(at, left);
     if (type == Type::data) {
         if (const DecodeError error = validate_frames(content, message_max); error != DecodeError::none) return error;
@@ -283,7 +301,8 @@ inline constexpr std::array<ContentBytes, kTypes> kControlContent = [] {
         const ContentBytes allowed = kControlContent[static_cast<std::size_t>(type)];
         if (left < allowed.min || left > allowed.max) return DecodeError::bad_body;
     }
-    ::new (out) Segment{.header = load_header(bytes.data()), .first = first, .sack = sack, .content = content};
+    ::new (out) Segment{
+        .header = load_header(bytes.data()), .first = first, .sack = sack, .handled = handled, .content = content};
     return DecodeError::none;
 }
 

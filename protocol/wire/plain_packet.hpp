@@ -28,6 +28,7 @@ public:
         : numbers_(load_le64(header + offset::kAckConnId)), rest_(load_le64(header + offset::kEcho)) {}
 
     [[nodiscard]] bool is_present() const { return (field(offset::kFlags) & kFlagAck) != 0; }
+    [[nodiscard]] bool leaves_unhandled() const { return (field(offset::kFlags) & kFlagUnhandled) != 0; }
     [[nodiscard]] std::uint32_t conn_id() const { return static_cast<std::uint32_t>(numbers_); }
     [[nodiscard]] std::uint32_t cum_ack() const { return static_cast<std::uint32_t>(numbers_ >> 32U); }
     [[nodiscard]] std::uint16_t window() const { return static_cast<std::uint16_t>(field(offset::kWindow)); }
@@ -57,7 +58,7 @@ public:
 
     [[nodiscard]] bool is_data() const { return type() == Type::data; }
     [[nodiscard]] bool is_ack() const {
-        return type() == Type::ack && flags() == (kFlagAck | kFlagEcho) && content_bytes_ == 0;
+        return type() == Type::ack && (flags() | kFlagUnhandled) == kAckFlags && content_bytes_ == 0;
     }
     /// True if decode() would accept the flags and frames of this DATA packet. Sets `each` to their
     /// equal_message_length().
@@ -96,13 +97,15 @@ public:
     [[nodiscard]] std::span<const std::byte> payload() const { return {header(), content_ + content_bytes_}; }
 
 private:
+    static constexpr std::uint32_t kAckFlags = kFlagAck | kFlagEcho | kFlagUnhandled;
+
     [[nodiscard]] const std::byte* header() const { return content_ - kHeaderBytes; }
     [[nodiscard]] Type type() const { return static_cast<Type>(load_u8(header() + offset::kType)); }
     [[nodiscard]] std::uint8_t flags() const { return load_u8(header() + offset::kFlags); }
     /// The flags that are not about the ack, and with them ack_delay, which DATA must not have.
     [[nodiscard]] std::uint32_t data_flags() const {
         static_assert(offset::kAckDelay == offset::kFlags + 1);
-        return load_le16(header() + offset::kFlags) & ~std::uint32_t{kFlagAck | kFlagEcho};
+        return load_le16(header() + offset::kFlags) & ~kAckFlags;
     }
     [[nodiscard, gnu::noinline, gnu::flatten]] static bool udp_checksum_holds(const std::byte* ip,
                                                                               const std::byte* udp) {

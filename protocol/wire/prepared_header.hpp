@@ -23,6 +23,9 @@ public:
     }
 
     [[nodiscard]] bool acknowledges() const { return (flags_ & kFlagAck) != 0; }
+    void set_unhandled(bool on) {
+        flags_ = static_cast<std::uint16_t>(on ? flags_ | kFlagUnhandled : flags_ & ~unsigned{kFlagUnhandled});
+    }
     bool operator==(const PreparedHeader&) const = default;
 
     /// Begins a header at `out`. write_ack() completes it.

@@ -16,7 +16,8 @@ public:
         : word_(budget.messages_a * one(messages_a) + budget.messages_b * one(messages_b) + budget.drops * one(drops) +
                 budget.duplicates * one(duplicates) + budget.delays * one(delays) + budget.closes * one(closes) +
                 budget.exclusions * one(exclusions) + budget.forgets * one(forgets) + budget.breaks * one(breaks) +
-                budget.rotations * one(rotations)) {
+                budget.rotations * one(rotations) + budget.stalls * one(stalls) +
+                budget.withdrawals * one(withdrawals)) {
         cap();
     }
 
@@ -47,6 +48,8 @@ private:
         forgets,
         breaks,
         rotations,
+        stalls,
+        withdrawals,
         field_count
     };
     static constexpr unsigned kBits = 5;
@@ -84,6 +87,11 @@ private:
                 return one(forgets) + one(breaks);
             case Choice::rotate_a:
                 return one(rotations);
+            case Choice::stall_b:
+                return one(stalls);
+            case Choice::withdraw_a:
+            case Choice::send_and_withdraw_a:
+                return one(withdrawals);
             default:
                 return 0;
         }

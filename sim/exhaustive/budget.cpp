@@ -41,18 +41,37 @@ constexpr ExhaustiveBudget small() {
     return budget;
 }
 
+constexpr ExhaustiveBudget with_stall() {
+    ExhaustiveBudget budget = small();
+    budget.stalls = 1;
+    budget.exclusions = 0;
+    budget.rotations = 0;
+    return budget;
+}
+constexpr ExhaustiveBudget with_withdrawals() {
+    ExhaustiveBudget budget = small();
+    budget.withdrawals = 2;
+    budget.rotations = 0;
+    return budget;
+}
+
 struct Named {
     std::string_view name;
     ExhaustiveBudget budget;
 };
-constexpr std::array<Named, 5> kBudgets = {
-    {{"default", {}}, {"forget", with_forget()}, {"both-ways", both_ways()}, {"small", small()}, {"none", kNone}}};
+constexpr std::array<Named, 7> kBudgets = {{{"default", {}},
+                                            {"forget", with_forget()},
+                                            {"both-ways", both_ways()},
+                                            {"small", small()},
+                                            {"stall", with_stall()},
+                                            {"withdraw", with_withdrawals()},
+                                            {"none", kNone}}};
 
 struct Field {
     std::string_view name;
     unsigned ExhaustiveBudget::*value;
 };
-constexpr std::array<Field, 10> kFields = {{{"messages_a", &ExhaustiveBudget::messages_a},
+constexpr std::array<Field, 12> kFields = {{{"messages_a", &ExhaustiveBudget::messages_a},
                                             {"messages_b", &ExhaustiveBudget::messages_b},
                                             {"drops", &ExhaustiveBudget::drops},
                                             {"duplicates", &ExhaustiveBudget::duplicates},
@@ -61,7 +80,9 @@ constexpr std::array<Field, 10> kFields = {{{"messages_a", &ExhaustiveBudget::me
                                             {"exclusions", &ExhaustiveBudget::exclusions},
                                             {"forgets", &ExhaustiveBudget::forgets},
                                             {"breaks", &ExhaustiveBudget::breaks},
-                                            {"rotations", &ExhaustiveBudget::rotations}}};
+                                            {"rotations", &ExhaustiveBudget::rotations},
+                                            {"stalls", &ExhaustiveBudget::stalls},
+                                            {"withdrawals", &ExhaustiveBudget::withdrawals}}};
 constexpr unsigned kMost = 8;
 
 bool set_field(std::string_view part, ExhaustiveBudget& budget) {

@@ -14,13 +14,15 @@ struct ExhaustiveBudget {
     unsigned messages_a = 3;  ///< from A to B
     unsigned messages_b = 0;  ///< from B to A
     unsigned drops = 2;
-    unsigned duplicates = 1;  ///< the copy arrives at any later time, or never
-    unsigned delays = 1;      ///< the packet is overtaken, and arrives at any later time, or never
-    unsigned closes = 1;      ///< on either side
-    unsigned exclusions = 1;  ///< on either side; the peer is readmitted at any later time, or never
-    unsigned forgets = 0;     ///< on either side
-    unsigned breaks = 1;      ///< total of closes, exclusions and forgets
-    unsigned rotations = 1;   ///< on A's connection
+    unsigned duplicates = 1;   ///< the copy arrives at any later time, or never
+    unsigned delays = 1;       ///< the packet is overtaken, and arrives at any later time, or never
+    unsigned closes = 1;       ///< on either side
+    unsigned exclusions = 1;   ///< on either side; the peer is readmitted at any later time, or never
+    unsigned forgets = 0;      ///< on either side
+    unsigned breaks = 1;       ///< total of closes, exclusions and forgets
+    unsigned rotations = 1;    ///< on A's connection
+    unsigned stalls = 0;       ///< B's application stops; then it takes single items, goes on, exits or is killed
+    unsigned withdrawals = 0;  ///< by A: of its latest message, or of the second of three more in one packet
 };
 
 /// Parses a budget name, or `key=value,...` with field names as keys. Keys modify the budget "none", or a budget named

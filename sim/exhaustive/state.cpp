@@ -86,7 +86,11 @@ struct Inspector {
         hash.add(send.limit_.value());
         hash.add(send.latest_limit_.value());
         hash.add(std::uint64_t{send.conn_id_} << 2U | (send.open_ ? 2U : 0U) | (send.opening_ ? 1U : 0U));
-        hash.add(send.acknowledged_message_);
+        hash.add(send.handled_message_ << 32U | send.acknowledged_message_);
+        if (send.has_unhandled()) {
+            hash.add(send.given_up_seqno_);
+            hash.add_future(send.retain_until_);
+        }
         hash.add(send.given_up_last_ << 32U | send.given_up_first_);
         hash.add(send.first_seqno_.value() << 32U | send.first_message_);
         hash.add(std::uint64_t{send.rtt_.backoff()} << 1U | (send.rtt_.has_sample() ? 1U : 0U));
@@ -173,11 +177,28 @@ struct Inspector {
 
     static void add(StateHash& hash, const dataplane::Peer& peer, const sim::Node& other, sim::NodeId self) {
         std::uint64_t flags = 0;
-        for (const bool flag :
-             {peer.associated, peer.up, peer.in_view(), peer.membership != dataplane::Membership::out, peer.stopping,
-              peer.dirty, peer.ready, peer.answer_probe, peer.wanted_said, peer.heard_said, peer.dropped_dirty,
-              peer.expected, peer.may_have_unacked, peer.has_timestamp, peer.open.has_frames(), peer.reader.known_,
-              peer.reader.forgotten_, peer.reader.assembling_, peer.reader.has_work()}) {
+        for (const bool flag : {peer.associated,
+                                peer.up,
+                                peer.in_view(),
+                                peer.membership != dataplane::Membership::out,
+                                peer.stopping,
+                                peer.dirty,
+                                peer.ready,
+                                peer.answer_probe,
+                                peer.wanted_said,
+                                peer.heard_said,
+                                peer.dropped_dirty,
+                                peer.expected,
+                                peer.may_have_unacked,
+                                peer.has_timestamp,
+                                peer.open.has_frames(),
+                                peer.reader.at_.known,
+                                peer.reader.at_.forgotten,
+                                peer.reader.at_.assembling,
+                                peer.reader.has_work(),
+                                peer.handled_report.is_owed(),
+                                peer.withdrawing,
+                                peer.said_where_it_stopped}) {
             flags = flags << 1U | (flag ? 1U : 0U);
         }
         hash.add(flags);
@@ -186,7 +207,13 @@ struct Inspector {
             add_reading(hash, other, self, peer.newest_timestamp);
         }
         hash.add(peer.next_message);
-        hash.add(peer.reader.next_message_);
+        hash.add(peer.reader.at_.next_message);
+        hash.add_future(peer.handled_report.deadline());
+        for (std::uint32_t index = peer.events.popped(); index != peer.events.pushed(); ++index) {
+            const dataplane::PeerEvent event = peer.events.at(index);
+            hash.add(event.first << 32U | event.last << 8U | static_cast<std::uint64_t>(event.kind) << 2U |
+                     (event.certain ? 2U : 0U) | (peer.events.is_due(index, peer.reader.position()) ? 1U : 0U));
+        }
         hash.add(peer.addressee());
         hash.add(std::uint64_t{peer.association.local_tag} << 32U | peer.association.remote_tag);
         hash.add(peer.expected ? peer.candidate.local_tag : 0);
@@ -236,7 +263,8 @@ struct Inspector {
         for (const bool flag :
              {peer.endpoints_due, peer.close_due, peer.in_view, peer.worker_has_in_view, peer.close_connections_due,
               peer.rotate_due, peer.forget_due, !node.process_->commands.empty(), !node.process_->notices.empty(),
-              !node.orders_.empty(), node.orders_under_way_, !node.application_.jobs_.empty()}) {
+              !node.orders_.empty(), node.orders_under_way_, !node.application_.jobs_.empty(),
+              node.application_.stalled_, !node.application_.withdrawals_.empty()}) {
             flags = flags << 1U | (flag ? 1U : 0U);
         }
         hash.add(flags);
@@ -272,6 +300,11 @@ struct Inspector {
         if (!may_be_old || !is_old_ack(header, at.send)) {
             add_ack(hash, header, to, from.id());
             hash.add(header.type == wire::Type::ack ? rest : rest.first(0));
+        } else if (may_tell_of_handling(header, at.send)) {
+            hash.add(header.cum_ack);
+        }
+        if (header.has(wire::kFlagHandled)) {
+            hash.add(rest);
         }
         if (is_drained) {
             hash.add(header.seqno);
@@ -306,10 +339,15 @@ struct Inspector {
         return !header.has(wire::kFlagAck) || header.ack_conn_id < send.conn_id() ||
                (header.ack_conn_id == send.conn_id() && is_before(header.cum_ack, send.window().una()));
     }
+    /// An ack of an earlier connection can still say that all is handled.
+    static bool may_tell_of_handling(const wire::Header& header, const protocol::SendStream& send) {
+        return header.has(wire::kFlagAck) && !header.has(wire::kFlagUnhandled) &&
+               (!is_before(header.cum_ack, send.window().una()) || header.cum_ack == send.given_up_seqno_);
+    }
     /// Omits ack_delay, which only delay-based congestion control reads; these nodes use `fixed`.
     static void add_ack(StateHash& hash, const wire::Header& header, const sim::Node& to, sim::NodeId from) {
         hash.add(std::uint64_t{header.ack_conn_id} << 32U | header.cum_ack);
-        hash.add(header.window);
+        hash.add(std::uint64_t{header.window} << 1U | (header.has(wire::kFlagUnhandled) ? 1U : 0U));
         if (header.has(wire::kFlagEcho)) {
             add_reading(hash, to, from, header.echo);
         }
@@ -317,7 +355,7 @@ struct Inspector {
 
     static void add(StateHash& hash, const sim::Oracle& oracle) {
         for (const auto& stream : oracle.streams_) {
-            hash.add(stream->settled << 32U | stream->reported_through);
+            hash.add(stream->settled << 32U | stream->handled);
             hash.add(stream->twice_through << 32U | stream->repeats);
             for (const auto& message : stream->messages) {
                 hash.add(message.fate);

@@ -72,7 +72,14 @@ const char* describe(Choice choice) {
                                                           "A forgets B",
                                                           "B forgets A",
                                                           "A rotates",
-                                                          "time passes"};
+                                                          "time passes",
+                                                          "B's application stalls",
+                                                          "B's application takes one item",
+                                                          "B's application goes on",
+                                                          "B exits",
+                                                          "B is killed",
+                                                          "A withdraws its latest message",
+                                                          "A sends three messages and withdraws the second"};
     return kWords[static_cast<std::size_t>(choice)];
 }
 
@@ -113,7 +120,9 @@ void ExhaustiveWorld::pop(NodeId from) {
 }
 
 void ExhaustiveWorld::arrive(const Frame& frame) {
-    simulation_.node(frame.from == kA ? kB : kA).on_frame(frame.view());
+    if (frame.from == kB || !b_has_ended_) {
+        simulation_.node(frame.from == kA ? kB : kA).on_frame(frame.view());
+    }
 }
 
 /// Runs both nodes until neither has immediate work.
@@ -140,7 +149,7 @@ void ExhaustiveWorld::wait() {
         if (limit < next) {
             return simulation_.run_until(limit);
         }
-        if (at_end()) {
+        if (is_still()) {
             return;
         }
         simulation_.run_until(next);
@@ -151,14 +160,45 @@ void ExhaustiveWorld::wait() {
     }
 }
 
-bool ExhaustiveWorld::at_end() const {
+/// B stays in memory, frozen, since a snapshot cannot bring back what a process has unmapped.
+void ExhaustiveWorld::end_b(bool in_order) {
+    Node& b = simulation_.node(kB);
+    if (in_order) {
+        b.begin_stop(Duration());
+        settle();
+    }
+    b.set_paused(true);
+    simulation_.oracle().on_crash(kB);
+    b_has_ended_ = may_report_ = excluded_[kA] = true;
+    simulation_.node(kA).install_view(std::array{kA});
+}
+
+bool ExhaustiveWorld::b_stalls() const { return !b_has_ended_ && simulation_.node(kB).application().stalled(); }
+
+bool ExhaustiveWorld::at_end() const { return is_still() && !b_stalls(); }
+
+bool ExhaustiveWorld::is_still() const {
     const Clock& clock = simulation_.clock();
     return queues_[kA].count == 0 && queues_[kB].count == 0 && clock.next() > clock.now() + kHorizon;
 }
 
 bool ExhaustiveWorld::possible(Choice choice) const {
     const auto waits = [this](NodeId from) { return queues_[from].count > 0; };
+    if (b_has_ended_ && choice > Choice::late_packet && choice != Choice::wait && choice != Choice::withdraw_a) {
+        return false;
+    }
     switch (choice) {
+        case Choice::stall_b:
+            return !b_stalls();
+        case Choice::read_b:
+            return b_stalls() && simulation_.node(kB).worker().readable();
+        case Choice::unstall_b:
+        case Choice::exit_b:
+        case Choice::kill_b:
+            return b_stalls();
+        case Choice::withdraw_a:
+            return simulation_.oracle().last_accepted(kA, kB) > 0;
+        case Choice::send_and_withdraw_a:
         case Choice::deliver_a:
         case Choice::drop_a:
         case Choice::duplicate_a:
@@ -190,7 +230,7 @@ bool ExhaustiveWorld::possible(Choice choice) const {
         case Choice::rotate_a:
             return true;
         case Choice::wait:
-            return !waits(kA) && !waits(kB);
+            return !waits(kA) && !waits(kB) && !(b_stalls() && is_still());
         case Choice::count:
             break;
     }
@@ -210,6 +250,8 @@ NodeId ExhaustiveWorld::acts_on(Choice choice) const {
         case Choice::readmit_a:
         case Choice::forget_a:
         case Choice::rotate_a:
+        case Choice::withdraw_a:
+        case Choice::send_and_withdraw_a:
             return kA;
         case Choice::late_copy:
             return late_copy_.from == kA ? kB : kA;
@@ -230,7 +272,8 @@ NodeId ExhaustiveWorld::first_to_act() const {
 }
 
 std::uint32_t ExhaustiveWorld::choices(bool reduced) const {
-    const NodeId only = reduced ? first_to_act() : kNoNode;
+    // The end of B is a step of both nodes, so while it can come, no order is left out.
+    const NodeId only = reduced && !b_stalls() ? first_to_act() : kNoNode;
     std::uint32_t choices = 0;
     for (unsigned i = 0; i < kChoices; ++i) {
         const auto choice = static_cast<Choice>(i);
@@ -242,6 +285,9 @@ std::uint32_t ExhaustiveWorld::choices(bool reduced) const {
 }
 
 Choice ExhaustiveWorld::onward() const {
+    if (b_stalls()) {
+        return Choice::unstall_b;
+    }
     return queues_[kA].count > 0 ? Choice::deliver_a : queues_[kB].count > 0 ? Choice::deliver_b : Choice::wait;
 }
 
@@ -319,6 +365,27 @@ void ExhaustiveWorld::take(Choice choice) {
         case Choice::rotate_a:
             simulation_.node(kA).rotate(kB);
             break;
+        case Choice::stall_b:
+        case Choice::unstall_b:
+            simulation_.node(kB).set_stalled(choice == Choice::stall_b);
+            break;
+        case Choice::read_b:
+            simulation_.node(kB).read_one();
+            break;
+        case Choice::exit_b:
+        case Choice::kill_b:
+            end_b(choice == Choice::exit_b);
+            break;
+        case Choice::withdraw_a:
+        case Choice::send_and_withdraw_a: {
+            may_report_ = true;
+            const std::uint64_t latest = simulation_.oracle().last_accepted(kA, kB);
+            if (choice == Choice::send_and_withdraw_a) {
+                simulation_.node(kA).send({.to = kB, .count = 3, .size_min = 8, .size_max = 8, .packed = true});
+            }
+            simulation_.node(kA).withdraw(kB, choice == Choice::withdraw_a ? latest : latest + 2);
+            break;
+        }
         case Choice::wait:
             return wait();
         case Choice::count:
@@ -328,15 +395,24 @@ void ExhaustiveWorld::take(Choice choice) {
 }
 
 void ExhaustiveWorld::judge_end() {
-    simulation_.finish();
+    if (b_stalls()) {
+        return;  // time changes nothing, but B has yet to go on or to end
+    }
+    if (!b_has_ended_) {
+        simulation_.finish();
+    } else if (const dataplane::Peer& b = simulation_.node(kA).worker().peer(0); b.send.has_unhandled()) {
+        failure_ = "B has ended, and A still waits for it to handle a message";
+    } else {
+        simulation_.oracle().on_end(kA, kB, false);
+    }
     for (const NodeId node : {kA, kB}) {
-        const char* const busy = simulation_.node(node).busy_with();
+        const char* const busy = node == kB && b_has_ended_ ? nullptr : simulation_.node(node).busy_with();
         if (!failed() && busy != nullptr) {
             failure_ = fmt::format("nothing more happens, and {} is busy with {}", node == kA ? 'A' : 'B', busy);
         }
     }
     if (!failed() && !may_report_ && simulation_.oracle().reported() > 0) {
-        failure_ = "a message was given up though nobody was excluded or forgotten";
+        failure_ = "a message was given up though nothing was withdrawn, and nobody excluded or forgotten";
     }
 }
 
@@ -364,7 +440,8 @@ std::uint32_t ExhaustiveWorld::hash_of(const Frame& aside, bool with_times) cons
 
 StateHash ExhaustiveWorld::hash(bool with_times) const {
     StateHash hash(simulation_.clock().now(), with_times);
-    hash.add((excluded_[kA] ? 1U : 0U) | (excluded_[kB] ? 2U : 0U) | (may_report_ ? 4U : 0U));
+    hash.add((excluded_[kA] ? 1U : 0U) | (excluded_[kB] ? 2U : 0U) | (may_report_ ? 4U : 0U) |
+             (b_has_ended_ ? 8U : 0U));
     add_node(hash, simulation_.node(kA), simulation_.node(kB));
     add_node(hash, simulation_.node(kB), simulation_.node(kA));
     add_oracle(hash, simulation_.oracle());

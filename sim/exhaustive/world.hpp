@@ -36,6 +36,13 @@ enum class Choice : std::uint8_t {
     forget_b,
     rotate_a,  ///< A rotates its connection to B
     wait,      ///< nothing is in flight: time advances until a node acts
+    stall_b,   ///< B's application stops reading
+    read_b,    ///< it takes one item, as if its handler had then thrown
+    unstall_b,
+    exit_b,               ///< the stalled B stops without a handler, and A excludes it
+    kill_b,               ///< the stalled B is killed, and A excludes it
+    withdraw_a,           ///< A tries to withdraw its latest message
+    send_and_withdraw_a,  ///< A sends three messages in one packet, and withdraws the second
     count
 };
 [[nodiscard]] const char* describe(Choice choice);
@@ -94,6 +101,9 @@ private:
     void arrive(const Frame& frame);
     void settle();
     void wait();
+    void end_b(bool in_order);
+    [[nodiscard]] bool is_still() const;
+    [[nodiscard]] bool b_stalls() const;
     void add(StateHash& hash, const Frame& frame) const;
     [[nodiscard]] std::uint32_t hash_of(const Frame& aside, bool with_times) const;
     /// Hashes everything except the packets set aside.
@@ -107,7 +117,8 @@ private:
     Frame late_packet_;            ///< length 0: none
     Frame late_copy_;
     std::array<bool, 2> excluded_{};  ///< A has excluded B; B has excluded A
-    bool may_report_ = false;         ///< an earlier step justifies giving up on messages
+    bool b_has_ended_ = false;
+    bool may_report_ = false;  ///< an earlier step justifies giving up on messages
     std::string failure_;
 };
 

@@ -84,6 +84,7 @@ constexpr std::array kKeys = {
     shared(keys::kRtoMin, set_duration<&Settings::rto_min>),
     shared(keys::kRtoMax, set_duration<&Settings::rto_max>),
     shared(keys::kGiveUp, set_duration<&Settings::give_up>),
+    shared(keys::kExpireAfter, set_duration<&Settings::expire_after>),
     shared(keys::kHeartbeat, set_duration<&Settings::heartbeat>),
     shared(keys::kSuspectAfter, set_duration<&Settings::suspect_after>),
     shared(keys::kExclusion,
@@ -166,6 +167,18 @@ constexpr std::array kKeys = {
     share_key("claim",
               [](NodeSettings& settings, std::int64_t value) {
                   settings.config.application.claim_ppm = static_cast<std::uint32_t>(value);
+              }),
+    share_key("throw",
+              [](NodeSettings& settings, std::int64_t value) {
+                  settings.config.application.throw_ppm = static_cast<std::uint32_t>(value);
+              }),
+    share_key("collect",
+              [](NodeSettings& settings, std::int64_t value) {
+                  settings.config.application.collect_ppm = static_cast<std::uint32_t>(value);
+              }),
+    share_key("withdraw",
+              [](NodeSettings& settings, std::int64_t value) {
+                  settings.config.application.withdraw_ppm = static_cast<std::uint32_t>(value);
               }),
     share_key("hold",
               [](NodeSettings& settings, std::int64_t value) {

@@ -23,6 +23,7 @@ AppEvent event_of(PeerEvent::Kind kind) {
         case PeerEvent::Kind::down:
             return AppEvent::peer_down;
         case PeerEvent::Kind::undelivered:
+        case PeerEvent::Kind::undelivered_ahead:
             return AppEvent::undelivered;
         case PeerEvent::Kind::view_changed:
             return AppEvent::view_changed;
@@ -176,6 +177,8 @@ std::string ScenarioObserver::seen_number(const Expectation& expectation, bool& 
                 number -= baseline.value;
             }
         }
+    } else if (expectation.kind == Kind::handled) {
+        number = node.sender_view(expectation.peer).handled_shown;
     } else {
         const dataplane::Peer& peer = node.worker().peer(node.peer_of(expectation.peer));
         if (expectation.kind == Kind::window) {

@@ -288,13 +288,21 @@ void Parser::action(Action& action) {
         case Kind::rotate:
         case Kind::scribble:
         case Kind::rekey:
+        case Kind::remove:
+        case Kind::add:
             action.node = node();
             action.peer = node("another node");
             if (!in_.failed() && action.node == action.peer) {
                 in_.fail(fmt::format("'{}' needs two different nodes", word));
             }
             return;
+        case Kind::withdraw:
+            action.node = node("the sender");
+            action.peer = node("the receiver");
+            action.message = in_.number("the number of a message", 1);
+            return;
         case Kind::stop:
+        case Kind::exit:
             action.node = node();
             action.time_by = kStopLinger;
             if (in_.take("linger")) {
@@ -419,8 +427,8 @@ void Parser::run() {
 
 void Parser::expect() {
     using Kind = Expectation::Kind;
-    static constexpr std::array words = {"delivered", "undelivered", "uncertain", "unacked", "refused",
-                                         "window",    "conn",        "count",     "packets", "event"};
+    static constexpr std::array words = {"delivered", "undelivered", "uncertain", "unacked", "refused", "window",
+                                         "conn",      "count",       "packets",   "event",   "handled"};
     Expectation expectation;
     const bool no = in_.take("no");
     const std::string_view word = in_.word("what is expected");
@@ -441,6 +449,7 @@ void Parser::expect() {
             expect_ranges(expectation, "to");
             break;
         case Kind::unacked:
+        case Kind::handled:
         case Kind::refused:
         case Kind::conn:
             expectation.node = node();

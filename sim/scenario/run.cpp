@@ -321,6 +321,17 @@ void Runner::perform_on_node(const Action& action, Node& node) {
             return node.set_exhausted(action.kind == Kind::exhaust);
         case Kind::crash:
             return node.crash();
+        case Kind::remove:
+            return node.remove_peer(action.peer);
+        case Kind::add:
+            return node.add_peer(action.peer);
+        case Kind::die:
+            return node.doom();
+        case Kind::withdraw:
+            return node.withdraw(action.peer, action.message);
+        case Kind::exit:
+            node.set_stalled(true);
+            [[fallthrough]];
         case Kind::stop:
             return node.begin_stop(action.time_by, true);
         default:

@@ -85,10 +85,16 @@ std::string text_of(const Scenario& scenario, const Action& action) {
         case Kind::rotate:
         case Kind::scribble:
         case Kind::rekey:
+        case Kind::remove:
+        case Kind::add:
             return fmt::format("{} {} {}", name_of(action.kind), scenario.nodes[action.node],
                                scenario.nodes[action.peer]);
+        case Kind::withdraw:
+            return fmt::format("withdraw {} {} {}", scenario.nodes[action.node], scenario.nodes[action.peer],
+                               action.message);
         case Kind::stop:
-            return fmt::format("stop {}{}", scenario.nodes[action.node],
+        case Kind::exit:
+            return fmt::format("{} {}{}", name_of(action.kind), scenario.nodes[action.node],
                                action.time_by == kStopLinger ? "" : " linger=" + text_of(action.time_by));
         default:
             return fmt::format("{} {}", name_of(action.kind), scenario.nodes[action.node]);
@@ -220,6 +226,8 @@ std::string format(const Scenario& scenario, const Expectation& expectation) {
             return fmt::format("uncertain {} to {} = {}", node, peer, format(expectation.ranges));
         case Kind::unacked:
             return fmt::format("unacked {} to {} {}", node, peer, number);
+        case Kind::handled:
+            return fmt::format("handled {} to {} {}", node, peer, number);
         case Kind::refused:
             return fmt::format("refused {} to {} {}", node, peer, number);
         case Kind::window:

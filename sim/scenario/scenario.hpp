@@ -99,7 +99,7 @@ struct Action {
         rotate,    ///< node, peer
         rekey,     ///< node, peer
         scribble,  ///< node, peer
-        pause,     ///< this and all that follow: node
+        pause,     ///< this and the next ten: node
         resume,
         stall,
         unstall,
@@ -108,6 +108,11 @@ struct Action {
         stop,  ///< also time_by: linger
         exhaust,
         restore,
+        exit,  ///< also time_by: linger
+        die,
+        withdraw,  ///< node, peer, message
+        remove,    ///< node, peer
+        add,       ///< node, peer
     };
     When when = When::at;
     Duration time;
@@ -128,11 +133,11 @@ struct Action {
     bool operator==(const Action&) const = default;
 };
 /// The action keywords in scenario files.
-inline constexpr std::array kActionWords = {"send",   "drop",    "dup",      "corrupt", "delay",  "hold",  "release",
-                                            "clear",  "cut",     "heal",     "link",    "view",   "close", "forget",
-                                            "rotate", "rekey",   "scribble", "pause",   "resume", "stall", "unstall",
-                                            "crash",  "restart", "stop",     "exhaust", "restore"};
-static_assert(kActionWords.size() == static_cast<std::size_t>(Action::Kind::restore) + 1);
+inline constexpr std::array kActionWords = {
+    "send",    "drop",  "dup",     "corrupt", "delay", "hold",     "release",  "clear",  "cut",   "heal",    "link",
+    "view",    "close", "forget",  "rotate",  "rekey", "scribble", "pause",    "resume", "stall", "unstall", "crash",
+    "restart", "stop",  "exhaust", "restore", "exit",  "die",      "withdraw", "remove", "add"};
+static_assert(kActionWords.size() == static_cast<std::size_t>(Action::Kind::add) + 1);
 [[nodiscard]] inline const char* name_of(Action::Kind kind) { return kActionWords[static_cast<std::size_t>(kind)]; }
 
 /// Default time that a stopping node waits for its messages to drain.
@@ -171,6 +176,7 @@ struct Expectation {
         count,        ///< node, name, peer (kNoNode: all peers): comparison, number
         packets,      ///< link, packet: comparison, number
         event,        ///< node, event, peer: is (false: it must not have been seen)
+        handled,      ///< node to peer: comparison, number
     };
     Kind kind = Kind::delivered;
     NodeId node = kNoNode;

@@ -80,6 +80,7 @@ inline Handed as_handed(const PeerEvent& event) {
             return {.kind = Handed::Kind::view, .first = event.first};
         case PeerEvent::Kind::restarted:
         case PeerEvent::Kind::forgotten:
+        case PeerEvent::Kind::undelivered_ahead:
             break;
     }
     ADD_FAILURE() << "an event that no application should see";
@@ -105,6 +106,7 @@ struct NodeOptions {
     std::size_t notices = 64;
     bool short_cuts = true;
     bool checksum_offloaded = false;
+    bool takes_handled = true;  ///< false: its peer takes it for a node of version 0.2.0
 };
 
 /// One end of a pair: a worker, its port and its control rings. The test acts as the control thread.
@@ -280,6 +282,7 @@ protected:
         association.packet_bytes_max = kTestPacketBytes;
         association.peer_window_pkts = other.worker().window_of(other.peer());
         association.message_max = std::min(self.options().settings.message_max, other.options().settings.message_max);
+        association.peer_takes_handled = other.options().takes_handled;
         association.peer_ack_delay = other.options().settings.ack_delay;
         return association;
     }

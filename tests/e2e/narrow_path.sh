@@ -29,7 +29,7 @@ finish sender 20
 exec 3>&-
 ((status == 1)) || fail "a message was lost and the sender ended with status $status, expected 1"
 # Message 1 announces the transfer.
-says sender 'messages 12\.\.12 .*never acknowledged' || fail "the sender does not name message 12"
+says sender 'messages 12\.\.12 .*never confirmed' || fail "the sender does not name message 12"
 finish receiver 20
 ((status == 1)) || fail "the sender has gone without its end, and the receiver ended with status $status, expected 1"
 

@@ -64,6 +64,8 @@ if get_option('b_sanitize') == 'none'
     implicit_include_directories: false)
   test('embedding', embedding_tests, suite: 'dpdk', is_parallel: false, timeout: 300)
 
+  subdir('promise')
+
   engine_threads_tests = executable('engine-threads-tests',
     files('threads_test.cpp'),
     dependencies: [engine_dep, gtest, threads],

@@ -26,13 +26,32 @@ TEST(SenderQueue, TranslatesReportsIntoTheSendersNumbers) {
     EXPECT_EQ(queue.push(std::vector<std::byte>(101)).status, SendStatus::too_large);
     for (const std::uint64_t number : {10U, 11U, 15U, 0U, 16U, 17U}) {
         ASSERT_TRUE(queue.push({}));
-        queue.feed(1, [&](std::span<const std::byte>) {
+        queue.feed(1, [&](std::span<const std::byte>, std::chrono::nanoseconds) {
             return SendResult{number != 0 ? SendStatus::accepted : SendStatus::excluded, number};
         });
     }
-    queue.on_settled(10);
+    queue.on_progress(10, 10);
     queue.on_undelivered(11, 16, Certainty::uncertain);
     EXPECT_EQ(reported(queue), (std::vector<std::uint64_t>{4, 2, 3, 5}));
+}
+
+TEST(SenderQueue, WatermarksAreInTheSendersNumbersAndWaitForReportsToBeTaken) {
+    SenderQueue queue(4096, 100, std::make_shared<engine::Alarm>());
+    for (const std::uint64_t number : {10U, 11U, 15U, 16U, 20U}) {
+        ASSERT_TRUE(queue.push({}));
+        queue.feed(1, [&](std::span<const std::byte>, std::chrono::nanoseconds) {
+            return SendResult{SendStatus::accepted, number};
+        });
+    }
+    queue.on_progress(14, 10);
+    EXPECT_EQ(queue.acknowledged(), 2U);
+    EXPECT_EQ(queue.handled(), 1U);
+    queue.on_undelivered(16, 16, Certainty::undelivered);
+    queue.on_progress(20, 20);
+    EXPECT_EQ(queue.acknowledged(), 3U);
+    EXPECT_EQ(queue.handled(), 3U);
+    EXPECT_EQ(reported(queue), (std::vector<std::uint64_t>{4}));
+    EXPECT_EQ(queue.handled(), 5U);
 }
 
 TEST(SenderQueue, EveryMessageIsFedInOrderOrReportedAndNoWakeUpIsLost) {
@@ -67,7 +86,7 @@ TEST(SenderQueue, EveryMessageIsFedInOrderOrReportedAndNoWakeUpIsLost) {
             EXPECT_EQ(::poll(&polled, 1, 20'000), 1);
         }
         for (Thread& t : threads) {
-            t.queue.feed(64, [&](std::span<const std::byte> bytes) {
+            t.queue.feed(64, [&](std::span<const std::byte> bytes, std::chrono::nanoseconds) {
                 EXPECT_EQ(std::memcmp(bytes.data(), &t.seen, sizeof t.seen), 0);
                 return ++t.seen % 100 == 0 ? SendResult{SendStatus::excluded} : SendResult{SendStatus::accepted, ++fed};
             });

@@ -56,6 +56,16 @@ TEST_F(StallTest, TellsAFullRingFromAFullWindow) {
     EXPECT_EQ(sending(), Stall::none) << "nothing is kept back";
 }
 
+TEST_F(StallTest, BlamesTheReaderForWhatLiesInSharedMemory) {
+    peer_.on_host = true;
+    EXPECT_EQ(sending(), Stall::none);
+    send_.in_flight_pkts = send_.cwnd_pkts;
+    EXPECT_EQ(sending(), Stall::peer_not_reading);
+    send_.in_flight_pkts = 2;
+    send_.backoff = 1;
+    EXPECT_EQ(sending(), Stall::peer_not_reading) << "a timeout is no loss there";
+}
+
 TEST_F(StallTest, TellsCongestionFromTheConfiguredWindow) {
     send_.in_flight_pkts = send_.cwnd_pkts;
     EXPECT_EQ(sending(), Stall::window);

@@ -70,6 +70,15 @@ class DissectorTest(unittest.TestCase):
         self.assertEqual(self.one(56, "bowline.frame.message"), ["41,42"])
         self.assertEqual(self.one(57, "bowline.frame.message"), ["43,44"])
 
+    def test_how_far_the_application_has_got(self):
+        golden = packets.golden_capture()
+        # The eight bytes of a NEED_FIRST become the extension of a heartbeat.
+        old = packets.header(packets.NEED_FIRST, 0, ack_conn=9)
+        with open(self.capture, "wb") as out:
+            out.write(golden.replace(old, packets.header(packets.HEARTBEAT, 0xC1, ack_conn=9), 1))
+        self.assertEqual(self.one(10, "bowline.flags.unhandled", "bowline.flags.handled", "bowline.handled"),
+                         ["1", "1", "77"])
+
     def test_a_greeting(self):
         self.assertEqual(self.one(2, "bowline.hello.from", "bowline.hello.to", "bowline.hello.incarnation"),
                          ["alpha", "b2", "0x1817161514131211"])

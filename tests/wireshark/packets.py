@@ -82,7 +82,7 @@ def every_fault():
     yield b"\xB2" + good[1:] + whole(b"abc")
     yield header(11) + whole(b"abc")
     yield header(0) + whole(b"abc")
-    yield header(HEARTBEAT, 0x40)
+    yield header(PROBE, 0x80)
     yield header(HELLO, F_ACK) + bytes(100)
     yield header(ACK, F_SACK) + sack(1)
     yield header(DATA, 0) + whole(b"abc")

@@ -58,12 +58,13 @@ std::string proofs_text(const Json& peers) {
 
 std::string peers_text(const Json& answer) {
     Table table({"PEER", "ADDRESS", "UP", "IN-VIEW", "ASSOCIATED", "INCARNATION", "SRTT", "IN-FLIGHT", "QUEUED",
-                 "ACCEPTED", "ACKED", "UNREAD", "STALLED"});
+                 "ACCEPTED", "ACKED", "HANDLED", "UNREAD", "STALLED"});
     for (const Json& peer : list(answer, "peers")) {
         table.add({cell(peer, "name"), cell(peer, "address"), cell(peer, "up"), cell(peer, "in_view"),
                    cell(peer, "associated"), cell(peer, "incarnation"), time_cell(peer, "srtt_ns"),
                    cell(peer, "in_flight"), cell(peer, "queued"), cell(peer, "accepted_message"),
-                   cell(peer, "acknowledged_message"), cell(peer, "unread"), cell(peer, "stalled")});
+                   cell(peer, "acknowledged_message"), cell(peer, "handled_message"), cell(peer, "unread"),
+                   cell(peer, "stalled")});
     }
     return table.text() + proofs_text(list(answer, "peers"));
 }

@@ -52,7 +52,7 @@ Result<void> run(const CatOptions& options) {
     }
     const Result<CatFigures> figures =
         sends ? cat_send(*session, session->peer, options) : cat_receive(*session, session->peer, options);
-    session->engine.stop(IgnoringHandler());
+    session->engine.stop();
     if (!figures) {
         return figures.error();
     }

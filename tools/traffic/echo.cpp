@@ -135,7 +135,7 @@ Result<void> run(const EchoOptions& options) {
     }
     Echo echo(*session, options.once);
     Result<void> done = echo.run();
-    session->engine.stop(IgnoringHandler());
+    session->engine.stop();
     if (options.common.json) {
         const nlohmann::ordered_json json = {
             {"messages", echo.messages()}, {"bytes", echo.bytes()}, {"dropped", echo.dropped()}};

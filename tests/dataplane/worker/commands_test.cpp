@@ -87,8 +87,9 @@ TEST_F(WorkerCommands, WhatWaitsBehindAClosedWindowIsCertainlyUndeliveredWhenThe
     restart_b();
     associate();
     turns(1);
-    // B's ring accepted and acknowledged 64: they would have reached its application had B survived.
-    EXPECT_EQ(a().take_handed(), (std::vector<Handed>{down(DownReason::restarted), undelivered(65, last, true), up()}));
+    // B's ring accepted and acknowledged 64: its application may have read them just before it died.
+    EXPECT_EQ(a().take_handed(), (std::vector<Handed>{down(DownReason::restarted), undelivered(1, 64, false),
+                                                      undelivered(65, last, true), up()}));
 }
 
 TEST_F(WorkerCommands, ALargeMessageCutInHalfByARestartIsReportedWhole) {

@@ -191,13 +191,28 @@ TEST(WireHeader, AnAckDelayIsRoundedDownAndEndsWhereTheByteEnds) {
     EXPECT_EQ(decode_ack_delay(255), 261'120);
 }
 
-TEST(Decode, RefusesUnknownFlagsOnEveryPacket) {
-    for (const Bytes& valid : valid_packets()) {
-        for (const unsigned flag : {0x40U, 0x80U}) {
-            Bytes bytes = valid;
-            bytes[offset::kFlags] |= static_cast<std::byte>(flag);
-            EXPECT_EQ(decode(bytes).error(), DecodeError::bad_flags);
-        }
+// Guards R12.
+TEST(Decode, ReadsHowFarTheApplicationHasGot) {
+    const auto packet = [](Type type, unsigned flags, std::size_t bytes) {
+        Bytes out(kHeaderBytes + bytes);
+        encode({.type = type, .flags = static_cast<std::uint8_t>(flags)}, out.data());
+        return out;
+    };
+    for (const auto& [type, body] :
+         {std::pair(Type::ack, 0U), std::pair(Type::heartbeat, 0U), std::pair(Type::close, 20U)}) {
+        Bytes bytes = packet(type, kFlagAck | kFlagUnhandled | kFlagHandled, kHandledExtensionBytes + body);
+        encode_handled_extension(0x0807060504030201, &bytes[kHeaderBytes]);
+        EXPECT_EQ(bytes[kHeaderBytes], std::byte{1});
+        ASSERT_TRUE(decode(bytes));
+        EXPECT_EQ(decode(bytes)->handled, 0x0807060504030201U);
+        EXPECT_EQ(decode(bytes)->content.size(), body);
+        EXPECT_EQ(decode(packet(type, kFlagHandled, kHandledExtensionBytes - 1)).error(), DecodeError::bad_extension);
+    }
+    for (const Type type : {Type::data, Type::probe, Type::need_first, Type::hello_done, Type::hello, Type::reset}) {
+        EXPECT_EQ(decode(packet(type, kFlagHandled, 100)).error(), DecodeError::bad_flags);
+    }
+    for (const Type type : {Type::hello, Type::hello_ack, Type::reset}) {
+        EXPECT_EQ(decode(packet(type, kFlagUnhandled, 100)).error(), DecodeError::bad_flags);
     }
 }
 

@@ -30,6 +30,7 @@ engine::Report report() {
     b.connection.send.queued_pkts = 2;
     b.connection.send.next_message = 21;
     b.connection.send.acknowledged_message = 16;
+    b.connection.send.handled_message = 12;
     b.connection.send.srtt_ns = 21'300;
     b.connection.send.rto_ns = 1'500'000;
     b.connection.send.cwnd_pkts = 1024;
@@ -51,11 +52,11 @@ engine::Report report() {
 TEST(AnswerText, OfPeers) {
     EXPECT_EQ(answer_text("peers", engine::peers_answer(report())),
               "PEER  ADDRESS   UP   IN-VIEW  ASSOCIATED  INCARNATION       SRTT    IN-FLIGHT  QUEUED  ACCEPTED  ACKED  "
-              "UNREAD  STALLED\n"
+              "HANDLED  UNREAD  STALLED\n"
               "b     10.0.0.2  yes  yes      yes         000000000000000b  21.3us          2       2        20     16  "
-              "     4  -\n"
+              "     12       4  -\n"
               "c     10.0.0.3  no   no       no          -                 -               0       0         0      0  "
-              "     0  neighbour\n");
+              "      0       0  neighbour\n");
 }
 
 TEST(AnswerText, OfConnectionsShowsBothDirectionsAndTombstones) {

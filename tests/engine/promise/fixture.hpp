@@ -1,0 +1,144 @@
+#pragma once
+
+#include <array>
+#include <chrono>
+#include <csignal>
+#include <optional>
+#include <string>
+
+#include <gtest/gtest.h>
+#include <poll.h>
+#include <sys/socket.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "tests/engine/promise/story.hpp"
+#include "tests/tools/scratch_folder.hpp"
+
+namespace bowline::tests {
+
+/// The process of partner.cpp.
+class Partner {
+public:
+    explicit Partner(const std::string& folder) {
+        std::array<int, 2> ends{};
+        EXPECT_EQ(socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends.data()), 0);
+        pid_ = fork();
+        if (pid_ == 0) {
+            dup2(ends[1], STDIN_FILENO);
+            dup2(ends[1], STDOUT_FILENO);
+            execl(BOWLINE_PARTNER, BOWLINE_PARTNER, folder.c_str(), static_cast<char*>(nullptr));
+            _exit(127);
+        }
+        close(ends[1]);
+        socket_ = ends[0];
+    }
+    Partner(const Partner&) = delete;
+    Partner& operator=(const Partner&) = delete;
+    ~Partner() {
+        ::kill(pid_, SIGKILL);
+        waitpid(pid_, nullptr, 0);
+        close(socket_);
+    }
+
+    void tell(const std::string& command, std::uint64_t count = 0) const {
+        const std::string line = command + " " + std::to_string(count) + "\n";
+        EXPECT_EQ(send(socket_, line.data(), line.size(), MSG_NOSIGNAL), std::ssize(line));
+    }
+    [[nodiscard]] bool has_answered() const {
+        pollfd polled{.fd = socket_, .events = POLLIN, .revents = 0};
+        return poll(&polled, 1, 0) == 1;
+    }
+    [[nodiscard]] std::string answer() const {
+        std::string line;
+        for (char c = 0; read(socket_, &c, 1) == 1 && c != '\n';) {
+            line += c;
+        }
+        return line;
+    }
+    [[nodiscard]] std::string ask(const std::string& command, std::uint64_t count = 0) const {
+        tell(command, count);
+        return answer();
+    }
+    void return_from_main() const { shutdown(socket_, SHUT_WR); }
+    void signal(int number) const { ::kill(pid_, number); }
+    void pause() const {
+        signal(SIGSTOP);
+        waitpid(pid_, nullptr, WUNTRACED);
+    }
+
+private:
+    pid_t pid_ = 0;
+    int socket_ = -1;
+};
+
+/// An engine `a` in either mode, and its Partner.
+class Promise : public testing::TestWithParam<Config::Mode> {
+protected:
+    void SetUp() override {
+        config = promise_config(folder.path(), "a");
+        config.mode = GetParam();
+    }
+    void TearDown() override {
+        partner.reset();
+        if (engine) {
+            engine->stop(story, std::chrono::nanoseconds(0));
+        }
+    }
+    void start_engine() {
+        Result<Engine> started = Engine::start(config);
+        ASSERT_TRUE(started) << started.error().message;
+        engine.emplace(*std::move(started));
+        b = *engine->peer("b");
+    }
+    void meet() {
+        partner.emplace(folder.path());
+        ASSERT_EQ(ask("meet"), "");
+        ASSERT_TRUE(poll_until([&] { return b.status().up; }));
+    }
+    void start() {
+        start_engine();
+        meet();
+    }
+
+    /// `limit`: 0 keeps the engine running, and reads nothing.
+    template <typename Done>
+    bool poll_until(Done&& done, std::size_t limit = 256) {
+        const auto deadline = std::chrono::steady_clock::now() + kPatience;
+        while (!done()) {
+            if (!engine->wait(std::chrono::milliseconds(1)) || std::chrono::steady_clock::now() > deadline) {
+                return false;
+            }
+            engine->poll(story, limit);
+        }
+        return true;
+    }
+    /// Has the partner carry out a command, and reads nothing meanwhile.
+    std::string ask(const std::string& command, std::uint64_t count = 0) {
+        partner->tell(command, count);
+        return poll_until([&] { return partner->has_answered(); }, 0) ? partner->answer() : "no answer";
+    }
+    /// The partner sends these, and this node acknowledges them without reading them.
+    void fill_ring(std::uint64_t count) {
+        ASSERT_EQ(ask("send", count), "");
+        ASSERT_EQ(ask("acknowledged"), "");
+    }
+    void send(std::uint64_t count) {
+        for (std::uint64_t i = 0; i < count; ++i) {
+            ASSERT_TRUE(b.send("order"));
+        }
+    }
+
+    tools::ScratchFolder folder;
+    Config config;
+    std::optional<Engine> engine;
+    std::optional<Partner> partner;
+    Peer b;
+    Story story;
+};
+
+inline std::string name_of_mode(const testing::TestParamInfo<Config::Mode>& mode) {
+    return mode.param == Config::Mode::inline_ ? "Inline" : "Dedicated";
+}
+
+}  // namespace bowline::tests

@@ -1,0 +1,27 @@
+# The promise up to the handler, between two processes, through the shared library.
+partner = executable('partner', 'partner.cpp',
+  link_with: shared_lib,
+  include_directories: [public_include, include_directories('../../..')],
+  override_options: ['optimization=0'],
+  implicit_include_directories: false)
+with_partner = {
+  'link_with': shared_lib,
+  'dependencies': [gtest, threads],
+  'cpp_args': '-DBOWLINE_PARTNER="' + partner.full_path() + '"',
+  'implicit_include_directories': false,
+}
+runs = {'suite': 'dpdk', 'is_parallel': false, 'timeout': 300, 'depends': partner}
+
+test('promise', executable('promise-tests', files('c_test.cpp', 'handler_test.cpp', 'sending_test.cpp'),
+  include_directories: [public_include, include_directories('../../..')],
+  override_options: batched + ['optimization=0'],
+  kwargs: with_partner), kwargs: runs)
+
+# The library tells a handler's calls from later ones by their stack frames, and inlining changes those.
+foreach optimization : ['0', '1']
+  name = 'promise-released-O' + optimization
+  test(name, executable(name, 'released_headers_test.cpp',
+    include_directories: include_directories('../../released/0.2.0/include', '../../..'),
+    override_options: ['optimization=' + optimization],
+    kwargs: with_partner), kwargs: runs)
+endforeach
