@@ -13,7 +13,7 @@ import time
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from ctypes import byref, c_size_t, c_uint64
 from itertools import chain, islice
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 from ._errors import Closed
 from ._inbox import Cursor, Parcel
@@ -62,9 +62,7 @@ class Event(NamedTuple):
     down: Down
 
 
-class PeerStatus(NamedTuple):
-    """As of the last poll. `sent`, `acknowledged` and `delivered` are message numbers; 0 means none yet."""
-
+class _StatusFields(NamedTuple):
     up: bool
     sent: int
     acknowledged: int
@@ -75,6 +73,28 @@ class PeerStatus(NamedTuple):
     retransmits: int
     acks_received: int
     srtt_ns: int
+
+
+class PeerStatus(_StatusFields):
+    """As of the last poll. `sent`, `acknowledged`, `handled` and `delivered` are message numbers; 0 means none yet.
+
+    `handled` is no element of the tuple, whose length programs rely on.
+    """
+
+    _handled = 0
+
+    @property
+    def handled(self) -> int:
+        """Every message up to this one was handed to the peer's application, or has been reported to this one."""
+        return self._handled
+
+    def __repr__(self) -> str:
+        return f"{super().__repr__()[:-1]}, handled={self._handled})"
+
+    def _replace(self, **fields: Any) -> PeerStatus:
+        changed = super()._replace(**fields)
+        changed._handled = self._handled
+        return changed
 
 
 def _as_bytes(data: bytes | bytearray | memoryview) -> bytes:
@@ -140,17 +160,26 @@ class Peer:
             check(status)
         return range(last.value + 1 - accepted.value, last.value + 1)
 
+    def withdraw(self, number: int) -> bool:
+        """True if that message had not left, and never will. UNDELIVERED follows, and the peer gets a GAP."""
+        handle, withdrawn = self._node.enter_peer(self._handle), ctypes.c_int()
+        if 0 < operator.index(number) < 2**64:  # ctypes would wrap any other into the number of another message
+            check(self._node.library.bowline_peer_withdraw(handle, operator.index(number), byref(withdrawn)))
+        return bool(withdrawn.value)
+
     def status(self) -> PeerStatus:
         filled = (c_size_t * (PEER_STATUS.size // 8))(PEER_STATUS.size)
         check(self._node.library.bowline_peer_get_status(self._node.enter_peer(self._handle), filled))
-        _, up, sent, acknowledged, delivered, *numbers = PEER_STATUS.unpack(bytes(filled))
+        _, up, sent, acknowledged, delivered, *numbers, handled = PEER_STATUS.unpack(bytes(filled))
         if self._node.inbox.oldest():  # the library counts what an interrupted poll() has yet to return
             for peer, first, kind in self._node.inbox.unread_items():
                 if peer == self._handle and kind < 0:
                     delivered = min(delivered, first - 1)
                 elif peer == self._handle and kind == EventKind.UNDELIVERED.value:
-                    acknowledged = min(acknowledged, first - 1)
-        return PeerStatus(bool(up), sent, acknowledged, delivered, *numbers)
+                    acknowledged, handled = min(acknowledged, first - 1), min(handled, first - 1)
+        status = PeerStatus._make((bool(up), sent, acknowledged, delivered, *numbers))
+        status._handled = handled
+        return status
 
 
 class Engine:
@@ -193,17 +222,16 @@ class Engine:
         """Moves packets, and returns up to `limit` messages and events in order.
 
         Sleeps for up to `timeout` seconds until there is one; None means for ever. If a signal handler raises, the next
-        poll() or stop() returns what this one had.
+        poll() or stop() returns what this one had. The messages count as handled at the next poll(), wait() or stop().
         """
         at_most = _USUAL_LIMIT if limit == 256 else _as_limit(limit)
         end = None if timeout == 0 else time.monotonic() + (math.inf if timeout is None else timeout)
         node = self._node
         inbox = node.inbox
         while True:
-            if (inbox.parcels or inbox.in_batch) and (found := inbox.oldest()):
-                node.check_thread()
-            else:
-                if status := node.library.bowline_engine_poll(node.enter(), self._handler, at_most, self._count):
+            if not ((inbox.parcels or inbox.in_batch) and (found := node.come_back())):
+                # This also confirms what was collected before.
+                if status := node.library.bowline_engine_collect(node.enter(), inbox.batch, at_most, self._count):
                     check(status)
                 found = inbox.oldest() if inbox.in_batch else None
             if found:
@@ -217,9 +245,9 @@ class Engine:
     def wait(self, timeout: float | None = None) -> bool:
         """Sleeps until poll() has work, which includes room after BackPressured. False on a timeout or a signal."""
         node, ready, timeout_ns = self._node, ctypes.c_int(), -1 if timeout is None else _as_ns(timeout)
-        node.check_thread()
-        if node.inbox.oldest():
+        if node.come_back():
             return True
+        check(node.library.bowline_engine_confirm(node.enter()))
         check(node.library.bowline_engine_wait(node.enter(), timeout_ns, byref(ready)))
         return bool(ready.value)
 

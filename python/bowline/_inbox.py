@@ -27,7 +27,7 @@ class Inbox:
         self.batch = new_handle("batch_destroy")
         check(lib.bowline_batch_create(byref(self.batch)))
         self.in_batch = c_size_t()  # not 0 while the batch may hold something
-        self.parcels: dict[Cursor, Parcel] = {}
+        self.parcels: dict[Cursor, Parcel] = {}  # until the program has read them and come back
 
         # Each step of `_arrivals` takes the batch, copies it, and notes that it is empty.
         counts = map(attrgetter("count"), repeat(content))
@@ -44,16 +44,19 @@ class Inbox:
 
     def oldest(self) -> tuple[Cursor, Parcel] | None:
         """The first parcel that has unread items."""
-        parcels = self.parcels
         if self.in_batch:
-            parcels.update(islice(self._arrivals, 1))
-        for cursor, parcel in [*parcels.items()]:
-            if length_hint(cursor):
-                return cursor, parcel
-            parcels.pop(cursor, None)
+            self.parcels.update(islice(self._arrivals, 1))
+        for found in [*self.parcels.items()]:
+            if length_hint(found[0]):
+                return found
         return None
 
+    def is_begun(self) -> bool:
+        """Whether the program has been given any item that is not confirmed."""
+        return any(length_hint(cursor) * BATCH_ITEM.size < len(packed) for cursor, (packed, _) in self.unread())
+
     def unread(self) -> list[tuple[Cursor, Parcel]]:
+        """All parcels, if any of them has unread items."""
         return [*self.parcels.items()] if self.oldest() else []
 
     def unread_items(self) -> Iterator[tuple[int, int, int]]:

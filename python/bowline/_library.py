@@ -10,7 +10,7 @@ from typing import Any
 from ._errors import BY_STATUS, Error
 
 BATCH_ITEM = struct.Struct("PQQIiII")
-PEER_STATUS = struct.Struct("N9Qq")
+PEER_STATUS = struct.Struct("N9QqQ")
 
 # ctypes.string_at() ends at 2 GiB. Takes a c_void_p and a c_size_t.
 bytes_at = ctypes.PYFUNCTYPE(ctypes.py_object)(("PyBytes_FromStringAndSize", ctypes.pythonapi))
@@ -29,7 +29,8 @@ SIGNATURES: dict[str, list[Any]] = {
     "config_get": [c_int, c_void_p, c_char_p, c_char_p, c_size_t, c_void_p],
     "config_destroy": [None, c_void_p],
     "engine_start": [c_int, c_void_p, c_void_p],
-    "engine_poll": [c_int, c_void_p, c_void_p, c_size_t, c_void_p],
+    "engine_collect": [c_int, c_void_p, c_void_p, c_size_t, c_void_p],
+    "engine_confirm": [c_int, c_void_p],
     "engine_wait": [c_int, c_void_p, c_int64, c_void_p],
     "engine_descriptor": [c_int, c_void_p, c_void_p],
     "engine_stop": [c_int, c_void_p, c_void_p, c_int64],
@@ -45,6 +46,7 @@ SIGNATURES: dict[str, list[Any]] = {
     "peer_name": [c_char_p, c_void_p],
     "peer_send": [c_int, c_void_p, c_char_p, c_size_t, c_void_p],
     "peer_send_batch": [c_int, c_void_p, c_char_p, c_void_p, c_size_t, c_void_p, c_void_p],
+    "peer_withdraw": [c_int, c_void_p, c_uint64, c_void_p],
     "peer_get_status": [c_int, c_void_p, c_void_p],
     "batch_create": [c_int, c_void_p],
     "batch_destroy": [None, c_void_p],
@@ -52,7 +54,7 @@ SIGNATURES: dict[str, list[Any]] = {
     "batch_take": [c_int, c_void_p, c_void_p],
 }
 # Each poll calls these, and passes nothing but objects of ctypes. Checking them would take as long as the call.
-UNCHECKED = {"engine_poll", "batch_take"}
+UNCHECKED = {"engine_collect", "engine_confirm", "batch_take"}
 
 
 @functools.cache

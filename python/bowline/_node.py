@@ -10,10 +10,11 @@ import threading
 import weakref
 from ctypes import byref, c_void_p
 from functools import partial
+from operator import length_hint
 from typing import Any
 
 from ._errors import Closed, Error
-from ._inbox import Inbox
+from ._inbox import Cursor, Inbox, Parcel
 from ._library import check, library, new_handle
 
 _LINGER_NS = 1_000_000_000
@@ -70,6 +71,18 @@ class Node:
             raise Error(_OTHER_THREAD)
         return handle
 
+    def come_back(self) -> tuple[Cursor, Parcel] | None:
+        """Returns what the program has yet to read. Only if that is nothing may the library confirm or collect."""
+        inbox = self.inbox
+        read = [*inbox.parcels]  # first: a signal handler's poll may add another
+        if inbox.in_batch or any(map(length_hint, read)):
+            self.check_thread()
+            if found := inbox.oldest():
+                return found
+        for cursor in read:
+            inbox.parcels.pop(cursor, None)
+        return None
+
     def name_of(self, peer: int) -> str:
         """Also prepares for enter_peer()."""
         engine = self.engine
@@ -85,7 +98,8 @@ class Node:
         if engine := self.engine:
             self.check_thread()
             if 0 not in self._stops:
-                self.inbox.oldest()
+                if handler is None:
+                    self._settle(engine)
                 prepare = (partial(self.inbox.parcels.clear) if handler is None
                            else partial(setattr, self.inbox.in_batch, "value", 1))
                 stop = partial(self.library.bowline_engine_stop, engine, handler, linger_ns)
@@ -97,8 +111,18 @@ class Node:
         self._peers.clear()
         _running.discard(self)
 
+    def _settle(self, engine: c_void_p) -> None:
+        """A stop without a handler reports what is not confirmed as certainly undelivered, and that must be true."""
+        if self.inbox.is_begun():
+            lost = sum(kind < 0 for _, _, kind in self.inbox.unread_items())
+            print(f"bowline: warning: {lost} messages from an interrupted poll() are dropped, though their senders "
+                  "take them for handled: call stop(), which returns them", file=sys.stderr)
+        elif self.inbox.oldest():
+            return
+        self.library.bowline_engine_confirm(engine)
+
     def end(self) -> None:
-        """Sends what was accepted, which otherwise leaves only with a poll."""
+        """Sends what was accepted, which otherwise leaves only with a poll. Senders learn what is unread."""
         self.stop(None, _LINGER_NS)
 
     def end_if_ours(self) -> None:

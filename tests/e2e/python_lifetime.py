@@ -6,6 +6,9 @@ import gc
 import multiprocessing
 import os
 import pathlib
+import pickle
+import select
+import signal
 import subprocess
 import sys
 import tempfile
@@ -82,6 +85,41 @@ def in_a_worker(device, method, target):
     os._exit(worker.exitcode)
 
 
+def read_some(device, mode, ending):
+    """Reads messages 1 and 2 of five, and ends once all have arrived."""
+    engine, heard = node("b", device, mode=mode), []
+    while len(heard) < 2:
+        heard += data_in(engine.poll(None, limit=1))
+    if ending == "interrupt":  # in a poll that has taken the rest from the library
+        sys.settrace(interrupt_as_items_are_made)
+        with contextlib.suppress(KeyboardInterrupt):
+            engine.poll(None)
+        sys.settrace(None)
+    sys.stdin.read()
+    if ending == "with":
+        engine.__exit__(None, None, None)
+    elif ending == "stop":
+        assert len(data_in(engine.stop())) == 3
+    elif ending == "kill":
+        os.kill(os.getpid(), signal.SIGKILL)
+    elif ending == "exit":
+        KEPT.append(engine)
+
+
+def interrupt_as_items_are_made(frame, *_):
+    if frame.f_code.co_name == "_items_of":
+        raise KeyboardInterrupt
+
+
+def serve_with_asyncio(device, mode):
+    async def serve():
+        with node("b", device, mode=mode) as engine:
+            asyncio.get_running_loop().add_reader(engine, engine.poll)
+            await asyncio.Event().wait()
+
+    asyncio.run(serve())
+
+
 class Case(unittest.TestCase):
     def setUp(self):
         self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
@@ -151,6 +189,80 @@ class Endings(Case):
                 self.assertTrue(asyncio.get_running_loop().remove_reader(engine))
 
         asyncio.run(serve())
+
+
+class Handled(Case):
+    def reports_after(self, mode, ending):
+        with node("a", self.device, retain_time="100ms", suspect_after="30s") as engine:
+            peer = engine.peer("b")
+            peer.send_many([b"1", b"2", b"3", b"4", b"5"])  # one packet, so they arrive together
+            process = self.start(read_some, mode, ending)
+            if mode == "dedicated":
+                poll_until(engine, lambda _: peer.status().acknowledged == 5)
+                self.assertLessEqual(peer.status().handled, 2)
+            process.stdin.close()
+            items = poll_until(engine, lambda _: peer.status().handled == 5)
+            self.assertEqual(process.wait(30), -signal.SIGKILL if ending == "kill" else 0)
+            return {number: item.uncertain for item in items if item.kind is bowline.EventKind.UNDELIVERED
+                    for number in range(item.first, item.last + 1)}
+
+    def test_an_end_without_stop_has_what_is_unread_reported(self):
+        for mode in ("inline", "dedicated"):
+            for ending in ("with", "exit", "return", "interrupt"):
+                with self.subTest(mode, ending=ending):
+                    self.assertEqual(self.reports_after(mode, ending), {3: False, 4: False, 5: False})
+
+    def test_a_stop_hands_out_what_is_unread(self):
+        for mode in ("inline", "dedicated"):
+            self.assertEqual(self.reports_after(mode, "stop"), {})
+
+    def test_a_kill_leaves_the_last_poll_uncertain(self):
+        reports = self.reports_after("dedicated", "kill")
+        reports.pop(1, None)  # the news that it was handled may have been on its way
+        self.assertEqual(reports, {2: True, 3: True, 4: True, 5: True})
+
+    def test_a_loop_that_sleeps_after_its_last_poll_confirms_it(self):
+        for mode in ("inline", "dedicated"):
+            with self.subTest(mode), node("a", self.device) as engine:
+                process = self.start(serve_with_asyncio, mode)
+                poll_until(engine, lambda _: engine.peer("b").status().up)
+                for number in (1, 2):
+                    engine.peer("b").send(b"")
+                    poll_until(engine, lambda _: engine.peer("b").status().handled == number)
+                process.kill()
+                process.wait()
+
+    def test_the_descriptor_is_readable_until_the_program_has_come_back(self):
+        with node("a", "null", mode="dedicated") as engine:
+            engine.fileno()
+            engine.peer("a").send(b"")
+            poll_until(engine, data_in)
+            self.assertTrue(select.select([engine], [], [], 0)[0])
+            poll_until(engine, lambda _: not select.select([engine], [], [], 0)[0])
+
+    def test_the_status_stays_a_tuple_of_ten(self):
+        with node("a", "null") as engine:
+            me = engine.peer("a")
+            me.send(b"")
+            self.assertEqual(me.status().handled, 0)
+            poll_until(engine, lambda _: me.status().handled == 1)
+            status = me.status()
+        self.assertEqual(len(status), 10)
+        self.assertRegex(repr(status), r"^PeerStatus\(up=.*, handled=1\)$")
+        self.assertEqual([status._replace(sent=7).handled, pickle.loads(pickle.dumps(status)).handled], [1, 1])
+
+    def test_a_message_that_has_not_left_is_withdrawn(self):
+        for mode in ("inline", "dedicated"):
+            with self.subTest(mode), node("a", "null", mode=mode) as engine:
+                peer = engine.peer("b")
+                peer.send_many([b"one", b"two", b"three"])
+                self.assertEqual([peer.withdraw(number) for number in (0, 4, -1, 2**64 + 1)], [False] * 4)
+                self.assertIs(peer.withdraw(2), True)
+                self.assertRaises(TypeError, peer.withdraw, "1")
+                report = (peer, bowline.EventKind.UNDELIVERED, 2, 2, False, bowline.Down.NONE)
+                poll_until(engine, lambda items: report in items)
+                engine.stop(0)
+                self.assertRaises(bowline.Closed, peer.withdraw, 1)
 
 
 class Iterators(Case):
