@@ -225,9 +225,14 @@ class Checker:
         # The rest takes a sender that heard all reports. A Sender does even if the engine ends without a handler.
         ending = self.endings.get(series.sender)
         if ending == "stop" or ending == "return" and series.lane != 0:
-            flag("lost", [n for n in range(1, ledger.last + 1) if n not in ledger.handed and n not in ledger.reported],
+            # A stream also takes messages from Senders during the stop, under numbers that the owner does not see.
+            most = sum(len(its.numbers) for lane, its in self.ledgers.items()
+                       if lane == series or series.lane == 0 and lane[:2] == series[:2])
+            known = ledger.handed.keys() | ledger.reported.keys()
+            last = max(ledger.last, min(most, max(known, default=0)))
+            flag("lost", [n for n in range(1, last + 1) if n not in known],
                  "accepted, and neither handed over nor reported")
-            flag("invented", [n for n in ledger.reported if not 1 <= n <= ledger.last], "reported, but never accepted")
+            flag("invented", [n for n in ledger.reported if not 1 <= n <= most], "reported, but never accepted")
             flag("withdrawn", [n for n in ledger.withdrawn if n not in undelivered],
                  "withdrawn, but not reported undelivered")
             flag("gap", [n for n in ledger.gaps if n not in ledger.reported], "announced as a gap, but not reported")

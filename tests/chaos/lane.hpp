@@ -53,6 +53,7 @@ struct Process {
     Spell throwing = {};
     Spell withdrawing = {};
     std::atomic<bool> draining{false};
+    std::atomic<bool> stopping{false};
 };
 
 class Dice {
@@ -84,7 +85,12 @@ public:
         send([&](std::span<const std::byte> bytes) { return sender.send(bytes); });
     }
 
-    void watch(const bowline::Peer& peer) { note_marks(marks_of(peer.status())); }
+    void watch(const bowline::Peer& peer) {
+        // An engine that has stopped has an empty status.
+        if (const bowline::PeerStatus status = peer.status(); status.sent != 0 || !process_.stopping) {
+            note_marks(marks_of(status));
+        }
+    }
     void watch(bowline::Sender& sender) {
         // Before the reports are taken, since a watermark must not pass a message whose report still waits.
         note_marks(marks_of_sender(sender));

@@ -120,8 +120,8 @@ public:
         }
     }
     template <typename Source>
-    void poll(Source& source) {
-        survives([&] { source.poll(*this, dice_.one_in(4) ? 1 + dice_.below(8) : 256); });
+    bool poll(Source& source) {
+        return survives([&] { source.poll(*this, dice_.one_in(4) ? 1 + dice_.below(8) : 256); });
     }
 
     /// If set, it runs once, in the handler of an item to come.
@@ -211,7 +211,9 @@ public:
                 announce(process_, "drained");
             }
             std::ignore = must(process_, engine_.wait(kTick));
-            handler_.poll(engine_);
+            while (!handler_.poll(engine_) && !ending_.empty()) {
+                // A handler has stopped the engine, and one has thrown. The next poll resumes the stop.
+            }
             if (const std::optional<std::string> order = ending_.empty() ? orders_.next() : std::nullopt) {
                 obey(*order);
             }
@@ -221,14 +223,7 @@ public:
         }
         if (ending_ == "return") {
             group_thread_ = {};
-            return;
-        }
-        for (Link& link : links_) {
-            if (!is_in_group(link)) {
-                link.lane.watch(link.peer);
-            }
-        }
-        if (group_thread_.joinable()) {
+        } else if (group_thread_.joinable()) {
             group_thread_.join();
         }
     }
@@ -267,12 +262,12 @@ private:
                 std::ignore = group.wait(kTick);  // fails while the engine stops
                 handler.poll(group);
             }
-            link.lane.watch(link.peer);
         });
     }
 
     void stop(milliseconds linger) {
         ending_ = "stop";
+        process_.stopping = true;
         handler_.errand = nullptr;
         while (!Handler::survives([&] { engine_.stop(handler_, linger); })) {
         }
@@ -313,6 +308,7 @@ private:
             handler_.errand = [this, length] {
                 process_.record.note("did", "stop_in_handler");
                 ending_ = "stop";
+                process_.stopping = true;
                 engine_.stop(handler_, length);
             };
         } else if (verb == "return") {
