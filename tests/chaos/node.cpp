@@ -322,8 +322,10 @@ private:
     void regroup() {
         if (group_thread_.joinable()) {
             group_thread_ = {};
-        } else {
+        } else if (engine_.peer(links_.back().name)) {
             open_group();
+        } else {
+            return;  // a reload has removed it
         }
         process_.record.note("did", "regroup");
     }
