@@ -66,7 +66,10 @@ void Worker<P>::exclude(protocol::Time now, Peer& peer, DownReason reason) {
         peer.up = false;
         push_event(peer, {.kind = PeerEvent::Kind::down, .down = reason});
     }
-    if (config_.settings.exclusion == protocol::Exclusion::discard) {
+    if (reason == DownReason::stopped && peer.associated) {
+        // The command to dissociate may come a turn later, and whoever sees the peer go down may ask what it missed.
+        report_abandoned(peer, Loss::farewell);
+    } else if (config_.settings.exclusion == protocol::Exclusion::discard) {
         report_abandoned(peer, Loss::peer);
     }
     mark_dirty(peer);

@@ -2,6 +2,7 @@
 // command. Usage: partner FOLDER. It answers each line of standard input with one line.
 #include <chrono>
 #include <csignal>
+#include <cstdlib>
 #include <iostream>
 #include <string>
 #include <utility>
@@ -44,7 +45,14 @@ private:
     template <typename Done>
     void poll_until(Done&& done) {
         const auto deadline = std::chrono::steady_clock::now() + kPatience;
-        while (!done() && std::chrono::steady_clock::now() < deadline) {
+        while (!done()) {
+            if (std::chrono::steady_clock::now() > deadline) {
+                const PeerStatus status = a_.status();
+                std::cout << "stuck at " << status.sent << " sent, " << status.acknowledged << " acknowledged, "
+                          << status.handled << " handled, after " << story_.take() << '\n'
+                          << std::flush;
+                std::_Exit(1);
+            }
             static_cast<void>(engine_.wait(std::chrono::milliseconds(1)));
             engine_.poll(story_, 1);
         }

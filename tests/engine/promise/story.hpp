@@ -20,7 +20,7 @@ inline Config promise_config(const std::string& folder, const std::string& name)
     config.address = name == "a" ? "10.0.0.1/24" : "10.0.0.2/24";
     config.peers = {name == "a" ? PeerConfig{"b", "10.0.0.2"} : PeerConfig{"a", "10.0.0.1"}};
     config.hugepages = Config::Hugepages::off;
-    config.window = 64;
+    config.window = name == "a" ? 2048 : 64;  // room for a test's backlog, even if each message gets a packet
     config.send_queue = 64;
     config.log_level = "error";
     config.control_socket = "none";

@@ -44,7 +44,9 @@ INSTANTIATE_TEST_SUITE_P(
                     Bounded{"messages_a=2,delays=1,exclusions=1,breaks=1,rotations=1", 30'000},
                     Bounded{"messages_a=1,messages_b=1,drops=1,delays=1,closes=1,breaks=1", 6'000},
                     Bounded{"messages_a=2,drops=1,duplicates=1,forgets=1,breaks=1", 4'000},
-                    Bounded{"messages_a=2,drops=1,delays=1,closes=1,exclusions=1,breaks=1,rotations=1", 80'000}));
+                    Bounded{"messages_a=2,drops=1,delays=1,closes=1,exclusions=1,breaks=1,rotations=1", 80'000},
+                    Bounded{"messages_a=2,drops=1,closes=1,breaks=1,stalls=1", 15'000},
+                    Bounded{"messages_a=2,drops=1,exclusions=1,breaks=1,withdrawals=2", 1'500}));
 
 TEST(Exhaustive, WithoutBudgetForFaultsEverythingArrives) {
     const ExhaustiveResult result = explore_exhaustively({.budget = budget_of("messages_a=1")});
@@ -299,11 +301,14 @@ TEST_P(ExhaustiveMutants, AreFoundWithAPathThatShowsThem) {
 
 INSTANTIATE_TEST_SUITE_P(
     Rules, ExhaustiveMutants,
-    testing::Values(Broken{protocol::Mutant::r3_guess_first, "messages_a=2,drops=1,delays=1"},
-                    Broken{protocol::Mutant::r5_no_tombstone, "messages_a=2,drops=1,delays=1,closes=1,breaks=1"},
-                    Broken{protocol::Mutant::r4_any_conn_ack,
-                           "messages_a=2,drops=1,delays=1,closes=1,breaks=1,rotations=1"},
-                    Broken{protocol::Mutant::r5_dirty_taken_clean, "messages_a=2,drops=1,delays=1,forgets=1,breaks=1"}),
+    testing::Values(
+        Broken{protocol::Mutant::r3_guess_first, "messages_a=2,drops=1,delays=1"},
+        Broken{protocol::Mutant::r5_no_tombstone, "messages_a=2,drops=1,delays=1,closes=1,breaks=1"},
+        Broken{protocol::Mutant::r4_any_conn_ack, "messages_a=2,drops=1,delays=1,closes=1,breaks=1,rotations=1"},
+        Broken{protocol::Mutant::r5_dirty_taken_clean, "messages_a=2,drops=1,delays=1,forgets=1,breaks=1"},
+        Broken{protocol::Mutant::r12_acked_is_handled, "messages_a=2,drops=1,closes=1,breaks=1,stalls=1"},
+        Broken{protocol::Mutant::r13_withdraws_sent, "messages_a=2,drops=1,delays=1,withdrawals=2"},
+        Broken{protocol::Mutant::r13_reported_again, "messages_a=2,drops=1,exclusions=1,breaks=1,withdrawals=2"}),
     [](const auto& test) { return std::string(protocol::name_of(test.param.mutant)); });
 
 #endif
