@@ -263,11 +263,17 @@ struct Inspector {
         for (const bool flag :
              {peer.endpoints_due, peer.close_due, peer.in_view, peer.worker_has_in_view, peer.close_connections_due,
               peer.rotate_due, peer.forget_due, !node.process_->commands.empty(), !node.process_->notices.empty(),
-              !node.orders_.empty(), node.orders_under_way_, !node.application_.jobs_.empty(),
-              node.application_.stalled_, !node.application_.withdrawals_.empty()}) {
+              !node.orders_.empty(), node.orders_under_way_, node.application_.stalled_}) {
             flags = flags << 1U | (flag ? 1U : 0U);
         }
         hash.add(flags);
+        hash.add(node.application_.jobs_.size() << 32U | node.application_.withdrawals_.size());
+        for (const auto& job : node.application_.jobs_) {
+            hash.add(job.count);
+        }
+        for (const auto& withdrawal : node.application_.withdrawals_) {
+            hash.add(withdrawal.number);
+        }
         hash.add(peer.incarnation.value_or(0));
         hash.add_future(controller.due_.next());
     }

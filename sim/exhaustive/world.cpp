@@ -198,7 +198,6 @@ bool ExhaustiveWorld::possible(Choice choice) const {
             return b_stalls();
         case Choice::withdraw_a:
             return simulation_.oracle().last_accepted(kA, kB) > 0;
-        case Choice::send_and_withdraw_a:
         case Choice::deliver_a:
         case Choice::drop_a:
         case Choice::duplicate_a:
@@ -214,6 +213,7 @@ bool ExhaustiveWorld::possible(Choice choice) const {
         case Choice::late_packet:
             return late_packet_.length > 0;
         case Choice::send_a:
+        case Choice::send_and_withdraw_a:
         case Choice::exclude_a:
             return !excluded_[kA];
         case Choice::send_b:
@@ -230,7 +230,7 @@ bool ExhaustiveWorld::possible(Choice choice) const {
         case Choice::rotate_a:
             return true;
         case Choice::wait:
-            return !waits(kA) && !waits(kB) && !(b_stalls() && is_still());
+            return !waits(kA) && !waits(kB);
         case Choice::count:
             break;
     }

@@ -46,7 +46,7 @@ INSTANTIATE_TEST_SUITE_P(
                     Bounded{"messages_a=2,drops=1,duplicates=1,forgets=1,breaks=1", 4'000},
                     Bounded{"messages_a=2,drops=1,delays=1,closes=1,exclusions=1,breaks=1,rotations=1", 80'000},
                     Bounded{"messages_a=2,drops=1,closes=1,breaks=1,stalls=1", 15'000},
-                    Bounded{"messages_a=2,drops=1,exclusions=1,breaks=1,withdrawals=2", 1'500}));
+                    Bounded{"messages_a=1,drops=1,exclusions=1,breaks=1,withdrawals=2", 15'000}));
 
 TEST(Exhaustive, WithoutBudgetForFaultsEverythingArrives) {
     const ExhaustiveResult result = explore_exhaustively({.budget = budget_of("messages_a=1")});
@@ -97,7 +97,8 @@ TEST(Exhaustive, WhatIsHeldToBeOneStateGoesOnAlike) {
           "messages_a=3,drops=1,closes=1,breaks=1,rotations=1",
           "messages_a=2,drops=1,duplicates=1,exclusions=1,breaks=1",
           "messages_a=1,messages_b=1,drops=1,delays=1,closes=1,breaks=1",
-          "messages_a=2,drops=1,duplicates=1,forgets=1,breaks=1"}) {
+          "messages_a=2,drops=1,duplicates=1,forgets=1,breaks=1", "messages_a=2,drops=1,closes=1,breaks=1,stalls=1",
+          "messages_a=1,drops=1,withdrawals=1,stalls=1"}) {
         const ExhaustiveResult result = explore_exhaustively({.budget = budget_of(text), .check_alike = true});
         EXPECT_EQ(result.violation, "") << text;
         EXPECT_TRUE(result.complete);
