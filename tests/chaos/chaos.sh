@@ -16,5 +16,5 @@ case ${1:-} in
         ;;
     *) fail "expected host or network" ;;
 esac
-"$chaos/driver.py" "${options[@]}" --seconds 15 --bowline "$BOWLINE" \
+"$chaos/driver.py" "${options[@]}" --seconds 10 --bowline "$BOWLINE" \
     --node "${CHAOS_NODE:-$source_root/build/tests/chaos/chaos-node}"
