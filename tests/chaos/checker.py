@@ -54,7 +54,7 @@ class Ledger:
     last: int = 0
     numbers: dict[int, int] = dataclasses.field(default_factory=dict)  # of the lane's own messages, by serial
     reported: dict[int, Told] = dataclasses.field(default_factory=dict)
-    withdrawn: set[int] = dataclasses.field(default_factory=set)
+    withdrawn: dict[int, int] = dataclasses.field(default_factory=dict)  # position in the sender's record, by number
     handed: dict[int, Handed] = dataclasses.field(default_factory=dict)
     gaps: set[int] = dataclasses.field(default_factory=set)
     marks: list[Marks] = dataclasses.field(default_factory=list)
@@ -141,7 +141,7 @@ class Checker:
             if kind == "draining":
                 draining = True
             elif kind == "withdrew":
-                self.ledgers[Series(life, words[0], 0)].withdrawn.add(int(words[1]))
+                self.ledgers[Series(life, words[0], 0)].withdrawn.setdefault(int(words[1]), position)
             elif kind in ("sent", "reported", "marks"):
                 series = Series(life, words[0], int(words[1]))
                 ledger = self.ledgers[series]
@@ -244,6 +244,10 @@ class Checker:
         def is_handed(number: int, marks: Marks) -> bool:
             return number in ledger.handed and ledger.handed[number].time <= marks.time
 
+        # withdraw() also returns true for an acknowledged message whose report is waiting, so only later marks count.
+        def is_withdrawn(number: int, marks: Marks) -> bool:
+            return number in ledger.withdrawn and ledger.withdrawn[number] < marks.position
+
         acknowledged = handled = 0
         for marks in ledger.marks:
             if marks.acknowledged is None or marks.handled is None:
@@ -256,7 +260,7 @@ class Checker:
                               f"passed by `handled` at {marks.time}, before being handed over or reported")
             # Of other messages the records cannot tell whether they had reached the receiver's ring.
             self.flag_numbers("watermark", series, [n for n in range(acknowledged + 1, marks.acknowledged + 1)
-                                                    if n in ledger.withdrawn and not is_reported(n, marks)],
+                                                    if is_withdrawn(n, marks) and not is_reported(n, marks)],
                               f"withdrawn, and passed by `acknowledged` at {marks.time}, before being reported")
             acknowledged, handled = max(acknowledged, marks.acknowledged), max(handled, marks.handled)
 

@@ -206,6 +206,10 @@ class Story(CheckerTest):
         self.falsify("a.1", "16 marks b 0 4 3 0")
         self.assertEqual(self.rules(), {"watermark"})
 
+    def test_withdraw_may_be_true_for_an_acknowledged_message_whose_report_waits(self):
+        self.falsify("a.1", "37 marks b 0 7 7 4", "52 withdrew b 7", "55 reported b 0 7 7 undelivered")
+        self.assertEqual(self.rules(), set())
+
     def test_a_watermark_goes_back(self):
         self.falsify("a.1", "49 marks b 0 7 4 2")
         self.assertEqual(self.rules(), {"watermark"})
