@@ -127,6 +127,7 @@ struct EngineState : std::enable_shared_from_this<EngineState> {
     enum class Stop : std::uint8_t { running, draining, handing_out, saying_farewell, reporting, done };
     std::atomic<Stop> stop{Stop::running};
     protocol::Time stop_deadline;
+    bool stops_in_doubt = false;    ///< the program may have had any part of a batch that it has not confirmed
     bool stops_unread = false;      ///< the stop has no handler, so polls read nothing
     bool has_lingered = false;      ///< in vain
     bool stop_is_deferred = false;  ///< a handler has begun the stop, and nobody has taken it up yet

@@ -117,7 +117,7 @@ void advance(EngineState& engine) {
         case Stop::handing_out:
             // Nothing is admitted any more, so this ends, and what the peers are then told is final.
             if (!owner_has_unread(engine) && (is_late || !groups_have_unread(engine))) {
-                if (engine.stops_unread) {
+                if (engine.stops_unread && !engine.stops_in_doubt) {
                     stop_reading(engine);
                 }
                 say_farewell(engine);
@@ -192,6 +192,9 @@ void stop_unread(EngineState* engine, std::chrono::nanoseconds linger) {
     }
     engine->stops_unread = true;
     if (begin_stop(engine, linger)) {
+        const Batch& batch = engine->owners_batch();
+        engine->stops_in_doubt = batch.phase == Batch::Phase::collected &&
+                                 std::ranges::any_of(batch.items(), [](const Item& item) { return item.number != 0; });
         engine->put_back_collected();
         const auto nothing_comes = [](const Message& /*message*/) {};
         run_stop(engine, nothing_comes);

@@ -185,6 +185,9 @@ void Worker<P>::say_farewell(protocol::Time now, Peer& peer) {
     }
     // Admit nothing more from this peer, so that the CLOSE stays accurate.
     peer.stopping = true;
+    if (!peer.is_unread && lags(peer, protocol::wire::Type::close)) {
+        tell_handled(now, peer);  // the CLOSE cannot name a number, and all that is untold becomes uncertain
+    }
     // CLOSE is not acknowledged. A few copies make it unlikely that the peer has to time out.
     for (int copy = 0; copy < 3; ++copy) {
         send_close(now, peer, protocol::wire::CloseReason::orderly_stop);

@@ -45,7 +45,7 @@ bowline_status bowline_batch_take(bowline_batch* batch, bowline_batch_content* c
 /**
  * Like bowline_engine_poll() with the batch's handler, but the peers hear that these messages were handled only after
  * bowline_engine_confirm(), the next poll or collect, or a stop with a handler. After a stop without one they report
- * them as undelivered. Until then the engine's descriptor is readable, and a wait returns at once.
+ * them, and all later ones, as uncertain. Until then the engine's descriptor is readable, and a wait returns at once.
  */
 bowline_status bowline_engine_collect(bowline_engine* engine, bowline_batch* batch, size_t limit, size_t* count);
 /** The program has had all that was collected. */

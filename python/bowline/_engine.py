@@ -161,7 +161,7 @@ class Peer:
         return range(last.value + 1 - accepted.value, last.value + 1)
 
     def withdraw(self, number: int) -> bool:
-        """True if that message had not left, and never will. UNDELIVERED follows, and the peer gets a GAP."""
+        """True if that message has not left, and never will. UNDELIVERED follows, and from then on this is False."""
         handle, withdrawn = self._node.enter_peer(self._handle), ctypes.c_int()
         if 0 < operator.index(number) < 2**64:  # ctypes would wrap any other into the number of another message
             check(self._node.library.bowline_peer_withdraw(handle, operator.index(number), byref(withdrawn)))
@@ -210,8 +210,8 @@ class Engine:
     def __enter__(self) -> Engine:
         return self
 
-    def __exit__(self, *_exception: object) -> None:
-        self._node.end()
+    def __exit__(self, *exception: object) -> None:
+        self._node.end(is_finished=not any(exception[:1]))
 
     def peer(self, name: str) -> Peer:
         handle, engine = c_size_t(), self._node.enter()

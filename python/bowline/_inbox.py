@@ -51,9 +51,9 @@ class Inbox:
                 return found
         return None
 
-    def is_begun(self) -> bool:
-        """Whether the program has been given any item that is not confirmed."""
-        return any(length_hint(cursor) * BATCH_ITEM.size < len(packed) for cursor, (packed, _) in self.unread())
+    def count(self) -> int:
+        """Of the items that are not confirmed, read or not."""
+        return sum(len(packed) for packed, _ in [*self.parcels.values()]) // BATCH_ITEM.size
 
     def unread(self) -> list[tuple[Cursor, Parcel]]:
         """All parcels, if any of them has unread items."""

@@ -93,13 +93,13 @@ class Node:
             self._names[peer] = self.library.bowline_peer_name(handle).decode()
         return self._names[peer]
 
-    def stop(self, handler: c_void_p | None, linger_ns: int) -> None:
+    def stop(self, handler: c_void_p | None, linger_ns: int, is_finished: bool = False) -> None:
         """Without a handler, what is unread is not handed out any more. May be interrupted, and called again."""
         if engine := self.engine:
             self.check_thread()
             if 0 not in self._stops:
                 if handler is None:
-                    self._settle(engine)
+                    self._settle(engine, is_finished)
                 prepare = (partial(self.inbox.parcels.clear) if handler is None
                            else partial(setattr, self.inbox.in_batch, "value", 1))
                 stop = partial(self.library.bowline_engine_stop, engine, handler, linger_ns)
@@ -111,19 +111,17 @@ class Node:
         self._peers.clear()
         _running.discard(self)
 
-    def _settle(self, engine: c_void_p) -> None:
-        """A stop without a handler reports what is not confirmed as certainly undelivered, and that must be true."""
-        if self.inbox.is_begun():
-            lost = sum(kind < 0 for _, _, kind in self.inbox.unread_items())
-            print(f"bowline: warning: {lost} messages from an interrupted poll() are dropped, though their senders "
-                  "take them for handled: call stop(), which returns them", file=sys.stderr)
-        elif self.inbox.oldest():
-            return
-        self.library.bowline_engine_confirm(engine)
+    def _settle(self, engine: c_void_p, is_finished: bool) -> None:
+        """A program may have left its loop over the last list at any item. Unconfirmed, the list is uncertain."""
+        if not self.inbox.oldest() and (is_finished or self.inbox.count() <= 1):
+            self.library.bowline_engine_confirm(engine)
 
-    def end(self) -> None:
-        """Sends what was accepted, which otherwise leaves only with a poll. Senders learn what is unread."""
-        self.stop(None, _LINGER_NS)
+    def end(self, is_finished: bool = False) -> None:
+        """Sends what was accepted, which otherwise leaves only with a poll. Senders learn what is unread.
+
+        `is_finished`: the program is known to be done with the last list.
+        """
+        self.stop(None, _LINGER_NS, is_finished)
 
     def end_if_ours(self) -> None:
         if self in _running and threading.get_ident() == self.owner:

@@ -95,8 +95,15 @@ def read_some(device, mode, ending):
         with contextlib.suppress(KeyboardInterrupt):
             engine.poll(None)
         sys.settrace(None)
+    elif ending in ("raise in with", "exit in loop", "finish with"):
+        assert len(data_in(engine.poll(None))) == 3
     sys.stdin.read()
-    if ending == "with":
+    if ending == "raise in with":
+        with contextlib.suppress(ValueError), engine:
+            raise ValueError
+    elif ending == "exit in loop":
+        sys.exit()
+    elif ending in ("with", "finish with"):
         engine.__exit__(None, None, None)
     elif ending == "stop":
         assert len(data_in(engine.stop())) == 3
@@ -208,9 +215,20 @@ class Handled(Case):
 
     def test_an_end_without_stop_has_what_is_unread_reported(self):
         for mode in ("inline", "dedicated"):
-            for ending in ("with", "exit", "return", "interrupt"):
+            for ending in ("with", "exit", "return"):
                 with self.subTest(mode, ending=ending):
                     self.assertEqual(self.reports_after(mode, ending), {3: False, 4: False, 5: False})
+
+    def test_an_end_in_the_middle_of_a_list_leaves_that_list_uncertain(self):
+        for mode in ("inline", "dedicated"):
+            for ending in ("interrupt", "raise in with", "exit in loop"):
+                with self.subTest(mode, ending=ending):
+                    reports = self.reports_after(mode, ending)
+                    self.assertEqual([reports.get(number) for number in (3, 4, 5)], [True] * 3)
+
+    def test_a_with_that_ends_normally_has_finished_its_list(self):
+        for mode in ("inline", "dedicated"):
+            self.assertEqual(self.reports_after(mode, "finish with"), {})
 
     def test_a_stop_hands_out_what_is_unread(self):
         for mode in ("inline", "dedicated"):

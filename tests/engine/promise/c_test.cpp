@@ -82,7 +82,7 @@ TEST_P(CPromise, WhatIsCollectedCountsOnlyOnceConfirmed) {
     const std::string unconfirmed = std::to_string(content.items[10].first);
     bowline_batch_destroy(batch);
     EXPECT_EQ(bowline_engine_stop(node, nullptr, 0), BOWLINE_OK);
-    EXPECT_EQ(partner->ask("settle"), "undelivered " + unconfirmed + "..100");
+    EXPECT_EQ(partner->ask("settle"), "uncertain " + unconfirmed + "..100");
 }
 
 std::jmp_buf out_of_handler;
