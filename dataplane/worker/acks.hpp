@@ -69,7 +69,8 @@ void Worker<P>::serve_acks(protocol::Time now, Peer& peer) {
 }
 
 template <Port P>
-bool Worker<P>::send_ack(protocol::Time now, Peer& peer, bool with_handled) {
+template <bool kWithHandled>
+bool Worker<P>::send_ack(protocol::Time now, Peer& peer) {
     namespace wire = protocol::wire;
     Packet* packet = port_.alloc();
     if (packet == nullptr) {
@@ -86,7 +87,7 @@ bool Worker<P>::send_ack(protocol::Time now, Peer& peer, bool with_handled) {
         std::array<std::uint64_t, wire::kSackWordsMax> words;
         const std::size_t room =
             (peer.association.packet_bytes_max - wire::kHeaderBytes - wire::kSackFixedBytes) / sizeof(std::uint64_t) -
-            (with_handled ? 1 : 0);
+            (kWithHandled ? 1 : 0);
         const std::size_t count =
             peer.receive.sack_words(std::span(words).first(std::min<std::size_t>(room, words.size())));
         if (count > 0) {
@@ -94,7 +95,7 @@ bool Worker<P>::send_ack(protocol::Time now, Peer& peer, bool with_handled) {
             extension = wire::encode_sack(std::span(words).first(count), payload);
         }
     }
-    if (with_handled) [[unlikely]] {
+    if constexpr (kWithHandled) {
         header.flags |= wire::kFlagHandled;
         extension += wire::encode_handled_extension(handled_of(peer), payload + extension);
     }

@@ -78,10 +78,13 @@ void Worker<P>::serve_deadline(protocol::Time now, Peer& peer) {
     if (WindowLender::has_lent_to(peer)) {
         windows_.reclaim(peer);
     }
-    if (awaits_application(peer)) [[unlikely]] {
+    protocol::Time deadline;
+    if (awaits_application(peer) || ages_ != nullptr) [[unlikely]] {
         serve_handled_deadline(now, peer);
+        deadline = deadline_of(now, peer);
+    } else {
+        deadline = earlier(peer.send.next_deadline(), peer.receive.ack_deadline());
     }
-    const protocol::Time deadline = deadline_of(now, peer);
     if (!DeadlineWheel::has_come(deadline, now)) {
         // An early look, for a lent window or a busy peer, must not affect what is sent, or when.
         schedule(now, peer, deadline);

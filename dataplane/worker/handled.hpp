@@ -54,7 +54,7 @@ template <Port P>
 void Worker<P>::tell_handled(protocol::Time now, Peer& peer) {
     peer.handled_report.on_number_sent();
     if (peer.associated && peer.association.peer_takes_handled) {
-        peer.receive.is_open() ? send_ack(now, peer, true)
+        peer.receive.is_open() ? send_ack<true>(now, peer)
                                : send_control(now, peer, protocol::wire::Type::heartbeat, {}, 0, true);
     }
 }

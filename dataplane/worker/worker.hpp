@@ -432,7 +432,8 @@ private:
                                      protocol::Duration waited = {});
     void on_ack(protocol::Time now, Peer& peer, const protocol::wire::Segment& segment, protocol::Duration waited);
     void serve_acks(protocol::Time now, Peer& peer);
-    [[gnu::flatten, gnu::noinline]] bool send_ack(protocol::Time now, Peer& peer, bool with_handled = false);
+    template <bool kWithHandled = false>
+    [[gnu::flatten, gnu::noinline]] bool send_ack(protocol::Time now, Peer& peer);
     [[gnu::noinline]] void answer_repeat(protocol::Time now, Peer& peer);
     [[gnu::noinline]] void answer_probe(protocol::Time now, Peer& peer);
 
