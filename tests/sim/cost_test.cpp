@@ -68,7 +68,7 @@ TEST(Cost, OfAThousandMessagesAtOnceIsThatOfTheirFullPackets) {
     pair.finish();
     EXPECT_EQ(traffic.packets[kA], 48U);  // 21 messages per packet
     EXPECT_EQ(traffic.acks[kA], 0U);
-    EXPECT_EQ(traffic.acks[kB], 2U);  // one per burst of 32 that B receives
+    EXPECT_EQ(traffic.acks[kB], 3U);  // one per burst of 32, and one when B's application has caught up
     // Ethernet, IP, UDP, Bowline and frame headers together.
     const std::uint64_t header_bytes = traffic.bytes[kA] - kMessages * kSize;
     EXPECT_EQ(header_bytes, 48 * (14 + 20 + 8 + 36) + 2 * kMessages);

@@ -65,8 +65,9 @@ TEST(Explore, EveryActionAndFaultOfTheLanguageOccurs) {
     }
     EXPECT_EQ(sizes, (std::set<std::size_t>{2, 3, 4, 5}));
     EXPECT_EQ(packets.size(), 11U) << "any, and each of ten";
-    // `link` is unused, because random link faults are fixed at the start here.
-    EXPECT_EQ(kinds.size(), kActionWords.size() - 1);
+    // `link` is unused, because random link faults are fixed at the start here, and `withdraw`, because the key of that
+    // name picks the messages. `remove` and `add` change the configuration, as the tests of members do.
+    EXPECT_EQ(kinds.size(), kActionWords.size() - 4);
 }
 
 TEST(Explore, SomeNodesOfSomeSeedsHaveSwift) {

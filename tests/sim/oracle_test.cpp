@@ -37,6 +37,12 @@ protected:
         oracle_.on_state(kS, kR, {.una = una, .acknowledged_message = through, .peer_incarnation = kReceiver},
                          {.known = true, .incarnation = kSender, .rcv_nxt = rcv_nxt}, kReceiver, true);
     }
+    void show_handled(std::uint64_t through) {
+        oracle_.on_state(
+            kS, kR,
+            {.una = 2, .acknowledged_message = through, .peer_incarnation = kReceiver, .handled_shown = through},
+            {.known = true, .incarnation = kSender, .rcv_nxt = 2}, kReceiver, true);
+    }
     void end(bool owed = false) { oracle_.on_end(kS, kR, owed); }
 
     void expect_fine() const { EXPECT_EQ(oracle_.violation(), ""); }
@@ -183,19 +189,40 @@ TEST_F(OracleTest, ObjectsToACertainReportAfterDelivery) {
     expect_objection("certainly undelivered, and had come");
 }
 
-TEST_F(OracleTest, ObjectsToAReportOfWhatIsAcknowledged) {
+TEST_F(OracleTest, ObjectsToAReportOfWhatWasShownAsHandled) {
     accept(1, 3);
     deliver(1);
-    acknowledge(1, 2, 2);
+    show_handled(1);
     oracle_.on_undelivered(kS, kR, 1, 3, false);
-    expect_objection("1..1 is acknowledged");
+    expect_objection("1 was shown as handled");
+}
+
+TEST_F(OracleTest, ObjectsToAWatermarkAheadOfTheApplication) {
+    accept(1, 3);
+    deliver(1);
+    show_handled(2);
+    expect_objection("message 2 is shown as handled");
+}
+
+TEST_F(OracleTest, ObjectsToAWithdrawnMessageThatComes) {
+    accept(1, 1);
+    oracle_.on_withdrawn(kS, kR, 1);
+    deliver(1);
+    expect_objection("message 1 was withdrawn, and came");
+}
+
+TEST_F(OracleTest, ObjectsToAWithdrawalWithoutAReport) {
+    accept(1, 1);
+    oracle_.on_withdrawn(kS, kR, 1);
+    end();
+    expect_objection("message 1 was withdrawn and is not reported");
 }
 
 TEST_F(OracleTest, ObjectsToASecondReport) {
     accept(1, 3);
     oracle_.on_undelivered(kS, kR, 1, 2, false);
     oracle_.on_undelivered(kS, kR, 2, 3, false);
-    expect_objection("after one up to 2");
+    expect_objection("message 2 is reported twice");
 }
 
 TEST_F(OracleTest, ObjectsToAReportOfWhatWasNeverAccepted) {

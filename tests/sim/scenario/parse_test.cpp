@@ -377,10 +377,18 @@ Action any_action(bool first) {
         case Kind::rotate:
         case Kind::rekey:
         case Kind::scribble:
+        case Kind::remove:
+        case Kind::add:
             action.node = node;
             action.peer = peer;
             break;
+        case Kind::withdraw:
+            action.node = node;
+            action.peer = peer;
+            action.message = *any_of<std::uint64_t>(1, 1000);
+            break;
         case Kind::stop:
+        case Kind::exit:
             action.node = node;
             action.time_by = *any_duration();
             break;
@@ -394,7 +402,7 @@ Action any_action(bool first) {
 Expectation any_expectation() {
     using Kind = Expectation::Kind;
     Expectation expectation;
-    expectation.kind = static_cast<Kind>(*any_of(0, 9));
+    expectation.kind = static_cast<Kind>(*any_of(0, static_cast<int>(Kind::handled)));
     const auto node = *any_of<NodeId>(0, kNamedNodes - 1);
     if (expectation.kind == Kind::packets) {
         expectation.link = any_link();
