@@ -137,7 +137,7 @@ typedef enum bowline_event_kind {
     BOWLINE_EVENT_PEER_UP = 0,     /**< associated: messages flow; `first` is the incarnation of the peer's process */
     BOWLINE_EVENT_PEER_DOWN = 1,   /**< `down` gives the reason */
     BOWLINE_EVENT_UNDELIVERED = 2, /**< messages first..last to this peer, with `certainty` */
-    BOWLINE_EVENT_GAP = 3,         /**< the peer gave up on its messages first..last */
+    BOWLINE_EVENT_GAP = 3,         /**< the peer gave up or withdrew its messages first..last */
     BOWLINE_EVENT_VIEW_CHANGED = 4 /**< a view takes effect; `first` is its id, `peer` is this node */
 } bowline_event_kind;
 
@@ -178,7 +178,8 @@ const char* bowline_down_name(uint32_t down);
 /**
  * Callbacks for bowline_engine_poll(). If a callback is NULL, its items are discarded. Callbacks may send, claim and
  * hold, but not poll, stop or destroy (BOWLINE_WRONG_STATE). A C++ exception thrown by a callback is caught:
- * the rest of the turn is delivered, and the call then returns BOWLINE_INTERNAL.
+ * the rest of the turn is delivered, and the call then returns BOWLINE_INTERNAL. After a longjmp out of a callback, the
+ * next poll goes on behind its item.
  */
 typedef struct bowline_handler {
     size_t size;   /**< sizeof(bowline_handler) */
@@ -218,7 +219,7 @@ int bowline_engine_stop_requested(const bowline_engine* engine);
  * Graceful shutdown: refuses new messages, waits up to `linger_ns` for the peers to handle the accepted ones, hands
  * `handler` everything that this node has acknowledged, notifies the peers, reports what is left and frees the device.
  * With a NULL `handler` it waits only for acks and reads nothing more: the peers report that as undelivered.
- * The engine and its peers can still be queried; a second stop does nothing.
+ * The handles stay valid, but a peer's status is BOWLINE_CLOSED; a second stop does nothing.
  * Returns BOWLINE_WRONG_STATE while messages are held, because stopping would free their bytes.
  */
 bowline_status bowline_engine_stop(bowline_engine* engine, const bowline_handler* handler, int64_t linger_ns);
@@ -393,7 +394,7 @@ bowline_peer* bowline_held_message_peer(const bowline_held_message* held);
 
 /* ---- request and reply; see request.hpp ---- */
 
-/** How a request has ended. Unless it is undelivered, the peer may have acted on it. */
+/** How a request has ended. bowline_requests_certainty() tells whether the peer may have acted on it. */
 typedef enum bowline_outcome {
     BOWLINE_REQUEST_ANSWERED = 0,
     BOWLINE_REQUEST_TIMED_OUT = 1,

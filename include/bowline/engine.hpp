@@ -146,7 +146,7 @@ public:
     [[nodiscard]] std::size_t claim_max() const;
 
     /// Withdraws a message that has not left: it is reported as `undelivered`, and the peer gets a gap with the next
-    /// message. True if that report is still to be handed out, whether or not this call is its cause. False if the
+    /// message. True if such a report of it is still to be handed out, whatever its cause. Otherwise false: if the
     /// message has left, or is to this node itself; on another thread; once the engine has stopped. In dedicated mode
     /// it waits for one turn of the worker. See also the key `expire_after`.
     bool withdraw(std::uint64_t number);
