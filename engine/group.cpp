@@ -9,7 +9,6 @@
 namespace bowline {
 
 using dataplane::PeerIndex;
-using detail::Conversation;
 using detail::EngineState;
 using detail::Group;
 

@@ -247,7 +247,11 @@ Result<void> Program::parse(int argc, const char* const* argv) {
         // CLI11 lists them backwards.
         if (const std::vector<std::string> extras = app_->remaining(true);
             error.get_exit_code() == static_cast<int>(CLI::ExitCodes::ExtrasError) && extras.size() > 1) {
-            return refused(fmt::format("The following arguments were not expected: {}", fmt::join(extras, " ")));
+            std::string text = "The following arguments were not expected:";
+            for (const std::string& extra : extras) {
+                text.append(" ").append(extra);
+            }
+            return refused(text);
         }
         return refused(error.what());
     }

@@ -29,7 +29,8 @@ public:
     /// Passes received items to `handler`, like Engine::poll(). Returns 0 on the wrong thread.
     template <typename Handler>
     std::size_t poll(Handler&& handler, std::size_t limit = 256) {
-        return detail::take_turn(group_.get(), handler, limit).count;
+        detail::Group* const group = group_.get();
+        return detail::take_turn(group, handler, limit).count;
     }
     /// The same with one function for messages and one for events.
     template <std::invocable<const Message&> OnMessage, std::invocable<const Event&> OnEvent>
