@@ -50,6 +50,8 @@ constexpr ExhaustiveBudget with_stall() {
 }
 constexpr ExhaustiveBudget with_withdrawals() {
     ExhaustiveBudget budget = small();
+    budget.messages_a = 1;
+    budget.duplicates = 0;
     budget.withdrawals = 2;
     budget.rotations = 0;
     return budget;

@@ -206,7 +206,14 @@ struct Inspector {
         if (peer.has_timestamp) {
             add_reading(hash, other, self, peer.newest_timestamp);
         }
-        hash.add(peer.next_message);
+        hash.add(peer.next_message << 32U | static_cast<std::uint64_t>(peer.open.at - peer.open.begin));
+        for (protocol::NumberSet::Range range{0, 0}; peer.withdrawn != nullptr;) {
+            range = peer.withdrawn->first_from(range.last + 1);
+            if (range.first == 0) {
+                break;
+            }
+            hash.add(range.first << 32U | range.last);
+        }
         hash.add(peer.reader.at_.next_message);
         hash.add_future(peer.handled_report.deadline());
         for (std::uint32_t index = peer.events.popped(); index != peer.events.pushed(); ++index) {
