@@ -1,4 +1,6 @@
+#include <algorithm>
 #include <array>
+#include <cstddef>
 #include <functional>
 #include <memory_resource>
 #include <vector>
@@ -218,6 +220,11 @@ bowline_status bowline_peer_get_status(const bowline_peer* peer, bowline_peer_st
         if (const bowline_status usable = check_running(*peer); usable != BOWLINE_OK) {
             return usable;
         }
+        // Released programs pass one word more than they know, and count on it being left alone. So the fields that
+        // came later are filled together or not at all.
+        if (status->size < sizeof *status) {
+            status->size = std::min(status->size, offsetof(bowline_peer_status, handled));
+        }
         const PeerStatus known = peer->peer.status();
         return bowline::c_abi::fill(*status, bowline_peer_status{.size = 0,
                                                                  .up = known.up ? 1U : 0U,
@@ -230,7 +237,8 @@ bowline_status bowline_peer_get_status(const bowline_peer* peer, bowline_peer_st
                                                                  .retransmits = known.retransmits,
                                                                  .acks_received = known.acks_received,
                                                                  .srtt_ns = known.srtt_ns,
-                                                                 .handled = known.handled});
+                                                                 .handled = known.handled,
+                                                                 .reserved = 0});
     });
 }
 

@@ -368,8 +368,9 @@ typedef struct bowline_peer_status {
     uint64_t packets_sent;      /**< data packets, including retransmissions */
     uint64_t retransmits;
     uint64_t acks_received;
-    int64_t srtt_ns;  /**< smoothed round-trip time (RFC 6298); 0: not measured yet */
-    uint64_t handled; /**< all up to this one were handed to the peer's application, or reported */
+    int64_t srtt_ns;   /**< smoothed round-trip time (RFC 6298); 0: not measured yet */
+    uint64_t handled;  /**< all up to this one were handed to the peer's application, or reported */
+    uint64_t reserved; /**< 0 */
 } bowline_peer_status;
 
 /** Returns BOWLINE_CLOSED after a stop. */

@@ -10,7 +10,7 @@ from typing import Any
 from ._errors import BY_STATUS, Error
 
 BATCH_ITEM = struct.Struct("PQQIiII")
-PEER_STATUS = struct.Struct("N9QqQ")
+PEER_STATUS = struct.Struct("N9QqQ8x")
 
 # ctypes.string_at() ends at 2 GiB. Takes a c_void_p and a c_size_t.
 bytes_at = ctypes.PYFUNCTYPE(ctypes.py_object)(("PyBytes_FromStringAndSize", ctypes.pythonapi))
