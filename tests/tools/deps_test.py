@@ -27,13 +27,11 @@ def installed():
     return packages
 
 
-def promised():
-    """The packages present after `./run deps` on a minimal Debian system, plus the libraries that are
-    benchmarked for comparison, if installed."""
+def promised(groups):
+    """The packages present on a minimal Debian system once these groups are installed."""
     packages = installed()
     found = set()
-    optional = output("bash", "-c", "source tools/tasks/deps.sh && deps_of bench").split()
-    waiting = output("./run", "deps", "--list").split() + optional
+    waiting = output("bash", "-c", f"source tools/tasks/deps.sh && deps_of {groups}").split()
     waiting += [name for name, (essential, _) in packages.items() if essential]
     while waiting:
         name = waiting.pop()
@@ -50,10 +48,15 @@ def owners(path):
     return {owner.split(":")[0] for line in found.splitlines() for owner in line.rpartition(": ")[0].split(", ")}
 
 
+def is_slow(script):
+    """Whether only `./run test --all` runs it, whose packages may be absent."""
+    return script.name == "packages.sh" or "debootstrap" in script.read_text()
+
+
 class DepsTest(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        cls.promised = promised()
+        cls.promised = promised("build demo test bench")
 
     def check(self, what, path):
         with self.subTest(what=what):
@@ -71,11 +74,20 @@ class DepsTest(unittest.TestCase):
     def test_commands_of_the_tests(self):
         names = set()
         for script in pathlib.Path("tests/e2e").glob("*.sh"):
+            if is_slow(script):
+                continue
             for line in re.findall(r"^ *need_command ([\w .-]+)$", script.read_text(), re.MULTILINE):
                 names |= set(line.split())
         self.assertGreater(len(names), 5)
         for name in sorted(names):
             self.check(name, shutil.which(name, path="/usr/sbin:/usr/bin:/sbin:/bin"))
+
+    def test_commands_of_the_slow_tests(self):
+        everything = promised("build demo test all")
+        for script in filter(is_slow, pathlib.Path("tests/e2e").glob("*.sh")):
+            for name in " ".join(re.findall(r"^ *need_command ([\w .-]+)$", script.read_text(), re.MULTILINE)).split():
+                path = shutil.which(name, path="/usr/sbin:/usr/bin:/sbin:/bin")
+                self.assertTrue(path is None or owners(path) & everything, f"{script} needs {path}")
 
 
 if __name__ == "__main__":

@@ -1,73 +1,118 @@
 # shellcheck shell=bash
-# Lists and installs the Debian 12 packages that the tasks need. Sourced by ./run.
+# The packages that the tasks need: installs them on Debian, and says what is missing elsewhere. Sourced by ./run.
 
+# shellcheck source=tools/tasks/deps_apt.sh
+source "$(dirname "${BASH_SOURCE[0]}")/deps_apt.sh"
+# shellcheck source=tools/tasks/deps_upstream.sh
+source "$(dirname "${BASH_SOURCE[0]}")/deps_upstream.sh"
+
+# Debian's names, in which -N stands for clang's version. deps_upstream.sh says what each is called elsewhere.
 # libdpdk-dev pulls in every device driver (memif, af_packet, af_xdp, tap, ring, null, pcap, …) and the mempool drivers.
-declare -A deps=(
+deps_to_compile_tests="libgtest-dev libgmock-dev librapidcheck-dev libbenchmark-dev libasio-dev valgrind"
+declare -gA deps=(
     [build]="g++ meson ninja-build pkg-config python3 libdpdk-dev libtbb-dev libtomlplusplus-dev libcli11-dev
              libspdlog-dev libfmt-dev nlohmann-json3-dev libcurl4-openssl-dev libssl-dev libipsec-mb-dev
              libncurses-dev prometheus-cpp-dev libpcap-dev zlib1g-dev"
     [demo]="iproute2 nftables ethtool"
-    [test]="clang-14 libclang-rt-14-dev iputils-ping tshark dpdk-dev curl debhelper man-db systemd
-            valgrind libgtest-dev libgmock-dev librapidcheck-dev libbenchmark-dev etcd-server openssl libfaketime
-            cmake libasio-dev mypy python3-pip python3-setuptools python3-wheel qemu-system-x86"
+    [test]="$deps_to_compile_tests clang-N libclang-rt-N-dev mold iputils-ping tshark dpdk-dev curl man-db systemd
+            etcd-server openssl libfaketime make cmake mypy python3-pip python3-setuptools python3-wheel"
+    [all]="qemu-system-x86 debootstrap debhelper"
+    [check]="$deps_to_compile_tests ccache mold"
+    [fuzz]="$deps_to_compile_tests clang-N libclang-rt-N-dev llvm-N mold"
+    [lint]="$deps_to_compile_tests clang-N clang-format-N clang-tidy-N libclang-N-dev llvm-N-dev git shellcheck flake8 mypy"
     [bench]="libacl1-dev libenet-dev libfabric-dev libiceoryx-posh-dev libucx-dev libzmq3-dev"
-    [lint]="clang-14 clang-format-14 clang-tidy-14 libclang-14-dev llvm-14-dev shellcheck flake8 mypy"
 )
 
-# deps_of GROUP…: prints the groups' packages, one per line.
-deps_of() {
-    local group
+# Prints debian-12, debian-13, debian-like (a derivative, or another release) or other. Tests set BOWLINE_DEPS_ROOT.
+deps_system() (
+    local ID='' ID_LIKE='' VERSION_ID='' file
+    for file in "${BOWLINE_DEPS_ROOT:-}"/{etc,usr/lib}/os-release; do
+        # shellcheck source=/dev/null
+        [[ -r $file ]] && source "$file" && break
+    done
+    if ! command -v apt-get >/dev/null; then
+        echo other
+    elif [[ $ID == debian && $VERSION_ID == 1[23] ]]; then
+        echo "debian-$VERSION_ID"
+    elif [[ " $ID $ID_LIKE " =~ \ (debian|ubuntu)\  ]]; then
+        echo debian-like
+    else
+        echo other
+    fi
+)
+
+# Prints 14 or 19. Other systems get one of these if it is installed, else nothing, which means their default clang.
+clang_version() {
+    local version
+    case $(deps_system) in
+        debian-12) echo 14 ;;
+        debian-13) echo 19 ;;
+        *)
+            for version in 14 19; do
+                if command -v "clang++-$version" >/dev/null; then
+                    echo "$version"
+                    return
+                fi
+            done
+            ;;
+    esac
+}
+
+# deps_entries GROUP…: prints the groups' entries, each once.
+deps_entries() {
+    local group entry
+    local -A seen=()
     for group in "$@"; do
-        # shellcheck disable=SC2086 # a list of words
-        printf '%s\n' ${deps[$group]}
+        if [[ -z ${deps[$group]:-} ]]; then
+            printf 'tools/tasks/deps.sh: no group of packages "%s" (known: %s)\n' "$group" "${!deps[*]}" >&2
+            return 2
+        fi
+        for entry in ${deps[$group]}; do
+            [[ -n ${seen[$entry]:-} ]] || printf '%s\n' "$entry"
+            seen[$entry]=yes
+        done
     done
 }
 
-deps_missing() {
-    local package
-    while read -r package; do
-        [[ $(dpkg-query -W -f '${db:Status-Status}' "$package" 2>/dev/null) == installed ]] || printf '%s\n' "$package"
-    done < <(deps_of "$@")
+# deps_of GROUP…: prints the groups' Debian packages, one per line.
+deps_of() {
+    local entries version
+    entries=$(deps_entries "$@") || return
+    version=$(clang_version)
+    printf '%s\n' "${entries//-N/${version:+-$version}}"
 }
 
-# ensure_deps GROUP…: lists and installs missing packages; exits if it is not allowed to install them.
+# list_deps GROUP…: prints all that the groups need, in the words that help on this system.
+list_deps() {
+    local entries
+    if [[ $(deps_system) == other ]]; then
+        entries=$(deps_entries "$@") || return
+        upstream_names <<<"$entries"
+    else
+        deps_of "$@"
+    fi
+}
+
+# ensure_deps GROUP…: installs the missing packages, or exits. Where their names are not known, it says what is missing
+# and returns with deps_complete=no: the task may do without, or find what we cannot.
+# shellcheck disable=SC2034 # the caller reads deps_complete
 ensure_deps() {
-    local missing
-    if ! command -v dpkg-query >/dev/null; then
-        printf 'This is not Debian: packages are not checked. What Debian 12 calls them: ./run deps --list\n' >&2
-        return
-    fi
-    mapfile -t missing < <(deps_missing "$@")
-    ((${#missing[@]} > 0)) || return 0
-    local as_root=()
-    if ((EUID != 0)); then
-        if ! command -v sudo >/dev/null; then
-            printf 'Packages are missing, and without root or sudo they cannot be installed. Ask an administrator for:\n  apt-get install --no-install-recommends %s\n' "${missing[*]}" >&2
-            exit 1
+    local system packages entries lacking missing
+    deps_complete=yes
+    system=$(deps_system)
+    packages=$(deps_of "$@") || exit
+    if [[ $system != other ]]; then
+        mapfile -t missing < <(apt_missing <<<"$packages")
+        ((${#missing[@]} > 0)) || return 0
+        if [[ $system != debian-like ]] || apt_offers "${missing[@]}"; then
+            apt_install "${missing[@]}" || exit
+            return 0
         fi
-        as_root=(sudo)
     fi
-    printf 'Installing Debian packages%s: %s\n' "${as_root[0]:+ (with sudo)}" "${missing[*]}" >&2
-    # Debian starts and enables etcd on installation, unless its unit is masked. The tests start their own.
-    local mask=
-    if [[ " ${missing[*]} " == *" etcd-server "* && ! -e /etc/systemd/system/etcd.service ]]; then
-        mask=/etc/systemd/system/etcd.service
-        "${as_root[@]}" mkdir -p "${mask%/*}"
-        "${as_root[@]}" ln -s /dev/null "$mask"
-    fi
-    # Package lists may be missing or stale; update them only if the install fails.
-    if ! apt_install "${missing[@]}"; then
-        "${as_root[@]}" apt-get update >&2
-        apt_install "${missing[@]}"
-    fi
-    if [[ -n $mask ]]; then
-        "${as_root[@]}" rm -f "$mask"
-        "${as_root[@]}" systemctl --quiet disable etcd.service
-    fi
-}
-
-# Uses the caller's as_root.
-apt_install() {
-    "${as_root[@]}" env DEBIAN_FRONTEND=noninteractive \
-        apt-get install --yes --quiet --no-install-recommends "$@" </dev/null >&2
+    entries=$(deps_entries "$@")
+    lacking=$(upstream_missing <<<"$entries" | upstream_names)
+    [[ -n $lacking ]] || return 0
+    deps_complete=no
+    printf 'This is not Debian 12 or 13, so nothing is installed for you. Not found (libraries need their headers):\n  %s\n' \
+        "${lacking//$'\n'/$'\n'  }" >&2
 }

@@ -1,0 +1,2 @@
+# The scripts behind ./run. They need nothing that is built here.
+test('tasks-packages', python, args: files('packages_test.py'), timeout: 300)

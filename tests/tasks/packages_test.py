@@ -1,0 +1,262 @@
+"""tools/tasks/deps.sh on made-up machines: a folder for their root, and scripts for apt, dpkg and systemctl."""
+
+import os
+import pathlib
+import shutil
+import signal
+import subprocess
+import tempfile
+import unittest
+
+DEPS = pathlib.Path(__file__).resolve().parents[2] / "tools/tasks/deps.sh"
+GROUPS = "build demo test all check fuzz lint bench"
+DEBIAN_12 = 'ID=debian\nVERSION_ID="12"\n'
+DEBIAN_13 = 'ID=debian\nVERSION_ID="13"\n'
+UBUNTU = 'ID=ubuntu\nID_LIKE=debian\nVERSION_ID="24.04"\n'
+RHEL = 'ID="rhel"\nID_LIKE="fedora"\nVERSION_ID="9.4"\n'
+REAL = "bash dirname env ln mktemp rm sed sort".split()
+
+# A package's state is the text of $ROOT/dpkg/NAME. Every installation also brings libextra.
+FAKES = {
+    "sudo": 'exec "$@"',
+    "dpkg-query": 'read -r state 2>/dev/null <"$ROOT/dpkg/${!#}" && echo "$state"',
+    "apt-cache": '[[ $2 == "${UNKNOWN:-}" ]] || printf "%s:\\n  Candidate: %s\\n" "$2" "${OFFERED:-23.11-1}"',
+    "systemctl": """
+        [[ $* == "--quiet --root=$ROOT disable etcd.service" && -z ${DISABLE_FAILS:-} ]] || exit 1
+        rm "$ROOT/etc/etcd-enabled"
+    """,
+    "dpkg": """
+        [[ -z ${DPKG_FAILS:-} ]] || exit 1
+        for package in "${@:3}"; do
+            case $2 in
+                --remove) echo config-files >"$ROOT/dpkg/$package" ;;
+                --purge) rm -f "$ROOT/dpkg/$package"; [[ $package != etcd-server ]] || rm "$ROOT/etc/etcd-enabled" ;;
+            esac
+        done
+    """,
+    "apt-get": """
+        echo "$*" >>"$LOG"
+        [[ $1 != update ]] || { : >"$TMPDIR/../updated"; exit; }
+        packages=(libextra)
+        for word in "${@:2}"; do
+            case $word in
+                DPkg::Path=*) path=${word#*=}; path=${path%%:*}:$PATH ;;
+                -* | *=*) ;;
+                *) packages+=("$word") ;;
+            esac
+        done
+        [[ -z ${STALE:-} || -e $TMPDIR/../updated ]] && [[ -z ${OFFLINE:-} ]] || exit 100
+        [[ $* != *--download-only* ]] || exit 0
+        [[ $* != *--simulate* ]] || { printf 'Inst %s (1.0 Debian [amd64])\\n' "${packages[@]}"; exit; }
+        for package in "${packages[@]}"; do
+            echo installed >"$ROOT/dpkg/$package"
+            if [[ $package == etcd-server ]]; then
+                : >"$ROOT/etc/etcd-enabled"
+                PATH=${path:-$PATH} invoke-rc.d etcd start
+                PATH=${path:-$PATH} deb-systemd-invoke start etcd.service
+            fi
+            if [[ $package == "${BREAKS_AT:-}" ]]; then
+                echo half-configured >"$ROOT/dpkg/$package"
+                echo installed >"$ROOT/dpkg/somebody-elses"
+                [[ -z ${SIGNAL:-} ]] || kill -s "$SIGNAL" 0
+                exit 100
+            fi
+        done
+    """,
+    "invoke-rc.d": ': >"$ROOT/etc/etcd-started"',
+    "deb-systemd-invoke": ': >"$ROOT/etc/etcd-started"',
+}
+
+
+def default_signals():
+    """A shell cannot trap a signal that was ignored when it started, as in a background job."""
+    for number in (signal.SIGINT, signal.SIGHUP):
+        signal.signal(number, signal.SIG_DFL)
+
+
+class Machine(unittest.TestCase):
+    def setUp(self):
+        self.new_machine(DEBIAN_12)
+
+    def new_machine(self, os_release):
+        self.folder = pathlib.Path(tempfile.mkdtemp())
+        self.addCleanup(shutil.rmtree, self.folder)
+        self.root = self.folder / "root"
+        for name in ("root/etc/systemd/system", "root/dpkg", "root/usr/lib", "bin", "tmp"):
+            (self.folder / name).mkdir(parents=True)
+        (self.root / "etc/os-release").write_text(os_release)
+        for name in REAL:
+            (self.folder / "bin" / name).symlink_to(shutil.which(name))
+        for name, text in FAKES.items():
+            self.command(name, text)
+
+    def command(self, name, text):
+        path = self.folder / "bin" / name
+        path.write_text(f"#!{shutil.which('bash')}\n{text}\n")
+        path.chmod(0o755)
+
+    def shell(self, script, **variables):
+        env = {"PATH": f"{self.folder}/bin", "TMPDIR": self.folder / "tmp", "LOG": self.folder / "log",
+               "ROOT": self.root, "BOWLINE_DEPS_ROOT": self.root, **variables}
+        with subprocess.Popen(["bash", "-c", f'set -euo pipefail; source "{DEPS}"; {script}'], env=env, text=True,
+                              stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE,
+                              start_new_session=True, preexec_fn=default_signals) as process:
+            out, err = process.communicate()
+        return subprocess.CompletedProcess(script, process.returncode, out, err)
+
+    def words(self, script):
+        done = self.shell(script)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        return done.stdout.split()
+
+    def files(self):
+        """All that is on the machine, temporary files too."""
+        paths = [*self.root.rglob("*"), *(self.folder / "tmp").iterdir()]
+        return {os.path.relpath(path, self.root): path.is_file() and path.read_text() for path in paths
+                if path.name != "somebody-elses"}
+
+    def apt_calls(self):
+        log = self.folder / "log"
+        return log.read_text().splitlines() if log.exists() else []
+
+
+class Names(Machine):
+    def test_each_release_has_its_clang(self):
+        for release, version, other in ((DEBIAN_12, "14", "19"), (DEBIAN_13, "19", "14")):
+            self.new_machine(release)
+            self.command(f"clang++-{other}", "")
+            self.assertEqual(self.words("clang_version"), [version])
+            names = self.words(f"deps_of {GROUPS}")
+            self.assertLessEqual({f"clang-{version}", f"libclang-rt-{version}-dev"}, set(names))
+            self.assertEqual([name for name in names if other in name or "-N" in name], [])
+            self.assertEqual(len(names), len(set(names)))
+
+    def test_elsewhere_clang_is_what_is_installed(self):
+        self.new_machine(UBUNTU)
+        self.assertEqual(self.words("clang_version"), [])
+        self.assertLessEqual({"clang", "libclang-rt-dev"}, set(self.words("deps_of test")))
+        self.command("clang++-19", "")
+        self.assertEqual(self.words("clang_version"), ["19"])
+
+    def test_os_release_may_be_in_usr_lib(self):
+        self.new_machine(DEBIAN_13)
+        (self.root / "etc/os-release").rename(self.root / "usr/lib/os-release")
+        self.assertEqual(self.words("clang_version"), ["19"])
+
+    def test_quick_tests_do_without_the_slow_ones_packages(self):
+        self.assertEqual(set(self.words("deps_of build demo test")) & set(self.words("deps_of all")), set())
+
+    def test_unknown_group_is_an_error(self):
+        done = self.shell("ensure_deps build tset")
+        self.assertEqual((done.returncode, self.apt_calls()), (2, []))
+        self.assertIn('no group of packages "tset"', done.stderr)
+
+
+class Installing(Machine):
+    def test_installs_only_what_is_missing(self):
+        (self.root / "dpkg/nftables").write_text("installed\n")
+        (self.root / "dpkg/ethtool").write_text("config-files\n")
+        self.assertEqual(self.words("ensure_deps demo; echo $deps_complete"), ["yes"])
+        calls = self.apt_calls()
+        self.assertRegex(calls[-1], "--no-remove .*:/bin iproute2 ethtool$")
+        self.assertNotIn("update", calls)
+        self.words("ensure_deps demo")
+        self.assertEqual(self.apt_calls(), calls)
+
+    def test_stale_lists_are_updated(self):
+        self.assertEqual(self.shell("ensure_deps demo", STALE="1").returncode, 0)
+        self.assertEqual(self.files()["dpkg/ethtool"], "installed\n")
+
+    def test_adds_packages_and_neither_starts_nor_enables_etcd(self):
+        before = self.files()
+        self.words("ensure_deps test")
+        added = {f"dpkg/{name}": "installed\n" for name in [*self.words("deps_of test"), "libextra"]}
+        self.assertEqual(self.files(), before | added)
+
+    def test_administrators_etcd_stays_enabled(self):
+        (self.root / "etc/systemd/system/etcd.service").write_text("[Service]\n")
+        self.words("ensure_deps test")
+        self.assertIn("etc/etcd-enabled", self.files())
+
+    def test_failure_leaves_nothing_changed(self):
+        (self.root / "dpkg/curl").write_text("installed\n")
+        (self.root / "dpkg/tshark").write_text("config-files\n")
+        before = self.files()
+        failures = [{"OFFLINE": "1"}, {"DISABLE_FAILS": "1"}, {"BREAKS_AT": "openssl"}]
+        failures += [{"BREAKS_AT": "openssl", "SIGNAL": name} for name in ("INT", "TERM", "HUP")]
+        for failure in failures:
+            with self.subTest(**failure):
+                done = self.shell("ensure_deps test; echo went on", **failure)
+                self.assertNotEqual(done.returncode, 0)
+                self.assertEqual(done.stdout, "")
+                self.assertIn("none was added", done.stderr)
+                self.assertEqual(self.files(), before)
+        self.assertTrue((self.root / "dpkg/somebody-elses").exists())
+
+    def test_says_what_it_could_not_take_back(self):
+        done = self.shell("ensure_deps demo", BREAKS_AT="iproute2", DPKG_FAILS="1")
+        self.assertEqual(done.returncode, 1)
+        self.assertIn("could not be put back as they were: iproute2 libextra\n", done.stderr)
+
+    def test_callers_trap_is_kept_and_runs_once(self):
+        self.assertEqual(self.words("trap 'echo last' EXIT; ensure_deps demo; echo first"), ["first", "last"])
+
+
+class Elsewhere(Machine):
+    def test_derivative_with_all_names_is_served(self):
+        self.new_machine(UBUNTU)
+        self.words("ensure_deps build")
+        self.assertEqual(self.files()["dpkg/libdpdk-dev"], "installed\n")
+
+    def test_derivative_that_lacks_a_name_or_a_recent_dpdk_gets_a_list(self):
+        self.new_machine(UBUNTU)
+        for variables, why in (({"UNKNOWN": "libtbb-dev"}, "no package libtbb-dev"),
+                               ({"OFFERED": "(none)"}, "no package g++"),
+                               ({"OFFERED": "21.11.6-0ubuntu0.22.04.2"}, "DPDK 21.11.6-0ubuntu0.22.04.2, which is")):
+            done = self.shell("ensure_deps build", **variables)
+            self.assertIn(why, done.stderr)
+            self.assertIn("  oneTBB (pkg-config tbb)\n", done.stderr)
+        self.assertEqual(self.apt_calls(), [])
+
+    def test_lists_only_what_is_missing_or_too_old(self):
+        self.new_machine(RHEL)
+        self.command("g++", '[[ $1 == -dumpfullversion ]] && echo 11.4.1')
+        self.command("meson", "echo 1.10.0")
+        self.command("python3", "echo Python 3.11.2")
+        self.command("pkg-config", "case $2 in libdpdk) echo 21.11.2 ;; tbb) exit 1 ;; *) echo 8.0 ;; esac")
+        done = self.shell("ensure_deps build; echo $deps_complete")
+        self.assertEqual((done.returncode, done.stdout, self.apt_calls()), (0, "no\n", []))
+        self.assertEqual(done.stderr.splitlines()[1:], [
+            "  g++ 12 or later",
+            "  Ninja (command ninja)",
+            "  DPDK 22.11 or later (pkg-config libdpdk)",
+            "  oneTBB (pkg-config tbb)",
+            "  Intel Multi-Buffer Crypto for IPsec (header intel-ipsec-mb.h)"])
+
+    def test_silent_if_all_is_there(self):
+        self.new_machine("")
+        for name in ("ip", "tc", "bridge", "nft", "ethtool"):
+            self.command(name, "")
+        done = self.shell("ensure_deps demo; echo $deps_complete")
+        self.assertEqual((done.stdout, done.stderr), ("yes\n", ""))
+
+    def test_every_package_has_an_upstream_name_and_a_way_to_find_it(self):
+        self.new_machine(RHEL)
+        names = self.shell(f"list_deps {GROUPS}").stdout.splitlines()
+        self.assertEqual(len(names), len(self.words(f"deps_of {GROUPS}")))
+        missing = self.shell(f"ensure_deps {GROUPS}").stderr.splitlines()[1:]
+        self.assertEqual([line.strip() for line in missing], names)
+
+    def test_least_versions_are_those_of_the_build(self):
+        self.new_machine(RHEL)
+        names = self.shell("list_deps build").stdout
+        lines = [line for line in (DEPS.parents[2] / "meson.build").read_text().splitlines()
+                 if "dependency('" in line and "version: '>=" in line]
+        self.assertNotEqual(lines, [])
+        for line in lines:
+            name, least = line.split("'")[1], line.partition("'>=")[2].partition("'")[0]
+            self.assertIn(f" {least} or later (pkg-config {name})", names)
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,129 @@
+# shellcheck shell=bash
+# Installs packages with apt: all or none, and without starting a service. Sourced by deps.sh.
+# shellcheck disable=SC2030,SC2031 # the functions that read apt_install's variables run in its subshell
+
+# apt_state PACKAGE: prints dpkg's word for it, such as installed, unpacked or config-files.
+apt_state() {
+    local state
+    state=$(dpkg-query -W -f '${db:Status-Status}\n' "$1" 2>/dev/null) || true
+    [[ $'\n'$state$'\n' != *$'\ninstalled\n'* ]] || state=installed # there is a line for each architecture
+    state=${state%%$'\n'*}
+    printf '%s\n' "${state:-not-installed}"
+}
+
+# Reads packages and prints those that are not installed.
+apt_missing() {
+    local package
+    while read -r package; do
+        [[ $(apt_state "$package") == installed ]] || printf '%s\n' "$package"
+    done
+}
+
+# apt_offers PACKAGE…: whether a relative of Debian has all these names, and a DPDK that is recent enough.
+apt_offers() {
+    local package version
+    for package in "$@"; do
+        version=$(LC_ALL=C apt-cache policy "$package" 2>/dev/null | sed -n '/^ *Candidate: /{s///p;q}') || true
+        if [[ -z $version || $version == '(none)' ]]; then
+            printf 'apt knows no package %s. If its lists are old or empty, run "apt-get update" and try again.\n' "$package" >&2
+            return 1
+        elif [[ $package == libdpdk-dev ]] && ! upstream_at_least "${version#*:}" 22.11; then
+            printf 'apt offers DPDK %s, which is too old.\n' "$version" >&2
+            return 1
+        fi
+    done
+}
+
+# apt_install PACKAGE…: a subshell, so that its traps are not the caller's.
+apt_install() (
+    exec </dev/null >&2
+    as_root=()
+    if ((EUID != 0)); then
+        if ! command -v sudo >/dev/null; then
+            printf 'Packages are missing, and without root or sudo they cannot be installed. Ask an administrator for:\n'
+            printf '  apt-get install --no-install-recommends %s\n' "$*"
+            exit 1
+        fi
+        as_root=(sudo)
+    fi
+    printf 'Installing Debian packages%s: %s\n' "${as_root[0]:+ (with sudo)}" "$*"
+    install=(install --yes --quiet --no-install-recommends --no-remove -o DPkg::Lock::Timeout=120)
+    declare -A state_before=()
+    stand_ins=''
+    trap 'apt_finish $?' EXIT
+    trap 'exit 129' HUP
+    trap 'exit 130' INT
+    trap 'exit 143' TERM
+
+    # Most failures are the network's, so everything is fetched first. Package lists are updated only if that fails.
+    if ! apt_as_root apt-get "${install[@]}" --download-only "$@"; then
+        apt_as_root apt-get update || true # one broken source need not be ours
+        apt_as_root apt-get "${install[@]}" --download-only "$@" || exit 1
+    fi
+    plan=$(LC_ALL=C apt-get "${install[@]}" --simulate "$@") || exit 1
+    while read -r action package _; do
+        [[ $action != Inst ]] || state_before[$package]=$(apt_state "$package")
+    done <<<"$plan"
+
+    # Packages start their services through these two commands. Hiding them from this one run of dpkg changes nothing
+    # on the machine, unlike a masked unit or a policy-rc.d, which would outlive a process that is killed.
+    stand_ins=$(mktemp -d) || exit 1
+    ln -s /bin/true "$stand_ins/invoke-rc.d" && ln -s /bin/true "$stand_ins/deb-systemd-invoke" || exit 1
+    apt_as_root apt-get "${install[@]}" -o "DPkg::Path=$stand_ins:/usr/sbin:/usr/bin:/sbin:/bin" "$@" || exit 1
+
+    # The tests start their own etcd, so none must come up with the next boot. A unit in /etc is the administrator's.
+    # With --root, systemctl needs no running systemd.
+    unit=${BOWLINE_DEPS_ROOT:-}/etc/systemd/system/etcd.service
+    if [[ -n ${state_before[etcd-server]:-} && ! -e $unit ]]; then
+        apt_as_root systemctl --quiet "--root=${BOWLINE_DEPS_ROOT:-/}" disable etcd.service || exit 1
+    fi
+)
+
+# The functions below use apt_install's variables.
+apt_as_root() {
+    "${as_root[@]}" env DEBIAN_FRONTEND=noninteractive NEEDRESTART_SUSPEND=1 "$@"
+}
+
+# apt_finish STATUS
+apt_finish() {
+    trap '' HUP INT TERM
+    (($1 == 0)) || apt_take_back
+    [[ -z $stand_ins ]] || rm -rf "$stand_ins"
+    exit "$1"
+}
+
+# Prints the packages of the plan whose state is not what it was.
+apt_changed() {
+    local package
+    for package in "${!state_before[@]}"; do
+        [[ $(apt_state "$package") == "${state_before[$package]}" ]] || printf '%s\n' "$package"
+    done | sort
+}
+
+# Removes what a failed installation has added. Configuration files that were there before it stay.
+apt_take_back() {
+    local package changed purge=() remove=() updated=()
+    local dpkg=("PATH=$stand_ins:$PATH:/usr/sbin:/sbin" dpkg --force-remove-reinstreq)
+    mapfile -t changed < <(apt_changed)
+    for package in "${changed[@]}"; do
+        case ${state_before[$package]} in
+            not-installed) purge+=("$package") ;;
+            config-files) remove+=("$package") ;;
+        esac
+    done
+    ((${#purge[@]} + ${#remove[@]} == 0)) || apt_as_root "${dpkg[@]}" --remove "${purge[@]}" "${remove[@]}" || true
+    ((${#purge[@]} == 0)) || apt_as_root "${dpkg[@]}" --purge "${purge[@]}" || true
+    ((${#changed[@]} == 0)) || apt_as_root "${dpkg[@]}" --configure --pending || true
+
+    mapfile -t changed < <(apt_changed)
+    if ((${#changed[@]} == 0)); then
+        printf 'The packages could not be installed, and none was added. Mend what apt reports above, and try again.\n'
+    else
+        printf 'The packages could not be installed, and these could not be put back as they were: %s\n' "${changed[*]}"
+        printf 'To repair them: apt-get install --fix-broken\n'
+    fi
+    for package in "${!state_before[@]}"; do
+        [[ ${state_before[$package]} != installed || -z $stand_ins ]] || updated+=("$package")
+    done
+    ((${#updated[@]} == 0)) || printf 'These were installed before, and may have been updated: %s\n' "${updated[*]}"
+}
