@@ -57,7 +57,7 @@ void wire_decode_data(benchmark::State& state) {
             state.SkipWithError("the packet was refused");
             break;
         }
-        benchmark::DoNotOptimize(segment->header.seqno);
+        benchmark::DoNotOptimize(std::uint32_t{segment->header.seqno});
     }
     state.SetBytesProcessed(state.iterations() * static_cast<std::int64_t>(packet.size()));
 }

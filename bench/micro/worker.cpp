@@ -73,7 +73,8 @@ void worker_flood(benchmark::State& state) {
             pair.send(0, message.data(), size);
         }
         pair.turn(0, [](const std::byte*, std::size_t) {});
-        received += pair.turn(1, [](const std::byte* bytes, std::size_t) { benchmark::DoNotOptimize(*bytes); });
+        received +=
+            pair.turn(1, [](const std::byte* bytes, std::size_t) { benchmark::DoNotOptimize(std::byte{*bytes}); });
     }
     state.SetItemsProcessed(static_cast<std::int64_t>(received));
 }
