@@ -4,10 +4,10 @@
 #include <cerrno>
 #include <system_error>
 
-#include <poll.h>
 #include <sys/epoll.h>
 #include <sys/timerfd.h>
 
+#include "engine/epoll_wait.hpp"
 #include "engine/host_group.hpp"
 #include "engine/state.hpp"
 
@@ -88,13 +88,7 @@ Result<bool> Waiter::wait(std::chrono::nanoseconds timeout, const void* frame) {
         return true;
     }
     const timespec limit = timespec_of(timeout.count());
-    const timespec* const until = timeout.count() < 0 ? nullptr : &limit;
-    epoll_event event{};
-    int ready = epoll_pwait2(epoll_.get(), &event, 1, until, nullptr);
-    if (ready < 0 && errno != EINTR) {  // before Linux 5.11, or in a sandbox of that age
-        pollfd polled{.fd = epoll_.get(), .events = POLLIN, .revents = 0};
-        ready = ppoll(&polled, 1, until, nullptr);
-    }
+    const int ready = engine::wait_in_epoll(epoll_.get(), timeout.count() < 0 ? nullptr : &limit);
     if (ready < 0 && errno != EINTR) {
         return Error{Error::Kind::system, "cannot wait: " + std::generic_category().message(errno)};
     }

@@ -3,12 +3,15 @@
 #include <algorithm>
 #include <array>
 #include <chrono>
+#include <exception>
 #include <string_view>
 #include <utility>
 
 #include <curl/curl.h>
+#include <strings.h>
 #include <sys/socket.h>
 
+#include "dataplane/process/threads.hpp"
 #include "protocol/printable.hpp"
 #include "protocol/settings_text.hpp"
 
@@ -16,10 +19,24 @@ namespace bowline::engine::etcd {
 
 using protocol::Duration;
 
+/// How far a transfer's name lookup is.
+enum class Lookup : std::uint8_t { none, running, unwanted };
+
 namespace {
 
 constexpr std::size_t kBodyMax = 32U << 20U;  // twice the listing of the largest cluster
 constexpr const char* kHttpPort = "; if etcd runs with --listen-client-http-urls, set `etcd` to those URLs";
+
+// New in libcurl 7.87. By their numbers, since the library that runs may be newer than the headers were.
+constexpr auto kCaCacheTimeout = static_cast<CURLoption>(321);
+constexpr auto kQuickExit = static_cast<CURLoption>(322);
+
+int begin_lookup(void* /*resolver*/, void* /*reserved*/, void* lookup) {
+    if (Lookup& state = *static_cast<Lookup*>(lookup); state == Lookup::none) {
+        state = Lookup::running;
+    }
+    return 0;
+}
 
 std::size_t collect(const char* bytes, std::size_t /*one*/, std::size_t count, void* to) {
     std::string& body = *static_cast<std::string*>(to);
@@ -31,13 +48,27 @@ std::size_t collect(const char* bytes, std::size_t /*one*/, std::size_t count, v
 }
 
 /// libcurl's own sockets would leak into the application's child processes.
-curl_socket_t open_socket(void* /*context*/, curlsocktype /*purpose*/, curl_sockaddr* address) {
+curl_socket_t open_socket(void* lookup, curlsocktype /*purpose*/, curl_sockaddr* address) {
+    Lookup& state = *static_cast<Lookup*>(lookup);
+    if (state == Lookup::unwanted) {
+        return CURL_SOCKET_BAD;  // a request that has been given up must not be sent after all
+    }
+    state = Lookup::none;
     return socket(address->family, address->socktype | SOCK_CLOEXEC, address->protocol);
 }
 
 std::optional<std::int64_t> parse_date(const char* text) {
     const std::int64_t seconds = curl_getdate(text, nullptr);
     return seconds < 0 ? std::nullopt : std::optional(seconds);
+}
+
+std::size_t note_date(const char* line, std::size_t /*one*/, std::size_t count, void* date_s) {
+    constexpr std::string_view label = "Date:";
+    if (count > label.size() && strncasecmp(line, label.data(), label.size()) == 0) {
+        const std::string value(line + label.size(), count - label.size());
+        *static_cast<std::optional<std::int64_t>*>(date_s) = parse_date(value.c_str());
+    }
+    return count;
 }
 
 std::optional<std::int64_t> end_of_certificate(CURL* easy) {
@@ -90,7 +121,10 @@ struct Http::Transfer {
     CURL* easy = curl_easy_init();
     curl_slist* headers = nullptr;
     std::string body;
+    std::optional<std::int64_t> date_s;
     std::optional<CURLcode> outcome;
+    Lookup lookup = Lookup::none;
+    bool can_leave_lookup = false;  ///< otherwise the destructor waits for it
     std::array<char, CURL_ERROR_SIZE> detail{};
 };
 
@@ -104,8 +138,32 @@ Http::Http(const Config& config)
 }
 
 Http::~Http() {
-    stream_.reset();
-    curl_multi_cleanup(multi_);
+    close_stream();
+    dispose(multi_);
+}
+
+void Http::drop(std::unique_ptr<Transfer> transfer) {
+    if (transfer != nullptr && !transfer->can_leave_lookup && !transfer->outcome &&
+        transfer->lookup == Lookup::running) {
+        transfer->lookup = Lookup::unwanted;
+        dropped_.push_back(std::move(transfer));
+    }
+}
+
+void Http::dispose(void* multi) {
+    if (dropped_.empty()) {
+        curl_multi_cleanup(multi);
+        return;
+    }
+    const auto clean_up = [multi, transfers = std::make_shared<decltype(dropped_)>(std::exchange(dropped_, {}))] {
+        transfers->clear();
+        curl_multi_cleanup(multi);
+    };
+    try {
+        dataplane::process::start_thread(clean_up).detach();
+    } catch (const std::exception&) {
+        clean_up();  // without a thread we wait after all
+    }
 }
 
 Result<std::unique_ptr<Http::Transfer>> Http::begin(const Request& request) {
@@ -128,14 +186,19 @@ Result<std::unique_ptr<Http::Transfer>> Http::begin(const Request& request) {
     set(CURLOPT_COPYPOSTFIELDS, request.body.c_str());
     set(CURLOPT_WRITEFUNCTION, collect);
     set(CURLOPT_WRITEDATA, &transfer->body);
+    set(CURLOPT_HEADERFUNCTION, note_date);
+    set(CURLOPT_HEADERDATA, &transfer->date_s);
+    set(CURLOPT_RESOLVER_START_FUNCTION, begin_lookup);
+    set(CURLOPT_RESOLVER_START_DATA, &transfer->lookup);
     set(CURLOPT_OPENSOCKETFUNCTION, open_socket);
+    set(CURLOPT_OPENSOCKETDATA, &transfer->lookup);
     set(CURLOPT_ERRORBUFFER, transfer->detail.data());
     set(CURLOPT_PRIVATE, transfer.get());
     set(CURLOPT_NOSIGNAL, 1L);
-    set(CURLOPT_QUICK_EXIT, 1L);  // do not wait for a name lookup that hangs
+    transfer->can_leave_lookup = curl_easy_setopt(transfer->easy, kQuickExit, 1L) == CURLE_OK;
     set(CURLOPT_CERTINFO, 1L);
     // With either cache, a new connection would go by certificates that have been replaced.
-    set(CURLOPT_CA_CACHE_TIMEOUT, 0L);
+    curl_easy_setopt(transfer->easy, kCaCacheTimeout, 0L);  // a library that refuses this has no such cache
     set(CURLOPT_SSL_SESSIONID_CACHE, 0L);
     // A quiet watch must outlast the memory of a firewall, and end if its server is gone.
     set(CURLOPT_TCP_KEEPALIVE, 1L);
@@ -168,6 +231,7 @@ void Http::run_until(Duration patience, Condition condition) {
             curl_easy_getinfo(message->easy_handle, CURLINFO_PRIVATE, &transfer);
             static_cast<Transfer*>(transfer)->outcome = message->data.result;
         }
+        std::erase_if(dropped_, [](const std::unique_ptr<Transfer>& dropped) { return dropped->outcome.has_value(); });
         const std::int64_t left_ms = std::chrono::ceil<std::chrono::milliseconds>(end - Steady::now()).count();
         if (condition() || left_ms <= 0) {
             return;
@@ -178,13 +242,14 @@ void Http::run_until(Duration patience, Condition condition) {
 
 Result<Http::Response> Http::post(const Request& request) {
     timed_out_ = false;
-    const Result<std::unique_ptr<Transfer>> begun = begin(request);
+    Result<std::unique_ptr<Transfer>> begun = begin(request);
     if (!begun) {
         return begun.error();
     }
     Transfer& transfer = **begun;
     run_until(timeout_, [&] { return transfer.outcome.has_value(); });
     if (!transfer.outcome) {
+        drop(*std::move(begun));
         timed_out_ = true;
         return Error{Error::Kind::system, "no answer within " + protocol::format_duration(timeout_)};
     }
@@ -203,9 +268,7 @@ Result<Http::Response> Http::post(const Request& request) {
     Response response;
     curl_easy_getinfo(transfer.easy, CURLINFO_RESPONSE_CODE, &response.status);
     response.body = std::move(transfer.body);
-    if (curl_header* date = nullptr; curl_easy_header(transfer.easy, "Date", 0, CURLH_HEADER, -1, &date) == CURLHE_OK) {
-        response.date_s = parse_date(date->value);
-    }
+    response.date_s = transfer.date_s;
     response.certificate_ends_s = end_of_certificate(transfer.easy);
     return response;
 }
@@ -220,14 +283,14 @@ Result<void> Http::open_stream(const Request& request) {
     return {};
 }
 
-void Http::close_stream() { stream_.reset(); }
+void Http::close_stream() { drop(std::move(stream_)); }
 
 // libcurl keeps its idle connections in the multi handle, and has no call that closes them.
 void Http::hang_up() {
     close_stream();
     if (CURLM* const fresh = curl_multi_init()) {
         const std::lock_guard lock(multi_mutex_);
-        curl_multi_cleanup(std::exchange(multi_, fresh));
+        dispose(std::exchange(multi_, fresh));
     }
 }
 

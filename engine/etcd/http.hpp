@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "bowline/config.hpp"
 #include "protocol/time.hpp"
@@ -62,6 +63,10 @@ private:
     struct Transfer;
 
     Result<std::unique_ptr<Transfer>> begin(const Request& request);
+    /// Ends a transfer without waiting for its name lookup.
+    void drop(std::unique_ptr<Transfer> transfer);
+    /// Closes the connections of a CURLM that is no longer in use, and frees it.
+    void dispose(void* multi);
     template <typename Condition>
     void run_until(protocol::Duration patience, Condition condition);
 
@@ -74,6 +79,7 @@ private:
     bool timed_out_ = false;
     bool was_answered_ = false;  ///< ever, by any endpoint
     std::unique_ptr<Transfer> stream_;
+    std::vector<std::unique_ptr<Transfer>> dropped_;  ///< until their name lookups end
     std::atomic<bool> interrupted_{false};
 };
 

@@ -28,6 +28,17 @@ sender_queue_tests = executable('sender-queue-tests', 'sender_queue_test.cpp',
   implicit_include_directories: false)
 test('sender-queue', sender_queue_tests, suite: ['unit', 'tsan'], timeout: 120)
 
+# What stands in for calls that older systems lack. The test hides libcurl's newer options, and has its own resolver.
+old_system_tests = executable('old-system-tests',
+  files('../../engine/etcd/http.cpp', 'epoll_wait_test.cpp', 'etcd_http_test.cpp'),
+  dependencies: [config, curl, dataplane_dep, gtest, process_dep, threads],
+  cpp_args: engine_args + isa_args,
+  link_args: ['-Wl,--wrap=curl_easy_setopt'],
+  override_options: batched + ['optimization=0'],
+  export_dynamic: true,
+  implicit_include_directories: false)
+test('old-systems', old_system_tests, timeout: 120)
+
 # An engine needs DPDK's EAL, which is incompatible with AddressSanitizer.
 if get_option('b_sanitize') == 'none'
   engine_tests = executable('engine-tests',
