@@ -6,6 +6,8 @@
 
 #include <rte_ethdev.h>
 
+#include "dataplane/dpdk/dpdk_version.hpp"
+
 namespace bowline::dataplane::dpdk {
 
 CardTraits CardTraits::of(const rte_eth_dev_info& dev) {
@@ -25,12 +27,15 @@ CardTraits CardTraits::of(const rte_eth_dev_info& dev) {
     } else if (driver == "net_ena") {
         traits.needs_timers = true;
     } else if (driver == "net_netvsc") {
-        traits.mtu_max = RTE_ETHER_MTU;  // it accepts any, and tells the host this one
-    } else if (driver == "net_gve" && (dev.rx_offload_capa & RTE_ETH_RX_OFFLOAD_TCP_LRO) != 0) {
+        traits.mtu_max = version::kNetvscSetsMtu ? traits.mtu_max : RTE_ETHER_MTU;
+        traits.reconnects_for_mtu = true;
+    } else if (driver == "net_gve" && !version::kGvnicDrivesDqo &&
+               (dev.rx_offload_capa & RTE_ETH_RX_OFFLOAD_TCP_LRO) != 0) {
         // The offer of LRO is the only outward sign of a port that has no receive or transmit function.
         traits.refusal =
-            "this gVNIC uses the queue format DQO, which DPDK 22.11 cannot drive: bind it to the kernel's driver gve "
-            "and use af_packet:INTERFACE, or choose a machine type of the first or second generation";
+            "this gVNIC uses the queue format DQO, which DPDK drives only from 23.07 on: build with a later DPDK, bind "
+            "it to the kernel's driver gve and use af_packet:INTERFACE, or choose a machine type of the first or "
+            "second generation";
     }
     return traits;
 }

@@ -7,7 +7,7 @@ struct rte_eth_dev_info;
 
 namespace bowline::dataplane::dpdk {
 
-/// What a card's driver needs but does not say through DPDK's interface, read from its source as of DPDK 22.11.
+/// What a card's driver needs but does not say through DPDK's interface, read from its source.
 struct CardTraits {
     /// What part of a receive buffer the card uses.
     enum class Buffers : std::uint8_t { all, whole_kib, power_of_two };
@@ -18,6 +18,7 @@ struct CardTraits {
     bool blocks_other_queues = false;  ///< a full receive queue stalls the others, unless it is told to drop
     bool needs_timers = false;         ///< its watchdog runs on rte_timer
     bool partial_checksums = false;    ///< packets from the same host arrive with their checksum unfinished
+    bool reconnects_for_mtu = false;   ///< to set an MTU it attaches to its host anew, and touches the first queues
     std::string refusal;               ///< why it must not be started; empty: it may
 
     static CardTraits of(const rte_eth_dev_info& dev);

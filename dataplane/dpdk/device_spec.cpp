@@ -8,8 +8,7 @@
 #include <filesystem>
 #include <optional>
 
-#include <rte_version.h>
-
+#include "dataplane/dpdk/dpdk_version.hpp"
 #include "dataplane/host/group_name.hpp"
 
 namespace bowline::dataplane::dpdk {
@@ -95,7 +94,7 @@ Result<void> check_memif_options(const DeviceSpec& spec) {
             return wrong(spec.text, "'" + key + "' is set by the path after 'memif:'; leave it out");
         }
         if (key == "owner-uid" || key == "owner-gid") {
-            if (RTE_VERSION >= RTE_VERSION_NUM(23, 3, 0, 0)) {
+            if (version::kMemifSetsOwner) {
                 continue;
             }
             return wrong(spec.text, "the memif driver has '" + key +

@@ -58,7 +58,7 @@ std::uint32_t buffer_bytes_for(const DeviceSpec& spec, std::uint32_t mtu) {
     return std::max(kBufferLeast, (bytes + 63U) & ~63U);
 }
 
-/// The largest IP packet that the driver can carry, whatever the interface could (as of DPDK 22.11).
+/// The largest IP packet that the driver carries, whatever the interface could.
 std::uint32_t driver_mtu(DeviceKind kind) {
     return kind == DeviceKind::af_xdp ? kXdpBufferMost - kXdpHeadroom - kEthernetBytes
            : kind == DeviceKind::tap  ? RTE_ETHER_MTU
@@ -373,7 +373,7 @@ Result<void> DriverPort::find_port() {
         case DeviceKind::memif: {
             if (options.queue_pairs > 1) {
                 // If the other end has fewer queue pairs, the driver writes to nonexistent memory, and it does not
-                // expose that end's count (as of DPDK 22.11).
+                // expose that end's count.
                 return failed(std::to_string(options.queue_pairs) +
                                   " workers need a queue pair each, but a memif has only one: set workers = 1",
                               Error::Kind::configuration);

@@ -10,6 +10,7 @@
 
 #include "dataplane/dpdk/checksum_hooks.hpp"
 #include "dataplane/dpdk/dpdk_log.hpp"
+#include "dataplane/dpdk/dpdk_version.hpp"
 #include "dataplane/dpdk/driver_port.hpp"
 #include "dataplane/dpdk/pci_device.hpp"
 
@@ -115,7 +116,7 @@ Result<void> DriverPort::add_hooks() {
     QueueHooks& hooks = hooks_.emplace(port_id, options.queue_pairs);
     if (info.tx_checksum_offload && !offloads_tx_checksums_) {
         checksum_before_sending(hooks);
-    } else if (info.tx_checksum_offload && rte_eth_fp_ops[port_id].tx_pkt_prepare != nullptr) {
+    } else if (info.tx_checksum_offload && version::prepares_packets(port_id)) {
         prepare_before_sending(hooks);
     }
     if (traits_.partial_checksums && info.rx_checksum_offload) {

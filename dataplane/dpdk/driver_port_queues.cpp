@@ -49,8 +49,9 @@ Result<void> DriverPort::fit(const rte_eth_dev_info& dev) {
         info.rx_checksum_offload =
             options.checksum_offload && (dev.rx_offload_capa & RTE_ETH_RX_OFFLOAD_UDP_CKSUM) != 0;
         info.tx_checksum_offload = offloads_tx_checksums_;
-        info.rx_timestamps = options.rx_timestamps && (dev.rx_offload_capa & RTE_ETH_RX_OFFLOAD_TIMESTAMP) != 0 &&
-                             RxTimestamps::reserve_field();
+        // Those of a virtual device (af_packet) are the kernel's, by a clock that can be set.
+        info.rx_timestamps = options.rx_timestamps && spec.on_pci() &&
+                             (dev.rx_offload_capa & RTE_ETH_RX_OFFLOAD_TIMESTAMP) != 0 && RxTimestamps::reserve_field();
     }
     if (tx_wanted && !spec.shares_memory() && spec.kind != DeviceKind::null &&
         !(info.rx_checksum_offload && info.tx_checksum_offload)) {
@@ -65,7 +66,7 @@ Result<void> DriverPort::fit(const rte_eth_dev_info& dev) {
 
 Result<void> DriverPort::configure() {
     if (spec.kind == DeviceKind::memif && holds_packets(spec)) {
-        // On disconnect the driver closes the file that backs DPDK's own memory (as of DPDK 22.11).
+        // On disconnect the driver closes the file that backs DPDK's own memory.
         info.warnings.push_back(
             "device '" + spec.text +
             "': zero-copy=yes connects once: when the other end has gone, or is not ready yet, this "
@@ -107,10 +108,14 @@ Result<void> DriverPort::configure() {
             "the driver refuses " + std::to_string(queues) + " queue pairs with MTU " + std::to_string(options.mtu),
             result);
     }
-    if (spec.on_pci()) {
+    if (spec.on_pci() && !traits_.reconnects_for_mtu) {
         announce_mtu();
     }
-    return make_queues(dev, conf);
+    Result<void> made = make_queues(dev, conf);
+    if (made && traits_.reconnects_for_mtu && card_mtu_ > RTE_ETHER_MTU) {
+        announce_mtu();
+    }
+    return made;
 }
 
 Result<void> DriverPort::make_pool() {

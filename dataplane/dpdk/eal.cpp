@@ -22,6 +22,7 @@
 
 #include "dataplane/dpdk/device_check.hpp"
 #include "dataplane/dpdk/dpdk_log.hpp"
+#include "dataplane/dpdk/dpdk_version.hpp"
 #include "dataplane/dpdk/driver_thread.hpp"
 #include "dataplane/dpdk/eal_reuse.hpp"
 #include "dataplane/dpdk/found_port.hpp"
@@ -365,10 +366,7 @@ Result<EalInfo> start_eal(const EalOptions& options, std::span<const DeviceSpec>
 
 bool eal_running() { return this_process().running; }
 
-std::string dpdk_version_built() {
-    return std::to_string(RTE_VER_YEAR) + (RTE_VER_MONTH < 10 ? ".0" : ".") + std::to_string(RTE_VER_MONTH) + "." +
-           std::to_string(RTE_VER_MINOR);
-}
+std::string dpdk_version_built() { return version::built(); }
 
 std::string dpdk_version_found() {
     const std::string text = rte_version();  // "DPDK 22.11.11"

@@ -1,6 +1,7 @@
 #include "dataplane/dpdk/flow_rules.hpp"
 
 #include <algorithm>
+#include <cstring>
 #include <numeric>
 #include <vector>
 
@@ -24,8 +25,8 @@ Result<rte_flow*> add_rule(std::uint16_t port_id, MatchedAddress which, const Ud
     rte_flow_item_ipv6 ip6{};
     rte_flow_item_ipv6 ip6_mask{};
     if (match.ip6) {
-        std::ranges::copy(*match.ip6, by_source ? ip6.hdr.src_addr : ip6.hdr.dst_addr);
-        std::ranges::fill(by_source ? ip6_mask.hdr.src_addr : ip6_mask.hdr.dst_addr, UINT8_MAX);
+        std::memcpy(by_source ? &ip6.hdr.src_addr : &ip6.hdr.dst_addr, match.ip6->data(), match.ip6->size());
+        std::memset(by_source ? &ip6_mask.hdr.src_addr : &ip6_mask.hdr.dst_addr, UINT8_MAX, match.ip6->size());
     } else if (by_source) {
         ip.hdr.src_addr = rte_cpu_to_be_32(match.ip);
         ip_mask.hdr.src_addr = UINT32_MAX;

@@ -89,8 +89,12 @@ int register_lazy_ops() {
 
 }  // namespace
 
+bool can_make_lazy_pools() {
+    static const bool registered = register_lazy_ops() >= 0;
+    return registered;
+}
+
 rte_mempool* make_lazy_pool(const std::string& name, std::uint32_t packets, std::uint32_t buffer_bytes) {
-    [[maybe_unused]] static const int registered = register_lazy_ops();
     const unsigned bytes = unsigned{sizeof(rte_mbuf)} + RTE_PKTMBUF_HEADROOM + buffer_bytes;
     rte_mempool* const pool =
         rte_mempool_create_empty(name.c_str(), packets, bytes, kLazyCachePackets, sizeof(rte_pktmbuf_pool_private),

@@ -4,6 +4,7 @@
 #include <array>
 #include <cerrno>
 #include <cstring>
+#include <span>
 #include <utility>
 
 #include <fcntl.h>
@@ -13,9 +14,11 @@
 #include <rte_pcapng.h>
 #include <rte_ring.h>
 #include <sys/stat.h>
+#include <sys/uio.h>
 #include <unistd.h>
 
 #include "dataplane/dpdk/dpdk_log.hpp"
+#include "dataplane/dpdk/dpdk_version.hpp"
 #include "dataplane/dpdk/port_io.hpp"
 #include "dataplane/dpdk/process_limits.hpp"
 #include "dataplane/process/threads.hpp"
@@ -116,12 +119,37 @@ std::uint64_t unix_ns() {
             .count());
 }
 
-// Overwrites the timestamp in a block from rte_pcapng_copy(). DPDK rounds its counter's frequency, so its timestamp is
-// off by up to 0.1% of the process's uptime.
+// In an Enhanced Packet Block (draft-ietf-opsawg-pcapng §4.3).
+constexpr std::size_t kBlockInterface = 8;
+constexpr std::size_t kBlockTimestamp = 12;
+
+// DPDK rounds its counter's frequency, so its own timestamps drift by up to 0.1%.
 void set_time(const rte_mbuf* copied, std::uint64_t ns) {
-    constexpr std::size_t timestamp = 12;  // Enhanced Packet Block, draft-ietf-opsawg-pcapng §4.3
     const std::uint32_t halves[] = {static_cast<std::uint32_t>(ns >> 32U), static_cast<std::uint32_t>(ns)};
-    std::memcpy(rte_pktmbuf_mtod_offset(copied, std::byte*, timestamp), halves, sizeof halves);
+    std::memcpy(rte_pktmbuf_mtod_offset(copied, std::byte*, kBlockTimestamp), halves, sizeof halves);
+}
+
+/// Returns 0 or the error number. rte_pcapng_write_packets() would not do: it may take our times for cycles.
+int write_blocks(int fd, std::uint32_t interface, std::span<rte_mbuf* const> copies) {
+    std::vector<iovec> pieces;
+    ssize_t bytes = 0;
+    for (const rte_mbuf* copied : copies) {
+        std::memcpy(rte_pktmbuf_mtod_offset(copied, std::byte*, kBlockInterface), &interface, sizeof interface);
+        bytes += copied->pkt_len;
+        for (const rte_mbuf* piece = copied; piece != nullptr; piece = piece->next) {
+            pieces.push_back({rte_pktmbuf_mtod(piece, void*), piece->data_len});
+        }
+    }
+    const ssize_t written = writev(fd, pieces.data(), static_cast<int>(pieces.size()));
+    if (written < 0) {
+        return errno;
+    }
+    if (written == bytes) {
+        return 0;
+    }
+    // A full disk and a file at its limit first cause a short write.
+    const auto end = static_cast<std::uint64_t>(lseek(fd, 0, SEEK_CUR));
+    return file_size_shortage(end + 1).empty() ? ENOSPC : EFBIG;
 }
 
 /// Worker: copies packets that pass the filter. Never blocks; drops copies when the writer falls behind.
@@ -136,7 +164,7 @@ void copy(std::uint16_t port, std::uint16_t queue, rte_mbuf** packets, std::uint
         if (!passes(t, packets[i])) {
             continue;
         }
-        rte_mbuf* const copied = rte_pcapng_copy(port, queue, packets[i], t.pool, packets[i]->pkt_len, 0, direction);
+        rte_mbuf* const copied = version::copy_as_block(port, queue, packets[i], t.pool, direction);
         if (copied == nullptr) {
             t.missed.fetch_add(1, std::memory_order_relaxed);
             continue;
@@ -193,9 +221,11 @@ Result<std::unique_ptr<PacketCapture>> PacketCapture::start(Device& device, cons
     }
     allow_port_io();  // the file begins with what the driver says about its port
     capture->file_ = rte_pcapng_fdopen(fd, nullptr, nullptr, "bowline", nullptr);
-    if (capture->file_ == nullptr) {
+    const int interface = capture->file_ != nullptr ? version::describe_port(capture->file_, device.port_id()) : -1;
+    if (interface < 0) {
         return unwritable(why_unwritable(errno));
     }
+    capture->interface_ = static_cast<std::uint32_t>(interface);
     Tap& t = tap();
     std::copy(filter.peer_ip.words().begin(), filter.peer_ip.words().end(), t.peer_ip.begin());
     t.types.store(filter.types, std::memory_order_relaxed);
@@ -264,19 +294,8 @@ bool PacketCapture::write_some() {
         return false;
     }
     if (error_ == 0) {
-        ssize_t bytes = 0;
-        for (std::uint32_t i = 0; i < count; ++i) {
-            bytes += copies[i]->pkt_len;
-        }
-        errno = 0;
-        const ssize_t written = rte_pcapng_write_packets(file_, copies.data(), static_cast<std::uint16_t>(count));
-        if (written != bytes) {
-            // A full disk and a file at its limit first cause a short write.
-            const auto end = static_cast<std::uint64_t>(lseek(fd_, 0, SEEK_CUR));
-            error_ = written < 0 && errno != 0 ? errno : file_size_shortage(end + 1).empty() ? ENOSPC : EFBIG;
-        } else {
-            packets_ += count;
-        }
+        error_ = write_blocks(fd_, interface_, {copies.data(), count});
+        packets_ += error_ == 0 ? count : 0;
     }
     rte_pktmbuf_free_bulk(copies.data(), count);
     return true;

@@ -75,6 +75,7 @@ private:
     std::uint16_t port_;
     int fd_;
     rte_pcapng* file_ = nullptr;
+    std::uint32_t interface_ = 0;  ///< the port's index in the file
     std::vector<Hook> hooks_;
     std::thread writer_;
     std::atomic<bool> end_{false};

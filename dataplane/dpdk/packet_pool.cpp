@@ -55,6 +55,15 @@ Result<rte_mempool*> make_packet_pool(const std::string& name, std::uint32_t pac
 }
 
 Result<rte_mempool*> make_host_pool(const std::string& name, std::uint32_t packets, std::uint32_t buffer_bytes) {
+    if (!can_make_lazy_pools()) {
+        const Result<rte_mempool*> plain = make_packet_pool(name, packets, buffer_bytes, SOCKET_ID_ANY);
+        if (plain) {
+            return plain;
+        }
+        return Error{Error::Kind::system,
+                     "this process has taken all of DPDK's places for mempool handlers, so shared memory needs a " +
+                         plain.error().message};
+    }
     rte_mempool* const pool = make_lazy_pool(name, packets, buffer_bytes);
     if (pool == nullptr) {
         return Error{Error::Kind::system, "cannot reserve " +

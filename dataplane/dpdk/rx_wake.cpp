@@ -3,6 +3,7 @@
 #include <atomic>
 #include <cinttypes>
 #include <cstdio>
+#include <cstring>
 #include <filesystem>
 #include <span>
 #include <sstream>
@@ -18,6 +19,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "dataplane/dpdk/dpdk_version.hpp"
 #include "dataplane/dpdk/driver_sockets.hpp"
 #include "dataplane/process/text_file.hpp"
 
@@ -39,15 +41,13 @@ struct MemifRingHead {
     std::uint16_t flags;
 };
 
-/// Where DPDK 22.11 keeps what we need of a queue.
+/// The start of the driver's record of a queue.
 struct MemifQueueLayout {
     const rte_mempool* pool;
     std::byte skipped[12];
     std::uint16_t region;
     std::uint16_t port;
     std::uint32_t ring_offset;
-    std::byte also_skipped[28];
-    const rte_intr_handle* interrupt;
 };
 
 struct MemifInterrupt {
@@ -78,16 +78,29 @@ bool is_eventfd(int fd) {
     return std::filesystem::read_symlink("/proc/self/fd/" + std::to_string(fd), ignored) == "anon_inode:[eventfd]";
 }
 
+/// The handle lies in DPDK's memory, where no count of errors points. nullptr: not found.
+const rte_intr_handle* interrupt_of(const MemifQueueLayout* queue) {
+    for (const std::size_t offset : version::kMemifInterruptOffsets) {
+        const void* handle = nullptr;
+        std::memcpy(&handle, reinterpret_cast<const std::byte*>(queue) + offset, sizeof handle);
+        if (rte_mem_virt2memseg_list(handle) != nullptr) {
+            return static_cast<const rte_intr_handle*>(handle);
+        }
+    }
+    return nullptr;
+}
+
 MemifInterrupt find_memif_interrupt(const Device& device) {
     const auto* const queue = static_cast<const MemifQueueLayout*>(rte_eth_fp_ops[device.port_id()].rxq.data[0]);
     const std::span<std::byte> region = memif_ring_region();
+    const rte_intr_handle* const interrupt = interrupt_of(queue);
     if (queue->pool != device.pool() || queue->port != device.port_id() || queue->region != 0 ||
         queue->ring_offset + sizeof(MemifRingHead) > region.size() ||
-        queue->ring_offset % alignof(MemifRingHead) != 0 || rte_mem_virt2memseg_list(queue->interrupt) == nullptr) {
+        queue->ring_offset % alignof(MemifRingHead) != 0 || interrupt == nullptr) {
         return {};
     }
     auto* const ring = static_cast<MemifRingHead*>(static_cast<void*>(region.data() + queue->ring_offset));
-    const int fd = rte_intr_fd_get(queue->interrupt);
+    const int fd = rte_intr_fd_get(interrupt);
     return ring->cookie == kMemifCookie && is_eventfd(fd) ? MemifInterrupt{fd, &ring->flags} : MemifInterrupt{};
 }
 

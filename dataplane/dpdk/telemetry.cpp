@@ -10,6 +10,8 @@
 
 #include <rte_telemetry.h>
 
+#include "dataplane/dpdk/dpdk_version.hpp"
+
 namespace bowline::dataplane::dpdk {
 namespace {
 
@@ -111,7 +113,7 @@ void add_fields(rte_tel_data* to, const TelemetryFields& fields) {
     for (const TelemetryField& field : fields) {
         const std::string name = legal_name(field.name);
         if (const auto* number = std::get_if<std::uint64_t>(&field.value)) {
-            rte_tel_data_add_dict_u64(to, name.c_str(), *number);
+            version::add_number(to, name.c_str(), *number);
         } else if (const auto* text = std::get_if<std::string>(&field.value)) {
             rte_tel_data_add_dict_string(to, name.c_str(), legal_text(*text).c_str());
         } else if (rte_tel_data* inner = rte_tel_data_alloc(); inner != nullptr) {

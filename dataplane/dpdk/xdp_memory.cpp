@@ -6,10 +6,10 @@
 #include <cstdio>
 #include <cstring>
 #include <map>
+#include <mutex>
 #include <span>
 #include <sstream>
 #include <string>
-#include <utility>
 #include <vector>
 
 #include <linux/if_xdp.h>
@@ -83,20 +83,14 @@ struct Ring {
 };
 
 thread_local std::vector<void*>* taken_here = nullptr;
-rte_mempool_dequeue_t plain_dequeue = nullptr;
+std::atomic<rte_mempool_dequeue_t> plain_dequeue{nullptr};  // the same for all devices, whose pools are of one kind
 
 int recording_dequeue(rte_mempool* pool, void** packets, unsigned count) {
-    const int result = plain_dequeue(pool, packets, count);
+    const int result = plain_dequeue.load()(pool, packets, count);
     if (result == 0 && taken_here != nullptr) {
         taken_here->insert(taken_here->end(), packets, packets + count);
     }
     return result;
-}
-
-int register_recording_ops(rte_mempool_ops ops) {
-    std::snprintf(ops.name, sizeof(ops.name), "bl_recording");
-    plain_dequeue = std::exchange(ops.dequeue, recording_dequeue);
-    return rte_mempool_register_ops(&ops);
 }
 
 }  // namespace
@@ -114,17 +108,17 @@ void trim_pool_to_umem(rte_mempool* pool) {
 }
 
 int set_up_without_leak(rte_mempool* pool, const std::function<int()>& set_up) {
-    static const int recording = register_recording_ops(*rte_mempool_get_ops(pool->ops_index));
-    if (recording < 0) {
-        return set_up();
-    }
-    // Workers go on using the pool meanwhile. For them both sets of operations do the same.
-    const std::atomic_ref<std::int32_t> ops(pool->ops_index);
+    // DPDK has hardly a place left for another handler, so the recorder takes the place of the pool's own for a while.
+    // Workers go on using such pools meanwhile. For them both functions do the same.
+    static std::mutex mutex;
+    const std::lock_guard lock(mutex);
+    const std::atomic_ref dequeue(rte_mempool_get_ops(pool->ops_index)->dequeue);
     std::vector<void*> taken;
     taken_here = &taken;
-    const std::int32_t plain = ops.exchange(recording);
+    plain_dequeue = dequeue.load();
+    dequeue.store(recording_dequeue);
     const int result = set_up();
-    ops.store(plain);
+    dequeue.store(plain_dequeue);
     taken_here = nullptr;
     if (result != 0 && !taken.empty()) {
         rte_mempool_generic_put(pool, taken.data(), static_cast<unsigned>(taken.size()), nullptr);

@@ -9,7 +9,7 @@ struct rte_mempool;
 
 namespace bowline::dataplane::dpdk {
 
-// AF_XDP shares the packet pool with the kernel, as its UMEM. What follows makes up for the packets that DPDK 22.11's
+// AF_XDP shares the packet pool with the kernel, as its UMEM. What follows makes up for the packets that DPDK's
 // driver loses there, so that one pool can serve one port after another. Thread: the device's.
 
 /// The largest buffer that fits in a page with DPDK's headers, and what the kernel keeps free in front of a frame.

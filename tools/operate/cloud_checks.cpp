@@ -37,7 +37,7 @@ std::string cloud_advice(const std::string& root, const std::vector<PciDevice>& 
     }
     if (std::ranges::any_of(devices, is_gvnic)) {
         return "Google Cloud (gVNIC): give the address as a /32 with the subnet's first as 'gateway'; on machine types "
-               "of the third generation and later use af_packet:, since DPDK 22.11 cannot drive their queues";
+               "of the third generation and later pci: needs DPDK 23.07, and af_packet: works with any";
     }
     if (std::ranges::any_of(devices, is_mana)) {
         return "Azure (MANA): never bind it to vfio-pci, which cuts off every interface; use af_packet: on a second "

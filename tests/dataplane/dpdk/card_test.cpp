@@ -11,6 +11,7 @@
 #include <rte_alarm.h>
 #include <rte_timer.h>
 
+#include "dataplane/dpdk/dpdk_version.hpp"
 #include "dataplane/dpdk/eal.hpp"
 #include "dataplane/dpdk/rx_timestamps.hpp"
 #include "tests/dataplane/dpdk/fake_card.hpp"
@@ -209,7 +210,7 @@ TEST_F(Card, FiltersFallBackOrWarn) {
     EXPECT_PRED_FORMAT2(IsSubstring, "no promiscuous mode", device->info().warnings.at(0));
 }
 
-TEST_F(Card, GvnicGetsItsOwnMtuAndIsRefusedWithDqo) {
+TEST_F(Card, GvnicGetsItsOwnMtuAndIsRefusedWithDqoUnlessDpdkDrivesThat) {
     driver = "net_gve";
     max_mtu = 1460;
     EXPECT_PRED_FORMAT2(IsSubstring, "to 1460", open());
@@ -218,14 +219,38 @@ TEST_F(Card, GvnicGetsItsOwnMtuAndIsRefusedWithDqo) {
     EXPECT_EQ(device->info().mtu, 1460U);
     EXPECT_EQ(mtu_set, 1460);
     rx_offloads |= RTE_ETH_RX_OFFLOAD_TCP_LRO;
-    on_start = [] { ADD_FAILURE(); };
-    EXPECT_PRED_FORMAT2(IsSubstring, "DQO", open());
+    if (version::kGvnicDrivesDqo) {
+        ASSERT_EQ(open(), "");
+        EXPECT_EQ(conf.rxmode.offloads & RTE_ETH_RX_OFFLOAD_TCP_LRO, 0U);
+    } else {
+        on_start = [] { ADD_FAILURE(); };
+        EXPECT_PRED_FORMAT2(IsSubstring, "DQO", open());
+    }
 }
 
-TEST_F(Card, NetvscHasNoJumboFramesAndTakesNoInterfaceUnasked) {
+TEST_F(Card, NetvscHasJumboFramesIfDpdkCanSetItsMtu) {
     driver = "net_netvsc";
+    ASSERT_EQ(open(), "");
+    EXPECT_EQ(mtu_set, 0) << "it would leave its host and come back, for nothing";
     options.mtu = 9000;
-    EXPECT_PRED_FORMAT2(IsSubstring, "to 1500", open());
+    if (version::kNetvscSetsMtu) {
+        ASSERT_EQ(open(), "");
+        EXPECT_EQ(mtu_set, 9000);
+        EXPECT_TRUE(had_queues_for_mtu) << "the driver of 23.11.0 crashes without them";
+    } else {
+        EXPECT_PRED_FORMAT2(IsSubstring, "to 1500", open());
+    }
+}
+
+TEST_F(Card, TimestampsOfAVirtualDeviceAreNotACards) {
+    rx_offloads |= RTE_ETH_RX_OFFLOAD_TIMESTAMP;  // like af_packet from DPDK 24.11 on
+    options.rx_timestamps = true;
+    ASSERT_EQ(open("null"), "");
+    EXPECT_FALSE(port->has_timestamps());
+    EXPECT_EQ(conf.rxmode.offloads & RTE_ETH_RX_OFFLOAD_TIMESTAMP, 0U);
+}
+
+TEST_F(Card, NetvscTakesNoInterfaceUnasked) {
     EXPECT_FALSE(eal_arguments({}, {}, false).back().starts_with("--vdev"));
     on_hyper_v = true;
     EXPECT_EQ(eal_arguments({}, {}, false).back(), "--vdev=net_vdev_netvsc_off,ignore=1");

@@ -1,6 +1,8 @@
 #include "tests/dataplane/dpdk/fake_card.hpp"
 
 #include <algorithm>
+#include <array>
+#include <bit>
 #include <chrono>
 #include <cstdlib>
 #include <cstring>
@@ -161,7 +163,7 @@ rte_hypervisor __wrap_rte_hypervisor_get() { return card->on_hyper_v ? RTE_HYPER
 
 int __wrap_rte_dev_probe(const char*) {
     if (!card->probe_error.empty()) {
-        RTE_LOG(ERR, PMD, "%s\n", card->probe_error.c_str());
+        RTE_LOG(ERR, USER1, "%s\n", card->probe_error.c_str());
         return -EIO;
     }
     ++card->probes;
@@ -186,6 +188,7 @@ int __wrap_rte_eth_dev_configure(std::uint16_t port, std::uint16_t rx, std::uint
         return -EINVAL;
     }
     card->conf = *conf;
+    card->has_queues = false;
     card->configured_unisolated = card->configured_unisolated || !card->isolated;
     const rte_eth_conf plain{};
     return __real_rte_eth_dev_configure(port, rx, tx, &plain);
@@ -199,6 +202,7 @@ int __wrap_rte_eth_rx_queue_setup(std::uint16_t port, std::uint16_t queue, std::
 
 int __wrap_rte_eth_tx_queue_setup(std::uint16_t port, std::uint16_t queue, std::uint16_t size, unsigned node,
                                   const rte_eth_txconf*) {
+    card->has_queues = true;
     return __real_rte_eth_tx_queue_setup(port, queue, size, node, nullptr);
 }
 
@@ -206,7 +210,9 @@ int __wrap_rte_eth_dev_start(std::uint16_t port) {
     const int result = __real_rte_eth_dev_start(port);
     rte_eth_fp_ops[port].rx_pkt_burst = receive_burst;
     rte_eth_fp_ops[port].tx_pkt_burst = send_burst;
-    rte_eth_fp_ops[port].tx_pkt_prepare = card->prepare ? prepare_burst : nullptr;
+    if (card->prepare) {
+        rte_eth_fp_ops[port].tx_pkt_prepare = prepare_burst;
+    }
     card->on_start();
     return result;
 }
@@ -225,6 +231,7 @@ int __wrap_rte_eth_dev_reset(std::uint16_t port) {
 
 int __wrap_rte_eth_dev_set_mtu(std::uint16_t, std::uint16_t mtu) {
     card->mtu_set = mtu;
+    card->had_queues_for_mtu = card->has_queues;
     return 0;
 }
 
@@ -269,7 +276,8 @@ rte_flow* __wrap_rte_flow_create(std::uint16_t, const rte_flow_attr*, const rte_
         if (pattern->type == RTE_FLOW_ITEM_TYPE_IPV4) {
             rule.ip = rte_be_to_cpu_32(static_cast<const rte_flow_item_ipv4*>(pattern->spec)->hdr.dst_addr);
         } else if (pattern->type == RTE_FLOW_ITEM_TYPE_IPV6) {
-            rule.ip6 = std::to_array(static_cast<const rte_flow_item_ipv6*>(pattern->spec)->hdr.dst_addr);
+            rule.ip6 = std::bit_cast<std::array<std::uint8_t, 16>>(
+                static_cast<const rte_flow_item_ipv6*>(pattern->spec)->hdr.dst_addr);
         } else if (pattern->type == RTE_FLOW_ITEM_TYPE_UDP) {
             rule.port = rte_be_to_cpu_16(static_cast<const rte_flow_item_udp*>(pattern->spec)->hdr.dst_port);
         }

@@ -65,6 +65,8 @@ struct FakeCard {
     // What it has been told.
     rte_eth_conf conf{};
     std::uint16_t mtu_set = 0;
+    bool has_queues = false;
+    bool had_queues_for_mtu = false;
     std::uint16_t vlan = 0;
     std::size_t groups = 0;
     bool all_multicast = false;

@@ -8,6 +8,7 @@ if get_option('b_sanitize') == 'none'
       'eal_test.cpp',
       'memif_link_test.cpp',
       'memif_socket_test.cpp',
+      'packet_capture_test.cpp',
       'workers_test.cpp',
     ),
     dependencies: [dpdk_port_dep, dataplane_dep, protocol, gtest],
@@ -16,6 +17,16 @@ if get_option('b_sanitize') == 'none'
     override_options: batched,
     implicit_include_directories: false)
   test('dpdk', dpdk_tests, suite: 'dpdk', is_parallel: false, timeout: 120)
+
+  # A process of its own, since DPDK cannot forget a mempool handler.
+  pool_tests = executable('pool-handler-tests',
+    files('packet_pool_test.cpp'),
+    dependencies: [dpdk_port_dep, dataplane_dep, protocol, gtest],
+    include_directories: include_directories('../../..'),
+    cpp_args: dataplane_args + isa_args,
+    override_options: ['optimization=0'],
+    implicit_include_directories: false)
+  test('pool-handlers', pool_tests, suite: 'dpdk', timeout: 120)
 
   # fake_card.cpp stands between our code and these functions of DPDK.
   faked = []
