@@ -128,7 +128,7 @@ Result<CtlCall> parse_call(std::string_view line) {
         if (key == "command") {
             continue;
         }
-        if (key != field) {
+        if (command->argument == CtlArgument::none || key != field) {
             return usage_error(fmt::format("{}: unknown field '{}'", call.command, protocol::excerpt(key)));
         }
         if (!read_argument(command->argument, value, call)) {

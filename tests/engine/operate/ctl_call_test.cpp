@@ -60,6 +60,7 @@ TEST(CtlCall, ErrorsNameWhatIsWrong) {
     EXPECT_EQ(error_of(R"({"command":"rotate"})"), "rotate: 'peer' is missing: a peer's name");
     EXPECT_EQ(error_of(R"({"command":"rotate","peer":7})"), "rotate: 'peer' must be a peer's name");
     EXPECT_EQ(error_of(R"({"command":"peers","peer":"b"})"), "peers: unknown field 'peer'");
+    EXPECT_EQ(error_of(R"({"command":"peers","":true})"), "peers: unknown field ''");
     EXPECT_EQ(error_of(R"({"command":"counters","reset":1})"), "counters: 'reset' must be true or false");
     EXPECT_EQ(error_of(R"({"command":"install-view"})"), "install-view: 'members' is missing: a list of names");
     EXPECT_EQ(error_of(R"({"command":"install-view","members":["a",1]})"),
