@@ -26,6 +26,12 @@ if get_option('mutants')
   add_project_arguments('-DBOWLINE_MUTANTS', language: 'cpp')
 endif
 
+# What libFuzzer steers by. All threads write the same counters, so the unit tests would pay a fifth more for them.
+fuzz_counters = '-fsanitize-coverage=inline-8bit-counters,pc-table'
+if get_option('fuzz_search')
+  add_project_arguments(fuzz_counters, language: 'cpp')
+endif
+
 # Enforce layering: each layer has its own include path, with one symlink per layer it may use. Any other include fails
 # to resolve.
 layer_paths = {}
