@@ -59,7 +59,6 @@ void PeerWatch::on_event(const Event& event) {
         silent_since_ = Clock::now();
         return;
     }
-    stopped_ = stopped_ || (event.kind == Event::Kind::peer_down && event.down == Event::Down::stopped);
     // The first event is the cause. Append later ones for their message numbers; another "down" adds nothing.
     if (!failure_) {
         failure_ = describe(event);
@@ -75,7 +74,6 @@ std::chrono::nanoseconds PeerWatch::silent_for() const {
 void PeerWatch::reset() {
     failure_.reset();
     silent_since_.reset();
-    stopped_ = false;
 }
 
 }  // namespace bowline::tools

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "bowline/engine.hpp"
+#include "protocol/time.hpp"
 
 namespace bowline::tools {
 
@@ -25,8 +26,10 @@ public:
     /// How long the peer has been down and silent; zero while it is up. A silent peer may resume, so the command
     /// decides how long to wait.
     [[nodiscard]] std::chrono::nanoseconds silent_for() const;
-    /// True if the peer announced that it is stopping.
-    [[nodiscard]] bool stopped() const { return stopped_; }
+    /// True if the peer has ended, or has been silent for longer than `patience`.
+    [[nodiscard]] bool gone(protocol::Duration patience) const {
+        return failure_ || silent_for().count() > patience.ns();
+    }
     /// Clears all state, to ignore events from before the work began.
     void reset();
 
@@ -34,7 +37,6 @@ private:
     Peer peer_;
     std::optional<std::string> failure_;
     std::optional<Clock::time_point> silent_since_;
-    bool stopped_ = false;
 };
 
 /// Describes an event in one line: `peer 'b' is up`, `messages 3..9 to 'b' were not delivered (uncertain)`.

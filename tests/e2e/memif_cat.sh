@@ -55,13 +55,34 @@ finish_ok sender 20
 finish_ok receiver 20
 (($(wc -l <"$work/receiver.out") == 3)) || fail "expected three lines: $(cat "$work/receiver.out")"
 
-pinger_is_up() {
-    "$BOWLINE" ctl --socket "$work/b.sock" peers 2>/dev/null | awk '$1 == "a" && $3 == "yes" { up = 1 } END { exit !up }'
+# is_up NODE PEER yes|no
+is_up() {
+    "$BOWLINE" ctl --socket "$work/$1.sock" peers 2>/dev/null |
+        awk -v peer="$2" -v up="$3" '$1 == peer && $3 == up { found = 1 } END { exit !found }'
 }
+# With the announcement and the end, 66 messages.
+all_arrived() {
+    "$BOWLINE" ctl --socket "$work/a.sock" --json connections 2>/dev/null | grep -Eq '"acknowledged_message": ?66\b'
+}
+step "a sender that vanishes after its last message: a slow receiver writes everything, and succeeds"
+random_file "$work/whole" $((1 << 20))
+mkfifo "$work/slow.out"
+exec 3<>"$work/slow.out"
+start slow on_memif b cat --from a --wait 100ms
+input=$work/whole start sender on_memif a cat --to b --size 16KiB
+wait_for 20 "the last message to arrive" all_arrived
+kill_hard sender
+wait_for 20 "the receiver to miss the sender" is_up b a no
+timeout 20 head -c $((1 << 20)) <&3 >"$work/written" || fail "the receiver has not written everything"
+finish_ok slow 20
+exec 3>&-
+rm "$work/slow.out"
+same_file "$work/whole" "$work/written"
+
 step "a third process on the socket is kept out, and harms nobody"
 start server on_memif b echo --json
 start pinger on_memif a ping b --time 2s
-wait_for 20 "the link" pinger_is_up
+wait_for 20 "the link" is_up b a yes
 start stranger "$BOWLINE" ping b --name c --address 10.77.0.3/24 --peer "b=$address_b" --count 1 --wait 600ms \
     --device "memif:$work/memif.sock,role=client"
 finish stranger 20

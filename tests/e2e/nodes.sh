@@ -48,6 +48,7 @@ transfer() {
     start receiver "$medium" b cat --from a --json "$@"
     input=$file start sender "$medium" a cat --to b --json "$@"
     finish_ok sender "$seconds"
-    finish_ok receiver 10
+    # If the sender's last ack and its farewell are all lost, the receiver stays for suspect_after and --wait.
+    finish_ok receiver 30
     same_file "$file" "$work/receiver.out"
 }

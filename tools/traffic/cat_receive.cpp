@@ -49,7 +49,8 @@ public:
     void on_event(const Event& event) { watch_.on_event(event); }
 
     void on_message(const Message& message) {
-        if (!(message.peer() == peer_)) {
+        // A successor of the sender must not spoil a transfer that has arrived whole.
+        if (!(message.peer() == peer_) || (phase_ >= Phase::ended && watch_.failure())) {
             return;
         }
         if (const auto data = decode_data(message.bytes())) {
@@ -113,9 +114,10 @@ private:
         if (Result<void> sent = send_reply(); !sent) {
             return sent;
         }
-        if (phase_ == Phase::confirming && reply_.empty() &&
-            (peer_.status().acknowledged >= reply_number_ || watch_.stopped())) {
-            // A sender that stops either has its confirmation or was interrupted. Either way, all data is written.
+        // All data is written, so only the sender can still have doubts. One that has its confirmation leaves at once,
+        // and the network may lose its last ack and its farewell.
+        if (phase_ == Phase::confirming &&
+            ((reply_.empty() && peer_.status().acknowledged >= reply_number_) || watch_.gone(options_.wait))) {
             phase_ = Phase::done;
             return {};
         }
@@ -128,8 +130,12 @@ private:
             if (stop_requested()) {
                 return interrupted_error("before the sender began");
             }
-        } else if (Result<void> well = still_well(watch_, options_.wait, "before everything had arrived"); !well) {
-            return well;
+        } else if (phase_ == Phase::receiving) {
+            if (Result<void> well = still_well(watch_, options_.wait, "before everything had arrived"); !well) {
+                return well;
+            }
+        } else if (stop_requested()) {  // what has arrived is written out, whatever becomes of the sender
+            return interrupted_error("before everything was written and confirmed");
         }
         return deadline_.check();
     }
