@@ -3,7 +3,6 @@
 # the fix.
 source "$(dirname "$0")/lib.sh"
 source "$(dirname "$0")/nodes.sh"
-source "$source_root/tools/tasks/hugepages.sh"
 need_bowline
 
 failures=0
@@ -135,13 +134,11 @@ kill -TERM "${pids[owner]}"
 finish_ok owner 10
 
 step "no hugepages, and no privilege"
-if ((EUID == 0)) && [[ -d $hugepages_pool ]]; then
-    hugepages_save
-    on_exit hugepages_restore
-    printf '0\n' >"$hugepages_pool/nr_hugepages"
-fi
-expect 1 'huge ?pages; hugepage-setup' "$BOWLINE" node "${good[@]}" -o hugepages=on
+expect 1 'huge ?pages; hugepage-setup' "$BOWLINE" node "${good[@]}" -o hugepages=on -o memory=64GiB
 if ((EUID == 0)); then
+    # Other programs may be using the machine's pages, so they are only hidden.
+    expect 1 'huge ?pages; hugepage-setup' unshare --mount sh -c 'mount -t tmpfs none /sys/kernel/mm && exec "$@"' sh \
+        "$BOWLINE" node "${good[@]}" -o hugepages=on
     # Use copies: user nobody may have no access to this tree.
     install -m 755 "$BOWLINE" "$work/bowline"
     chmod 755 "$work"

@@ -26,7 +26,7 @@ packets() {
 
 start b on_memif b echo
 wait_for 20 "node b" test -S "$work/b.sock"
-start a on_memif a ping b --rate 2000 --time 5min
+start a on_memif a ping b --rate 2000 --time 1h
 wait_for 20 "node a" test -S "$work/a.sock"
 connected() {
     "$BOWLINE" ctl --socket "$work/a.sock" peers 2>/dev/null | grep -Eq '^b +10.77.0.2 +yes'
@@ -34,9 +34,12 @@ connected() {
 wait_for 20 "the two to meet" connected
 
 step "everything, until enough has passed"
-capture all.pcapng --count 500 --json || fail "capture ended with status $?"
+# So many that both nodes have had their turn, even on a busy machine.
+began=$(date +%s.%N)
+capture all.pcapng --count 4000 --json || fail "capture ended with status $?"
+ended=$(date +%s.%N)
 written=$(figure capture packets)
-((written >= 500)) || fail "only $written packets"
+((written >= 4000)) || fail "only $written packets"
 [[ $(packets all.pcapng) == "$written" ]] || fail "tshark finds $(packets all.pcapng) packets, not $written"
 [[ $(packets all.pcapng bowline) == "$written" ]] || fail "not every packet is one of Bowline's"
 [[ $(packets all.pcapng "_ws.malformed || bowline.malformed") == 0 ]] || fail "there are malformed packets"
@@ -46,8 +49,8 @@ done
 
 step "the times are those of this machine's clock"
 at=$(tshark -r "$work/all.pcapng" -c 1 -T fields -e frame.time_epoch 2>/dev/null)
-at_least "$(date +%s)" "$at" || fail "the first packet is of $at, which is still to come"
-at_least "$at" "$(($(date +%s) - 60))" || fail "the first packet is of $at, which is long ago"
+at_least "$ended" "$at" || fail "the first packet is of $at, but the capture ended at $ended"
+at_least "$at" "$((${began%.*} - 1))" || fail "the first packet is of $at, but the capture began at $began"
 
 step "only acknowledgements and heartbeats; only a peer's"
 capture some.pcapng --type ack,heartbeat --peer b --time 500ms || fail "capture ended with status $?"
@@ -85,7 +88,11 @@ connected || fail "the nodes have lost each other"
 
 step "a node that is gone: what was captured until then is there"
 start orphan "$BOWLINE" capture "$work/orphan.pcapng" --socket "$work/a.sock"
-wait_for 10 "the last capture" test -s "$work/orphan.pcapng"
+# The file's header takes a few hundred bytes.
+has_packets() {
+    [[ -n $(find "$work" -name orphan.pcapng -size +8k) ]]
+}
+wait_for 20 "packets in the last capture" has_packets
 kill -TERM "${pids[a]}"
 finish a 10
 finish orphan 10

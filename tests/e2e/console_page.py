@@ -9,10 +9,13 @@ a second terminal. A block ```toml FILE is saved as FILE. ```console build is sk
 has already built. Every command must succeed.
 """
 
+import atexit
+import contextlib
 import os
 import pty
 import re
 import select
+import signal
 import sys
 import termios
 import time
@@ -35,6 +38,14 @@ class Terminal:
             settings[3] &= ~termios.ECHO
             termios.tcsetattr(0, termios.TCSANOW, settings)
             os.execvpe("bash", ["bash", "--norc", "--noprofile", "--noediting"], {**os.environ, "PS1": "<$? ready>"})
+        atexit.register(self.close)
+
+    def close(self):
+        """Ends the shell and all that it has started. A hang-up would only make a node read its configuration."""
+        for pid in map(int, filter(str.isdigit, os.listdir("/proc"))):
+            with contextlib.suppress(OSError):
+                if os.getsid(pid) == self.pid:
+                    os.kill(pid, signal.SIGKILL)
 
     def fail(self, what):
         sys.exit(f"{self.name}: {what}; it said:\n{self.said}")

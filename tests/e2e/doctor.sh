@@ -5,6 +5,7 @@ source "$(dirname "$0")/lib.sh"
 source "$(dirname "$0")/netns.sh"
 source "$(dirname "$0")/nodes.sh"
 need_bowline
+enter_own_mounts "$@"
 
 # diagnose STATUS OPTIONS…: runs doctor as node a over $medium; its JSON goes to $work/report.
 medium=on_memif
@@ -160,15 +161,15 @@ finish_ok a 10
 finish_ok b 10
 
 step "a file of a dead process is named, and removed when asked to"
-mount_point=$(awk '$3 == "hugetlbfs" { print $2; exit }' /proc/mounts)
-if [[ -n $mount_point ]]; then
-    dead=$mount_point/doctor$$-deadmap_0
-    on_exit "rm -f '$dead'"
-    : >"$dead"
-    diagnose 0 --wait 100ms
-    finds "stale files" slows "$dead"
-    : >"$dead" # every DPDK start clears the directory, including doctor's
-    diagnose 0 --wait 100ms --reclaim
-    finds "stale files" good "removed .*$dead"
-    [[ ! -e $dead ]] || fail "$dead is still there"
-fi
+hide_hugetlbfs
+mkdir "$work/pages"
+mount -t hugetlbfs nodev "$work/pages" || leave_out "this kernel has no hugetlbfs"
+on_exit umount "$work/pages"
+dead=$work/pages/doctor-deadmap_0
+: >"$dead"
+diagnose 0 --wait 100ms
+finds "stale files" slows "$dead"
+: >"$dead" # every DPDK start clears the directory, including doctor's
+diagnose 0 --wait 100ms --reclaim
+finds "stale files" good "removed .*$dead"
+[[ ! -e $dead ]] || fail "$dead is still there"

@@ -3,6 +3,7 @@
 # user, the effect of --apply, and stale files.
 source "$(dirname "$0")/lib.sh"
 source "$source_root/tools/tasks/hugepages.sh"
+enter_own_mounts "$@"
 hugepage_setup=$source_root/hugepage-setup/hugepage-setup
 
 # expect STATUS REGEX COMMAND…: checks the exit status and the combined output.
@@ -83,6 +84,11 @@ sed -n 's/^ExecStart=//p' "$machine/$unit" | sed "s|>/sys|>$machine/sys|" | sh -
 [[ $(<"$machine/$node1") == 64 ]] || fail "the unit reserves $(<"$machine/$node1") pages, expected 64"
 expect 1 "at boot: ${unit##*/} reserves pages" "$hugepage_setup" --check --root "$machine"
 
+step "--check is content with as many free pages as are wanted, and no fewer"
+printf '8\n' >"$machine/sys/kernel/mm/hugepages/hugepages-2048kB/free_hugepages"
+expect 0 'Ready: 8 free pages' "$hugepage_setup" --check --pages 8 --root "$machine"
+expect 1 'Not ready: 8 free pages of 2 MiB, 9 wanted' "$hugepage_setup" --check --pages 9 --root "$machine"
+
 step "without root: --check works, --apply says what to do"
 as_nobody=()
 if ((EUID == 0)); then
@@ -98,30 +104,39 @@ expect 1 'needs root. Run: sudo ' "${as_nobody[@]}" "$hugepage_setup" --apply --
 need_root "reserving huge pages"
 [[ -d $hugepages_pool ]] || leave_out "this kernel has no 2 MiB huge pages"
 
+# Other programs may take and return pages at any time, so the pool only grows, and what is free is the kernel's word.
+check_agrees() {
+    local free
+    free=$(<"$hugepages_pool/free_hugepages")
+    [[ $("$hugepage_setup" --check --pages 9999999) == *"Not ready: $free free pages"* ]]
+}
+
 step "--apply reserves and mounts; --check agrees"
+hide_hugetlbfs
 hugepages_save
 on_exit hugepages_restore
-expect 0 'reserved 8 pages' "$hugepage_setup" --apply --until-boot --pages 8
-expect 0 'Ready: 8 free pages' "$hugepage_setup" --check --pages 8
-expect 1 'Not ready: 8 free pages of 2 MiB, 9 wanted' "$hugepage_setup" --check --pages 9
+pages=$((hugepages_before + 8))
+expect 0 "reserved $pages pages" "$hugepage_setup" --apply --until-boot --pages "$pages"
+[[ $(<"$hugepages_pool/nr_hugepages") == "$pages" ]] || fail "the kernel has not got $pages pages"
+grep -q '^mounted hugetlbfs' "$work/output" || fail "hugetlbfs was not mounted"
+wait_for 10 "--check to count as the kernel does" check_agrees
 
 step "more than the machine can spare: says how many it could, and leaves things as they are"
 expect 1 'ask for at most --pages [0-9]+' "$hugepage_setup" --apply --until-boot --pages 9999999
-expect 0 'Ready: 8 free pages' "$hugepage_setup" --check --pages 8
+[[ $(<"$hugepages_pool/nr_hugepages") == "$pages" ]] || fail "the pool has changed"
 
 step "files of the dead are named, those of the living are not"
 mount_point=$(awk '$3 == "hugetlbfs" { print $2; exit }' /proc/mounts)
 dead=$mount_point/e2e$$-deadmap_0
 alive=$mount_point/e2e$$-alivemap_0
-on_exit "rm -f '$dead' '$alive'"
 : >"$dead"
 exec 4>"$alive"
 flock 4
-expect 0 "$dead" "$hugepage_setup" --check --pages 1
+expect 1 "$dead" "$hugepage_setup" --check --pages 9999999
 ! grep -q "$alive" "$work/output" || fail "a file that a living process holds is called stale"
 
 step "--apply removes the files of the dead only"
-expect 0 "removed $dead" "$hugepage_setup" --apply --until-boot --pages 8
+expect 0 "removed $dead" "$hugepage_setup" --apply --until-boot --pages "$pages"
 [[ ! -e $dead && -e $alive ]] || fail "the wrong file was removed"
 exec 4>&-
-expect 0 "$alive" "$hugepage_setup" --check --pages 1
+expect 1 "$alive" "$hugepage_setup" --check --pages 9999999

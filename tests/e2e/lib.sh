@@ -9,6 +9,9 @@ BOWLINE=${BOWLINE:-$source_root/build/tools/bowline}
 # Exit status that meson treats as "skipped".
 readonly exit_left_out=77
 
+cores=$(nproc)
+# Scripts start Python hundreds of times, and a version manager's shim takes five times as long as Python itself.
+hash -p "$(python3 -c 'import sys; print(sys.executable)')" python3
 work=$(mktemp -d "${TMPDIR:-/tmp}/bowline-e2e.XXXXXX")
 declare -A pids=()        # process name -> pid, until reaped
 declare -a exit_actions=() # run on exit, in reverse order
@@ -85,6 +88,19 @@ need_bowline() {
     [[ -x $BOWLINE ]] || fail "$BOWLINE does not exist; ./run build makes it"
 }
 
+# enter_own_mounts ARGUMENTS…: as root, runs the script again in a mount namespace that ends with it.
+enter_own_mounts() {
+    [[ -z ${in_own_mounts:-} ]] && ((EUID == 0)) && unshare --mount true || return 0
+    rm -r "$work"
+    in_own_mounts=1 exec unshare --mount "$0" "$@"
+}
+
+# Takes the machine's hugetlbfs mounts out of this script's view. Every start of DPDK clears them of unlocked files.
+hide_hugetlbfs() {
+    [[ -n ${in_own_mounts:-} ]] || leave_out "needs a mount namespace, which this kernel or container refuses"
+    umount --all --lazy --types hugetlbfs
+}
+
 # — processes with names —
 
 # start NAME COMMAND…: runs the command in the background, with output to $work/NAME.out and $work/NAME.err and input
@@ -108,13 +124,19 @@ gone() {
     ! running "$1"
 }
 
-# wait_for SECONDS WHAT COMMAND…: polls until the command succeeds; on timeout, fails and names WHAT.
+# wait_for SECONDS WHAT COMMAND…: polls until the command succeeds; on timeout, fails and names WHAT. These are the
+# seconds of a quiet machine: while more threads want to run than there are cores, they pass that much more slowly.
 wait_for() {
-    local deadline=$((SECONDS + $1)) what=$2
+    # The command sees these variables, so their names must not hide the script's.
+    local wait_left_us=$(($1 * 1000000)) wait_what=$2 wait_since=${EPOCHREALTIME//[!0-9]/} wait_now wait_load
     shift 2
     until "$@"; do
-        ((SECONDS <= deadline)) || fail "waited in vain for $what"
+        ((wait_left_us >= 0)) || fail "waited in vain for $wait_what"
         sleep 0.02
+        wait_now=${EPOCHREALTIME//[!0-9]/}
+        IFS=' /' read -r _ _ _ wait_load _ </proc/loadavg
+        wait_left_us=$((wait_left_us - (wait_now - wait_since) * cores / (wait_load > cores ? wait_load : cores)))
+        wait_since=$wait_now
     done
 }
 

@@ -19,8 +19,7 @@ for signal in TERM INT; do
     wait_for 20 "a to see b" says stopped '\bb\b.*\bup\b|\bup\b.*\bb\b'
     kill "-$signal" "${pids[stopped]}"
     finish_ok stopped 10
-    # The wait is far too short for failure detection, so b must have been notified.
-    wait_for 1 "b to be told that a has stopped" says survivor '\ba\b.*\bdown\b|\bdown\b.*\ba\b'
+    wait_for 10 "b to be told that a has stopped" says survivor "'a' is down: it stopped in order"
     kill -TERM "${pids[survivor]}"
     finish_ok survivor 10
 done

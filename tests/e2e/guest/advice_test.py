@@ -92,5 +92,12 @@ class Advice(House):
         self.ends(self.command(*share, "-o", "window=1"), 2, "expected hugepages=")
 
     def test_a_memif_option_that_the_driver_lacks_is_refused_by_name(self):
+        dpdk = subprocess.check_output(["pkg-config", "--modversion", "libdpdk"], text=True)
         for option in ("owner-uid", "owner-gid"):
-            self.ends(self.node(1, f"memif:{self.folder}/m,{option}=0"), 2, f"'{option}' only from DPDK 23.03")
+            socket = self.folder / f"{option}.sock"
+            node = self.node(1, f"memif:{self.folder}/m-{option},{option}=0", control_socket=socket)
+            if dpdk < "23.03":
+                self.ends(node, 2, f"'{option}' only from DPDK 23.03")
+            else:
+                wait_for("the node to run", lambda: self.counter(socket, "turns"))
+                node.kill()
