@@ -20,6 +20,9 @@ add_project_arguments(
 add_project_arguments(cpp.get_supported_arguments('-fno-tree-slp-vectorize'), language: 'cpp')
 if get_option('dchecks') or get_option('debug') and get_option('optimization') == '0'
   add_project_arguments('-DBOWLINE_DCHECKS', language: 'cpp')
+else
+  # From version 1.4 on, meson would turn on the standard library's bounds checks, also on the hot path.
+  add_project_arguments('-U_GLIBCXX_ASSERTIONS', language: 'cpp')
 endif
 
 if get_option('mutants')
@@ -56,6 +59,10 @@ batched = get_option('batched') ? ['unity=on', 'unity_size=100'] : []
 # Optimizing instrumented code takes longer than running it, so sanitizer builds optimize only what simulates heavily
 # or races threads.
 quick_to_compile = batched + (get_option('b_sanitize') == 'none' ? [] : ['optimization=0'])
+# For code that is large and never in a hurry, such as command lines and reports: -O1 compiles it in half the time.
+cold = get_option('optimization') in ['2', '3'] ? batched + ['optimization=1'] : quick_to_compile
+# For tests that only call a library, which keeps its own level.
+unoptimized = batched + ['optimization=0']
 
 # Helper programs that only `bowline` runs.
 helpers_dir = get_option('libexecdir') / 'bowline'
