@@ -28,7 +28,7 @@ config_lib = static_library('bowline-config',
   dependencies: [tomlplusplus],
   link_with: protocol_lib,
   cpp_args: engine_args + isa_args,
-  override_options: batched,
+  override_options: quick_to_compile,
   implicit_include_directories: false)
 config = declare_dependency(
   link_with: [config_lib, system_lib],

@@ -27,6 +27,16 @@ tools_lib = static_library('bowline-tools',
     'roff.cpp',
     'stop_flag.cpp',
     'table.cpp',
+  ),
+  link_with: report_lib,
+  dependencies: [config, cli11, fmt, json, threads],
+  cpp_args: tools_args + build_facts_args,
+  override_options: cold,
+  implicit_include_directories: false)
+
+# What messages are read from and written to.
+traffic_lib = static_library('bowline-traffic',
+  files(
     'traffic/capture_file.cpp',
     'traffic/capture_timeline.cpp',
     'traffic/cat_frames.cpp',
@@ -38,11 +48,39 @@ tools_lib = static_library('bowline-tools',
     'traffic/pcapng_source.cpp',
     'traffic/udp_payload.cpp',
   ),
-  link_with: report_lib,
-  dependencies: [config, cli11, fmt, json, pcap, threads, zlib],
-  cpp_args: tools_args + build_facts_args,
+  link_with: tools_lib,
+  dependencies: [config, fmt, json, pcap, threads, zlib],
+  cpp_args: tools_args,
   override_options: quick_to_compile,
   implicit_include_directories: false)
+
+# The subcommands that `./run demo` uses, so that its first result does not wait for the others to compile.
+first_commands_lib = static_library('bowline-first-commands',
+  files(
+    'peer_watch.cpp',
+    'program.cpp',
+    'session.cpp',
+    'share/command.cpp',
+    'share/sharer.cpp',
+    'traffic/cat.cpp',
+    'traffic/cat_receive.cpp',
+    'traffic/cat_send.cpp',
+    'traffic/echo.cpp',
+    'traffic/flood.cpp',
+    'traffic/ping.cpp',
+    'traffic/sink.cpp',
+  ),
+  link_with: traffic_lib,
+  dependencies: [engine_dep, fmt, json],
+  cpp_args: tools_args,
+  override_options: batched,
+  implicit_include_directories: false)
+bowline_demo = executable('bowline-demo', 'demo_main.cpp',
+  link_with: first_commands_lib,
+  dependencies: engine_dep,
+  cpp_args: tools_args,
+  implicit_include_directories: false,
+  build_by_default: false)
 
 subdir('bench')
 
@@ -71,45 +109,18 @@ bowline_sources = files(
   'operate/stat_screen.cpp',
   'operate/unseal.cpp',
   'pages.cpp',
-  'peer_watch.cpp',
-  'program.cpp',
-  'session.cpp',
-  'share/command.cpp',
-  'share/sharer.cpp',
   'sim_command.cpp',
-  'traffic/cat.cpp',
-  'traffic/cat_receive.cpp',
-  'traffic/cat_send.cpp',
-  'traffic/echo.cpp',
-  'traffic/flood.cpp',
-  'traffic/ping.cpp',
   'traffic/record.cpp',
   'traffic/replay.cpp',
-  'traffic/sink.cpp',
   'version.cpp',
 )
 bowline = executable('bowline', bowline_sources,
-  link_with: [bench_lib, tools_lib],
+  link_with: [first_commands_lib, bench_lib],
   dependencies: [engine_dep, exhaustive_dep, fmt, json, ncurses],
   cpp_args: tools_args,
   override_options: batched,
   implicit_include_directories: false,
   install: true)
-
-# For `./run demo`: six subcommands in a unity build.
-if get_option('unity') == 'on'
-  executable('bowline-demo',
-    files(
-      'command_line.cpp', 'cpu.cpp', 'demo_main.cpp', 'options.cpp', 'peer_watch.cpp', 'program.cpp',
-      'progress.cpp', 'session.cpp', 'share/command.cpp', 'share/sharer.cpp', 'stop_flag.cpp',
-      'traffic/cat.cpp', 'traffic/cat_frames.cpp', 'traffic/cat_receive.cpp', 'traffic/cat_send.cpp',
-      'traffic/echo.cpp', 'traffic/flood.cpp', 'traffic/input_blocks.cpp', 'traffic/latency_report.cpp',
-      'traffic/output_stream.cpp', 'traffic/ping.cpp', 'traffic/sink.cpp'),
-    dependencies: [engine_dep, cli11, fmt],
-    cpp_args: tools_args + build_facts_args,
-    implicit_include_directories: false,
-    build_by_default: false)
-endif
 
 # Files that `bowline` generates from its command definitions and configuration key table.
 docdir = get_option('datadir') / 'doc' / 'bowline'

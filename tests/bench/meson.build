@@ -1,4 +1,4 @@
-test('micro-bench', python, args: [files('micro_bench_test.py'), micro_bench], timeout: 300)
+test('micro-bench', python, args: [files('micro_bench_test.py'), micro_bench], suite: 'slow', timeout: 300)
 
 # The bounds hold for the code that ships: another compiler or other options give other counts.
 if (cpp.get_id() == 'gcc' and cpp.version().startswith('12.') and get_option('buildtype') == 'release'
@@ -11,5 +11,5 @@ if (cpp.get_id() == 'gcc' and cpp.version().startswith('12.') and get_option('bu
       cpp_args: dataplane_args + isa_args,
       implicit_include_directories: false)
   endforeach
-  test('instructions', python, args: [files('instructions_test.py'), instructions], suite: 'dpdk', timeout: 600)
+  test('instructions', python, args: [files('instructions_test.py'), instructions], suite: ['dpdk', 'slow'], timeout: 600)
 endif

@@ -47,7 +47,7 @@ dataplane_thread_tests = executable('dataplane-thread-tests',
   ),
   dependencies: [dataplane_dep, gtest, threads],
   cpp_args: dataplane_args + isa_args,
-  override_options: batched,
+  override_options: racing,
   implicit_include_directories: false)
 test('dataplane-threads', dataplane_thread_tests, suite: ['unit', 'tsan'], timeout: 300)
 
@@ -60,6 +60,7 @@ dataplane_allocation_tests = executable('dataplane-allocation-tests',
   dependencies: [dataplane_dep, gtest],
   cpp_args: dataplane_args + isa_args,
   link_args: ['-Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc,--wrap=aligned_alloc,--wrap=posix_memalign'],
+  override_options: quick_to_compile,
   implicit_include_directories: false)
 test('dataplane-allocation', dataplane_allocation_tests, suite: 'unit', timeout: 300)
 

@@ -1,5 +1,5 @@
-# Whole processes over real devices, one scenario per file; `./run test` runs them serially. Exit status 77: skipped for
-# lack of a privilege (a failure in CI).
+# Whole processes over real devices, one scenario per file. Exit status 77: skipped for lack of a privilege (a failure
+# in CI).
 e2e_seconds = {
   'addresses': 120,
   'bad_input': 300,
@@ -42,6 +42,11 @@ e2e_seconds = {
   'vlan': 120,
   'workers': 240,
 }
+e2e_alone = ['embedded', 'examples', 'goodput_under_loss', 'hugepage_setup', 'market_data', 'moody_card', 'peer_restart',
+  'stop_signals', 'workers']
+e2e_slow = ['goodput_under_loss', 'packages']
+e2e_devices = ['capture', 'embedded', 'interface_returns', 'kernel_devices', 'memif_cat', 'memif_faults', 'moody_card',
+  'observe', 'unready_machine', 'veth_cat_loss', 'workers']
 embedded = executable('embedded', 'embedded.c',
   link_with: shared_lib,
   include_directories: public_include,
@@ -54,16 +59,20 @@ landlord = executable('landlord', 'guest/landlord.cpp',
   dependencies: threads,
   override_options: ['optimization=0'],
   implicit_include_directories: false)
+installed = [static_lib] + bench_helpers + pages
+e2e_needs = {'embedded': embedded, 'examples': examples, 'guest': landlord, 'install': installed, 'market_data': examples,
+  'packages': installed}
 foreach scenario, seconds : e2e_seconds
   test(scenario, files(scenario + '.sh'),
-    suite: 'e2e',
-    is_parallel: false,
+    suite: ['e2e'] + (scenario in e2e_slow ? ['slow'] : []) + (scenario in e2e_devices ? ['devices'] : []),
+    is_parallel: scenario not in e2e_alone,
+    priority: scenario in e2e_alone ? 0 : seconds,  # the longest start first
     timeout: seconds,
     env: [
       'BOWLINE=' + meson.project_build_root() / 'tools' / 'bowline',
       'EMBEDDED=' + embedded.full_path(),
       'EXAMPLES=' + meson.project_build_root() / 'examples',
     ],
-    depends: [bowline, embedded, landlord, examples, shared_lib] + (scenario in ['install', 'packages'] ? [static_lib] + bench_helpers + pages : []))
+    depends: [bowline, shared_lib] + e2e_needs.get(scenario, []))
 endforeach
-test('demo', files('../../run'), args: 'demo', suite: 'e2e', is_parallel: false, timeout: 900)
+test('demo', files('../../run'), args: 'demo', depends: bowline_demo, suite: 'e2e', is_parallel: false, timeout: 900)

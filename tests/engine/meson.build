@@ -19,12 +19,13 @@ config_tests = executable('config-tests',
   cpp_args: engine_args + isa_args + ['-DBOWLINE_SOURCE_DIR="' + meson.project_source_root() + '"'],
   override_options: quick_to_compile,
   implicit_include_directories: false)
-test('config', config_tests)
+test('config', config_tests, timeout: 120)
 
 sender_queue_tests = executable('sender-queue-tests', 'sender_queue_test.cpp',
   dependencies: [dataplane_dep, gtest, threads],
   include_directories: public_include,
   cpp_args: engine_args + isa_args,
+  override_options: racing,
   implicit_include_directories: false)
 test('sender-queue', sender_queue_tests, suite: ['unit', 'tsan'], timeout: 120)
 
@@ -34,7 +35,7 @@ old_system_tests = executable('old-system-tests',
   dependencies: [config, curl, dataplane_dep, gtest, process_dep, threads],
   cpp_args: engine_args + isa_args,
   link_args: ['-Wl,--wrap=curl_easy_setopt'],
-  override_options: batched + ['optimization=0'],
+  override_options: unoptimized,
   export_dynamic: true,
   implicit_include_directories: false)
 test('old-systems', old_system_tests, timeout: 120)
@@ -45,35 +46,36 @@ if get_option('b_sanitize') == 'none'
     files('engine_test.cpp', 'snapshot_taker_test.cpp'),
     dependencies: [engine_dep, gtest],
     cpp_args: engine_args + isa_args,
-    override_options: batched,
+    override_options: unoptimized,
     implicit_include_directories: false)
-  test('engine', engine_tests, suite: 'dpdk', is_parallel: false, timeout: 120)
+  test('engine', engine_tests, suite: ['dpdk', 'devices'], timeout: 120)
 
   # Starts engines in forked children, so the parent must not run any DPDK code.
   memory_tests = executable('memory-tests',
     files('memory_test.cpp'),
     dependencies: [engine_dep, gtest],
     cpp_args: engine_args + isa_args,
+    override_options: unoptimized,
     implicit_include_directories: false)
-  test('memory', memory_tests, suite: 'dpdk', is_parallel: false, timeout: 120)
+  test('memory', memory_tests, suite: 'dpdk', timeout: 120)
 
   restart_tests = executable('restart-tests',
     files('fork_test.cpp', 'idle_test.cpp', 'restart_test.cpp'),
     dependencies: [engine_dep, gtest, threads],
     include_directories: include_directories('../..'),
     cpp_args: engine_args + isa_args,
-    override_options: batched,
+    override_options: unoptimized,
     implicit_include_directories: false)
-  test('restart', restart_tests, suite: 'dpdk', is_parallel: false, timeout: 300)
+  test('restart', restart_tests, suite: ['dpdk', 'devices'], timeout: 300)
 
   embedding_tests = executable('embedding-tests',
     files('embedding_test.cpp', 'waiter_test.cpp'),
     link_with: shared_lib,
     dependencies: [gtest, threads],
     include_directories: [public_include, include_directories('../..')],
-    override_options: batched + ['optimization=0'],
+    override_options: unoptimized,
     implicit_include_directories: false)
-  test('embedding', embedding_tests, suite: 'dpdk', is_parallel: false, timeout: 300)
+  test('embedding', embedding_tests, suite: ['dpdk', 'devices'], timeout: 300)
 
   subdir('promise')
 
@@ -82,8 +84,9 @@ if get_option('b_sanitize') == 'none'
     dependencies: [engine_dep, gtest, threads],
     include_directories: include_directories('../..'),
     cpp_args: engine_args + isa_args,
+    override_options: unoptimized,
     implicit_include_directories: false)
-  test('engine-threads', engine_threads_tests, suite: 'dpdk', is_parallel: false, timeout: 300)
+  test('engine-threads', engine_threads_tests, suite: 'dpdk', timeout: 300)
 endif
 
 # Tests the shared library as a C program sees it: C11, with bowline.h only.
@@ -94,13 +97,13 @@ if get_option('b_sanitize') == 'none'
     c_args: ['-D_POSIX_C_SOURCE=200809L', '-Wstrict-prototypes', '-Wmissing-prototypes', '-Wconversion'],
     dependencies: threads,
     implicit_include_directories: false)
-  test('c-api', c_api_test, suite: 'dpdk', is_parallel: false, timeout: 120)
+  test('c-api', c_api_test, suite: ['dpdk', 'devices'], timeout: 120)
   test('python-processes', python, args: files('processes_test.py'),
     env: ['BOWLINE_LIBRARY=' + shared_lib.full_path()],
     depends: shared_lib,
-    suite: 'dpdk', is_parallel: false, timeout: 120)
+    suite: 'dpdk', timeout: 120)
   test('python-example', python, args: [files('../../examples/python/hello.py'), '--self-test'],
     env: ['BOWLINE_LIBRARY=' + shared_lib.full_path()],
     depends: shared_lib,
-    suite: 'dpdk', is_parallel: false, timeout: 60)
+    suite: 'dpdk', timeout: 60)
 endif

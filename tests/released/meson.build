@@ -9,7 +9,7 @@ if get_option('b_sanitize') != 'none'
   subdir_done()
 endif
 
-released = {'suite': 'dpdk', 'is_parallel': false, 'timeout': 180}
+released = {'suite': 'dpdk', 'timeout': 180}
 as_a_user = {
   'link_with': shared_lib,
   'dependencies': threads,
@@ -26,13 +26,15 @@ foreach version, programs : {
   '0.2.0': {'cpp': 'whole_api.cpp', 'c': 'c_api_test.c', 'c-rest': 'whole_api.c'},
 }
   prefix = 'released-' + version
+  # The quick tests take the newest release alone.
+  age = version == '0.2.0' ? {} : {'suite': ['dpdk', 'slow']}
   # Compiled with today's headers they test the API; with the release's own, the ABI, which holds within one soversion.
   abi_headers = soversion == '1' ? {'abi': include_directories(version / 'include')} : {}
   foreach kind, headers : {'api': public_include} + abi_headers
     foreach language, source : programs
       name = '-'.join(prefix, language, kind)
       test(name, executable(name, version / 'programs' / source, include_directories: headers, kwargs: as_a_user),
-        kwargs: released)
+        kwargs: released + age)
     endforeach
   endforeach
 
@@ -42,9 +44,9 @@ foreach version, programs : {
       version / 'programs' / source, include_directories: public_include, kwargs: as_a_user)
   endforeach
   test(prefix + '-examples', files('examples.sh'), args: meson.current_build_dir() / version + '-',
-    depends: released_examples, kwargs: released)
+    depends: released_examples, is_parallel: false, kwargs: released + age)
   test(prefix + '-ctypes', python, args: [files(version / 'programs/hello.py'), '--self-test'],
-    env: environment, kwargs: with_library)
+    env: environment, kwargs: with_library + age)
 endforeach
 
 # The same for Python: with today's package, and with the release's own.

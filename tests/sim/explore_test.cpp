@@ -91,18 +91,23 @@ TEST(Explore, BeginsNoSeedOnceStopped) {
     EXPECT_EQ(totals.seeds, 10U);
 }
 
-TEST(Explore, TwoThousandSeedsKeepTheContract) {
+void expect_contract_kept(std::uint64_t first, std::uint64_t seeds) {
     const ExploreTotals totals =
-        explore({.first = 1, .last = 2000, .jobs = std::thread::hardware_concurrency()}, [](const SeedResult& result) {
-            ADD_FAILURE() << "seed " << result.seed << ": " << result.run.failure
-                          << "\nagain: " << replay_command(result.seed);
-        });
-    EXPECT_EQ(totals.seeds, 2000U);
+        explore({.first = first, .last = first + seeds - 1, .jobs = std::thread::hardware_concurrency()},
+                [](const SeedResult& result) {
+                    ADD_FAILURE() << "seed " << result.seed << ": " << result.run.failure
+                                  << "\nagain: " << replay_command(result.seed);
+                });
+    EXPECT_EQ(totals.seeds, seeds);
     EXPECT_EQ(totals.failed, 0U);
     // The test is meaningful only if some messages were delivered and some were not.
-    EXPECT_GT(totals.delivered, 100'000U);
-    EXPECT_GT(totals.reported, 2'000U);
+    EXPECT_GT(totals.delivered, 50 * seeds);
+    EXPECT_GT(totals.reported, seeds);
 }
+
+TEST(Explore, TwoThousandSeedsKeepTheContract) { expect_contract_kept(1, 2000); }
+
+TEST(Explore, AHundredMoreSeedsKeepTheContract) { expect_contract_kept(2001, 100); }
 
 }  // namespace
 }  // namespace bowline::sim

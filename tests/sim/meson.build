@@ -27,4 +27,6 @@ sim_tests = executable('sim-tests',
     '-DBOWLINE_SCENARIOS="' + meson.project_source_root() / 'tests' / 'scenarios' + '"'],
   override_options: batched,
   implicit_include_directories: false)
-test('sim', sim_tests, timeout: 900, priority: 2)  # the longest starts first
+seeds = 'Explore.TwoThousandSeedsKeepTheContract'
+test('sim', sim_tests, args: '--gtest_filter=-' + seeds, timeout: 600, priority: 2)  # the longest starts first
+test('sim-seeds', sim_tests, args: '--gtest_filter=' + seeds, suite: 'slow', timeout: 900, priority: 3)

@@ -24,23 +24,24 @@ tools_tests = executable('tools-tests',
     'traffic/input_blocks_test.cpp',
     'traffic/output_stream_test.cpp',
   ),
-  link_with: tools_lib,
+  link_with: traffic_lib,
   dependencies: [config, fmt, json, gtest, rapidcheck, threads, zlib],
   cpp_args: tools_args + ['-DBOWLINE_SOURCE_DIR="' + meson.project_source_root() + '"'],
   override_options: quick_to_compile,
   implicit_include_directories: false)
-test('tools', tools_tests)
+test('tools', tools_tests, timeout: 120)
 
 # These tests start an engine and thus DPDK's EAL, which is incompatible with AddressSanitizer.
 if get_option('b_sanitize') == 'none'
   empty_pool_tests = executable('empty-pool-tests',
     files('empty_pool_test.cpp'),
-    link_with: tools_lib,
+    link_with: traffic_lib,
     dependencies: [engine_dep, json, gtest, threads],
     include_directories: include_directories('../..'),
     cpp_args: tools_args,
+    override_options: unoptimized,
     implicit_include_directories: false)
-  test('empty-pool', empty_pool_tests, suite: 'dpdk', is_parallel: false, timeout: 120)
+  test('empty-pool', empty_pool_tests, suite: 'dpdk', timeout: 120)
 endif
 
 bench_tests = executable('bench-tests',
@@ -57,12 +58,14 @@ bench_tests = executable('bench-tests',
   cpp_args: tools_args,
   override_options: quick_to_compile,
   implicit_include_directories: false)
-test('bench-report', bench_tests)
+test('bench-report', bench_tests, timeout: 120)
 
 test('command', python, args: [files('command_test.py'), bowline], suite: 'dpdk', timeout: 120)
-test('deps', python, args: [files('deps_test.py'), meson.project_build_root()], suite: 'dpdk', workdir: meson.project_source_root())
-test('documents', python, args: [files('documents_test.py'), bowline], suite: 'dpdk', workdir: meson.project_source_root())
-test('operating', python, args: [files('operating_test.py'), bowline], suite: 'dpdk', is_parallel: false, timeout: 240,
+test('deps', python, args: [files('deps_test.py'), meson.project_build_root()], suite: ['dpdk', 'slow'], timeout: 120,
+  workdir: meson.project_source_root())
+test('documents', python, args: [files('documents_test.py'), bowline], suite: 'dpdk', timeout: 120,
+  workdir: meson.project_source_root())
+test('operating', python, args: [files('operating_test.py'), bowline], suite: 'dpdk', timeout: 240,
   workdir: meson.project_source_root())
 test('pages', python, args: [files('pages_test.py'), bowline], suite: 'dpdk', timeout: 120)
 test('bench', python, args: [files('bench_test.py'), bowline], depends: bench_helpers, suite: 'dpdk', is_parallel: false,

@@ -32,5 +32,5 @@ bench_lib = static_library('bowline-bench',
     # Helper locations: the installed path, and a relative one for relocated trees.
     '-DBOWLINE_HELPERS_DIR="' + get_option('prefix') / helpers_dir + '"',
     '-DBOWLINE_HELPERS_FROM_PREFIX="' + helpers_dir + '"'],
-  override_options: quick_to_compile,
+  override_options: cold,
   implicit_include_directories: false)

@@ -2,11 +2,16 @@
 # Configures build directories. Sourced by ./run and the tasks, from the project root. Uses ccache if installed; meson
 # does so automatically unless the compiler is specified.
 
-# configure FOLDER OPTIONS…: configures once; an existing directory keeps its options.
+# shellcheck source=tools/tasks/deps.sh
+source tools/tasks/deps.sh
+
+# configure FOLDER OPTIONS…: configures once; an existing directory keeps its options. Warnings are errors only in CI,
+# since a compiler that we have not tried may have new ones.
 configure() {
-    local folder=$1
+    local folder=$1 werror=false
     shift
-    [[ -f $folder/build.ninja ]] || meson setup "$folder" -Dwerror=true "$@"
+    [[ ${CI:-} != true ]] || werror=true
+    [[ -f $folder/build.ninja ]] || meson setup "$folder" "-Dwerror=$werror" "$@"
 }
 
 # With the tests, also if the folder was first set up without their libraries.
@@ -15,24 +20,37 @@ configure_release() {
     [[ -d build/tests ]] || meson setup --reconfigure build -Dtests=true
 }
 
-# configure_sanitized FOLDER SANITIZERS: with stack frames and assertions, yet fast enough for simulations. Prefers
-# clang: it compiles instrumented code in a third of g++ 12's time, and a second compiler helps portability. Warnings
-# are not errors here: instrumentation causes false ones, and the release build catches the real ones.
+# configure_sanitized FOLDER SANITIZERS OPTIONS…: with line numbers and assertions, yet fast enough for simulations.
+# Prefers clang: it compiles instrumented code in a third of g++ 12's time, and a second compiler helps portability.
+# Warnings are not errors here: instrumentation causes false ones, and the release build catches the real ones.
 configure_sanitized() {
-    if command -v clang++-14 >/dev/null; then
-        local cache=''
+    local version cache=''
+    version=$(clang_version)
+    if command -v "clang++${version:+-$version}" >/dev/null; then
         ! command -v ccache >/dev/null || cache='ccache '
-        local -x CC=${cache}clang-14 CXX=${cache}clang++-14
+        local -x CC=${cache}clang${version:+-$version} CXX=${cache}clang++${version:+-$version}
+        ! command -v mold >/dev/null || local -x CC_LD=mold CXX_LD=mold
     fi
-    configure "$1" --buildtype=debug -Doptimization=1 -Ddchecks=true -Dwerror=false "-Db_sanitize=$2" -Db_lundef=false
+    configure "$1" --buildtype=debug -Doptimization=1 -Ddchecks=true -Dwerror=false "-Db_sanitize=$2" -Db_lundef=false \
+        -Dcpp_args=-g1 "${@:3}"
 }
 
 # build_release TARGET…: builds the given targets, by default the installed ones.
 build_release() {
     configure build --buildtype=release -Dtests=false
-    local targets=("$@")
+    local targets=("$@") status=0
     ((${#targets[@]} > 0)) || mapfile -t targets < <(installed_targets build)
-    ninja -C build "${targets[@]}"
+    ninja -C build "${targets[@]}" || status=$?
+    give_back build
+    return "$status"
+}
+
+# give_back FOLDER…: after `sudo ./run`, the owner of the checkout must still be able to build.
+give_back() {
+    local folder
+    for folder in "$@"; do
+        [[ $EUID != 0 || -O . || ! -d $folder ]] || chown --recursive --no-dereference --reference=. "$folder"
+    done
 }
 
 # installed_targets FOLDER: prints their ninja names. ninja's default includes the tests, which take longer than all the

@@ -19,11 +19,8 @@ demo_file() {
 
 use_hugepages() {
     [[ -d $hugepages_pool ]] || return 0
-    hugepages_save
     on_exit hugepages_restore
-    # Keep a larger existing reservation.
-    (($(<"$hugepages_pool/free_hugepages") >= 512)) || hugepage-setup/hugepage-setup --apply --until-boot --pages 512 ||
-        printf 'Continuing with the available pages.\n'
+    hugepages_borrow 512 || printf 'Continuing with the available pages.\n'
 }
 
 # first → second | a → b, where b is outside.

@@ -9,6 +9,14 @@ hugepages_save() {
     hugepages_mounts_before=$(awk '$3 == "hugetlbfs" { print $2 }' /proc/mounts)
 }
 
+# hugepages_borrow PAGES: has that many free, whatever other programs hold, until hugepages_restore.
+hugepages_borrow() {
+    local missing=$(($1 - $(<"$hugepages_pool/free_hugepages")))
+    hugepages_save
+    ((missing <= 0)) ||
+        "$(dirname "${BASH_SOURCE[0]}")/../../hugepage-setup/hugepage-setup" --apply --until-boot --pages "$((hugepages_before + missing))"
+}
+
 # Safe to call twice, or with nothing saved.
 hugepages_restore() {
     [[ -n ${hugepages_before:-} ]] || return 0

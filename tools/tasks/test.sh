@@ -1,40 +1,73 @@
 #!/usr/bin/env bash
-# `./run test`: six stages, each a meson run in the appropriate build, and one summary.
+# `./run test`: builds and runs the stages that CONTRIBUTING.md lists, and adds them up in one summary.
 #
-#   unit     all tests that need no device, with AddressSanitizer, UBSan and all assertions
-#   tsan     threading tests, with ThreadSanitizer
-#   mutants  breaks each protocol rule in turn, which simulation must detect; explores all event orders
-#   dpdk     tests that start DPDK, in the release build
-#   e2e      whole processes (tests/e2e), in the release build
-#   cards    guests with emulated network cards (tests/cards), with the release build
+# The release build comes first, and then the tests that need the machine to themselves. Meanwhile the other folders are
+# built with whatever CPU time is left. Last come all the other tests, side by side.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
+source tools/tasks/background.sh
 source tools/tasks/build.sh
 source tools/tasks/hugepages.sh
 
-readonly hugepages_wanted=512
-hugepages_asked=no
-stages=()
+readonly hugepages_wanted=512 stage=tools/tasks/stage.sh other=tools/tasks/other_debian.sh
+readonly all_stages=(dpdk e2e cards debian unit fuzz tsan mutants) quick_stages=(dpdk e2e unit)
+declare -rA folder_of=([dpdk]=build [e2e]=build [cards]=build [unit]=build-asan [fuzz]=build-asan [tsan]=build-tsan
+    [mutants]=build-mutants [debian]=build-debian)
+
+declare -A wanted=()   # stage -> yes
+declare -A unbuilt=()  # folder -> yes
+conditions=()          # for select_tests.py
 report_options=()
-[[ ${CI:-} != true ]] || export BOWLINE_REQUIRE_ALL=1
 
-while (($# > 0)); do
-    case $1 in
-        --require-all) export BOWLINE_REQUIRE_ALL=1 ;;
-        unit | tsan | mutants | dpdk | e2e | cards) stages+=("$1") ;;
-        *)
-            printf './run test: unknown argument "%s" (known: --require-all unit tsan mutants dpdk e2e cards)\n' "$1" >&2
-            exit 2
-            ;;
-    esac
-    shift
-done
-((${#stages[@]} > 0)) || stages=(unit tsan mutants dpdk e2e cards)
-[[ ${BOWLINE_REQUIRE_ALL:-} != 1 ]] || report_options+=(--require-all)
+usage_error() {
+    printf './run test: %s (known: --all --slow --require-all %s)\n' "$1" "${all_stages[*]}" >&2
+    exit 2
+}
 
-trap hugepages_restore EXIT
-trap 'exit 130' INT
-trap 'exit 143' TERM
+read_arguments() {
+    local word scope='' stages=()
+    [[ ${CI:-} != true ]] || export BOWLINE_REQUIRE_ALL=1
+    for word in "$@"; do
+        case $word in
+            --require-all) export BOWLINE_REQUIRE_ALL=1 ;;
+            --all | --slow)
+                [[ -z $scope || $scope == "$word" ]] || usage_error "$scope and $word exclude each other"
+                scope=$word
+                ;;
+            *)
+                [[ -n $word && -n ${folder_of[$word]:-} ]] || usage_error "unknown argument \"$word\""
+                stages+=("$word")
+                ;;
+        esac
+    done
+    if ((${#stages[@]} == 0)); then
+        stages=("${all_stages[@]}")
+        [[ -n $scope ]] || stages=("${quick_stages[@]}") scope=--quick
+    fi
+    [[ $scope != --quick && $scope != --slow ]] || conditions=(--speed "${scope#--}")
+    for word in "${stages[@]}"; do
+        wanted[$word]=yes
+    done
+    [[ ${BOWLINE_REQUIRE_ALL:-} != 1 ]] || report_options+=(--require-all)
+    if [[ $scope == --quick ]]; then
+        ensure_deps build demo test
+    else
+        ensure_deps build demo test all
+    fi
+}
+
+# stages_in FOLDER: prints the wanted ones.
+stages_in() {
+    local name
+    for name in "${all_stages[@]}"; do
+        [[ -z ${wanted[$name]:-} || ${folder_of[$name]} != "$1" ]] || printf '%s\n' "$name"
+    done
+}
+
+# say WHAT: a heading, with the time since the start.
+say() {
+    printf '\n== %s (%d:%02d) ==\n' "$1" "$((SECONDS / 60))" "$((SECONDS % 60))"
+}
 
 # leave_out WHAT: records a skip for the summary.
 leave_out() {
@@ -43,73 +76,108 @@ leave_out() {
 
 # Reserves huge pages for the tests that use them, if permitted.
 borrow_hugepages() {
-    [[ $hugepages_asked == no ]] || return 0
-    hugepages_asked=yes
     if ((EUID != 0)); then
         leave_out "huge pages: needs root (DPDK ran on ordinary pages)"
     elif [[ ! -d $hugepages_pool ]]; then
         leave_out "huge pages: this kernel has none (DPDK ran on ordinary pages)"
     else
-        hugepages_save
-        ((hugepages_before >= hugepages_wanted)) ||
-            hugepage-setup/hugepage-setup --apply --until-boot --pages "$hugepages_wanted" ||
+        hugepages_borrow "$hugepages_wanted" ||
             leave_out "huge pages: the kernel gave too few (DPDK may have run on ordinary pages)"
     fi
 }
 
-# run_stage NAME FOLDER MESON-TEST-OPTIONS…: saves results in FOLDER/reports-NAME for the summary. meson builds only
-# what the selected tests need.
+# start_building FOLDER NICENESS: a job of that name, whose output is shown only if it fails.
+start_building() {
+    local stages command
+    mapfile -t stages < <(stages_in "$1")
+    ((${#stages[@]} > 0)) || return 0
+    command=("$stage" build "$1" "${stages[@]}" "${conditions[@]}")
+    [[ $1 != build-debian ]] || command=("$other" build)
+    start_job "$1" "$2" "${command[@]}" >"$results/$1.log" 2>&1
+}
+
+# is_built FOLDER: waits for that.
+is_built() {
+    if [[ -n ${job_pids[$1]:-} ]] && ! await_job "$1"; then
+        unbuilt[$1]=yes
+        tail -n 100 "$results/$1.log"
+    fi
+    [[ -z ${unbuilt[$1]:-} ]]
+}
+
+# start_stage NAME CONDITIONS…: a job of that name, if the stage is wanted and built.
+start_stage() {
+    local name=$1 folder=${folder_of[$1]}
+    [[ -n ${wanted[$name]:-} ]] && is_built "$folder" || return 0
+    mkdir -p "$results/$name"
+    start_job "$name" 0 "$stage" run "$folder" "$results/$name" "$name" "${conditions[@]}" "${@:2}"
+}
+
+await_stage() {
+    [[ -z ${job_pids[$1]:-} ]] || await_job "$1" || report_options+=(--failed "$1: meson could not run the tests")
+}
+
 run_stage() {
-    local name=$1 folder=$2
-    local reports=$folder/reports-$name log=$folder/meson-logs/testlog.json
-    shift 2
-    printf '\n== %s ==\n' "$name"
-    rm -rf "$reports" "$log"
-    mkdir "$reports"
-    GTEST_OUTPUT="json:$PWD/$reports/" meson test -C "$folder" --print-errorlogs "$@" || true
-    [[ ! -f $log ]] || mv "$log" "$reports/meson.json"
-    report_options+=("$name=$reports")
+    [[ -z ${wanted[$1]:-} ]] || say "$1"
+    start_stage "$@"
+    await_stage "$1"
 }
 
-# g++ 12's ThreadSanitizer cannot map its shadow memory with more than 28 bits of address randomization.
-tsan_wrapper() {
-    (($(cat /proc/sys/vm/mmap_rnd_bits 2>/dev/null || echo 28) > 28)) && printf -- '--wrapper=setarch -R'
+run_other_debian() {
+    [[ -n ${wanted[debian]:-} ]] || return 0
+    say debian
+    is_built build-debian || return 0
+    start_job debian 0 "$other" test "$results/debian"
+    await_stage debian
 }
 
-for stage in "${stages[@]}"; do
-    case $stage in
-        unit)
-            configure_sanitized build-asan address,undefined
-            export ASAN_OPTIONS=detect_leaks=1:detect_stack_use_after_return=1:strict_string_checks=1:abort_on_error=1
-            export UBSAN_OPTIONS=halt_on_error=1:print_stacktrace=1
-            run_stage unit build-asan --no-suite dpdk --no-suite e2e --no-suite mutants --no-suite cards
-            ;;
-        tsan)
-            configure_sanitized build-tsan thread
-            export TSAN_OPTIONS=halt_on_error=1:second_deadlock_stack=1
-            mapfile -t wrapper < <(tsan_wrapper)
-            run_stage tsan build-tsan --suite tsan "${wrapper[@]}"
-            ;;
-        mutants)
-            configure build-mutants --buildtype=release -Ddchecks=true -Dmutants=true
-            run_stage mutants build-mutants --suite mutants
-            ;;
-        dpdk)
-            borrow_hugepages
-            configure_release
-            run_stage dpdk build --suite dpdk --num-processes 1
-            ;;
-        e2e)
-            borrow_hugepages
-            configure_release
-            run_stage e2e build --suite e2e --num-processes 1
-            ;;
-        cards)
-            configure_release
-            run_stage cards build --suite cards --num-processes 1
-            ;;
-    esac
+clean_up() {
+    trap '' INT TERM
+    end_jobs
+    hugepages_restore
+    give_back build build-{asan,tsan,mutants,results}
+}
+
+read_arguments "$@"
+readonly results=build-results
+rm -rf "$results"
+mkdir "$results"
+trap clean_up EXIT
+trap 'exit 129' HUP
+trap 'exit 130' INT
+trap 'exit 143' TERM
+
+if [[ -n ${wanted[debian]:-} ]] && ! reason=$("$other" can); then
+    leave_out "debian: $reason"
+    unset 'wanted[debian]'
+fi
+start_building build-debian 10
+for folder in build-{asan,tsan,mutants}; do
+    start_building "$folder" 19
 done
 
-printf '\n'
+mapfile -t stages < <(stages_in build)
+if ((${#stages[@]} > 0)); then
+    say "building"
+    "$stage" build build "${stages[@]}" "${conditions[@]}" || unbuilt[build]=yes
+fi
+[[ -z ${wanted[dpdk]:-}${wanted[e2e]:-}${wanted[debian]:-} ]] || borrow_hugepages
+for name in dpdk e2e cards; do
+    run_stage "$name" --cores own
+done
+run_other_debian
+
+[[ -z ${wanted[dpdk]:-}${wanted[e2e]:-} ]] || say "dpdk and e2e tests that share the cores"
+start_stage dpdk --cores shared
+start_stage e2e --cores shared
+for name in unit fuzz tsan mutants; do
+    run_stage "$name"
+done
+await_stage dpdk
+await_stage e2e
+
+say "summary; each test's output is in $results"
+for name in "${all_stages[@]}"; do
+    [[ -z ${wanted[$name]:-} ]] || report_options+=("$name=$results/$name")
+done
 python3 tools/tasks/test_report.py "${report_options[@]}"

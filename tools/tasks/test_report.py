@@ -56,7 +56,8 @@ def stage_summary(name, reports):
     passed, failed, left_out = 0, [], []
     programs_seen = set()
     for test in tests:
-        program = pathlib.PurePath(test["command"][-1 if test["command"][0].endswith("setarch") else 0]).name
+        words = [pathlib.PurePath(word).name for word in test["command"] if not word.startswith("-")]
+        program = next(word for word in words if word not in ("setarch", "apart.sh"))
         cases = None if program in programs_seen else gtest_cases(reports, program)
         programs_seen.add(program)
         ok = test["result"] in ("OK", "EXPECTEDFAIL")
@@ -78,10 +79,11 @@ def main():
     parser = argparse.ArgumentParser()
     parser.add_argument("--require-all", action="store_true")
     parser.add_argument("--left-out", action="append", default=[])
+    parser.add_argument("--failed", action="append", default=[])
     parser.add_argument("stages", nargs="*", metavar="NAME=FOLDER")
     options = parser.parse_intermixed_args()
 
-    passed, failed, left_out = 0, [], list(options.left_out)
+    passed, failed, left_out = 0, list(options.failed), list(options.left_out)
     for stage in options.stages:
         name, folder = stage.split("=", 1)
         summary = stage_summary(name, pathlib.Path(folder))

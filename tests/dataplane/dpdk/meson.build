@@ -14,9 +14,9 @@ if get_option('b_sanitize') == 'none'
     dependencies: [dpdk_port_dep, dataplane_dep, protocol, gtest],
     include_directories: include_directories('../../..'),
     cpp_args: dataplane_args + isa_args,
-    override_options: batched,
+    override_options: cold,
     implicit_include_directories: false)
-  test('dpdk', dpdk_tests, suite: 'dpdk', is_parallel: false, timeout: 120)
+  test('dpdk', dpdk_tests, suite: ['dpdk', 'devices'], timeout: 120)
 
   # A process of its own, since DPDK cannot forget a mempool handler.
   pool_tests = executable('pool-handler-tests',
@@ -26,7 +26,7 @@ if get_option('b_sanitize') == 'none'
     cpp_args: dataplane_args + isa_args,
     override_options: ['optimization=0'],
     implicit_include_directories: false)
-  test('pool-handlers', pool_tests, suite: 'dpdk', timeout: 120)
+  test('pool-handlers', pool_tests, suite: ['dpdk', 'devices'], timeout: 120)
 
   # fake_card.cpp stands between our code and these functions of DPDK.
   faked = []
@@ -44,9 +44,9 @@ if get_option('b_sanitize') == 'none'
     include_directories: include_directories('../../..'),
     cpp_args: dataplane_args + isa_args + ['-DALLOW_EXPERIMENTAL_API'],
     link_args: faked,
-    override_options: batched + ['optimization=0'],
+    override_options: unoptimized,
     implicit_include_directories: false)
-  test('fake-cards', card_tests, suite: 'dpdk', is_parallel: false, timeout: 180)
+  test('fake-cards', card_tests, suite: ['dpdk', 'devices'], timeout: 180)
 
   workers_scale = executable('workers-scale',
     files('workers_scale.cpp'),

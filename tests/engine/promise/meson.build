@@ -10,11 +10,11 @@ with_partner = {
   'cpp_args': '-DBOWLINE_PARTNER="' + partner.full_path() + '"',
   'implicit_include_directories': false,
 }
-runs = {'suite': 'dpdk', 'is_parallel': false, 'timeout': 300, 'depends': partner}
+runs = {'suite': 'dpdk', 'timeout': 300, 'depends': partner}
 
 test('promise', executable('promise-tests', files('c_test.cpp', 'handler_test.cpp', 'sending_test.cpp'),
   include_directories: [public_include, include_directories('../../..')],
-  override_options: batched + ['optimization=0'],
+  override_options: unoptimized,
   kwargs: with_partner), kwargs: runs)
 
 # The library tells a handler's calls from later ones by their stack frames, and inlining changes those.

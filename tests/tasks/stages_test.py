@@ -1,0 +1,137 @@
+"""`./run test` and `./run build` with the real scripts, on a tiny project whose tests write their names into a file."""
+
+import os
+import pathlib
+import shutil
+import signal
+import subprocess
+import tempfile
+import unittest
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+PROJECT = """
+project('tiny', 'c')
+program = executable('program', 'program.c', install: true)
+subdir('tests')
+"""
+TESTS = """
+note = find_program('note.sh')
+foreach name, suites : {
+  'plain': [], 'threads': ['unit', 'tsan'], 'seeds': ['unit', 'slow'], 'device': ['dpdk', 'devices'],
+  'promises': ['dpdk', 'slow'], 'nodes': ['e2e'], 'packages': ['e2e', 'slow'], 'guest': ['cards'],
+  'mutant': ['mutants'], 'parser': ['fuzz'],
+}
+  test(name, note, args: name, suite: suites, depends: program, is_parallel: name not in ['device', 'guest'])
+endforeach
+"""
+NOTE = """#!/bin/sh
+echo "$1" >>"$NOTES"
+if [ "$1" = "$HANGS" ]; then
+    echo $$ >"$FIFO"
+    exec sleep 1000
+fi
+[ "$1" != "$FAILS" ]
+"""
+# The tiny project installs nothing, takes no huge pages and has no other Debian.
+STAND_INS = {
+    "deps.sh": "ensure_deps() { :; }; clang_version() { echo none; }",
+    "hugepages.sh": "hugepages_pool=/; hugepages_borrow() { :; }; hugepages_restore() { :; }",
+    "other_debian.sh": "#!/bin/sh\necho needs a mirror; exit 1",
+}
+QUICK = ["device", "nodes", "plain", "threads"]
+SLOW = ["guest", "mutant", "packages", "parser", "promises", "seeds", "threads"]
+
+
+class Stages(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.root = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory(prefix="with space ")))
+        shutil.copy(ROOT / "run", cls.root)
+        shutil.copy(ROOT / "meson_options.txt", cls.root)
+        shutil.copytree(ROOT / "tools/tasks", cls.root / "tools/tasks")
+        (cls.root / "tests").mkdir()
+        shutil.copy(ROOT / "tests/apart.sh", cls.root / "tests")
+        files = {"meson.build": PROJECT, "tests/meson.build": TESTS, "tests/note.sh": NOTE,
+                 "program.c": "#warning new to this compiler\nint main(void) { return 0; }\n",
+                 **{f"tools/tasks/{name}": text for name, text in STAND_INS.items()}}
+        for name, text in files.items():
+            (cls.root / name).write_text(text)
+        (cls.root / "tests/note.sh").chmod(0o755)
+
+    def start(self, *words, **variables):
+        self.notes = self.root / "notes"
+        self.notes.write_text("")
+        inherited = {name: value for name, value in os.environ.items()
+                     if name not in ("CI", "BOWLINE_REQUIRE_ALL", "LD_LIBRARY_PATH")}
+        return subprocess.Popen([self.root / "run", *words], env={**inherited, "NOTES": self.notes, **variables},
+                                stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+
+    def run_task(self, *words, **variables):
+        """Returns the status, the output, and the names of the tests that ran."""
+        process = self.start(*words, **variables)
+        output = process.communicate()[0]
+        return process.returncode, output, sorted(self.notes.read_text().split())
+
+    def test_all_is_the_quick_tests_and_the_slow_ones(self):
+        for words, expected in (((), QUICK), (("--slow",), SLOW), (("--all",), sorted(QUICK + SLOW))):
+            with self.subTest(words):
+                status, output, ran = self.run_task("test", *words)
+                self.assertEqual((status, ran), (0, expected), output)
+                self.assertTrue(output.endswith(f"\n{len(expected)} passed, 0 failed\n"), output)
+
+    def test_a_named_stage_runs_whole_and_its_failure_is_counted(self):
+        status, output, ran = self.run_task("test", "e2e", FAILS="packages")
+        self.assertEqual((status, ran), (1, ["nodes", "packages"]), output)
+        self.assertRegex(output, r"FAILED: e2e: .*packages.*\n1 passed, 1 failed\n$")
+
+    def test_what_cannot_run_is_named_and_fails_if_all_is_required(self):
+        status, output, _ = self.run_task("test", "debian")
+        self.assertEqual(status, 0, output)
+        self.assertIn("left out: debian: needs a mirror", output)
+        self.assertEqual(self.run_task("test", "debian", "--require-all")[0], 1)
+
+    def test_a_build_that_fails_is_shown_and_old_programs_do_not_run(self):
+        source = self.root / "program.c"
+        self.addCleanup(source.write_text, source.read_text())
+        source.write_text("#error broken on purpose\n")
+        status, output, ran = self.run_task("test", "unit")
+        self.assertEqual((status, ran), (1, []), output)
+        self.assertIn("broken on purpose", output)
+        self.assertIn("FAILED: unit: no test ran", output)
+
+    def test_an_interrupt_ends_the_tests_that_run(self):
+        fifo = self.root / "fifo"
+        os.mkfifo(fifo)
+        process = self.start("test", "e2e", HANGS="nodes", FIFO=fifo)
+        pid = int(fifo.read_text())
+        process.send_signal(signal.SIGTERM)
+        process.communicate()
+        self.assertEqual(process.returncode, 128 + signal.SIGTERM)
+        self.assertRaises(ProcessLookupError, os.kill, pid, 0)
+
+    def test_a_job_stops_being_nice_once_it_is_awaited(self):
+        script = """source tools/tasks/background.sh
+            start_job job 19 sh -c 'until [ "$(cut -d" " -f19 /proc/$$/stat)" = "$0" ]; do sleep 0.02; done' "$(nice)"
+            await_job job"""
+        if os.geteuid() != 0:  # whose niceness stays, but is small
+            script = """source tools/tasks/background.sh
+                start_job job 19 sh -c '[ "$(nice)" -le "$(($0 + 5))" ]' "$(nice)"
+                await_job job"""
+        subprocess.run(["bash", "-ec", script], cwd=self.root, check=True, timeout=300)
+
+    def test_a_warning_stops_only_continuous_integration(self):
+        for variables, expected in (({"CI": "true"}, 1), ({}, 0)):
+            shutil.rmtree(self.root / "build", ignore_errors=True)
+            status, output, _ = self.run_task("build", **variables)
+            self.assertIn("new to this compiler", output)
+            self.assertEqual(status, expected, output)
+
+    def test_wrong_arguments_are_refused_by_name(self):
+        for words, said in ((["units"], '"units"'), (["dpdk e2e"], '"dpdk e2e"'), (["--all", "--slow"], "exclude")):
+            status, output, ran = self.run_task("test", *words)
+            self.assertEqual((status, ran), (2, []), output)
+            self.assertIn(said, output)
+
+
+if __name__ == "__main__":
+    unittest.main()

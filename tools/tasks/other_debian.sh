@@ -1,0 +1,90 @@
+#!/usr/bin/env bash
+# The stage `debian` of `./run test`: builds the tree on the other Debian release (13 on 12, and 12 on 13) and runs its
+# device tests there. The release lives in build-debian/, which debootstrap makes once, and shares this machine's kernel.
+#
+#   other_debian.sh can | build | test REPORTS | enter COMMAND…
+set -euo pipefail
+cd "$(dirname "$0")/../.."
+source tools/tasks/deps.sh
+
+readonly root=$PWD/build-debian
+
+# Prints why not.
+can() {
+    if ((EUID != 0)); then
+        echo "needs root"
+    elif ! command -v debootstrap >/dev/null; then
+        echo "needs debootstrap"
+    elif ! unshare --mount --pid --fork true 2>/dev/null; then
+        echo "needs namespaces, which this kernel or container refuses"
+    else
+        return 0
+    fi
+    return 1
+}
+
+bootstrap() {
+    local release=trixie
+    [[ $(deps_system) != debian-13 ]] || release=bookworm
+    [[ ! -e $root/bootstrapped ]] || return 0
+    rm -rf --one-file-system "$root"
+    # In namespaces, so that an interrupted run leaves nothing mounted.
+    unshare --mount --pid --fork --kill-child --mount-proc debootstrap --variant=minbase "$release" "$root"
+    # The folder can be made again, so there is no need to wait for the disk, or for manual pages to be indexed.
+    echo force-unsafe-io >"$root/etc/dpkg/dpkg.cfg.d/scratch"
+    chroot "$root" debconf-set-selections <<<'man-db man-db/auto-update boolean false'
+    touch "$root/bootstrapped"
+}
+
+# Keeps the build folders, and the files' times so that only what has changed is compiled.
+copy_tree() {
+    mkdir -p "$root/bowline"
+    find "$root/bowline" -mindepth 1 -maxdepth 1 ! -name 'build*' -exec rm -r {} +
+    tar --create --exclude=./.git --exclude='./build' --exclude='./build-*' . |
+        tar --extract --no-same-owner --directory "$root/bowline"
+}
+
+# Changes the root of a mount namespace, not only of the process: the kernel refuses some namespaces after a chroot.
+# The shell stays as process 1, which signals do not reach and which reaps orphans.
+enter() {
+    # shellcheck disable=SC2016 # expanded by the inner shell
+    unshare --mount --pid --fork --kill-child bash -ec '
+        mount --bind "$0" "$0"
+        cd "$0"
+        mount -t proc proc proc
+        mount --rbind /sys sys
+        mount --rbind /dev dev
+        mount -t tmpfs tmpfs run
+        cat /etc/resolv.conf >etc/resolv.conf || true
+        pivot_root . mnt
+        hash -r
+        export PATH=/usr/sbin:/usr/bin HOME=/root LC_ALL=C.UTF-8
+        umount --lazy /mnt
+        unset TMPDIR XDG_RUNTIME_DIR XDG_CACHE_HOME CC CXX PKG_CONFIG_PATH LD_LIBRARY_PATH PYTHONPATH
+        cd /bowline
+        "$@" || exit' "$root" "$@"
+}
+
+build() {
+    bootstrap
+    copy_tree
+    enter bash -ec 'source tools/tasks/deps.sh; ensure_deps build demo test'
+    enter tools/tasks/stage.sh build build dpdk e2e --also devices
+}
+
+run_tests() {
+    local reports=$1 inside=$root/bowline/build-results
+    rm -rf "$inside"
+    mkdir "$inside"
+    enter tools/tasks/stage.sh run build build-results dpdk e2e --also devices
+    cp -r "$inside" "$reports"
+}
+
+case ${1:-} in
+    can | build | enter) "$@" ;;
+    test) run_tests "$2" ;;
+    *)
+        echo "usage: other_debian.sh can | build | test REPORTS | enter COMMAND…" >&2
+        exit 2
+        ;;
+esac

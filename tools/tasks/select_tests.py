@@ -1,0 +1,59 @@
+#!/usr/bin/env python3
+"""Prints the names of the tests in a build folder that meet all conditions, or the ninja targets that they need.
+
+meson itself can only select the tests that are in any of several suites."""
+
+import argparse
+import collections
+import json
+import os
+import pathlib
+from typing import Any
+
+Test = dict[str, Any]
+# Their tests are quick unless they are in the suite `slow`. All tests of the other stages are slow.
+QUICK_STAGES = {"unit", "dpdk", "e2e"}
+
+
+def introspect(folder: pathlib.Path, what: str) -> list[dict[str, Any]]:
+    found: list[dict[str, Any]] = json.loads((folder / "meson-info" / f"intro-{what}.json").read_text())
+    return found
+
+
+def is_selected(test: Test, options: argparse.Namespace) -> bool:
+    suites = {suite.partition(":")[2] for suite in test["suite"]}
+    # A test that names no stage needs no device.
+    stages = suites - {"", "slow", "devices"} or {"unit"}
+    stages &= set(options.stages)
+    is_slow = "slow" in suites or stages.isdisjoint(QUICK_STAGES)
+    return (bool(stages)
+            and options.speed in ("any", "slow" if is_slow else "quick")
+            and options.cores in ("any", "shared" if test["is_parallel"] else "own")
+            and (options.also is None or options.also in suites))
+
+
+def targets_of(tests: list[Test], folder: pathlib.Path) -> list[str]:
+    files = {target["id"]: target["filename"] for target in introspect(folder, "targets")}
+    return sorted({os.path.relpath(file, folder) for test in tests for id_ in test["depends"] for file in files[id_]})
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("folder", type=lambda name: pathlib.Path(name).resolve())
+    parser.add_argument("stages", nargs="+")
+    parser.add_argument("--speed", choices=["quick", "slow", "any"], default="any")
+    parser.add_argument("--cores", choices=["own", "shared", "any"], default="any")
+    parser.add_argument("--also", metavar="SUITE", help="a suite that they must be in as well")
+    parser.add_argument("--targets", action="store_true")
+    options = parser.parse_args()
+    tests = introspect(options.folder, "tests")
+    for name, count in collections.Counter(test["name"] for test in tests).items():
+        if count > 1:
+            parser.error(f"{count} tests are named {name}, and meson would run them all: rename one in its meson.build")
+    tests = [test for test in tests if is_selected(test, options)]
+    for line in targets_of(tests, options.folder) if options.targets else [test["name"] for test in tests]:
+        print(line)
+
+
+if __name__ == "__main__":
+    main()

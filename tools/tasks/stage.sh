@@ -1,0 +1,54 @@
+#!/usr/bin/env bash
+# One step of `./run test`, which test.sh schedules. SELECTION is for select_tests.py: stages, and conditions.
+#
+#   stage.sh build FOLDER SELECTION…            configures, and builds what the tests need
+#   stage.sh run FOLDER REPORTS SELECTION…      runs them, and leaves the results in REPORTS for test_report.py
+set -euo pipefail
+cd "$(dirname "$0")/../.."
+source tools/tasks/build.sh
+
+build() {
+    local folder=$1 targets
+    case $folder in
+        build) configure_release ;;
+        build-asan) configure_sanitized "$folder" address,undefined ;;
+        build-tsan) configure_sanitized "$folder" thread ;;
+        build-mutants) configure "$folder" --buildtype=release -Ddchecks=true -Dmutants=true ;;
+    esac
+    ninja -C "$folder" build.ninja # brings the list of tests up to date
+    targets=$(tools/tasks/select_tests.py "$@" --targets)
+    # shellcheck disable=SC2086 # a list of words
+    [[ -z $targets ]] || ninja -C "$folder" -j "$(nproc)" $targets
+}
+
+# The summary has the totals. This outlives a SIGTERM: meson reports that signal before it ends the tests.
+without_totals() {
+    trap '' TERM
+    grep --line-buffered -aEv '^((Ok|Expected Fail|Fail|Unexpected Pass|Skipped|Timeout): +[0-9]+ *|Full log written to .*|)$'
+}
+
+run() {
+    local folder=$1 reports=$2 names log=stage-$$-log options=()
+    names=$(tools/tasks/select_tests.py "$folder" "${@:3}")
+    [[ -n $names ]] || return 0
+    export ASAN_OPTIONS=detect_leaks=1:detect_stack_use_after_return=1:strict_string_checks=1:abort_on_error=1
+    export UBSAN_OPTIONS=halt_on_error=1:print_stacktrace=1
+    export TSAN_OPTIONS=halt_on_error=1:second_deadlock_stack=1
+    # Older ThreadSanitizers cannot map their shadow memory with more than 28 bits of address randomization.
+    if [[ $folder == build-tsan ]] && (($(cat /proc/sys/vm/mmap_rnd_bits 2>/dev/null || echo 28) > 28)); then
+        options+=('--wrapper=setarch -R')
+    fi
+    # Whole processes spend much of their time waiting.
+    [[ $3 != dpdk && $3 != e2e ]] || options+=("--wrapper=${PWD@Q}/tests/apart.sh" --num-processes "$(($(nproc) + 1))")
+    # The limits in meson.build are those of a quiet machine. Through a pipe, meson prints whole lines, which others
+    # can share a terminal with.
+    # shellcheck disable=SC2086 # a list of words
+    GTEST_OUTPUT="json:$PWD/$reports/" PYTHONUNBUFFERED=1 meson test -C "$folder" --no-rebuild --print-errorlogs \
+        --timeout-multiplier 5 --logbase "$log" "${options[@]}" $names | without_totals || true
+    # Without a log meson itself has failed, and so does this step.
+    cat "$folder/meson-logs/$log"*.json >>"$reports/meson.json"
+    cat "$folder/meson-logs/$log"*.txt >>"$reports/output.txt"
+    rm -f "$folder/meson-logs/$log"*
+}
+
+"$@"
