@@ -1,3 +1,4 @@
 # The scripts behind ./run. They need nothing that is built here.
-test('tasks-packages', python, args: files('packages_test.py'), timeout: 300)
-test('tasks-check', python, args: files('check_test.py'), timeout: 300)
+test('tasks-packages', python, args: files('packages_test.py'), suite: 'slow', timeout: 300)
+test('tasks-check', python, args: files('check_test.py'), suite: 'slow', timeout: 300)
+test('tasks-stages', python, args: files('stages_test.py'), suite: 'slow', timeout: 300)
