@@ -14,7 +14,7 @@ DEBIAN_12 = 'ID=debian\nVERSION_ID="12"\n'
 DEBIAN_13 = 'ID=debian\nVERSION_ID="13"\n'
 UBUNTU = 'ID=ubuntu\nID_LIKE=debian\nVERSION_ID="24.04"\n'
 RHEL = 'ID="rhel"\nID_LIKE="fedora"\nVERSION_ID="9.4"\n'
-REAL = "bash dirname env ln mktemp rm sed sort".split()
+REAL = "awk bash dirname env ln mktemp rm sed sort".split()
 
 # A package's state is the text of $ROOT/dpkg/NAME. Every installation also brings libextra.
 FAKES = {

@@ -19,7 +19,8 @@ declare -gA deps=(
     [all]="qemu-system-x86 debootstrap debhelper"
     [check]="$deps_to_compile_tests ccache mold"
     [fuzz]="$deps_to_compile_tests clang-N libclang-rt-N-dev llvm-N mold"
-    [lint]="$deps_to_compile_tests clang-N clang-format-N clang-tidy-N libclang-N-dev llvm-N-dev git shellcheck flake8 mypy"
+    [lint]="$deps_to_compile_tests git shellcheck flake8 mypy
+            clang-14 clang-format-14 clang-tidy-14 libclang-14-dev llvm-14-dev"
     [bench]="libacl1-dev libenet-dev libfabric-dev libiceoryx-posh-dev libucx-dev libzmq3-dev"
 )
 
@@ -58,9 +59,10 @@ clang_version() {
     esac
 }
 
-# deps_entries GROUP…: prints the groups' entries, each once.
+# deps_entries GROUP…: prints the groups' entries, each once. Lint wants clang 14 and no other, so Debian 13 gets none.
 deps_entries() {
-    local group entry
+    local group entry system
+    system=$(deps_system)
     local -A seen=()
     for group in "$@"; do
         if [[ -z ${deps[$group]:-} ]]; then
@@ -68,7 +70,7 @@ deps_entries() {
             return 2
         fi
         for entry in ${deps[$group]}; do
-            [[ -n ${seen[$entry]:-} ]] || printf '%s\n' "$entry"
+            [[ -n ${seen[$entry]:-} || $system/$entry == debian-13/*-14* ]] || printf '%s\n' "$entry"
             seen[$entry]=yes
         done
     done
@@ -79,7 +81,7 @@ deps_of() {
     local entries version
     entries=$(deps_entries "$@") || return
     version=$(clang_version)
-    printf '%s\n' "${entries//-N/${version:+-$version}}"
+    printf '%s\n' "${entries//-N/${version:+-$version}}" | awk '!seen[$0]++'
 }
 
 # list_deps GROUP…: prints all that the groups need, in the words that help on this system.

@@ -15,7 +15,7 @@ declare -gA upstream=(
     [libspdlog-dev]="pkg-config spdlog - spdlog"
     [libfmt-dev]="pkg-config fmt - {fmt}"
     [nlohmann-json3-dev]="pkg-config nlohmann_json - JSON for Modern C++"
-    [libcurl4-openssl-dev]="pkg-config libcurl 7.87 libcurl"
+    [libcurl4-openssl-dev]="pkg-config libcurl 7.76 libcurl"
     [libssl-dev]="pkg-config libcrypto - OpenSSL"
     [libipsec-mb-dev]="header intel-ipsec-mb.h - Intel Multi-Buffer Crypto for IPsec"
     [libncurses-dev]="pkg-config ncurses - ncurses"
@@ -57,10 +57,11 @@ declare -gA upstream=(
     [debootstrap]="command debootstrap - debootstrap"
     [debhelper]="command dh,dpkg-buildpackage - debhelper and dpkg"
 
-    [clang-format-N]="command clang-format-N - clang-format"
-    [clang-tidy-N]="command clang-tidy-N - clang-tidy"
-    [libclang-N-dev]="llvm-header clang/AST/ASTContext.h - clang's libraries"
-    [llvm-N-dev]="llvm-header llvm/ADT/StringRef.h - LLVM's libraries"
+    [clang-14]="command clang++-14 - clang 14"
+    [clang-format-14]="command clang-format-14 - clang-format 14"
+    [clang-tidy-14]="command clang-tidy-14 - clang-tidy 14"
+    [libclang-14-dev]="llvm-header clang/AST/ASTContext.h - the libraries of clang 14"
+    [llvm-14-dev]="llvm-header llvm/ADT/StringRef.h - the libraries of LLVM 14"
     [git]="command git - Git"
     [shellcheck]="command shellcheck - ShellCheck"
     [flake8]="command flake8 - Flake8"
@@ -94,7 +95,7 @@ upstream_found() {
             ;;
         pkg-config) name=$(pkg-config --modversion "$what") && upstream_at_least "$name" "$least" ;;
         header) ${CXX:-g++} -E -x c++ - <<<$'#if !__has_include(<'"$what"$'>)\n#error\n#endif' ;;
-        llvm-header) name=$("llvm-config$suffix" --includedir) && [[ -f $name/$what ]] ;;
+        llvm-header) name=$(llvm-config-14 --includedir) && [[ -f $name/$what ]] ;;
         runtime) name=$("clang++$suffix" -print-runtime-dir) && compgen -G "$name/libclang_rt.$what*" ;;
         module) "${BOWLINE_DEPS_ROOT:-}/usr/bin/python3" -c "import $what" ;;
         library)
