@@ -3,38 +3,69 @@
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 source tools/tasks/build.sh
+source tools/tasks/deps.sh
 
-scripts() {
-    grep -rlIZ --exclude-dir=.git --exclude-dir='build*' -E '^#!/usr/bin/env bash|^# shellcheck shell=bash' .
+# files_in SUFFIX FIRST-LINE: our files with that suffix, or whose first line matches; not what builds leave, nor what
+# is kept of a release.
+files_in() {
+    local file first
+    find . -regextype posix-extended -type d \
+        -regex '\./(build(-[^/]*)?|obj-[^/]*|\.git|debian/[^/]*|python/build|tests/released/[0-9][^/]*)' -prune -o \
+        -type f -printf '%P\n' | sort | while read -r file; do
+        first=''
+        IFS= read -r -n 100 first <"$file" || true
+        [[ $file != *"$1" && ! $first =~ $2 ]] || printf '%s\n' "$file"
+    done
+}
+
+# need COMMAND: other versions of clang format differently and find other things, so only one can be the judge.
+need() {
+    ! command -v "$1" >/dev/null || return 0
+    printf 'This check is defined by %s, which is not here; other versions give other results. Debian 12 has it:\n' "$1"
+    printf 'run ./run lint there, in a container or a folder made by debootstrap, or leave this check to CI.\n'
+    exit "$left_out_status"
 }
 
 lint_format() {
+    need clang-format-14
     cpp_files | xargs -0 clang-format-14 --dry-run -Werror
 }
 
 # Checks our sources with the release build's flags. Any finding is an error (.clang-tidy lists the checks and explains
 # the exclusions).
 lint_tidy() {
-    configure build-lint --buildtype=release # only for each file's command line
+    need clang-tidy-14
+    ensure_deps bench
+    # Only for each file's command line, so with everything that can be built.
+    local options=(--buildtype=release -Dwerror=true -Dmutants=true -Dbench_peers=enabled)
+    [[ ! -f build-lint/build.ninja ]] || meson configure build-lint "${options[@]}"
+    configure build-lint "${options[@]}"
     ninja -C build-lint build.ninja
     local plugin=$PWD/build-lint/tidy_scope.so
     [[ $plugin -nt tools/tasks/tidy_scope.cpp ]] ||
         g++ -std=c++17 -shared -fPIC -isystem "$(llvm-config-14 --includedir)" tools/tasks/tidy_scope.cpp -o "$plugin"
+    python3 tests/tasks/tidy_test.py "$plugin" # a checker that sees nothing would pass too
     tools/tasks/tidy.py build-lint "$plugin"
 }
 
 lint_shell() {
-    scripts | xargs -0 shellcheck --external-sources --source-path=SCRIPTDIR --source-path=tests/e2e --source-path=.
+    files_in .sh '^#!.*[/ ](ba)?sh( |$)|^# shellcheck shell=' |
+        xargs -d '\n' shellcheck --external-sources --source-path=SCRIPTDIR --source-path=tests/e2e --source-path=.
 }
 
-# The Python files that are older than this check are left out of it. Tests need no type annotations.
+# Some Python files that are older than this check are left out of it. Tests need no type annotations.
 lint_python() {
-    local files sources
-    mapfile -t files < <(find . -name 'build*' -prune -o -path './tests/released/[0-9]*' -prune -o -name '*.py' -printf '%P\n' |
-        grep -vxFf tools/tasks/python_unchecked.txt)
+    local all gone files sources unchecked=tools/tasks/python_unchecked.txt
+    all=$(files_in .py '^#!.*python')
+    if gone=$(grep -vxF "$all" "$unchecked"); then
+        printf '%s names files that are gone, whose names would hide new ones. Take them out:\n%s\n' "$unchecked" "$gone"
+        return 1
+    fi
+    mapfile -t files < <(grep -vxFf "$unchecked" <<<"$all")
     mapfile -t sources < <(printf '%s\n' "${files[@]}" | grep -v '^tests/')
     flake8 --max-line-length 120 "${files[@]}"
-    ((${#sources[@]} == 0)) || mypy --strict --follow-imports=silent --cache-dir=/dev/null "${sources[@]}"
+    ((${#sources[@]} == 0)) ||
+        mypy --strict --follow-imports=silent --scripts-are-modules --cache-dir=/dev/null "${sources[@]}"
 }
 
 # Public headers must be self-contained and depend only on the standard library.
@@ -57,23 +88,37 @@ lint_docs() {
     python3 tools/tasks/check_snippets.py
 }
 
+readonly left_out_status=77
 checks=("$@")
-((${#checks[@]} > 0)) || checks=(format shell python headers docs tidy)
-passed=0
-failed=()
+((${#checks[@]} > 0)) || checks=(format shell python headers docs tidy) # the quick ones first
 for check in "${checks[@]}"; do
     declare -F "lint_$check" >/dev/null || {
         printf './run lint: unknown check "%s" (known: format tidy shell python headers docs)\n' "$check" >&2
         exit 2
     }
+done
+passed=0
+failed=()
+left_out=()
+for check in "${checks[@]}"; do
     printf '== %s ==\n' "$check"
-    # Use a separate shell: a function called as a condition would continue after its first failure.
-    if bash -c "set -euo pipefail; source tools/tasks/build.sh; $(declare -f scripts "lint_$check"); lint_$check"; then
+    # Not as a condition: there a function would continue after its first failure.
+    set +e
+    (
+        set -e
+        "lint_$check"
+    )
+    status=$?
+    set -e
+    if ((status == 0)); then
         passed=$((passed + 1))
+    elif ((status == left_out_status && $# == 0)) && [[ ${CI:-} != true ]]; then
+        left_out+=("$check")
     else
         failed+=("$check")
     fi
 done
+((${#left_out[@]} == 0)) || printf 'LEFT OUT: %s\n' "${left_out[@]}"
 ((${#failed[@]} == 0)) || printf 'FAILED: %s\n' "${failed[@]}"
 printf '%d passed, %d failed\n' "$passed" "${#failed[@]}"
 ((${#failed[@]} == 0))

@@ -1,83 +1,97 @@
 #!/usr/bin/env python3
-"""Runs clang-tidy over all our sources, with the flags that FOLDER compiles them with. Usage: tidy.py FOLDER PLUGIN
+"""Runs clang-tidy over all our code, with the flags that FOLDER compiles it with. Usage: tidy.py FOLDER PLUGIN
 
 Parsing headers takes most of the time, so sources are checked in the batches that they are built in. A batch hides a
-missing include, and clang looks for unused declarations only in the file that it was given. The sources that changed
-last are therefore checked once more, each by itself."""
+missing include, and clang looks for unused declarations only in the file that it was given. Every source and header
+that differs from the commit in tidy_mark.txt is therefore checked once more, by itself. Run in the project's root."""
 
 import concurrent.futures
-import dataclasses
-import json
 import os
-import pathlib
-import re
-import shlex
 import subprocess
 import sys
+from pathlib import Path
 
-CHECKED_ALONE = 40  # sources; a few seconds each
-FROZEN = re.compile(r"tests/released/\d")
+from source_graph import HEADERS, SourceGraph
+from tidy_units import Unit, alone_units, built_units, switched_units, unbuilt_units
 
+MARK = Path("tools/tasks/tidy_mark.txt")
+ALONE_WANTED_MAX = 100  # units of about a second and a half; with more, the mark should move
 
-@dataclasses.dataclass
-class Unit:
-    """What the compiler is run on: a source, or a generated file that includes several."""
-
-    file: pathlib.Path
-    sources: list[pathlib.Path]
-    flags: list[str]
+# Alone, the bodies of libraries' templates are not read, and they may be what uses these. The batches report them.
+SEEN_ONLY_WITH_BODIES = ["-Wno-unused-function", "-Wno-unused-member-function", "-Wno-unneeded-internal-declaration"]
 
 
-def read_units(folder):
-    units = {}
-    for entry in json.loads((folder / "compile_commands.json").read_text()):
-        file = (folder / entry["file"]).resolve()
-        sources = [file]
-        if "-unity" in file.name:
-            sources = [(folder / name).resolve() for name in re.findall(r"#include *<(.*)>", file.read_text())]
-        sources = [source for source in sources if folder not in source.parents and not FROZEN.match(os.path.relpath(source))]
-        words = shlex.split(entry["command"])
-        first_flag = next(i for i, word in enumerate(words) if word.startswith("-"))
-        if sources:
-            units[file] = Unit(file, sources, words[first_flag:words.index("-MD")])
-    return list(units.values())
+def git(*arguments: str) -> str | None:
+    try:
+        return subprocess.run(["git", *arguments], capture_output=True, text=True, check=True).stdout
+    except (OSError, subprocess.CalledProcessError):
+        return None
 
 
-def changed_last():
-    """Files by their last change, beginning with those that are not committed."""
-    names = []
-    for command in (["diff", "--name-only", "HEAD"], ["ls-files", "--others", "--exclude-standard"],
-                    ["log", "--format=", "--name-only"]):
-        try:
-            names += subprocess.run(["git", *command], capture_output=True, text=True, check=True).stdout.splitlines()
-        except (OSError, subprocess.CalledProcessError):
-            print("There is no git history here, so sources are checked only in their batches.")
-            return []
-    return [pathlib.Path(name).resolve() for name in dict.fromkeys(names)]
+def marked_commit() -> str:
+    return MARK.read_text().split()[-1]
 
 
-def check(unit, folder, plugin):
+def changed_since(commit: str) -> set[Path] | None:
+    """Committed or not. None if the history does not have that commit."""
+    changed = git("diff", "-z", "--relative", "--name-only", "--no-renames", commit, "--")
+    new = git("ls-files", "-z", "--others", "--exclude-standard")
+    return None if changed is None or new is None else {Path(name) for name in (changed + new).split("\0") if name}
+
+
+def advice() -> str:
+    """Names a commit that a rebase of this branch does not take away."""
+    shared = git("merge-base", "HEAD", "@{upstream}") or git("merge-base", "HEAD", "main") or git("rev-parse", "HEAD")
+    if not shared or shared.strip() == marked_commit():
+        return ""
+    return f"To make the next run quicker, commit this: sed -i '$s/.*/{shared.strip()}/' {MARK}\n"
+
+
+def check(unit: Unit, folder: Path, plugin: Path) -> str:
     """Returns the findings, or an empty string."""
-    options, flags = ["--quiet"], [*unit.flags, "-Wno-unknown-warning-option"]
-    if unit.sources != [unit.file]:
+    options, flags, environment = ["--quiet"], [*unit.flags, "-Wno-unknown-warning-option"], dict(os.environ)
+    if unit.is_batch():
         # Only the batch includes sources, and lets one source's names shadow the private ones of another.
         options.append("--checks=-bugprone-suspicious-include")
         flags.append("-Wno-shadow")
-    done = subprocess.run(["clang-tidy-14", "--load", plugin, *options, unit.file, "--", *flags],
-                          cwd=folder, capture_output=True, text=True, check=False)
-    return "" if done.returncode == 0 else f"{done.stderr}{done.stdout}clang-tidy failed on {unit.file}\n"
+    if unit.alone:
+        environment["BOWLINE_TIDY_ALONE"] = "1"
+        flags += SEEN_ONLY_WITH_BODIES
+    if unit.file.suffix in HEADERS:
+        options.append("--checks=-misc-unused-using-decls,-misc-unused-alias-decls")  # they are for its includers
+        # Among the flags, this would make clang-tidy drop them all.
+        options.append(f"--extra-arg-before=-x{'c' if '-std=c11' in flags else 'c++'}-header")
+    done = subprocess.run(["clang-tidy-14", "--load", str(plugin), *options, str(unit.file.resolve()), "--", *flags],
+                          cwd=folder, env=environment, capture_output=True, text=True, check=False)
+    if done.returncode == 0:
+        return ""
+    return f"{done.stderr}{done.stdout}clang-tidy failed on {unit.file}{' by itself' if unit.alone else ''}\n"
 
 
-def main(folder, plugin):
-    units = sorted(read_units(folder), key=lambda unit: -len(unit.sources))  # the longest start first
-    batch_of = {source: unit for unit in units if len(unit.sources) > 1 for source in unit.sources}
-    alone = [Unit(file, [file], batch_of[file].flags) for file in changed_last() if file in batch_of][:CHECKED_ALONE]
+def main(folder: Path, plugin: Path) -> int:
+    graph = SourceGraph()
+    units = built_units(folder, graph) + unbuilt_units(graph)
+    covered = graph.seen_by(source for unit in units for source in unit.sources)
+    faults = [f"{file}: nothing compiles it, so nothing checks it. Add it to a meson.build, include it, or name its "
+              "flags in tools/tasks/tidy_units.py.\n" for file in sorted(set(graph.text) - covered)]
+    print("".join(faults), end="", flush=True)
+
+    changed = changed_since(marked_commit())
+    if changed is None:
+        print(f"The commit in {MARK} is not in this history (a shallow clone?), so every file is checked by itself.")
+    alone = alone_units(covered if changed is None else covered & changed, units, graph)
+    switched = switched_units(covered, units, graph)
+    units.sort(key=lambda unit: -len(unit.sources))  # the longest start first
     with concurrent.futures.ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
-        findings = "".join(pool.map(lambda unit: check(unit, folder, plugin), units + alone))
-    sources = {source for unit in units for source in unit.sources}
-    print(f"{findings}{len(sources)} sources in {len(units)} units; {len(alone)} of them also alone")
-    return 1 if findings else 0
+        for findings in filter(None, pool.map(lambda unit: check(unit, folder, plugin), units + switched + alone)):
+            print(findings, end="", flush=True)
+            faults.append(findings)
+    print(f"{len(covered)} files in {len(units)} units; {len(switched)} also with other switches, and {len(alone)} "
+          "also alone")
+    if not faults and len(alone) > ALONE_WANTED_MAX:
+        print(advice(), end="")
+    return 1 if faults else 0
 
 
 if __name__ == "__main__":
-    sys.exit(main(*(pathlib.Path(argument).resolve() for argument in sys.argv[1:])))
+    sys.exit(main(*(Path(argument).resolve() for argument in sys.argv[1:])))

@@ -1,0 +1,82 @@
+"""What tidy.py gives to clang-tidy, and with which flags."""
+
+import dataclasses
+import json
+import os
+import re
+import shlex
+import subprocess
+from pathlib import Path
+
+from source_graph import HEADERS, INCLUDE, SourceGraph, rings
+
+# The build folder has mutants and no other switch. These flags show the other side of each #if.
+OTHER_SWITCHES = ["-UBOWLINE_MUTANTS", "-DBOWLINE_DCHECKS", "-DBOWLINE_ASAN"]
+SWITCHED = re.compile(r"^\s*#\s*(if|elif).*\bBOWLINE_(MUTANTS|DCHECKS|ASAN)\b", re.MULTILINE)
+
+# Sources that scripts compile: a shell command that prints the flags of each.
+UNBUILT = {
+    "tests/e2e/faulty_machine.c": "echo -fPIC",
+    "tests/e2e/moody_card.c": "pkg-config --cflags libdpdk | sed 's/-I/-isystem /g'",
+    "tools/tasks/tidy_scope.cpp": "echo -std=c++17 -isystem $(llvm-config-14 --includedir)",
+}
+
+
+@dataclasses.dataclass(frozen=True)
+class Unit:
+    """A file of ours, or a generated one that includes several sources. Paths are from the project's root."""
+
+    file: Path
+    sources: list[Path]
+    flags: list[str]
+    alone: bool = False  # only `file` is checked, and not what it includes
+
+    def is_batch(self) -> bool:
+        return self.sources != [self.file]
+
+
+def built_units(folder: Path, graph: SourceGraph) -> list[Unit]:
+    def from_root(name: str) -> Path:
+        return Path(os.path.relpath((folder / name).resolve()))
+
+    units = {}
+    for entry in json.loads((folder / "compile_commands.json").read_text()):
+        file = from_root(entry["file"])
+        sources = list(map(from_root, INCLUDE.findall(file.read_text()))) if "-unity" in file.name else [file]
+        words = shlex.split(entry["command"])
+        first_flag = next(i for i, word in enumerate(words) if word.startswith("-"))
+        if ours := [source for source in sources if source in graph.text]:
+            units[file] = Unit(file, ours, words[first_flag:words.index("-MD")])
+    return list(units.values())
+
+
+def unbuilt_units(graph: SourceGraph) -> list[Unit]:
+    return [Unit(Path(name), [Path(name)], shlex.split(subprocess.check_output(command, shell=True, text=True)))
+            for name, command in UNBUILT.items() if Path(name) in graph.text]
+
+
+def flags_of(file: Path, units: list[Unit], graph: SourceGraph) -> list[str]:
+    """A header has those of the nearest source that includes it: in its own layer if possible, which sees the least."""
+    flags = {source: unit.flags for unit in units for source in unit.sources}
+    users = [user for ring in rings([file], graph.includers.__getitem__) for user in ring if user in flags]
+    return flags[min(users, key=lambda user: (user != file, user.parts[0] != file.parts[0], user.suffix == ".c"))]
+
+
+def first_include(file: Path, graph: SourceGraph) -> list[Path]:
+    """The header of ours that nothing comes before, if there is one."""
+    first = INCLUDE.search(graph.text[file])
+    return [header for header in graph.includes[file][:1] if first and header.name == Path(first[1]).name]
+
+
+def alone_units(files: set[Path], units: list[Unit], graph: SourceGraph) -> list[Unit]:
+    """Leaves out the sources that are a unit anyway, and their first includes: these are seen to stand alone."""
+    single = {unit.file for unit in units if not unit.is_batch()}
+    wanted = files - single
+    sources = single | {file for file in wanted if file.suffix not in HEADERS}
+    wanted -= {header for source in sources for header in first_include(source, graph)}
+    return [Unit(file, [file], flags_of(file, units, graph), alone=True) for file in sorted(wanted)]
+
+
+def switched_units(files: set[Path], units: list[Unit], graph: SourceGraph) -> list[Unit]:
+    return [Unit(file, [file], flags_of(file, units, graph) + OTHER_SWITCHES, alone=True)
+            for file in sorted(files) if SWITCHED.search(graph.text[file])]
