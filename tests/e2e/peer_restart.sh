@@ -11,12 +11,17 @@ net_make
 
 mkfifo "$work/pipe"
 start first on_veth b cat --from a --lines
-input=$work/pipe start sender on_veth a cat --to b --lines
+# The restart must be what the sender notices first, however slowly the new process starts.
+input=$work/pipe start sender on_veth a cat --to b --lines -o suspect_after=5min
 exec 3>"$work/pipe"
 
 step "messages before the crash"
 seq -f 'before %g' 1 100 >&3
 wait_for 20 "100 messages at the first receiver" lines_in "$work/first.out" 100
+sender_knows() {
+    "$BOWLINE" ctl --socket "$work/a.sock" --json peers | grep -Eq '"handled_message": ?101\b'
+}
+wait_for 20 "the sender to learn that they were handled" sender_knows
 
 step "kill -9, and messages that nobody is there to take"
 kill_hard first
