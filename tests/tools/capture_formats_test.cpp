@@ -9,7 +9,7 @@
 #include <gtest/gtest.h>
 #include <zlib.h>
 
-#include "../fuzz.hpp"
+#include "../bad_input.hpp"
 #include "scratch_folder.hpp"
 #include "tools/traffic/capture_file.hpp"
 
@@ -182,7 +182,7 @@ TEST_F(CaptureFormats, ADamagedFileIsReadOrRefusedByName) {
         pcap({ipv4(head, 1, kMore), ipv6_fragment(tail, 16), ipv4(tail, 1, 2), ipv6_fragment(head, 1)});
     for (const std::string& good : {mixed_pcapng(), fragments, gzip(fragments)}) {
         for (std::uint32_t seed = 0; seed < 3000; ++seed) {
-            const Contents contents = read(fuzz::damaged(good, seed));
+            const Contents contents = read(bad_input::damaged(good, seed));
             ASSERT_TRUE(contents.error.empty() || contents.error.find("/capture': ") != std::string::npos) << seed;
             ASSERT_TRUE(std::ranges::all_of(contents.times, [](std::int64_t ns) { return ns >= 0; })) << seed;
         }

@@ -7,7 +7,7 @@
 
 #include <gtest/gtest.h>
 
-#include "../fuzz.hpp"
+#include "../bad_input.hpp"
 #include "protocol/printable.hpp"
 #include "tools/options.hpp"
 
@@ -69,7 +69,7 @@ TEST(CommandLine, RepeatedPeersTakeLinearTime) {
         ASSERT_TRUE(config);
         EXPECT_EQ(config->peers.size(), peers);
     };
-    EXPECT_LT(fuzz::growth(32'767, configure), fuzz::kLinear);
+    EXPECT_LT(bad_input::growth(32'767, configure), bad_input::kLinear);
 }
 
 TEST(CommandLine, HugeWordsGetShortErrors) {
@@ -87,7 +87,7 @@ TEST(CommandLine, ADamagedLineIsReadOrRefusedInOneLine) {
         "--name a --device null --address 10.0.0.1/24 --peer b=10.0.0.2 -o mtu=1KiB --count 1e3 --cpus 0,1 --time=1.5s";
     for (std::uint32_t seed = 0; seed < 2000; ++seed) {
         testing::internal::CaptureStdout();  // some lines turn into -h
-        const Parsed parsed = parse(fuzz::damaged(good, seed));
+        const Parsed parsed = parse(bad_input::damaged(good, seed));
         testing::internal::GetCapturedStdout();
         const Result<Config> config = parsed.common.config();
         ASSERT_TRUE(protocol::is_printable(parsed.error)) << seed;

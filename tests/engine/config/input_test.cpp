@@ -6,7 +6,7 @@
 #include <gtest/gtest.h>
 #include <unistd.h>
 
-#include "../../fuzz.hpp"
+#include "../../bad_input.hpp"
 #include "bowline/config.hpp"
 #include "engine/config/change.hpp"
 #include "engine/roster.hpp"
@@ -46,7 +46,7 @@ std::string error_in(const std::string& text) { return error_of(Config::parse(te
 
 TEST(ConfigInput, ParsingPeersTakesLinearTime) {
     const auto parse = [](std::size_t peers) { EXPECT_EQ(error_in(text_with(peers)), ""); };
-    EXPECT_LT(fuzz::growth(32'767, parse), fuzz::kLinear);
+    EXPECT_LT(bad_input::growth(32'767, parse), bad_input::kLinear);
 }
 
 TEST(ConfigInput, SettingCheckingComparingAndFindingPeersTakeLinearTime) {
@@ -59,7 +59,7 @@ TEST(ConfigInput, SettingCheckingComparingAndFindingPeersTakeLinearTime) {
             ASSERT_EQ(roster.number_of(config.peers[i].name), i);
         }
     };
-    EXPECT_LT(fuzz::growth(32'767, use), fuzz::kLinear);
+    EXPECT_LT(bad_input::growth(32'767, use), bad_input::kLinear);
 }
 
 TEST(ConfigInput, OnePeerTooManyIsRefusedWithTheLimit) {
@@ -113,8 +113,9 @@ TEST(ConfigInput, APipeIsReadOnce) {
 
 TEST(ConfigInput, HugeWordsAndDeepNestingGetShortErrors) {
     const std::string word(1'000'000, 'x');
-    for (const std::string& text : {word + " = 1", "mode = '" + word + "'", fuzz::repeated("a.", 500'000) + "a = 1",
-                                    "a = " + fuzz::repeated("[ ", 500'000)}) {
+    for (const std::string& text :
+         {word + " = 1", "mode = '" + word + "'", bad_input::repeated("a.", 500'000) + "a = 1",
+          "a = " + bad_input::repeated("[ ", 500'000)}) {
         const std::string error = error_in(text);
         EXPECT_TRUE(error.starts_with("a.toml:1:"));
         EXPECT_LT(error.size(), 400U);
@@ -130,7 +131,7 @@ TEST(ConfigInput, ADamagedFileIsReadOrRefusedInOneLine) {
     const std::string good = "rto_min = '1.5ms'\nswift_beta = 0.5 # half\nwindow = 64\ncpus = '1-1'\n" + text_with(2);
     unsigned valid = 0;
     for (std::uint32_t seed = 0; seed < 10'000; ++seed) {
-        const Result<Config> config = Config::parse(fuzz::damaged(good, seed), "a.toml");
+        const Result<Config> config = Config::parse(bad_input::damaged(good, seed), "a.toml");
         const std::string error = config ? error_of(config->validate()) : error_of(config);
         ASSERT_TRUE(config || error.starts_with("a.toml:")) << seed;
         ASSERT_TRUE(protocol::is_printable(error)) << seed;

@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 #include <nlohmann/json.hpp>
 
-#include "../../fuzz.hpp"
+#include "../../bad_input.hpp"
 #include "protocol/printable.hpp"
 
 namespace bowline::engine {
@@ -82,14 +82,14 @@ TEST(CtlCall, ManyKeysAndDeepNestingTakeLinearTime) {
         }
         EXPECT_FALSE(parse_call(line + '}'));
     };
-    EXPECT_LT(fuzz::growth(32'000, parse), fuzz::kLinear);
+    EXPECT_LT(bad_input::growth(32'000, parse), bad_input::kLinear);
 }
 
 TEST(CtlCall, ADamagedRequestIsReadOrRefusedInOneLine) {
     for (const char* good : {R"({"command":"install-view","members":["a","b\n"]})",
                              R"({"command":"events","after":[1,20]})", R"({"command":"view","\u001b":1})"}) {
         for (std::uint32_t seed = 0; seed < 2000; ++seed) {
-            const Result<CtlCall> call = parse_call(fuzz::damaged(good, seed));
+            const Result<CtlCall> call = parse_call(bad_input::damaged(good, seed));
             ASSERT_TRUE(call ? parse_call(write_call(*call)).has_value() : protocol::is_printable(call.error().message))
                 << seed;
         }

@@ -9,7 +9,7 @@
 #include <gtest/gtest.h>
 #include <unistd.h>
 
-#include "../../fuzz.hpp"
+#include "../../bad_input.hpp"
 #include "protocol/printable.hpp"
 #include "sim/scenario/parse.hpp"
 
@@ -106,7 +106,7 @@ TEST(ScenarioInput, ReadsNumbersAsPeopleWriteThem) {
 
 TEST(ScenarioInput, ParsingTakesLinearTime) {
     const auto parse = [](std::size_t size) {
-        std::string text = "nodes A B\n" + fuzz::repeated("expect conn A to B = 1\nlink * loss=1%\n", size);
+        std::string text = "nodes A B\n" + bad_input::repeated("expect conn A to B = 1\nlink * loss=1%\n", size);
         std::string nodes = "nodes";
         for (std::size_t i = 0; i < size; ++i) {
             const std::string name = std::to_string(i);
@@ -117,7 +117,7 @@ TEST(ScenarioInput, ParsingTakesLinearTime) {
         EXPECT_TRUE(parse_scenario(nodes).error);
         EXPECT_TRUE(parse_scenario("nodes A\nexpect count A " + std::string(size * 100, 'x')).error);
     };
-    EXPECT_LT(fuzz::growth(16'000, parse), fuzz::kLinear);
+    EXPECT_LT(bad_input::growth(16'000, parse), bad_input::kLinear);
 }
 
 TEST(ScenarioInput, ADamagedFileIsReadOrRefusedInOneLine) {
@@ -126,7 +126,7 @@ TEST(ScenarioInput, ADamagedFileIsReadOrRefusedInOneLine) {
         std::string good;
         std::getline(std::ifstream(path), good, '\0');
         for (int i = 0; i < 100; ++i) {
-            const ParsedScenario parsed = parse_scenario(fuzz::damaged(good, ++seed));
+            const ParsedScenario parsed = parse_scenario(bad_input::damaged(good, ++seed));
             if (parsed.error) {
                 ASSERT_TRUE(parsed.error->line > 0 && protocol::is_printable(parsed.error->text))
                     << path << ' ' << seed;

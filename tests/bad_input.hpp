@@ -7,7 +7,7 @@
 #include <string>
 #include <string_view>
 
-namespace bowline::fuzz {
+namespace bowline::bad_input {
 
 /// `input` after one to three random edits. A seed gives the same result on every machine.
 inline std::string damaged(std::string input, std::uint32_t seed) {
@@ -62,4 +62,4 @@ double growth(std::size_t size, Work work) {
 /// The most that growth() gives for linear work, with room for cache misses.
 inline constexpr double kLinear = 6;
 
-}  // namespace bowline::fuzz
+}  // namespace bowline::bad_input
