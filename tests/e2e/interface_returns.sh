@@ -93,7 +93,7 @@ new_mac_and_small_mtu() {
     flows
     # b has learned two addresses for a so far.
     ip link set if_a address 02:00:00:00:00:aa
-    wait_for 10 "b to learn the new address" counter_is b control_arp_learned '[3-9]'
+    wait_for 10 "b to learn the new address" counter_is b control_arp_learned '([3-9]|[1-9][0-9]+)'
     flows
     end_stream
     ip link del if_a
