@@ -80,6 +80,8 @@ std::array<sim::NodeConfig, 2> configs_of(Security level, std::uint8_t options) 
     config.pool_packets = 256;
     config.data_packets_max = 96;
     config.port = {.rx_ring = 64, .tx_ring = 64};
+    // A handler that throws makes the worker read a packet's frames again.
+    config.application.throw_ppm = config.application.collect_ppm = sim::kAlways / 8;
     protocol::Settings& settings = config.settings;
     settings.security = level;
     settings.window_pkts = settings.send_queue_pkts = 16;

@@ -92,14 +92,15 @@ struct Neighbour {
         return true;
     }
 
-    /// What a ring holds under this sequence number, by docs/PROTOCOL.md; nothing if that is no packet.
+    /// What a ring holds under this sequence number; nothing if that is no packet.
     [[nodiscard]] std::optional<ByteView> packet_in(std::size_t side, std::uint32_t sequence) const {
         const host::RingMemory& ring = memory.towards[side];
         const host::Slot& slot = ring.slots[sequence % host::kSlots];
         const host::SlotWord word{slot.word.load()};
         const bool is_checked = (word.length() & host::SlotWord::kChecked) != 0;
         const std::size_t length = word.length() & ~host::SlotWord::kChecked;
-        if (word.sequence() != sequence || length < wire::kHeaderBytes) {
+        // The shortest is an empty frame. What is too short for a Bowline header is the worker's to refuse.
+        if (word.sequence() != sequence || length < wire::kEthernetBytes) {
             return std::nullopt;
         }
         if (!is_checked && length <= host::kInlineBytes) {
@@ -116,6 +117,9 @@ struct Neighbour {
     }
 
     [[nodiscard]] bool speaks_for_another(ByteView packet) const {
+        if (packet.size() < wire::kHeaderBytes) {
+            return false;
+        }
         const wire::Header header = wire::load_header(packet.data());
         const bool has_slot = wire::load_u8(packet.data()) == wire::kMagicVersion &&
                               header.type >= wire::Type::hello_done && header.type < wire::Type::reset;
