@@ -150,9 +150,10 @@ INSTANTIATE_TEST_SUITE_P(Curl, EtcdHttp, testing::Bool(),
 
 extern "C" {
 
-CURLcode __real_curl_easy_setopt(CURL* easy, CURLoption option, ...);
+CURLcode __real_curl_easy_setopt(CURL* easy, int option, ...);
 
-CURLcode __wrap_curl_easy_setopt(CURL* easy, CURLoption option, ...) {
+/// The option is a CURLoption, but va_start must not follow an enumeration.
+CURLcode __wrap_curl_easy_setopt(CURL* easy, int option, ...) {
     constexpr int kLastOptionOf776 = 308;
     va_list rest;
     va_start(rest, option);

@@ -44,7 +44,7 @@ std::vector<std::string> likeliest_first(Mutant mutant) {
     const std::string_view name = name_of(mutant);
     const std::regex guards(fmt::format(R"(Guards[^.]*\b{}\b)", name.substr(0, name.find('_'))), std::regex::icase);
     std::vector<std::string> files = scenario_files();
-    std::ranges::stable_partition(files, [&](const std::string& file) {
+    std::stable_partition(files.begin(), files.end(), [&](const std::string& file) {
         std::string text;
         std::getline(std::ifstream(file), text, '\0');
         return std::regex_search(text, guards);
