@@ -1,6 +1,10 @@
 # The only directory that sees DPDK. eal.hpp and device.hpp hide it; the inline dpdk_port.hpp does not. Two drivers are
 # called directly, to create virtual devices on open and to pair rings.
-dpdk_drivers = [cpp.find_library('rte_bus_vdev'), cpp.find_library('rte_net_ring')]
+dpdk_drivers = []
+foreach driver : ['rte_bus_vdev', 'rte_net_ring']
+  # Beside the rest of this DPDK: the system may have another.
+  dpdk_drivers += cpp.find_library(driver, dirs: dpdk.get_variable('libdir'))
+endforeach
 bowline_dpdk_lib = static_library('bowline-dpdk',
   files(
     'card_clock.cpp',
