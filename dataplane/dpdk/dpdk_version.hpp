@@ -37,7 +37,7 @@ inline constexpr bool kNetvscSetsMtu = BOWLINE_DPDK_FROM(23, 11);
 
 /// Where memif's private record of a queue may have its interrupt handle. Stable updates (24.11.6 has it, 25.11.0 does
 /// not) put a counter in front of it without changing the ABI, so the headers cannot tell which.
-inline constexpr std::size_t kMemifInterruptOffsets[] = {64, 72};
+inline constexpr std::size_t kMemifInterruptOffsets[] = {56, 64};
 
 /// Whether the driver of a started port wants to see packets before they are sent.
 inline bool prepares_packets(std::uint16_t port_id) {
