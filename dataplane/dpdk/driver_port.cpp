@@ -66,7 +66,7 @@ std::uint32_t driver_mtu(DeviceKind kind) {
 }
 
 /// Open devices in this process. A memif may hold DPDK's interrupt thread only if it is the sole device.
-std::atomic<int> open_devices{0};
+std::atomic<int> devices_open{0};
 
 unsigned next_number() {
     static std::atomic<unsigned> number{0};
@@ -112,12 +112,12 @@ std::string random_mac() {
 
 DriverPort::DriverPort(DeviceSpec device, const DeviceOptions& wanted)
     : spec(std::move(device)), options(wanted), mac_(random_mac()), mtu_wanted_(wanted.mtu) {
-    open_devices.fetch_add(1);
+    devices_open.fetch_add(1);
 }
 
 DriverPort::~DriverPort() {
     close();
-    open_devices.fetch_sub(1);
+    devices_open.fetch_sub(1);
     if (ring_.close()) {
         free_packet_pool(pool);  // messages that the application still holds end with the engine
     } else {
@@ -383,7 +383,7 @@ Result<void> DriverPort::find_port() {
                 return socket.error();
             }
             info.memif_role = socket->role();
-            memif.emplace(std::move(*socket), spec.target, open_devices);
+            memif.emplace(std::move(*socket), spec.target, devices_open);
             return create_vdev();
         }
         default:
