@@ -22,8 +22,8 @@ FAKES = {
     "dpkg-query": 'read -r state 2>/dev/null <"$ROOT/dpkg/${!#}" && echo "$state"',
     "apt-cache": '[[ $2 == "${UNKNOWN:-}" ]] || printf "%s:\\n  Candidate: %s\\n" "$2" "${OFFERED:-23.11-1}"',
     "systemctl": """
-        [[ $* == "--quiet --root=$ROOT disable etcd.service" && -z ${DISABLE_FAILS:-} ]] || exit 1
-        rm "$ROOT/etc/etcd-enabled"
+        [[ $* == "--quiet --root=$ROOT disable $4" && -z ${DISABLE_FAILS:-} ]] || exit 1
+        rm "$ROOT/etc/${4%.service}-enabled"
     """,
     "dpkg": """
         [[ -z ${DPKG_FAILS:-} ]] || exit 1
@@ -50,6 +50,7 @@ FAKES = {
         [[ $* != *--simulate* ]] || { printf 'Inst %s (1.0 Debian [amd64])\\n' "${packages[@]}"; exit; }
         for package in "${packages[@]}"; do
             echo installed >"$ROOT/dpkg/$package"
+            [[ $package != dpdk ]] || : >"$ROOT/etc/dpdk-enabled"
             if [[ $package == etcd-server ]]; then
                 : >"$ROOT/etc/etcd-enabled"
                 PATH=${path:-$PATH} invoke-rc.d etcd start
@@ -172,6 +173,12 @@ class Installing(Machine):
         self.words("ensure_deps test")
         added = {f"dpkg/{name}": "installed\n" for name in [*self.words("deps_of test"), "libextra"]}
         self.assertEqual(self.files(), before | added)
+
+    def test_debian_13_gets_dpdks_tools_without_their_service(self):
+        self.new_machine(DEBIAN_13)
+        self.words("ensure_deps test")
+        self.assertIn("dpkg/dpdk", self.files())
+        self.assertNotIn("etc/dpdk-enabled", self.files())
 
     def test_administrators_etcd_stays_enabled(self):
         (self.root / "etc/systemd/system/etcd.service").write_text("[Service]\n")

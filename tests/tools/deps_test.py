@@ -64,7 +64,8 @@ class DepsTest(unittest.TestCase):
             self.assertTrue(owners(path) & self.promised, f"{path} belongs to {owners(path) or 'no package'}")
 
     def test_libraries_of_the_build(self):
-        names = [found["name"] for found in json.loads(output("meson", "introspect", "--dependencies", BUILD))]
+        names = [found["name"] for found in json.loads(output("meson", "introspect", "--dependencies", BUILD))
+                 if found.get("type") != "library"]  # found without pkg-config
         names = [name for name in names if name != "threads"]  # part of the C library
         self.assertGreater(len(names), 5)
         for name in names:

@@ -81,6 +81,8 @@ deps_of() {
     local entries version
     entries=$(deps_entries "$@") || return
     version=$(clang_version)
+    # Debian 13 has moved dpdk-telemetry.py.
+    [[ $(deps_system) != debian-13 ]] || entries=${entries/$'\n'dpdk-dev/$'\n'dpdk}
     printf '%s\n' "${entries//-N/${version:+-$version}}" | awk '!seen[$0]++'
 }
 

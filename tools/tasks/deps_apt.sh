@@ -71,12 +71,14 @@ apt_install() (
     ln -s /bin/true "$stand_ins/invoke-rc.d" && ln -s /bin/true "$stand_ins/deb-systemd-invoke" || exit 1
     apt_as_root apt-get "${install[@]}" -o "DPkg::Path=$stand_ins:/usr/sbin:/usr/bin:/sbin:/bin" "$@" || exit 1
 
-    # The tests start their own etcd, so none must come up with the next boot. A unit in /etc is the administrator's.
-    # With --root, systemctl needs no running systemd.
-    unit=${BOWLINE_DEPS_ROOT:-}/etc/systemd/system/etcd.service
-    if [[ -n ${state_before[etcd-server]:-} && ! -e $unit ]]; then
-        apt_as_root systemctl --quiet "--root=${BOWLINE_DEPS_ROOT:-/}" disable etcd.service || exit 1
-    fi
+    # The tests need only the programs of these packages, so their services must not come up with the next boot. A unit
+    # in /etc is the administrator's. With --root, systemctl needs no running systemd.
+    for package in etcd-server dpdk; do
+        unit=${package%-server}.service
+        if [[ -n ${state_before[$package]:-} && ! -e ${BOWLINE_DEPS_ROOT:-}/etc/systemd/system/$unit ]]; then
+            apt_as_root systemctl --quiet "--root=${BOWLINE_DEPS_ROOT:-/}" disable "$unit" || exit 1
+        fi
+    done
 )
 
 # The functions below use apt_install's variables.
