@@ -4,6 +4,7 @@ e2e_seconds = {
   'addresses': 120,
   'bad_input': 300,
   'capture': 300,
+  'clang': 600,
   'closed_descriptors': 120,
   'ctl': 180,
   'doctor': 180,
@@ -44,7 +45,7 @@ e2e_seconds = {
 }
 e2e_alone = ['embedded', 'examples', 'goodput_under_loss', 'hugepage_setup', 'market_data', 'moody_card', 'peer_restart',
   'stop_signals', 'workers']
-e2e_slow = ['goodput_under_loss', 'packages']
+e2e_slow = ['clang', 'goodput_under_loss', 'packages']
 e2e_devices = ['capture', 'embedded', 'interface_returns', 'kernel_devices', 'memif_cat', 'memif_faults', 'moody_card',
   'observe', 'unready_machine', 'veth_cat_loss', 'workers']
 embedded = executable('embedded', 'embedded.c',
