@@ -21,7 +21,7 @@ refuses() {
 
 # packets FILE [FILTER]: counts matching packets with tshark and the dissector.
 packets() {
-    tshark -r "$work/$1" -X "lua_script:$source_root/wireshark/bowline.lua" -Y "${2:-frame}" 2>"$work/tshark.err" | wc -l
+    "$source_root/tests/wireshark/dissect.sh" -r "$work/$1" -Y "${2:-frame}" 2>"$work/tshark.err" | wc -l
 }
 
 start b on_memif b echo

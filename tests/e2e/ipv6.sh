@@ -97,7 +97,7 @@ start b on_ipv6 b node -o mode=dedicated -o idle_sleep=1ms
 wait_for 20 "b to answer" prints 'fd77::a' "$BOWLINE" ctl view --json --socket "$work/b.sock"
 expect '"packets": ?[1-9]' "$BOWLINE" capture "$work/b.pcapng" --socket "$work/a.sock" --peer b --type heartbeat \
     --count 2 --time 20s --json
-expect 'fd77::b.*HEARTBEAT' tshark -n -X "lua_script:$source_root/wireshark/bowline.lua" -r "$work/b.pcapng"
+expect 'fd77::b.*HEARTBEAT' "$source_root/tests/wireshark/dissect.sh" -n -r "$work/b.pcapng"
 stop a
 stop b
 

@@ -10,7 +10,7 @@ import tempfile
 import time
 import unittest
 
-DISSECTOR = pathlib.Path(__file__).parents[2] / "wireshark" / "bowline.lua"
+DISSECT = pathlib.Path(__file__).parents[1] / "wireshark" / "dissect.sh"
 
 
 def bowline(*words, status=0):
@@ -182,7 +182,7 @@ class Security(unittest.TestCase):
         wait_for(lambda: os.path.exists("hello"))
         self.start("a")
         self.assertEqual(capture.wait(30), 0)
-        shown = subprocess.check_output(["tshark", "-r", "hello", "-X", f"lua_script:{DISSECTOR}"], text=True)
+        shown = subprocess.check_output([DISSECT, "-r", "hello"], text=True)
         self.assertRegex(shown, r"RESPONSE session=\w+, HELLO [ab] > [ab].*\(unsealed\)")
 
     def test_a_stream_across_new_keys_and_its_capture(self):
@@ -206,7 +206,7 @@ class Security(unittest.TestCase):
             capture.terminate()
             self.assertEqual(capture.wait(30), 0)
             self.assertEqual(b"buy 100" in pathlib.Path(name).read_bytes(), name == "unsealed")
-            shown = subprocess.run(["tshark", "-r", name, "-X", f"lua_script:{DISSECTOR}", "-o", "udp.check_checksum:TRUE", "-V"],
+            shown = subprocess.run([DISSECT, "-r", name, "-o", "udp.check_checksum:TRUE", "-V"],
                                    capture_output=True, text=True, check=True).stdout
             self.assertIn("Key message: RESPONSE", shown)
             self.assertIn(f"Protection: {name}", shown)

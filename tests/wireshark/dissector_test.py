@@ -1,9 +1,10 @@
 """Checks tshark's output with wireshark/bowline.lua, in one-pass and two-pass mode.
 
-    dissector_test.py DISSECTOR [--write]     --write: save the current output as expected.txt
+    dissector_test.py [--write]     --write: save the current output as expected.txt
 """
 
 import os
+import pathlib
 import shutil
 import subprocess
 import sys
@@ -15,12 +16,12 @@ import packets
 HERE = os.path.dirname(os.path.abspath(__file__))
 EXPECTED = os.path.join(HERE, "expected.txt")
 SUMMARY = ("frame.number", "_ws.col.Protocol", "_ws.col.Info", "_ws.expert.message")
-DISSECTOR = ""
+DISSECT = pathlib.Path(__file__).with_name("dissect.sh")
 
 
 def tshark(capture, *args):
     # Wireshark does not check UDP checksums unless asked.
-    done = subprocess.run(["tshark", "-r", capture, "-X", "lua_script:" + DISSECTOR, "-o", "udp.check_checksum:TRUE",
+    done = subprocess.run([DISSECT, "-r", capture, "-o", "udp.check_checksum:TRUE",
                            *args], capture_output=True, text=True, timeout=60, check=False)
     if done.returncode != 0 or "Lua" in done.stderr:
         raise AssertionError(f"tshark {args} ended with {done.returncode}: {done.stderr}")
@@ -101,8 +102,6 @@ class DissectorTest(unittest.TestCase):
 
 
 def main():
-    global DISSECTOR
-    DISSECTOR = sys.argv.pop(1)
     if shutil.which("tshark") is None:
         required = os.environ.get("CI") == "true" or os.environ.get("BOWLINE_REQUIRE_ALL") == "1"
         print("tshark is not installed (./run deps installs it)")

@@ -1,3 +1,3 @@
 test('dissector', python,
-  args: [files('dissector_test.py'), files('../../wireshark/bowline.lua')],
+  args: files('dissector_test.py'),
   timeout: 120)

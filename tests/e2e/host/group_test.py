@@ -117,8 +117,8 @@ class Neighbours(Group):
         self.assertEqual(self.ctl(a, "counters")["counters"]["host_links"], 1)
         self.ends(self.command("capture", self.folder / "a.pcapng", "--socket", a.socket, "--count", "200"), 0)
         self.is_untouched(a, b)
-        dissector = pathlib.Path(__file__).parents[3] / "wireshark" / "bowline.lua"
-        sources = subprocess.check_output(["tshark", "-r", self.folder / "a.pcapng", "-X", f"lua_script:{dissector}", "-Y",
+        dissect = pathlib.Path(__file__).parents[2] / "wireshark" / "dissect.sh"
+        sources = subprocess.check_output([dissect, "-r", self.folder / "a.pcapng", "-Y",
                                            "udp && bowline && !bowline.malformed", "-T", "fields", "-e", "ip.src"], text=True)
         self.assertGreaterEqual(len(sources.split()), 200)
         self.assertEqual(set(sources.split()), {"10.0.0.1", "10.0.0.2"})
