@@ -5,7 +5,7 @@ set -euo pipefail
 cd "$(dirname "$0")/../.."
 source tools/tasks/build.sh
 
-readonly folder=build-fuzz
+readonly tree=build-fuzz
 known=()
 for corpus in tests/fuzz/corpus/*/; do
     known+=("$(basename "$corpus")")
@@ -54,17 +54,17 @@ while (($# > 0)); do
 done
 ((${#targets[@]} > 0)) || targets=("${known[@]}")
 
-configure_sanitized "$folder" address,undefined
-grep -q -- -fsanitize=fuzzer "$folder/build.ninja" ||
-    refuse "libFuzzer needs clang, and $folder was set up with another compiler: install clang and remove $folder"
-meson configure "$folder" -Dfuzz_search=true
-ninja -C "$folder" "${targets[@]/#/tests/fuzz/fuzz-}"
-
+trap 'give_back "$tree"' EXIT
 trap 'exit 130' INT
+configure_sanitized "$tree" address,undefined -Dfuzz_search=true
+grep -q -- -fsanitize=fuzzer "$tree/build.ninja" ||
+    refuse "libFuzzer needs clang, and $tree was set up with another compiler: install clang and remove $tree"
+ninja -C "$tree" "${targets[@]/#/tests/fuzz/fuzz-}"
+
 failed=()
 for target in "${targets[@]}"; do
     printf '\n== %s, %d s ==\n' "$target" "$seconds"
-    python3 tests/fuzz/run.py --seconds "$seconds" "$folder/tests/fuzz/fuzz-$target" || failed+=("$target")
+    python3 tests/fuzz/run.py --seconds "$seconds" "$tree/tests/fuzz/fuzz-$target" || failed+=("$target")
 done
 printf '\n'
 ((${#failed[@]} == 0)) || printf 'FAILED: %s\n' "${failed[@]}"
