@@ -332,7 +332,9 @@ void Conversation::check_recovery() {
             set_view(id, true);
         }
     }
-    const auto is_quiet = [this] { return sim_.all_associated() && !sim_.node(0).owes() && !sim_.node(1).owes(); };
+    // Nodes that have forgotten each other have no association until one has something to say.
+    const auto is_quiet = [this] { return !sim_.node(0).owes() && !sim_.node(1).owes(); };
+    run_until(kRecoveryTime, [&] { return is_quiet() && sim_.all_associated(); });
     const auto last_accepted = [this](NodeId id) { return sim_.oracle().last_accepted(id, other(id)); };
     const auto is_acknowledged = [&](NodeId id) {
         const sim::SenderView view = sim_.node(id).sender_view(other(id));
