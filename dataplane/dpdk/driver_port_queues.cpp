@@ -43,7 +43,8 @@ Result<void> DriverPort::fit(const rte_eth_dev_info& dev) {
                           ": lower 'workers'",
                       Error::Kind::configuration);
     }
-    const bool tx_wanted = options.checksum_offload && options.tx_checksum_offload;
+    // tap's driver would compute them in software too, and cuts the headers off a packet even if it then refuses it.
+    const bool tx_wanted = options.checksum_offload && options.tx_checksum_offload && spec.kind != DeviceKind::tap;
     offloads_tx_checksums_ = tx_wanted && (dev.tx_offload_capa & RTE_ETH_TX_OFFLOAD_UDP_CKSUM) != 0;
     if (pool == nullptr) {  // workers keep these, whatever a later port can do
         info.rx_checksum_offload =

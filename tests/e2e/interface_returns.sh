@@ -111,6 +111,20 @@ tap_deleted() {
     end_stream
 }
 
+# The driver refuses packets meanwhile, and must leave them fit for another try.
+tap_down() {
+    begin_stream tap:if_a tap:if_b
+    bridge_taps
+    for _ in 1 2 3; do
+        flows
+        ip link set if_a down
+        wait_for 10 "device_link_up = 0" counter_is a device_link_up 0
+        ip link set if_a up
+    done
+    flows
+    end_stream
+}
+
 memif_folder_removed() {
     local memif=memif:$work/folder/s
     mkdir "$work/folder"
@@ -127,5 +141,5 @@ memif_folder_removed() {
 }
 
 cases=('recreated af_packet inline' 'recreated af_packet dedicated 2' 'recreated af_xdp dedicated' 'recreated pcap inline'
-    xdp_keeps_its_packets new_mac_and_small_mtu 'tap_deleted dedicated' 'memif_folder_removed inline')
+    xdp_keeps_its_packets new_mac_and_small_mtu 'tap_deleted dedicated' tap_down 'memif_folder_removed inline')
 run_cases "$@"
