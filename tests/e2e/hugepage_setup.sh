@@ -134,6 +134,8 @@ exec 4>"$alive"
 flock 4
 expect 1 "$dead" "$hugepage_setup" --check --pages 9999999
 ! grep -q "$alive" "$work/output" || fail "a file that a living process holds is called stale"
+expect 1 "$dead" unshare --pid --fork --mount-proc "$hugepage_setup" --check --pages 9999999
+! grep -q "$alive" "$work/output" || fail "in a container, a file that a process outside holds is called stale"
 
 step "--apply removes the files of the dead only"
 expect 0 "removed $dead" "$hugepage_setup" --apply --until-boot --pages "$pages"
