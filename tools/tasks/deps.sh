@@ -8,15 +8,16 @@ source "$(dirname "${BASH_SOURCE[0]}")/deps_upstream.sh"
 
 # Debian's names, in which -N stands for clang's version. deps_upstream.sh says what each is called elsewhere.
 # libdpdk-dev pulls in every device driver (memif, af_packet, af_xdp, tap, ring, null, pcap, …) and the mempool drivers.
+# Without dpkg-dev, meson installs into lib64, where neither the loader nor CMake looks on Debian.
 deps_to_compile_tests="libgtest-dev libgmock-dev librapidcheck-dev libbenchmark-dev libasio-dev valgrind"
 declare -gA deps=(
     [build]="g++ meson ninja-build pkg-config python3 libdpdk-dev libtbb-dev libtomlplusplus-dev libcli11-dev
              libspdlog-dev libfmt-dev nlohmann-json3-dev libcurl4-openssl-dev libssl-dev libipsec-mb-dev
-             libncurses-dev prometheus-cpp-dev libpcap-dev zlib1g-dev"
+             libncurses-dev prometheus-cpp-dev libpcap-dev zlib1g-dev dpkg-dev"
     [demo]="iproute2 nftables ethtool"
     [test]="$deps_to_compile_tests clang-N libclang-rt-N-dev mold iputils-ping tshark dpdk-dev curl man-db systemd
             etcd-server openssl libfaketime make cmake mypy python3-pip python3-setuptools python3-wheel"
-    [all]="qemu-system-x86 debootstrap debhelper"
+    [all]="qemu-system-x86 debootstrap debhelper build-essential"
     [check]="$deps_to_compile_tests ccache mold"
     [fuzz]="$deps_to_compile_tests clang-N libclang-rt-N-dev llvm-N mold"
     [lint]="$deps_to_compile_tests git shellcheck flake8 mypy

@@ -1,7 +1,8 @@
 # shellcheck shell=bash
 # What each package of deps.sh is called by its makers, and how to find it without a package manager. Sourced by deps.sh.
 
-# [entry]="KIND WHAT LEAST-VERSION NAME…". upstream_found has the kinds. "-" is any version.
+# [entry]="KIND WHAT LEAST-VERSION NAME…". upstream_found has the kinds. "-" is any version. What only Debian needs
+# is "debian".
 declare -gA upstream=(
     [g++]="compiler g++ 12 g++"
     [meson]="command meson 1.0 Meson"
@@ -54,6 +55,8 @@ declare -gA upstream=(
     [python3-setuptools]="module setuptools - setuptools"
     [python3-wheel]="module wheel - wheel"
     [qemu-system-x86]="command qemu-system-x86_64 - QEMU"
+    [build-essential]=debian
+    [dpkg-dev]=debian
     [debootstrap]="command debootstrap - debootstrap"
     [debhelper]="command dh,dpkg-buildpackage - debhelper and dpkg"
 
@@ -112,6 +115,7 @@ upstream_missing() {
     local entry kind what least version
     version=$(clang_version)
     while read -r entry; do
+        [[ ${upstream[$entry]} != debian ]] || continue
         read -r kind what least _ <<<"${upstream[$entry]}"
         upstream_found "$kind" "${what//-N/${version:+-$version}}" "$least" "${version:+-$version}" </dev/null ||
             printf '%s\n' "$entry"
@@ -122,6 +126,7 @@ upstream_missing() {
 upstream_names() {
     local entry kind what least name
     while read -r entry; do
+        [[ ${upstream[$entry]} != debian ]] || continue
         read -r kind what least name <<<"${upstream[$entry]}"
         [[ $least == - ]] || name+=" $least or later"
         what=${what//-N/}
