@@ -5,9 +5,10 @@ source "$(dirname "$0")/netns.sh"
 source "$(dirname "$0")/nodes.sh"
 need_bowline
 
-# Lists possible leftovers: hugetlbfs pages and EAL runtime directories.
+# Lists possible leftovers: hugetlbfs pages and EAL runtime directories. All processes share the empty one that EAL
+# insists on, `rte`.
 residue() {
-    find /dev/hugepages /var/run/dpdk "${XDG_RUNTIME_DIR:-/tmp}/dpdk" -mindepth 1 2>/dev/null | sort || true
+    find /dev/hugepages /var/run/dpdk "${XDG_RUNTIME_DIR:-/tmp}/dpdk" -mindepth 1 ! -name rte 2>/dev/null | sort || true
 }
 
 residue >"$work/residue.before"

@@ -23,7 +23,8 @@ class Setups(Cluster):
     def issue(self, name, authority=None, usage="serverAuth,clientAuth"):
         files = self.folder / f"{name}.crt", self.folder / f"{name}.key"
         signed = ["-CA", authority[0], "-CAkey", authority[1], "-addext", "basicConstraints=CA:FALSE",
-                  "-addext", "subjectAltName=IP:127.0.0.1", "-addext", f"extendedKeyUsage={usage}"] if authority else []
+                  "-addext", "subjectAltName=IP:127.0.0.1", "-addext", f"extendedKeyUsage={usage}"] if authority else [
+                      "-addext", "keyUsage=keyCertSign"]  # Python 3.13 insists on it
         subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes",
                         "-subj", f"/O={name}", *signed, "-out", files[0], "-keyout", files[1]],
                        check=True, capture_output=True)
