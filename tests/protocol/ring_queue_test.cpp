@@ -47,7 +47,9 @@ TEST(RingQueue, BehavesLikeADequeThroughPushPopAndCompact) {
             }
             RC_ASSERT(queue.size() == model.size());
             RC_ASSERT(queue.full() == (model.size() == 8));
-            RC_ASSERT(model.empty() || queue.front() == model.front());
+            if (!model.empty()) {  // RC_ASSERT evaluates both sides of an ||
+                RC_ASSERT(queue.front() == model.front());
+            }
         }
     }));
 }

@@ -5,6 +5,7 @@
 
 import os
 import pathlib
+import re
 import shutil
 import subprocess
 import sys
@@ -30,7 +31,8 @@ def tshark(capture, *args):
 
 def fields(capture, names, *args):
     wanted = [word for name in names for word in ("-e", name)]
-    return tshark(capture, "-T", "fields", "-E", "separator=|", *wanted, *args)
+    text = tshark(capture, "-T", "fields", "-E", "separator=|", *wanted, *args)
+    return re.sub(r"\b(True|False)\b", lambda flag: "1" if flag[0] == "True" else "0", text)  # as tshark 4.0 prints flags
 
 
 class DissectorTest(unittest.TestCase):
