@@ -35,7 +35,9 @@ dataplane_tests = executable('dataplane-tests',
   cpp_args: dataplane_args + isa_args,
   override_options: quick_to_compile,
   implicit_include_directories: false)
-test('dataplane', dataplane_tests, suite: 'unit', timeout: 600, priority: 1)
+compared = 'WorkerFastPath.SendsAndHandsOutTheSameToTheByteAsWithoutIt'
+test('dataplane', dataplane_tests, args: '--gtest_filter=-' + compared, suite: 'unit', timeout: 600, priority: 1)
+test('dataplane-compared', dataplane_tests, args: '--gtest_filter=' + compared, suite: ['unit', 'slow'], timeout: 600)
 
 # Tests of state shared between threads, also meant for ThreadSanitizer.
 dataplane_thread_tests = executable('dataplane-thread-tests',

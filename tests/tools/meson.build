@@ -68,5 +68,10 @@ test('documents', python, args: [files('documents_test.py'), bowline], suite: 'd
 test('operating', python, args: [files('operating_test.py'), bowline], suite: 'dpdk', timeout: 240,
   workdir: meson.project_source_root())
 test('pages', python, args: [files('pages_test.py'), bowline], suite: 'dpdk', timeout: 120)
-test('bench', python, args: [files('bench_test.py'), bowline], depends: bench_helpers, suite: 'dpdk', is_parallel: false,
-  timeout: 180)
+foreach name, part : {
+  'bench': {'class': 'TwoHostsTest', 'suite': 'dpdk'},
+  'bench-matrix': {'class': 'BenchTest', 'suite': ['dpdk', 'slow']},
+}
+  test(name, python, args: [files('bench_test.py'), bowline, part['class']], depends: bench_helpers, suite: part['suite'],
+    is_parallel: false, timeout: 180)
+endforeach
