@@ -38,8 +38,8 @@ contains() {
         grep -qx "\./$path" "$work/$package.list" || fail "the package $package lacks $path"
     done
 }
-contains bowline usr/bin/bowline usr/libexec/bowline/limit usr/sbin/hugepage-setup lib/systemd/system/bowline@.service etc/bowline/ \
-    usr/share/man/man1/bowline.1.gz usr/share/man/man5/bowline.toml.5.gz usr/share/man/man8/hugepage-setup.8.gz \
+contains bowline usr/bin/bowline usr/libexec/bowline/limit usr/sbin/hugepage-setup '\(usr/\)\?lib/systemd/system/bowline@.service' \
+    etc/bowline/ usr/share/man/man1/bowline.1.gz usr/share/man/man5/bowline.toml.5.gz usr/share/man/man8/hugepage-setup.8.gz \
     usr/share/bash-completion/completions/bowline.bash 'usr/lib/.*/wireshark/plugins/bowline.lua'
 contains bowline usr/share/doc/bowline/CHANGELOG.md usr/share/doc/bowline/docs/INSTALL.md
 contains libbowline1 'usr/lib/.*/libbowline.so.1'

@@ -40,7 +40,8 @@ bootstrap() {
 copy_tree() {
     mkdir -p "$root/bowline"
     find "$root/bowline" -mindepth 1 -maxdepth 1 ! -name 'build*' -exec rm -r {} +
-    tar --create --exclude=./.git --exclude='./build' --exclude='./build-*' . |
+    # Status 1: a folder has changed meanwhile, as it does when another stage makes its build folder.
+    { tar --create --exclude=./.git --exclude='./build' --exclude='./build-*' . || (($? == 1)); } |
         tar --extract --no-same-owner --directory "$root/bowline"
 }
 
