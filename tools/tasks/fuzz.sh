@@ -56,6 +56,7 @@ done
 
 trap 'give_back "$tree"' EXIT
 trap 'exit 130' INT
+ensure_deps build fuzz
 configure_sanitized "$tree" address,undefined -Dfuzz_search=true
 grep -q -- -fsanitize=fuzzer "$tree/build.ninja" ||
     refuse "libFuzzer needs clang, and $tree was set up with another compiler: install clang and remove $tree"

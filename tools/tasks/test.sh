@@ -20,7 +20,7 @@ conditions=()          # for select_tests.py
 report_options=()
 
 usage_error() {
-    printf './run test: %s (known: --all --slow --require-all %s)\n' "$1" "${all_stages[*]}" >&2
+    printf './run test: %s (known: --all --quick --slow --require-all %s)\n' "$1" "${all_stages[*]}" >&2
     exit 2
 }
 
@@ -30,7 +30,7 @@ read_arguments() {
     for word in "$@"; do
         case $word in
             --require-all) export BOWLINE_REQUIRE_ALL=1 ;;
-            --all | --slow)
+            --all | --quick | --slow)
                 [[ -z $scope || $scope == "$word" ]] || usage_error "$scope and $word exclude each other"
                 scope=$word
                 ;;
@@ -42,10 +42,11 @@ read_arguments() {
     done
     if ((${#stages[@]} == 0)); then
         stages=("${all_stages[@]}")
-        [[ -n $scope ]] || stages=("${quick_stages[@]}") scope=--quick
+        [[ ${scope:=--quick} != --quick ]] || stages=("${quick_stages[@]}")
     fi
     [[ $scope != --quick && $scope != --slow ]] || conditions=(--speed "${scope#--}")
     for word in "${stages[@]}"; do
+        [[ $scope != --quick || " ${quick_stages[*]} " == *" $word "* ]] || usage_error "$word has no quick tests"
         wanted[$word]=yes
     done
     [[ ${BOWLINE_REQUIRE_ALL:-} != 1 ]] || report_options+=(--require-all)
@@ -66,7 +67,7 @@ stages_in() {
 
 # say WHAT: a heading, with the time since the start.
 say() {
-    printf '\n== %s (%d:%02d) ==\n' "$1" "$((SECONDS / 60))" "$((SECONDS % 60))"
+    printf '\n== at %d:%02d, %s ==\n' "$((SECONDS / 60))" "$((SECONDS % 60))" "$1"
 }
 
 # leave_out WHAT: records a skip for the summary.
@@ -117,9 +118,10 @@ await_stage() {
     [[ -z ${job_pids[$1]:-} ]] || await_job "$1" || report_options+=(--failed "$1: meson could not run the tests")
 }
 
+# run_stage NAME REMARK CONDITIONS…
 run_stage() {
-    [[ -z ${wanted[$1]:-} ]] || say "$1"
-    start_stage "$@"
+    [[ -z ${wanted[$1]:-} ]] || say "$1$2"
+    start_stage "$1" "${@:3}"
     await_stage "$1"
 }
 
@@ -163,15 +165,15 @@ if ((${#stages[@]} > 0)); then
 fi
 [[ -z ${wanted[dpdk]:-}${wanted[e2e]:-}${wanted[debian]:-} ]] || borrow_hugepages
 for name in dpdk e2e cards; do
-    run_stage "$name" --cores own
+    run_stage "$name" ": the tests that run alone" --cores own
 done
 run_other_debian
 
-[[ -z ${wanted[dpdk]:-}${wanted[e2e]:-} ]] || say "dpdk and e2e tests that share the cores"
+[[ -z ${wanted[dpdk]:-}${wanted[e2e]:-} ]] || say "all other tests, side by side"
 start_stage dpdk --cores shared
 start_stage e2e --cores shared
 for name in unit fuzz tsan mutants; do
-    run_stage "$name"
+    run_stage "$name" "${job_pids[dpdk]:+, beside dpdk}${job_pids[e2e]:+, beside e2e}"
 done
 await_stage dpdk
 await_stage e2e
