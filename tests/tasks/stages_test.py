@@ -84,6 +84,10 @@ class Stages(unittest.TestCase):
         self.assertEqual((status, ran), (1, ["nodes", "packages"]), output)
         self.assertRegex(output, r"FAILED: e2e: .*packages.*\n1 passed, 1 failed\n$")
 
+    def test_a_stages_quick_tests_run_by_themselves(self):
+        status, output, ran = self.run_task("test", "--quick", "e2e")
+        self.assertEqual((status, ran), (0, ["nodes"]), output)
+
     def test_what_cannot_run_is_named_and_fails_if_all_is_required(self):
         status, output, _ = self.run_task("test", "debian")
         self.assertEqual(status, 0, output)
@@ -127,7 +131,8 @@ class Stages(unittest.TestCase):
             self.assertEqual(status, expected, output)
 
     def test_wrong_arguments_are_refused_by_name(self):
-        for words, said in ((["units"], '"units"'), (["dpdk e2e"], '"dpdk e2e"'), (["--all", "--slow"], "exclude")):
+        for words, said in ((["units"], '"units"'), (["dpdk e2e"], '"dpdk e2e"'), (["--all", "--slow"], "exclude"),
+                            (["--quick", "cards"], "no quick tests")):
             status, output, ran = self.run_task("test", *words)
             self.assertEqual((status, ran), (2, []), output)
             self.assertIn(said, output)
