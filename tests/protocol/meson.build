@@ -28,4 +28,6 @@ protocol_tests = executable('protocol-tests',
   cpp_args: protocol_args + isa_args,
   override_options: quick_to_compile,
   implicit_include_directories: false)
-test('protocol', protocol_tests, timeout: 600, priority: 1)
+searches = 'StreamLink.WhateverIsLost*:LossDetector.FindsExactlyWhatOneList*'
+test('protocol', protocol_tests, args: '--gtest_filter=-' + searches, timeout: 600, priority: 1)
+test('protocol-searches', protocol_tests, args: '--gtest_filter=' + searches, suite: 'slow', timeout: 600)

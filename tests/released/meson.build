@@ -44,7 +44,7 @@ foreach version, programs : {
       version / 'programs' / source, include_directories: public_include, kwargs: as_a_user)
   endforeach
   test(prefix + '-examples', files('examples.sh'), args: meson.current_build_dir() / version + '-',
-    depends: released_examples, is_parallel: false, kwargs: released + age)
+    depends: released_examples, kwargs: released + {'suite': ['dpdk', 'slow'], 'is_parallel': false})
   test(prefix + '-ctypes', python, args: [files(version / 'programs/hello.py'), '--self-test'],
     env: environment, kwargs: with_library + age)
 endforeach

@@ -27,6 +27,6 @@ sim_tests = executable('sim-tests',
     '-DBOWLINE_SCENARIOS="' + meson.project_source_root() / 'tests' / 'scenarios' + '"'],
   override_options: batched,
   implicit_include_directories: false)
-seeds = 'Explore.TwoThousandSeedsKeepTheContract'
-test('sim', sim_tests, args: '--gtest_filter=-' + seeds, timeout: 600, priority: 2)  # the longest starts first
-test('sim-seeds', sim_tests, args: '--gtest_filter=' + seeds, suite: 'slow', timeout: 900, priority: 3)
+searches = 'Explore.TwoThousandSeedsKeepTheContract:KeyExchange.SurvivesAnyTwoFaults*'
+test('sim', sim_tests, args: '--gtest_filter=-' + searches, timeout: 600, priority: 2)  # the longest starts first
+test('sim-searches', sim_tests, args: '--gtest_filter=' + searches, suite: 'slow', timeout: 900, priority: 3)

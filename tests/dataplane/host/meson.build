@@ -13,4 +13,4 @@ killed_tests = executable('host-killed-tests',
   cpp_args: tools_args,
   override_options: cold,
   implicit_include_directories: false)
-test('host-killed', killed_tests, suite: 'dpdk', is_parallel: false, timeout: 300)
+test('host-killed', killed_tests, suite: ['dpdk', 'slow'], is_parallel: false, timeout: 300)
