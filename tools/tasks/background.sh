@@ -16,9 +16,9 @@ start_job() {
     job_niceness[$1]=$niceness
 }
 
-# nice_processes_of SESSION: prints those that are nicer than this script.
-nice_processes_of() {
-    { cat /proc/[0-9]*/stat || true; } |
+# nice_threads_of SESSION: prints those that are nicer than this script.
+nice_threads_of() {
+    { cat /proc/[0-9]*/task/*/stat || true; } |
         awk -v session="$1" -v ours="$(nice)" '{ pid = $1; sub(/^.*\) /, ""); if ($4 == session && $17 > ours) print pid }'
 }
 
@@ -26,7 +26,7 @@ nice_processes_of() {
 hurry() {
     local pids=''
     # A job that has just started is not nice yet.
-    while kill -0 "$1" && pids=$(nice_processes_of "$1") && [[ -z $pids ]]; do
+    while kill -0 "$1" && pids=$(nice_threads_of "$1") && [[ -z $pids ]]; do
         sleep 0.1
     done
     # shellcheck disable=SC2086 # a list of words
