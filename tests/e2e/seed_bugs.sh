@@ -51,8 +51,10 @@ begin_stream() {
     network
     rm -f "$work/lines"
     mkfifo "$work/lines"
-    start receiver on_veth b cat --from a --lines -o views=external -o suspect_after=60s
-    input=$work/lines start sender on_veth a cat --to b --lines -o views=external -o suspect_after=60s
+    local options=(--lines -o views=external -o suspect_after=60s)
+    start receiver on_veth b cat --from a "${options[@]}"
+    # After a timeout nothing new leaves until an ack comes, so none may fall within a burst whose acks are dropped.
+    input=$work/lines start sender on_veth a cat --to b "${options[@]}" -o rto_min=1s -o rto_max=1s
     exec 7>"$work/lines" # opened afterwards, so that the sender does not inherit it
     wait_for 20 "both control sockets" test -S "$work/a.sock" -a -S "$work/b.sock"
     ctl a install-view a b
@@ -67,12 +69,12 @@ readonly padding
 line() { printf 'line %d %s\n' "$1" "$padding"; }
 # say N: writes the next N lines at once, as a burst of N packets.
 say() {
-    local i text=
+    local i
     for ((i = 0; i < $1; ++i)); do
         said=$((said + 1))
-        text+=$(line "$said")$'\n'
-    done
-    printf '%s' "$text" >&7
+        line "$said"
+    done >"$work/burst"
+    cat "$work/burst" >&7 # the shell would write line by line
 }
 # end_stream: every line must have arrived once and in order, and both ends must agree.
 end_stream() {
