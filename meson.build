@@ -38,14 +38,15 @@ endif
 # Enforce layering: each layer has its own include path, with one symlink per layer it may use. Any other include fails
 # to resolve.
 layer_paths = {}
-foreach layer : ['protocol', 'dataplane', 'control', 'sim', 'engine']
+foreach layer : ['os', 'protocol', 'dataplane', 'control', 'sim', 'engine']
   dir = meson.current_build_dir() / 'layers' / layer
   run_command('sh', '-c', 'mkdir -p "$1" && ln -sfn "$2" "$1/$3"', 'sh', dir, meson.current_source_dir() / layer, layer,
     check: true)
   layer_paths += {layer: ['-I' + dir]}
 endforeach
+os_args = layer_paths['os']
 protocol_args = layer_paths['protocol']
-dataplane_args = protocol_args + layer_paths['dataplane']
+dataplane_args = os_args + protocol_args + layer_paths['dataplane']
 control_args = dataplane_args + layer_paths['control']
 sim_args = control_args + layer_paths['sim']
 engine_args = control_args + layer_paths['engine']
@@ -80,6 +81,7 @@ ipsec_mb = cpp.find_library('IPSec_MB', has_headers: 'intel-ipsec-mb.h')
 prometheus = dependency('prometheus-cpp-pull')
 
 subdir('include')
+subdir('os')
 subdir('protocol')
 subdir('dataplane')
 subdir('control')

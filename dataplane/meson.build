@@ -19,6 +19,5 @@ dataplane_lib = static_library('bowline-dataplane',
   dependencies: protocol)
 dataplane_dep = declare_dependency(link_with: dataplane_lib, dependencies: protocol)
 
-subdir('process')
 subdir('dpdk')
 subdir('host')

@@ -4,7 +4,7 @@
 
 #include <sys/eventfd.h>
 
-#include "engine/unique_fd.hpp"
+#include "os/unique_fd.hpp"
 
 namespace bowline::engine {
 
@@ -18,7 +18,7 @@ public:
 
     /// False if the system has no descriptor left. The alarm starts out ringing.
     [[nodiscard]] bool open() {
-        fd_ = UniqueFd(::eventfd(1, EFD_CLOEXEC | EFD_NONBLOCK));
+        fd_ = os::UniqueFd(::eventfd(1, EFD_CLOEXEC | EFD_NONBLOCK));
         return static_cast<bool>(fd_);
     }
     [[nodiscard]] int fd() const { return fd_.get(); }
@@ -44,7 +44,7 @@ public:
 private:
     alignas(64) std::atomic<bool> armed_{false};
     std::atomic<bool> room_{false};
-    UniqueFd fd_;
+    os::UniqueFd fd_;
 };
 
 }  // namespace bowline::engine

@@ -2,7 +2,7 @@
 
 #include <cstdint>
 
-#include "engine/cycle_clock.hpp"
+#include "os/cycle_clock.hpp"
 #include "protocol/time.hpp"
 
 namespace bowline::engine {
@@ -11,14 +11,14 @@ namespace bowline::engine {
 class Clock {
 public:
     /// Spins for 2 ms to calibrate.
-    Clock() : cycles_(CycleClock::calibrate(2'000'000)), origin_(cycles_.ticks()) {}
+    Clock() : cycles_(os::CycleClock::calibrate(2'000'000)), origin_(cycles_.ticks()) {}
 
     [[nodiscard]] protocol::Time now() const {
         return protocol::Time::at_ns(static_cast<std::int64_t>(cycles_.to_ns(cycles_.ticks() - origin_)));
     }
 
 private:
-    CycleClock cycles_;
+    os::CycleClock cycles_;
     std::uint64_t origin_;
 };
 

@@ -11,7 +11,6 @@
 #include "control/controller.hpp"
 #include "dataplane/control_messages.hpp"
 #include "dataplane/dpdk/device.hpp"
-#include "dataplane/process/threads.hpp"
 #include "dataplane/spread.hpp"
 #include "engine/clock.hpp"
 #include "engine/control_inbox.hpp"
@@ -21,6 +20,7 @@
 #include "engine/security/resume_guard.hpp"
 #include "engine/snapshot_taker.hpp"
 #include "engine/worker_link.hpp"
+#include "os/threads.hpp"
 
 namespace bowline::engine {
 
@@ -66,7 +66,7 @@ public:
         peek_ = std::move(peek);
     }
     void start() {
-        thread_ = dataplane::process::start_thread([this] { run(); });
+        thread_ = os::start_thread([this] { run(); });
     }
     /// Worker: call after each turn with its own link. Wakes the control thread if notices are pending.
     void worker_turned(const WorkerLink& link) {

@@ -7,7 +7,7 @@
 #include <sys/prctl.h>
 
 #include "dataplane/dpdk/eal.hpp"
-#include "dataplane/process/threads.hpp"
+#include "os/threads.hpp"
 
 namespace bowline::engine {
 
@@ -39,7 +39,7 @@ DedicatedWorker::DedicatedWorker(dataplane::dpdk::Device& device, dataplane::Han
 void DedicatedWorker::start(ControlThread& control, int cpu, Duration idle_sleep) {
     idle_sleep_ = idle_sleep;
     questions_.open();
-    thread_ = dataplane::process::start_thread([this, &control, cpu] { run(control, cpu); });
+    thread_ = os::start_thread([this, &control, cpu] { run(control, cpu); });
 }
 
 void DedicatedWorker::end() {

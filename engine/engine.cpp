@@ -4,9 +4,9 @@
 #include <cstring>
 #include <new>
 
-#include "dataplane/process/memory_limit.hpp"
 #include "engine/admin.hpp"
 #include "engine/state.hpp"
+#include "os/memory_limit.hpp"
 
 namespace bowline {
 
@@ -259,7 +259,7 @@ Result<void> ask_of_peer(PeerState* state, engine::ControlRequest::Kind kind) tr
     request.peer = peer.index;
     return peer.engine->post(std::move(request));
 } catch (const std::bad_alloc&) {
-    return dataplane::process::no_memory();
+    return os::no_memory();
 }
 
 }  // namespace
@@ -376,7 +376,7 @@ Result<Peer> Engine::peer(std::string_view name) const try {
     const Result<dataplane::PeerIndex> number = state_->roster.find_or_expect(name);
     return number ? Result<Peer>(Peer(state_->peers[*number])) : number.error();
 } catch (const std::bad_alloc&) {
-    return dataplane::process::no_memory();
+    return os::no_memory();
 }
 
 std::vector<Peer> Engine::peers() const try {
@@ -450,7 +450,7 @@ Result<void> Engine::install_view(std::span<const std::string_view> names) try {
     request.peers = *std::move(peers);
     return state_->post(std::move(request));
 } catch (const std::bad_alloc&) {
-    return dataplane::process::no_memory();
+    return os::no_memory();
 }
 
 View Engine::view() const try {
@@ -486,7 +486,7 @@ Result<std::vector<MemberStatus>> Engine::members() const try {
     Result<engine::Report> report = state_->admin->view();
     return report ? Result<std::vector<MemberStatus>>(std::move(report->members)) : report.error();
 } catch (const std::bad_alloc&) {
-    return dataplane::process::no_memory();
+    return os::no_memory();
 }
 
 std::string Engine::describe() const { return state_ != nullptr ? state_->description : std::string(); }

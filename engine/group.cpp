@@ -3,8 +3,8 @@
 #include <string>
 
 #include "bowline/peer_group.hpp"
-#include "dataplane/process/memory_limit.hpp"
 #include "engine/state.hpp"
+#include "os/memory_limit.hpp"
 
 namespace bowline {
 
@@ -57,7 +57,7 @@ Result<void> make_group_waiter(Group* state) try {
     }
     return opened;
 } catch (const std::bad_alloc&) {
-    return dataplane::process::no_memory();
+    return os::no_memory();
 }
 
 void close_group(std::unique_ptr<Group> group) {
@@ -141,7 +141,7 @@ Result<PeerGroup> Engine::open_group(std::span<const std::string_view> names) tr
     engine.open_groups.fetch_add(1, std::memory_order_relaxed);
     return PeerGroup(std::move(group));
 } catch (const std::bad_alloc&) {
-    return dataplane::process::no_memory();
+    return os::no_memory();
 }
 
 PeerGroup::PeerGroup(std::unique_ptr<Group> group) : group_(std::move(group)) {}

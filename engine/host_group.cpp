@@ -26,8 +26,8 @@ Result<std::unique_ptr<HostGroup>> HostGroup::open(const Config& config, datapla
         return Error{Error::Kind::system,
                      protocol::printable(fmt::format("host group '{}': {}", group->options_.group, why))};
     };
-    if (group->wake_ups_ = host::Descriptor(epoll_create1(EPOLL_CLOEXEC)); !group->wake_ups_) {
-        return failure(host::explain_errno(errno));
+    if (group->wake_ups_ = os::Descriptor(epoll_create1(EPOLL_CLOEXEC)); !group->wake_ups_) {
+        return failure(os::explain_errno(errno));
     }
     for (std::uint16_t worker = 0; worker < spread.workers(); ++worker) {
         Result<host::SharedBells> bells = host::SharedBells::make();

@@ -70,7 +70,7 @@ private:
     std::function<void()> wake_ = [] {};
     std::vector<dataplane::host::SharedBells> bells_;
     std::vector<std::unique_ptr<dataplane::host::Switchboard>> boards_;
-    dataplane::host::Descriptor wake_ups_;
+    os::Descriptor wake_ups_;
     std::vector<protocol::wire::IpAddress> seated_;  ///< by peer
     std::optional<std::uint64_t> peers_version_;
     std::optional<protocol::wire::MacAddress> share_mac_;

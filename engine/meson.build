@@ -1,10 +1,3 @@
-# What every program of ours needs of the machine, with or without an engine.
-system_lib = static_library('bowline-system',
-  files('cycle_clock.cpp', 'standard_descriptors.cpp'),
-  include_directories: public_include,
-  cpp_args: engine_args + isa_args,
-  implicit_include_directories: false)
-
 config_sources = files(
   'config/address.cpp',
   'config/change.cpp',
@@ -31,7 +24,7 @@ config_lib = static_library('bowline-config',
   override_options: quick_to_compile,
   implicit_include_directories: false)
 config = declare_dependency(
-  link_with: [config_lib, system_lib],
+  link_with: [config_lib, os_lib],
   include_directories: public_include,
   dependencies: [tomlplusplus])
 
@@ -47,7 +40,7 @@ report_lib = static_library('bowline-report',
     'stall.cpp',
   ),
   include_directories: public_include,
-  dependencies: [dataplane_dep, fmt, json, process_dep],
+  dependencies: [dataplane_dep, fmt, json, os_dep],
   cpp_args: engine_args + isa_args,
   override_options: quick_to_compile,
   implicit_include_directories: false)
@@ -116,8 +109,8 @@ engine_dep = declare_dependency(
 # linked against an older library would no longer run.
 soversion = '1'
 library_map = meson.current_source_dir() / 'bowline.map'
-library_parts = [engine_lib, report_lib, config_lib, system_lib, control_lib, bowline_dpdk_lib, host_lib,
-  process_lib, dataplane_lib, protocol_lib]
+library_parts = [engine_lib, report_lib, config_lib, control_lib, bowline_dpdk_lib, host_lib,
+  os_lib, dataplane_lib, protocol_lib]
 library_deps = [dpdk, dpdk_drivers, fmt, crypto, curl, ipsec_mb, prometheus, spdlog, tbb, threads]
 shared_lib = shared_library('bowline', 'abi_v1.cpp', 'abi_v2.cpp',
   include_directories: public_include,

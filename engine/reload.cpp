@@ -9,12 +9,12 @@
 #include <vector>
 
 #include "bowline/engine.hpp"
-#include "dataplane/process/memory_limit.hpp"
 #include "engine/config/change.hpp"
 #include "engine/config/paths.hpp"
 #include "engine/log.hpp"
 #include "engine/security/key_files.hpp"
 #include "engine/state.hpp"
+#include "os/memory_limit.hpp"
 #include "protocol/check.hpp"
 
 namespace bowline {
@@ -165,7 +165,7 @@ Result<std::vector<ConfigChange>> Engine::reload(const Config& wanted) try {
     engine.records->format_dump(engine.config);
     return differences;
 } catch (const std::bad_alloc&) {
-    return dataplane::process::no_memory();
+    return os::no_memory();
 }
 
 }  // namespace bowline

@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <bit>
 
-#include "dataplane/process/memory_limit.hpp"
 #include "engine/sender_queue.hpp"
 #include "engine/state.hpp"
+#include "os/memory_limit.hpp"
 
 namespace bowline {
 
@@ -113,7 +113,7 @@ Result<Sender> Engine::open_sender(Peer peer, std::size_t queue_bytes) try {
     state_->plain_poller.store(nullptr, std::memory_order_relaxed);
     return Sender(std::move(queue));
 } catch (const std::bad_alloc&) {
-    return dataplane::process::no_memory();
+    return os::no_memory();
 }
 
 Sender& Sender::operator=(Sender&& other) noexcept {

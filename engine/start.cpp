@@ -14,9 +14,6 @@
 #include "bowline/engine.hpp"
 #include "dataplane/dpdk/device_check.hpp"
 #include "dataplane/dpdk/device_spec.hpp"
-#include "dataplane/dpdk/process_limits.hpp"
-#include "dataplane/process/memory_limit.hpp"
-#include "dataplane/process/threads.hpp"
 #include "engine/address_check.hpp"
 #include "engine/capture_switch.hpp"
 #include "engine/config/address.hpp"
@@ -27,9 +24,12 @@
 #include "engine/host_group.hpp"
 #include "engine/log.hpp"
 #include "engine/security/key_files.hpp"
-#include "engine/standard_descriptors.hpp"
 #include "engine/state.hpp"
 #include "engine/telemetry.hpp"
+#include "os/limits.hpp"
+#include "os/memory_limit.hpp"
+#include "os/standard_descriptors.hpp"
+#include "os/threads.hpp"
 #include "protocol/printable.hpp"
 
 namespace bowline {
@@ -304,10 +304,10 @@ Result<Engine> build_engine(const Config& config, const engine::Serving& serving
     if (Result<void> valid = config.validate(); !valid) {
         return valid.error();
     }
-    if (Result<void> opened = engine::open_standard_descriptors(); !opened) {
+    if (Result<void> opened = os::open_standard_descriptors(); !opened) {
         return opened.error();
     }
-    if (std::string shortage = dataplane::dpdk::descriptor_shortage(kDescriptorsLeast); !shortage.empty()) {
+    if (std::string shortage = os::descriptor_shortage(kDescriptorsLeast); !shortage.empty()) {
         return Error{Error::Kind::system, std::move(shortage)};
     }
     const bool uses_etcd = config.views == Config::Views::etcd;
@@ -478,11 +478,11 @@ Result<Engine> build_engine(const Config& config, const engine::Serving& serving
 Result<Engine> Engine::start(const Config& config) { return engine::start_engine(config, {}); }
 
 Result<Engine> engine::start_engine(const Config& config, const Serving& serving) {
-    const dataplane::process::EngineScope scope;
+    const os::EngineScope scope;
     try {
         return build_engine(config, serving);
     } catch (const std::bad_alloc&) {
-        return dataplane::process::no_memory();
+        return os::no_memory();
     } catch (const std::exception& refusal) {
         return Error{Error::Kind::system, refusal.what()};
     }

@@ -4,10 +4,10 @@
 #include <thread>
 
 #include "dataplane/counter_names.hpp"
-#include "dataplane/process/memory_limit.hpp"
 #include "engine/capture_switch.hpp"
 #include "engine/host_group.hpp"
 #include "engine/log.hpp"
+#include "os/memory_limit.hpp"
 
 namespace bowline::detail {
 
@@ -39,7 +39,7 @@ Result<void> EngineState::make_waiter() try {
     }
     return opened;
 } catch (const std::bad_alloc&) {
-    return dataplane::process::no_memory();
+    return os::no_memory();
 }
 
 bool EngineState::take_hold() {

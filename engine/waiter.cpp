@@ -7,9 +7,9 @@
 #include <sys/epoll.h>
 #include <sys/timerfd.h>
 
-#include "engine/epoll_wait.hpp"
 #include "engine/host_group.hpp"
 #include "engine/state.hpp"
+#include "os/epoll_wait.hpp"
 
 namespace bowline::detail {
 
@@ -32,11 +32,11 @@ bool add_to_epoll(int epoll, int fd) {
 Result<void> Waiter::open() {
     bool opened = alarm_->open();
     if (opened) {
-        epoll_ = engine::UniqueFd(epoll_create1(EPOLL_CLOEXEC));
+        epoll_ = os::UniqueFd(epoll_create1(EPOLL_CLOEXEC));
         opened = epoll_ && add_to_epoll(epoll_.get(), alarm_->fd());
     }
     if (opened && conversation_ == nullptr) {
-        timer_ = engine::UniqueFd(timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC | TFD_NONBLOCK));
+        timer_ = os::UniqueFd(timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC | TFD_NONBLOCK));
         opened = timer_ && add_to_epoll(epoll_.get(), timer_.get()) &&
                  (engine_.host == nullptr || add_to_epoll(epoll_.get(), engine_.host->wake_ups()));
     }
@@ -88,7 +88,7 @@ Result<bool> Waiter::wait(std::chrono::nanoseconds timeout, const void* frame) {
         return true;
     }
     const timespec limit = timespec_of(timeout.count());
-    const int ready = engine::wait_in_epoll(epoll_.get(), timeout.count() < 0 ? nullptr : &limit);
+    const int ready = os::wait_in_epoll(epoll_.get(), timeout.count() < 0 ? nullptr : &limit);
     if (ready < 0 && errno != EINTR) {
         return Error{Error::Kind::system, "cannot wait: " + std::generic_category().message(errno)};
     }

@@ -9,7 +9,7 @@
 #include "dataplane/control_messages.hpp"
 #include "dataplane/dpdk/rx_wake.hpp"
 #include "engine/alarm.hpp"
-#include "engine/unique_fd.hpp"
+#include "os/unique_fd.hpp"
 #include "protocol/time.hpp"
 
 namespace bowline::detail {
@@ -59,13 +59,13 @@ private:
     EngineState& engine_;
     Conversation* conversation_;
     std::shared_ptr<engine::Alarm> alarm_;
-    engine::UniqueFd epoll_;
+    os::UniqueFd epoll_;
     bool exported_ = false;
     bool has_room_ = false;   ///< seen, and not followed by a poll yet
     bool stop_seen_ = false;  ///< `ctl stop` wakes once
 
     // inline mode
-    engine::UniqueFd timer_;
+    os::UniqueFd timer_;
     protocol::Time timer_at_;
     std::optional<dataplane::dpdk::RxWake> device_;
     std::uint64_t moved_before_ = 0;

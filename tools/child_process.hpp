@@ -7,7 +7,7 @@
 #include <sys/types.h>
 
 #include "bowline/result.hpp"
-#include "engine/unique_fd.hpp"
+#include "os/unique_fd.hpp"
 
 namespace bowline::tools {
 
@@ -28,12 +28,12 @@ public:
     void stop(std::chrono::milliseconds patience);
 
 private:
-    ChildProcess(pid_t pid, engine::UniqueFd pidfd) : pid_(pid), pidfd_(std::move(pidfd)) {}
+    ChildProcess(pid_t pid, os::UniqueFd pidfd) : pid_(pid), pidfd_(std::move(pidfd)) {}
     bool ends_within(std::chrono::milliseconds patience, bool until_told_to_stop);
     int collect();
 
     pid_t pid_ = -1;  ///< -1: reaped
-    engine::UniqueFd pidfd_;
+    os::UniqueFd pidfd_;
 };
 
 /// Runs `command` to completion. Returns its output, or an error that includes its standard error.

@@ -9,8 +9,8 @@
 #include <sys/resource.h>
 
 #include "dataplane/dpdk/slow_start.hpp"
-#include "dataplane/process/memory_limit.hpp"
-#include "engine/standard_descriptors.hpp"
+#include "os/memory_limit.hpp"
+#include "os/standard_descriptors.hpp"
 #include "protocol/printable.hpp"
 #include "tools/standard_error.hpp"
 #include "tools/stop_flag.hpp"
@@ -41,7 +41,7 @@ void raise_descriptor_limit() {
 
 int run(std::initializer_list<AddCommand> subcommands, int argc, char** argv) {
     Program program("bowline", "Reliable, ordered, exactly-once messages between nodes, at the speed of the device.");
-    if (const Result<void> opened = engine::open_standard_descriptors(); !opened) {
+    if (const Result<void> opened = os::open_standard_descriptors(); !opened) {
         return fail(program, opened.error().message, kFailed);
     }
     Command root = program.root();
@@ -74,7 +74,7 @@ int run_program(std::initializer_list<AddCommand> subcommands, int argc, char** 
     try {
         return run(subcommands, argc, argv);
     } catch (const std::bad_alloc&) {
-        say("bowline: out of memory: {}\n", dataplane::process::kRaiseMemoryLimit);
+        say("bowline: out of memory: {}\n", os::kRaiseMemoryLimit);
         return 1;
     } catch (const std::exception& error) {
         say("bowline: {}\n", protocol::printable(error.what()));

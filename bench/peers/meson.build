@@ -33,7 +33,7 @@ foreach name, libraries : peer_libraries
   if found
     bench_helpers += executable('peer-' + name,
       files(name + '.cpp'),
-      link_with: [peer_options, system_lib],
+      link_with: [peer_options, os_lib],
       dependencies: libraries,
       include_directories: bench_include,
       cpp_args: isa_args,

@@ -56,11 +56,11 @@ private:
         ours_.as<host::RingMemory>().format();
         const std::string path = "/proc/" + std::to_string(getpid()) + "/fd/" + std::to_string(memory_.get());
         const std::vector<char> other = exchange_addresses(options, path.data(), path.size());
-        const host::Descriptor opened(open(std::string(other.begin(), other.end()).c_str(), O_RDWR | O_CLOEXEC));
+        const os::Descriptor opened(open(std::string(other.begin(), other.end()).c_str(), O_RDWR | O_CLOEXEC));
         return or_throw(host::Mapping::map(opened, sizeof(host::RingMemory)));
     }
 
-    host::Descriptor memory_ = or_throw(host::make_shared_memory(sizeof(host::RingMemory)));
+    os::Descriptor memory_ = or_throw(host::make_shared_memory(sizeof(host::RingMemory)));
     host::Mapping ours_ = or_throw(host::Mapping::map(memory_, sizeof(host::RingMemory)));
     host::Mapping theirs_;
     host::RingReader in_{ours_.as<host::RingMemory>()};

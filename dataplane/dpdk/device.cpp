@@ -10,7 +10,7 @@
 #include "dataplane/dpdk/driver_thread.hpp"
 #include "dataplane/dpdk/eal.hpp"
 #include "dataplane/dpdk/slow_start.hpp"
-#include "dataplane/process/memory_limit.hpp"
+#include "os/memory_limit.hpp"
 
 namespace bowline::dataplane::dpdk {
 namespace {
@@ -69,7 +69,7 @@ Result<std::unique_ptr<Device>> Device::open(const DeviceSpec& spec, const Devic
         try {
             *opened = keeper->open(spec, options);
         } catch (const std::bad_alloc&) {
-            *opened = process::no_memory();
+            *opened = os::no_memory();
         }
     };
     if (const Result<void> ended = run_start_step(state->thread, open, "the device's driver", kOpenTimeout); !ended) {

@@ -13,7 +13,7 @@
 #include <unistd.h>
 
 #include "dataplane/dpdk/pci_device.hpp"
-#include "dataplane/dpdk/process_limits.hpp"
+#include "os/limits.hpp"
 
 namespace bowline::dataplane::dpdk {
 namespace {
@@ -67,10 +67,10 @@ Result<void> check_interface(const DeviceSpec& spec, std::uint32_t mtu) {
     if (std::string why_not; !may_open_packet_socket(why_not)) {
         return lacks(spec, "raw packets need the privilege CAP_NET_RAW (" + why_not + ")");
     }
-    if (spec.kind == DeviceKind::af_xdp && !has_capability(CAP_NET_ADMIN)) {
+    if (spec.kind == DeviceKind::af_xdp && !os::has_capability(CAP_NET_ADMIN)) {
         return lacks(spec, "AF_XDP needs the privilege CAP_NET_ADMIN");
     }
-    if (const std::string shortage = locked_memory_shortage(kXdpLockedLeast);
+    if (const std::string shortage = os::locked_memory_shortage(kXdpLockedLeast);
         spec.kind == DeviceKind::af_xdp && !shortage.empty()) {
         return failed(spec, shortage);
     }
@@ -86,7 +86,7 @@ Result<void> check_tap(const DeviceSpec& spec) {
                                                    : "run as root, or let this user read and write it";
         return failed(spec, std::string("cannot use /dev/net/tun (") + std::strerror(errno) + "): " + remedy);
     }
-    if (!has_capability(CAP_NET_ADMIN)) {
+    if (!os::has_capability(CAP_NET_ADMIN)) {
         return lacks(spec, "creating an interface needs the privilege CAP_NET_ADMIN");
     }
     return {};
@@ -196,7 +196,7 @@ std::uint32_t choose_mtu(const std::string& device, std::uint32_t configured) {
 }
 
 Result<void> check_device(const DeviceSpec& spec, std::uint32_t mtu) {
-    if (const std::string shortage = descriptor_shortage(kDescriptorsNeeded); !shortage.empty()) {
+    if (const std::string shortage = os::descriptor_shortage(kDescriptorsNeeded); !shortage.empty()) {
         return failed(spec, shortage);
     }
     switch (spec.kind) {

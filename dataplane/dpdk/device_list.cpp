@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "dataplane/dpdk/pci_device.hpp"
-#include "dataplane/dpdk/process_limits.hpp"
+#include "os/limits.hpp"
 
 namespace bowline::dataplane::dpdk {
 namespace {
@@ -47,7 +47,7 @@ std::vector<std::string> names_in(const fs::path& directory) {
 
 void list_interfaces(const fs::path& root, std::vector<DeviceListing>& out) {
     constexpr int kEthernet = 1;  // ARPHRD_ETHER
-    const bool privileged = has_capability(CAP_NET_RAW);
+    const bool privileged = os::has_capability(CAP_NET_RAW);
     for (const std::string& name : names_in(root / "class/net")) {
         const fs::path net = root / "class/net" / name;
         if (read_int(net / "type", 0) != kEthernet) {
@@ -126,7 +126,7 @@ std::vector<DeviceListing> list_devices(const std::string& root) {
         always("memif:PATH", "net_memif", true, "shared memory between two processes; needs no privilege"));
     listings.push_back(
         always("ring:NAME", "net_ring", true, "for tests: reaches no other process, and a process has one engine"));
-    const bool tun = access("/dev/net/tun", R_OK | W_OK) == 0 && has_capability(CAP_NET_ADMIN);
+    const bool tun = access("/dev/net/tun", R_OK | W_OK) == 0 && os::has_capability(CAP_NET_ADMIN);
     listings.push_back(always("tap:IFACE", "net_tap", tun,
                               tun ? "creates a kernel interface" : "needs /dev/net/tun and CAP_NET_ADMIN: run as root",
                               "checksums"));

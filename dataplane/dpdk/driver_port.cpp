@@ -24,12 +24,12 @@
 #include "dataplane/dpdk/memif_link.hpp"
 #include "dataplane/dpdk/memif_socket.hpp"
 #include "dataplane/dpdk/packet_pool.hpp"
-#include "dataplane/dpdk/process_limits.hpp"
 #include "dataplane/dpdk/receive_filters.hpp"
 #include "dataplane/dpdk/ring_pair.hpp"
 #include "dataplane/dpdk/xdp_memory.hpp"
 #include "dataplane/port.hpp"
-#include "dataplane/process/library_calls.hpp"
+#include "os/library_calls.hpp"
+#include "os/limits.hpp"
 
 namespace bowline::dataplane::dpdk {
 namespace {
@@ -264,7 +264,7 @@ Result<void> DriverPort::check() {
     if (pool == nullptr) {
         buffer_bytes = buffer_bytes_for(spec, options.mtu);
     }
-    if (const std::string shortage = descriptor_shortage(spec.on_interface() ? 2U * options.queue_pairs + 4 : 0);
+    if (const std::string shortage = os::descriptor_shortage(spec.on_interface() ? 2U * options.queue_pairs + 4 : 0);
         !shortage.empty()) {
         return failed(shortage);
     }
@@ -283,11 +283,11 @@ Result<void> DriverPort::create_vdev() {
     if (spec.kind == DeviceKind::af_packet) {
         // The rings are locked in memory, and with jumbo frames they outgrow the usual limit.
         const std::uint64_t each = std::uint64_t{2} * needs.queue_pairs * af_packet_slot_bytes(spec, needs.frame_bytes);
-        while (needs.descriptors > kDescriptorsLeast && each * needs.descriptors > lockable_bytes()) {
+        while (needs.descriptors > kDescriptorsLeast && each * needs.descriptors > os::lockable_bytes()) {
             needs.descriptors /= 2;
             options.rx_descriptors = options.tx_descriptors = needs.descriptors;
         }
-        if (const std::string shortage = locked_memory_shortage(each * needs.descriptors);
+        if (const std::string shortage = os::locked_memory_shortage(each * needs.descriptors);
             !shortage.empty() && spec.option("framecnt") == nullptr) {
             return failed(shortage);
         }
@@ -295,7 +295,7 @@ Result<void> DriverPort::create_vdev() {
     if (spec.kind == DeviceKind::memif && needs.role == MemifRole::client && spec.option("zero-copy") == nullptr) {
         // The client makes the memory of both rings. A buffer's descriptor takes less than a cache line.
         const std::uint64_t bytes = std::uint64_t{2} * needs.descriptors * (needs.buffer_bytes + RTE_CACHE_LINE_SIZE);
-        if (const std::string shortage = file_size_shortage(bytes);
+        if (const std::string shortage = os::file_size_shortage(bytes);
             !shortage.empty() && spec.option("rsize") == nullptr && spec.option("bsize") == nullptr) {
             return failed(shortage);
         }
@@ -431,7 +431,7 @@ Result<void> DriverPort::start() {
         return begun ? begun : failed(begun.error().message);
     }
     // DPDK would set the interface's address anew and end its promiscuous mode, which takes CAP_NET_ADMIN.
-    std::optional<process::InterfaceUntouched> untouched;
+    std::optional<os::InterfaceUntouched> untouched;
     if (spec.kind == DeviceKind::af_packet) {
         untouched.emplace();  // join_groups() asks for promiscuous mode
     }

@@ -7,8 +7,8 @@
 
 #include "dataplane/dpdk/driver_port.hpp"
 #include "dataplane/dpdk/packet_pool.hpp"
-#include "dataplane/dpdk/process_limits.hpp"
 #include "dataplane/dpdk/xdp_memory.hpp"
+#include "os/limits.hpp"
 
 namespace bowline::dataplane::dpdk {
 namespace {
@@ -148,7 +148,7 @@ Result<void> DriverPort::make_pool() {
         trim_pool_to_umem(pool);
         const std::uint64_t bytes =
             std::uint64_t{pool->size} * (pool->header_size + pool->elt_size + pool->trailer_size);
-        if (const std::string shortage = locked_memory_shortage(bytes); !shortage.empty()) {
+        if (const std::string shortage = os::locked_memory_shortage(bytes); !shortage.empty()) {
             return failed(shortage);
         }
     }

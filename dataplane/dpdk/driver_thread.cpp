@@ -7,8 +7,8 @@
 #include <optional>
 #include <utility>
 
-#include "dataplane/process/memory_limit.hpp"
-#include "dataplane/process/threads.hpp"
+#include "os/memory_limit.hpp"
+#include "os/threads.hpp"
 
 namespace bowline::dataplane::dpdk {
 
@@ -26,7 +26,7 @@ struct DriverThread::Shared {
 };
 
 DriverThread::DriverThread()
-    : shared_(std::make_shared<Shared>()), thread_(process::start_thread([shared = shared_] { run(shared); })) {}
+    : shared_(std::make_shared<Shared>()), thread_(os::start_thread([shared = shared_] { run(shared); })) {}
 
 DriverThread::~DriverThread() {
     std::unique_lock lock(shared_->mutex);
@@ -75,7 +75,7 @@ void DriverThread::run(const std::shared_ptr<Shared>& shared) {
             shared->changed.notify_all();
         } else if (const std::function<Duration()> step = shared->step) {
             Duration pause{};
-            unlocked([&] { process::outlast_memory_shortage([&] { pause = step(); }); });
+            unlocked([&] { os::outlast_memory_shortage([&] { pause = step(); }); });
             shared->changed.wait_for(lock, pause, wanted);
         } else {
             shared->changed.wait(lock);

@@ -14,7 +14,7 @@ class DriverThread {
 public:
     using Duration = std::chrono::milliseconds;
 
-    /// Throws as process::start_thread() does.
+    /// Throws as os::start_thread() does.
     DriverThread();
     /// Joins an idle thread. A busy one is detached, and ends after the jobs that it has been given.
     ~DriverThread();

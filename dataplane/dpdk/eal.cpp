@@ -28,12 +28,12 @@
 #include "dataplane/dpdk/found_port.hpp"
 #include "dataplane/dpdk/hugepage_info.hpp"
 #include "dataplane/dpdk/port_io.hpp"
-#include "dataplane/dpdk/process_limits.hpp"
 #include "dataplane/dpdk/slow_start.hpp"
 #include "dataplane/dpdk/telemetry_socket.hpp"
-#include "dataplane/process/library_calls.hpp"
-#include "dataplane/process/memory_limit.hpp"
-#include "dataplane/process/threads.hpp"
+#include "os/library_calls.hpp"
+#include "os/limits.hpp"
+#include "os/memory_limit.hpp"
+#include "os/threads.hpp"
 
 namespace bowline::dataplane::dpdk {
 namespace {
@@ -97,7 +97,7 @@ PageChoice choose_pages(const EalOptions& options) {
     if (available < needed) {
         trouble = std::to_string(needed >> 20U) + " MB of hugepages are needed and " +
                   std::to_string(available >> 20U) + " MB are free";
-    } else if (const std::string shortage = file_size_shortage(needed); !shortage.empty()) {
+    } else if (const std::string shortage = os::file_size_shortage(needed); !shortage.empty()) {
         return {.hugepages = false,
                 .warning = "running without hugepages: " + shortage,
                 .refusal = options.hugepages == EalOptions::Hugepages::on ? "hugepages: " + shortage : ""};
@@ -134,12 +134,12 @@ public:
         std::string path = (std::filesystem::temp_directory_path(ignored) / "bowline-XXXXXX").string();
         if (mkdtemp(path.data()) != nullptr) {
             path_ = path;
-            process::set_libraries_runtime_folder(&path_);
+            os::set_libraries_runtime_folder(&path_);
         }
     }
     ~RuntimeDirectory() {
         if (!path_.empty()) {
-            process::set_libraries_runtime_folder(nullptr);
+            os::set_libraries_runtime_folder(nullptr);
             std::error_code ignored;
             std::filesystem::remove_all(path_, ignored);
         }
@@ -170,7 +170,7 @@ std::string mend(const std::string& log, int error, bool hugepages) {
         return std::string("not enough hugepages: ") + kMendHugepages + ", or use hugepages = \"off\"";
     }
     if (error == ENOMEM || said("Cannot allocate memory")) {
-        return std::string("not enough memory: lower memory, or ") + process::kRaiseMemoryLimit;
+        return std::string("not enough memory: lower memory, or ") + os::kRaiseMemoryLimit;
     }
     if (error == EACCES || error == EPERM || said("Permission denied")) {
         return "a privilege is missing: run as root, or give this user access to what the log names";
@@ -189,7 +189,7 @@ Result<void> check_address_space(std::uint32_t memory_mb) {
     void* const room = mmap(nullptr, bytes, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
     if (room == MAP_FAILED) {
         return Error{Error::Kind::system, "memory: cannot reserve " + std::to_string(memory_mb) + " MB for DPDK (" +
-                                              std::strerror(errno) + "): lower it, or " + process::kRaiseMemoryLimit};
+                                              std::strerror(errno) + "): lower it, or " + os::kRaiseMemoryLimit};
     }
     munmap(room, bytes);
     return {};
@@ -303,7 +303,7 @@ Result<EalInfo> start_eal(const EalOptions& options, std::span<const DeviceSpec>
         }
     }
     // The caller of rte_eal_init(), the interrupt thread and telemetry's two.
-    process::require_threads(options.telemetry ? 4 : 2);
+    os::require_threads(options.telemetry ? 4 : 2);
     std::optional<HugepageTurn> turn;  // held until EAL has taken the pages counted here
     if (options.hugepages != EalOptions::Hugepages::off) {
         turn.emplace();
@@ -327,7 +327,7 @@ Result<EalInfo> start_eal(const EalOptions& options, std::span<const DeviceSpec>
         p.info.warnings.push_back(std::move(pages.warning));
     }
 
-    if (!process::redirect_library_calls(rte_version())) {
+    if (!os::redirect_library_calls(rte_version())) {
         p.info.warnings.emplace_back(
             "child processes may inherit DPDK's descriptors, and with them its packets: allow mprotect() in this "
             "process's sandbox");

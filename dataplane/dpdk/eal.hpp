@@ -51,7 +51,7 @@ std::vector<std::string> eal_arguments(const EalOptions& options, std::span<cons
 /// DPDK starts once per process and runs until exit, which frees its memory; it leaves no files. Later calls check that
 /// the running instance suits the caller (check_reuse) and return the first call's result. Thread: any; its CPU
 /// affinity is unchanged. The first call blocks for tens of milliseconds. An error includes DPDK's log. Throws as
-/// process::start_thread() does, which leaves DPDK untouched.
+/// os::start_thread() does, which leaves DPDK untouched.
 Result<EalInfo> start_eal(const EalOptions& options, std::span<const DeviceSpec> devices);
 
 [[nodiscard]] bool eal_running();

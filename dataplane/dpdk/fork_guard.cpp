@@ -18,7 +18,7 @@
 #include <sys/sysmacros.h>
 #include <unistd.h>
 
-#include "dataplane/dpdk/driver_sockets.hpp"
+#include "os/open_descriptors.hpp"
 
 namespace bowline::dataplane::dpdk {
 namespace {
@@ -49,12 +49,13 @@ bool is_tap(int fd, const struct stat& status, const std::string& interface) {
 bool belongs_to(const DeviceSpec& device, int fd, const struct stat& status) {
     switch (device.kind) {
         case DeviceKind::memif:
-            return S_ISSOCK(status.st_mode) ? local_path(fd) == device.target || remote_path(fd) == device.target
-                                            : is_file(status, device.target + ".lock");
+            return S_ISSOCK(status.st_mode)
+                       ? os::local_path(fd) == device.target || os::remote_path(fd) == device.target
+                       : is_file(status, device.target + ".lock");
         case DeviceKind::tap:
             return is_tap(fd, status, device.target);
         case DeviceKind::af_xdp:
-            return socket_option(fd, SO_DOMAIN) == AF_XDP;
+            return os::socket_option(fd, SO_DOMAIN) == AF_XDP;
         default:
             return false;
     }
@@ -95,7 +96,7 @@ std::vector<Mapping> shared_mappings() {
 
 void let_go(const DeviceSpec& device) {
     const std::vector<Mapping> mappings = shared_mappings();
-    for (const int fd : open_descriptors()) {
+    for (const int fd : os::open_descriptors()) {
         struct stat status {};
         if (fstat(fd, &status) != 0) {
             continue;

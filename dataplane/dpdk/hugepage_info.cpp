@@ -14,13 +14,13 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-#include "dataplane/process/text_file.hpp"
+#include "os/text_file.hpp"
 
 namespace bowline::dataplane::dpdk {
 namespace {
 
 std::uint64_t read_number(const std::filesystem::path& path) {
-    std::istringstream in = process::read_text_file(path);
+    std::istringstream in = os::read_text_file(path);
     std::uint64_t value = 0;
     return in >> value ? value : 0;
 }

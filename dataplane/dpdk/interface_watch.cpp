@@ -12,7 +12,7 @@
 #include <sys/ioctl.h>
 #include <sys/socket.h>
 
-#include "dataplane/dpdk/driver_sockets.hpp"
+#include "os/open_descriptors.hpp"
 
 namespace bowline::dataplane::dpdk {
 namespace {
@@ -28,7 +28,7 @@ bool is_detached(DeviceKind kind, int fd) {
         return ioctl(fd, TUNGETIFF, &request) != 0 && errno == EBADFD;
     }
     if (kind == DeviceKind::af_xdp) {
-        return socket_option(fd, SO_ERROR) == ENETDOWN;
+        return os::socket_option(fd, SO_ERROR) == ENETDOWN;
     }
     sockaddr_ll address{};
     socklen_t size = sizeof(address);
@@ -41,8 +41,8 @@ InterfaceWatch::InterfaceWatch(const DeviceSpec& spec) : kind_(spec.kind), name_
 
 std::vector<int> InterfaceWatch::candidates() const {
     const int domain = kind_ == DeviceKind::af_xdp ? AF_XDP : AF_PACKET;
-    return find_descriptors(
-        [&](int fd) { return kind_ == DeviceKind::tap ? is_tap(fd) : socket_option(fd, SO_DOMAIN) == domain; });
+    return os::find_descriptors(
+        [&](int fd) { return kind_ == DeviceKind::tap ? is_tap(fd) : os::socket_option(fd, SO_DOMAIN) == domain; });
 }
 
 void InterfaceWatch::attach() {

@@ -12,8 +12,8 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#include "dataplane/dpdk/driver_sockets.hpp"
-#include "dataplane/dpdk/process_limits.hpp"
+#include "os/limits.hpp"
+#include "os/open_descriptors.hpp"
 
 namespace bowline::dataplane::dpdk {
 namespace {
@@ -28,19 +28,19 @@ constexpr unsigned kConnectionDescriptors = 7;
 
 /// True when the descriptor is a connection over the socket at `path`, from either end.
 bool is_connection(int fd, const std::string& path) {
-    return socket_option(fd, SO_TYPE) == SOCK_SEQPACKET && socket_option(fd, SO_ACCEPTCONN) == 0 &&
-           (local_path(fd) == path || remote_path(fd) == path);
+    return os::socket_option(fd, SO_TYPE) == SOCK_SEQPACKET && os::socket_option(fd, SO_ACCEPTCONN) == 0 &&
+           (os::local_path(fd) == path || os::remote_path(fd) == path);
 }
 
 /// True when the descriptor listens at `path`, even if the path has since been removed.
 bool is_listener(int fd, const std::string& path) {
-    return socket_option(fd, SO_TYPE) == SOCK_SEQPACKET && socket_option(fd, SO_ACCEPTCONN) == 1 &&
-           local_path(fd) == path;
+    return os::socket_option(fd, SO_TYPE) == SOCK_SEQPACKET && os::socket_option(fd, SO_ACCEPTCONN) == 1 &&
+           os::local_path(fd) == path;
 }
 
 /// -1: there is none.
 int find_socket(bool (*is_it)(int fd, const std::string& path), const std::string& path) {
-    const std::vector<int> found = find_descriptors([&](int fd) { return is_it(fd, path); });
+    const std::vector<int> found = os::find_descriptors([&](int fd) { return is_it(fd, path); });
     return found.empty() ? -1 : found.front();
 }
 
@@ -155,7 +155,7 @@ void MemifLink::await_client() {
         return;
     }
     if (pollfd waiting{listener_, POLLIN, 0}; poll(&waiting, 1, 0) > 0) {
-        trouble_ = descriptor_shortage(kConnectionDescriptors);
+        trouble_ = os::descriptor_shortage(kConnectionDescriptors);
         if (!trouble_.empty()) {
             return;
         }
@@ -217,7 +217,7 @@ void MemifLink::note_rights() {
     }
     rights_due_ = steady_clock::now() + kRestoreDelay;
     for (std::size_t i = 0; i < rights_.size(); ++i) {
-        if (std::optional<process::Rights> seen = process::Rights::of(files().at(i))) {
+        if (std::optional<os::Rights> seen = os::Rights::of(files().at(i))) {
             rights_.at(i) = std::move(seen);
         }
     }
@@ -292,7 +292,7 @@ void MemifLink::connect_again() {
     } else if (const Result<void> place = socket_.take_client_place(); !place) {
         trouble_ = place.error().message;
     } else {
-        trouble_ = descriptor_shortage(kConnectionDescriptors);
+        trouble_ = os::descriptor_shortage(kConnectionDescriptors);
     }
     // The driver's attempt fails at once when nobody listens.
     started_ = trouble_.empty() && access(path_.c_str(), F_OK) == 0 && rte_eth_dev_start(port_id_) == 0;

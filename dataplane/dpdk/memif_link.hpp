@@ -13,7 +13,7 @@
 #include "dataplane/dpdk/device.hpp"
 #include "dataplane/dpdk/interrupt_thread.hpp"
 #include "dataplane/dpdk/memif_socket.hpp"
-#include "dataplane/process/kept_folder.hpp"
+#include "os/kept_folder.hpp"
 
 namespace bowline::dataplane::dpdk {
 
@@ -73,8 +73,8 @@ private:
 
     MemifSocket socket_;
     std::string path_;
-    process::KeptFolder folder_;                            ///< the user's, who also makes it again
-    std::array<std::optional<process::Rights>, 2> rights_;  ///< of a server's socket and lock file, when last seen
+    os::KeptFolder folder_;                            ///< the user's, who also makes it again
+    std::array<std::optional<os::Rights>, 2> rights_;  ///< of a server's socket and lock file, when last seen
     std::chrono::steady_clock::time_point rights_due_;
     const std::atomic<int>& open_devices_;
     std::uint16_t port_id_ = 0;

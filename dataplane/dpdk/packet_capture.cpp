@@ -20,8 +20,8 @@
 #include "dataplane/dpdk/dpdk_log.hpp"
 #include "dataplane/dpdk/dpdk_version.hpp"
 #include "dataplane/dpdk/port_io.hpp"
-#include "dataplane/dpdk/process_limits.hpp"
-#include "dataplane/process/threads.hpp"
+#include "os/limits.hpp"
+#include "os/threads.hpp"
 #include "protocol/wire/envelope.hpp"
 #include "protocol/wire/ethernet.hpp"
 #include "protocol/wire/header.hpp"
@@ -149,7 +149,7 @@ int write_blocks(int fd, std::uint32_t interface, std::span<rte_mbuf* const> cop
     }
     // A full disk and a file at its limit first cause a short write.
     const auto end = static_cast<std::uint64_t>(lseek(fd, 0, SEEK_CUR));
-    return file_size_shortage(end + 1).empty() ? ENOSPC : EFBIG;
+    return os::file_size_shortage(end + 1).empty() ? ENOSPC : EFBIG;
 }
 
 /// Worker: copies packets that pass the filter. Never blocks; drops copies when the writer falls behind.
@@ -236,7 +236,7 @@ Result<std::unique_ptr<PacketCapture>> PacketCapture::start(Device& device, cons
         return hooked.error();
     }
     capture->asked_at_ = steady_seconds();
-    capture->writer_ = process::start_thread([raw = capture.get()] { raw->write_until_end(); });
+    capture->writer_ = os::start_thread([raw = capture.get()] { raw->write_until_end(); });
     return capture;
 }
 

@@ -6,7 +6,7 @@
 #include <iterator>
 #include <sstream>
 
-#include "dataplane/process/text_file.hpp"
+#include "os/text_file.hpp"
 
 namespace bowline::dataplane::dpdk {
 namespace {
@@ -23,13 +23,13 @@ std::vector<std::filesystem::path> paths_in(const std::filesystem::path& folder)
 
 bool is_up(const std::filesystem::path& interface) {
     std::string state;
-    process::read_text_file(interface / "operstate") >> state;
+    os::read_text_file(interface / "operstate") >> state;
     return state == "up" || state == "unknown";
 }
 
 bool carries_default_route(const std::string& interface) {
-    std::istringstream routes(process::read_text_file("/proc/net/route").str() +
-                              process::read_text_file("/proc/net/ipv6_route").str());
+    std::istringstream routes(os::read_text_file("/proc/net/route").str() +
+                              os::read_text_file("/proc/net/ipv6_route").str());
     for (std::string line; std::getline(routes, line);) {
         if (line.starts_with(interface + "\t00000000\t") ||
             (line.starts_with(std::string(32, '0') + " 00 ") && line.ends_with(" " + interface))) {
@@ -49,10 +49,10 @@ PciDevice PciDevice::read(const std::string& address, const std::string& folder)
     PciDevice device;
     device.address = address;
     device.exists = std::filesystem::exists(path, ignored);
-    process::read_text_file(path / "vendor") >> std::hex >> device.vendor;
-    process::read_text_file(path / "device") >> std::hex >> device.product;
+    os::read_text_file(path / "vendor") >> std::hex >> device.vendor;
+    os::read_text_file(path / "device") >> std::hex >> device.product;
     std::string irq;
-    process::read_text_file(path / "irq") >> irq;
+    os::read_text_file(path / "irq") >> irq;
     device.has_interrupt_line = irq != "0";
     device.driver = std::filesystem::read_symlink(path / "driver", ignored).filename().string();
     device.iommu_group = std::filesystem::read_symlink(path / "iommu_group", ignored).filename().string();

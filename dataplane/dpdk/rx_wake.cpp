@@ -20,8 +20,8 @@
 #include <unistd.h>
 
 #include "dataplane/dpdk/dpdk_version.hpp"
-#include "dataplane/dpdk/driver_sockets.hpp"
-#include "dataplane/process/text_file.hpp"
+#include "os/open_descriptors.hpp"
+#include "os/text_file.hpp"
 
 namespace bowline::dataplane::dpdk {
 namespace {
@@ -58,7 +58,7 @@ struct MemifInterrupt {
 /// The shared memory that holds the rings. Empty unless the process has exactly one.
 std::span<std::byte> memif_ring_region() {
     std::span<std::byte> region;
-    std::istringstream maps = process::read_text_file("/proc/self/maps");
+    std::istringstream maps = os::read_text_file("/proc/self/maps");
     for (std::string line; std::getline(maps, line);) {
         std::uintptr_t begin = 0;
         std::uintptr_t end = 0;
@@ -155,7 +155,7 @@ bool RxWake::arm() {
         eventfd_read(fd_, &ignored);
         armed_ = rte_eth_dev_rx_intr_enable(device_.port_id(), 0) == 0;
     } else {
-        socket_option(fd_, SO_ERROR);  // once the interface has been down, an unread error keeps the socket ready
+        os::socket_option(fd_, SO_ERROR);  // once the interface has been down, an unread error keeps the socket ready
     }
     return armed_;
 }

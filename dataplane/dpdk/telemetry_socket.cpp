@@ -15,8 +15,8 @@
 #include <unistd.h>
 
 #include "dataplane/dpdk/dpdk_log.hpp"
-#include "dataplane/dpdk/driver_sockets.hpp"
-#include "dataplane/process/kept_folder.hpp"
+#include "os/kept_folder.hpp"
+#include "os/open_descriptors.hpp"
 
 namespace bowline::dataplane::dpdk {
 namespace {
@@ -26,9 +26,9 @@ struct KeptSocket {
     std::filesystem::path name;
     std::filesystem::path spare;
     int listener;  ///< DPDK's
-    process::KeptFolder folder;
+    os::KeptFolder folder;
     int file = -1;  ///< reaches the socket even when its name is gone
-    std::optional<process::Rights> rights;
+    std::optional<os::Rights> rights;
     std::chrono::steady_clock::time_point look_at;
     std::mutex mutex;
 };
@@ -85,14 +85,14 @@ bool listen_again() {
 }
 
 void link_socket() {
-    for (const int fd : open_descriptors()) {
-        const std::filesystem::path name = local_path(fd);
-        if (name.filename().string().starts_with("dpdk_telemetry.") && socket_option(fd, SO_ACCEPTCONN) == 1) {
+    for (const int fd : os::open_descriptors()) {
+        const std::filesystem::path name = os::local_path(fd);
+        if (name.filename().string().starts_with("dpdk_telemetry.") && os::socket_option(fd, SO_ACCEPTCONN) == 1) {
             kept = new KeptSocket{getpid(),
                                   name,
                                   name.parent_path() / ("." + name.filename().string()),
                                   fd,
-                                  process::KeptFolder(name.parent_path()),
+                                  os::KeptFolder(name.parent_path()),
                                   -1,
                                   {},
                                   {},
@@ -123,7 +123,7 @@ void keep_telemetry_socket() {
     if (!kept->folder.keep()) {
         return;
     }
-    if (std::optional<process::Rights> seen = process::Rights::of(kept->name)) {
+    if (std::optional<os::Rights> seen = os::Rights::of(kept->name)) {
         kept->rights = std::move(seen);
     } else if (listen_again()) {
         const bool is_as_before = !kept->rights || kept->rights->give_to(kept->name);

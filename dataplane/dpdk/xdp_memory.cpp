@@ -20,8 +20,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "dataplane/dpdk/driver_sockets.hpp"
-#include "dataplane/process/text_file.hpp"
+#include "os/open_descriptors.hpp"
+#include "os/text_file.hpp"
 
 namespace bowline::dataplane::dpdk {
 namespace {
@@ -41,7 +41,7 @@ using Mappings = std::map<std::uint64_t, std::span<std::byte>>;
 Mappings mappings_of(ino_t inode) {
     const std::string name = "socket:[" + std::to_string(inode) + "]";
     Mappings found;
-    std::istringstream maps = process::read_text_file("/proc/self/maps");
+    std::istringstream maps = os::read_text_file("/proc/self/maps");
     for (std::string line; std::getline(maps, line);) {
         std::uintptr_t begin = 0;
         std::uintptr_t end = 0;
@@ -156,7 +156,7 @@ void XdpLeftovers::release() const {
     for (const auto& [offset, memory] : mappings_of(inode_)) {
         munmap(memory.data(), memory.size());
     }
-    if (inode_of(fd_) == inode_ && socket_option(fd_, SO_DOMAIN) == AF_XDP) {
+    if (inode_of(fd_) == inode_ && os::socket_option(fd_, SO_DOMAIN) == AF_XDP) {
         close(fd_);
     }
 }

@@ -61,7 +61,7 @@ std::vector<std::string> Greeting::names() const {
     return all.empty() ? std::vector<std::string>{kShareSocket} : all;
 }
 
-bool send_greeting(const Descriptor& socket, const Greeting& greeting, std::initializer_list<int> memories) {
+bool send_greeting(const os::Descriptor& socket, const Greeting& greeting, std::initializer_list<int> memories) {
     Greeting copy = greeting;
     Envelope envelope(copy);
     if (const std::size_t bytes = memories.size() * sizeof(int); bytes != 0) {
@@ -76,7 +76,7 @@ bool send_greeting(const Descriptor& socket, const Greeting& greeting, std::init
     return ::sendmsg(socket.get(), &envelope.header, MSG_DONTWAIT | MSG_NOSIGNAL) == sizeof greeting;
 }
 
-ReceivedGreeting receive_greeting(const Descriptor& socket) {
+ReceivedGreeting receive_greeting(const os::Descriptor& socket) {
     ReceivedGreeting received;
     Envelope envelope(received.greeting);
     const ssize_t bytes = ::recvmsg(socket.get(), &envelope.header, MSG_DONTWAIT | MSG_CMSG_CLOEXEC);

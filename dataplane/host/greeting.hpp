@@ -9,7 +9,7 @@
 #include <type_traits>
 #include <vector>
 
-#include "dataplane/host/descriptor.hpp"
+#include "os/descriptor.hpp"
 #include "protocol/wire/address.hpp"
 
 namespace bowline::dataplane::host {
@@ -62,15 +62,15 @@ struct Greeting {
 static_assert(sizeof(Greeting) == 60 && std::has_unique_object_representations_v<Greeting>);
 
 /// Never blocks. False, with errno, on failure.
-bool send_greeting(const Descriptor& socket, const Greeting& greeting, std::initializer_list<int> memories = {});
+bool send_greeting(const os::Descriptor& socket, const Greeting& greeting, std::initializer_list<int> memories = {});
 
 struct ReceivedGreeting {
     enum class Outcome : std::uint8_t { valid, not_yet, hung_up, malformed, other_version, no_descriptors };
     Outcome outcome = Outcome::malformed;
     Greeting greeting;
-    std::vector<Descriptor> memories;  ///< as many as the kind has
+    std::vector<os::Descriptor> memories;  ///< as many as the kind has
 };
 /// Never blocks. Safe on any input.
-[[nodiscard]] ReceivedGreeting receive_greeting(const Descriptor& socket);
+[[nodiscard]] ReceivedGreeting receive_greeting(const os::Descriptor& socket);
 
 }  // namespace bowline::dataplane::host

@@ -29,15 +29,16 @@ constexpr std::chrono::milliseconds kLockPatience{250};
 
 std::string private_prefix() { return "bowline-host-" + std::to_string(::geteuid()) + "-"; }
 
-Descriptor open_folder(const std::string& path, int flags = 0) {
-    return Descriptor(::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC | flags));
+os::Descriptor open_folder(const std::string& path, int flags = 0) {
+    return os::Descriptor(::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC | flags));
 }
 
 /// A new socket on which bind() or connect() has succeeded. Empty, with errno, otherwise.
-Descriptor socket_at(const std::string& folder, const std::string& name, int (*call)(int, const sockaddr*, socklen_t)) {
+os::Descriptor socket_at(const std::string& folder, const std::string& name,
+                         int (*call)(int, const sockaddr*, socklen_t)) {
     sockaddr_un address{.sun_family = AF_UNIX, .sun_path = {}};
     std::string path = folder + "/" + name;
-    Descriptor short_cut;
+    os::Descriptor short_cut;
     if (path.size() >= sizeof address.sun_path) {
         if (short_cut = open_folder(folder); !short_cut) {
             return {};
@@ -45,9 +46,9 @@ Descriptor socket_at(const std::string& folder, const std::string& name, int (*c
         path = "/proc/self/fd/" + std::to_string(short_cut.get()) + "/" + name;
     }
     path.copy(address.sun_path, sizeof address.sun_path - 1);
-    Descriptor socket(::socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
+    os::Descriptor socket(::socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
     const bool done = socket && call(socket.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0;
-    return done ? std::move(socket) : Descriptor();
+    return done ? std::move(socket) : os::Descriptor();
 }
 
 /// 0 if there is no socket.
@@ -71,7 +72,7 @@ bool is_socket_name(const std::string& name) {
                                     name.find_first_not_of("0123456789", at + 1) == std::string::npos);
 }
 
-std::optional<ucred> credentials_behind(const Descriptor& socket) {
+std::optional<ucred> credentials_behind(const os::Descriptor& socket) {
     ucred credentials{};
     socklen_t bytes = sizeof credentials;
     const bool is_known = ::getsockopt(socket.get(), SOL_SOCKET, SO_PEERCRED, &credentials, &bytes) == 0;
@@ -80,7 +81,7 @@ std::optional<ucred> credentials_behind(const Descriptor& socket) {
 
 }  // namespace
 
-pid_t pid_behind(const Descriptor& socket) { return credentials_behind(socket).value_or(ucred{}).pid; }
+pid_t pid_behind(const os::Descriptor& socket) { return credentials_behind(socket).value_or(ucred{}).pid; }
 
 GroupFolder::GroupFolder(std::string_view group) : user_(::geteuid()) {
     std::error_code ignored;
@@ -110,18 +111,18 @@ Error GroupFolder::failure(const std::string& what, int error) const {
         : error == ENOENT                 ? "; create its parent"
         : error == ENOSPC || error == EROFS || error == ENOTDIR ? "; name another folder, as in host:/PATH"
                                                                 : "";
-    return {Error::Kind::system, "cannot " + what + " '" + path_ + "': " + explain_errno(error) + remedy};
+    return {Error::Kind::system, "cannot " + what + " '" + path_ + "': " + os::explain_errno(error) + remedy};
 }
 
 /// The lock keeps two processes from both replacing a dead one's socket.
-Result<Descriptor> GroupFolder::lock(bool creates) const {
+Result<os::Descriptor> GroupFolder::lock(bool creates) const {
     const auto deadline = std::chrono::steady_clock::now() + kLockPatience;
     for (;; std::this_thread::sleep_for(std::chrono::milliseconds(1))) {
         const bool is_late = std::chrono::steady_clock::now() > deadline;
         if (creates && ::mkdir(path_.c_str(), 0700) != 0 && errno != EEXIST) {
             return failure("create the folder", errno);
         }
-        Descriptor folder = open_folder(path_, is_private_ ? O_NOFOLLOW : 0);
+        os::Descriptor folder = open_folder(path_, is_private_ ? O_NOFOLLOW : 0);
         if (!folder && (errno != ENOENT || is_late || !creates)) {
             return failure("open the folder", errno);
         }
@@ -141,7 +142,7 @@ Result<Descriptor> GroupFolder::lock(bool creates) const {
 }
 
 Result<GroupFolder::Listener> GroupFolder::listen(const std::string& name, bool creates) const {
-    const Result<Descriptor> locked = lock(creates);
+    const Result<os::Descriptor> locked = lock(creates);
     if (!locked) {
         return locked.error();
     }
@@ -157,7 +158,7 @@ Result<GroupFolder::Listener> GroupFolder::listen(const std::string& name, bool 
     if ((errno == ECONNREFUSED || errno == EACCES) && socket_inode(file) != 0 && ::unlink(file.c_str()) != 0) {
         return failure("replace the dead socket " + name + " in", errno);
     }
-    Descriptor socket = socket_at(path_, name, ::bind);
+    os::Descriptor socket = socket_at(path_, name, ::bind);
     if (!socket || ::listen(socket.get(), SOMAXCONN) != 0) {
         return failure("create the socket " + name + " in", errno);
     }
@@ -176,7 +177,7 @@ void GroupFolder::leave(const Listener& listener) const {
     if (!has(listener)) {
         return;
     }
-    const Result<Descriptor> locked = lock(false);
+    const Result<os::Descriptor> locked = lock(false);
     ::unlink((path_ + "/" + listener.name).c_str());
     for (const std::string& name : names().value_or(std::vector<std::string>())) {
         if (connect(name) || errno != ECONNREFUSED || socket_inode(path_ + "/" + name) == 0) {
@@ -189,20 +190,20 @@ void GroupFolder::leave(const Listener& listener) const {
     }
 }
 
-bool GroupFolder::admits(const Descriptor& socket) const {
+bool GroupFolder::admits(const os::Descriptor& socket) const {
     const std::optional<ucred> other = credentials_behind(socket);
     return !is_private_ || (other && (other->uid == user_ || other->uid == 0));
 }
 
 /// Anybody can make a folder of that name once it has been removed. The look at the folder keeps a stranger from even
 /// being called; that at the socket leaves no moment in which to swap the folder.
-Descriptor GroupFolder::connect(const std::string& name) const {
+os::Descriptor GroupFolder::connect(const std::string& name) const {
     struct stat folder {};
     if (is_private_ && ::lstat(path_.c_str(), &folder) != 0) {
         return {};
     }
     if (!is_private_ || (S_ISDIR(folder.st_mode) && folder.st_uid == user_)) {
-        if (Descriptor socket = socket_at(path_, name, ::connect); !socket || admits(socket)) {
+        if (os::Descriptor socket = socket_at(path_, name, ::connect); !socket || admits(socket)) {
             return socket;
         }
     }
@@ -219,7 +220,7 @@ std::optional<std::vector<std::string>> GroupFolder::names() const {
 }
 
 std::optional<GroupFolder::Member> GroupFolder::holder_of(const std::string& name) const {
-    const Descriptor socket = connect(name);
+    const os::Descriptor socket = connect(name);
     // EAGAIN: it has been stopped for so long that its queue of callers is full.
     return socket || errno == EAGAIN ? std::optional(Member{name, pid_behind(socket)}) : std::nullopt;
 }

@@ -8,7 +8,7 @@
 #include <sys/types.h>
 
 #include "bowline/result.hpp"
-#include "dataplane/host/descriptor.hpp"
+#include "os/descriptor.hpp"
 
 namespace bowline::dataplane::host {
 
@@ -21,7 +21,7 @@ public:
 
     struct Listener {
         std::string name;
-        Descriptor socket;
+        os::Descriptor socket;
         ino_t inode = 0;
     };
     struct Member {
@@ -40,7 +40,7 @@ public:
 
     /// Creates the folder if need be, and takes the name unless a living process has it.
     Result<Listener> listen(const std::string& name) const { return listen(name, true); }
-    /// The same for a member that has lost its socket. It leaves the folder to process::KeptFolder.
+    /// The same for a member that has lost its socket. It leaves the folder to os::KeptFolder.
     Result<Listener> listen_again(const std::string& name) const { return listen(name, false); }
     /// False if the socket's file has been removed or replaced.
     [[nodiscard]] bool has(const Listener& listener) const;
@@ -48,9 +48,9 @@ public:
     void leave(const Listener& listener) const;
 
     /// False if the group is private and the process at the other end is neither this user's nor root's.
-    [[nodiscard]] bool admits(const Descriptor& socket) const;
+    [[nodiscard]] bool admits(const os::Descriptor& socket) const;
     /// Never blocks. Empty, with errno, on failure: EPERM if a private group's folder or socket is another user's.
-    [[nodiscard]] Descriptor connect(const std::string& name) const;
+    [[nodiscard]] os::Descriptor connect(const std::string& name) const;
     /// The sockets, dead or alive. Nullopt, with errno, on failure.
     [[nodiscard]] std::optional<std::vector<std::string>> names() const;
     /// The living, in order.
@@ -58,7 +58,7 @@ public:
 
 private:
     Result<Listener> listen(const std::string& name, bool creates) const;
-    Result<Descriptor> lock(bool creates) const;
+    Result<os::Descriptor> lock(bool creates) const;
     [[nodiscard]] std::optional<Member> holder_of(const std::string& name) const;
     [[nodiscard]] Error failure(const std::string& what, int error) const;
 
@@ -68,6 +68,6 @@ private:
 };
 
 /// The process at the other end; 0 if unknown.
-[[nodiscard]] pid_t pid_behind(const Descriptor& socket);
+[[nodiscard]] pid_t pid_behind(const os::Descriptor& socket);
 
 }  // namespace bowline::dataplane::host

@@ -9,8 +9,8 @@
 #include <sys/eventfd.h>
 #include <sys/socket.h>
 
-#include "dataplane/process/memory_limit.hpp"
-#include "dataplane/process/threads.hpp"
+#include "os/memory_limit.hpp"
+#include "os/threads.hpp"
 
 namespace bowline::dataplane::host {
 namespace {
@@ -23,7 +23,7 @@ constexpr std::chrono::milliseconds kLookPauseMax{1000};
 constexpr std::size_t kSilentCallersMax = 32;
 constexpr std::size_t kReportsPerMinute = 32;
 
-bool has_hung_up(const Descriptor& socket) {
+bool has_hung_up(const os::Descriptor& socket) {
     pollfd polled{.fd = socket.get(), .events = POLLRDHUP, .revents = 0};
     return ::poll(&polled, 1, 0) > 0;
 }
@@ -31,7 +31,7 @@ bool has_hung_up(const Descriptor& socket) {
 }  // namespace
 
 Result<SharedBells> SharedBells::make() {
-    Result<Descriptor> memory = make_shared_memory(sizeof(BellWord));
+    Result<os::Descriptor> memory = make_shared_memory(sizeof(BellWord));
     Result<Mapping> mapping = memory ? Mapping::map(*memory, sizeof(BellWord)) : memory.error();
     if (!mapping) {
         return mapping.error();
@@ -39,7 +39,7 @@ Result<SharedBells> SharedBells::make() {
     return SharedBells{*std::move(memory), *std::move(mapping)};
 }
 
-Connection::Connection(Descriptor connected, Mapping pair_memory, Mapping bell_memory, const Greeting& greeting)
+Connection::Connection(os::Descriptor connected, Mapping pair_memory, Mapping bell_memory, const Greeting& greeting)
     : socket(std::move(connected)),
       pair(std::move(pair_memory)),
       bells(std::move(bell_memory)),
@@ -51,10 +51,10 @@ Connection::Connection(Descriptor connected, Mapping pair_memory, Mapping bell_m
 
 Result<std::unique_ptr<Mesh>> Mesh::open(const GroupFolder& folder, Options options) {
     std::unique_ptr<Mesh> mesh(new Mesh(folder, std::move(options)));
-    mesh->epoll_ = Descriptor(::epoll_create1(EPOLL_CLOEXEC));
-    mesh->nudge_ = Descriptor(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK));
+    mesh->epoll_ = os::Descriptor(::epoll_create1(EPOLL_CLOEXEC));
+    mesh->nudge_ = os::Descriptor(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK));
     if (!mesh->epoll_ || !mesh->nudge_ || !mesh->watch(mesh->nudge_, Source::nudge, 0, EPOLLIN | EPOLLET)) {
-        return Error{Error::Kind::system, explain_errno(errno)};
+        return Error{Error::Kind::system, os::explain_errno(errno)};
     }
     for (const std::string& name : mesh->options_.own.names()) {
         Result<GroupFolder::Listener> listener = folder.listen(name);
@@ -63,12 +63,12 @@ Result<std::unique_ptr<Mesh>> Mesh::open(const GroupFolder& folder, Options opti
         }
         mesh->listeners_.push_back(*std::move(listener));
     }
-    mesh->kept_ = process::KeptFolder(folder.path());  // which may be new
+    mesh->kept_ = os::KeptFolder(folder.path());  // which may be new
     return mesh;
 }
 
 void Mesh::start() {
-    thread_ = process::start_thread([this] { process::outlast_memory_shortage([this] { run(); }); });
+    thread_ = os::start_thread([this] { os::outlast_memory_shortage([this] { run(); }); });
 }
 
 Mesh::~Mesh() {
@@ -151,7 +151,7 @@ void Mesh::run() {
     }
 }
 
-bool Mesh::watch(const Descriptor& socket, Source source, std::uint32_t number, std::uint32_t events) const {
+bool Mesh::watch(const os::Descriptor& socket, Source source, std::uint32_t number, std::uint32_t events) const {
     epoll_event event{.events = events, .data = {.u64 = static_cast<std::uint64_t>(source) << 32U | number}};
     return ::epoll_ctl(epoll_.get(), EPOLL_CTL_MOD, socket.get(), &event) == 0 ||
            ::epoll_ctl(epoll_.get(), EPOLL_CTL_ADD, socket.get(), &event) == 0;
@@ -174,7 +174,7 @@ void Mesh::look_around() {
     }
     const std::optional<std::vector<std::string>> names = folder_.names();
     if (!names) {
-        return report("cannot read '" + folder_.path() + "': " + explain_errno(errno));
+        return report("cannot read '" + folder_.path() + "': " + os::explain_errno(errno));
     }
     for (const std::string& name : *names) {
         if (options_.open_places == 0) {
@@ -222,18 +222,18 @@ void Mesh::call(std::uint32_t number) {
     if (place.call || place.connection != nullptr) {
         return;
     }
-    Descriptor socket = folder_.connect(place.seat.name);
+    os::Descriptor socket = folder_.connect(place.seat.name);
     if (socket && send_greeting(socket, greeting(Kind::call, place.seat), {place.seat.bells->memory.get()}) &&
         watch(socket, Source::place, number, EPOLLIN)) {
         place.call = std::move(socket);
     } else if (errno != ECONNREFUSED && errno != ENOENT && errno != EPIPE && errno != ECONNRESET) {
-        report("cannot call " + place.seat.name + ": " + explain_errno(errno));
+        report("cannot call " + place.seat.name + ": " + os::explain_errno(errno));
     }
 }
 
 void Mesh::accept_callers() {
     for (const GroupFolder::Listener& listener : listeners_) {
-        Descriptor socket(::accept4(listener.socket.get(), nullptr, nullptr, SOCK_CLOEXEC | SOCK_NONBLOCK));
+        os::Descriptor socket(::accept4(listener.socket.get(), nullptr, nullptr, SOCK_CLOEXEC | SOCK_NONBLOCK));
         if (socket && !folder_.admits(socket)) {
             report("another user's process calls, and is refused: for a group of several users, make a folder in " +
                    std::string(GroupFolder::kCommonRoot));
@@ -243,7 +243,7 @@ void Mesh::accept_callers() {
             }
             on_caller(callers_.emplace_back(std::move(socket)).get());
         } else if (errno != EAGAIN && errno != ECONNABORTED) {
-            report("cannot take a neighbour's call: " + explain_errno(errno));
+            report("cannot take a neighbour's call: " + os::explain_errno(errno));
             watch(listener.socket, Source::listener, 0, 0);
         }
     }
@@ -257,13 +257,13 @@ bool Mesh::is_usable(const ReceivedGreeting& received, const std::string& who) {
     } else if (received.outcome == ReceivedGreeting::Outcome::malformed) {
         report(who + " has sent something that is not a greeting");
     } else if (received.outcome == ReceivedGreeting::Outcome::no_descriptors) {
-        report("cannot link with " + who + ": " + explain_errno(EMFILE));
+        report("cannot link with " + who + ": " + os::explain_errno(EMFILE));
     }
     return received.outcome == ReceivedGreeting::Outcome::valid;
 }
 
 void Mesh::on_caller(int fd) {
-    const auto caller = std::ranges::find(callers_, fd, &Descriptor::get);
+    const auto caller = std::ranges::find(callers_, fd, &os::Descriptor::get);
     if (caller == callers_.end()) {
         return;
     }
@@ -271,7 +271,7 @@ void Mesh::on_caller(int fd) {
     if (received.outcome == ReceivedGreeting::Outcome::not_yet) {
         return;
     }
-    Descriptor socket = std::move(*caller);
+    os::Descriptor socket = std::move(*caller);
     callers_.erase(caller);
     if (received.outcome == ReceivedGreeting::Outcome::other_version) {
         send_greeting(socket, greeting(Kind::other_version, {}));
@@ -304,7 +304,7 @@ std::optional<std::uint32_t> Mesh::place_for(const Greeting& caller) {
     return std::nullopt;
 }
 
-void Mesh::answer(Descriptor socket, const ReceivedGreeting& received) {
+void Mesh::answer(os::Descriptor socket, const ReceivedGreeting& received) {
     const std::string name = received.greeting.names().front();
     const std::optional<std::uint32_t> number = place_for(received.greeting);
     if (!number) {
@@ -325,7 +325,7 @@ void Mesh::answer(Descriptor socket, const ReceivedGreeting& received) {
         send_greeting(socket, greeting(Kind::linked_already, {}));
         return;
     }
-    const Result<Descriptor> pair = make_shared_memory(sizeof(PairMemory));
+    const Result<os::Descriptor> pair = make_shared_memory(sizeof(PairMemory));
     if (!pair) {
         return report("cannot link with " + name + ": " + pair.error().message);
     }
@@ -344,7 +344,7 @@ void Mesh::on_place(std::uint32_t number) {
     if (received.outcome == ReceivedGreeting::Outcome::not_yet) {
         return;
     }
-    Descriptor socket = std::move(place.call);
+    os::Descriptor socket = std::move(place.call);
     if (!is_usable(received, place.seat.name)) {
         return;
     }
@@ -357,8 +357,8 @@ void Mesh::on_place(std::uint32_t number) {
     }
 }
 
-void Mesh::establish(std::uint32_t number, Descriptor socket, const ReceivedGreeting& received,
-                     const Descriptor& pair) {
+void Mesh::establish(std::uint32_t number, os::Descriptor socket, const ReceivedGreeting& received,
+                     const os::Descriptor& pair) {
     Place& place = places_.at(number);
     Result<Mapping> rings = Mapping::map(pair, sizeof(PairMemory));
     Result<Mapping> bells = rings ? Mapping::map(received.memories.front(), sizeof(BellWord)) : rings.error();

@@ -18,7 +18,7 @@
 #include "dataplane/host/group_folder.hpp"
 #include "dataplane/host/link.hpp"
 #include "dataplane/host/shared_memory.hpp"
-#include "dataplane/process/kept_folder.hpp"
+#include "os/kept_folder.hpp"
 
 namespace bowline::dataplane::host {
 
@@ -26,15 +26,15 @@ namespace bowline::dataplane::host {
 struct SharedBells {
     static Result<SharedBells> make();
 
-    Descriptor memory;
+    os::Descriptor memory;
     Mapping mapping;
 };
 
 /// A link with what keeps it alive.
 struct Connection {
-    Connection(Descriptor connected, Mapping pair_memory, Mapping bell_memory, const Greeting& greeting);
+    Connection(os::Descriptor connected, Mapping pair_memory, Mapping bell_memory, const Greeting& greeting);
 
-    Descriptor socket;
+    os::Descriptor socket;
     Mapping pair;
     Mapping bells;
     Greeting theirs;
@@ -72,7 +72,7 @@ public:
     /// Takes the process's names in the folder. Callers wait until start().
     static Result<std::unique_ptr<Mesh>> open(const GroupFolder& folder, Options options);
     ~Mesh();
-    /// Throws as process::start_thread() does.
+    /// Throws as os::start_thread() does.
     void start();
 
     /// Hangs up on whoever had the place before.
@@ -90,26 +90,27 @@ private:
     enum class Source : std::uint8_t { nudge, listener, caller, place };
     struct Place {
         Seat seat;
-        Descriptor call;  ///< ours, not answered yet
+        os::Descriptor call;  ///< ours, not answered yet
         std::shared_ptr<Connection> connection;
     };
 
     Mesh(GroupFolder folder, Options options)
         : folder_(std::move(folder)), kept_(folder_.path()), options_(std::move(options)) {}
     void run();
-    bool watch(const Descriptor& socket, Source source, std::uint32_t number, std::uint32_t events) const;
+    bool watch(const os::Descriptor& socket, Source source, std::uint32_t number, std::uint32_t events) const;
     void look_around();
     void look_soon(Clock::duration delay);
     [[nodiscard]] bool keep_names();
     void call(std::uint32_t number);
     void accept_callers();
     void on_caller(int fd);
-    void answer(Descriptor socket, const ReceivedGreeting& received);
+    void answer(os::Descriptor socket, const ReceivedGreeting& received);
     [[nodiscard]] std::optional<std::uint32_t> place_for(const Greeting& caller);
     void on_place(std::uint32_t number);
     [[nodiscard]] bool is_usable(const ReceivedGreeting& received, const std::string& who);
     [[nodiscard]] Greeting greeting(Greeting::Kind kind, const Seat& seat) const;
-    void establish(std::uint32_t number, Descriptor socket, const ReceivedGreeting& received, const Descriptor& pair);
+    void establish(std::uint32_t number, os::Descriptor socket, const ReceivedGreeting& received,
+                   const os::Descriptor& pair);
     void hang_up(std::uint32_t number);
     void unseat(std::uint32_t number);
     void report(const std::string& text);
@@ -119,12 +120,12 @@ private:
     const GroupFolder folder_;
     std::mutex mutex_;  ///< for everything below
     std::condition_variable stepped_;
-    process::KeptFolder kept_;
+    os::KeptFolder kept_;
     Options options_;
-    Descriptor epoll_;
-    Descriptor nudge_;
+    os::Descriptor epoll_;
+    os::Descriptor nudge_;
     std::vector<GroupFolder::Listener> listeners_;
-    std::deque<Descriptor> callers_;  ///< that have not said who they are; oldest first
+    std::deque<os::Descriptor> callers_;  ///< that have not said who they are; oldest first
     std::map<std::uint32_t, Place> places_;
     std::multimap<std::string, std::uint32_t> by_name_;
     Clock::time_point look_at_;

@@ -1,7 +1,6 @@
 # Shared memory between the processes of one machine. It needs no DPDK, so the simulator and the sanitizers run it too.
 host_lib = static_library('bowline-host',
   files(
-    'descriptor.cpp',
     'greeting.cpp',
     'group_folder.cpp',
     'mesh.cpp',
@@ -14,5 +13,5 @@ host_lib = static_library('bowline-host',
   cpp_args: dataplane_args + isa_args,
   override_options: batched,
   implicit_include_directories: false,
-  dependencies: [protocol, process_dep])
-host_dep = declare_dependency(link_with: host_lib, include_directories: public_include, dependencies: [protocol, process_dep])
+  dependencies: [protocol, os_dep])
+host_dep = declare_dependency(link_with: host_lib, include_directories: public_include, dependencies: [protocol, os_dep])

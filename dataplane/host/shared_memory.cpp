@@ -15,15 +15,15 @@ namespace {
 
 constexpr int kSeals = F_SEAL_SHRINK | F_SEAL_GROW | F_SEAL_SEAL;
 
-Error no_shared_memory(int error) { return {Error::Kind::system, "no shared memory: " + explain_errno(error)}; }
+Error no_shared_memory(int error) { return {Error::Kind::system, "no shared memory: " + os::explain_errno(error)}; }
 
 }  // namespace
 
-Result<Descriptor> make_shared_memory(std::size_t bytes) {
+Result<os::Descriptor> make_shared_memory(std::size_t bytes) {
     if (rlimit limit{}; ::getrlimit(RLIMIT_FSIZE, &limit) == 0 && limit.rlim_cur < bytes) {
         return no_shared_memory(EFBIG);  // trying would raise SIGXFSZ
     }
-    Descriptor memory(::memfd_create("bowline-host", MFD_CLOEXEC | MFD_ALLOW_SEALING));
+    os::Descriptor memory(::memfd_create("bowline-host", MFD_CLOEXEC | MFD_ALLOW_SEALING));
     if (!memory || ::ftruncate(memory.get(), static_cast<off_t>(bytes)) != 0 ||
         ::fcntl(memory.get(), F_ADD_SEALS, kSeals) != 0) {
         return no_shared_memory(errno);
@@ -31,7 +31,7 @@ Result<Descriptor> make_shared_memory(std::size_t bytes) {
     return memory;
 }
 
-Result<Mapping> Mapping::map(const Descriptor& memory, std::size_t bytes) {
+Result<Mapping> Mapping::map(const os::Descriptor& memory, std::size_t bytes) {
     const int seals = ::fcntl(memory.get(), F_GET_SEALS);
     struct statfs system {};
     struct stat file {};

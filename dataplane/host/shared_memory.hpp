@@ -4,19 +4,19 @@
 #include <memory>
 
 #include "bowline/result.hpp"
-#include "dataplane/host/descriptor.hpp"
+#include "os/descriptor.hpp"
 
 namespace bowline::dataplane::host {
 
 /// Zeroed memory without a name in any file system, whose size nobody can change. Pages are taken when they are first
 /// touched, and go back with the last descriptor and mapping.
-Result<Descriptor> make_shared_memory(std::size_t bytes);
+Result<os::Descriptor> make_shared_memory(std::size_t bytes);
 
 /// A mapping of such memory, which a forked child does not inherit.
 class Mapping {
 public:
     /// Refuses any file with which its sender could make an access fault or hang.
-    static Result<Mapping> map(const Descriptor& memory, std::size_t bytes);
+    static Result<Mapping> map(const os::Descriptor& memory, std::size_t bytes);
 
     template <typename T>
     [[nodiscard]] T& as() const {

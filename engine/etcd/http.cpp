@@ -11,7 +11,7 @@
 #include <strings.h>
 #include <sys/socket.h>
 
-#include "dataplane/process/threads.hpp"
+#include "os/threads.hpp"
 #include "protocol/printable.hpp"
 #include "protocol/settings_text.hpp"
 
@@ -160,7 +160,7 @@ void Http::dispose(void* multi) {
         curl_multi_cleanup(multi);
     };
     try {
-        dataplane::process::start_thread(clean_up).detach();
+        os::start_thread(clean_up).detach();
     } catch (const std::exception&) {
         clean_up();  // without a thread we wait after all
     }

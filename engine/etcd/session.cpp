@@ -7,8 +7,8 @@
 #include <fmt/format.h>
 
 #include "control/retry_pace.hpp"
-#include "dataplane/process/threads.hpp"
 #include "engine/config/etcd.hpp"
+#include "os/threads.hpp"
 #include "protocol/security/primitives.hpp"
 
 namespace bowline::engine::etcd {
@@ -47,7 +47,7 @@ Session::Session(const Config& config, control::MemberEntry self, const Clock& c
 }
 
 Result<void> Session::start() {
-    thread_ = dataplane::process::start_thread([this] { run(); });
+    thread_ = os::start_thread([this] { run(); });
     const std::chrono::nanoseconds patience((timeout_ + Duration::s(1)).ns());
     std::unique_lock lock(mutex_);
     if (!started_.wait_for(lock, patience, [this] { return start_outcome_.has_value(); })) {

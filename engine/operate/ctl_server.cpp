@@ -12,8 +12,8 @@
 #include <sys/eventfd.h>
 #include <sys/socket.h>
 
-#include "dataplane/process/memory_limit.hpp"
-#include "dataplane/process/threads.hpp"
+#include "os/memory_limit.hpp"
+#include "os/threads.hpp"
 
 namespace bowline::engine {
 
@@ -40,8 +40,7 @@ void CtlServer::serve(Answer answer, Refuse refuse, Warn warn) {
     warn_ = std::move(warn);
     answer_ = std::move(answer);
     refuse_ = std::move(refuse);
-    thread_ =
-        dataplane::process::start_thread([this] { dataplane::process::outlast_memory_shortage([this] { run(); }); });
+    thread_ = os::start_thread([this] { os::outlast_memory_shortage([this] { run(); }); });
 }
 
 int CtlServer::timeout_ms() const {
@@ -108,7 +107,7 @@ void CtlServer::keep_socket() {
 }
 
 void CtlServer::accept() {
-    UniqueFd fd(::accept4(socket_.fd(), nullptr, nullptr, SOCK_CLOEXEC | SOCK_NONBLOCK));
+    os::UniqueFd fd(::accept4(socket_.fd(), nullptr, nullptr, SOCK_CLOEXEC | SOCK_NONBLOCK));
     if (!fd) {
         if (errno != EAGAIN && errno != EINTR && errno != ECONNABORTED) {
             accept_at_ = Clock::now() + kAcceptPause;

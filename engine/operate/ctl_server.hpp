@@ -10,7 +10,7 @@
 #include <thread>
 
 #include "engine/operate/ctl_socket.hpp"
-#include "engine/unique_fd.hpp"
+#include "os/unique_fd.hpp"
 
 namespace bowline::engine {
 
@@ -40,14 +40,14 @@ public:
     CtlServer& operator=(const CtlServer&) = delete;
 
     /// Starts the thread, which also serves clients that have already connected, and puts the socket back if it is
-    /// removed. Throws as process::start_thread() does.
+    /// removed. Throws as os::start_thread() does.
     void serve(Answer answer, Refuse refuse, Warn warn = {});
     [[nodiscard]] const std::string& path() const { return socket_.path(); }
 
 private:
     using Clock = std::chrono::steady_clock;
     struct Client {
-        UniqueFd fd;
+        os::UniqueFd fd;
         std::string in;
         std::string out;
         std::size_t written = 0;
@@ -67,7 +67,7 @@ private:
 
     ListeningSocket socket_;
     Limits limits_;
-    UniqueFd end_;  ///< an eventfd
+    os::UniqueFd end_;  ///< an eventfd
     Answer answer_;
     Refuse refuse_;
     Warn warn_;

@@ -61,13 +61,13 @@ int with_address(const sockaddr_un& address, Call&& call) {
 
 // A connected socket, or errno.
 struct Connected {
-    UniqueFd fd;
+    os::UniqueFd fd;
     int error = 0;
 };
 // `patience`: how long to wait if the backlog is full; 0 fails immediately (EAGAIN).
 Connected connect_to(const sockaddr_un& address, std::chrono::milliseconds patience) {
     const int flags = SOCK_STREAM | SOCK_CLOEXEC | (patience.count() == 0 ? SOCK_NONBLOCK : 0);
-    UniqueFd fd(::socket(AF_UNIX, flags, 0));
+    os::UniqueFd fd(::socket(AF_UNIX, flags, 0));
     const timeval timeout{.tv_sec = patience.count() / 1000, .tv_usec = patience.count() % 1000 * 1000};
     if (!fd || ::setsockopt(fd.get(), SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof timeout) != 0) {
         return {.fd = {}, .error = errno};
@@ -197,11 +197,11 @@ Result<void> clear(const std::string& path, const sockaddr_un& address) {
     return {};
 }
 
-Result<UniqueFd> listen_at(const std::filesystem::path& file) {
+Result<os::UniqueFd> listen_at(const std::filesystem::path& file) {
     const std::string path = file;
     const std::string folder = file.parent_path();
     // Lock, so that a process starting concurrently does not mistake our new socket for a stale one.
-    const UniqueFd lock(::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+    const os::UniqueFd lock(::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
     if (!lock) {
         return system_error(fmt::format("{}: the control socket's folder: {}", folder, words(errno)));
     }
@@ -218,7 +218,7 @@ Result<UniqueFd> listen_at(const std::filesystem::path& file) {
     if (const Result<void> cleared = clear(path, *address); !cleared) {
         return cleared.error();
     }
-    UniqueFd fd(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
+    os::UniqueFd fd(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
     // The file inherits the socket's mode, so there is no window in which other users could connect.
     const bool made =
         fd && ::fchmod(fd.get(), 0600) == 0 &&
@@ -310,7 +310,7 @@ std::vector<LiveSocket> find_sockets(std::span<const std::string> folders) {
 
 // — ListeningSocket —
 
-ListeningSocket::ListeningSocket(std::string path, const std::filesystem::path& file, UniqueFd fd)
+ListeningSocket::ListeningSocket(std::string path, const std::filesystem::path& file, os::UniqueFd fd)
     : path_(std::move(path)), file_(file), folder_(file.parent_path()), fd_(std::move(fd)) {
     note_file();
 }
@@ -340,7 +340,7 @@ Result<ListeningSocket> ListeningSocket::at(const std::string& path) {
     }
     std::error_code error;
     const std::filesystem::path file = std::filesystem::absolute(path, error);
-    Result<UniqueFd> fd = error ? system_error(path + ": " + error.message()) : listen_at(file);
+    Result<os::UniqueFd> fd = error ? system_error(path + ": " + error.message()) : listen_at(file);
     return fd ? Result<ListeningSocket>(ListeningSocket(path, file, *std::move(fd))) : fd.error();
 }
 
@@ -350,12 +350,12 @@ Result<std::string> ListeningSocket::keep() {
         return folder;
     }
     if (has_file()) {
-        if (std::optional<dataplane::process::Rights> seen = dataplane::process::Rights::of(file_)) {
+        if (std::optional<os::Rights> seen = os::Rights::of(file_)) {
             rights_ = std::move(seen);
         }
         return std::string();
     }
-    const Result<UniqueFd> fd = listen_at(file_);
+    const Result<os::UniqueFd> fd = listen_at(file_);
     if (!fd) {
         return fd.error();
     }

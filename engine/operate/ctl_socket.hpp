@@ -11,8 +11,8 @@
 #include <sys/types.h>
 
 #include "bowline/result.hpp"
-#include "dataplane/process/kept_folder.hpp"
-#include "engine/unique_fd.hpp"
+#include "os/kept_folder.hpp"
+#include "os/unique_fd.hpp"
 
 // A node's control socket for `bowline ctl`: a Unix stream socket with mode 0600, named after the node, in one of a few
 // directories.
@@ -60,15 +60,15 @@ public:
     [[nodiscard]] const std::string& path() const { return path_; }
 
 private:
-    ListeningSocket(std::string path, const std::filesystem::path& file, UniqueFd fd);
+    ListeningSocket(std::string path, const std::filesystem::path& file, os::UniqueFd fd);
     void note_file();
     [[nodiscard]] bool has_file() const;
 
     std::string path_;  ///< as the user gave it
     std::string file_;  ///< absolute, since the program may change its directory
-    dataplane::process::KeptFolder folder_;
-    std::optional<dataplane::process::Rights> rights_;
-    UniqueFd fd_;
+    os::KeptFolder folder_;
+    std::optional<os::Rights> rights_;
+    os::UniqueFd fd_;
     dev_t device_ = 0;  ///< identifies our file, so that we never remove another process's
     ino_t inode_ = 0;
 };

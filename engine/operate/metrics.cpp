@@ -14,11 +14,11 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "dataplane/dpdk/driver_sockets.hpp"
-#include "dataplane/dpdk/process_limits.hpp"
-#include "dataplane/process/threads.hpp"
 #include "engine/operate/metric_families.hpp"
-#include "engine/unique_fd.hpp"
+#include "os/limits.hpp"
+#include "os/open_descriptors.hpp"
+#include "os/threads.hpp"
+#include "os/unique_fd.hpp"
 
 namespace bowline::engine {
 
@@ -46,10 +46,10 @@ private:
 
 /// The HTTP server does not tell its descriptor. -1: not found.
 int find_tcp_listener(const std::string& host, int port) {
-    const std::vector<int> found = dataplane::dpdk::find_descriptors([&](int fd) {
+    const std::vector<int> found = os::find_descriptors([&](int fd) {
         sockaddr_in bound{};
         socklen_t size = sizeof bound;
-        return dataplane::dpdk::socket_option(fd, SO_ACCEPTCONN) == 1 &&
+        return os::socket_option(fd, SO_ACCEPTCONN) == 1 &&
                getsockname(fd, reinterpret_cast<sockaddr*>(&bound), &size) == 0 && bound.sin_family == AF_INET &&
                bound.sin_addr.s_addr == inet_addr(host.c_str()) && ntohs(bound.sin_port) == port;
     });
@@ -65,7 +65,7 @@ void move_to_ipv6(int listener, const std::string& address) {
     at.sin6_port = htons(static_cast<std::uint16_t>(std::stoi(address.substr(colon + 1))));
     inet_pton(AF_INET6, address.substr(1, colon - 2).c_str(), &at.sin6_addr);
     const int on = 1;
-    const UniqueFd fd(socket(AF_INET6, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
+    const os::UniqueFd fd(socket(AF_INET6, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
     if (!fd || setsockopt(fd.get(), SOL_SOCKET, SO_REUSEADDR, &on, sizeof on) != 0 ||
         setsockopt(fd.get(), IPPROTO_IPV6, IPV6_V6ONLY, &on, sizeof on) != 0 ||
         bind(fd.get(), reinterpret_cast<const sockaddr*>(&at), sizeof at) != 0 || listen(fd.get(), SOMAXCONN) != 0 ||
@@ -102,11 +102,11 @@ private:
 }  // namespace
 
 Result<std::unique_ptr<MetricsEndpoint>> MetricsEndpoint::open(const std::string& address, Admin& admin) {
-    if (const std::string shortage = dataplane::dpdk::descriptor_shortage(kServerDescriptors); !shortage.empty()) {
+    if (const std::string shortage = os::descriptor_shortage(kServerDescriptors); !shortage.empty()) {
         return Error{Error::Kind::system, fmt::format("metrics = '{}': {}", address, shortage)};
     }
     // The server overlooks it if its accepting thread is refused, and then never stops.
-    dataplane::process::require_threads(kServerThreads);
+    os::require_threads(kServerThreads);
     try {
         return std::unique_ptr<MetricsEndpoint>(std::make_unique<Endpoint>(address, admin));
     } catch (const std::exception& error) {

@@ -13,7 +13,7 @@ namespace bowline::engine {
 class MetricsEndpoint {
 public:
     /// `admin` must outlive the endpoint. Fails if the address is not local or the port is in use. Throws as
-    /// process::start_thread() does.
+    /// os::start_thread() does.
     static Result<std::unique_ptr<MetricsEndpoint>> open(const std::string& address, Admin& admin);
     virtual ~MetricsEndpoint() = default;
     MetricsEndpoint(const MetricsEndpoint&) = delete;

@@ -14,9 +14,9 @@
 
 namespace bowline::fuzz {
 
-using dataplane::host::Descriptor;
 using dataplane::host::Greeting;
 using dataplane::host::ReceivedGreeting;
+using os::Descriptor;
 
 namespace {
 
@@ -28,16 +28,16 @@ struct Sockets {
     Sockets() {
         std::array<int, 2> ends{};
         BOWLINE_CHECK(::socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends.data()) == 0);
-        theirs = Descriptor(ends[0]);
-        ours = Descriptor(ends[1]);
+        theirs = os::Descriptor(ends[0]);
+        ours = os::Descriptor(ends[1]);
     }
 
-    Descriptor theirs;
-    Descriptor ours;
+    os::Descriptor theirs;
+    os::Descriptor ours;
 };
 
 /// Any descriptor will do, since only Mapping::map() looks at what it is.
-void send_message(const Descriptor& socket, Bytes message, std::size_t descriptors) {
+void send_message(const os::Descriptor& socket, Bytes message, std::size_t descriptors) {
     iovec body{message.data(), message.size()};
     alignas(cmsghdr) std::array<std::byte, CMSG_SPACE(kDescriptorsMax * sizeof(int))> control{};
     msghdr header{};
@@ -57,11 +57,11 @@ void send_message(const Descriptor& socket, Bytes message, std::size_t descripto
 }
 
 /// The numbers that the next descriptors would get, which a leak changes.
-std::array<int, kDescriptorsMax> free_descriptors(const Descriptor& any) {
-    std::array<Descriptor, kDescriptorsMax> copies;
+std::array<int, kDescriptorsMax> free_descriptors(const os::Descriptor& any) {
+    std::array<os::Descriptor, kDescriptorsMax> copies;
     std::array<int, kDescriptorsMax> numbers{};
     for (std::size_t i = 0; i < copies.size(); ++i) {
-        copies[i] = Descriptor(::fcntl(any.get(), F_DUPFD_CLOEXEC, 0));
+        copies[i] = os::Descriptor(::fcntl(any.get(), F_DUPFD_CLOEXEC, 0));
         numbers[i] = copies[i].get();
     }
     return numbers;
@@ -86,7 +86,7 @@ void check_valid(const ReceivedGreeting& received, ByteView message, const Socke
     BOWLINE_CHECK(received.memories.empty()       ? send_greeting(sockets.theirs, greeting)
                   : received.memories.size() == 1 ? send_greeting(sockets.theirs, greeting, {any})
                                                   : send_greeting(sockets.theirs, greeting, {any, any}));
-    const ReceivedGreeting again = receive_greeting(sockets.ours);
+    const ReceivedGreeting again = dataplane::host::receive_greeting(sockets.ours);
     BOWLINE_CHECK(again.outcome == ReceivedGreeting::Outcome::valid);
     BOWLINE_CHECK(std::memcmp(&again.greeting, &greeting, sizeof greeting) == 0);
 }
@@ -99,11 +99,11 @@ void check_greeting(Input& input) {
     const ByteView message = input.rest();
     const auto free_before = free_descriptors(sockets.ours);
     send_message(sockets.theirs, {message.begin(), message.end()}, descriptors);
-    if (const ReceivedGreeting received = receive_greeting(sockets.ours);
+    if (const ReceivedGreeting received = dataplane::host::receive_greeting(sockets.ours);
         received.outcome == ReceivedGreeting::Outcome::valid) {
         check_valid(received, message, sockets);
     }
-    BOWLINE_CHECK(receive_greeting(sockets.ours).outcome == ReceivedGreeting::Outcome::not_yet);
+    BOWLINE_CHECK(dataplane::host::receive_greeting(sockets.ours).outcome == ReceivedGreeting::Outcome::not_yet);
     BOWLINE_CHECK(free_descriptors(sockets.ours) == free_before);
 }
 

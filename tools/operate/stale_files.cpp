@@ -16,7 +16,7 @@
 #include <unistd.h>
 
 #include "engine/operate/ctl_socket.hpp"
-#include "engine/unique_fd.hpp"
+#include "os/unique_fd.hpp"
 
 namespace bowline::tools {
 
@@ -34,8 +34,8 @@ std::vector<fs::path> entries(const std::string& folder) {
 }
 
 // A running EAL holds a shared lock on each of its page files, and uses this same test to clean a directory.
-bool lock_page_file(const std::string& path, engine::UniqueFd& fd) {
-    fd = engine::UniqueFd(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NOFOLLOW));
+bool lock_page_file(const std::string& path, os::UniqueFd& fd) {
+    fd = os::UniqueFd(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NOFOLLOW));
     return fd && flock(fd.get(), LOCK_EX | LOCK_NB) == 0;
 }
 
@@ -46,7 +46,7 @@ bool nobody_listens(const std::string& path) {
         return false;
     }
     std::memcpy(address.sun_path, path.c_str(), path.size() + 1);
-    const engine::UniqueFd fd(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
+    const os::UniqueFd fd(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
     return fd && ::connect(fd.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0 &&
            errno == ECONNREFUSED;
 }
@@ -59,7 +59,7 @@ bool runtime_in_use(const std::string& folder) {
     if (has_telemetry && !nobody_listens(telemetry)) {
         return true;
     }
-    const engine::UniqueFd fd(::open((folder + "/config").c_str(), O_RDONLY | O_CLOEXEC | O_NOFOLLOW));
+    const os::UniqueFd fd(::open((folder + "/config").c_str(), O_RDONLY | O_CLOEXEC | O_NOFOLLOW));
     if (!fd) {
         return errno != ENOENT || !has_telemetry;  // another user's, or not a DPDK directory
     }
@@ -70,7 +70,7 @@ bool runtime_in_use(const std::string& folder) {
 }
 
 bool is_stale(const StaleFile& file) {
-    engine::UniqueFd fd;
+    os::UniqueFd fd;
     switch (file.kind) {
         case StaleFile::Kind::huge_page:
             return lock_page_file(file.path, fd);
@@ -129,7 +129,7 @@ Result<void> reclaim(const StaleFile& file) {
     const auto failed = [&file](const std::string& why) {
         return Error{Error::Kind::system, fmt::format("cannot remove '{}': {}", file.path, why)};
     };
-    engine::UniqueFd held;  // keeps an EAL from taking the file between check and removal
+    os::UniqueFd held;  // keeps an EAL from taking the file between check and removal
     const bool stale = file.kind == StaleFile::Kind::huge_page ? lock_page_file(file.path, held) : is_stale(file);
     if (!stale) {
         return failed("it is in use again");

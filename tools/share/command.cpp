@@ -13,8 +13,8 @@
 #include "dataplane/dpdk/eal.hpp"
 #include "dataplane/host/group_name.hpp"
 #include "dataplane/pool_shares.hpp"
-#include "dataplane/process/threads.hpp"
 #include "engine/json_line.hpp"
+#include "os/threads.hpp"
 #include "protocol/printable.hpp"
 #include "tools/cpu.hpp"
 #include "tools/errors.hpp"
@@ -150,7 +150,7 @@ Result<void> share_device(const ShareOptions& options) {
     print_event(options, "started",
                 fmt::format("{} is shared with the processes in {}{}", options.device, folder.path(),
                             folder.is_private() ? ", which only this user can join" : ""));
-    std::thread control = dataplane::process::start_thread([&] { (*sharer)->control(); });
+    std::thread control = os::start_thread([&] { (*sharer)->control(); });
     const Result<void> pinned = options.cpu ? pin_this_thread(*options.cpu) : Result<void>();
     pinned ? (*sharer)->forward(options.sleep_after) : request_stop();
     control.join();

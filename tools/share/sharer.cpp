@@ -26,7 +26,7 @@ std::vector<dpdk::DpdkPort> queues_of(dpdk::Device& device) {
     return queues;
 }
 
-bool listen_to(const host::Descriptor& epoll, int fd, std::uint32_t events, std::uint32_t id = 0) {
+bool listen_to(const os::Descriptor& epoll, int fd, std::uint32_t events, std::uint32_t id = 0) {
     epoll_event event{.events = events, .data = {.u32 = id}};
     return epoll_ctl(epoll.get(), EPOLL_CTL_ADD, fd, &event) == 0;
 }
@@ -52,7 +52,7 @@ Result<std::unique_ptr<Sharer>> Sharer::open(dpdk::Device& device, const host::G
     std::unique_ptr<Sharer> sharer(new Sharer(device, *std::move(bells), std::move(say)));
     if (!sharer->alarm_.open() || !listen_to(sharer->sleep_, sharer->alarm_.fd(), EPOLLIN) ||
         !listen_to(sharer->sleep_, sharer->wake_ups_.get(), EPOLLIN)) {
-        return system_error(host::explain_errno(errno));
+        return system_error(os::explain_errno(errno));
     }
     host::Mesh::Options options;
     options.own.mac = {sharer->link_.mac};

@@ -46,8 +46,8 @@ private:
     dataplane::dpdk::Device& device_;
     Say say_;
     dataplane::host::SharedBells bells_;
-    dataplane::host::Descriptor wake_ups_;  ///< an epoll instance with the links' sockets
-    dataplane::host::Descriptor sleep_;     ///< one with all that ends the forwarder's sleep
+    os::Descriptor wake_ups_;  ///< an epoll instance with the links' sockets
+    os::Descriptor sleep_;     ///< one with all that ends the forwarder's sleep
     engine::Alarm alarm_;
     engine::Parker parker_;
     dataplane::dpdk::LinkStatus link_;

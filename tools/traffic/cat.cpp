@@ -6,7 +6,7 @@
 #include <nlohmann/json.hpp>
 #include <unistd.h>
 
-#include "engine/standard_descriptors.hpp"
+#include "os/standard_descriptors.hpp"
 #include "protocol/settings_text.hpp"
 #include "tools/command.hpp"
 #include "tools/progress.hpp"
@@ -41,7 +41,7 @@ void print(const CatFigures& figures, const CatOptions& options) {
 Result<void> run(const CatOptions& options) {
     const bool sends = !options.to.empty();
     // /dev/null stands in for a closed descriptor, and a transfer from or to it would pass for a success.
-    if (engine::was_closed(sends ? STDIN_FILENO : STDOUT_FILENO)) {
+    if (os::was_closed(sends ? STDIN_FILENO : STDOUT_FILENO)) {
         return system_error(sends ? "standard input is closed: redirect it from a file or a pipe"
                                   : "standard output is closed: redirect it to a file, a pipe or /dev/null");
     }

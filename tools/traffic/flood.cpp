@@ -7,7 +7,7 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
-#include "engine/cycle_clock.hpp"
+#include "os/cycle_clock.hpp"
 #include "protocol/settings_text.hpp"
 #include "tools/command.hpp"
 #include "tools/progress.hpp"
@@ -40,7 +40,7 @@ public:
           peer_(peer),
           options_(options),
           watch_(peer),
-          clock_(engine::CycleClock::calibrate()),
+          clock_(os::CycleClock::calibrate()),
           message_(options.size),
           id_(std::random_device()()) {
         for (std::size_t i = kFloodSizeMin; i < message_.size(); ++i) {
@@ -123,7 +123,7 @@ private:
         const double ticks_per_s = static_cast<double>(clock_.to_ticks(1e9));
         const std::uint64_t per_turn = std::clamp<std::uint64_t>(kBytesPerTurn / options_.size, 1, kSendsPerTurn);
         for (unsigned turn = 1; sent_ < end; ++turn) {
-            const std::uint64_t passed = engine::CycleClock::elapsed(start, clock_.ticks());
+            const std::uint64_t passed = os::CycleClock::elapsed(start, clock_.ticks());
             if (!counted && passed >= limit) {
                 break;
             }
@@ -177,7 +177,7 @@ private:
     Peer peer_;
     const FloodOptions& options_;
     PeerWatch watch_;
-    engine::CycleClock clock_;
+    os::CycleClock clock_;
     std::vector<std::byte> message_;
     std::uint64_t id_;
     std::uint64_t pattern_sum_ = 0;

@@ -8,8 +8,8 @@
 #include <nlohmann/json.hpp>
 
 #include "dataplane/dpdk/rx_timestamps.hpp"
-#include "engine/cycle_clock.hpp"
 #include "engine/state.hpp"
+#include "os/cycle_clock.hpp"
 #include "protocol/settings_text.hpp"
 #include "tools/command.hpp"
 #include "tools/little_endian.hpp"
@@ -56,7 +56,7 @@ public:
           peer_(peer),
           options_(options),
           watch_(peer),
-          clock_(engine::CycleClock::calibrate()),
+          clock_(os::CycleClock::calibrate()),
           card_(timestamps_of(session, options)),
           ping_(options.size),
           patience_ticks_(clock_.to_ticks(static_cast<double>(options.wait.ns()))) {
@@ -98,7 +98,7 @@ public:
         }
         const std::uint64_t now = clock_.ticks_after_reading();
         const std::uint64_t sent = load_u64(bytes.data() + 8);
-        histogram_.record(clock_.to_ns(engine::CycleClock::elapsed(sent, now)));
+        histogram_.record(clock_.to_ns(os::CycleClock::elapsed(sent, now)));
         if (card_ != nullptr) [[unlikely]] {
             record_arrival(sent);
         }
@@ -116,7 +116,7 @@ public:
 private:
     void record_arrival(std::uint64_t sent) {
         const std::optional<std::int64_t> since = card_->ns_since_arrival();
-        const auto rtt = static_cast<std::int64_t>(clock_.to_ns(engine::CycleClock::elapsed(sent, clock_.ticks())));
+        const auto rtt = static_cast<std::int64_t>(clock_.to_ns(os::CycleClock::elapsed(sent, clock_.ticks())));
         if (since && *since < rtt) {
             to_card_.record(static_cast<std::uint64_t>(rtt - *since));
         }
@@ -158,7 +158,7 @@ private:
             return well;
         }
         if (answered_ < next_ &&
-            engine::CycleClock::elapsed(std::max(last_answer_, sent_at_), clock_.ticks()) > patience_ticks_) {
+            os::CycleClock::elapsed(std::max(last_answer_, sent_at_), clock_.ticks()) > patience_ticks_) {
             return system_error(fmt::format("no answer from '{}' to ping {} within {}; does `bowline echo` run there?",
                                             peer_.name(), answered_, protocol::format_duration(options_.wait)));
         }
@@ -173,7 +173,7 @@ private:
         const std::uint64_t start = clock_.ticks();
         for (std::uint64_t done = 0; done < count; ++done) {
             sent_at_ = clock_.ticks();
-            if (limited && engine::CycleClock::elapsed(start, sent_at_) >= limit) {
+            if (limited && os::CycleClock::elapsed(start, sent_at_) >= limit) {
                 break;
             }
             bool sent = send();
@@ -232,7 +232,7 @@ private:
     Peer peer_;
     const PingOptions& options_;
     PeerWatch watch_;
-    engine::CycleClock clock_;
+    os::CycleClock clock_;
     const dataplane::dpdk::RxTimestamps* card_;
     Histogram histogram_;
     Histogram to_card_;  // until the answer reached the card

@@ -9,7 +9,7 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
-#include "engine/cycle_clock.hpp"
+#include "os/cycle_clock.hpp"
 #include "protocol/settings_text.hpp"
 #include "tools/command.hpp"
 #include "tools/progress.hpp"
@@ -38,7 +38,7 @@ struct ReplayOptions {
 /// Schedules messages by capture time, scaled by the speed and skipping long gaps.
 class Timetable {
 public:
-    Timetable(const ReplayOptions& options, const engine::CycleClock& clock)
+    Timetable(const ReplayOptions& options, const os::CycleClock& clock)
         : speed_(options.speed), timeline_(options.gap_max.ns()), clock_(clock), start_(clock.ticks()) {}
 
     /// Returns the next message's send time, in clock ticks.
@@ -49,13 +49,13 @@ public:
 
     [[nodiscard]] std::uint64_t shortened() const { return speed_ > 0 ? timeline_.silences_shortened() : 0; }
     [[nodiscard]] double seconds() const {
-        return static_cast<double>(clock_.to_ns(engine::CycleClock::elapsed(start_, clock_.ticks()))) * 1e-9;
+        return static_cast<double>(clock_.to_ns(os::CycleClock::elapsed(start_, clock_.ticks()))) * 1e-9;
     }
 
 private:
     double speed_;
     CaptureTimeline timeline_;
-    const engine::CycleClock& clock_;
+    const os::CycleClock& clock_;
     std::uint64_t start_;
 };
 
@@ -67,7 +67,7 @@ public:
           capture_(capture),
           options_(options),
           watch_(peer),
-          clock_(engine::CycleClock::calibrate()) {}
+          clock_(os::CycleClock::calibrate()) {}
 
     /// Sends everything, waits for the replies and prints the results.
     Result<void> run() {
@@ -115,7 +115,7 @@ public:
             return;
         }
         last_answer_ = clock_.ticks_after_reading();
-        histogram_.record(clock_.to_ns(engine::CycleClock::elapsed(due_.front(), last_answer_)));
+        histogram_.record(clock_.to_ns(os::CycleClock::elapsed(due_.front(), last_answer_)));
         due_.pop_front();
     }
 
@@ -157,7 +157,7 @@ private:
         if (Result<void> well = still_well(watch_, options_.wait, "before the end of the capture"); !well) {
             return well;
         }
-        const std::uint64_t silent_ns = clock_.to_ns(engine::CycleClock::elapsed(last_answer_, clock_.ticks()));
+        const std::uint64_t silent_ns = clock_.to_ns(os::CycleClock::elapsed(last_answer_, clock_.ticks()));
         if (!due_.empty() && silent_ns > static_cast<std::uint64_t>(options_.wait.ns())) {
             return system_error(fmt::format("no answer from '{}' within {}; does `bowline record` or `echo` run there?",
                                             peer_.name(), protocol::format_duration(options_.wait)));
@@ -170,7 +170,7 @@ private:
     CaptureReader& capture_;
     const ReplayOptions& options_;
     PeerWatch watch_;
-    engine::CycleClock clock_;
+    os::CycleClock clock_;
     Histogram histogram_;
     std::deque<std::uint64_t> due_;  ///< scheduled times of unanswered messages, in order
     std::uint64_t last_answer_ = 0;

@@ -5,7 +5,7 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
-#include "engine/cycle_clock.hpp"
+#include "os/cycle_clock.hpp"
 #include "tools/command.hpp"
 #include "tools/progress.hpp"
 #include "tools/session.hpp"
@@ -42,10 +42,7 @@ struct Source {
 class Sink {
 public:
     Sink(Session& session, const SinkOptions& options)
-        : session_(session),
-          json_(options.common.json),
-          guest_(options.once),
-          clock_(engine::CycleClock::calibrate()) {}
+        : session_(session), json_(options.common.json), guest_(options.once), clock_(os::CycleClock::calibrate()) {}
 
     Result<void> run() {
         while (!stop_requested() && !guest_.is_over()) {
@@ -190,7 +187,7 @@ private:
     Session& session_;
     bool json_;
     Guest guest_;
-    engine::CycleClock clock_;
+    os::CycleClock clock_;
     std::deque<Source> sources_;  // deque: element addresses are stable
     Source* latest_ = nullptr;
     std::uint64_t turn_tick_ = 0;

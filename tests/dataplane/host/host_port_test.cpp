@@ -55,7 +55,7 @@ class Star : public testing::Test {
 protected:
     struct Spoke {
         std::unique_ptr<PairMemory> memory = make_pair_memory();
-        std::array<Descriptor, 2> sockets;
+        std::array<os::Descriptor, 2> sockets;
         std::array<std::optional<Link>, 2> ends;  ///< the hub's first
     };
 
@@ -68,7 +68,7 @@ protected:
         for (const std::uint32_t side : {0U, 1U}) {
             Station& station = side == 0 ? hub : added;
             const std::uint32_t other = side == 0 ? number : 0;
-            spoke.sockets[side] = Descriptor(fds[side]);
+            spoke.sockets[side] = os::Descriptor(fds[side]);
             Link& link = spoke.ends[side].emplace(*spoke.memory, side, bells[other], station.number, fds[side]);
             link.id = other;
             link.packet_bytes_max = Station::kPacketBytes;
@@ -116,7 +116,7 @@ TEST_F(Star, ATurnServesSeveralNeighboursAndNoneStarvesTheOthers) {
 TEST_F(Star, EveryWakeUpIsTakenOutOfTheSocket) {
     Station& talker = add();
     const int socket = spokes.front().sockets[0].get();
-    const Descriptor epoll(epoll_create1(EPOLL_CLOEXEC));
+    const os::Descriptor epoll(epoll_create1(EPOLL_CLOEXEC));
     epoll_event event{.events = EPOLLIN | EPOLLET, .data = {.u32 = talker.number}};
     ASSERT_EQ(epoll_ctl(epoll.get(), EPOLL_CTL_ADD, socket, &event), 0);
     for (int i = 0; i < 100; ++i) {

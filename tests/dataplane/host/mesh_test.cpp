@@ -27,7 +27,7 @@ protected:
     }
     /// Calls member 0 by hand, and returns what comes back.
     [[nodiscard]] ReceivedGreeting call(const Greeting& greeting, int bells) const {
-        const Descriptor socket = GroupFolder(folder).connect(name_of(0));
+        const os::Descriptor socket = GroupFolder(folder).connect(name_of(0));
         EXPECT_TRUE(send_greeting(socket, greeting, {bells}));
         ReceivedGreeting answer;
         EXPECT_TRUE(turn_until(
@@ -136,10 +136,10 @@ TEST_F(Group, BadCallersHinderNobody) {
     Greeting overlong = good;
     overlong.address_count = 3;
     EXPECT_EQ(call(overlong, a.bells.memory.get()).outcome, ReceivedGreeting::Outcome::hung_up);
-    const Descriptor shrinkable(memfd_create("test", 0));
+    const os::Descriptor shrinkable(memfd_create("test", 0));
     ASSERT_EQ(ftruncate(shrinkable.get(), sizeof(BellWord)), 0);
     EXPECT_EQ(call(good, shrinkable.get()).outcome, ReceivedGreeting::Outcome::hung_up);
-    std::vector<Descriptor> silent(200);
+    std::vector<os::Descriptor> silent(200);
     std::ranges::generate(silent, [&] { return GroupFolder(folder).connect(name_of(0)); });
 
     Member b(folder, 1, {0});
@@ -153,7 +153,7 @@ TEST_F(Group, MemoryCannotBeCutFromUnderItsReader) {
     const Member a(folder, 0, {1});
     const ReceivedGreeting answer = call(Member::options_of(1).own, a.bells.memory.get());
     ASSERT_EQ(answer.memories.size(), 2U);
-    for (const Descriptor& memory : answer.memories) {
+    for (const os::Descriptor& memory : answer.memories) {
         EXPECT_EQ(ftruncate(memory.get(), 0), -1);
     }
 }

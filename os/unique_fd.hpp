@@ -4,7 +4,7 @@
 
 #include <unistd.h>
 
-namespace bowline::engine {
+namespace bowline::os {
 
 /// Owns a file descriptor and closes it on destruction; -1: none.
 class UniqueFd {
@@ -29,4 +29,4 @@ private:
     int fd_ = -1;
 };
 
-}  // namespace bowline::engine
+}  // namespace bowline::os

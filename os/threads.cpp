@@ -1,4 +1,4 @@
-#include "dataplane/process/threads.hpp"
+#include "os/threads.hpp"
 
 #include <cerrno>
 #include <chrono>
@@ -13,9 +13,9 @@
 #include <sys/mman.h>
 #include <sys/resource.h>
 
-#include "dataplane/process/memory_limit.hpp"
+#include "os/memory_limit.hpp"
 
-namespace bowline::dataplane::process {
+namespace bowline::os {
 namespace {
 
 // A thread that has been joined still counts against the limits until the kernel has cleared it away.
@@ -132,4 +132,4 @@ void require_threads(unsigned count) {
     }
 }
 
-}  // namespace bowline::dataplane::process
+}  // namespace bowline::os

@@ -1,4 +1,4 @@
-#include "dataplane/dpdk/process_limits.hpp"
+#include "os/limits.hpp"
 
 #include <algorithm>
 #include <array>
@@ -10,7 +10,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-namespace bowline::dataplane::dpdk {
+namespace bowline::os {
 
 std::string descriptor_shortage(unsigned count) {
     rlimit limit{};
@@ -65,4 +65,4 @@ std::string locked_memory_shortage(std::uint64_t bytes) {
            "service)";
 }
 
-}  // namespace bowline::dataplane::dpdk
+}  // namespace bowline::os

@@ -4,7 +4,7 @@
 
 #include <x86intrin.h>
 
-namespace bowline::engine {
+namespace bowline::os {
 
 /// The time-stamp counter as a clock: a read costs half of clock_gettime(). A machine whose counter
 /// stops or changes speed gets clock_gettime() instead. Copyable; any thread.
@@ -48,4 +48,4 @@ private:
     std::uint64_t ns_per_tick_;  ///< 32.32 fixed point
 };
 
-}  // namespace bowline::engine
+}  // namespace bowline::os

@@ -6,7 +6,7 @@
 
 #include <sys/types.h>
 
-namespace bowline::dataplane::process {
+namespace bowline::os {
 
 /// Who may do what with a file or folder.
 struct Rights {
@@ -25,4 +25,4 @@ struct Rights {
     std::array<std::string, 2> lists;  ///< the access and the default ACL, as the kernel stores them; empty: none
 };
 
-}  // namespace bowline::dataplane::process
+}  // namespace bowline::os

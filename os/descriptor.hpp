@@ -3,7 +3,7 @@
 #include <string>
 #include <utility>
 
-namespace bowline::dataplane::host {
+namespace bowline::os {
 
 /// Owns a file descriptor that a forked child does not keep. A child with a copy of a socket would make its dead parent
 /// look alive, and hold on to the parent's address.
@@ -29,4 +29,4 @@ private:
 /// The text for an errno value, with the remedy if a limit has been reached.
 [[nodiscard]] std::string explain_errno(int error);
 
-}  // namespace bowline::dataplane::host
+}  // namespace bowline::os

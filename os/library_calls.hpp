@@ -11,7 +11,7 @@
 /// - signal handlers, resource limits, the environment and the name in syslog stay as they are.
 ///
 /// On other threads the calls pass unchanged, so the application may use the same libraries.
-namespace bowline::dataplane::process {
+namespace bowline::os {
 
 /// Before the libraries are first used; drivers that DPDK loads later follow by themselves. `in_dpdk`: any address
 /// within DPDK, which may be linked into the program. False if the system forbids it. Any thread.
@@ -29,4 +29,4 @@ public:
     InterfaceUntouched& operator=(const InterfaceUntouched&) = delete;
 };
 
-}  // namespace bowline::dataplane::process
+}  // namespace bowline::os

@@ -7,7 +7,7 @@
 #include <sys/epoll.h>
 #include <unistd.h>
 
-namespace bowline::engine {
+namespace bowline::os {
 
 /// On x86-64. glibc has a function for this call only from 2.35 on, and the kernel's headers a name only from 5.11.
 inline constexpr long kEpollPwait2 = 441;
@@ -25,4 +25,4 @@ inline int wait_in_epoll(int epoll, const timespec* timeout) {
     return ppoll(&polled, 1, timeout, nullptr);
 }
 
-}  // namespace bowline::engine
+}  // namespace bowline::os

@@ -1,12 +1,12 @@
-#include "engine/cycle_clock.hpp"
+#include "os/cycle_clock.hpp"
 
 #include <ctime>
 
 #include <cpuid.h>
 
-#include "engine/clock_calibration.hpp"
+#include "os/clock_calibration.hpp"
 
-namespace bowline::engine {
+namespace bowline::os {
 
 namespace {
 
@@ -38,4 +38,4 @@ CycleClock CycleClock::calibrate(std::uint64_t span_ns) {
     return {true, measure_ns_per_tick(read_counter, monotonic_ns, span_ns)};
 }
 
-}  // namespace bowline::engine
+}  // namespace bowline::os

@@ -1,4 +1,4 @@
-#include "engine/standard_descriptors.hpp"
+#include "os/standard_descriptors.hpp"
 
 #include <array>
 #include <atomic>
@@ -9,7 +9,7 @@
 #include <fcntl.h>
 #include <unistd.h>
 
-namespace bowline::engine {
+namespace bowline::os {
 
 namespace {
 std::array<std::atomic<bool>, 3> found_closed;
@@ -38,4 +38,4 @@ Result<void> open_standard_descriptors() {
 
 bool was_closed(int descriptor) { return found_closed.at(static_cast<std::size_t>(descriptor)); }
 
-}  // namespace bowline::engine
+}  // namespace bowline::os

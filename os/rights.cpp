@@ -1,4 +1,4 @@
-#include "dataplane/process/rights.hpp"
+#include "os/rights.hpp"
 
 #include <algorithm>
 #include <cerrno>
@@ -9,7 +9,7 @@
 #include <sys/xattr.h>
 #include <unistd.h>
 
-namespace bowline::dataplane::process {
+namespace bowline::os {
 namespace {
 
 constexpr std::array<const char*, 2> kListNames = {"system.posix_acl_access", "system.posix_acl_default"};
@@ -71,4 +71,4 @@ std::string Rights::text() const {
     return words.data();
 }
 
-}  // namespace bowline::dataplane::process
+}  // namespace bowline::os

@@ -1,4 +1,4 @@
-#include "dataplane/process/library_calls.hpp"
+#include "os/library_calls.hpp"
 
 #include <algorithm>
 #include <array>
@@ -25,10 +25,10 @@
 #include <sys/timerfd.h>
 #include <unistd.h>
 
-#include "dataplane/process/import_table.hpp"
-#include "dataplane/process/threads.hpp"
+#include "os/import_table.hpp"
+#include "os/threads.hpp"
 
-namespace bowline::dataplane::process {
+namespace bowline::os {
 namespace {
 
 constexpr std::array<std::string_view, 10> kLibraries = {"librte_", "libnuma.",    "libpcap.", "libxdp.",
@@ -270,4 +270,4 @@ void set_libraries_runtime_folder(std::string* folder) { runtime_folder = folder
 InterfaceUntouched::InterfaceUntouched() { is_interface_untouched = true; }
 InterfaceUntouched::~InterfaceUntouched() { is_interface_untouched = false; }
 
-}  // namespace bowline::dataplane::process
+}  // namespace bowline::os

@@ -1,4 +1,4 @@
-#include "dataplane/dpdk/driver_sockets.hpp"
+#include "os/open_descriptors.hpp"
 
 #include <cstdlib>
 #include <cstring>
@@ -7,7 +7,7 @@
 #include <sys/socket.h>
 #include <sys/un.h>
 
-namespace bowline::dataplane::dpdk {
+namespace bowline::os {
 namespace {
 
 std::string path_of(int fd, int (*get_name)(int, sockaddr*, socklen_t*)) {
@@ -46,4 +46,4 @@ int socket_option(int fd, int option) {
 std::string local_path(int fd) { return path_of(fd, getsockname); }
 std::string remote_path(int fd) { return path_of(fd, getpeername); }
 
-}  // namespace bowline::dataplane::dpdk
+}  // namespace bowline::os

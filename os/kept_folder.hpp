@@ -6,9 +6,9 @@
 #include <vector>
 
 #include "bowline/result.hpp"
-#include "dataplane/process/rights.hpp"
+#include "os/rights.hpp"
 
-namespace bowline::dataplane::process {
+namespace bowline::os {
 
 /// A folder in which a running node keeps something. It remembers the rights of the folder and of those above it, and
 /// makes them again as they were when a cleaner has removed them. One thread at a time.
@@ -33,4 +33,4 @@ private:
     std::vector<std::pair<std::string, Rights>> levels_;  ///< from the root down, without links
 };
 
-}  // namespace bowline::dataplane::process
+}  // namespace bowline::os

@@ -6,7 +6,7 @@
 #include <sstream>
 #include <string>
 
-namespace bowline::dataplane::process {
+namespace bowline::os {
 
 /// A file's text; empty if it cannot be read. A child that another thread starts meanwhile would inherit the descriptor
 /// of a std::ifstream.
@@ -21,4 +21,4 @@ inline std::istringstream read_text_file(const std::string& path) {
     return std::istringstream(text);
 }
 
-}  // namespace bowline::dataplane::process
+}  // namespace bowline::os

@@ -4,7 +4,7 @@
 #include <span>
 #include <string_view>
 
-namespace bowline::dataplane::process {
+namespace bowline::os {
 
 struct Redirection {
     std::string_view symbol;
@@ -20,4 +20,4 @@ bool redirect_imports(std::span<const Redirection> redirections,
 /// The function that an import of `symbol` means without redirection.
 [[nodiscard]] void* imported_function(const char* symbol);
 
-}  // namespace bowline::dataplane::process
+}  // namespace bowline::os

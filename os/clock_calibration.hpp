@@ -3,7 +3,7 @@
 #include <cstdint>
 #include <limits>
 
-namespace bowline::engine {
+namespace bowline::os {
 
 /// A counter and a reference clock, read at the same moment to within `error_ns`.
 struct ClockReading {
@@ -46,4 +46,4 @@ double measure_ns_per_tick(ReadTicks read_ticks, ReadNs read_ns, std::uint64_t s
     }
 }
 
-}  // namespace bowline::engine
+}  // namespace bowline::os

@@ -3,7 +3,7 @@
 #include <cstdint>
 #include <string>
 
-namespace bowline::dataplane::dpdk {
+namespace bowline::os {
 
 /// Empty if this process can open `count` more file descriptors; otherwise names the limit and how to raise it.
 std::string descriptor_shortage(unsigned count);
@@ -20,4 +20,4 @@ std::uint64_t lockable_bytes();
 /// Empty if this process may lock `bytes`; otherwise names the limit and how to raise it.
 std::string locked_memory_shortage(std::uint64_t bytes);
 
-}  // namespace bowline::dataplane::dpdk
+}  // namespace bowline::os

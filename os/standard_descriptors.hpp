@@ -2,7 +2,7 @@
 
 #include "bowline/result.hpp"
 
-namespace bowline::engine {
+namespace bowline::os {
 
 /// Opens /dev/null on those of the descriptors 0 to 2 that are closed. Otherwise the next file or socket would get that
 /// number, and the program would print into it or read it as its input. To be called before anything is opened.
@@ -11,4 +11,4 @@ Result<void> open_standard_descriptors();
 /// Whether open_standard_descriptors() has found `descriptor` (0 to 2) closed.
 [[nodiscard]] bool was_closed(int descriptor);
 
-}  // namespace bowline::engine
+}  // namespace bowline::os

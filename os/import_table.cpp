@@ -1,4 +1,4 @@
-#include "dataplane/process/import_table.hpp"
+#include "os/import_table.hpp"
 
 #include <algorithm>
 #include <atomic>
@@ -13,7 +13,7 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-namespace bowline::dataplane::process {
+namespace bowline::os {
 namespace {
 
 /// A loaded program or library (System V ABI, "Dynamic Linking").
@@ -129,4 +129,4 @@ void* imported_function(const char* symbol) {
     return is_stub ? dlsym(RTLD_NEXT, symbol) : first;
 }
 
-}  // namespace bowline::dataplane::process
+}  // namespace bowline::os

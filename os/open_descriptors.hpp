@@ -6,7 +6,7 @@
 
 // DPDK keeps its sockets to itself. These functions find them in the kernel's list of the process's descriptors.
 
-namespace bowline::dataplane::dpdk {
+namespace bowline::os {
 
 /// Empty without /proc.
 std::vector<int> open_descriptors();
@@ -20,4 +20,4 @@ int socket_option(int fd, int option);
 std::string local_path(int fd);
 std::string remote_path(int fd);
 
-}  // namespace bowline::dataplane::dpdk
+}  // namespace bowline::os

@@ -1,4 +1,4 @@
-#include "dataplane/process/kept_folder.hpp"
+#include "os/kept_folder.hpp"
 
 #include <cerrno>
 #include <cstdio>
@@ -10,7 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-namespace bowline::dataplane::process {
+namespace bowline::os {
 namespace {
 
 /// Under another name first, so that nobody finds it with other rights. False, with errno, on failure.
@@ -96,4 +96,4 @@ Result<std::string> KeptFolder::make_again() {
     return news;
 }
 
-}  // namespace bowline::dataplane::process
+}  // namespace bowline::os

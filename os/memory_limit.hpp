@@ -7,7 +7,7 @@
 
 #include "bowline/result.hpp"
 
-namespace bowline::dataplane::process {
+namespace bowline::os {
 
 inline constexpr const char* kRaiseMemoryLimit =
     "raise the limit (ulimit -v, ulimit -d, the container's; after mlockall(), ulimit -l)";
@@ -34,4 +34,4 @@ void outlast_memory_shortage(Loop loop) {
     }
 }
 
-}  // namespace bowline::dataplane::process
+}  // namespace bowline::os

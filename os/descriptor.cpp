@@ -1,4 +1,4 @@
-#include "dataplane/host/descriptor.hpp"
+#include "os/descriptor.hpp"
 
 #include <cerrno>
 #include <mutex>
@@ -8,28 +8,27 @@
 #include <pthread.h>
 #include <unistd.h>
 
-namespace bowline::dataplane::host {
+namespace bowline::os {
 namespace {
 
-struct OpenDescriptors {
+struct Registry {
     std::mutex mutex;  // held across fork()
     std::set<int> all;
 };
 
-OpenDescriptors& open_descriptors();
+Registry& registry();
 
 void close_in_child() {
-    for (const int fd : std::exchange(open_descriptors().all, {})) {
+    for (const int fd : std::exchange(registry().all, {})) {
         ::close(fd);
     }
-    open_descriptors().mutex.unlock();
+    registry().mutex.unlock();
 }
 
-OpenDescriptors& open_descriptors() {
+Registry& registry() {
     static auto* const open = [] {  // never destroyed: an engine may outlive static destruction
-        pthread_atfork([] { open_descriptors().mutex.lock(); }, [] { open_descriptors().mutex.unlock(); },
-                       close_in_child);
-        return new OpenDescriptors;
+        pthread_atfork([] { registry().mutex.lock(); }, [] { registry().mutex.unlock(); }, close_in_child);
+        return new Registry;
     }();
     return *open;
 }
@@ -38,15 +37,15 @@ OpenDescriptors& open_descriptors() {
 
 Descriptor::Descriptor(int fd) : fd_(fd) {
     if (fd_ >= 0) {
-        const std::lock_guard lock(open_descriptors().mutex);
-        open_descriptors().all.insert(fd_);
+        const std::lock_guard lock(registry().mutex);
+        registry().all.insert(fd_);
     }
 }
 
 Descriptor::~Descriptor() {
     if (fd_ >= 0) {
-        const std::lock_guard lock(open_descriptors().mutex);
-        if (open_descriptors().all.erase(fd_) != 0) {
+        const std::lock_guard lock(registry().mutex);
+        if (registry().all.erase(fd_) != 0) {
             ::close(fd_);
         }
     }
@@ -67,4 +66,4 @@ std::string explain_errno(int error) {
     }
 }
 
-}  // namespace bowline::dataplane::host
+}  // namespace bowline::os

@@ -5,7 +5,7 @@
 #include <utility>
 
 /// How the engine's threads are started: they leave signals to the application, and a refusal names its limit.
-namespace bowline::dataplane::process {
+namespace bowline::os {
 
 /// Starts a thread that blocks every signal but those of its own faults, and lives in an EngineScope.
 ///
@@ -35,4 +35,4 @@ private:
     bool was_inside_;
 };
 
-}  // namespace bowline::dataplane::process
+}  // namespace bowline::os

@@ -1,0 +1,20 @@
+# The bottom layer: what the rest needs of Linux, as a guest in somebody else's process.
+os_lib = static_library('bowline-os',
+  files(
+    'cycle_clock.cpp',
+    'descriptor.cpp',
+    'import_table.cpp',
+    'kept_folder.cpp',
+    'library_calls.cpp',
+    'limits.cpp',
+    'open_descriptors.cpp',
+    'rights.cpp',
+    'standard_descriptors.cpp',
+    'threads.cpp',
+  ),
+  include_directories: public_include,
+  cpp_args: os_args + isa_args,
+  override_options: batched,
+  implicit_include_directories: false,
+  dependencies: threads)
+os_dep = declare_dependency(link_with: os_lib, include_directories: public_include, dependencies: threads)
