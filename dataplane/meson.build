@@ -19,5 +19,6 @@ dataplane_lib = static_library('bowline-dataplane',
   dependencies: protocol)
 dataplane_dep = declare_dependency(link_with: dataplane_lib, dependencies: protocol)
 
+subdir('device')
 subdir('dpdk')
 subdir('host')

@@ -31,9 +31,9 @@ Result<Duration> probe_duration() {
     return Duration::ms(*ms);
 }
 
-bool may_have_other_hosts(const dataplane::dpdk::DeviceSpec& spec) {
-    return !spec.shares_memory() && spec.kind != dataplane::dpdk::DeviceKind::host &&
-           spec.kind != dataplane::dpdk::DeviceKind::null && spec.option("rx_pcap") == nullptr;
+bool may_have_other_hosts(const dataplane::DeviceSpec& spec) {
+    return !spec.shares_memory() && spec.kind != dataplane::DeviceKind::host &&
+           spec.kind != dataplane::DeviceKind::null && spec.option("rx_pcap") == nullptr;
 }
 
 /// The application cannot poll yet. Nothing is read, so it misses no event.

@@ -1,6 +1,6 @@
 #include "engine/device_options.hpp"
 
-#include "dataplane/dpdk/device_check.hpp"
+#include "dataplane/device/device_check.hpp"
 #include "engine/config/address.hpp"
 
 namespace bowline::engine {
@@ -17,7 +17,7 @@ dataplane::dpdk::UdpEndpoint udp_endpoint(protocol::wire::IpAddress ip, std::uin
 
 dataplane::dpdk::DeviceOptions device_options(const Config& config, const Sizing& sizing) {
     dataplane::dpdk::DeviceOptions options;
-    options.mtu = dataplane::dpdk::choose_mtu(config.device, config.mtu);
+    options.mtu = dataplane::choose_mtu(config.device, config.mtu);
     options.mtu_may_shrink = config.mtu == 0;
     options.vlan = config.vlan;
     options.queue_pairs = config.workers;

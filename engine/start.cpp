@@ -12,8 +12,8 @@
 #include <unistd.h>
 
 #include "bowline/engine.hpp"
-#include "dataplane/dpdk/device_check.hpp"
-#include "dataplane/dpdk/device_spec.hpp"
+#include "dataplane/device/device_check.hpp"
+#include "dataplane/device/device_spec.hpp"
 #include "engine/address_check.hpp"
 #include "engine/capture_switch.hpp"
 #include "engine/config/address.hpp"
@@ -111,7 +111,7 @@ Result<void> check_cpus(const Config& config, spdlog::logger& logger) {
     return {};
 }
 
-bool write_checksums(const Config& config, const dataplane::dpdk::DeviceSpec& spec) {
+bool write_checksums(const Config& config, const dataplane::DeviceSpec& spec) {
     switch (config.integrity) {
         case Config::Integrity::always:
             return true;
@@ -145,7 +145,7 @@ std::string describe_state(const EngineState& state, const dataplane::dpdk::EalI
     return text + ", " + group + window;
 }
 
-dataplane::WorkerConfig worker_config(const EngineState& state, const dataplane::dpdk::DeviceSpec& spec,
+dataplane::WorkerConfig worker_config(const EngineState& state, const dataplane::DeviceSpec& spec,
                                       std::uint64_t incarnation, std::uint32_t payload_capacity) {
     const Config& config = state.config;
     const bool checksums = write_checksums(config, spec);
@@ -340,12 +340,12 @@ Result<Engine> build_engine(const Config& config, const engine::Serving& serving
     if (Result<void> cpus = check_cpus(config, *logger); !cpus) {
         return cpus.error();
     }
-    Result<dataplane::dpdk::DeviceSpec> spec = dataplane::dpdk::parse_device_spec(config.device);
+    Result<dataplane::DeviceSpec> spec = dataplane::parse_device_spec(config.device);
     if (!spec) {
         return escaped(spec.error());
     }
     Config sized = config;
-    sized.mtu = dataplane::dpdk::choose_mtu(config.device, config.mtu);
+    sized.mtu = dataplane::choose_mtu(config.device, config.mtu);
     Result<engine::Sizing> sizing = engine::size_engine(sized);
     if (!sizing) {
         return sizing.error();
@@ -355,7 +355,7 @@ Result<Engine> build_engine(const Config& config, const engine::Serving& serving
         logger->warn(*state->sizing.warning);
     }
 
-    const dataplane::dpdk::DeviceSpec specs[] = {*spec};
+    const dataplane::DeviceSpec specs[] = {*spec};
     Result<dataplane::dpdk::EalInfo> eal = dataplane::dpdk::start_eal(eal_options(config, state->sizing), specs);
     if (!eal) {
         return escaped(eal.error());

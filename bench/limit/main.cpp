@@ -14,8 +14,8 @@
 #include "bench/limit/frame.hpp"
 #include "bench/limit/options.hpp"
 #include "bench/limit/run.hpp"
+#include "dataplane/device/device_spec.hpp"
 #include "dataplane/dpdk/device.hpp"
-#include "dataplane/dpdk/device_spec.hpp"
 #include "dataplane/dpdk/dpdk_port.hpp"
 #include "dataplane/dpdk/eal.hpp"
 #include "protocol/printable.hpp"
@@ -76,7 +76,7 @@ bool wait_for_link(dpdk::Device& device, double seconds) {
     return true;
 }
 
-int run_on_device(const LimitOptions& options, const dpdk::DeviceSpec& spec) {
+int run_on_device(const LimitOptions& options, const bowline::dataplane::DeviceSpec& spec) {
     dpdk::DeviceOptions device_options;
     device_options.mtu = options.mtu;
     device_options.rx_descriptors = static_cast<std::uint16_t>(options.descriptors);
@@ -165,7 +165,7 @@ int main(int argc, char** argv) {
     sigaction(SIGINT, &action, nullptr);
     sigaction(SIGTERM, &action, nullptr);
 
-    const auto spec = dpdk::parse_device_spec(options.device);
+    const auto spec = bowline::dataplane::parse_device_spec(options.device);
     if (!spec) {
         return complain(spec.error());
     }

@@ -6,7 +6,7 @@
 #include <rte_dev.h>
 #include <rte_ethdev.h>
 
-#include "dataplane/dpdk/pci_device.hpp"
+#include "dataplane/device/pci_device.hpp"
 
 namespace bowline::dataplane::dpdk {
 namespace {

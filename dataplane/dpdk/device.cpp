@@ -7,6 +7,7 @@
 #include <rte_mempool.h>
 
 #include "dataplane/dpdk/device_keeper.hpp"
+#include "dataplane/dpdk/dpdk_version.hpp"
 #include "dataplane/dpdk/driver_thread.hpp"
 #include "dataplane/dpdk/eal.hpp"
 #include "dataplane/dpdk/slow_start.hpp"
@@ -21,6 +22,19 @@ constexpr seconds kOpenTimeout{60};  // a card may load firmware, and a pool may
 constexpr seconds kStepTimeout{1};
 constexpr seconds kCloseTimeout{2};
 constexpr seconds kCardCloseTimeout{10};
+
+/// The memif driver silently ignores all options if one of them is unknown.
+Result<void> check_memif_owner(const DeviceSpec& spec) {
+    for (const std::string key : {"owner-uid", "owner-gid"}) {
+        if (!version::kMemifSetsOwner && spec.kind == DeviceKind::memif && spec.option(key) != nullptr) {
+            return Error{Error::Kind::configuration,
+                         "device '" + spec.text + "': the memif driver has '" + key +
+                             "' only from DPDK 23.03 on: leave it out, and 'chown' the socket and its .lock file once "
+                             "the server has started"};
+        }
+    }
+    return {};
+}
 
 }  // namespace
 
@@ -60,6 +74,9 @@ Device::~Device() = default;
 Result<std::unique_ptr<Device>> Device::open(const DeviceSpec& spec, const DeviceOptions& options) {
     if (!eal_running()) {
         return Error{Error::Kind::misuse, "device '" + spec.text + "': DPDK is not running: call start_eal() first"};
+    }
+    if (Result<void> known = check_memif_owner(spec); !known) {
+        return known.error();
     }
     auto state = std::make_unique<State>();
     state->spec = spec;

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "bowline/result.hpp"
-#include "dataplane/dpdk/device_spec.hpp"
+#include "dataplane/device/device_spec.hpp"
 #include "dataplane/dpdk/flow_rules.hpp"
 
 struct rte_mempool;

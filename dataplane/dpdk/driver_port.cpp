@@ -16,7 +16,7 @@
 #include <rte_mbuf.h>
 #include <rte_mempool.h>
 
-#include "dataplane/dpdk/device_check.hpp"
+#include "dataplane/device/device_check.hpp"
 #include "dataplane/dpdk/dpdk_log.hpp"
 #include "dataplane/dpdk/fanout_group.hpp"
 #include "dataplane/dpdk/found_port.hpp"

@@ -8,11 +8,11 @@
 #include <rte_flow.h>
 #include <rte_timer.h>
 
+#include "dataplane/device/pci_device.hpp"
 #include "dataplane/dpdk/checksum_hooks.hpp"
 #include "dataplane/dpdk/dpdk_log.hpp"
 #include "dataplane/dpdk/dpdk_version.hpp"
 #include "dataplane/dpdk/driver_port.hpp"
-#include "dataplane/dpdk/pci_device.hpp"
 
 namespace bowline::dataplane::dpdk {
 namespace {

@@ -20,13 +20,13 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-#include "dataplane/dpdk/device_check.hpp"
+#include "dataplane/device/device_check.hpp"
+#include "dataplane/device/hugepage_info.hpp"
 #include "dataplane/dpdk/dpdk_log.hpp"
 #include "dataplane/dpdk/dpdk_version.hpp"
 #include "dataplane/dpdk/driver_thread.hpp"
 #include "dataplane/dpdk/eal_reuse.hpp"
 #include "dataplane/dpdk/found_port.hpp"
-#include "dataplane/dpdk/hugepage_info.hpp"
 #include "dataplane/dpdk/port_io.hpp"
 #include "dataplane/dpdk/slow_start.hpp"
 #include "dataplane/dpdk/telemetry_socket.hpp"

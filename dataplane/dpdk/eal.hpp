@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "bowline/result.hpp"
-#include "dataplane/dpdk/device_spec.hpp"
+#include "dataplane/device/device_spec.hpp"
 
 namespace bowline::dataplane::dpdk {
 

@@ -5,7 +5,7 @@
 #include <string>
 
 #include "bowline/result.hpp"
-#include "dataplane/dpdk/device_spec.hpp"
+#include "dataplane/device/device_spec.hpp"
 #include "dataplane/dpdk/eal.hpp"
 
 namespace bowline::dataplane::dpdk {

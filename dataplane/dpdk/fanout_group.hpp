@@ -3,7 +3,7 @@
 #include <functional>
 
 #include "bowline/result.hpp"
-#include "dataplane/dpdk/device_check.hpp"
+#include "dataplane/device/device_check.hpp"
 
 namespace bowline::dataplane::dpdk {
 

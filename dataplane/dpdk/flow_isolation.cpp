@@ -9,7 +9,7 @@
 #include <netinet/in.h>
 #include <rte_mbuf.h>
 
-#include "dataplane/dpdk/device_check.hpp"
+#include "dataplane/device/device_check.hpp"
 
 namespace bowline::dataplane::dpdk {
 namespace {

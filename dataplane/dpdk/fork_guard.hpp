@@ -1,6 +1,6 @@
 #pragma once
 
-#include "dataplane/dpdk/device_spec.hpp"
+#include "dataplane/device/device_spec.hpp"
 
 namespace bowline::dataplane::dpdk {
 

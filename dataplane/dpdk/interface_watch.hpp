@@ -3,8 +3,8 @@
 #include <string>
 #include <vector>
 
-#include "dataplane/dpdk/device_check.hpp"
-#include "dataplane/dpdk/device_spec.hpp"
+#include "dataplane/device/device_check.hpp"
+#include "dataplane/device/device_spec.hpp"
 
 namespace bowline::dataplane::dpdk {
 

@@ -3,7 +3,7 @@
 #include <string>
 
 #include "bowline/result.hpp"
-#include "dataplane/dpdk/device_spec.hpp"
+#include "dataplane/device/device_spec.hpp"
 
 namespace bowline::dataplane::dpdk {
 

@@ -5,7 +5,7 @@
 #include <rte_eal.h>
 #include <rte_ethdev.h>
 
-#include "dataplane/dpdk/pci_device.hpp"
+#include "dataplane/device/pci_device.hpp"
 
 namespace bowline::dataplane::dpdk {
 namespace {

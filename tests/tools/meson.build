@@ -1,6 +1,6 @@
 tools_tests = executable('tools-tests',
   files(
-    '../../dataplane/dpdk/pci_device.cpp',
+    '../../dataplane/device/pci_device.cpp',
     '../../tools/operate/cloud_checks.cpp',
     '../engine/operate/ctl_call_test.cpp',
     '../engine/operate/ctl_server_test.cpp',

@@ -6,7 +6,7 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
-#include "dataplane/dpdk/device_check.hpp"
+#include "dataplane/device/device_check.hpp"
 #include "tools/child_process.hpp"
 #include "tools/cpu.hpp"
 #include "tools/errors.hpp"
@@ -101,7 +101,7 @@ Result<BenchDevice> bench_device(CommonOptions options, bool is_responder, int c
     BenchDevice device;
     device.device = config->device;
     device.peer = config->peers.front().name;
-    device.mtu = dataplane::dpdk::choose_mtu(config->device, config->mtu);
+    device.mtu = dataplane::choose_mtu(config->device, config->mtu);
     device.cpu = *options.cpu;
     device.node_options = words_of(options);
     device.raw_options = {"--device",    config->device,

@@ -5,13 +5,13 @@
 #include <fstream>
 #include <vector>
 
-#include "dataplane/dpdk/pci_device.hpp"
+#include "dataplane/device/pci_device.hpp"
 
 namespace bowline::tools {
 namespace {
 
 namespace fs = std::filesystem;
-using dataplane::dpdk::PciDevice;
+using dataplane::PciDevice;
 
 bool is_ena(const PciDevice& pci) { return pci.vendor == 0x1D0F && (pci.product == 0xEC20 || pci.product == 0xEC21); }
 bool is_gvnic(const PciDevice& pci) { return pci.vendor == 0x1AE0 && pci.product == 0x0042; }

@@ -6,7 +6,7 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
-#include "dataplane/dpdk/device_list.hpp"
+#include "dataplane/device/device_list.hpp"
 #include "tools/command.hpp"
 #include "tools/operate/host_checks.hpp"
 #include "tools/options.hpp"
@@ -15,7 +15,7 @@ namespace bowline::tools {
 
 namespace {
 
-using dataplane::dpdk::DeviceListing;
+using dataplane::DeviceListing;
 
 struct DevicesOptions {
     bool json = false;
@@ -74,7 +74,7 @@ void print_json(const std::vector<DeviceListing>& listings) {
 }
 
 Result<void> run(const DevicesOptions& options) {
-    std::vector<DeviceListing> listings = dataplane::dpdk::list_devices();
+    std::vector<DeviceListing> listings = dataplane::list_devices();
     std::ranges::copy(list_host_groups(), std::back_inserter(listings));
     options.json ? print_json(listings) : print_table(listings);
     return {};

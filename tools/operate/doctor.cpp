@@ -13,11 +13,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "dataplane/device/device_check.hpp"
+#include "dataplane/device/device_list.hpp"
+#include "dataplane/device/hugepage_info.hpp"
 #include "dataplane/dpdk/device.hpp"
-#include "dataplane/dpdk/device_check.hpp"
-#include "dataplane/dpdk/device_list.hpp"
 #include "dataplane/dpdk/eal.hpp"
-#include "dataplane/dpdk/hugepage_info.hpp"
 #include "engine/config/security.hpp"
 #include "engine/device_options.hpp"
 #include "engine/operate/ctl_call.hpp"
@@ -43,9 +43,9 @@ namespace bowline::tools {
 
 namespace {
 
-using dataplane::dpdk::DeviceKind;
-using dataplane::dpdk::DeviceListing;
-using dataplane::dpdk::DeviceSpec;
+using dataplane::DeviceKind;
+using dataplane::DeviceListing;
+using dataplane::DeviceSpec;
 using Verdict = Finding::Verdict;
 
 struct DoctorOptions {
@@ -59,7 +59,7 @@ bool on_interface(DeviceKind kind) {
 }
 
 Result<engine::Sizing> size_for(Config config) {
-    config.mtu = dataplane::dpdk::choose_mtu(config.device, config.mtu);
+    config.mtu = dataplane::choose_mtu(config.device, config.mtu);
     return engine::size_engine(config);
 }
 
@@ -104,9 +104,8 @@ void look_at_machine(const Config& config, const DoctorOptions& options, const D
     }
     const std::uint64_t needed = runs ? 0 : memory_mb(*sizing);
     if (spec.kind != DeviceKind::host || config.hugepages == Config::Hugepages::on) {
-        diagnosis.add(check_hugepages(config.hugepages, needed,
-                                      dataplane::dpdk::hugepage_bytes_available("/sys") >> 20U,
-                                      dataplane::dpdk::hugepage_bytes_taken() >> 20U));
+        diagnosis.add(check_hugepages(config.hugepages, needed, dataplane::hugepage_bytes_available("/sys") >> 20U,
+                                      dataplane::hugepage_bytes_taken() >> 20U));
     }
     diagnosis.add(look_for_stale_files(options.reclaim));
     rlimit limit{};
@@ -153,19 +152,19 @@ void look_at_device(const Config& config, const DoctorOptions& options, const De
                     Diagnosis& diagnosis) {
     const Finding lost = {"link", Verdict::unreachable,
                           fmt::format("the running node has no link on {}; its log says why", config.device), ""};
-    const std::vector<DeviceListing> listings = dataplane::dpdk::list_devices();
+    const std::vector<DeviceListing> listings = dataplane::list_devices();
     const auto listed = std::find_if(listings.begin(), listings.end(), [&](const DeviceListing& listing) {
         return listing.device == (on_interface(spec.kind) ? "af_packet:" : "pci:") + spec.target;
     });
     if (on_interface(spec.kind)) {
-        const dataplane::dpdk::InterfaceState state = dataplane::dpdk::interface_state(spec.target);
+        const dataplane::InterfaceState state = dataplane::interface_state(spec.target);
         const InterfaceFacts facts = {spec.target, state.exists, state.up, state.running, state.mtu};
         const Finding link = check_link(facts);
         diagnosis.add(link_lost && link.verdict == Verdict::good ? lost : link);
         if (!state.exists) {
             return;
         }
-        diagnosis.add(check_interface_mtu(facts, dataplane::dpdk::choose_mtu(config.device, config.mtu)));
+        diagnosis.add(check_interface_mtu(facts, dataplane::choose_mtu(config.device, config.mtu)));
         for (const control::Subnet& subnet : engine::parse_subnets(config.address)) {
             diagnosis.add(check_own_address(subnet.ip.to_string(), kernel_holder(subnet.ip)));
             if (spec.kind != DeviceKind::af_xdp) {  // which takes its packets before the kernel routes
@@ -176,11 +175,11 @@ void look_at_device(const Config& config, const DoctorOptions& options, const De
     } else if (link_lost) {
         diagnosis.add(lost);
     }
-    if (const Result<void> usable = dataplane::dpdk::check_device(spec, 0); !usable) {
+    if (const Result<void> usable = dataplane::check_device(spec, 0); !usable) {
         // Every other error has its own remedy.
         const bool lacks_privilege = usable.error().message.find("CAP_") != std::string::npos;
         const bool is_unbound = listed != listings.end() && spec.on_pci() && !listed->usable;
-        const std::string mend = lacks_privilege ? dataplane::dpdk::setcap_command(spec.kind)
+        const std::string mend = lacks_privilege ? dataplane::setcap_command(spec.kind)
                                  : is_unbound    ? listed->note
                                                  : "";
         diagnosis.add({"privilege and driver", Verdict::stops, usable.error().message, mend});
@@ -390,7 +389,7 @@ Result<void> run(const DoctorOptions& options) {
     if (!config) {
         return config.error();
     }
-    const Result<DeviceSpec> spec = dataplane::dpdk::parse_device_spec(config->device);
+    const Result<DeviceSpec> spec = dataplane::parse_device_spec(config->device);
     if (!spec) {
         return spec.error();
     }

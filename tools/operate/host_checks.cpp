@@ -78,15 +78,15 @@ Config without_neighbours(Config config, const std::string& group) {
     return config;
 }
 
-std::vector<dataplane::dpdk::DeviceListing> list_host_groups() {
+std::vector<dataplane::DeviceListing> list_host_groups() {
     const auto listing = [](const std::string& device, bool usable, const std::string& note) {
-        return dataplane::dpdk::DeviceListing{.device = device,
-                                              .driver = "bowline",
-                                              .link = "-",
-                                              .mac = "",
-                                              .offloads = "none",
-                                              .usable = usable,
-                                              .note = note};
+        return dataplane::DeviceListing{.device = device,
+                                        .driver = "bowline",
+                                        .link = "-",
+                                        .mac = "",
+                                        .offloads = "none",
+                                        .usable = usable,
+                                        .note = note};
     };
     std::vector listings = {
         listing("host[:GROUP]", true, "shared memory between any number of processes; needs no privilege")};

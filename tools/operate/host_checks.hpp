@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "bowline/config.hpp"
-#include "dataplane/dpdk/device_list.hpp"
+#include "dataplane/device/device_list.hpp"
 #include "tools/operate/finding.hpp"
 
 namespace bowline::tools {
@@ -15,6 +15,6 @@ Findings check_host_group(const Config& config, const std::string& group);
 Config without_neighbours(Config config, const std::string& group);
 
 /// For `devices`: `host` itself, and each named group with its members.
-std::vector<dataplane::dpdk::DeviceListing> list_host_groups();
+std::vector<dataplane::DeviceListing> list_host_groups();
 
 }  // namespace bowline::tools

@@ -76,7 +76,8 @@ Result<Config> memory_settings(const ShareOptions& options) {
     return config;
 }
 
-Result<std::unique_ptr<dpdk::Device>> open_shared_device(const ShareOptions& options, const dpdk::DeviceSpec& spec) {
+Result<std::unique_ptr<dpdk::Device>> open_shared_device(const ShareOptions& options,
+                                                         const dataplane::DeviceSpec& spec) {
     const Result<Config> config = memory_settings(options);
     if (!config) {
         return config.error();
@@ -113,12 +114,12 @@ Result<std::unique_ptr<dpdk::Device>> open_shared_device(const ShareOptions& opt
 }
 
 /// Everything that can be refused before the device is touched.
-Result<dpdk::DeviceSpec> check_share(const ShareOptions& options) {
+Result<dataplane::DeviceSpec> check_share(const ShareOptions& options) {
     if (!host::is_group(options.group)) {
         return usage_error(fmt::format("--host '{}': expected {}", options.group, host::kGroupForms));
     }
-    Result<dpdk::DeviceSpec> spec = dpdk::parse_device_spec(options.device);
-    if (spec && spec->kind == dpdk::DeviceKind::host) {
+    Result<dataplane::DeviceSpec> spec = dataplane::parse_device_spec(options.device);
+    if (spec && spec->kind == dataplane::DeviceKind::host) {
         return usage_error("--device names the device to share, such as af_packet:eth1; the group goes after --host");
     }
     if (Result<void> usable = spec && options.cpu ? check_cpu(*options.cpu) : Result<void>(); !usable) {
@@ -136,7 +137,7 @@ Result<dpdk::DeviceSpec> check_share(const ShareOptions& options) {
 }
 
 Result<void> share_device(const ShareOptions& options) {
-    const Result<dpdk::DeviceSpec> spec = check_share(options);
+    const Result<dataplane::DeviceSpec> spec = check_share(options);
     const Result<std::unique_ptr<dpdk::Device>> device = spec ? open_shared_device(options, *spec) : spec.error();
     if (!device) {
         return device.error();

@@ -2,8 +2,8 @@
 if get_option('b_sanitize') == 'none'
   dpdk_tests = executable('dpdk-tests',
     files(
-      'device_list_test.cpp',
-      'device_spec_test.cpp',
+      '../device/device_list_test.cpp',
+      '../device/device_spec_test.cpp',
       'dpdk_port_test.cpp',
       'eal_test.cpp',
       'memif_link_test.cpp',

@@ -9,7 +9,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "dataplane/dpdk/device_check.hpp"
+#include "dataplane/device/device_check.hpp"
 #include "tests/dataplane/dpdk/fake_card.hpp"
 
 namespace bowline::dataplane::dpdk {

@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-namespace bowline::dataplane::dpdk {
+namespace bowline::dataplane {
 
 /// The kernel's counts for one hugepage size.
 struct HugepageSize {
@@ -43,4 +43,4 @@ private:
     int fd_;
 };
 
-}  // namespace bowline::dataplane::dpdk
+}  // namespace bowline::dataplane

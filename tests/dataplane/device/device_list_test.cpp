@@ -1,4 +1,4 @@
-#include "dataplane/dpdk/device_list.hpp"
+#include "dataplane/device/device_list.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -10,7 +10,7 @@
 #include <gtest/gtest.h>
 #include <unistd.h>
 
-#include "dataplane/dpdk/hugepage_info.hpp"
+#include "dataplane/device/hugepage_info.hpp"
 
 namespace bowline::dataplane::dpdk {
 namespace {

@@ -8,7 +8,7 @@
 
 #include "bowline/result.hpp"
 
-namespace bowline::dataplane::dpdk {
+namespace bowline::dataplane {
 
 enum class DeviceKind : std::uint8_t { pci, af_packet, af_xdp, tap, memif, ring, pcap, null, vdev, mac, host };
 
@@ -74,4 +74,4 @@ std::uint32_t af_packet_slot_bytes(const DeviceSpec& spec, std::uint32_t frame_b
 /// "af_packet", "memif", ...: the short form's prefix.
 std::string_view to_string(DeviceKind kind);
 
-}  // namespace bowline::dataplane::dpdk
+}  // namespace bowline::dataplane

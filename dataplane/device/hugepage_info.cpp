@@ -1,4 +1,4 @@
-#include "dataplane/dpdk/hugepage_info.hpp"
+#include "dataplane/device/hugepage_info.hpp"
 
 #include <algorithm>
 #include <cerrno>
@@ -16,7 +16,7 @@
 
 #include "os/text_file.hpp"
 
-namespace bowline::dataplane::dpdk {
+namespace bowline::dataplane {
 namespace {
 
 std::uint64_t read_number(const std::filesystem::path& path) {
@@ -115,4 +115,4 @@ HugepageTurn::~HugepageTurn() {
     }
 }
 
-}  // namespace bowline::dataplane::dpdk
+}  // namespace bowline::dataplane

@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-namespace bowline::dataplane::dpdk {
+namespace bowline::dataplane {
 
 /// A candidate port, found without starting DPDK.
 struct DeviceListing {
@@ -23,4 +23,4 @@ struct DeviceListing {
 /// always available. Reads only /sys, mounted at `root`.
 std::vector<DeviceListing> list_devices(const std::string& root = "/sys");
 
-}  // namespace bowline::dataplane::dpdk
+}  // namespace bowline::dataplane

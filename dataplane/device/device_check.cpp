@@ -1,4 +1,4 @@
-#include "dataplane/dpdk/device_check.hpp"
+#include "dataplane/device/device_check.hpp"
 
 #include <algorithm>
 #include <cerrno>
@@ -12,10 +12,10 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "dataplane/dpdk/pci_device.hpp"
+#include "dataplane/device/pci_device.hpp"
 #include "os/limits.hpp"
 
-namespace bowline::dataplane::dpdk {
+namespace bowline::dataplane {
 namespace {
 
 // What DPDK itself, or a device with one queue pair, opens at most.
@@ -213,4 +213,4 @@ Result<void> check_device(const DeviceSpec& spec, std::uint32_t mtu) {
     }
 }
 
-}  // namespace bowline::dataplane::dpdk
+}  // namespace bowline::dataplane

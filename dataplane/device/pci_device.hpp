@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-namespace bowline::dataplane::dpdk {
+namespace bowline::dataplane {
 
 /// What /sys says about a PCI device.
 struct PciDevice {
@@ -35,4 +35,4 @@ struct PciDevice {
     [[nodiscard]] std::string prerequisites() const;
 };
 
-}  // namespace bowline::dataplane::dpdk
+}  // namespace bowline::dataplane

@@ -1,4 +1,4 @@
-#include "dataplane/dpdk/device_spec.hpp"
+#include "dataplane/device/device_spec.hpp"
 
 #include <string>
 

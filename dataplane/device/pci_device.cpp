@@ -1,4 +1,4 @@
-#include "dataplane/dpdk/pci_device.hpp"
+#include "dataplane/device/pci_device.hpp"
 
 #include <algorithm>
 #include <cstdlib>
@@ -8,7 +8,7 @@
 
 #include "os/text_file.hpp"
 
-namespace bowline::dataplane::dpdk {
+namespace bowline::dataplane {
 namespace {
 
 std::vector<std::filesystem::path> paths_in(const std::filesystem::path& folder) {
@@ -111,4 +111,4 @@ std::string PciDevice::bind_command() const {
            address;
 }
 
-}  // namespace bowline::dataplane::dpdk
+}  // namespace bowline::dataplane

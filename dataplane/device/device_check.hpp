@@ -5,9 +5,9 @@
 #include <string>
 
 #include "bowline/result.hpp"
-#include "dataplane/dpdk/device_spec.hpp"
+#include "dataplane/device/device_spec.hpp"
 
-namespace bowline::dataplane::dpdk {
+namespace bowline::dataplane {
 
 /// Looks for what would make the driver fail, before it does and in words of our own: no such interface, no
 /// privilege, an interface whose MTU is too small, a PCI device that is absent or bound to a kernel driver.
@@ -36,4 +36,4 @@ bool set_interface_mac(const std::string& name, const std::array<std::uint8_t, 6
 /// The command that gives this program the privileges of such a device.
 std::string setcap_command(DeviceKind kind);
 
-}  // namespace bowline::dataplane::dpdk
+}  // namespace bowline::dataplane

@@ -1,4 +1,4 @@
-#include "dataplane/dpdk/device_spec.hpp"
+#include "dataplane/device/device_spec.hpp"
 
 #include <algorithm>
 #include <array>
@@ -8,10 +8,9 @@
 #include <filesystem>
 #include <optional>
 
-#include "dataplane/dpdk/dpdk_version.hpp"
 #include "dataplane/host/group_name.hpp"
 
-namespace bowline::dataplane::dpdk {
+namespace bowline::dataplane {
 namespace {
 
 struct Prefix {
@@ -94,12 +93,7 @@ Result<void> check_memif_options(const DeviceSpec& spec) {
             return wrong(spec.text, "'" + key + "' is set by the path after 'memif:'; leave it out");
         }
         if (key == "owner-uid" || key == "owner-gid") {
-            if (version::kMemifSetsOwner) {
-                continue;
-            }
-            return wrong(spec.text, "the memif driver has '" + key +
-                                        "' only from DPDK 23.03 on: leave it out, and 'chown' the socket and its "
-                                        ".lock file once the server has started");
+            continue;  // whether this DPDK has them shows when the device is opened
         }
         if (std::ranges::find(known, key) == known.end()) {
             std::string names;
@@ -378,4 +372,4 @@ Result<DeviceSpec> parse_device_spec(std::string_view text) {
     return spec;
 }
 
-}  // namespace bowline::dataplane::dpdk
+}  // namespace bowline::dataplane

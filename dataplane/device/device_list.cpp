@@ -1,4 +1,4 @@
-#include "dataplane/dpdk/device_list.hpp"
+#include "dataplane/device/device_list.hpp"
 
 #include <algorithm>
 #include <filesystem>
@@ -8,10 +8,10 @@
 #include <linux/capability.h>
 #include <unistd.h>
 
-#include "dataplane/dpdk/pci_device.hpp"
+#include "dataplane/device/pci_device.hpp"
 #include "os/limits.hpp"
 
-namespace bowline::dataplane::dpdk {
+namespace bowline::dataplane {
 namespace {
 
 namespace fs = std::filesystem;
@@ -134,4 +134,4 @@ std::vector<DeviceListing> list_devices(const std::string& root) {
     return listings;
 }
 
-}  // namespace bowline::dataplane::dpdk
+}  // namespace bowline::dataplane
