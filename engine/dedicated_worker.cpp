@@ -6,7 +6,7 @@
 #include <sched.h>
 #include <sys/prctl.h>
 
-#include "dataplane/dpdk/eal.hpp"
+#include "dataplane/dpdk/eal/eal.hpp"
 #include "os/threads.hpp"
 
 namespace bowline::engine {

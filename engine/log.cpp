@@ -15,7 +15,7 @@
 #include <spdlog/sinks/stdout_sinks.h>
 #include <spdlog/spdlog.h>
 
-#include "dataplane/dpdk/dpdk_log.hpp"
+#include "dataplane/dpdk/eal/dpdk_log.hpp"
 #include "engine/json_line.hpp"
 #include "protocol/printable.hpp"
 

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "dataplane/dpdk/telemetry.hpp"
+#include "dataplane/dpdk/eal/telemetry.hpp"
 #include "engine/admin.hpp"
 
 namespace bowline::engine {

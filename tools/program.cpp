@@ -8,7 +8,7 @@
 #include <fmt/format.h>
 #include <sys/resource.h>
 
-#include "dataplane/dpdk/slow_start.hpp"
+#include "dataplane/dpdk/eal/slow_start.hpp"
 #include "os/memory_limit.hpp"
 #include "os/standard_descriptors.hpp"
 #include "protocol/printable.hpp"

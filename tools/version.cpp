@@ -1,7 +1,7 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
-#include "dataplane/dpdk/eal.hpp"
+#include "dataplane/dpdk/eal/eal.hpp"
 #include "tools/bench/machine.hpp"
 #include "tools/command.hpp"
 #include "tools/options.hpp"

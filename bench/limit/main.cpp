@@ -17,7 +17,7 @@
 #include "dataplane/device/device_spec.hpp"
 #include "dataplane/dpdk/device.hpp"
 #include "dataplane/dpdk/dpdk_port.hpp"
-#include "dataplane/dpdk/eal.hpp"
+#include "dataplane/dpdk/eal/eal.hpp"
 #include "protocol/printable.hpp"
 #include "tools/integer_option.hpp"
 

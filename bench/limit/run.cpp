@@ -3,7 +3,7 @@
 #include <cstdio>
 
 #include "bench/limit/exchange.hpp"
-#include "dataplane/dpdk/firmware.hpp"
+#include "dataplane/dpdk/cards/firmware.hpp"
 
 namespace bowline::bench {
 

@@ -8,9 +8,9 @@
 
 #include "dataplane/dpdk/device_keeper.hpp"
 #include "dataplane/dpdk/dpdk_version.hpp"
-#include "dataplane/dpdk/driver_thread.hpp"
-#include "dataplane/dpdk/eal.hpp"
-#include "dataplane/dpdk/slow_start.hpp"
+#include "dataplane/dpdk/eal/driver_thread.hpp"
+#include "dataplane/dpdk/eal/eal.hpp"
+#include "dataplane/dpdk/eal/slow_start.hpp"
 #include "os/memory_limit.hpp"
 
 namespace bowline::dataplane::dpdk {

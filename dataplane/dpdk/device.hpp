@@ -10,7 +10,7 @@
 
 #include "bowline/result.hpp"
 #include "dataplane/device/device_spec.hpp"
-#include "dataplane/dpdk/flow_rules.hpp"
+#include "dataplane/dpdk/cards/flow_rules.hpp"
 
 struct rte_mempool;
 

@@ -5,8 +5,8 @@
 
 #include <rte_ethdev.h>
 
-#include "dataplane/dpdk/dpdk_log.hpp"
-#include "dataplane/dpdk/telemetry_socket.hpp"
+#include "dataplane/dpdk/eal/dpdk_log.hpp"
+#include "dataplane/dpdk/eal/telemetry_socket.hpp"
 
 namespace bowline::dataplane::dpdk {
 namespace {

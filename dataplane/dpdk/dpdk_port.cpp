@@ -1,6 +1,6 @@
 #include "dataplane/dpdk/dpdk_port.hpp"
 
-#include "dataplane/dpdk/rx_timestamps.hpp"
+#include "dataplane/dpdk/cards/rx_timestamps.hpp"
 
 namespace bowline::dataplane::dpdk {
 

@@ -7,17 +7,17 @@
 #include <vector>
 
 #include "bowline/result.hpp"
-#include "dataplane/dpdk/card_events.hpp"
-#include "dataplane/dpdk/card_traits.hpp"
+#include "dataplane/dpdk/cards/card_events.hpp"
+#include "dataplane/dpdk/cards/card_traits.hpp"
+#include "dataplane/dpdk/cards/flow_isolation.hpp"
+#include "dataplane/dpdk/cards/rx_timestamps.hpp"
 #include "dataplane/dpdk/device.hpp"
-#include "dataplane/dpdk/eal.hpp"
-#include "dataplane/dpdk/flow_isolation.hpp"
-#include "dataplane/dpdk/interface_watch.hpp"
-#include "dataplane/dpdk/kernel_socket.hpp"
-#include "dataplane/dpdk/memif_link.hpp"
+#include "dataplane/dpdk/eal/eal.hpp"
+#include "dataplane/dpdk/kernel/interface_watch.hpp"
+#include "dataplane/dpdk/kernel/kernel_socket.hpp"
+#include "dataplane/dpdk/memif/memif_link.hpp"
 #include "dataplane/dpdk/queue_hooks.hpp"
 #include "dataplane/dpdk/ring_pair.hpp"
-#include "dataplane/dpdk/rx_timestamps.hpp"
 
 struct rte_eth_conf;
 struct rte_eth_dev_info;

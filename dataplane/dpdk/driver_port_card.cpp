@@ -9,10 +9,10 @@
 #include <rte_timer.h>
 
 #include "dataplane/device/pci_device.hpp"
-#include "dataplane/dpdk/checksum_hooks.hpp"
-#include "dataplane/dpdk/dpdk_log.hpp"
+#include "dataplane/dpdk/cards/checksum_hooks.hpp"
 #include "dataplane/dpdk/dpdk_version.hpp"
 #include "dataplane/dpdk/driver_port.hpp"
+#include "dataplane/dpdk/eal/dpdk_log.hpp"
 
 namespace bowline::dataplane::dpdk {
 namespace {

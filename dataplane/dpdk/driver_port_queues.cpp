@@ -6,8 +6,8 @@
 #include <rte_mempool.h>
 
 #include "dataplane/dpdk/driver_port.hpp"
+#include "dataplane/dpdk/kernel/xdp_memory.hpp"
 #include "dataplane/dpdk/packet_pool.hpp"
-#include "dataplane/dpdk/xdp_memory.hpp"
 #include "os/limits.hpp"
 
 namespace bowline::dataplane::dpdk {

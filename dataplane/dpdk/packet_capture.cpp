@@ -17,9 +17,9 @@
 #include <sys/uio.h>
 #include <unistd.h>
 
-#include "dataplane/dpdk/dpdk_log.hpp"
+#include "dataplane/dpdk/cards/port_io.hpp"
 #include "dataplane/dpdk/dpdk_version.hpp"
-#include "dataplane/dpdk/port_io.hpp"
+#include "dataplane/dpdk/eal/dpdk_log.hpp"
 #include "os/limits.hpp"
 #include "os/threads.hpp"
 #include "protocol/wire/envelope.hpp"

@@ -17,7 +17,7 @@
 #include "dataplane/device/device_list.hpp"
 #include "dataplane/device/hugepage_info.hpp"
 #include "dataplane/dpdk/device.hpp"
-#include "dataplane/dpdk/eal.hpp"
+#include "dataplane/dpdk/eal/eal.hpp"
 #include "engine/config/security.hpp"
 #include "engine/device_options.hpp"
 #include "engine/operate/ctl_call.hpp"

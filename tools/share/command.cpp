@@ -10,7 +10,7 @@
 #include <nlohmann/json.hpp>
 
 #include "bowline/config.hpp"
-#include "dataplane/dpdk/eal.hpp"
+#include "dataplane/dpdk/eal/eal.hpp"
 #include "dataplane/host/group_name.hpp"
 #include "dataplane/pool_shares.hpp"
 #include "engine/json_line.hpp"

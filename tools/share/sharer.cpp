@@ -4,7 +4,7 @@
 
 #include <sys/epoll.h>
 
-#include "dataplane/dpdk/eal.hpp"
+#include "dataplane/dpdk/eal/eal.hpp"
 #include "dataplane/dpdk/rx_wake.hpp"
 #include "engine/clock.hpp"
 #include "engine/device_options.hpp"

@@ -7,7 +7,7 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
-#include "dataplane/dpdk/rx_timestamps.hpp"
+#include "dataplane/dpdk/cards/rx_timestamps.hpp"
 #include "engine/state.hpp"
 #include "os/cycle_clock.hpp"
 #include "protocol/settings_text.hpp"

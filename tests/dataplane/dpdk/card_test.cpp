@@ -11,9 +11,9 @@
 #include <rte_alarm.h>
 #include <rte_timer.h>
 
+#include "dataplane/dpdk/cards/rx_timestamps.hpp"
 #include "dataplane/dpdk/dpdk_version.hpp"
-#include "dataplane/dpdk/eal.hpp"
-#include "dataplane/dpdk/rx_timestamps.hpp"
+#include "dataplane/dpdk/eal/eal.hpp"
 #include "tests/dataplane/dpdk/fake_card.hpp"
 
 namespace bowline::dataplane::dpdk {

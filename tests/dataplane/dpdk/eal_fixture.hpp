@@ -6,7 +6,7 @@
 #include <gtest/gtest.h>
 
 #include "dataplane/dpdk/device.hpp"
-#include "dataplane/dpdk/eal.hpp"
+#include "dataplane/dpdk/eal/eal.hpp"
 
 namespace bowline::dataplane::dpdk {
 

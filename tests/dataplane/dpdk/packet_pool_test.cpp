@@ -9,7 +9,7 @@
 #include <rte_mbuf.h>
 #include <rte_mempool.h>
 
-#include "dataplane/dpdk/xdp_memory.hpp"
+#include "dataplane/dpdk/kernel/xdp_memory.hpp"
 #include "tests/dataplane/dpdk/eal_fixture.hpp"
 
 namespace bowline::dataplane::dpdk {

@@ -1,0 +1,48 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string>
+
+#include "dataplane/dpdk/device.hpp"
+#include "dataplane/dpdk/kernel/kernel_socket.hpp"
+#include "dataplane/dpdk/queue_hooks.hpp"
+#include "dataplane/spsc_ring.hpp"
+
+namespace bowline::dataplane::dpdk {
+
+/// Shares a started, isolated port with the kernel: rules take our UDP endpoints, and the kernel keeps everything else.
+///
+/// That includes ARP and neighbour discovery. These cards cannot match the address that is asked for, so a rule would
+/// take the kernel's too and leave it deaf once its neighbours' caches expire. Instead, a packet socket gets copies,
+/// which join the first receive queue.
+///
+/// Thread: the device's.
+class FlowIsolation {
+public:
+    FlowIsolation(std::uint16_t port_id, const std::string& interface, rte_mempool* pool);
+    /// The hooks are gone by then.
+    ~FlowIsolation();
+    FlowIsolation(const FlowIsolation&) = delete;
+    FlowIsolation& operator=(const FlowIsolation&) = delete;
+
+    Result<void> start(const DeviceOptions& options, QueueHooks& hooks);
+    /// See Device::take_from_kernel().
+    Result<void> take(std::span<const UdpEndpoint> endpoints);
+    /// Passes on the copies that have come since the last call.
+    void pass_copies();
+
+private:
+    std::uint16_t port_id_;
+    rte_mempool* pool_;
+    KernelSocket socket_;
+    std::optional<EndpointRules> rules_;
+    SpscRing<rte_mbuf*> copies_{256};
+};
+
+/// The name of an interface with an IP address that depends on `interface`: itself, or a VLAN, bond, bridge or NetVSC
+/// on top of it. Empty if there is none. Link-local addresses, which every interface gets, do not count.
+std::string interface_in_use(const std::string& interface);
+
+}  // namespace bowline::dataplane::dpdk

@@ -1,0 +1,394 @@
+#include "dataplane/dpdk/eal/eal.hpp"
+
+#include <algorithm>
+#include <atomic>
+#include <cstdlib>
+#include <cstring>
+#include <filesystem>
+#include <memory>
+#include <mutex>
+#include <optional>
+
+#include <glob.h>
+#include <rte_eal.h>
+#include <rte_errno.h>
+#include <rte_hypervisor.h>
+#include <rte_lcore.h>
+#include <rte_log.h>
+#include <rte_version.h>
+#include <sched.h>
+#include <sys/mman.h>
+#include <unistd.h>
+
+#include "dataplane/device/device_check.hpp"
+#include "dataplane/device/hugepage_info.hpp"
+#include "dataplane/dpdk/cards/found_port.hpp"
+#include "dataplane/dpdk/cards/port_io.hpp"
+#include "dataplane/dpdk/dpdk_version.hpp"
+#include "dataplane/dpdk/eal/dpdk_log.hpp"
+#include "dataplane/dpdk/eal/driver_thread.hpp"
+#include "dataplane/dpdk/eal/eal_reuse.hpp"
+#include "dataplane/dpdk/eal/slow_start.hpp"
+#include "dataplane/dpdk/eal/telemetry_socket.hpp"
+#include "os/library_calls.hpp"
+#include "os/limits.hpp"
+#include "os/memory_limit.hpp"
+#include "os/threads.hpp"
+
+namespace bowline::dataplane::dpdk {
+namespace {
+
+constexpr std::uint32_t kDefaultMemoryMb = 256;     // without hugepages: address space, committed on demand
+constexpr std::uint32_t kLeastHugeMemoryMb = 64;    // with hugepages: the useful minimum
+constexpr std::chrono::seconds kStartTimeout{120};  // EAL clears its memory and probes the cards
+constexpr const char* kMendHugepages = "reserve some with 'hugepage-setup --apply'";
+
+struct Process {
+    std::mutex mutex;
+    std::atomic<bool> running = false;
+    std::string failure;  // the error from DPDK's only start attempt
+    EalInfo info;
+    EalFootprint footprint;
+    std::vector<std::string> arguments;  // EAL keeps pointers into them
+    std::vector<char*> argv;
+};
+
+Process& this_process() {
+    static Process* p = new Process;  // never destroyed: EAL's own threads may outlive static destruction
+    return *p;
+}
+
+std::string cpus_allowed() {
+    cpu_set_t set;
+    CPU_ZERO(&set);
+    std::string list;
+    if (sched_getaffinity(0, sizeof(set), &set) == 0) {
+        for (unsigned cpu = 0; cpu < CPU_SETSIZE; ++cpu) {
+            if (CPU_ISSET(cpu, &set)) {
+                list += (list.empty() ? "" : ",") + std::to_string(cpu);
+            }
+        }
+    }
+    return list.empty() ? "0" : list;
+}
+
+/// Ordinary pages or hugepages, and what to tell the user about it.
+struct PageChoice {
+    bool hugepages = false;
+    std::string warning;
+    std::string refusal;
+};
+
+std::string how_to_reserve(std::uint64_t bytes) {
+    constexpr std::uint64_t kScriptsDefault = 256;
+    const std::uint64_t pages = (bytes + hugepage_bytes_taken() + (2U << 20U) - 1) >> 21U;
+    return pages <= kScriptsDefault
+               ? kMendHugepages
+               : "reserve more with 'hugepage-setup --apply --pages " + std::to_string(pages) + "'";
+}
+
+PageChoice choose_pages(const EalOptions& options) {
+    if (options.hugepages == EalOptions::Hugepages::off) {
+        return {};
+    }
+    const std::uint64_t needed = std::uint64_t{std::max(options.memory_mb, kLeastHugeMemoryMb)} << 20U;
+    const std::uint64_t available = hugepage_bytes_available();
+    std::string trouble;
+    if (available < needed) {
+        trouble = std::to_string(needed >> 20U) + " MB of hugepages are needed and " +
+                  std::to_string(available >> 20U) + " MB are free";
+    } else if (const std::string shortage = os::file_size_shortage(needed); !shortage.empty()) {
+        return {.hugepages = false,
+                .warning = "running without hugepages: " + shortage,
+                .refusal = options.hugepages == EalOptions::Hugepages::on ? "hugepages: " + shortage : ""};
+    } else {
+        std::string why_not;
+        if (can_get_hugepages(needed, why_not)) {
+            return {.hugepages = true, .warning = {}, .refusal = {}};
+        }
+        trouble = "hugepages are free, but unavailable to this process (" + why_not + ")";
+    }
+    if (options.hugepages == EalOptions::Hugepages::on) {
+        return {.hugepages = false,
+                .warning = {},
+                .refusal = trouble + ": " + how_to_reserve(needed) + ", or use hugepages = \"auto\""};
+    }
+    return {.hugepages = false,
+            .warning = "running without hugepages: " + trouble +
+                       ". This adds a few tenths of a microsecond per round trip, lowers "
+                       "throughput under load, and rules out PCI devices without an IOMMU; " +
+                       how_to_reserve(needed),
+            .refusal = {}};
+}
+
+/// A run directory that this user can create. EAL needs one even if it writes nothing there, and its default under /tmp
+/// belongs to the first user to create it.
+class RuntimeDirectory {
+public:
+    /// `stays`: keep the directory where DPDK's tools expect it, so that others can find its contents.
+    explicit RuntimeDirectory(bool stays) {
+        if (stays || geteuid() == 0 || std::getenv("XDG_RUNTIME_DIR") != nullptr) {
+            return;
+        }
+        std::error_code ignored;
+        std::string path = (std::filesystem::temp_directory_path(ignored) / "bowline-XXXXXX").string();
+        if (mkdtemp(path.data()) != nullptr) {
+            path_ = path;
+            os::set_libraries_runtime_folder(&path_);
+        }
+    }
+    ~RuntimeDirectory() {
+        if (!path_.empty()) {
+            os::set_libraries_runtime_folder(nullptr);
+            std::error_code ignored;
+            std::filesystem::remove_all(path_, ignored);
+        }
+    }
+    RuntimeDirectory(const RuntimeDirectory&) = delete;
+    RuntimeDirectory& operator=(const RuntimeDirectory&) = delete;
+
+private:
+    std::string path_;
+};
+
+std::string shell_line(const std::vector<std::string>& arguments) {
+    std::string line;
+    for (const std::string& argument : arguments) {
+        const bool plain = argument.find_first_of(" \t'\"\\$`(){}[]*?;&|<>") == std::string::npos;
+        line += (line.empty() ? "" : " ") + (plain ? argument : "'" + argument + "'");
+    }
+    return line;
+}
+
+/// Derives the cause and a suggested fix from the captured log.
+std::string mend(const std::string& log, int error, bool hugepages) {
+    const auto said = [&log](const char* text) { return log.find(text) != std::string::npos; };
+    if (error == EMFILE || said("Too many open files")) {
+        return "not enough file descriptors: raise the limit (ulimit -n)";
+    }
+    if (hugepages && (error == ENOMEM || said("hugepage") || said("Cannot allocate memory"))) {
+        return std::string("not enough hugepages: ") + kMendHugepages + ", or use hugepages = \"off\"";
+    }
+    if (error == ENOMEM || said("Cannot allocate memory")) {
+        return std::string("not enough memory: lower memory, or ") + os::kRaiseMemoryLimit;
+    }
+    if (error == EACCES || error == EPERM || said("Permission denied")) {
+        return "a privilege is missing: run as root, or give this user access to what the log names";
+    }
+    return "see the preceding DPDK messages";
+}
+
+std::uint32_t memory_mb_of(const EalOptions& options, bool use_hugepages) {
+    const std::uint32_t asked_for = options.memory_mb_on(use_hugepages);
+    return asked_for != 0 || use_hugepages ? asked_for : kDefaultMemoryMb;
+}
+
+/// Avoids wasting EAL's only start attempt on a mapping that the kernel refuses.
+Result<void> check_address_space(std::uint32_t memory_mb) {
+    const std::size_t bytes = std::size_t{memory_mb} << 20U;
+    void* const room = mmap(nullptr, bytes, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+    if (room == MAP_FAILED) {
+        return Error{Error::Kind::system, "memory: cannot reserve " + std::to_string(memory_mb) + " MB for DPDK (" +
+                                              std::strerror(errno) + "): lower it, or " + os::kRaiseMemoryLimit};
+    }
+    munmap(room, bytes);
+    return {};
+}
+
+/// DPDK's error number, or nothing if it has started. rte_eal_init() pins its caller, makes it an lcore and may hang in
+/// a card's driver, so it does not run on the application's thread.
+Result<std::optional<int>> initialize(Process& p) {
+    const auto error = std::make_shared<std::optional<int>>();
+    const auto start = [&p, error] {
+        if (rte_eal_init(static_cast<int>(p.arguments.size()), p.argv.data()) < 0) {
+            *error = rte_errno;
+        }
+    };
+    DriverThread thread;
+    if (const Result<void> ended = run_start_step(thread, start, "DPDK and its drivers", kStartTimeout); !ended) {
+        return ended.error();
+    }
+    return *error;
+}
+
+/// On Hyper-V this driver starts unasked, and takes every NetVSC interface that has no route, with its virtual
+/// function. Naming it where it is not installed would keep DPDK from starting.
+bool netvsc_would_intrude() {
+    glob_t found{};
+    const bool would = rte_hypervisor_get() == RTE_HYPERVISOR_HYPERV &&
+                       glob(RTE_EAL_PMD_PATH "/librte_net_vdev_netvsc.so*", 0, nullptr, &found) == 0;
+    globfree(&found);
+    return would;
+}
+
+unsigned dpdk_level(EalOptions::LogLevel level) {
+    switch (level) {
+        case EalOptions::LogLevel::error:
+            return RTE_LOG_ERR;
+        case EalOptions::LogLevel::warning:
+            return RTE_LOG_WARNING;
+        case EalOptions::LogLevel::info:
+            return RTE_LOG_INFO;
+        case EalOptions::LogLevel::debug:
+            return RTE_LOG_DEBUG;
+    }
+    return RTE_LOG_WARNING;
+}
+
+}  // namespace
+
+std::vector<std::string> eal_arguments(const EalOptions& options, std::span<const DeviceSpec> devices,
+                                       bool use_hugepages) {
+    std::vector<std::string> args{"bowline"};  // argv[0], which EAL skips
+    const bool any_mac = std::ranges::any_of(devices, [](const DeviceSpec& d) { return d.kind == DeviceKind::mac; });
+    const bool any_pci = std::ranges::any_of(devices, &DeviceSpec::on_pci);
+    args.push_back("--lcores=0@(" + (options.cpu >= 0 ? std::to_string(options.cpu) : cpus_allowed()) + ")");
+    // Never leave files behind. EAL supports --in-memory only with hugepages; without them it creates only the shared
+    // configuration.
+    args.emplace_back(use_hugepages ? "--in-memory" : "--no-shconf");
+    if (options.telemetry && !options.file_prefix.empty()) {
+        args.push_back("--file-prefix=" + options.file_prefix);
+    }
+    if (!options.telemetry) {
+        args.emplace_back("--no-telemetry");
+    }
+    if (const std::uint32_t memory_mb = memory_mb_of(options, use_hugepages); memory_mb != 0) {
+        args.insert(args.end(), {"-m", std::to_string(memory_mb)});
+    }
+    if (use_hugepages) {
+        // A memif shares its memory with the peer as a single file (required by zero-copy=yes).
+        args.emplace_back("--single-file-segments");
+    } else {
+        args.emplace_back("--no-huge");
+    }
+    if (!any_pci) {
+        args.insert(args.end(), {"--no-pci", "--iova-mode=va"});
+    } else if (!any_mac) {
+        for (const DeviceSpec& device : devices) {
+            if (device.kind == DeviceKind::pci) {
+                std::string allowed = device.target;
+                for (const auto& [key, value] : device.options) {
+                    allowed += "," + key + "=" + value;
+                }
+                args.insert(args.end(), {"-a", allowed});
+            }
+        }
+    }
+    if (netvsc_would_intrude()) {
+        args.emplace_back("--vdev=net_vdev_netvsc_off,ignore=1");
+    }
+    args.insert(args.end(), options.extra_args.begin(), options.extra_args.end());
+    return args;
+}
+
+Result<EalInfo> start_eal(const EalOptions& options, std::span<const DeviceSpec> devices) {
+    Process& p = this_process();
+    const std::lock_guard lock(p.mutex);
+    if (p.running) {
+        if (auto does = check_reuse(p.footprint, options, devices, hugepage_bytes_available()); !does) {
+            return does.error();
+        }
+        set_dpdk_log_level(dpdk_level(options.log_level));
+        return p.info;
+    }
+    if (!p.failure.empty()) {
+        return Error{
+            Error::Kind::system,
+            "DPDK can start only once per process, and failed: restart the process. The error was: " + p.failure};
+    }
+    for (const DeviceSpec& device : devices) {
+        // Fail with our own message before using up DPDK's only start attempt.
+        if (auto checked = check_device(device, 0); !checked) {
+            return checked.error();
+        }
+    }
+    // The caller of rte_eal_init(), the interrupt thread and telemetry's two.
+    os::require_threads(options.telemetry ? 4 : 2);
+    std::optional<HugepageTurn> turn;  // held until EAL has taken the pages counted here
+    if (options.hugepages != EalOptions::Hugepages::off) {
+        turn.emplace();
+    }
+    PageChoice pages = choose_pages(options);
+    if (!pages.refusal.empty()) {
+        return Error{Error::Kind::system, pages.refusal};
+    }
+    const std::uint32_t memory_mb = memory_mb_of(options, pages.hugepages);
+    if (auto possible = pages.hugepages ? Result<void>() : check_address_space(memory_mb); !possible) {
+        return possible.error();
+    }
+    p.arguments = eal_arguments(options, devices, pages.hugepages);
+    p.argv.clear();
+    for (std::string& argument : p.arguments) {
+        p.argv.push_back(argument.data());
+    }
+    p.argv.push_back(nullptr);
+    p.info = EalInfo{.hugepages = pages.hugepages, .line = shell_line(p.arguments), .warnings = {}};
+    if (!pages.warning.empty()) {
+        p.info.warnings.push_back(std::move(pages.warning));
+    }
+
+    if (!os::redirect_library_calls(rte_version())) {
+        p.info.warnings.emplace_back(
+            "child processes may inherit DPDK's descriptors, and with them its packets: allow mprotect() in this "
+            "process's sandbox");
+    }
+    install_dpdk_log();
+    std::optional<int> error;
+    std::string log;
+    {
+        const RuntimeDirectory directory(options.telemetry);
+        const TelemetrySocketKeeper keeper;
+        const DpdkLogCapture capture;
+        const Result<std::optional<int>> ended = initialize(p);
+        if (!ended) {
+            p.failure = ended.error().message;
+            return Error{Error::Kind::system, "DPDK did not start: " + p.failure};
+        }
+        error = *ended;
+        log = DpdkLogCapture::text();
+    }
+    if (error) {
+        p.failure = (log.empty() ? std::strerror(*error) : log) + ": " + mend(log, *error, pages.hugepages) + " [" +
+                    p.info.line + "]";
+        return Error{Error::Kind::system, "DPDK did not start: " + p.failure};
+    }
+    set_dpdk_log_level(dpdk_level(options.log_level));
+    keep_probe_log(log);
+    p.footprint = {.hugepages = pages.hugepages,
+                   .memory_mb = memory_mb,
+                   .telemetry = options.telemetry,
+                   .file_prefix = options.file_prefix,
+                   .pci = std::ranges::any_of(devices, &DeviceSpec::on_pci)};
+    // Never call rte_eal_cleanup(): it leaves DPDK's interrupt thread running and unmaps memory that the thread uses.
+    p.running = true;
+    return p.info;
+}
+
+bool eal_running() { return this_process().running; }
+
+std::string dpdk_version_built() { return version::built(); }
+
+std::string dpdk_version_found() {
+    const std::string text = rte_version();  // "DPDK 22.11.11"
+    return text.substr(text.find(' ') + 1);
+}
+
+WorkerThread::WorkerThread() {
+    if (!eal_running()) {
+        return;
+    }
+    allow_port_io();
+    if (rte_lcore_id() == LCORE_ID_ANY) {
+        const DpdkLogCapture capture;
+        registered_ = rte_thread_register() == 0;
+    }
+    cached_ = rte_lcore_id() != LCORE_ID_ANY;
+}
+
+WorkerThread::~WorkerThread() {
+    if (registered_) {
+        rte_thread_unregister();
+    }
+}
+
+}  // namespace bowline::dataplane::dpdk

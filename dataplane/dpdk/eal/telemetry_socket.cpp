@@ -1,0 +1,135 @@
+#include "dataplane/dpdk/eal/telemetry_socket.hpp"
+
+#include <atomic>
+#include <chrono>
+#include <cstdlib>
+#include <filesystem>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include <fcntl.h>
+#include <sys/socket.h>
+#include <sys/un.h>
+#include <unistd.h>
+
+#include "dataplane/dpdk/eal/dpdk_log.hpp"
+#include "os/kept_folder.hpp"
+#include "os/open_descriptors.hpp"
+
+namespace bowline::dataplane::dpdk {
+namespace {
+
+struct KeptSocket {
+    pid_t owner;
+    std::filesystem::path name;
+    std::filesystem::path spare;
+    int listener;  ///< DPDK's
+    os::KeptFolder folder;
+    int file = -1;  ///< reaches the socket even when its name is gone
+    std::optional<os::Rights> rights;
+    std::chrono::steady_clock::time_point look_at;
+    std::mutex mutex;
+};
+
+KeptSocket* kept = nullptr;  // never freed: it is needed during exit
+std::atomic<bool> is_exiting{false};
+
+void at_exit() {
+    if (kept == nullptr) {
+        return;
+    }
+    std::error_code ignored;
+    if (getpid() == kept->owner) {
+        std::filesystem::remove(kept->spare, ignored);
+    } else {
+        std::filesystem::create_hard_link(kept->spare, kept->name, ignored);
+    }
+}
+
+void note_file() {
+    std::error_code ignored;
+    std::filesystem::remove(kept->spare, ignored);  // left by a process that was killed
+    std::filesystem::create_hard_link(kept->name, kept->spare, ignored);
+    kept->file = open(kept->name.c_str(), O_PATH | O_CLOEXEC);
+}
+
+/// A new socket on which bind() or connect() has succeeded, or -1.
+int socket_at(const std::string& path, int (*call)(int, const sockaddr*, socklen_t), int flags) {
+    sockaddr_un address{.sun_family = AF_UNIX, .sun_path = {}};
+    path.copy(address.sun_path, sizeof address.sun_path - 1);
+    const int fd = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | flags, 0);
+    if (fd >= 0 && call(fd, reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0) {
+        close(fd);
+        return -1;
+    }
+    return fd;
+}
+
+/// Puts a new socket under DPDK's descriptor.
+bool listen_again() {
+    const int fd = socket_at(kept->name, bind, 0);
+    if (fd < 0) {
+        return false;
+    }
+    const bool listens = listen(fd, 1) == 0 && dup3(fd, kept->listener, O_CLOEXEC) >= 0;
+    close(fd);
+    if (listens) {
+        // DPDK's thread waits on the old one until somebody calls there.
+        close(socket_at("/proc/self/fd/" + std::to_string(kept->file), connect, SOCK_NONBLOCK));
+        close(kept->file);
+        note_file();
+    }
+    return listens;
+}
+
+void link_socket() {
+    for (const int fd : os::open_descriptors()) {
+        const std::filesystem::path name = os::local_path(fd);
+        if (name.filename().string().starts_with("dpdk_telemetry.") && os::socket_option(fd, SO_ACCEPTCONN) == 1) {
+            kept = new KeptSocket{getpid(),
+                                  name,
+                                  name.parent_path() / ("." + name.filename().string()),
+                                  fd,
+                                  os::KeptFolder(name.parent_path()),
+                                  -1,
+                                  {},
+                                  {},
+                                  {}};
+            note_file();
+            std::atexit([] { is_exiting = true; });  // runs before DPDK's, which removes the socket for good
+            return;
+        }
+    }
+}
+
+}  // namespace
+
+TelemetrySocketKeeper::TelemetrySocketKeeper() { std::atexit(at_exit); }
+
+TelemetrySocketKeeper::~TelemetrySocketKeeper() { link_socket(); }
+
+void keep_telemetry_socket() {
+    if (kept == nullptr) {
+        return;
+    }
+    const std::lock_guard lock(kept->mutex);
+    const std::chrono::steady_clock::time_point now = std::chrono::steady_clock::now();
+    if (is_exiting || now < kept->look_at) {
+        return;
+    }
+    kept->look_at = now + std::chrono::seconds(1);
+    if (!kept->folder.keep()) {
+        return;
+    }
+    if (std::optional<os::Rights> seen = os::Rights::of(kept->name)) {
+        kept->rights = std::move(seen);
+    } else if (listen_again()) {
+        const bool is_as_before = !kept->rights || kept->rights->give_to(kept->name);
+        warn_in_dpdk_log("the telemetry socket '" + kept->name.string() + "' had been removed, and is back" +
+                         (is_as_before ? "" : ", with other rights"));
+    }
+}
+
+}  // namespace bowline::dataplane::dpdk

@@ -1,0 +1,208 @@
+#include "dataplane/dpdk/memif/memif_socket.hpp"
+
+#include <cerrno>
+#include <cstring>
+#include <filesystem>
+#include <utility>
+
+#include <fcntl.h>
+#include <sys/file.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/un.h>
+#include <unistd.h>
+
+namespace bowline::dataplane::dpdk {
+namespace {
+
+Error failed(Error::Kind kind, const std::string& path, const std::string& what) {
+    return {kind, "memif:" + path + ": " + what};
+}
+
+bool is_named(int fd, const std::string& path) {
+    struct stat held {};
+    struct stat named {};
+    return fstat(fd, &held) == 0 && stat(path.c_str(), &named) == 0 && held.st_ino == named.st_ino &&
+           held.st_dev == named.st_dev;
+}
+
+enum class Lock { ours, theirs, error };
+
+/// Tries to take the lock file. A holder unlinks the file on release, so retry if the file we locked is no longer
+/// linked.
+Lock take_lock(const std::string& path, int& fd) {
+    for (;;) {
+        fd = open(path.c_str(), O_CREAT | O_RDWR | O_CLOEXEC | O_NOFOLLOW, 0666);
+        if (fd < 0) {
+            return Lock::error;
+        }
+        if (flock(fd, LOCK_EX | LOCK_NB) != 0) {
+            return errno == EWOULDBLOCK ? Lock::theirs : Lock::error;
+        }
+        if (is_named(fd, path)) {
+            return Lock::ours;
+        }
+        close(fd);
+    }
+}
+
+std::string read_holder(int fd) {
+    char text[32] = {};
+    const ssize_t length = pread(fd, text, sizeof(text) - 1, 0);
+    return length > 0 ? " (process " + std::string(text, static_cast<std::size_t>(length)) + ")" : "";
+}
+
+void write_holder(int fd) {
+    const std::string pid = std::to_string(getpid());
+    if (ftruncate(fd, 0) == 0) {
+        // Informational only; nothing depends on it.
+        [[maybe_unused]] const ssize_t written = pwrite(fd, pid.data(), pid.size(), 0);
+    }
+}
+
+}  // namespace
+
+bool MemifSocket::served(const std::string& path) {
+    sockaddr_un address{};
+    address.sun_family = AF_UNIX;
+    if (path.size() >= sizeof(address.sun_path)) {
+        return false;
+    }
+    std::memcpy(address.sun_path, path.c_str(), path.size() + 1);
+    const int fd = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+    if (fd < 0) {
+        return false;
+    }
+    const int result = connect(fd, reinterpret_cast<const sockaddr*>(&address), sizeof(address));
+    const bool listening = result == 0 || errno == EAGAIN || errno == EINPROGRESS;  // EAGAIN: its backlog is full
+    close(fd);
+    return listening;
+}
+
+Result<MemifSocket> MemifSocket::claim(const std::string& path, MemifRole wanted) {
+    const std::string directory = std::filesystem::path(path).parent_path().string();
+    if (access(directory.c_str(), F_OK) != 0) {
+        return failed(Error::Kind::system, path,
+                      "the directory " + directory + " does not exist: create it, or choose another path");
+    }
+    if (wanted == MemifRole::client) {
+        return MemifSocket(path, MemifRole::client, -1);
+    }
+    int fd = -1;
+    switch (take_lock(path + ".lock", fd)) {
+        case Lock::error: {
+            const std::string why = std::strerror(errno);
+            if (fd >= 0) {
+                close(fd);
+            }
+            return failed(Error::Kind::system, path,
+                          "cannot lock " + path + ".lock: " + why + ": choose a directory that this user may write to");
+        }
+        case Lock::theirs: {
+            const std::string holder = read_holder(fd);
+            close(fd);
+            if (wanted == MemifRole::automatic) {
+                return MemifSocket(path, MemifRole::client, -1);
+            }
+            return failed(Error::Kind::system, path,
+                          "another process" + holder + " is its server already: use role=client, or another path");
+        }
+        case Lock::ours:
+            break;
+    }
+    if (served(path)) {
+        // A third-party server (VPP, testpmd), which takes no lock.
+        MemifSocket(path, MemifRole::server, fd).release();
+        if (wanted == MemifRole::automatic) {
+            return MemifSocket(path, MemifRole::client, -1);
+        }
+        return failed(Error::Kind::system, path,
+                      "another process is already listening on it: use role=client, or another path");
+    }
+    write_holder(fd);
+    MemifSocket socket(path, MemifRole::server, fd);
+    struct stat found {};
+    if (lstat(path.c_str(), &found) == 0) {
+        if (!S_ISSOCK(found.st_mode)) {
+            return failed(Error::Kind::configuration, path, "the file exists and is not a socket");
+        }
+        if (unlink(path.c_str()) != 0) {
+            return failed(Error::Kind::system, path,
+                          std::string("a dead process left its socket and it cannot be removed: ") +
+                              std::strerror(errno) + ": remove it, or choose another path");
+        }
+    }
+    return socket;
+}
+
+MemifSocket::MemifSocket(std::string path, MemifRole role, int lock_fd)
+    : path_(std::move(path)), role_(role), lock_fd_(lock_fd) {}
+
+MemifSocket::MemifSocket(MemifSocket&& other) noexcept
+    : path_(std::move(other.path_)), role_(other.role_), lock_fd_(std::exchange(other.lock_fd_, -1)) {}
+
+MemifSocket& MemifSocket::operator=(MemifSocket&& other) noexcept {
+    if (this != &other) {
+        release();
+        path_ = std::move(other.path_);
+        role_ = other.role_;
+        lock_fd_ = std::exchange(other.lock_fd_, -1);
+    }
+    return *this;
+}
+
+MemifSocket::~MemifSocket() { release(); }
+
+bool MemifSocket::holds_lock() const { return is_named(lock_fd_, path_ + ".lock"); }
+
+Result<bool> MemifSocket::lock_again() {
+    if (holds_lock()) {
+        return true;
+    }
+    int fd = -1;
+    const Lock lock = take_lock(path_ + ".lock", fd);
+    const int error = errno;
+    if (lock == Lock::ours) {
+        write_holder(fd);
+        std::swap(fd, lock_fd_);
+    }
+    if (fd >= 0) {
+        close(fd);
+    }
+    if (lock == Lock::error) {
+        return failed(Error::Kind::system, path_, "cannot lock " + path_ + ".lock: " + std::strerror(error));
+    }
+    return lock == Lock::ours;
+}
+
+Result<void> MemifSocket::take_client_place() {
+    if (!is_named(lock_fd_, path_ + ".lock")) {
+        release();
+        lock_fd_ = open((path_ + ".lock").c_str(), O_RDWR | O_CLOEXEC | O_NOFOLLOW);
+    }
+    struct flock place {};
+    place.l_type = F_WRLCK;
+    place.l_len = 1;
+    // A lock of another length is the server's, on a file system that makes flock() a record lock.
+    if (lock_fd_ < 0 || fcntl(lock_fd_, F_SETLK, &place) == 0 || fcntl(lock_fd_, F_GETLK, &place) != 0 ||
+        place.l_type == F_UNLCK || place.l_len != 1) {
+        return {};
+    }
+    return Error{Error::Kind::system, "the memif joins two processes already, a server" + read_holder(lock_fd_) +
+                                          " and a client" +
+                                          (place.l_pid > 0 ? " (process " + std::to_string(place.l_pid) + ")" : "") +
+                                          ": stop that client, or give each pair of nodes a path of its own"};
+}
+
+void MemifSocket::release() {
+    if (lock_fd_ < 0) {
+        return;
+    }
+    if (role_ == MemifRole::server && holds_lock()) {
+        unlink((path_ + ".lock").c_str());  // before unlocking, so that a waiter does not take a stale file
+    }
+    close(lock_fd_);
+    lock_fd_ = -1;
+}
+
+}  // namespace bowline::dataplane::dpdk
