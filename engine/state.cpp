@@ -4,9 +4,9 @@
 #include <thread>
 
 #include "dataplane/counter_names.hpp"
-#include "engine/capture_switch.hpp"
-#include "engine/host_group.hpp"
-#include "engine/log.hpp"
+#include "engine/members/host_group.hpp"
+#include "engine/observe/capture_switch.hpp"
+#include "engine/observe/log.hpp"
 #include "os/memory_limit.hpp"
 
 namespace bowline::detail {

@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "engine/counter_reference.hpp"
+#include "engine/observe/counter_reference.hpp"
 #include "tools/command.hpp"
 #include "tools/configuration_file.hpp"
 #include "tools/manual.hpp"

@@ -6,11 +6,11 @@
 
 #include <fmt/format.h>
 
-#include "engine/admin.hpp"
 #include "engine/config/keys.hpp"
-#include "engine/crash_dump.hpp"
+#include "engine/lifecycle/sizing.hpp"
+#include "engine/observe/admin.hpp"
+#include "engine/observe/crash_dump.hpp"
 #include "engine/operate/serving.hpp"
-#include "engine/sizing.hpp"
 #include "protocol/settings_text.hpp"
 #include "tools/cpu.hpp"
 

@@ -16,7 +16,7 @@
 
 #include "bowline/bowline.h"
 #include "bowline/bowline.hpp"
-#include "engine/ownership.hpp"
+#include "engine/api/ownership.hpp"
 
 // The state behind the handles of bowline.h, and helpers shared by its functions.
 

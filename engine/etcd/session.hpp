@@ -12,9 +12,9 @@
 #include "control/log.hpp"
 #include "control/member_list.hpp"
 #include "control/registration.hpp"
-#include "engine/clock.hpp"
 #include "engine/etcd/gateway.hpp"
 #include "engine/etcd/status.hpp"
+#include "engine/threads/clock.hpp"
 #include "protocol/random.hpp"
 
 namespace bowline::engine::etcd {

@@ -5,8 +5,8 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
-#include "engine/capture_switch.hpp"
 #include "engine/errors.hpp"
+#include "engine/observe/capture_switch.hpp"
 #include "engine/operate/ctl_call.hpp"
 #include "protocol/wire/header.hpp"
 

@@ -6,9 +6,9 @@
 
 #include <nlohmann/json.hpp>
 
+#include "engine/observe/report_json.hpp"
 #include "engine/operate/capture_desk.hpp"
 #include "engine/operate/ctl_call.hpp"
-#include "engine/report_json.hpp"
 
 namespace bowline::engine {
 

@@ -5,7 +5,7 @@
 #include <string_view>
 
 #include "bowline/result.hpp"
-#include "engine/admin.hpp"
+#include "engine/observe/admin.hpp"
 
 namespace bowline::engine {
 

@@ -7,7 +7,7 @@
 #include <string_view>
 #include <utility>
 
-#include "engine/counter_reference.hpp"
+#include "engine/observe/counter_reference.hpp"
 
 namespace bowline::engine {
 

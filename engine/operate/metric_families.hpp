@@ -5,8 +5,8 @@
 #include <prometheus/metric_family.h>
 
 #include "bowline/result.hpp"
-#include "engine/records.hpp"
-#include "engine/report.hpp"
+#include "engine/observe/records.hpp"
+#include "engine/observe/report.hpp"
 
 namespace bowline::engine {
 

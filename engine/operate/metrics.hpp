@@ -4,7 +4,7 @@
 #include <string>
 
 #include "bowline/result.hpp"
-#include "engine/admin.hpp"
+#include "engine/observe/admin.hpp"
 
 namespace bowline::engine {
 

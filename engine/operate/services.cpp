@@ -6,7 +6,7 @@
 #include <pthread.h>
 #include <unistd.h>
 
-#include "engine/log.hpp"
+#include "engine/observe/log.hpp"
 #include "engine/operate/ctl_call.hpp"
 #include "engine/operate/ctl_desk.hpp"
 #include "engine/state.hpp"

@@ -7,7 +7,7 @@
 
 #include "control/clock_watch.hpp"
 #include "control/controller.hpp"
-#include "engine/worker_link.hpp"
+#include "engine/threads/worker_link.hpp"
 
 namespace bowline::engine {
 

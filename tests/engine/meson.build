@@ -8,11 +8,11 @@ config_tests = executable('config-tests',
     'config/etcd_test.cpp',
     'config/input_test.cpp',
     'config/keys_test.cpp',
-    'control_inbox_test.cpp',
-    'progress_watchdog_test.cpp',
-    'roster_test.cpp',
-    'sizing_test.cpp',
-    'stall_test.cpp',
+    'lifecycle/sizing_test.cpp',
+    'members/roster_test.cpp',
+    'observe/progress_watchdog_test.cpp',
+    'observe/stall_test.cpp',
+    'threads/control_inbox_test.cpp',
   ),
   link_with: report_lib,
   dependencies: [config, gtest, tbb, threads],
@@ -21,7 +21,7 @@ config_tests = executable('config-tests',
   implicit_include_directories: false)
 test('config', config_tests, timeout: 120)
 
-sender_queue_tests = executable('sender-queue-tests', 'sender_queue_test.cpp',
+sender_queue_tests = executable('sender-queue-tests', 'api/sender_queue_test.cpp',
   dependencies: [dataplane_dep, gtest, threads],
   include_directories: public_include,
   cpp_args: engine_args + isa_args,
@@ -43,7 +43,7 @@ test('old-systems', old_system_tests, timeout: 120)
 # An engine needs DPDK's EAL, which is incompatible with AddressSanitizer.
 if get_option('b_sanitize') == 'none'
   engine_tests = executable('engine-tests',
-    files('engine_test.cpp', 'snapshot_taker_test.cpp'),
+    files('api/engine_test.cpp', 'observe/snapshot_taker_test.cpp'),
     dependencies: [engine_dep, gtest],
     cpp_args: engine_args + isa_args,
     override_options: unoptimized,
@@ -69,7 +69,7 @@ if get_option('b_sanitize') == 'none'
   test('restart', restart_tests, suite: ['dpdk', 'devices'], timeout: 300)
 
   embedding_tests = executable('embedding-tests',
-    files('embedding_test.cpp', 'waiter_test.cpp'),
+    files('embedding_test.cpp', 'threads/waiter_test.cpp'),
     link_with: shared_lib,
     dependencies: [gtest, threads],
     include_directories: [public_include, include_directories('../..')],

@@ -17,7 +17,7 @@
 #include <rte_mempool.h>
 
 #include "bowline/bowline.hpp"
-#include "engine/capture_switch.hpp"
+#include "engine/observe/capture_switch.hpp"
 #include "tests/engine/reflector.hpp"
 
 namespace bowline {

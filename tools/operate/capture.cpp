@@ -7,7 +7,7 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
-#include "engine/json_line.hpp"
+#include "engine/observe/json_line.hpp"
 #include "engine/operate/capture_desk.hpp"
 #include "engine/operate/ctl_socket.hpp"
 #include "protocol/printable.hpp"

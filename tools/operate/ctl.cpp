@@ -8,10 +8,10 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
-#include "engine/json_line.hpp"
+#include "engine/observe/json_line.hpp"
+#include "engine/observe/report_json.hpp"
 #include "engine/operate/ctl_call.hpp"
 #include "engine/operate/ctl_socket.hpp"
-#include "engine/report_json.hpp"
 #include "tools/command.hpp"
 #include "tools/operate/ctl_text.hpp"
 #include "tools/operate/node_client.hpp"

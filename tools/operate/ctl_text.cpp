@@ -4,7 +4,7 @@
 
 #include <fmt/format.h>
 
-#include "engine/report_json.hpp"
+#include "engine/observe/report_json.hpp"
 #include "protocol/printable.hpp"
 #include "tools/table.hpp"
 

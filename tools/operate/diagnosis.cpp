@@ -8,7 +8,7 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
-#include "engine/json_line.hpp"
+#include "engine/observe/json_line.hpp"
 #include "protocol/printable.hpp"
 
 namespace bowline::tools {

@@ -13,7 +13,7 @@
 #include "engine/config/security.hpp"
 #include "engine/etcd/credentials.hpp"
 #include "engine/etcd/gateway.hpp"
-#include "engine/roster.hpp"
+#include "engine/members/roster.hpp"
 #include "engine/security/key_files.hpp"
 #include "tools/stop_flag.hpp"
 

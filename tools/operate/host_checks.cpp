@@ -9,7 +9,7 @@
 #include "dataplane/host/greeting.hpp"
 #include "dataplane/host/group_folder.hpp"
 #include "engine/config/address.hpp"
-#include "engine/sizing.hpp"
+#include "engine/lifecycle/sizing.hpp"
 #include "protocol/printable.hpp"
 
 namespace bowline::tools {

@@ -12,7 +12,7 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
-#include "engine/json_line.hpp"
+#include "engine/observe/json_line.hpp"
 #include "engine/operate/serving.hpp"
 #include "protocol/printable.hpp"
 #include "tools/standard_error.hpp"

@@ -9,7 +9,7 @@
 #include "bowline/config.hpp"
 #include "dataplane/dpdk/device.hpp"
 #include "dataplane/dpdk/dpdk_port.hpp"
-#include "engine/clock.hpp"
+#include "engine/threads/clock.hpp"
 #include "tools/operate/finding.hpp"
 #include "tools/operate/peer_check.hpp"
 

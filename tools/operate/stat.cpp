@@ -12,7 +12,7 @@
 #include <poll.h>
 #include <unistd.h>
 
-#include "engine/json_line.hpp"
+#include "engine/observe/json_line.hpp"
 #include "engine/operate/ctl_socket.hpp"
 #include "tools/command.hpp"
 #include "tools/operate/node_client.hpp"

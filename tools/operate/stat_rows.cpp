@@ -4,7 +4,7 @@
 
 #include <fmt/format.h>
 
-#include "engine/report_json.hpp"
+#include "engine/observe/report_json.hpp"
 #include "tools/operate/ctl_text.hpp"
 #include "tools/table.hpp"
 

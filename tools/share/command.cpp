@@ -13,7 +13,7 @@
 #include "dataplane/dpdk/eal/eal.hpp"
 #include "dataplane/host/group_name.hpp"
 #include "dataplane/pool_shares.hpp"
-#include "engine/json_line.hpp"
+#include "engine/observe/json_line.hpp"
 #include "os/threads.hpp"
 #include "protocol/printable.hpp"
 #include "tools/cpu.hpp"

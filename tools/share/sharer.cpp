@@ -6,8 +6,8 @@
 
 #include "dataplane/dpdk/eal/eal.hpp"
 #include "dataplane/dpdk/rx_wake.hpp"
-#include "engine/clock.hpp"
-#include "engine/device_options.hpp"
+#include "engine/lifecycle/device_options.hpp"
+#include "engine/threads/clock.hpp"
 #include "tools/errors.hpp"
 #include "tools/stop_flag.hpp"
 

@@ -13,8 +13,8 @@
 #include "dataplane/host/forwarder.hpp"
 #include "dataplane/host/mesh.hpp"
 #include "dataplane/host/patch_panel.hpp"
-#include "engine/alarm.hpp"
-#include "engine/parker.hpp"
+#include "engine/threads/alarm.hpp"
+#include "engine/threads/parker.hpp"
 #include "protocol/time.hpp"
 
 namespace bowline::tools {

@@ -5,7 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "engine/config/change.hpp"
-#include "engine/roster.hpp"
+#include "engine/members/roster.hpp"
 
 namespace bowline::engine {
 namespace {

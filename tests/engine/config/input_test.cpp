@@ -9,7 +9,7 @@
 #include "../../bad_input.hpp"
 #include "bowline/config.hpp"
 #include "engine/config/change.hpp"
-#include "engine/roster.hpp"
+#include "engine/members/roster.hpp"
 #include "protocol/printable.hpp"
 
 namespace bowline {

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "engine/report_json.hpp"
+#include "engine/observe/report_json.hpp"
 
 namespace bowline::tools {
 namespace {

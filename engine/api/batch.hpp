@@ -1,0 +1,119 @@
+#pragma once
+
+#include <algorithm>
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "bowline/engine.hpp"
+#include "dataplane/control_messages.hpp"
+#include "dataplane/message_reader.hpp"
+#include "dataplane/offer.hpp"
+#include "dataplane/peer_event.hpp"
+#include "engine/api/ownership.hpp"
+#include "engine/api/released_poll.hpp"
+
+namespace bowline::detail {
+
+struct Conversation;
+
+/// The state behind a Peer handle. Non-atomic members belong to the thread that owns the peer.
+struct alignas(64) PeerState {
+    [[nodiscard]] bool on_its_thread() const { return thread.load(std::memory_order_acquire) == thread_token(); }
+
+    EngineState* engine = nullptr;
+    std::atomic<const void*> thread{nullptr};  ///< owning thread; nullptr: none yet
+    Conversation* conversation = nullptr;      ///< dedicated mode: the peer's conversation
+    std::uint64_t accepted = 0;                ///< number of the last message
+    std::uint64_t delivered = 0;
+    dataplane::PeerIndex index = 0;
+    std::atomic<bool> up{false};                   ///< as last reported to the application
+    std::atomic<std::uint64_t> incarnation{0};     ///< as last reported to the application
+    std::atomic<std::uint64_t> back_pressured{0};  ///< sends refused for lack of space; read by any thread
+};
+
+/// The messages and events that one poll delivers, in order, and the state of that poll. Allocates only in the
+/// constructor.
+class Batch : public Turn {
+public:
+    enum class Phase : std::uint8_t {
+        idle,
+        handing_out,  ///< between begin_turn() and its end
+        collected,    ///< copied for a binding, which has not confirmed it
+    };
+
+    explicit Batch(std::size_t most) : items_(std::make_unique_for_overwrite<Item[]>(most)), most_(most) {
+        events_.reserve(most);
+        clear();
+    }
+
+    void clear() {
+        next = end = end_ = items_.get();
+        events_.clear();
+    }
+    /// Call once the items have been added.
+    Turn* begin_handing_out() {
+        end = end_;
+        phase = Phase::handing_out;
+        return this;
+    }
+    [[nodiscard]] bool is_in_handler() const { return phase == Phase::handing_out; }
+    [[nodiscard]] std::span<const Item> handed_out() const { return {items_.get(), next}; }
+    /// Undoes the reading of the items from `next` on. Calls `rewind(peer, count)` for each peer that has some, with
+    /// the number of its items before them.
+    template <typename Rewind>
+    void put_back_rest(Rewind&& rewind) {
+        forget_rest();
+        for (const Item *first = items_.get(), *last = first; first != end; first = last) {
+            last = std::find_if(first, end, [&](const Item& item) { return item.peer != first->peer; });
+            if (last > next) {
+                rewind(first->peer->index, static_cast<std::size_t>(std::max(next, first) - first));
+            }
+        }
+    }
+    /// `packet` holds the bytes; nullptr if the message was reassembled from several packets.
+    void add_message(PeerState& peer, const std::byte* bytes, std::uint32_t size, std::uint64_t number,
+                     protocol::Packet* packet, std::uint32_t fragment = 0) {
+        add() = {.data = bytes,
+                 .number = number,
+                 .peer = &peer,
+                 .buffer = static_cast<Opaque*>(static_cast<void*>(packet)),
+                 .size = size,
+                 .fragment = fragment};
+        if ((fragment & ~kLaterFragment) == 0) {
+            peer.delivered = number;
+        }
+    }
+    void add_fragment(PeerState& peer, const dataplane::Fragment& fragment) {
+        add_message(peer, fragment.bytes, fragment.size, fragment.number, fragment.packet,
+                    fragment.remaining | (fragment.is_first ? 0 : kLaterFragment));
+    }
+    void add_event(PeerState& peer, const dataplane::PeerEvent& event);
+    void add_event(const Event& event);
+
+    [[nodiscard]] std::span<const Item> items() const { return {items_.get(), end_}; }
+    /// Maximum number of items.
+    [[nodiscard]] std::size_t most() const { return most_; }
+
+    Phase phase = Phase::idle;
+    const EngineState* engine = nullptr;  ///< if the polling thread is its worker
+    ReleasedPoll released;
+
+private:
+    void forget_rest();
+    Item& add() {
+        BOWLINE_DCHECK(items().size() < most_);
+        return *end_++;
+    }
+
+    std::unique_ptr<Item[]> items_;
+    Item* end_ = nullptr;
+    std::size_t most_;
+    std::vector<Event> events_;
+};
+
+}  // namespace bowline::detail

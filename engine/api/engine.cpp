@@ -1,0 +1,496 @@
+#include "bowline/engine.hpp"
+
+#include <algorithm>
+#include <cstring>
+#include <new>
+
+#include "engine/observe/admin.hpp"
+#include "engine/state.hpp"
+#include "os/memory_limit.hpp"
+
+namespace bowline {
+
+using detail::EngineState;
+using detail::PeerState;
+
+namespace {
+
+SendStatus status_of(dataplane::Offer offer) {
+    switch (offer) {
+        case dataplane::Offer::accepted:
+            return SendStatus::accepted;
+        case dataplane::Offer::back_pressured:
+            return SendStatus::back_pressured;
+        case dataplane::Offer::excluded:
+            return SendStatus::excluded;
+        case dataplane::Offer::closed:
+            return SendStatus::closed;
+        case dataplane::Offer::too_large:
+            return SendStatus::too_large;
+    }
+    return SendStatus::closed;
+}
+
+[[gnu::noinline]] void count_refusal(PeerState& peer, dataplane::Offer offer) {
+    if (offer != dataplane::Offer::back_pressured) {
+        return;
+    }
+    peer.back_pressured.store(peer.back_pressured.load(std::memory_order_relaxed) + 1, std::memory_order_relaxed);
+    detail::Waiter* const waiter = peer.conversation != nullptr ? peer.conversation->waiter : peer.engine->waiter.get();
+    if (waiter != nullptr) {
+        waiter->on_refused(peer.index);
+    }
+}
+
+/// What a send does first when EngineState::sends_detour is set. False if the engine is stopping.
+[[gnu::noinline]] bool prepare_detour(PeerState& peer) {
+    EngineState& engine = *peer.engine;
+    if (engine.stop != EngineState::Stop::running) {
+        return false;
+    }
+    const protocol::Time now = engine.clock.now();
+    engine.stamp(peer, now);
+    if (!engine.is_dedicated()) {
+        engine.now = now;  // the last poll may have been long ago
+    }
+    return true;
+}
+
+/// The inline worker has got work between polls.
+void wake_for_work(EngineState& engine) {
+    if (engine.sends_wake) {
+        engine.waiter->on_accepted();
+    }
+}
+
+[[gnu::noinline]] SendResult send_by_detour(PeerState& peer, std::span<const std::byte> bytes) {
+    if (!prepare_detour(peer)) {
+        return {.status = SendStatus::closed, .number = 0};
+    }
+    const SendResult sent = detail::offer_message(peer, bytes);
+    if (sent) {
+        wake_for_work(*peer.engine);
+    }
+    return sent;
+}
+
+Error no_peer_error() { return {Error::Kind::misuse, "this handle names no peer: get one from Engine::peer()"}; }
+
+void copy_pieces(std::span<const Piece> pieces, std::byte* to) {
+    for (const Piece& piece : pieces) {
+        to = std::ranges::copy(piece.bytes, to).out;
+    }
+}
+
+}  // namespace
+
+[[gnu::noinline]] SendResult detail::offer_message(PeerState& peer, std::span<const std::byte> bytes) {
+    EngineState& engine = *peer.engine;
+    std::uint64_t number = 0;
+    const dataplane::Offer offer =
+        peer.conversation != nullptr
+            ? peer.conversation->application.offer(peer.index, bytes.data(), bytes.size(), number)
+            : engine.worker->offer(peer.index, engine.now, bytes.data(), bytes.size(), number);
+    if (offer != dataplane::Offer::accepted) [[unlikely]] {
+        count_refusal(peer, offer);
+        return {.status = status_of(offer), .number = 0};
+    }
+    peer.accepted = number;
+    return {.status = SendStatus::accepted, .number = number};
+}
+
+// — Peer —
+
+[[gnu::flatten]] SendResult Peer::send(std::span<const std::byte> bytes) {
+    if (state_ == nullptr) [[unlikely]] {
+        return {.status = SendStatus::closed, .number = 0};
+    }
+    PeerState& peer = *state_;
+    EngineState& engine = *peer.engine;
+    if (!peer.on_its_thread()) [[unlikely]] {
+        return {.status = detail::not_owner_status(), .number = 0};
+    }
+    if (engine.sends_detour) [[unlikely]] {
+        return send_by_detour(peer, bytes);
+    }
+    if (std::uint64_t number = 0; engine.inline_peers != nullptr &&
+                                  engine.inline_peers[peer.index].try_append(bytes.data(), bytes.size(), number)) {
+        peer.accepted = number;
+        return {.status = SendStatus::accepted, .number = number};
+    }
+    return detail::offer_message(peer, bytes);
+}
+
+SendResult Peer::send_pieces(std::span<const Piece> pieces) {
+    if (state_ == nullptr) {
+        return {.status = SendStatus::closed, .number = 0};
+    }
+    std::size_t size = 0;
+    for (const Piece& piece : pieces) {
+        if (piece.bytes.size() > state_->engine->config.message_max - size) {
+            return {.status = SendStatus::too_large, .number = 0};
+        }
+        size += piece.bytes.size();
+    }
+    if (size <= claim_max()) {
+        SendStatus why = SendStatus::closed;
+        std::optional<Claim> claim = try_claim(size, &why);
+        if (!claim) {
+            return {.status = why, .number = 0};
+        }
+        copy_pieces(pieces, claim->bytes().data());
+        return claim->commit();
+    }
+    const std::unique_ptr<std::byte[]> whole(new (std::nothrow) std::byte[size]);
+    if (whole == nullptr) {
+        return {.status = SendStatus::too_large, .number = 0};
+    }
+    copy_pieces(pieces, whole.get());
+    return send(std::span(whole.get(), size));
+}
+
+std::optional<Claim> Peer::try_claim(std::size_t size, SendStatus* why) {
+    SendStatus status = SendStatus::closed;
+    if (state_ != nullptr && state_->on_its_thread()) [[likely]] {
+        EngineState& engine = *state_->engine;
+        std::byte* at = nullptr;
+        dataplane::Offer offer = dataplane::Offer::closed;
+        if (engine.stop == EngineState::Stop::running) [[likely]] {
+            offer = state_->conversation != nullptr
+                        ? state_->conversation->application.try_claim(state_->index, size, at)
+                        : engine.worker->try_claim(state_->index, engine.now, size, at);
+        }
+        if (offer == dataplane::Offer::accepted) [[likely]] {
+            return Claim(state_, {at, size});
+        }
+        count_refusal(*state_, offer);
+        status = status_of(offer);
+    } else if (state_ != nullptr) {
+        status = detail::not_owner_status();
+    }
+    if (why != nullptr) {
+        *why = status;
+    }
+    return std::nullopt;
+}
+
+std::size_t Peer::claim_max() const {
+    if (state_ == nullptr || !state_->on_its_thread() || state_->engine->stop != EngineState::Stop::running) {
+        return 0;
+    }
+    return state_->conversation != nullptr ? state_->conversation->application.claim_max(state_->index)
+                                           : state_->engine->worker->claim_max(state_->index);
+}
+
+bool Peer::withdraw(std::uint64_t number) {
+    if (state_ == nullptr || !state_->on_its_thread() || state_->engine->stop == EngineState::Stop::done) {
+        return false;
+    }
+    bool withdrawn = false;
+    state_->engine->ask_worker_of(state_->index,
+                                  [&](auto& worker) { withdrawn = worker.withdraw(state_->index, number); });
+    if (withdrawn) {
+        wake_for_work(*state_->engine);
+    }
+    return withdrawn;
+}
+
+std::weak_ptr<const void> detail::lifetime_of(Peer peer) {
+    const PeerState* const state = Access::pointer(peer);
+    return state != nullptr ? state->engine->weak_from_this() : std::weak_ptr<EngineState>();
+}
+
+Result<void> Peer::deliver_fragments(bool on) {
+    if (state_ == nullptr) {
+        return no_peer_error();
+    }
+    EngineState& engine = *state_->engine;
+    if (!state_->on_its_thread()) {
+        return detail::not_owner_error("peer");
+    }
+    if (engine.stop != EngineState::Stop::running) {
+        return Error{Error::Kind::misuse, "the engine is stopping or has stopped"};
+    }
+    dataplane::MessageReader& reader = state_->conversation != nullptr
+                                           ? state_->conversation->application.reader(state_->index)
+                                           : engine.worker->peer(state_->index).reader;
+    reader.deliver_fragments(on);
+    return {};
+}
+
+std::string_view Peer::name() const {
+    return state_ != nullptr ? std::string_view(state_->engine->name_of(state_->index)) : std::string_view();
+}
+
+PeerStatus Peer::status() const {
+    if (state_ == nullptr || !state_->on_its_thread() || state_->engine->stop == EngineState::Stop::done) {
+        return {};
+    }
+    const dataplane::SendProgress progress = state_->engine->progress_of(*state_);
+    return {.up = state_->up,
+            .sent = state_->accepted,
+            .acknowledged = progress.acknowledged,
+            .delivered = state_->delivered,
+            .queued_packets = progress.queued_pkts,
+            .in_flight_packets = progress.unacked_pkts,
+            .packets_sent = progress.packets,
+            .retransmits = progress.retransmits,
+            .acks_received = progress.acks,
+            .srtt_ns = progress.srtt_ns,
+            .handled = progress.handled};
+}
+
+namespace {
+
+Result<void> ask_of_peer(PeerState* state, engine::ControlRequest::Kind kind) try {
+    if (state == nullptr) {
+        return no_peer_error();
+    }
+    const PeerState& peer = *state;
+    if (peer.index == peer.engine->roster.capacity()) {
+        return Error{Error::Kind::misuse,
+                     "'" + peer.engine->name_of(peer.index) + "' is this node itself: there is no connection to it"};
+    }
+    if (!peer.on_its_thread()) {
+        return detail::not_owner_error("peer");
+    }
+    engine::ControlRequest request;
+    request.kind = kind;
+    request.peer = peer.index;
+    return peer.engine->post(std::move(request));
+} catch (const std::bad_alloc&) {
+    return os::no_memory();
+}
+
+}  // namespace
+
+Result<void> Peer::close() { return ask_of_peer(state_, engine::ControlRequest::Kind::close); }
+Result<void> Peer::rotate() { return ask_of_peer(state_, engine::ControlRequest::Kind::rotate); }
+Result<void> Peer::forget() { return ask_of_peer(state_, engine::ControlRequest::Kind::forget); }
+
+// — Claim —
+
+Claim::~Claim() = default;  // nothing to undo: an uncommitted claim was never published
+
+SendResult Claim::commit() {
+    PeerState* const peer = std::exchange(peer_, nullptr);
+    if (peer == nullptr || !peer->on_its_thread()) {
+        return {.status = detail::not_owner_status(), .number = 0};
+    }
+    EngineState& engine = *peer->engine;
+    if (engine.sends_detour) [[unlikely]] {
+        if (!prepare_detour(*peer)) {
+            return {.status = SendStatus::closed, .number = 0};  // the claimed space may be gone
+        }
+        wake_for_work(engine);
+    }
+    peer->accepted = peer->conversation != nullptr
+                         ? peer->conversation->application.commit_claim(peer->index, bytes_.size())
+                         : engine.worker->commit_claim(peer->index, bytes_.size());
+    return {.status = SendStatus::accepted, .number = peer->accepted};
+}
+
+// — Message —
+
+std::optional<HeldMessage> Message::hold() const {
+    EngineState& engine = *peer_.state_->engine;
+    if (!peer_.state_->on_its_thread() || !engine.take_hold()) {
+        return std::nullopt;
+    }
+    if (buffer_ != nullptr) {
+        engine.port->ref(static_cast<protocol::Packet*>(static_cast<void*>(buffer_)));
+        return HeldMessage(peer_, number_, {data_, size_}, buffer_);
+    }
+    // The message is in the reassembly buffer, which the next fragmented message needs, so copy it out.
+    auto* copy = new (std::nothrow) std::byte[size_];
+    if (copy == nullptr) {
+        engine.give_up_hold();
+        return std::nullopt;
+    }
+    std::memcpy(copy, data_, size_);
+    return HeldMessage(peer_, number_, {copy, size_}, nullptr);
+}
+
+HeldMessage::HeldMessage(HeldMessage&& other) noexcept
+    : peer_(std::exchange(other.peer_, Peer())),
+      number_(other.number_),
+      bytes_(other.bytes_),
+      buffer_(std::exchange(other.buffer_, nullptr)) {}
+
+HeldMessage& HeldMessage::operator=(HeldMessage&& other) noexcept {
+    std::swap(peer_, other.peer_);
+    std::swap(number_, other.number_);
+    std::swap(bytes_, other.bytes_);
+    std::swap(buffer_, other.buffer_);
+    return *this;
+}
+
+HeldMessage::~HeldMessage() { release(); }
+
+void HeldMessage::release() {
+    if (peer_.state_ == nullptr || detail::is_inherited()) {
+        return;
+    }
+    EngineState& engine = *peer_.state_->engine;
+    engine.give_up_hold();
+    if (buffer_ == nullptr) {
+        delete[] bytes_.data();
+    } else if (engine.port != nullptr) {  // otherwise the engine has stopped and freed the pool
+        engine.port->DpdkPort::free(static_cast<protocol::Packet*>(static_cast<void*>(buffer_)));
+    }
+    peer_ = Peer();
+}
+
+// — Engine —
+
+Engine::Engine(std::shared_ptr<EngineState> state) : state_(std::move(state)) {}
+Engine::Engine(Engine&& other) noexcept = default;
+
+Engine& Engine::operator=(Engine&& other) noexcept {
+    Engine taken(std::move(other));
+    state_.swap(taken.state_);
+    return *this;
+}
+
+Engine::~Engine() {
+    EngineState* const state = state_.get();
+    detail::notice_throw(state, __builtin_frame_address(0));
+    if (state != nullptr && state->on_owner_thread() && state->owners_batch().is_in_handler()) {
+        state->orphan = std::move(state_);
+    }
+    detail::stop_unread(state);
+}
+
+void Engine::stop() { detail::stop_unread(state_.get()); }
+
+Result<Peer> Engine::peer(std::string_view name) const try {
+    if (state_ == nullptr) {
+        return detail::moved_from_error();
+    }
+    if (detail::is_inherited()) {
+        return detail::not_owner_error("engine");
+    }
+    if (name == state_->config.name) {
+        return Peer(state_->peers.back());
+    }
+    const Result<dataplane::PeerIndex> number = state_->roster.find_or_expect(name);
+    return number ? Result<Peer>(Peer(state_->peers[*number])) : number.error();
+} catch (const std::bad_alloc&) {
+    return os::no_memory();
+}
+
+std::vector<Peer> Engine::peers() const try {
+    if (state_ == nullptr) {
+        return {};
+    }
+    std::vector<Peer> peers;
+    for (std::size_t i = 0; i < state_->roster.size(); ++i) {
+        if (state_->roster.is_configured(i)) {
+            peers.push_back(Peer(state_->peers[i]));
+        }
+    }
+    return peers;
+} catch (const std::bad_alloc&) {
+    return {};
+}
+
+Result<int> Engine::descriptor() {
+    if (state_ == nullptr) {
+        return detail::moved_from_error();
+    }
+    const Result<void> made = state_->make_waiter();
+    return made ? Result<int>(state_->waiter->descriptor()) : made.error();
+}
+
+Result<bool> Engine::wait(std::chrono::nanoseconds timeout) {
+    if (state_ == nullptr) {
+        return detail::moved_from_error();
+    }
+    const Result<void> made = state_->make_waiter();
+    return made ? state_->waiter->wait(timeout, __builtin_frame_address(0)) : made.error();
+}
+
+bool Engine::stop_requested() const {
+    if (state_ == nullptr) {
+        return false;
+    }
+    if (!state_->heeds_stop.load(std::memory_order_relaxed)) {
+        state_->heeds_stop = true;
+    }
+    return state_->stop_asked;
+}
+
+std::vector<Counter> Engine::counters() const try {
+    if (state_ == nullptr) {
+        return {};
+    }
+    if (state_->stop == EngineState::Stop::done || !state_->on_owner_thread()) {
+        return {};
+    }
+    dataplane::WorkerSnapshot figures(state_->peers.size());
+    state_->copy_figures(figures);
+    return state_->counters_with(figures);
+} catch (const std::bad_alloc&) {
+    return {};
+}
+
+Result<void> Engine::install_view(std::span<const std::string_view> names) try {
+    if (state_ == nullptr) {
+        return detail::moved_from_error();
+    }
+    if (!state_->on_owner_thread()) {
+        return detail::not_owner_error("engine");
+    }
+    Result<std::vector<dataplane::PeerIndex>> peers = state_->roster.find_view(names);
+    if (!peers) {
+        return peers.error();
+    }
+    engine::ControlRequest request;
+    request.kind = engine::ControlRequest::Kind::install_view;
+    request.peers = *std::move(peers);
+    return state_->post(std::move(request));
+} catch (const std::bad_alloc&) {
+    return os::no_memory();
+}
+
+View Engine::view() const try {
+    if (state_ == nullptr) {
+        return {};
+    }
+    View view;
+    view.self = state_->config.name;
+    if (!state_->on_owner_thread()) {
+        return view;
+    }
+    const control::View known = state_->control->view();
+    view.id = known.id;
+    for (const dataplane::PeerIndex index : known.peers) {
+        const PeerState& peer = *state_->peers[index];
+        view.members.push_back({.name = state_->name_of(index),
+                                .address = state_->roster.ip(index).to_string(),
+                                .incarnation = peer.incarnation,
+                                .up = peer.up});
+    }
+    return view;
+} catch (const std::bad_alloc&) {
+    return {};
+}
+
+Result<std::vector<MemberStatus>> Engine::members() const try {
+    if (state_ == nullptr) {
+        return detail::moved_from_error();
+    }
+    if (detail::is_inherited()) {
+        return detail::not_owner_error("engine");
+    }
+    Result<engine::Report> report = state_->admin->view();
+    return report ? Result<std::vector<MemberStatus>>(std::move(report->members)) : report.error();
+} catch (const std::bad_alloc&) {
+    return os::no_memory();
+}
+
+std::string Engine::describe() const { return state_ != nullptr ? state_->description : std::string(); }
+
+engine::Admin& engine::admin_of(Engine& engine) { return *engine.state_->admin; }
+
+}  // namespace bowline

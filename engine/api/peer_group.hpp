@@ -1,0 +1,32 @@
+#pragma once
+
+#include <atomic>
+#include <memory>
+#include <utility>
+#include <vector>
+
+#include "dataplane/control_messages.hpp"
+#include "engine/api/conversation.hpp"
+#include "engine/threads/waiter.hpp"
+
+namespace bowline::detail {
+
+/// The state behind a PeerGroup.
+struct Group {
+    template <typename... Args>
+    Group(std::shared_ptr<EngineState> of, std::vector<dataplane::PeerIndex> peers, Args&&... args)
+        : engine(std::move(of)), members(std::move(peers)), conversation(std::forward<Args>(args)...) {}
+
+    std::shared_ptr<EngineState> engine;
+    const std::vector<dataplane::PeerIndex> members;
+    Conversation conversation;                 ///< owner: the group's thread
+    std::atomic<const void*> thread{nullptr};  ///< owning thread; nullptr until the first poll
+    std::atomic<bool> is_over{false};
+    std::unique_ptr<Waiter> waiter;
+    bool is_orphan = false;  ///< its handle was destroyed in its handler, so the end of the poll closes it
+};
+
+/// Whether the caller is the group's thread, which the first to ask becomes.
+bool enter_group(Group& group);
+
+}  // namespace bowline::detail

@@ -1,0 +1,148 @@
+#include "engine/api/sender.hpp"
+
+#include <algorithm>
+#include <bit>
+
+#include "engine/api/sender_queue.hpp"
+#include "engine/state.hpp"
+#include "os/memory_limit.hpp"
+
+namespace bowline {
+
+namespace detail {
+
+namespace {
+
+constexpr std::size_t kFedPerPoll = 256;  // per sender, so that a busy one cannot keep poll() from returning
+
+SendStatus admission_of(const PeerState& peer) {
+    if (peer.engine->stop != EngineState::Stop::running) {
+        return SendStatus::closed;
+    }
+    const bool in_view = peer.engine->workers_peer(peer.index).shared.in_view.load(std::memory_order_relaxed);
+    return in_view ? SendStatus::accepted : SendStatus::excluded;
+}
+
+}  // namespace
+
+void Senders::add(PeerState& peer, std::shared_ptr<SenderQueue> queue) {
+    queue->set_status(admission_of(peer));
+    lines_.push_back({.peer = &peer, .queue = std::move(queue)});
+}
+
+void Senders::feed() {
+    std::erase_if(lines_, [](const Line& line) { return line.queue->is_finished(); });
+    bool any_fed = false;
+    for (Line& line : lines_) {
+        PeerState& peer = *line.peer;
+        const std::uint64_t before = peer.accepted;
+        line.blocked =
+            !line.queue->feed(kFedPerPoll, [&](std::span<const std::byte> bytes, std::chrono::nanoseconds age) {
+                if (peer.engine->expires) {
+                    peer.engine->stamp(peer, peer.engine->clock.now() - protocol::Duration::ns(age.count()));
+                }
+                return offer_message(peer, bytes);
+            });
+        any_fed = any_fed || peer.accepted != before;
+    }
+    // Under back-pressure the first in line gets all the room, so they take turns.
+    if (any_fed) {
+        std::rotate(lines_.begin(), lines_.begin() + 1, lines_.end());
+    }
+}
+
+void Senders::follow(std::span<const Item> items) {
+    for (const Line& line : lines_) {
+        for (const Item& item : items) {
+            if (item.number == 0 && item.peer == line.peer && item.event().kind == Event::Kind::undelivered) {
+                line.queue->on_undelivered(item.event().first, item.event().last, item.event().certainty);
+            }
+        }
+        if (line.peer->on_its_thread()) {  // a sender that is finished does not keep its peer out of a group
+            const dataplane::SendProgress progress = line.peer->engine->progress_of(*line.peer);
+            line.queue->on_progress(progress.acknowledged, progress.handled);
+        }
+        line.queue->set_status(admission_of(*line.peer));
+    }
+}
+
+void Senders::end() {
+    for (const Line& line : lines_) {
+        line.queue->end();
+    }
+    lines_.clear();
+}
+
+bool Senders::can_feed() const {
+    return std::ranges::any_of(lines_, [](const Line& line) { return !line.blocked && !line.queue->empty(); });
+}
+
+bool Senders::drained() const {
+    return std::ranges::all_of(lines_, [](const Line& line) { return line.queue->empty(); });
+}
+
+bool Senders::send_to(const PeerState& peer) const {
+    return std::ranges::any_of(lines_,
+                               [&](const Line& line) { return line.peer == &peer && !line.queue->is_finished(); });
+}
+
+}  // namespace detail
+
+Result<Sender> Engine::open_sender(Peer peer, std::size_t queue_bytes) try {
+    if (state_ == nullptr) {
+        return detail::moved_from_error();
+    }
+    if (const Result<void> usable = state_->check_running(); !usable) {
+        return usable.error();
+    }
+    if (peer.state_ == nullptr || peer.state_->engine != state_.get() ||
+        peer.state_->conversation != state_->conversation.get()) {
+        return Error{Error::Kind::misuse, "a sender needs a peer of this engine that is not in a group"};
+    }
+    if (!std::has_single_bit(queue_bytes) || queue_bytes < (1U << 12U) || queue_bytes > (1U << 30U)) {
+        return Error{Error::Kind::configuration,
+                     "queue_bytes = " + std::to_string(queue_bytes) + ": expected a power of two from 4 KiB to 1 GiB"};
+    }
+    auto queue = std::make_shared<detail::SenderQueue>(queue_bytes, state_->config.message_max, state_->alarm,
+                                                       state_->config.expire_after());
+    if (!queue->is_usable()) {
+        return Error{Error::Kind::system,
+                     "no address space for the sender's queue: lower queue_bytes or raise the limit (ulimit -v)"};
+    }
+    state_->senders.add(*peer.state_, queue);
+    state_->plain_poller.store(nullptr, std::memory_order_relaxed);
+    return Sender(std::move(queue));
+} catch (const std::bad_alloc&) {
+    return os::no_memory();
+}
+
+Sender& Sender::operator=(Sender&& other) noexcept {
+    Sender taken(std::move(other));
+    queue_.swap(taken.queue_);
+    return *this;
+}
+
+Sender::~Sender() {
+    if (queue_ != nullptr) {
+        queue_->abandon();
+    }
+}
+
+SendResult Sender::send(Piece message) {
+    if (detail::is_inherited()) {
+        return {.status = SendStatus::wrong_process};
+    }
+    return queue_ != nullptr ? queue_->push(message.bytes) : SendResult{.status = SendStatus::closed};
+}
+
+std::optional<Sender::Report> Sender::take_report() {
+    return queue_ != nullptr && !detail::is_inherited() ? queue_->take_report() : std::nullopt;
+}
+
+std::uint64_t Sender::acknowledged() const {
+    return queue_ != nullptr && !detail::is_inherited() ? queue_->acknowledged() : 0;
+}
+
+std::uint64_t Sender::handled() const { return queue_ != nullptr && !detail::is_inherited() ? queue_->handled() : 0; }
+
+}  // namespace bowline

@@ -1,0 +1,212 @@
+#pragma once
+
+#include <algorithm>
+#include <atomic>
+#include <chrono>
+#include <cstdint>
+#include <cstring>
+#include <deque>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <span>
+#include <utility>
+
+#include "bowline/sender.hpp"
+#include "dataplane/send_ring.hpp"
+#include "engine/threads/alarm.hpp"
+
+namespace bowline::detail {
+
+/// What a Sender shares with the engine's owner, who moves its messages into the peer's stream.
+///
+/// A message gets its number in that stream only then, so the sender has numbers of its own. The owner remembers how
+/// the two correspond until the peer has handled them, and translates the reports and watermarks.
+class SenderQueue {
+public:
+    static constexpr std::size_t kReportsMost = 1024;
+
+    /// With `expire_after`, each message is queued with its time.
+    SenderQueue(std::size_t bytes, std::size_t message_max, std::shared_ptr<engine::Alarm> alarm,
+                std::chrono::nanoseconds expire_after = {})
+        : ring_(bytes),
+          expire_after_(expire_after),
+          stamp_bytes_(expire_after.count() > 0 ? sizeof(Stamp) : 0),
+          message_max_(std::min(message_max, ring_.message_max() - stamp_bytes_)),
+          alarm_(std::move(alarm)) {}
+    [[nodiscard]] bool is_usable() const { return ring_.is_usable(); }
+
+    // — sender —
+
+    SendResult push(std::span<const std::byte> bytes) {
+        if (const SendStatus status = status_.load(std::memory_order_relaxed); status != SendStatus::accepted) {
+            return {.status = status};
+        }
+        if (bytes.size() > message_max_) {
+            return {.status = SendStatus::too_large};
+        }
+        std::byte* const room = ring_.try_claim(stamp_bytes_ + bytes.size());
+        if (room == nullptr) {
+            return {.status = SendStatus::back_pressured};
+        }
+        if (stamp_bytes_ != 0) {
+            const Stamp now = stamp_now();
+            std::memcpy(room, &now, sizeof now);
+        }
+        std::ranges::copy(bytes, room + stamp_bytes_);
+        ring_.commit(stamp_bytes_ + bytes.size());
+        alarm_->ring();
+        return {.status = SendStatus::accepted, .number = ++pushed_};
+    }
+    std::optional<Sender::Report> take_report() {
+        if (ended_.load(std::memory_order_acquire) && taken_ < pushed_) {
+            // Reported from this side, because a push can race with the end.
+            add_report({.first = std::exchange(taken_, pushed_) + 1, .last = pushed_});
+        }
+        if (!has_reports_.load(std::memory_order_relaxed)) {
+            return std::nullopt;
+        }
+        const std::lock_guard lock(mutex_);
+        const Sender::Report report = reports_.front();
+        reports_.pop_front();
+        has_reports_.store(!reports_.empty(), std::memory_order_relaxed);
+        return report;
+    }
+    std::uint64_t acknowledged() { return show(acknowledged_, acknowledged_shown_); }
+    std::uint64_t handled() { return show(handled_, handled_shown_); }
+    void abandon() { abandoned_.store(true, std::memory_order_release); }
+
+    // — owner —
+
+    /// Passes up to `limit` messages to `offer(bytes, age)`, which returns a SendResult. False on back-pressure.
+    template <typename Offer>
+    bool feed(std::size_t limit, Offer&& offer) {
+        for (dataplane::SendRing::Record record; limit > 0 && ring_.front(record); --limit) {
+            const std::chrono::nanoseconds age = age_of(record);
+            const bool has_expired = stamp_bytes_ != 0 && age >= expire_after_;
+            const SendResult sent =
+                has_expired ? SendResult() : offer(std::span(record.bytes, record.size).subspan(stamp_bytes_), age);
+            if (sent.status == SendStatus::back_pressured) {
+                return false;
+            }
+            ring_.pop(record);
+            const std::uint64_t shift = sent.number - ++taken_;
+            if (!sent) {
+                add_report({.first = taken_, .last = taken_});
+            } else if (!runs_.empty() && runs_.back().last + 1 == sent.number && runs_.back().shift == shift) {
+                ++runs_.back().last;
+            } else {
+                runs_.push_back({.first = sent.number, .last = sent.number, .shift = shift});
+            }
+        }
+        return true;
+    }
+    /// The stream's messages first..last were given up.
+    void on_undelivered(std::uint64_t first, std::uint64_t last, Certainty certainty) {
+        for (const Run& run : runs_) {
+            if (run.first <= last && first <= run.last) {
+                add_report({std::max(first, run.first) - run.shift, std::min(last, run.last) - run.shift, certainty});
+            }
+        }
+    }
+    /// The stream's watermarks. Reports of messages up to them have been passed to on_undelivered().
+    void on_progress(std::uint64_t acknowledged, std::uint64_t handled) {
+        while (!runs_.empty() && runs_.front().last <= handled) {
+            runs_.pop_front();
+        }
+        publish(acknowledged_, acknowledged);
+        publish(handled_, handled);
+    }
+    /// Anything but `accepted` makes push() refuse with it.
+    void set_status(SendStatus status) {
+        if (status_.load(std::memory_order_relaxed) != status) {
+            status_.store(status, std::memory_order_relaxed);
+        }
+    }
+    /// The owner's last call.
+    void end() {
+        set_status(SendStatus::closed);
+        ended_.store(true, std::memory_order_release);
+    }
+    [[nodiscard]] bool empty() const { return ring_.empty(); }
+    [[nodiscard]] bool is_finished() const { return abandoned_.load(std::memory_order_acquire) && empty(); }
+
+private:
+    /// Messages that are consecutive in both numberings.
+    struct Run {
+        std::uint64_t first;  ///< in the stream
+        std::uint64_t last;
+        std::uint64_t shift;  ///< the stream's number minus the sender's, modulo 2^64
+    };
+
+    using Stamp = std::int64_t;  ///< nanoseconds of the steady clock
+
+    static Stamp stamp_now() {
+        return std::chrono::nanoseconds(std::chrono::steady_clock::now().time_since_epoch()).count();
+    }
+    [[nodiscard]] std::chrono::nanoseconds age_of(const dataplane::SendRing::Record& record) const {
+        if (stamp_bytes_ == 0) {
+            return {};
+        }
+        Stamp stamp = 0;
+        std::memcpy(&stamp, record.bytes, sizeof stamp);
+        return std::chrono::nanoseconds(stamp_now() - stamp);
+    }
+    /// Sets a watermark to before the first of the sender's messages that lies behind `number` in the stream.
+    void publish(std::atomic<std::uint64_t>& watermark, std::uint64_t number) {
+        const auto run = std::ranges::partition_point(runs_, [number](const Run& it) { return it.last <= number; });
+        const std::uint64_t own = run == runs_.end() ? taken_ : std::max(number + 1, run->first) - run->shift - 1;
+        if (watermark.load(std::memory_order_relaxed) != own) {
+            watermark.store(own, std::memory_order_release);
+        }
+    }
+    /// Holds a watermark back before the reports that have not been taken.
+    std::uint64_t show(const std::atomic<std::uint64_t>& watermark, std::uint64_t& shown) {
+        std::uint64_t number = watermark.load(std::memory_order_acquire);
+        if (has_reports_.load(std::memory_order_relaxed)) {
+            const std::lock_guard lock(mutex_);
+            for (const Sender::Report& report : reports_) {
+                number = std::min(number, report.first - 1);
+            }
+        }
+        return shown = std::max(shown, number);
+    }
+    void add_report(const Sender::Report& report) {
+        const std::lock_guard lock(mutex_);
+        Sender::Report* const latest = reports_.empty() ? nullptr : &reports_.back();
+        if (latest != nullptr && latest->last + 1 == report.first && latest->certainty == report.certainty) {
+            latest->last = report.last;
+        } else if (latest != nullptr && reports_.size() == kReportsMost) {
+            *latest = {std::min(latest->first, report.first), std::max(latest->last, report.last),
+                       Certainty::uncertain};
+        } else {
+            reports_.push_back(report);
+        }
+        has_reports_.store(true, std::memory_order_relaxed);
+    }
+
+    dataplane::SendRing ring_;
+    const std::chrono::nanoseconds expire_after_;
+    const std::size_t stamp_bytes_;
+    const std::size_t message_max_;
+    const std::shared_ptr<engine::Alarm> alarm_;
+    std::atomic<SendStatus> status_{SendStatus::accepted};
+    std::atomic<bool> abandoned_{false};
+    std::atomic<bool> ended_{false};
+    std::atomic<bool> has_reports_{false};
+    std::mutex mutex_;  ///< guards reports_
+    std::deque<Sender::Report> reports_;
+
+    // The sender's.
+    alignas(dataplane::kCacheLine) std::uint64_t pushed_ = 0;
+    std::uint64_t acknowledged_shown_ = 0;
+    std::uint64_t handled_shown_ = 0;
+
+    // The owner writes these.
+    alignas(dataplane::kCacheLine) std::uint64_t taken_ = 0;  ///< until end()
+    std::atomic<std::uint64_t> acknowledged_{0};
+    std::atomic<std::uint64_t> handled_{0};
+    std::deque<Run> runs_;  ///< the peer's queue and ring bound it
+};
+
+}  // namespace bowline::detail

@@ -1,0 +1,171 @@
+// Engine::reload: reconfigures a running engine. The owner thread works out which changes can be applied and queues
+// them as one request; the control thread applies them.
+
+#include <algorithm>
+#include <string>
+#include <string_view>
+#include <unordered_map>
+#include <utility>
+#include <vector>
+
+#include "bowline/engine.hpp"
+#include "engine/config/change.hpp"
+#include "engine/config/paths.hpp"
+#include "engine/observe/log.hpp"
+#include "engine/security/key_files.hpp"
+#include "engine/state.hpp"
+#include "os/memory_limit.hpp"
+#include "protocol/check.hpp"
+
+namespace bowline {
+
+using dataplane::PeerIndex;
+using detail::EngineState;
+
+control::PeerSpec detail::peer_spec(const PeerConfig& peer) {
+    control::PeerSpec spec;
+    spec.name = *protocol::wire::NodeName::make(peer.name);
+    spec.ip = *protocol::wire::IpAddress::parse(peer.address);
+    if (!peer.mac.empty()) {
+        spec.static_mac = *protocol::wire::MacAddress::parse(peer.mac);
+    }
+    return spec;
+}
+
+namespace {
+
+Error configuration_error(std::string message) { return {Error::Kind::configuration, std::move(message)}; }
+
+bool is_same(const PeerConfig& a, const PeerConfig& b) {
+    return protocol::wire::IpAddress::parse(a.address) == protocol::wire::IpAddress::parse(b.address) && a.mac == b.mac;
+}
+
+/// Returns the peer changes, removals first. Error: no peer number is left for a new peer.
+Result<std::vector<control::PeerChange>> changes_of(const EngineState& engine, const std::vector<PeerConfig>& wanted) {
+    std::unordered_map<std::string_view, const PeerConfig*> running(engine.config.peers.size());
+    for (const PeerConfig& peer : engine.config.peers) {
+        running.emplace(peer.name, &peer);
+    }
+    std::vector<control::PeerChange> arriving;
+    std::vector<std::string_view> without_place;
+    std::size_t next = engine.roster.size();
+    std::size_t kept = next;  // slots held by peers not in `wanted`
+    for (const PeerConfig& peer : wanted) {
+        std::optional<PeerIndex> number = engine.roster.number_of(peer.name);
+        kept -= number ? std::size_t{1} : 0;
+        const auto known = running.extract(peer.name);
+        if (!known.empty() && is_same(*known.mapped(), peer)) {
+            continue;
+        }
+        if (!number && next < engine.roster.capacity()) {
+            number = static_cast<PeerIndex>(next++);
+        }
+        if (number) {
+            arriving.push_back({.peer = *number, .spec = detail::peer_spec(peer)});
+        } else {
+            without_place.push_back(peer.name);
+        }
+    }
+    if (!without_place.empty()) {
+        return configuration_error(
+            "no room for peer '" + std::string(without_place.front()) + "'" +
+            (without_place.size() > 1 ? " and " + std::to_string(without_place.size() - 1) + " more" : "") +
+            ": this engine has " + std::to_string(engine.roster.capacity()) + " peer slots" +
+            (kept > 0 ? ", " + std::to_string(kept) + " of them reserved for removed peers" : "") +
+            "; raise 'peers_max' and restart");
+    }
+    std::vector<control::PeerChange> changes;
+    for (const PeerConfig& peer : engine.config.peers) {
+        if (running.contains(peer.name)) {
+            changes.push_back({.peer = *engine.roster.number_of(peer.name), .spec = {}});
+        }
+    }
+    changes.insert(changes.end(), arriving.begin(), arriving.end());
+    return changes;
+}
+
+/// Checks that the existing packet pool is large enough for this many peers.
+Result<void> check_packets(const EngineState& engine, Config merged) {
+    merged.packet_pool = engine.sizing.shares.pool_pkts;
+    const Result<engine::Sizing> sizing = engine::size_engine(merged);
+    return sizing ? Result<void>() : Result<void>(sizing.error());
+}
+
+}  // namespace
+
+Result<std::vector<ConfigChange>> Engine::reload(const Config& wanted) try {
+    if (state_ == nullptr) {
+        return detail::moved_from_error();
+    }
+    EngineState& engine = *state_;
+    if (!engine.on_owner_thread()) {
+        return detail::not_owner_error("engine");
+    }
+    if (Result<void> valid = wanted.validate(); !valid) {
+        return valid.error();
+    }
+    std::vector<ConfigChange> differences = engine::compare_configs(engine.config, wanted);
+    Config merged = engine::merge_configs(engine.config, wanted);
+    const bool in_part = std::any_of(differences.begin(), differences.end(),
+                                     [](const ConfigChange& change) { return change.needs_restart; });
+    if (Result<void> valid = in_part ? merged.validate() : Result<void>(); !valid) {
+        // For example, peers in a subnet that this node can only move to by restarting.
+        return configuration_error(valid.error().message + ", given that keys which need a restart keep their values");
+    }
+    Result<std::vector<control::PeerChange>> changes = changes_of(engine, merged.peers);
+    if (!changes) {
+        return changes.error();
+    }
+    std::optional<control::Keyring> keyring;
+    if (engine.secrets) {
+        Result<control::Keyring> loaded =
+            engine::load_keyring(engine::with_files_in(engine.secrets->directory, merged), engine.config.peers);
+        if (!loaded) {
+            return loaded.error();
+        }
+        keyring = *std::move(loaded);
+    }
+    if (!changes->empty() || keyring) {
+        if (Result<void> enough = check_packets(engine, merged); !enough) {
+            return enough.error();
+        }
+        engine::ControlRequest request;
+        request.kind = engine::ControlRequest::Kind::change_peers;
+        request.changes = *changes;
+        request.keyring = keyring;
+        if (Result<void> queued = engine.post(std::move(request)); !queued) {
+            return queued.error();
+        }
+    }
+    // Nothing can fail from here on. Any request that names a new peer reaches the control thread after this one.
+    for (const control::PeerChange& change : *changes) {
+        if (!change.spec) {
+            engine.roster.remove(change.peer);
+        }
+    }
+    for (const PeerConfig& peer : merged.peers) {
+        BOWLINE_CHECK(engine.roster.put(peer).has_value());
+    }
+    if (keyring) {
+        std::ranges::move(engine::compare_keyrings(merged, engine.secrets->keyring, *keyring),
+                          std::back_inserter(differences));
+        if (engine.discovery != nullptr) {
+            engine.discovery->session().publish_key(keyring->own.public_key());
+        }
+        engine.secrets->keyring = *std::move(keyring);
+    }
+    engine.config.security = merged.security;
+    engine.config.key = merged.key;
+    engine.config.public_keys = std::move(merged.public_keys);
+    engine.config.public_keys_file = merged.public_keys_file;
+    engine.config.peers = std::move(merged.peers);
+    engine.config.log_level = merged.log_level;
+    engine.config.log_format = merged.log_format;
+    engine::configure_logger(*engine.logger, engine.config);
+    engine.records->format_dump(engine.config);
+    return differences;
+} catch (const std::bad_alloc&) {
+    return os::no_memory();
+}
+
+}  // namespace bowline

@@ -1,0 +1,98 @@
+#include "engine/lifecycle/sizing.hpp"
+
+#include <algorithm>
+
+#include "dataplane/host/backlog.hpp"
+#include "engine/config/security.hpp"
+#include "engine/members/roster.hpp"
+
+namespace bowline::engine {
+
+namespace {
+
+/// For the device rings on both sides, and bursts in progress.
+constexpr std::uint32_t kDevicePkts = 8192;
+/// Per additional worker: packets in its thread's pool cache, and packets being handed over to it.
+constexpr std::uint32_t kWorkerPkts = 2048;
+
+}  // namespace
+
+Result<Sizing> size_engine(const Config& config) {
+    const auto peers = static_cast<std::uint32_t>(std::max<std::size_t>({config.peers_max, expected_peers(config), 1}));
+    // Reserved separately from the windows: packets that the application holds, or borrows to fill.
+    const auto places = static_cast<std::uint32_t>(places_for_peers(config));
+    const std::uint32_t lent = config.mode == Config::Mode::dedicated ? std::max(places, 1U) : 0;
+    Sizing sizing;
+    sizing.shares = dataplane::share_pool({.peers = peers,
+                                           .window_pkts = config.window,
+                                           .send_queue_pkts = config.send_queue,
+                                           .held_max = config.held_max + lent + (config.workers - 1U) * kWorkerPkts,
+                                           .pool_pkts = config.packet_pool});
+    const dataplane::PoolShares& shares = sizing.shares;
+    if (!shares.fits()) {
+        return Error{Error::Kind::configuration,
+                     "packet_pool = " + std::to_string(shares.pool_pkts) + " is too small for " +
+                         std::to_string(peers) + " peers: at least " + std::to_string(shares.least_pkts) +
+                         " packets are needed; raise packet_pool, or omit it for automatic sizing"};
+    }
+    if (shares.window_pkts < config.window) {
+        sizing.warning = "window = " + std::to_string(config.window) + " packets for each of " + std::to_string(peers) +
+                         " peers does not fit in a pool of " + std::to_string(shares.pool_pkts) +
+                         " packets: using a window of " + std::to_string(shares.window_pkts) +
+                         "; raise packet_pool to get the full window";
+    }
+    if (has_host_device(config) || !config.host.empty()) {
+        sizing.backlog_pkts = 1024 + 2 * shares.window_pkts;
+        sizing.host_pkts = config.workers * dataplane::host::extra_packets(sizing.backlog_pkts);
+    }
+    // The pool of `host` lies outside DPDK's memory, which then only has to hold a capture's long packets.
+    const std::uint32_t pooled = has_host_device(config) ? kDevicePkts : shares.pool_pkts + sizing.host_pkts;
+    const auto needed_mb = [&](bool hugepages) {
+        const std::uint64_t packets = pooled + std::uint64_t{kDevicePkts} * config.workers;
+        const std::uint64_t buffer_bytes = std::max<std::uint64_t>(config.mtu + 18, 2048);
+        const std::uint64_t bytes = dataplane::packet_memory_bytes(packets, buffer_bytes, hugepages);
+        return config.memory_mb != 0 ? config.memory_mb : static_cast<std::uint32_t>((bytes + bytes / 8) >> 20U) + 48;
+    };
+    sizing.memory_mb = needed_mb(true);
+    sizing.ordinary_memory_mb = needed_mb(false);
+    return sizing;
+}
+
+protocol::Settings protocol_settings(const Config& config, const Sizing& sizing) {
+    using protocol::Duration;
+    protocol::Settings settings;
+    settings.window_pkts = sizing.shares.window_pkts;
+    settings.send_queue_pkts = sizing.shares.send_queue_pkts;
+    settings.message_max = config.message_max;
+    settings.ack_every_pkts = config.ack_every;
+    settings.ack_delay = Duration::ns(config.ack_delay_ns);
+    settings.rto_min = Duration::ns(config.rto_min_ns);
+    settings.rto_max = Duration::ns(config.rto_max_ns);
+    settings.give_up = Duration::ns(config.give_up_ns);
+    settings.expire_after = Duration::ns(config.expire_after_ns);
+    settings.heartbeat = Duration::ns(config.heartbeat_ns);
+    settings.suspect_after = Duration::ns(config.suspect_after_ns);
+    settings.views =
+        config.views == Config::Views::external ? protocol::ViewSource::external : protocol::ViewSource::fixed;
+    settings.exclusion =
+        config.exclusion == Config::Exclusion::retain ? protocol::Exclusion::retain : protocol::Exclusion::discard;
+    settings.retain_time = Duration::ns(config.retain_time_ns);
+    settings.on_uncertain = config.on_uncertain == Config::OnUncertain::report ? protocol::OnUncertain::report
+                                                                               : protocol::OnUncertain::resend;
+    settings.conn_expiry = Duration::ns(config.conn_expiry_ns);
+    settings.congestion = config.congestion == Config::Congestion::swift ? protocol::CongestionAlgorithm::swift
+                                                                         : protocol::CongestionAlgorithm::fixed;
+    settings.swift = {.base_target = Duration::ns(config.swift_base_target_ns),
+                      .fs_range = Duration::ns(config.swift_fs_range_ns),
+                      .fs_min_cwnd_milli = config.swift_fs_min_cwnd_milli,
+                      .fs_max_cwnd_milli = config.swift_fs_max_cwnd_milli,
+                      .ai_milli = config.swift_ai_milli,
+                      .beta_milli = config.swift_beta_milli,
+                      .max_mdf_milli = config.swift_max_mdf_milli,
+                      .min_cwnd_milli = config.swift_min_cwnd_milli};
+    settings.security = security_of(config);
+    settings.rekey_after = Duration::ns(config.rekey_after_ns);
+    return settings;
+}
+
+}  // namespace bowline::engine

@@ -1,0 +1,174 @@
+#include "engine/members/discovery.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "engine/config/paths.hpp"
+#include "engine/observe/log.hpp"
+#include "engine/state.hpp"
+
+namespace bowline::engine {
+
+using dataplane::PeerIndex;
+using detail::EngineState;
+using protocol::Time;
+
+namespace {
+
+std::vector<control::PeerSpec> configured_peers(const Config& config) {
+    std::vector<control::PeerSpec> specs;
+    for (const PeerConfig& peer : config.peers) {
+        specs.push_back(detail::peer_spec(peer));
+    }
+    return specs;
+}
+
+/// To the log, and to `bowline ctl events` whatever the log level.
+control::LogSink log_of(EngineState& state) {
+    return [&records = *state.records, log = make_log_sink(state.logger)](control::LogLevel level,
+                                                                          const std::string& text) {
+        if (level != control::LogLevel::debug) {
+            records.note_membership(text);
+        }
+        log(level, text);
+    };
+}
+
+control::MemberEntry entry_of(const control::LocalNode& local) {
+    return {.name = std::string(local.name.view()),
+            .incarnation = local.incarnation,
+            .ip = local.address.subnets.front().ip,
+            .ip6 = local.address.subnets.size() > 1 ? local.address.ipv6() : std::nullopt,
+            .port = local.udp_port};
+}
+
+etcd::Session::Hooks hooks_of(EngineState& state) {
+    etcd::Session::Hooks hooks;
+    hooks.log = log_of(state);
+    // Any request wakes the control thread. If there is no room for one, it is awake already.
+    hooks.has_entries = [&state] { static_cast<void>(state.control->post({})); };
+    if (state.config.etcd_publish_mac == Config::PublishMac::on) {
+        hooks.own_mac = [&state] { return protocol::wire::MacAddress{state.device->link().mac}; };
+    }
+    return hooks;
+}
+
+}  // namespace
+
+Discovery::Discovery(EngineState& state)
+    : state_(state),
+      membership_(
+          *state.controller, configured_peers(state.config), protocol::Duration::ns(state.config.etcd_lease_ns),
+          [this](const std::string& name) { return slot_of(name); }, log_of(state)),
+      session_(with_files_in(starting_directory(), state.config), entry_of(state.controller->local()), state.clock,
+               hooks_of(state)) {}
+
+Result<void> Discovery::join() {
+    if (state_.secrets) {
+        session_.publish_key(state_.secrets->keyring.own.public_key());
+    }
+    const Result<void> started = session_.start();
+    // A round trip through the control thread, so that Engine::peers() has the first listing.
+    static_cast<void>(state_.admin->view());
+    return started;
+}
+
+PeerIndex Discovery::slot_of(const std::string& name) {
+    const PeerIndex slot = state_.roster.reserve(name).value_or(dataplane::kNoPeer);
+    // The application reserves names, too.
+    for (std::size_t i = state_.controller->peer_count(); i < state_.roster.size(); ++i) {
+        state_.controller->reserve_peer(*protocol::wire::NodeName::make(state_.roster.name(i)));
+    }
+    return slot;
+}
+
+Time Discovery::tend(Time now) {
+    if (std::optional<std::vector<control::MemberEntry>> entries = session_.take_entries()) {
+        membership_.set_entries(*std::move(entries));
+    }
+    if (membership_.next_deadline() <= now) {
+        const std::vector<control::PeerChange> changes = membership_.decide(now);
+        for (const control::PeerChange& change : changes) {
+            change.spec ? state_.roster.configure(change.peer, change.spec->ip) : state_.roster.remove(change.peer);
+        }
+        state_.controller->change_peers(now, changes);
+        count(now);
+    }
+    return membership_.next_deadline();
+}
+
+void Discovery::count(Time now) {
+    std::uint64_t listed = 0;
+    std::uint64_t answering = 0;
+    for (const auto& [name, member] : membership_.members()) {
+        listed += member.listed ? 1U : 0U;
+        answering += state_.controller->answers(now, member.peer) ? 1U : 0U;
+    }
+    listed_ = listed;
+    answering_ = answering;
+    refused_ = membership_.refusals().size();
+    using Peers = control::Registration::Peers;
+    session_.set_peers(answering > 0 ? Peers::some_answer : listed > 0 ? Peers::all_silent : Peers::none);
+}
+
+void Discovery::add_counters(const Discovery* discovery, std::vector<Counter>& counters) {
+    const bool exists = discovery != nullptr;
+    const etcd::Status status = exists ? discovery->session_.status() : etcd::Status();
+    counters.insert(counters.end(), {
+                                        {"members_listed", exists ? discovery->listed_.load() : 0},
+                                        {"members_answering", exists ? discovery->answering_.load() : 0},
+                                        {"members_refused", exists ? discovery->refused_.load() : 0},
+                                        {"members_conflict", status.conflict.empty() ? 0U : 1U},
+                                        {"etcd_connected", status.connected ? 1U : 0U},
+                                        {"etcd_revision", status.revision},
+                                        {"etcd_failures", status.failures},
+                                        {"etcd_listings", status.listings},
+                                        {"etcd_stale_answers", status.stale_answers},
+                                        {"etcd_resets", status.resets},
+                                        {"etcd_leases", status.leases},
+                                    });
+}
+
+std::vector<MemberStatus> members_of(const EngineState& state) {
+    const control::Controller& controller = *state.controller;
+    const control::Membership* const found = state.discovery != nullptr ? &state.discovery->membership() : nullptr;
+    const Time now = state.clock.now();
+    const std::int64_t wall_offset_ns = state.records->wall_offset_ns();
+    std::vector<MemberStatus> members;
+    for (PeerIndex peer = 0; peer < std::min(state.roster.size(), controller.peer_count()); ++peer) {
+        if (!state.roster.is_configured(peer)) {
+            continue;
+        }
+        MemberStatus& member = members.emplace_back();
+        member.name = state.roster.name(peer);
+        member.address = state.roster.ip(peer).to_string();
+        member.source = "config";
+        member.listed = true;
+        member.answers = controller.answers(now, peer);
+        member.since_ns = controller.changed_at(peer).ns() + wall_offset_ns;
+        if (found != nullptr && found->members().contains(member.name)) {
+            const control::Membership::Member& known = found->members().at(member.name);
+            member.source = "etcd";
+            member.listed = known.listed;
+            member.incarnation = known.entry.incarnation;
+        }
+        if (member.answers) {
+            member.incarnation = controller.handshake(peer).agreement().peer.incarnation;
+        }
+    }
+    if (found != nullptr) {
+        for (const auto& [name, refusal] : found->refusals()) {
+            members.push_back({.name = name,
+                               .address = refusal.entry.readable ? refusal.entry.ip.to_string() : "",
+                               .source = "etcd",
+                               .refusal = refusal.reason,
+                               .incarnation = refusal.entry.incarnation,
+                               .since_ns = refusal.since.ns() + wall_offset_ns,
+                               .listed = true});
+        }
+    }
+    std::ranges::stable_sort(members, {}, &MemberStatus::name);
+    return members;
+}
+
+}  // namespace bowline::engine

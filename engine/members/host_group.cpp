@@ -1,0 +1,170 @@
+#include "engine/members/host_group.hpp"
+
+#include <cerrno>
+
+#include <fmt/format.h>
+#include <sys/epoll.h>
+
+#include "engine/config/address.hpp"
+#include "protocol/printable.hpp"
+
+namespace bowline::engine {
+
+namespace host = dataplane::host;
+using dataplane::PeerIndex;
+
+HostGroup::HostGroup(const Config& config, dataplane::Spread spread, Options options)
+    : config_(config),
+      spread_(spread),
+      options_(std::move(options)),
+      folder_(options_.group),
+      seated_(spread.peers()) {}
+
+Result<std::unique_ptr<HostGroup>> HostGroup::open(const Config& config, dataplane::Spread spread, Options options) {
+    std::unique_ptr<HostGroup> group(new HostGroup(config, spread, std::move(options)));
+    const auto failure = [&](const std::string& why) {
+        return Error{Error::Kind::system,
+                     protocol::printable(fmt::format("host group '{}': {}", group->options_.group, why))};
+    };
+    if (group->wake_ups_ = os::Descriptor(epoll_create1(EPOLL_CLOEXEC)); !group->wake_ups_) {
+        return failure(os::explain_errno(errno));
+    }
+    for (std::uint16_t worker = 0; worker < spread.workers(); ++worker) {
+        Result<host::SharedBells> bells = host::SharedBells::make();
+        if (!bells) {
+            return failure(bells.error().message);
+        }
+        group->boards_.push_back(
+            std::make_unique<host::Switchboard>(spread.peers() + 1U, bells->mapping.as<host::BellWord>()));
+        group->bells_.push_back(*std::move(bells));
+    }
+    host::Mesh::Options meshing;
+    for (const control::Subnet& subnet : parse_subnets(config.address)) {
+        meshing.own.address.at(meshing.own.address_count++) = subnet.ip;
+    }
+    meshing.own.port = config.port;
+    meshing.own.packet_bytes_max = group->options_.packet_bytes_max;
+    using Checksums = host::Greeting::Checksums;
+    meshing.own.set_checksums(config.integrity == Config::Integrity::always ? Checksums::wanted : Checksums::known);
+    meshing.expects_strangers = config.views == Config::Views::etcd;
+    meshing.on_change = [raw = group.get()] { raw->wake_(); };
+    Result<std::unique_ptr<host::Mesh>> mesh = host::Mesh::open(group->folder_, meshing);
+    if (!mesh) {
+        return failure(mesh.error().message);
+    }
+    group->mesh_ = *std::move(mesh);
+    return group;
+}
+
+bool HostGroup::start(std::function<void()> wake) {
+    wake_ = std::move(wake);
+    for (std::uint16_t worker = 0; worker < spread_.workers() && uplink(); ++worker) {
+        mesh_->seat(*uplink() + worker, {host::kShareSocket, &bells_[worker], *uplink(), worker});
+    }
+    mesh_->start();
+    return uplink() && mesh_->await(*uplink(), std::chrono::milliseconds(500));
+}
+
+std::optional<std::uint32_t> HostGroup::uplink() const {
+    return options_.has_device ? std::nullopt : std::optional<std::uint32_t>(spread_.peers());
+}
+
+void HostGroup::set_tap(host::Switchboard::Tap tap) {
+    for (const std::unique_ptr<host::Switchboard>& board : boards_) {
+        board->set_tap(tap);
+    }
+}
+
+void HostGroup::add_counters(const HostGroup* group, std::vector<Counter>& counters) {
+    counters.push_back({"host_links", group != nullptr ? group->links_.load() : 0});
+    counters.push_back({"host_share_up", group != nullptr && group->share_up_ ? 1U : 0U});
+    for (const host::NamedCount& named : host::kHostCounters) {
+        std::uint64_t sum = 0;
+        for (std::size_t i = 0; group != nullptr && i < group->boards_.size(); ++i) {
+            sum += (group->boards_[i]->counters.*named.value).get();
+        }
+        counters.push_back({named.name, sum});
+    }
+}
+
+void HostGroup::seat_peers(const control::Controller& controller) {
+    if (std::exchange(peers_version_, controller.peers_version()) == controller.peers_version()) {
+        return;
+    }
+    for (PeerIndex peer = 0; peer < controller.peer_count(); ++peer) {
+        const IpAddress address = controller.address_of(peer).value_or(IpAddress());
+        if (std::exchange(seated_[peer], address) != address) {
+            const bool is_reachable =
+                !address.is_unspecified() && controller.local().address.subnet_for(address) != nullptr;
+            mesh_->seat(peer, {is_reachable ? host::socket_name(address, config_.port) : "",
+                               &bells_[spread_.owner(peer)], peer});
+        }
+    }
+}
+
+bool HostGroup::is_waiting(const control::Controller& controller) const {
+    return panel_.is_waiting() || peers_version_ != controller.peers_version();
+}
+
+bool HostGroup::tend(protocol::Time now, control::Controller& controller, const std::function<bool()>& is_caught_up) {
+    if (mesh_->has_changes()) {
+        const host::Mesh::Changes changes = mesh_->take_changes();
+        panel_.want(changes.places);
+        std::ranges::for_each(changes.news, [this](const std::string& line) { warn(line); });
+    }
+    const auto plug = [&](std::uint32_t place, host::Connection& connection) -> host::Switchboard& {
+        epoll_event event{.events = EPOLLIN | EPOLLET, .data = {.u32 = connection.link.id}};
+        epoll_ctl(wake_ups_.get(), EPOLL_CTL_ADD, connection.socket.get(), &event);
+        if (place >= spread_.peers()) {
+            return plug_uplink(static_cast<std::uint16_t>(place - spread_.peers()), connection);
+        }
+        const auto peer = static_cast<PeerIndex>(place);
+        const control::HostLink link{seated_[peer], static_cast<std::uint16_t>(connection.link.bytes_max())};
+        connection.link.headers = protocol::wire::HeaderTemplate(controller.on_host_link(now, peer, link));
+        ++links_;
+        return board(spread_.owner(peer));
+    };
+    const auto unplug = [&](std::uint32_t place, const host::Connection& /*connection*/) {
+        if (place < spread_.peers()) {
+            if (!is_caught_up() || !controller.takes_notice()) {
+                return false;  // the peer's farewell may be among the notices
+            }
+            controller.on_host_link_lost(now, static_cast<PeerIndex>(place));
+            --links_;
+        } else if (place == spread_.peers()) {
+            share_up_ = false;
+            warn("`bowline share` has hung up: other machines are out of reach until it is back");
+        }
+        return true;
+    };
+    return panel_.step(plug, unplug);
+}
+
+host::Switchboard& HostGroup::plug_uplink(std::uint16_t worker, const host::Connection& connection) {
+    if (worker == 0) {
+        share_mac_ = connection.theirs.mac;
+        share_up_ = true;
+        options_.log(share_epoch_++ == 0 ? control::LogLevel::info : control::LogLevel::warning,
+                     "`bowline share` connects this node to the network, as " + share_mac_->to_string());
+        const std::size_t mtu =
+            connection.theirs.packet_bytes_max - protocol::wire::kEthernetBytes - protocol::wire::kVlanBytes;
+        if (const std::uint32_t ours = config_.mtu != 0 ? config_.mtu : 1500; mtu < ours) {
+            warn(
+                fmt::format("`bowline share` has an MTU of {}, so longer packets are lost: lower `mtu` from {} to that",
+                            mtu, ours));
+        }
+    }
+    return board(worker);
+}
+
+void HostGroup::amend(dataplane::dpdk::LinkStatus& link) const {
+    link.epoch += 1 + share_epoch_;
+    link.mac = share_mac_ ? share_mac_->bytes : link.mac;
+}
+
+void HostGroup::warn(const std::string& text) const {
+    options_.log(control::LogLevel::warning,
+                 protocol::printable(fmt::format("host group '{}': {}", options_.group, text)));
+}
+
+}  // namespace bowline::engine

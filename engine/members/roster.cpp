@@ -1,0 +1,164 @@
+#include "engine/members/roster.hpp"
+
+#include <algorithm>
+
+#include "engine/config/keys.hpp"
+#include "engine/config/peer.hpp"
+#include "protocol/printable.hpp"
+
+namespace bowline::engine {
+
+using dataplane::PeerIndex;
+
+namespace {
+
+/// Slots added to the initial peer count when `peers_max = 0`.
+constexpr std::size_t kSparePeers = 16;
+constexpr std::size_t kSparePeersWithEtcd = 128;
+
+Error error(std::string message) { return {Error::Kind::configuration, std::move(message)}; }
+
+}  // namespace
+
+std::size_t places_for_peers(const Config& config) {
+    const std::size_t at_start = config.peers.size();
+    const std::size_t spare = config.views == Config::Views::etcd ? kSparePeersWithEtcd : kSparePeers;
+    return config.peers_max != 0 ? std::max<std::size_t>(config.peers_max, at_start)
+                                 : std::max(at_start, std::min(at_start + spare, kPeersMax));
+}
+
+std::size_t expected_peers(const Config& config) {
+    return config.views == Config::Views::etcd ? places_for_peers(config) : config.peers.size();
+}
+
+Roster::Roster(const Config& config)
+    : own_name_(config.name),
+      views_(config.views),
+      places_(places_for_peers(config)),
+      configured_(places_.size()),
+      index_(2 * places_.size() + 1) {
+    std::size_t count = 0;
+    for (const PeerConfig& peer : config.peers) {
+        Place& place = places_[count];
+        place.name = peer.name;
+        place.ip = protocol::wire::IpAddress::parse(peer.address).value_or(protocol::wire::IpAddress());
+        configured_[count] = true;
+        add_to_index(count++);
+    }
+    size_ = count;
+}
+
+std::optional<PeerIndex> Roster::reserve(std::string_view name) {
+    const std::lock_guard lock(mutex_);
+    if (const std::optional<PeerIndex> known = number_of(name); known || size() == capacity()) {
+        return known;
+    }
+    const auto number = static_cast<PeerIndex>(size());
+    places_[number].name = name;
+    size_.store(number + std::size_t{1}, std::memory_order_release);
+    add_to_index(number);
+    return number;
+}
+
+void Roster::configure(PeerIndex peer, protocol::wire::IpAddress ip) {
+    const std::lock_guard lock(mutex_);
+    places_[peer].ip = ip;
+    configured_[peer].store(true, std::memory_order_release);
+}
+
+std::optional<PeerIndex> Roster::put(const PeerConfig& peer) {
+    const std::optional<PeerIndex> number = reserve(peer.name);
+    if (number) {
+        configure(*number, *protocol::wire::IpAddress::parse(peer.address));
+    }
+    return number;
+}
+
+void Roster::add_to_index(std::size_t peer) {
+    std::size_t at = std::hash<std::string_view>()(places_[peer].name) % index_.size();
+    while (index_[at].load(std::memory_order_relaxed) != 0) {
+        at = (at + 1) % index_.size();
+    }
+    index_[at].store(static_cast<std::uint16_t>(peer + 1), std::memory_order_release);
+}
+
+std::optional<PeerIndex> Roster::number_of(std::string_view name) const {
+    std::size_t at = std::hash<std::string_view>()(name) % index_.size();
+    while (const std::uint32_t entry = index_[at].load(std::memory_order_acquire)) {
+        if (places_[entry - 1].name == name) {
+            return static_cast<PeerIndex>(entry - 1);
+        }
+        at = (at + 1) % index_.size();
+    }
+    return std::nullopt;
+}
+
+std::string Roster::known_names(std::string_view name) const {
+    constexpr std::size_t most = 16;  // keeps the list readable with thousands of peers
+    std::vector<std::string_view> names;
+    std::string list;
+    for (std::size_t i = 0; i < size(); ++i) {
+        if (is_configured(i)) {
+            names.emplace_back(places_[i].name);
+            if (names.size() <= most) {
+                list += (list.empty() ? "" : ", ") + places_[i].name;
+            }
+        }
+    }
+    if (names.empty()) {
+        return views_ == Config::Views::etcd ? "; none has been found in etcd"
+                                             : "; there are none: add --peer NAME=ADDRESS or a [[peer]] table";
+    }
+    const auto meant = closest(name, names);
+    return std::string(meant ? " (did you mean '" + std::string(*meant) + "'?)" : "") + "; known peers: " + list +
+           (names.size() > most ? " and " + std::to_string(names.size() - most) + " more" : "");
+}
+
+Result<PeerIndex> Roster::find(std::string_view name) const {
+    if (const std::optional<PeerIndex> number = number_of(name); number && is_configured(*number)) {
+        return *number;
+    }
+    return error(name == own_name_ ? "'" + std::string(name) + "' is this node itself: name a peer"
+                                   : "no peer '" + protocol::excerpt(name) + "' is configured" + known_names(name));
+}
+
+Result<PeerIndex> Roster::find_or_expect(std::string_view name) {
+    if (views_ != Config::Views::etcd || name == own_name_ || !is_legal_name(name)) {
+        return find(name);
+    }
+    if (const std::optional<PeerIndex> number = reserve(name)) {
+        return *number;
+    }
+    return error("no room for peer '" + std::string(name) + "': this engine has " + std::to_string(capacity()) +
+                 " peer slots; raise 'peers_max' and restart");
+}
+
+Result<std::vector<PeerIndex>> Roster::find_view(std::span<const std::string_view> names) const {
+    if (views_ != Config::Views::external) {
+        return error(std::string(views_ == Config::Views::etcd ? "views = etcd" : "views = static") +
+                     ": the view consists of the peers that respond and cannot be replaced; set "
+                     "views = \"external\" to install views");
+    }
+    std::vector<PeerIndex> peers;
+    std::vector<bool> taken(capacity());
+    bool self_taken = false;
+    for (const std::string_view name : names) {
+        const bool is_self = name == own_name_;
+        const Result<PeerIndex> index = is_self ? Result<PeerIndex>(dataplane::kNoPeer) : find(name);
+        if (!index) {
+            return index.error();
+        }
+        if (is_self ? self_taken : taken[*index]) {
+            return error("'" + std::string(name) + "' is named twice in the view");
+        }
+        if (is_self) {
+            self_taken = true;
+        } else {
+            taken[*index] = true;
+            peers.push_back(*index);
+        }
+    }
+    return peers;
+}
+
+}  // namespace bowline::engine

@@ -1,0 +1,104 @@
+#include "engine/observe/admin.hpp"
+
+#include <memory>
+#include <optional>
+#include <utility>
+
+#include "engine/observe/counter_reference.hpp"
+#include "engine/threads/answer.hpp"
+
+namespace bowline::engine {
+
+namespace {
+
+Error refusal(ControlInbox::Posted posted) {
+    return posted == ControlInbox::Posted::full ? Error{Error::Kind::system, "too many requests are pending: try again"}
+                                                : Error{Error::Kind::misuse, "the engine has stopped"};
+}
+
+// How long an inline application may take to poll before its statistics are read without it.
+constexpr protocol::Duration kPollPatience = protocol::Duration::ms(250);
+
+}  // namespace
+
+Result<Report> Admin::ask(ControlRequest request) {
+    const auto answer = std::make_shared<Answer>();
+    const bool needs_poll = request.kind == ControlRequest::Kind::report && config_.mode == Config::Mode::inline_;
+    request.answer = answer;
+    if (const ControlInbox::Posted posted = control_.post(std::move(request)); posted != ControlInbox::Posted::yes) {
+        return refusal(posted);
+    }
+    std::optional<Result<Report>> report = answer->wait(needs_poll ? kPollPatience : kPatience);
+    if (!report && needs_poll) {
+        return ask({.kind = ControlRequest::Kind::peek, .peers = {}, .answer = nullptr});
+    }
+    return report ? *std::move(report)
+                  : Result<Report>(Error{Error::Kind::system, "the engine did not answer within 1s"});
+}
+
+Result<Report> Admin::ask_of_peer(ControlRequest::Kind kind, std::string_view name) {
+    const Result<dataplane::PeerIndex> peer = roster_.find(name);
+    return peer ? ask({.kind = kind, .peer = *peer, .peers = {}, .answer = nullptr}) : Result<Report>(peer.error());
+}
+
+Result<Report> Admin::view() { return ask({.kind = ControlRequest::Kind::view, .peers = {}, .answer = nullptr}); }
+
+Result<Report> Admin::peers() {
+    Result<Report> report = ask({.kind = ControlRequest::Kind::report, .peers = {}, .answer = nullptr});
+    if (report) {
+        std::vector<std::optional<LoggedEvent>> latest(roster_.capacity());
+        for (LoggedEvent& event : records_.events({}).events) {
+            if (event.record.peer < latest.size()) {
+                latest[event.record.peer] = std::move(event);
+            }
+        }
+        for (PeerReport& peer : report->peers) {
+            peer.latest_event = std::move(latest[peer.number]);
+        }
+    }
+    return report;
+}
+
+std::string Admin::device_trouble() const { return control_.device_trouble(); }
+
+Result<std::vector<Counter>> Admin::counters(bool reset) {
+    Result<Report> report = peers();
+    if (!report) {
+        return report.error();
+    }
+    std::vector<Counter> counters = std::move(report->counters);
+    const std::lock_guard lock(mutex_);
+    for (Counter& counter : counters) {
+        if (is_gauge(counter.name)) {
+            continue;
+        }
+        std::uint64_t& since = counted_[counter.name];
+        const std::uint64_t now = counter.value;
+        // Another caller may have reset the counters after this snapshot was taken.
+        counter.value = now > since ? now - since : 0;
+        if (reset && now > since) {
+            since = now;
+        }
+    }
+    return counters;
+}
+
+Result<Report> Admin::install_view(std::span<const std::string_view> names) {
+    Result<std::vector<dataplane::PeerIndex>> peers = roster_.find_view(names);
+    return peers ? ask({.kind = ControlRequest::Kind::install_view, .peers = *std::move(peers), .answer = nullptr})
+                 : Result<Report>(peers.error());
+}
+
+Result<Report> Admin::exclude(std::string_view name) {
+    if (const auto external = roster_.find_view({}); !external) {
+        return external.error();
+    }
+    return ask_of_peer(ControlRequest::Kind::exclude, name);
+}
+
+Result<Report> Admin::close(std::string_view name) { return ask_of_peer(ControlRequest::Kind::close, name); }
+Result<Report> Admin::rotate(std::string_view name) { return ask_of_peer(ControlRequest::Kind::rotate, name); }
+Result<Report> Admin::rekey(std::string_view name) { return ask_of_peer(ControlRequest::Kind::rekey, name); }
+Result<Report> Admin::forget(std::string_view name) { return ask_of_peer(ControlRequest::Kind::forget, name); }
+
+}  // namespace bowline::engine

@@ -1,0 +1,75 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <mutex>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "bowline/config.hpp"
+#include "bowline/engine.hpp"
+#include "bowline/result.hpp"
+#include "engine/members/roster.hpp"
+#include "engine/observe/report.hpp"
+#include "engine/threads/control_inbox.hpp"
+#include "engine/threads/control_thread.hpp"
+
+namespace bowline::engine {
+
+/// Operator requests to a running engine. The control thread answers each within `patience`, or the call returns an
+/// error naming the side that did not respond. The worker copies connection statistics on its next turn, which in
+/// inline mode is the application's next poll. If that does not come soon, they are read directly.
+///
+/// Thread: any, concurrently; each call blocks until answered. Valid for the Engine's lifetime; after a stop, calls
+/// report that the engine has stopped.
+class Admin {
+public:
+    static constexpr protocol::Duration kPatience = protocol::Duration::s(1);
+
+    /// All arguments must outlive this object.
+    Admin(const Config& config, const Roster& roster, ControlThread& control, const Records& records)
+        : config_(config), roster_(roster), control_(control), records_(records) {}
+
+    /// Peers and view, without worker statistics. Works even if the application does not poll.
+    Result<Report> view();
+    /// Like view(), plus each connection's statistics and stall reason, and each peer's latest event.
+    Result<Report> peers();
+    /// Returns the counters since the last reset. With `reset`, later calls count from now. The engine's own counters
+    /// are never modified.
+    Result<std::vector<Counter>> counters(bool reset);
+
+    /// The workers' events and timings. Available immediately, even if a worker is stuck.
+    [[nodiscard]] const Records& records() const { return records_; }
+
+    /// What is wrong with the device; empty: nothing known. Answered at once.
+    [[nodiscard]] std::string device_trouble() const;
+
+    /// Installs a view and returns the resulting view. Errors: see Roster::find_view.
+    Result<Report> install_view(std::span<const std::string_view> names);
+    /// Installs the current view minus this peer.
+    Result<Report> exclude(std::string_view name);
+    /// See Peer::close, rotate and forget. Fails if there is nothing to close or rotate.
+    Result<Report> close(std::string_view name);
+    Result<Report> rotate(std::string_view name);
+    /// Starts a key exchange with the peer.
+    Result<Report> rekey(std::string_view name);
+    Result<Report> forget(std::string_view name);
+
+private:
+    Result<Report> ask(ControlRequest request);
+    Result<Report> ask_of_peer(ControlRequest::Kind kind, std::string_view name);
+
+    const Config& config_;
+    const Roster& roster_;
+    ControlThread& control_;
+    const Records& records_;
+    std::mutex mutex_;                              ///< guards the members below
+    std::map<std::string, std::uint64_t> counted_;  ///< values at the last reset
+};
+
+/// Operator access to an engine. Valid for the engine's lifetime, even if the engine is moved.
+Admin& admin_of(Engine& engine);
+
+}  // namespace bowline::engine

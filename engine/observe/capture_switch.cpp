@@ -1,0 +1,79 @@
+#include "engine/observe/capture_switch.hpp"
+
+#include "engine/members/host_group.hpp"
+
+namespace bowline::engine {
+
+namespace {
+
+Error none() { return {Error::Kind::misuse, "no capture is running"}; }
+
+}  // namespace
+
+void CaptureSwitch::attach(dataplane::dpdk::Device& device, const Roster& roster, HostGroup* host) {
+    const std::lock_guard lock(mutex_);
+    device_ = &device;
+    roster_ = &roster;
+    host_ = host;
+}
+
+void CaptureSwitch::detach() {
+    const std::lock_guard lock(mutex_);
+    running_.reset();
+    device_ = nullptr;
+    roster_ = nullptr;
+}
+
+Result<void> CaptureSwitch::start(const std::string& path, std::string_view peer, std::uint32_t types) {
+    const std::lock_guard lock(mutex_);
+    if (device_ == nullptr) {
+        return Error{Error::Kind::misuse, "the engine has stopped"};
+    }
+    if (running_ != nullptr && running_->running()) {
+        return Error{Error::Kind::misuse, "a capture is already running: one at a time"};
+    }
+    dataplane::dpdk::CaptureFilter filter;
+    filter.types = types;
+    if (!peer.empty()) {
+        const Result<dataplane::PeerIndex> index = roster_->find(peer);
+        if (!index) {
+            return index.error();
+        }
+        filter.peer_ip = roster_->ip(*index);
+    }
+    running_.reset();
+    auto capture = dataplane::dpdk::PacketCapture::start(*device_, path, filter);
+    if (!capture) {
+        return capture.error();
+    }
+    running_ = *std::move(capture);
+    if (host_ != nullptr) {
+        host_->set_tap(dataplane::dpdk::PacketCapture::add);
+    }
+    return {};
+}
+
+Result<CaptureSwitch::Figures> CaptureSwitch::figures() {
+    const std::lock_guard lock(mutex_);
+    return running_ != nullptr ? Result<Figures>(running_->figures()) : Result<Figures>(none());
+}
+
+Result<CaptureSwitch::Figures> CaptureSwitch::stop() {
+    const std::lock_guard lock(mutex_);
+    if (running_ == nullptr) {
+        return none();
+    }
+    if (host_ != nullptr) {
+        host_->set_tap(nullptr);
+    }
+    const Figures figures = running_->stop();
+    running_.reset();
+    return figures;
+}
+
+CaptureSwitch& capture_switch() {
+    static CaptureSwitch of_this_process;
+    return of_this_process;
+}
+
+}  // namespace bowline::engine

@@ -1,0 +1,76 @@
+#include "engine/observe/stall.hpp"
+
+namespace bowline::engine {
+
+const char* name_of(Stall stall) {
+    switch (stall) {
+        case Stall::none:
+            return "none";
+        case Stall::no_view:
+            return "no_view";
+        case Stall::neighbour:
+            return "neighbour";
+        case Stall::no_association:
+            return "no_association";
+        case Stall::no_answer:
+            return "no_answer";
+        case Stall::device_full:
+            return "device_full";
+        case Stall::pool_empty:
+            return "pool_empty";
+        case Stall::peer_not_reading:
+            return "peer_not_reading";
+        case Stall::window:
+            return "window";
+        case Stall::congestion:
+            return "congestion";
+        case Stall::not_reading:
+            return "not_reading";
+    }
+    return "none";
+}
+
+Stall why_not_sending(const Reachability& peer, const dataplane::ConnectionSnapshot& connection) {
+    // A static view includes every peer that responds, so there the useful reason is why it does not respond.
+    if (peer.external_views && !peer.in_view) {
+        return Stall::no_view;
+    }
+    if (!peer.associated) {
+        return peer.neighbour_known ? Stall::no_association : Stall::neighbour;
+    }
+    if (!connection.in_view) {
+        return Stall::no_view;
+    }
+    const dataplane::ConnectionSnapshot::Send& send = connection.send;
+    const bool is_unanswered = send.backoff > 0 && send.una != send.nxt;
+    // Shared memory neither loses nor delays: what is not acknowledged lies there because the peer does not fetch it.
+    if (peer.on_host && (is_unanswered || (send.waits && send.open && send.nxt >= send.limit))) {
+        return Stall::peer_not_reading;
+    }
+    // With no free packets, no reply can be received even if the peer sends one.
+    if (is_unanswered && !send.lacks_packets) {
+        return Stall::no_answer;
+    }
+    if (!is_unanswered && (!send.waits || !send.open)) {
+        return Stall::none;
+    }
+    if (send.device_full) {
+        return Stall::device_full;
+    }
+    if (send.lacks_packets) {
+        return Stall::pool_empty;
+    }
+    if (send.nxt >= send.limit) {
+        return send.una >= send.limit ? Stall::peer_not_reading : Stall::window;
+    }
+    if (send.in_flight_pkts >= send.cwnd_pkts) {
+        return peer.congestion_controlled ? Stall::congestion : peer.on_host ? Stall::peer_not_reading : Stall::window;
+    }
+    return Stall::none;
+}
+
+Stall why_not_receiving(const dataplane::ConnectionSnapshot& connection) {
+    return connection.receive.open && connection.receive.free_pkts == 0 ? Stall::not_reading : Stall::none;
+}
+
+}  // namespace bowline::engine

@@ -1,0 +1,164 @@
+#pragma once
+
+#include <atomic>
+#include <functional>
+#include <memory>
+#include <mutex>
+#include <string>
+#include <thread>
+#include <vector>
+
+#include "control/controller.hpp"
+#include "dataplane/control_messages.hpp"
+#include "dataplane/dpdk/device.hpp"
+#include "dataplane/spread.hpp"
+#include "engine/observe/progress_watchdog.hpp"
+#include "engine/observe/report.hpp"
+#include "engine/observe/snapshot_taker.hpp"
+#include "engine/security/resume_guard.hpp"
+#include "engine/threads/clock.hpp"
+#include "engine/threads/control_inbox.hpp"
+#include "engine/threads/parker.hpp"
+#include "engine/threads/worker_link.hpp"
+#include "os/threads.hpp"
+
+namespace bowline::engine {
+
+class Alarm;
+class Discovery;
+class HostGroup;
+
+/// The thread that drives the Controller: notices of the workers in, commands out, deadlines; follows the link; and
+/// does what the application and operators ask (post()). It sleeps when there is nothing to do, and whoever has
+/// something for it wakes it (worker_turned(), begin_stop(), post()): no decision waits for a tick.
+class ControlThread {
+public:
+    /// Builds an operator report on the control thread. `figures` holds the workers' statistics, or is nullptr.
+    using MakeReport = std::function<Report(const dataplane::WorkerSnapshot* figures)>;
+
+    /// One link per worker of `spread`, in order. Everything this thread communicates with must outlive it.
+    using Links = std::vector<std::unique_ptr<WorkerLink>>;
+
+    ControlThread(control::Controller& controller, dataplane::dpdk::Device& device, const Links& links,
+                  dataplane::Spread spread, const Clock& clock, dataplane::WorkerSnapshot& snapshot,
+                  ProgressWatchdog& watchdog, control::LogSink log, MakeReport make_report)
+        : controller_(controller),
+          device_(device),
+          links_(links),
+          spread_(spread),
+          clock_(clock),
+          snapshots_(snapshot, spread.workers()),
+          watchdog_(watchdog),
+          log_(std::move(log)),
+          make_report_(std::move(make_report)),
+          view_(controller.view()) {}
+    ~ControlThread() { join(); }
+
+    /// Before start(), with `views = "etcd"`.
+    void follow(Discovery& discovery) { discovery_ = &discovery; }
+    /// Before start(). True if `bowline share` connects the group to a network.
+    bool follow(HostGroup& host);
+    /// Before start(), in inline mode. `alarm` wakes the worker's thread, and `peek` makes a report without it.
+    /// `worker_waits` is set with each wake-up, for a thread that is busy in a handler.
+    void serve_inline(Alarm& alarm, std::atomic<bool>& worker_waits, std::function<Report()> peek) {
+        worker_waits_ = &worker_waits;
+        worker_alarm_ = &alarm;
+        peek_ = std::move(peek);
+    }
+    void start() {
+        thread_ = os::start_thread([this] { run(); });
+    }
+    /// Worker: call after each turn with its own link. Wakes the control thread if notices are pending.
+    void worker_turned(const WorkerLink& link) {
+        if (parker_.asleep() && !link.notices.empty()) [[unlikely]] {
+            parker_.wake();
+        }
+    }
+    /// Owner: starts telling the peers that this node is stopping. farewell_said() is true once the workers have
+    /// executed those commands.
+    void begin_stop() {
+        stop_asked_.store(true, std::memory_order_release);
+        parker_.wake();
+    }
+    [[nodiscard]] bool farewell_said() const { return farewell_said_.load(std::memory_order_acquire); }
+    /// Any thread: queues a request and wakes this thread.
+    [[nodiscard]] ControlInbox::Posted post(ControlRequest request) {
+        const ControlInbox::Posted posted = inbox_.post(std::move(request));
+        if (posted == ControlInbox::Posted::yes) {
+            parker_.wake();
+        }
+        return posted;
+    }
+    [[nodiscard]] std::uint64_t requests_refused() const { return inbox_.refused(); }
+    /// Any thread: what is wrong with the device, as of a moment ago; empty: nothing known.
+    [[nodiscard]] std::string device_trouble() const {
+        const std::lock_guard lock(view_mutex_);
+        return device_trouble_;
+    }
+    /// Any thread: returns the last published view. Holds a lock while copying it.
+    [[nodiscard]] control::View view() const {
+        const std::lock_guard lock(view_mutex_);
+        return view_;
+    }
+    void join() {
+        if (thread_.joinable()) {
+            end_.store(true, std::memory_order_release);
+            parker_.wake();
+            thread_.join();
+        }
+    }
+
+private:
+    void run();
+    bool step(protocol::Time now);
+    void follow_link(protocol::Time now);
+    void follow_host(protocol::Time now);
+    void follow_members(protocol::Time now);
+    void sleep(protocol::Time now);
+    void do_requests(protocol::Time now);
+    void obey(protocol::Time now, ControlRequest& request);
+    void publish_view();
+    void take_notices(protocol::Time now, bool& worked);
+    [[nodiscard]] bool has_notices() const;
+    void push_commands(bool& worked);
+    void wake_worker();
+    bool next_command();
+    [[nodiscard]] bool others_have_told() const;
+    [[nodiscard]] bool all_obeyed() const;
+    void refuse_all();
+
+    control::Controller& controller_;
+    dataplane::dpdk::Device& device_;
+    const Links& links_;
+    dataplane::Spread spread_;
+    Clock clock_;
+    Parker parker_;
+    ControlInbox inbox_;
+    SnapshotTaker snapshots_;
+    ResumeGuard resume_guard_;
+    ProgressWatchdog& watchdog_;
+    control::LogSink log_;
+    MakeReport make_report_;
+    std::function<Report()> peek_;
+    Alarm* worker_alarm_ = nullptr;
+    std::atomic<bool>* worker_waits_ = nullptr;
+    bool link_was_up_ = false;
+    mutable std::mutex view_mutex_;
+    control::View view_;           ///< copy of the controller's view, for other threads
+    std::string device_trouble_;   ///< under the same lock
+    dataplane::Command command_;   ///< the next command, if has_command_
+    std::uint16_t to_worker_ = 0;  ///< destination of command_
+    bool has_command_ = false;
+    std::uint64_t link_epoch_ = 0;  ///< that the controller knows; 0: it has not begun, since the link was never up
+    bool stopping_ = false;
+    protocol::Time tend_at_;
+    HostGroup* host_ = nullptr;
+    Discovery* discovery_ = nullptr;
+    protocol::Time members_at_ = protocol::Time::never();
+    std::atomic<bool> stop_asked_{false};
+    std::atomic<bool> farewell_said_{false};
+    std::atomic<bool> end_{false};
+    std::thread thread_;
+};
+
+}  // namespace bowline::engine
