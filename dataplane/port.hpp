@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <concepts>
 #include <cstddef>
 #include <cstdint>
@@ -31,12 +32,37 @@ struct RxFrame {
 /// Bowline headers starts on a cache line, where drivers copy it faster. So does a frame with only an Ethernet header.
 inline constexpr std::size_t kTxHeadroom = 142;
 
+/// What a port can do beyond the Port concept. Each ability names the functions that come with it.
+struct PortTraits {
+    bool cuts_short = false;           ///< was_cut_short()
+    bool tells_of_packets = false;     ///< has_packet()
+    bool stamps_packets = false;       ///< has_timestamps(), waited_ns(packet)
+    bool allocates_slowly = false;     ///< alloc() is worth doing ahead of time
+    bool allocates_ahead = false;      ///< allocate_ahead()
+    bool unrefs_unshared = false;      ///< unref_unshared(packet)
+    std::uint32_t in_place_bytes = 0;  ///< send_in_place(peer, length, write), for packets up to this long
+
+    /// For a port that wraps another: its abilities and `more`.
+    [[nodiscard]] constexpr PortTraits with(const PortTraits& more) const {
+        return {.cuts_short = cuts_short || more.cuts_short,
+                .tells_of_packets = tells_of_packets || more.tells_of_packets,
+                .stamps_packets = stamps_packets || more.stamps_packets,
+                .allocates_slowly = allocates_slowly || more.allocates_slowly,
+                .allocates_ahead = allocates_ahead || more.allocates_ahead,
+                .unrefs_unshared = unrefs_unshared || more.unrefs_unshared,
+                .in_place_bytes = std::max(in_place_bytes, more.in_place_bytes)};
+    }
+};
+
+/// The hot half of a transport (transport.hpp has the cold one).
+///
 /// The worker's interface to a device queue pair and its packet pool. Each port belongs to one worker thread.
 ///
 /// Only that thread calls these functions. None blocks or allocates from the heap.
 template <typename P>
 concept Port = requires(P port, const P cport, Packet* packet, Packet** packets, std::uint16_t count,
                         std::uint32_t bytes) {
+    { P::kTraits } -> std::same_as<const PortTraits&>;
     // Takes up to `count` received packets; the caller owns them and must free each.
     { port.rx_burst(packets, count) } -> std::same_as<std::uint16_t>;
     // Passes packets to the device, which drops one reference to each accepted packet on completion. Returns the number
@@ -70,7 +96,7 @@ concept Port = requires(P port, const P cport, Packet* packet, Packet** packets,
 /// fewer than were asked for.
 template <Port P>
 [[nodiscard]] bool was_cut_short(const P& port) {
-    if constexpr (requires { port.was_cut_short(); }) {
+    if constexpr (P::kTraits.cuts_short) {
         return port.was_cut_short();
     } else {
         return false;
@@ -80,7 +106,7 @@ template <Port P>
 /// Whether the port's alloc() would succeed.
 template <Port P>
 [[nodiscard]] bool has_packet(P& port) {
-    if constexpr (requires { port.has_packet(); }) {
+    if constexpr (P::kTraits.tells_of_packets) {
         return port.has_packet();
     } else {
         Packet* const packet = port.alloc();

@@ -58,6 +58,8 @@ struct SteeringCounters {
 template <Port P>
 class SteeringPort : public P {
 public:
+    static constexpr PortTraits kTraits = P::kTraits.with({.cuts_short = true});
+
     /// `ways` must outlive the port. The remaining arguments go to P.
     template <typename... Args>
     SteeringPort(HandOver& ways, std::uint16_t self, Args&&... args)

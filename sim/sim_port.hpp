@@ -30,6 +30,8 @@ public:
 
     // — dataplane::Port —
 
+    static constexpr dataplane::PortTraits kTraits{.stamps_packets = true};
+
     std::uint16_t rx_burst(Packet** packets, std::uint16_t count);
     std::uint16_t tx_burst(Packet** packets, std::uint16_t count);
     Packet* alloc() { return pool_.alloc(); }

@@ -41,6 +41,8 @@ public:
         return read_ != written_ && (delay_.count() == 0 || Clock::now() >= wire_[read_ % kWire].arrives_at);
     }
 
+    static constexpr dataplane::PortTraits kTraits{};
+
     std::uint16_t rx_burst(Packet** packets, std::uint16_t count) {
         std::uint16_t n = 0;
         for (; n < count && has_arrived(); ++n, ++read_) {

@@ -39,6 +39,9 @@ inline constexpr NamedCounter kPortCounters[] = {
 /// Used by one worker thread, which must hold a WorkerThread (eal.hpp). The Device outlives the port.
 class DpdkPort {
 public:
+    /// An mbuf is reset field by field, which is what makes alloc() slow.
+    static constexpr PortTraits kTraits{.stamps_packets = true, .allocates_slowly = true, .unrefs_unshared = true};
+
     explicit DpdkPort(Device& device, std::uint16_t queue = 0)
         : gate_(&device.gate(queue)),
           pool_(device.pool()),
@@ -72,7 +75,6 @@ public:
         return rte_eth_tx_burst(port_id_, queue_, mbufs(packets), count);
     }
 
-    static constexpr bool kAllocatesSlowly = true;  ///< an mbuf is reset field by field
     Packet* alloc() {
         rte_mbuf* m = rte_pktmbuf_alloc(pool_);
         if (m == nullptr) [[unlikely]] {

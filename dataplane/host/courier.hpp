@@ -208,7 +208,7 @@ private:
 
     /// An atomic operation here would wait until the whole copy has reached the other core.
     void free_sent(Packet* packet) {
-        if constexpr (requires { buffers_.unref_unshared(packet); }) {
+        if constexpr (Buffers::kTraits.unrefs_unshared) {
             if (!buffers_.exclusive(packet)) {
                 return buffers_.unref_unshared(packet);
             }

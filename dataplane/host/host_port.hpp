@@ -26,7 +26,8 @@ public:
     HostPort(const HostPort&) = delete;
     HostPort& operator=(const HostPort&) = delete;
 
-    static constexpr std::uint32_t kInPlaceBytes = kInlineBytes;
+    static constexpr PortTraits kTraits = P::kTraits.with(
+        {.cuts_short = true, .tells_of_packets = true, .allocates_ahead = true, .in_place_bytes = kInlineBytes});
 
     /// `uplink`: the id of the link to `bowline share`, if P is only a pool of packets.
     void join(Switchboard& board, std::optional<std::uint32_t> uplink, std::uint32_t backlog_packets) {
@@ -51,12 +52,14 @@ public:
         }
         return uplink_ ? from_neighbours(packets, count) : from_both(packets, count);
     }
-    [[nodiscard]] bool was_cut_short() const { return courier_ && courier_->was_cut_short(); }
+    [[nodiscard]] bool was_cut_short() const {
+        return (courier_ && courier_->was_cut_short()) || dataplane::was_cut_short<P>(*this);
+    }
     std::uint16_t tx_burst(Packet** packets, std::uint16_t count) {
         return courier_ ? route(packets, count) : P::tx_burst(packets, count);
     }
 
-    /// Sends a peer on this machine a packet of up to kInPlaceBytes, which `write(bytes)` builds in the ring from the
+    /// Sends a peer on this machine a packet of up to kInlineBytes, which `write(bytes)` builds in the ring from the
     /// Bowline header on. False if it has to go through tx_burst().
     template <typename Write>
     bool send_in_place(PeerIndex peer, std::uint32_t length, Write write) {
@@ -71,7 +74,7 @@ public:
 
     /// Takes the two packets of a short message out of the pool, so that the next one does not wait for that.
     void allocate_ahead() {
-        if constexpr (requires { P::kAllocatesSlowly; }) {
+        if constexpr (P::kTraits.allocates_slowly) {
             while (spare_count_ < 2) {
                 Packet* const packet = P::alloc();
                 if (packet == nullptr) {

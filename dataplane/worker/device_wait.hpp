@@ -12,7 +12,7 @@ namespace bowline::dataplane {
 /// says nothing about the network. A wait within the clocks' error counts as none.
 template <Port P>
 [[gnu::always_inline]] inline protocol::Duration device_wait(P& port, Packet* packet) {
-    if constexpr (requires { port.waited_ns(packet); }) {
+    if constexpr (P::kTraits.stamps_packets) {
         constexpr std::uint32_t kLeastNs = 2000;
         if (port.has_timestamps() && !mutated(protocol::Mutant::own_wait_is_congestion)) [[unlikely]] {
             const std::uint32_t waited = port.waited_ns(packet);

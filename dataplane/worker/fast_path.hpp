@@ -55,7 +55,7 @@ void Worker<P>::serve_dirty(protocol::Time now) {
         dirty_.clear();
         only.clear_to_send = only.is_quiet() && only.send.may_send_at_once();  // for the next message, like the buffers
     }
-    if constexpr (requires { port_.allocate_ahead(); }) {
+    if constexpr (P::kTraits.allocates_ahead) {
         port_.allocate_ahead();
     }
 }

@@ -123,7 +123,7 @@ template <Port P>
 [[gnu::always_inline]] inline bool Worker<P>::send_in_place(protocol::Time now, Peer& peer, std::uint16_t window,
                                                             std::size_t bytes) {
     namespace wire = protocol::wire;
-    if constexpr (requires { P::kInPlaceBytes; }) {
+    if constexpr (P::kTraits.in_place_bytes != 0) {
         const auto write = [&](std::byte* to) {
             copy_message(to + wire::kHeaderBytes, peer.open.begin, bytes);
             write_quiet_header(now, peer, window, to);

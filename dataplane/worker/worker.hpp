@@ -542,12 +542,7 @@ private:
                              .is_final = true};
     Finish finish_ = is_secured_ ? Finish() : finish_of_device_;
     /// For send_in_place(), which would skip the envelope.
-    std::uint32_t in_place_bytes_max_ = [&]() -> std::uint32_t {
-        if constexpr (requires { P::kInPlaceBytes; }) {
-            return is_secured_ ? 0 : P::kInPlaceBytes;
-        }
-        return 0;
-    }();
+    std::uint32_t in_place_bytes_max_ = is_secured_ ? 0 : P::kTraits.in_place_bytes;
     protocol::wire::PlainMatcher matcher_ = is_secured_ ? protocol::wire::PlainMatcher() : make_matcher();
     SpscRing<Command>& commands_;
     SpscRing<Notice>& notices_;

@@ -63,6 +63,8 @@ public:
 
     // — Port —
 
+    static constexpr PortTraits kTraits{};
+
     std::uint16_t rx_burst(Packet** packets, std::uint16_t count) {
         std::uint16_t received = 0;
         while (received < count) {
