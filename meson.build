@@ -25,6 +25,10 @@ else
   add_project_arguments('-U_GLIBCXX_ASSERTIONS', language: 'cpp')
 endif
 
+if get_option('b_sanitize').contains('address')
+  add_project_arguments('-DBOWLINE_ADDRESS_SANITIZER', language: 'cpp')
+endif
+
 if get_option('mutants')
   add_project_arguments('-DBOWLINE_MUTANTS', language: 'cpp')
 endif

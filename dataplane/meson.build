@@ -7,17 +7,20 @@ dataplane_lib = static_library('bowline-dataplane',
     'message_reader.cpp',
     'peer.cpp',
     'peer_memory.cpp',
+    'pool/packet_pool.cpp',
+    'pool/pool_cache.cpp',
     'pool_shares.cpp',
     'report_ledger.cpp',
     'window_pool.cpp',
     'worker/key_table.cpp',
     'worker/window_lender.cpp',
   ),
+  include_directories: public_include,
   cpp_args: dataplane_args + isa_args,
   override_options: batched,
   implicit_include_directories: false,
   dependencies: protocol)
-dataplane_dep = declare_dependency(link_with: dataplane_lib, dependencies: protocol)
+dataplane_dep = declare_dependency(link_with: dataplane_lib, include_directories: public_include, dependencies: protocol)
 
 subdir('device')
 subdir('dpdk')

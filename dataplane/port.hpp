@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <span>
+#include <string_view>
 
 #include "protocol/packet.hpp"
 
@@ -31,6 +32,24 @@ struct RxFrame {
 /// Bowline header (36), its extension (16), and slack for growth. A frame with Ethernet (14), IPv4 (20), UDP and
 /// Bowline headers starts on a cache line, where drivers copy it faster. So does a frame with only an Ethernet header.
 inline constexpr std::size_t kTxHeadroom = 142;
+
+/// A port's failures, by cause. Written by the worker; any thread may read slightly stale values.
+struct PortCounters {
+    std::uint64_t rx_chained = 0;    ///< received packets that do not fit one buffer, dropped
+    std::uint64_t rx_short = 0;      ///< received packets shorter than an Ethernet header, dropped
+    std::uint64_t alloc_failed = 0;  ///< the pool was empty
+};
+
+/// One counter with the name that metrics and tools show.
+struct NamedCounter {
+    std::string_view name;
+    std::uint64_t PortCounters::*value;
+};
+inline constexpr NamedCounter kPortCounters[] = {
+    {"port_rx_chained", &PortCounters::rx_chained},
+    {"port_rx_short", &PortCounters::rx_short},
+    {"port_alloc_failed", &PortCounters::alloc_failed},
+};
 
 /// What a port can do beyond the Port concept. Each ability names the functions that come with it.
 struct PortTraits {
@@ -60,7 +79,7 @@ struct PortTraits {
 ///
 /// Only that thread calls these functions. None blocks or allocates from the heap.
 template <typename P>
-concept Port = requires(P port, const P cport, Packet* packet, Packet** packets, std::uint16_t count,
+concept Port = requires(P& port, const P& cport, Packet* packet, Packet** packets, std::uint16_t count,
                         std::uint32_t bytes) {
     { P::kTraits } -> std::same_as<const PortTraits&>;
     // Takes up to `count` received packets; the caller owns them and must free each.

@@ -175,7 +175,7 @@ void EngineState::copy_figures(dataplane::WorkerSnapshot& out) const {
     }
 }
 
-std::uint64_t EngineState::port_counter(std::uint64_t dataplane::dpdk::PortCounters::*counter) const {
+std::uint64_t EngineState::port_counter(std::uint64_t dataplane::PortCounters::*counter) const {
     std::uint64_t sum = port->counters().*counter;
     for (const auto& dedicated : workers) {
         sum += dedicated->port().counters().*counter;
@@ -193,17 +193,17 @@ std::vector<Counter> EngineState::counters_with(const dataplane::WorkerSnapshot&
     counters.push_back({"peer_stalls", watchdog->stalls()});
     engine::Discovery::add_counters(discovery.get(), counters);
     engine::HostGroup::add_counters(host.get(), counters);
-    const dataplane::dpdk::DeviceStats stats = device->stats();
+    const dataplane::DeviceStats stats = device->stats();
     counters.push_back({"device_rx_packets", stats.rx_packets});
     counters.push_back({"device_tx_packets", stats.tx_packets});
     counters.push_back({"device_rx_missed", stats.rx_missed});
     counters.push_back({"device_rx_errors", stats.rx_errors});
     counters.push_back({"device_tx_errors", stats.tx_errors});
     counters.push_back({"device_rx_no_buffer", stats.rx_no_buffer});
-    const dataplane::dpdk::LinkStatus link = device->link();
+    const dataplane::LinkStatus link = device->link();
     counters.push_back({"device_link_up", link.up ? 1U : 0U});
     counters.push_back({"device_reopened", link.reopened});
-    for (const dataplane::dpdk::NamedCounter& counter : dataplane::dpdk::kPortCounters) {
+    for (const dataplane::NamedCounter& counter : dataplane::kPortCounters) {
         counters.push_back({std::string(counter.name), port_counter(counter.value)});
     }
     // These counters reveal a queue that receives nothing, or whose packets are never delivered.

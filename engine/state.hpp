@@ -191,7 +191,7 @@ struct EngineState : std::enable_shared_from_this<EngineState> {
     void tear_down();
 
 private:
-    [[nodiscard]] std::uint64_t port_counter(std::uint64_t dataplane::dpdk::PortCounters::*counter) const;
+    [[nodiscard]] std::uint64_t port_counter(std::uint64_t dataplane::PortCounters::*counter) const;
 };
 
 /// Gives the C API access to the state behind the C++ handles.

@@ -11,6 +11,7 @@
 #include "bowline/result.hpp"
 #include "dataplane/device/device_spec.hpp"
 #include "dataplane/dpdk/cards/flow_rules.hpp"
+#include "dataplane/transport.hpp"
 
 struct rte_mempool;
 
@@ -57,27 +58,6 @@ struct DeviceInfo {
     std::string shared_interface;  ///< of a card in flow isolation: gets all that is not for our endpoints
     MemifRole memif_role = MemifRole::automatic;  ///< memif only: the resolved role
     std::vector<std::string> warnings;            ///< for the user: requested features that fall back to software
-};
-
-/// The device's own counters, since it was opened.
-struct DeviceStats {
-    std::uint64_t rx_packets = 0;
-    std::uint64_t rx_bytes = 0;
-    std::uint64_t tx_packets = 0;
-    std::uint64_t tx_bytes = 0;
-    std::uint64_t rx_missed = 0;  ///< dropped by the device: not polled in time
-    std::uint64_t rx_errors = 0;
-    std::uint64_t tx_errors = 0;
-    std::uint64_t rx_no_buffer = 0;  ///< dropped because the pool was empty
-};
-
-/// The link, as of a moment ago.
-struct LinkStatus {
-    bool up = false;
-    std::array<std::uint8_t, 6> mac{};  ///< follows the interface's; DeviceInfo has the first
-    std::uint64_t epoch = 0;            ///< grows when the link comes up or `mac` changes
-    std::uint64_t reopened = 0;         ///< how often the port, or a memif's socket, has been replaced
-    std::string trouble;                ///< what is wrong, for a person; empty: nothing known
 };
 
 /// Whether a worker may touch the device at this moment. The device's thread asks the worker to stand aside while a

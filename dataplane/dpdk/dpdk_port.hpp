@@ -2,7 +2,6 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <string_view>
 
 #include <rte_ethdev.h>
 #include <rte_ether.h>
@@ -15,24 +14,6 @@
 #include "protocol/packet.hpp"
 
 namespace bowline::dataplane::dpdk {
-
-/// A port's failures, by cause. Written by the worker; any thread may read slightly stale values.
-struct PortCounters {
-    std::uint64_t rx_chained = 0;    ///< received packets that do not fit one buffer, dropped
-    std::uint64_t rx_short = 0;      ///< received packets shorter than an Ethernet header, dropped
-    std::uint64_t alloc_failed = 0;  ///< the pool was empty
-};
-
-/// One counter with the name that metrics and tools show.
-struct NamedCounter {
-    std::string_view name;
-    std::uint64_t PortCounters::*value;
-};
-inline constexpr NamedCounter kPortCounters[] = {
-    {"port_rx_chained", &PortCounters::rx_chained},
-    {"port_rx_short", &PortCounters::rx_short},
-    {"port_alloc_failed", &PortCounters::alloc_failed},
-};
 
 /// A queue pair of a DPDK device as a dataplane::Port. A Packet is an rte_mbuf of the device's pool.
 ///

@@ -157,7 +157,7 @@ host::Switchboard& HostGroup::plug_uplink(std::uint16_t worker, const host::Conn
     return board(worker);
 }
 
-void HostGroup::amend(dataplane::dpdk::LinkStatus& link) const {
+void HostGroup::amend(dataplane::LinkStatus& link) const {
     link.epoch += 1 + share_epoch_;
     link.mac = share_mac_ ? share_mac_->bytes : link.mac;
 }

@@ -56,7 +56,7 @@ public:
     /// Something is left to do that no wake-up will announce.
     [[nodiscard]] bool is_waiting(const control::Controller& controller) const;
     /// Makes the device's link that of the engine, which has begun whatever the device does.
-    void amend(dataplane::dpdk::LinkStatus& link) const;
+    void amend(dataplane::LinkStatus& link) const;
 
 private:
     HostGroup(const Config& config, dataplane::Spread spread, Options options);

@@ -91,7 +91,7 @@ bool ControlThread::step(Time now) {
 }
 
 void ControlThread::follow_link(Time now) {
-    dataplane::dpdk::LinkStatus link = device_.link();
+    dataplane::LinkStatus link = device_.link();
     if (host_ != nullptr) {
         host_->amend(link);
     }

@@ -109,7 +109,7 @@ void Sharer::follow_device() {
         say_("warning", "device '" + device_.spec().text + "': " + line);
     }
     // Members announce their addresses whenever they link, which the network needs after an outage.
-    if (const dpdk::LinkStatus link = device_.link(); link.epoch != link_.epoch) {
+    if (const dataplane::LinkStatus link = device_.link(); link.epoch != link_.epoch) {
         link_ = link;
         mesh_->start_over({link.mac});
     }

@@ -50,7 +50,7 @@ private:
     os::Descriptor sleep_;     ///< one with all that ends the forwarder's sleep
     engine::Alarm alarm_;
     engine::Parker parker_;
-    dataplane::dpdk::LinkStatus link_;
+    dataplane::LinkStatus link_;
     std::multimap<std::uint32_t, dataplane::dpdk::UdpEndpoint> endpoints_;  ///< by place
     bool endpoints_changed_ = false;
     dataplane::host::PatchPanel<dataplane::host::Connection> panel_;

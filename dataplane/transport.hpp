@@ -1,0 +1,125 @@
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "bowline/result.hpp"
+#include "dataplane/any_port.hpp"
+#include "dataplane/frame_tap.hpp"
+#include "protocol/wire/address.hpp"
+
+namespace bowline::dataplane {
+
+/// The properties of an opened transport.
+struct TransportInfo {
+    /// Who finds the next hop of a packet, and answers for this node's address.
+    enum class Routing : std::uint8_t {
+        ethernet,  ///< this node: ARP, neighbour discovery, MLD
+        kernel,    ///< the kernel: a frame's MAC addresses and checksums mean nothing
+    };
+
+    Routing routing = Routing::ethernet;
+    protocol::wire::MacAddress mac;  ///< at first; see LinkStatus
+    std::uint32_t mtu = 0;           ///< bytes, the largest IP packet
+    /// How many packets of a peer can wait to be received, if that is less than any window may be; otherwise 0.
+    std::uint32_t window_pkts_max = 0;
+    bool may_have_other_hosts = false;  ///< which could hold this node's address
+    std::string description;            ///< for a person: "net_memif, MTU 9000, ..."; may be empty
+    std::vector<std::string> warnings;  ///< for the user: what falls back to something slower
+};
+
+/// The device's own counters, since it was opened.
+struct DeviceStats {
+    std::uint64_t rx_packets = 0;
+    std::uint64_t rx_bytes = 0;
+    std::uint64_t tx_packets = 0;
+    std::uint64_t tx_bytes = 0;
+    std::uint64_t rx_missed = 0;  ///< dropped by the device: not polled in time
+    std::uint64_t rx_errors = 0;
+    std::uint64_t tx_errors = 0;
+    std::uint64_t rx_no_buffer = 0;  ///< dropped because the pool was empty
+};
+
+/// The link, as of a moment ago.
+struct LinkStatus {
+    bool up = false;
+    std::array<std::uint8_t, 6> mac{};  ///< follows the interface's; DeviceInfo has the first
+    std::uint64_t epoch = 0;            ///< grows when the link comes up or `mac` changes
+    std::uint64_t reopened = 0;         ///< how often the port, or a memif's socket, has been replaced
+    std::string trouble;                ///< what is wrong, for a person; empty: nothing known
+};
+
+/// Sends a peer's packets to the queue of its worker.
+struct Steering {
+    protocol::wire::IpAddress sender;
+    std::uint16_t queue = 0;
+};
+
+/// What a card's clock says about its packets.
+struct CardTime {
+    std::optional<std::int64_t> ns_since_arrival;  ///< of the first queue's latest packet
+    double hz = 0;                                 ///< the card's ticks in a second of the host's; 0: not measured
+    std::optional<double> drift_ppm;               ///< by how much it is faster than the host
+};
+
+/// Has a transport's first queue wake an epoll instance when a packet arrives.
+///
+/// Thread: that queue's worker.
+class DeviceAlarm {
+public:
+    virtual ~DeviceAlarm() = default;
+
+    /// Before sleeping; poll the port once more after it. False if packets can arrive without waking anybody.
+    [[nodiscard]] virtual bool arm() = 0;
+    /// After sleeping, to spare both ends the cost of waking.
+    virtual void disarm() = 0;
+    /// Whether a packet that the port has refused is worth offering again soon. If not, the link is down.
+    [[nodiscard]] virtual bool may_take_packets() const = 0;
+};
+
+/// Held by a thread for as long as it uses a port; made and destroyed on that thread.
+class PortThread {
+public:
+    virtual ~PortThread() = default;
+};
+
+/// The cold half of what carries packets: an open device or set of sockets, with its packet pool. The hot half is a
+/// Port for each queue, whose type the engine chooses once. Above both, a packet is a frame whose headers hold its
+/// addresses, whatever goes onto the wire. tests/dataplane/conformance/ holds every transport to the same behaviour.
+///
+/// Thread: any, unless noted. Ports and alarms are gone before the transport is destroyed.
+class Transport {
+public:
+    Transport() = default;
+    virtual ~Transport() = default;
+    Transport(const Transport&) = delete;
+    Transport& operator=(const Transport&) = delete;
+
+    [[nodiscard]] virtual const TransportInfo& info() const = 0;
+    [[nodiscard]] virtual LinkStatus link() const = 0;
+    /// Lines for the log: what has gone wrong, or right again, since the last call. One thread at a time.
+    [[nodiscard]] virtual std::vector<std::string> take_news() = 0;
+    [[nodiscard]] virtual DeviceStats stats() const = 0;
+
+    /// A queue's port for code that is in no hurry. A queue has one port at a time.
+    [[nodiscard]] virtual std::unique_ptr<AnyPort> make_port(std::uint16_t queue) = 0;
+    /// `epoll` outlives the result.
+    [[nodiscard]] virtual std::unique_ptr<DeviceAlarm> make_alarm(int epoll) = 0;
+    /// nullptr if a thread needs no preparation.
+    [[nodiscard]] virtual std::unique_ptr<PortThread> enter_thread() { return nullptr; }
+
+    /// Shows `tap` every frame that passes the ports from now on; nullptr ends that. One thread at a time.
+    virtual Result<void> set_tap(FrameTap* tap) = 0;
+    /// Returns how many of the rules, from the front, hold. Other packets arrive on any queue.
+    virtual std::size_t steer(std::uint16_t /*udp_port*/, std::span<const Steering> /*rules*/) { return 0; }
+    /// Nullopt unless a card stamps the packets.
+    [[nodiscard]] virtual std::optional<CardTime> card_time() const { return std::nullopt; }
+};
+
+}  // namespace bowline::dataplane
