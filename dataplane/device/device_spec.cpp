@@ -31,7 +31,8 @@ constexpr std::array kPrefixes{
 };
 
 constexpr std::string_view kForms =
-    "host[:GROUP], pci:ADDRESS, af_packet:IFACE, af_xdp:IFACE, tap:IFACE, pcap:IFACE, memif:PATH[,role=server|client], "
+    "udp, host[:GROUP], pci:ADDRESS, af_packet:IFACE, af_xdp:IFACE, tap:IFACE, pcap:IFACE, "
+    "memif:PATH[,role=server|client], "
     "ring:NAME, null, a DPDK device such as net_af_packet0,iface=eth0, a PCI address or a MAC address";
 
 constexpr std::size_t kInterfaceNameMax = 15;  // IFNAMSIZ less the terminator
@@ -228,6 +229,7 @@ std::string_view to_string(DeviceKind kind) {
         }
     }
     return kind == DeviceKind::host   ? "host"
+           : kind == DeviceKind::udp  ? "udp"
            : kind == DeviceKind::null ? "null"
            : kind == DeviceKind::mac  ? "mac"
                                       : "vdev";
@@ -347,7 +349,9 @@ Result<DeviceSpec> parse_device_spec(std::string_view text) {
             return wrong(text, "expected " + std::string(prefix.text) + ":, then " + std::string(prefix.expects));
         }
     }
-    if (head == "null") {
+    if (head == "udp") {
+        spec.kind = DeviceKind::udp;
+    } else if (head == "null") {
         spec.kind = DeviceKind::null;
     } else if (const auto address = pci_address(head)) {
         spec.kind = DeviceKind::pci;

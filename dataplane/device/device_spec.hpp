@@ -10,7 +10,7 @@
 
 namespace bowline::dataplane {
 
-enum class DeviceKind : std::uint8_t { pci, af_packet, af_xdp, tap, memif, ring, pcap, null, vdev, mac, host };
+enum class DeviceKind : std::uint8_t { pci, af_packet, af_xdp, tap, memif, ring, pcap, null, vdev, mac, host, udp };
 
 /// This process's end of a memif. The roles differ only in which end listens and whose memory holds the rings.
 enum class MemifRole : std::uint8_t {
