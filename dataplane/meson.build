@@ -22,6 +22,7 @@ dataplane_lib = static_library('bowline-dataplane',
   dependencies: protocol)
 dataplane_dep = declare_dependency(link_with: dataplane_lib, include_directories: public_include, dependencies: protocol)
 
+subdir('capture')
 subdir('device')
 subdir('dpdk')
 subdir('host')

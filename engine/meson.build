@@ -96,14 +96,14 @@ engine_lib = static_library('bowline-engine',
   ),
   link_with: report_lib,
   include_directories: public_include,
-  dependencies: [json, dataplane_dep, dpdk_port_dep, host_dep, control_dep, config, crypto, curl, prometheus, spdlog, tbb, threads],
+  dependencies: [json, dataplane_dep, capture_dep, dpdk_port_dep, host_dep, control_dep, config, crypto, curl, prometheus, spdlog, tbb, threads],
   cpp_args: engine_args + isa_args + ['-DBOWLINE_VERSION="' + meson.project_version() + '"'],
   override_options: batched,
   implicit_include_directories: false)
 engine_dep = declare_dependency(
   link_with: engine_lib,
   include_directories: public_include,
-  dependencies: [dataplane_dep, dpdk_port_dep, host_dep, control_dep, config, crypto, curl, prometheus, spdlog, tbb, threads])
+  dependencies: [dataplane_dep, capture_dep, dpdk_port_dep, host_dep, control_dep, config, crypto, curl, prometheus, spdlog, tbb, threads])
 
 # The shared library: all layers in one file, exporting only the public functions. Bump the ABI version when programs
 # linked against an older library would no longer run.

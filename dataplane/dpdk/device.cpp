@@ -120,6 +120,14 @@ Result<void> Device::take_from_kernel(std::vector<UdpEndpoint> endpoints) {
     return *taken;
 }
 
+Result<void> Device::set_tap(FrameTap* tap) {
+    const std::shared_ptr<DeviceKeeper> keeper = state_->keeper;
+    const auto set = std::make_shared<Result<void>>();
+    // The job calls no driver, so it is only late behind one that is stuck.
+    const auto timeout = state_->stuck().empty() ? kCloseTimeout : seconds(0);
+    return state_->thread.call([=] { *set = keeper->set_tap(tap); }, timeout) ? *set : Result<void>();
+}
+
 const DeviceInfo& Device::info() const { return state_->info; }
 const DeviceSpec& Device::spec() const { return state_->spec; }
 const RxTimestamps& Device::timestamps() const { return state_->keeper->port().timestamps; }

@@ -11,6 +11,7 @@
 #include "bowline/result.hpp"
 #include "dataplane/device/device_spec.hpp"
 #include "dataplane/dpdk/cards/flow_rules.hpp"
+#include "dataplane/frame_tap.hpp"
 #include "dataplane/transport.hpp"
 
 struct rte_mempool;
@@ -124,6 +125,9 @@ public:
     /// no packet. ARP, ICMP and ICMPv6 reach both. Other devices receive everything anyway, and only heed `queue`. Any
     /// thread; waits for the driver. After an error, only the endpoints that the card has refused are missing.
     Result<void> take_from_kernel(std::vector<UdpEndpoint> endpoints);
+    /// See Transport::set_tap(). The tap stays when the port is reopened. While the driver is stuck it takes effect
+    /// late.
+    Result<void> set_tap(FrameTap* tap);
     /// Any thread.
     [[nodiscard]] const RxTimestamps& timestamps() const;
     /// Free packets in the pool, including those in caches. Slow: for tests and metrics.

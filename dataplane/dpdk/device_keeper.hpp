@@ -24,6 +24,7 @@ public:
     /// The rules are installed again on every new port.
     std::size_t sort_by_sender(std::uint16_t udp_port, std::vector<FlowRule> rules);
     Result<void> take_from_kernel(const std::vector<UdpEndpoint>& endpoints);
+    Result<void> set_tap(FrameTap* tap) { return port_->set_tap(tap); }
     [[nodiscard]] const DriverPort& port() const { return *port_; }
 
     // — any thread, between open() and close() —

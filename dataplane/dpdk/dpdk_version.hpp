@@ -4,7 +4,6 @@
 #include <string>
 
 #include <rte_ethdev.h>
-#include <rte_pcapng.h>
 #include <rte_telemetry.h>
 #include <rte_version.h>
 
@@ -52,38 +51,6 @@ inline void add_number(rte_tel_data* dictionary, const char* name, std::uint64_t
     rte_tel_data_add_dict_uint(dictionary, name, value);
 #else
     rte_tel_data_add_dict_u64(dictionary, name, value);
-#endif
-}
-
-// — captures —
-
-/// Sees to it that a new capture file describes the port. Returns the port's index among the file's interfaces;
-/// negative, with errno, on failure.
-inline int describe_port([[maybe_unused]] rte_pcapng_t* file, std::uint16_t port_id) {
-#if BOWLINE_DPDK_FROM(25, 11)
-    return rte_pcapng_add_interface(file, port_id, DLT_EN10MB, nullptr, nullptr, nullptr) < 0 ? -1 : 0;
-#elif BOWLINE_DPDK_FROM(23, 3)
-    return rte_pcapng_add_interface(file, port_id, nullptr, nullptr, nullptr) < 0 ? -1 : 0;
-#else
-    // Opening the file has described every port that has no owner, in the order of their numbers.
-    int index = 0;
-    for (std::uint16_t lower = 0; lower < port_id; ++lower) {
-        index += rte_eth_find_next_owned_by(lower, RTE_ETH_DEV_NO_OWNER) == lower ? 1 : 0;
-    }
-    return index;
-#endif
-}
-
-/// The whole packet as an Enhanced Packet Block, or nullptr if the pool is empty. The caller must fill in the block's
-/// interface and time: DPDK leaves nanoseconds there, and from 23.11 cycles of the TSC.
-inline rte_mbuf* copy_as_block(std::uint16_t port_id, std::uint16_t queue, const rte_mbuf* packet, rte_mempool* pool,
-                               rte_pcapng_direction direction) {
-#if BOWLINE_DPDK_FROM(23, 11)
-    return rte_pcapng_copy(port_id, queue, packet, pool, packet->pkt_len, direction, nullptr);
-#elif BOWLINE_DPDK_FROM(23, 3)
-    return rte_pcapng_copy(port_id, queue, packet, pool, packet->pkt_len, 0, direction, nullptr);
-#else
-    return rte_pcapng_copy(port_id, queue, packet, pool, packet->pkt_len, 0, direction);
 #endif
 }
 

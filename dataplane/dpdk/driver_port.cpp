@@ -188,6 +188,7 @@ Result<void> DriverPort::try_open() {
 }
 
 void DriverPort::close() {
+    tap_hooks_.reset();
     hooks_.reset();
     isolation_.reset();
     own_queues_.reset();
@@ -228,6 +229,18 @@ void DriverPort::close() {
     memif.reset();
     interface.reset();
     groups_.reset();
+}
+
+void DriverPort::hook_tap() {
+    // A capture that misses packets is no reason to stay down.
+    static_cast<void>(tap_hooks_.emplace(port_id, options.queue_pairs).set(tap_));
+}
+
+Result<void> DriverPort::set_tap(FrameTap* tap) {
+    tap_ = tap;
+    return !tap_hooks_ || tap_hooks_->set(tap)
+               ? Result<void>()
+               : failed(std::string("cannot capture on its queues: ") + rte_strerror(rte_errno));
 }
 
 void DriverPort::join_groups() {
@@ -427,6 +440,7 @@ Result<void> DriverPort::identify() {
 
 Result<void> DriverPort::start() {
     if (memif) {
+        hook_tap();
         auto begun = memif->start(port_id, gates);
         return begun ? begun : failed(begun.error().message);
     }
@@ -442,6 +456,7 @@ Result<void> DriverPort::start() {
     if (Result<void> added = add_hooks(); !added) {
         return added;
     }
+    hook_tap();
     if (options.promiscuous && !isolation_ && rte_eth_promiscuous_enable(port_id) != 0) {
         info.warnings.push_back("device '" + spec.text +
                                 "' has no promiscuous mode: frames to other addresses are lost");

@@ -18,6 +18,7 @@
 #include "dataplane/dpdk/memif/memif_link.hpp"
 #include "dataplane/dpdk/queue_hooks.hpp"
 #include "dataplane/dpdk/ring_pair.hpp"
+#include "dataplane/dpdk/tap_hooks.hpp"
 
 struct rte_eth_conf;
 struct rte_eth_dev_info;
@@ -44,6 +45,8 @@ struct DriverPort {
     void tend();
     /// See Device::take_from_kernel().
     Result<void> take_from_kernel(const std::vector<UdpEndpoint>& endpoints);
+    /// See Device::set_tap().
+    Result<void> set_tap(FrameTap* tap);
 
     DeviceSpec spec;
     DeviceOptions options;
@@ -75,6 +78,7 @@ private:
     Result<void> make_queues(const rte_eth_dev_info& dev, const rte_eth_conf& conf);
     Result<void> identify();
     Result<void> start();
+    void hook_tap();
     void join_groups();
 
     Result<void> prepare_card(const rte_eth_dev_info& dev);
@@ -92,6 +96,8 @@ private:
     std::optional<FlowIsolation> isolation_;
     std::optional<EndpointRules> own_queues_;  ///< without isolation
     std::optional<QueueHooks> hooks_;
+    FrameTap* tap_ = nullptr;
+    std::optional<TapHooks> tap_hooks_;  ///< after `hooks_`, so that the tap sees what those have done
 
     RingEnd ring_;
     std::optional<KernelSocket> groups_;  ///< keeps a kernel interface in our multicast groups

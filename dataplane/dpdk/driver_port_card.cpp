@@ -166,6 +166,7 @@ void DriverPort::tend() {
 
 bool DriverPort::reset() {
     const DpdkLogCapture capture;
+    tap_hooks_.reset();
     hooks_.reset();
     isolation_.reset();
     own_queues_.reset();

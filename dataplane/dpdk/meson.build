@@ -40,15 +40,15 @@ bowline_dpdk_lib = static_library('bowline-dpdk',
     'lazy_pool.cpp',
     'memif/memif_link.cpp',
     'memif/memif_socket.cpp',
-    'packet_capture.cpp',
     'packet_pool.cpp',
     'queue_hooks.cpp',
     'ring_pair.cpp',
     'rx_wake.cpp',
+    'tap_hooks.cpp',
   ),
   dependencies: [dpdk, dpdk_drivers, device_dep],
   include_directories: public_include,
-  # Interrupt handles and rte_pcapng are marked experimental in DPDK 22.11; later releases keep them.
+  # Interrupt handles are marked experimental in DPDK 22.11; later releases keep them.
   cpp_args: dataplane_args + isa_args + ['-DALLOW_EXPERIMENTAL_API'],
   override_options: batched,
   implicit_include_directories: false)

@@ -11,7 +11,7 @@ namespace bowline::dataplane::dpdk {
 /// Owns callbacks on a port's queues. They run within the worker's bursts, so a device that needs none pays nothing.
 /// DPDK would keep them for the next port with that number.
 ///
-/// Thread: the device's, while the port is configured and no worker uses it.
+/// Thread: the device's, while the port is configured. No worker may be using the port during destruction.
 class QueueHooks {
 public:
     using Rx = std::uint16_t (*)(std::uint16_t port, std::uint16_t queue, rte_mbuf** packets, std::uint16_t count,
@@ -26,15 +26,18 @@ public:
 
     /// Each on all queues.
     void after_receiving(Rx hook, void* context = nullptr);
-    void before_sending(Tx hook);
+    void before_sending(Tx hook, void* context = nullptr);
     /// False if DPDK had no memory for one of them.
     [[nodiscard]] bool complete() const;
+    /// Bursts that begin from now on do not run the callbacks.
+    void withdraw();
 
 private:
     struct Added {
         const rte_eth_rxtx_callback* callback;
         std::uint16_t queue;
         bool receives;
+        bool removed = false;
     };
 
     std::uint16_t port_id_;

@@ -63,7 +63,7 @@ public:
     /// Bowline header on. False if it has to go through tx_burst().
     template <typename Write>
     bool send_in_place(PeerIndex peer, std::uint32_t length, Write write) {
-        Link* const link = courier_ && courier_->board().tap() == nullptr ? courier_->board().find(peer) : nullptr;
+        Link* const link = courier_ && !courier_->board().has_tap() ? courier_->board().find(peer) : nullptr;
         return link != nullptr && courier_->send_in_place(*link, length, write);
     }
 
@@ -115,13 +115,18 @@ private:
                protocol::wire::Type::heartbeat;
     }
 
+    [[gnu::noinline]] void show(Packet* packet, bool outgoing) {
+        const RxFrame frame = P::rx_frame(packet);
+        courier_->board().show(frame.data, frame.length, outgoing);
+    }
+
     std::uint16_t from_neighbours(Packet** packets, std::uint16_t most) {
         const std::uint16_t count =
             courier_->receive(packets, most, [](const Link& link, const std::byte* bytes, std::uint32_t length) {
                 return speaks_for_itself(link, bytes, length);
             });
-        if (const Switchboard::Tap tap = courier_->board().tap(); tap != nullptr) [[unlikely]] {
-            std::for_each_n(packets, count, [tap](Packet* packet) { tap(packet, false); });
+        if (courier_->board().has_tap()) [[unlikely]] {
+            std::for_each_n(packets, count, [this](Packet* packet) { show(packet, false); });
         }
         return count;
     }
@@ -151,8 +156,8 @@ private:
                 P::free(packet);
                 continue;
             }
-            if (const Switchboard::Tap tap = board.tap(); tap != nullptr) [[unlikely]] {
-                tap(packet, true);
+            if (board.has_tap()) [[unlikely]] {
+                show(packet, true);
             }
             if (is_local && is_heartbeat(mac + link->headers.size())) [[unlikely]] {
                 courier_->send(*link, packet);

@@ -2,6 +2,7 @@
 
 #include <array>
 #include <bit>
+#include <span>
 #include <utility>
 
 #include <sys/epoll.h>
@@ -27,6 +28,10 @@ void drain(int socket) {
     }
 }
 
+struct BlindTap final : FrameTap {
+    void on_frame(std::span<const std::byte> /*frame*/, bool /*outgoing*/) override {}
+};
+
 }  // namespace
 
 Switchboard::Switchboard(std::size_t places, BellWord& bells)
@@ -36,13 +41,20 @@ Switchboard::Switchboard(std::size_t places, BellWord& bells)
     detached_.reserve(places);
 }
 
+void Switchboard::show(const std::byte* frame, std::uint32_t length, bool outgoing) const {
+    if (FrameTap* const tap = tap_.load(std::memory_order_acquire); tap != nullptr) {
+        tap->on_frame({frame, length}, outgoing);
+    }
+}
+
 // — links come and go —
 
 void Switchboard::attach(Link& link) {
     if (link.checked_bytes_max != 0) {
         // With a tap no packet is built in a ring, where it would get no checksum. So the worker needs no other test.
-        resting_tap_ = [](protocol::Packet* /*packet*/, bool /*outgoing*/) {};
-        Tap none = nullptr;
+        static constinit BlindTap blind;
+        resting_tap_ = &blind;
+        FrameTap* none = nullptr;
         tap_.compare_exchange_strong(none, resting_tap_);
     }
     post(link);

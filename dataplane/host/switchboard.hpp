@@ -2,9 +2,11 @@
 
 #include <algorithm>
 #include <atomic>
+#include <cstddef>
 #include <cstdint>
 #include <vector>
 
+#include "dataplane/frame_tap.hpp"
 #include "dataplane/host/counters.hpp"
 #include "dataplane/host/link.hpp"
 #include "dataplane/spsc_ring.hpp"
@@ -17,9 +19,6 @@ namespace bowline::dataplane::host {
 /// Thread: the worker's, unless noted. Allocates only in the constructor.
 class Switchboard {
 public:
-    /// Sees a packet as a whole frame, for a capture.
-    using Tap = void (*)(protocol::Packet* packet, bool outgoing);
-
     /// This many links stay watched however quiet they are, which spares a sparse conversation the bell's crossing.
     static constexpr std::size_t kAlwaysWatched = 3;
     static constexpr std::uint32_t kTurnsPerReview = 1024;
@@ -36,8 +35,11 @@ public:
 
     // — any thread —
 
-    void set_tap(Tap to) { tap_.store(to != nullptr ? to : resting_tap_.load(), std::memory_order_relaxed); }
-    [[nodiscard]] Tap tap() const { return tap_.load(std::memory_order_relaxed); }
+    void set_tap(FrameTap* to) { tap_.store(to != nullptr ? to : resting_tap_.load(), std::memory_order_release); }
+    /// Orders nothing, and so costs a turn nothing.
+    [[nodiscard]] bool has_tap() const { return tap_.load(std::memory_order_relaxed) != nullptr; }
+    /// Shows the frame to the tap, if there is one.
+    void show(const std::byte* frame, std::uint32_t length, bool outgoing) const;
     HostCounters counters;
 
     // — every turn —
@@ -104,9 +106,9 @@ private:
     std::uint32_t tend_at_ = 1;
     std::vector<Link*> watched_;  ///< least recently served first
     std::vector<Link*> by_id_;
-    std::atomic<Tap> tap_{nullptr};
+    std::atomic<FrameTap*> tap_{nullptr};
 
-    std::atomic<Tap> resting_tap_{nullptr};
+    std::atomic<FrameTap*> resting_tap_{nullptr};
     std::uint32_t review_at_ = kTurnsPerReview;
     std::vector<Link*> attached_;
     std::vector<Link*> detached_;

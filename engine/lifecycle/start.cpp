@@ -441,7 +441,14 @@ Result<Engine> build_engine(const Config& config, const engine::Serving& serving
     if (config.telemetry == Config::Telemetry::on) {
         state->telemetry = std::make_unique<dataplane::dpdk::Telemetry>(engine::telemetry_commands(*state->admin));
     }
-    engine::capture_switch().attach(*state->device, state->roster, state->host.get());
+    engine::capture_switch().attach(
+        [device = state->device.get(), host = state->host.get()](dataplane::FrameTap* tap) {
+            if (host != nullptr) {
+                host->set_tap(tap);
+            }
+            return device->set_tap(tap);
+        },
+        state->roster);
     state->description = describe_state(*state, *eal, wconfig.write_checksums);
     logger->info(state->description);
 

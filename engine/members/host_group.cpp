@@ -69,7 +69,7 @@ std::optional<std::uint32_t> HostGroup::uplink() const {
     return options_.has_device ? std::nullopt : std::optional<std::uint32_t>(spread_.peers());
 }
 
-void HostGroup::set_tap(host::Switchboard::Tap tap) {
+void HostGroup::set_tap(dataplane::FrameTap* tap) {
     for (const std::unique_ptr<host::Switchboard>& board : boards_) {
         board->set_tap(tap);
     }

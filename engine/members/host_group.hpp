@@ -41,7 +41,7 @@ public:
     // — any thread —
 
     [[nodiscard]] const std::string& folder() const { return folder_.path(); }
-    void set_tap(dataplane::host::Switchboard::Tap tap);
+    void set_tap(dataplane::FrameTap* tap);
     /// `group` may be nullptr.
     static void add_counters(const HostGroup* group, std::vector<Counter>& counters);
 

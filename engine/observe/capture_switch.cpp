@@ -1,6 +1,6 @@
 #include "engine/observe/capture_switch.hpp"
 
-#include "engine/members/host_group.hpp"
+#include <utility>
 
 namespace bowline::engine {
 
@@ -10,29 +10,28 @@ Error none() { return {Error::Kind::misuse, "no capture is running"}; }
 
 }  // namespace
 
-void CaptureSwitch::attach(dataplane::dpdk::Device& device, const Roster& roster, HostGroup* host) {
+void CaptureSwitch::attach(dataplane::SetTap set_tap, const Roster& roster) {
     const std::lock_guard lock(mutex_);
-    device_ = &device;
+    set_tap_ = std::move(set_tap);
     roster_ = &roster;
-    host_ = host;
 }
 
 void CaptureSwitch::detach() {
     const std::lock_guard lock(mutex_);
     running_.reset();
-    device_ = nullptr;
+    set_tap_ = nullptr;
     roster_ = nullptr;
 }
 
 Result<void> CaptureSwitch::start(const std::string& path, std::string_view peer, std::uint32_t types) {
     const std::lock_guard lock(mutex_);
-    if (device_ == nullptr) {
+    if (roster_ == nullptr) {
         return Error{Error::Kind::misuse, "the engine has stopped"};
     }
     if (running_ != nullptr && running_->running()) {
         return Error{Error::Kind::misuse, "a capture is already running: one at a time"};
     }
-    dataplane::dpdk::CaptureFilter filter;
+    dataplane::CaptureFilter filter;
     filter.types = types;
     if (!peer.empty()) {
         const Result<dataplane::PeerIndex> index = roster_->find(peer);
@@ -42,14 +41,11 @@ Result<void> CaptureSwitch::start(const std::string& path, std::string_view peer
         filter.peer_ip = roster_->ip(*index);
     }
     running_.reset();
-    auto capture = dataplane::dpdk::PacketCapture::start(*device_, path, filter);
+    auto capture = dataplane::Capture::start(tap_, set_tap_, {.path = path, .filter = filter});
     if (!capture) {
         return capture.error();
     }
     running_ = *std::move(capture);
-    if (host_ != nullptr) {
-        host_->set_tap(dataplane::dpdk::PacketCapture::add);
-    }
     return {};
 }
 
@@ -62,9 +58,6 @@ Result<CaptureSwitch::Figures> CaptureSwitch::stop() {
     const std::lock_guard lock(mutex_);
     if (running_ == nullptr) {
         return none();
-    }
-    if (host_ != nullptr) {
-        host_->set_tap(nullptr);
     }
     const Figures figures = running_->stop();
     running_.reset();

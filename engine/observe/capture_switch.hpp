@@ -1,32 +1,31 @@
 #pragma once
 
+#include <cstdint>
 #include <memory>
 #include <mutex>
 #include <string>
 #include <string_view>
 
 #include "bowline/result.hpp"
-#include "dataplane/dpdk/packet_capture.hpp"
+#include "dataplane/capture/capture.hpp"
+#include "dataplane/capture/capture_tap.hpp"
 #include "engine/members/roster.hpp"
 
 namespace bowline::engine {
 
-class HostGroup;
-
-/// Operator control of the engine's single packet capture.
+/// Operator control of an engine's single packet capture. It owns the tap, so it outlives the engine's workers.
 ///
-/// Thread: any; calls are serialized. Capturing requires a running engine.
+/// Thread: any; calls are serialized.
 class CaptureSwitch {
 public:
-    using Figures = dataplane::dpdk::CaptureFigures;
+    using Figures = dataplane::CaptureFigures;
 
-    /// Called by the engine once the device is open, and before it closes. `host` may be nullptr. All must stay valid
-    /// until detach().
-    void attach(dataplane::dpdk::Device& device, const Roster& roster, HostGroup* host);
+    /// Captures can run from attach() to detach(). `roster` and what `set_tap` uses stay valid for that long.
+    void attach(dataplane::SetTap set_tap, const Roster& roster);
     void detach();
 
     /// Captures packets to and from `peer`, or all packets if it is empty. For `types` see CaptureFilter. Errors: a
-    /// capture is already running, unknown peer, or see PacketCapture::start.
+    /// capture is already running, unknown peer, or see Capture::start.
     Result<void> start(const std::string& path, std::string_view peer, std::uint32_t types);
     /// Call at least every few seconds, or the capture ends as abandoned. Error: no capture is running.
     Result<Figures> figures();
@@ -34,10 +33,10 @@ public:
 
 private:
     std::mutex mutex_;
-    dataplane::dpdk::Device* device_ = nullptr;
-    HostGroup* host_ = nullptr;
+    dataplane::SetTap set_tap_;
     const Roster* roster_ = nullptr;
-    std::unique_ptr<dataplane::dpdk::PacketCapture> running_;
+    dataplane::CaptureTap tap_;
+    std::unique_ptr<dataplane::Capture> running_;
 };
 
 /// The process-wide instance; a process has one engine.

@@ -21,7 +21,7 @@ namespace wire = protocol::wire;
 
 constexpr std::uint8_t kLastType = static_cast<std::uint8_t>(wire::Type::reset);
 
-Json figures_answer(const dataplane::dpdk::CaptureFigures& figures) {
+Json figures_answer(const CaptureSwitch::Figures& figures) {
     return {{"ok", true},
             {"packets", figures.packets},
             {"missed", figures.missed},

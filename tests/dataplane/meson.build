@@ -67,5 +67,6 @@ dataplane_allocation_tests = executable('dataplane-allocation-tests',
   implicit_include_directories: false)
 test('dataplane-allocation', dataplane_allocation_tests, suite: 'unit', timeout: 300)
 
+subdir('capture')
 subdir('dpdk')
 subdir('host')

@@ -8,7 +8,7 @@ if get_option('b_sanitize') == 'none'
       'eal/eal_test.cpp',
       'memif/memif_link_test.cpp',
       'memif/memif_socket_test.cpp',
-      'packet_capture_test.cpp',
+      'tap_hooks_test.cpp',
       'workers_test.cpp',
     ),
     dependencies: [dpdk_port_dep, dataplane_dep, protocol, gtest],
