@@ -109,7 +109,7 @@ engine_dep = declare_dependency(
 # linked against an older library would no longer run.
 soversion = '1'
 library_map = meson.current_source_dir() / 'bowline.map'
-library_parts = [engine_lib, report_lib, config_lib, control_lib, bowline_dpdk_lib, device_lib, host_lib,
+library_parts = [engine_lib, report_lib, config_lib, control_lib, bowline_dpdk_lib, udp_lib, device_lib, host_lib,
   os_lib, dataplane_lib, protocol_lib]
 library_deps = [dpdk, dpdk_drivers, fmt, crypto, curl, ipsec_mb, prometheus, spdlog, tbb, threads]
 shared_lib = shared_library('bowline', 'api/abi_v1.cpp', 'api/abi_v2.cpp',

@@ -107,6 +107,26 @@ Result<void> check_memif_options(const DeviceSpec& spec) {
     return {};
 }
 
+Result<void> check_udp(const DeviceSpec& spec, std::string_view head) {
+    if (head != "udp") {
+        return wrong(spec.text,
+                     "write 'udp' alone: the kernel chooses the interface, and the keys address and udp_port say where "
+                     "this node listens");
+    }
+    for (const auto& [key, value] : spec.options) {
+        if (key != "gso" && key != "gro") {
+            return wrong(spec.text, "udp has no option '" + key + "'; it has gso and gro");
+        }
+        if (value != "on" && value != "off") {
+            return wrong(spec.text, key + " is 'on' or 'off', not '" + value + "'");
+        }
+        if (spec.option(key) != &value) {
+            return wrong(spec.text, key + " is given twice");
+        }
+    }
+    return {};
+}
+
 /// Removes the memif role from the options: we resolve it, not the driver.
 Result<void> take_role(DeviceSpec& spec) {
     const auto role = std::ranges::find(spec.options, "role", &std::pair<std::string, std::string>::first);
@@ -349,8 +369,11 @@ Result<DeviceSpec> parse_device_spec(std::string_view text) {
             return wrong(text, "expected " + std::string(prefix.text) + ":, then " + std::string(prefix.expects));
         }
     }
-    if (head == "udp") {
+    if (head == "udp" || head.starts_with("udp:")) {
         spec.kind = DeviceKind::udp;
+        if (const Result<void> checked = check_udp(spec, head); !checked) {
+            return checked.error();
+        }
     } else if (head == "null") {
         spec.kind = DeviceKind::null;
     } else if (const auto address = pci_address(head)) {

@@ -34,8 +34,9 @@ struct DriverNeeds {
 ///   pci:0000:3b:00.0   af_packet:IFACE   af_xdp:IFACE   tap:IFACE   pcap:IFACE
 ///   memif:PATH[,role=server|client]      ring:NAME      null        host[:GROUP]
 ///   net_af_packet0,iface=eth0            0000:3b:00.0   aa:bb:cc:dd:ee:ff
+///   udp[,gso=off][,gro=off]
 ///
-/// Each may be followed by `,key=value` pairs, which go to the driver unchanged and override our defaults. To DPDK,
+/// DPDK's may be followed by `,key=value` pairs, which go to the driver unchanged and override our defaults. To DPDK,
 /// `host` is a null device with a pool; dataplane/host/ moves its packets.
 struct DeviceSpec {
     DeviceKind kind = DeviceKind::null;

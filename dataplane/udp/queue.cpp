@@ -1,0 +1,29 @@
+#include "dataplane/udp/queue.hpp"
+
+#include <cstddef>
+
+namespace bowline::dataplane::udp {
+
+std::uint16_t Queue::rx_burst(PoolCache& pool, Packet** packets, std::uint16_t count) {
+    const std::size_t received = receiver_.receive(pool, {packets, count});
+    show({packets, received}, false);
+    return static_cast<std::uint16_t>(received);
+}
+
+std::uint16_t Queue::tx_burst(PoolCache& pool, Packet** packets, std::uint16_t count) {
+    const std::size_t taken = sender_.send({packets, count});
+    show({packets, taken}, true);
+    pool.free_bulk(packets, static_cast<std::uint32_t>(taken));
+    return static_cast<std::uint16_t>(taken);
+}
+
+void Queue::show(std::span<Packet* const> packets, bool outgoing) const {
+    if (FrameTap* const tap = tap_.load(std::memory_order_acquire); tap != nullptr) [[unlikely]] {
+        for (Packet* const packet : packets) {
+            const RxFrame frame = PoolCache::rx_frame(packet);
+            tap->on_frame({frame.data, frame.length}, outgoing);
+        }
+    }
+}
+
+}  // namespace bowline::dataplane::udp

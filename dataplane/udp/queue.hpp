@@ -1,0 +1,52 @@
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <span>
+#include <utility>
+#include <vector>
+
+#include "dataplane/frame_tap.hpp"
+#include "dataplane/large_buffer.hpp"
+#include "dataplane/pool/pool_cache.hpp"
+#include "dataplane/port.hpp"
+#include "dataplane/udp/address_set.hpp"
+#include "dataplane/udp/receiver.hpp"
+#include "dataplane/udp/sender.hpp"
+#include "dataplane/udp/socket.hpp"
+
+namespace bowline::dataplane::udp {
+
+/// One worker's sockets, one for each address family. It holds no packet between bursts.
+///
+/// Thread: the worker's, unless noted.
+class Queue {
+public:
+    /// `sidings`: see Receiver.
+    Queue(std::vector<Socket> sockets, LargeBuffer sidings)
+        : sockets_(std::move(sockets)), receiver_(sockets_, std::move(sidings), heard_), sender_(sockets_, heard_) {}
+    Queue(const Queue&) = delete;
+    Queue& operator=(const Queue&) = delete;
+
+    /// As in Port.
+    std::uint16_t rx_burst(PoolCache& pool, Packet** packets, std::uint16_t count);
+    std::uint16_t tx_burst(PoolCache& pool, Packet** packets, std::uint16_t count);
+
+    [[nodiscard]] const Receiver& receiver() const { return receiver_; }
+    [[nodiscard]] Sender& sender() { return sender_; }
+    /// Any thread.
+    [[nodiscard]] std::span<const Socket> sockets() const { return sockets_; }
+    /// Any thread.
+    void set_tap(FrameTap* tap) { tap_.store(tap, std::memory_order_release); }
+
+private:
+    void show(std::span<Packet* const> packets, bool outgoing) const;
+
+    std::vector<Socket> sockets_;
+    std::atomic<FrameTap*> tap_{nullptr};
+    AddressSet heard_;
+    Receiver receiver_;
+    Sender sender_;
+};
+
+}  // namespace bowline::dataplane::udp

@@ -1,0 +1,217 @@
+#include "dataplane/udp/receiver.hpp"
+
+#include <algorithm>
+#include <cerrno>
+#include <cstring>
+#include <utility>
+
+#include <netinet/udp.h>
+#include <x86intrin.h>
+
+#include "dataplane/pool/packet_pool.hpp"
+#include "protocol/wire/address.hpp"
+
+namespace bowline::dataplane::udp {
+namespace {
+
+/// A datagram lands this far before the packet's payload, on a cache line.
+constexpr std::uint32_t kLeadBytes = kTxHeadroom % kCacheLine;
+/// A family is idle if the other has been heard this much later: about a tenth of a second.
+constexpr std::uint64_t kIdleTicks = 1U << 28U;
+/// How often an idle family is polled: about every 20 microseconds.
+constexpr std::uint64_t kIdlePollTicks = 1U << 16U;
+
+std::byte* landing_of(Packet* packet) { return PoolCache::payload(packet) - kLeadBytes; }
+
+template <typename T>
+T value_of(const cmsghdr* control) {
+    T value;
+    std::memcpy(&value, CMSG_DATA(control), sizeof value);
+    return value;
+}
+
+/// Puts the address that was asked into `headers`. Returns the length of a train's datagrams, or 0 if it is none.
+std::size_t read_control(msghdr& message, MadeUpHeaders& headers) {
+    std::size_t each_bytes = 0;
+    for (cmsghdr* control = CMSG_FIRSTHDR(&message); control != nullptr; control = CMSG_NXTHDR(&message, control)) {
+        if (control->cmsg_level == SOL_UDP && control->cmsg_type == UDP_GRO) {
+            each_bytes = static_cast<std::size_t>(value_of<int>(control));
+        } else if (control->cmsg_level == SOL_IP && control->cmsg_type == IP_PKTINFO) {
+            headers.set_destination(value_of<in_pktinfo>(control).ipi_addr);
+        } else if (control->cmsg_level == SOL_IPV6 && control->cmsg_type == IPV6_PKTINFO) {
+            headers.set_destination(value_of<in6_pktinfo>(control).ipi6_addr);
+        }
+    }
+    return each_bytes;
+}
+
+}  // namespace
+
+Receiver::Receiver(std::span<const Socket> sockets, LargeBuffer sidings, AddressSet& heard)
+    : has_two_(sockets.size() == 2), sidings_(std::move(sidings)), heard_(heard) {
+    for (std::size_t i = 0; i < sockets.size(); ++i) {
+        inlets_[i].socket = &sockets[i];
+        inlets_[i].headers = MadeUpHeaders(sockets[i].address, sockets[i].port);
+        inlets_[i].has_control = sockets[i].offloads.gro || sockets[i].address.is_unspecified();
+    }
+    for (std::size_t i = 0; i < kReadsMax; ++i) {
+        messages_[i].msg_hdr.msg_name = &reads_[i].source;
+        messages_[i].msg_hdr.msg_iov = reads_[i].places.data();
+        messages_[i].msg_hdr.msg_control = reads_[i].control.data();
+    }
+}
+
+std::size_t Receiver::receive(PoolCache& pool, std::span<Packet*> packets) {
+    std::size_t count = has_parked() ? unpark(pool, packets) : 0;
+    was_cut_short_ = has_parked() || count == packets.size();
+    if (!was_cut_short_) {
+        count += has_two_ ? read_both(pool, packets.subspan(count)) : read(inlets_[0], pool, packets.subspan(count));
+    }
+    if (has_parked()) {
+        count += unpark(pool, packets.subspan(count));
+        was_cut_short_ = was_cut_short_ || has_parked();
+    }
+    return count;
+}
+
+/// Each poll of an idle socket delays the busy one by a system call. Polls are spaced by time and not by count, since
+/// an application may poll seldom.
+std::size_t Receiver::read_both(PoolCache& pool, std::span<Packet*> packets) {
+    const std::uint64_t now = __rdtsc();
+    for (const std::size_t which : {first_inlet_, 1 - first_inlet_}) {
+        Inlet& inlet = inlets_[which];
+        if (inlet.heard_at + kIdleTicks < inlets_[1 - which].heard_at && now - inlet.polled_at < kIdlePollTicks) {
+            continue;
+        }
+        inlet.polled_at = now;
+        if (const std::size_t count = read(inlet, pool, packets); count != 0 || has_parked() || was_cut_short_) {
+            inlet.heard_at = now;
+            first_inlet_ = 1 - which;
+            was_cut_short_ = true;
+            return count;
+        }
+    }
+    return 0;
+}
+
+std::size_t Receiver::read(Inlet& inlet, PoolCache& pool, std::span<Packet*> packets) {
+    const std::size_t asked = prepare(inlet, pool, packets.first(std::min(packets.size(), inlet.reads)));
+    const std::size_t got = asked != 0 ? call_kernel(inlet, asked) : 0;
+    for (std::size_t i = asked; i > got; --i) {
+        pool.free(packets[i - 1]);
+    }
+    std::size_t kept = 0;
+    for (std::size_t i = 0; i < got; ++i) {
+        if (accept(inlet, i, packets[i])) {
+            packets[kept++] = packets[i];
+        } else {
+            pool.free(packets[i]);
+        }
+    }
+    was_cut_short_ = got != 0 && got == asked;
+    // Asking for more than has come costs a second look into the socket before the first datagram is seen. Trains come
+    // one at a time, so that each is still in the cache when it is taken apart.
+    inlet.reads = got == 0 || has_parked() || !inlet.socket->offloads.batches ? 1 : std::min(4 * got, kReadsMax);
+    return kept;
+}
+
+/// Returns for how many reads there are packets.
+std::size_t Receiver::prepare(const Inlet& inlet, PoolCache& pool, std::span<Packet*> packets) {
+    const std::size_t room = pool.payload_capacity() + kLeadBytes;
+    const bool takes_trains = inlet.socket->offloads.gro;
+    for (std::size_t i = 0; i < packets.size(); ++i) {
+        packets[i] = pool.alloc();
+        if (packets[i] == nullptr) [[unlikely]] {
+            return i;
+        }
+        reads_[i].places[0] = {landing_of(packets[i]), room};
+        if (takes_trains) {
+            reads_[i].places[1] = {siding(i) + room, kSidingBytes - room};
+        }
+        msghdr& message = messages_[i].msg_hdr;
+        message.msg_namelen = sizeof(SocketAddress);
+        message.msg_iovlen = takes_trains ? 2 : 1;
+        message.msg_controllen = inlet.has_control ? reads_[i].control.size() : 0;
+    }
+    return packets.size();
+}
+
+/// The cheapest call that will do. MSG_TRUNC makes each report the whole length of what it has cut.
+std::size_t Receiver::call_kernel(const Inlet& inlet, std::size_t count) {
+    const int fd = inlet.socket->fd.get();
+    if (count > 1) {
+        if (const int got = recvmmsg(fd, messages_.data(), static_cast<unsigned>(count), MSG_TRUNC, nullptr);
+            got >= 0) {
+            return static_cast<std::size_t>(got);
+        }
+    } else {
+        msghdr& message = messages_[0].msg_hdr;
+        const iovec& place = reads_[0].places[0];
+        const ssize_t bytes = inlet.has_control ? recvmsg(fd, &message, MSG_TRUNC)
+                                                : recvfrom(fd, place.iov_base, place.iov_len, MSG_TRUNC,
+                                                           &reads_[0].source.any, &message.msg_namelen);
+        if (bytes >= 0) {
+            messages_[0].msg_len = static_cast<unsigned>(bytes);
+            return 1;
+        }
+    }
+    if (errno != EAGAIN && errno != EINTR) [[unlikely]] {
+        counters_.errors.add();
+    }
+    return 0;
+}
+
+/// True if the packet is a frame now. Otherwise what it holds has been parked or dropped.
+bool Receiver::accept(Inlet& inlet, std::size_t index, Packet* packet) {
+    Read& got = reads_[index];
+    const std::size_t bytes = messages_[index].msg_len;
+    const std::size_t room = got.places[0].iov_len;
+    const std::size_t train_each = read_control(messages_[index].msg_hdr, inlet.headers);
+    const std::size_t each_bytes = train_each != 0 ? std::min(train_each, bytes) : bytes;
+    if (bytes == 0 || each_bytes > room || bytes > kSidingBytes) [[unlikely]] {
+        counters_.errors.add(bytes == 0 ? 1 : (bytes + each_bytes - 1) / each_bytes);
+        return false;
+    }
+    inlet.headers.set_source(got.source);
+    heard_.add(inlet.socket->address.is_v6() ? protocol::wire::IpAddress::load_v6(bytes_of(got.source.v6.sin6_addr))
+                                             : protocol::wire::Ipv4Address{ntohl(got.source.v4.sin_addr.s_addr)});
+    if (each_bytes == bytes && !has_parked()) [[likely]] {
+        make_frame(inlet.headers, packet, bytes);
+        return true;
+    }
+    std::memcpy(siding(index), landing_of(packet), std::min(bytes, room));
+    parking_[parked_end_++] = {inlet.headers, {siding(index), bytes}, each_bytes};
+    return false;
+}
+
+std::size_t Receiver::unpark(PoolCache& pool, std::span<Packet*> packets) {
+    std::size_t count = 0;
+    while (has_parked() && count < packets.size()) {
+        Packet* const packet = pool.alloc();
+        if (packet == nullptr) [[unlikely]] {
+            break;
+        }
+        Parked& oldest = parking_[parked_];
+        const std::size_t bytes = std::min(oldest.each_bytes, oldest.rest.size());
+        std::memcpy(landing_of(packet), oldest.rest.data(), bytes);
+        make_frame(oldest.headers, packet, bytes);
+        packets[count++] = packet;
+        oldest.rest = oldest.rest.subspan(bytes);
+        parked_ += oldest.rest.empty() ? 1U : 0U;
+    }
+    if (!has_parked()) {
+        parked_ = parked_end_ = 0;
+    }
+    return count;
+}
+
+void Receiver::make_frame(const MadeUpHeaders& headers, Packet* packet, std::size_t bytes) {
+    headers.write_before(landing_of(packet), static_cast<std::uint32_t>(bytes));
+    PoolPacket& frame = *PoolPacket::of(packet);
+    frame.frame_at = static_cast<std::uint32_t>(kTxHeadroom) - kLeadBytes - headers.size();
+    frame.frame_bytes = headers.size() + static_cast<std::uint32_t>(bytes);
+    counters_.packets.add();
+    counters_.bytes.add(frame.frame_bytes);
+}
+
+}  // namespace bowline::dataplane::udp

@@ -1,0 +1,98 @@
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <span>
+
+#include <netinet/in.h>
+#include <sys/socket.h>
+#include <sys/uio.h>
+
+#include "dataplane/host/counters.hpp"
+#include "dataplane/large_buffer.hpp"
+#include "dataplane/pool/pool_cache.hpp"
+#include "dataplane/port.hpp"
+#include "dataplane/udp/address_set.hpp"
+#include "dataplane/udp/made_up_headers.hpp"
+#include "dataplane/udp/socket.hpp"
+#include "dataplane/udp/socket_address.hpp"
+
+namespace bowline::dataplane::udp {
+
+/// Reads a queue's sockets, and makes frames of their datagrams.
+///
+/// A datagram lands in its packet. With UDP_GRO the kernel may hand over a train of them at once, which runs on from
+/// the packet into a siding. There it is parked, with all that was read after it, until bursts have taken it apart.
+///
+/// Thread: the queue's worker; any for the counters.
+class Receiver {
+public:
+    struct Counters {
+        host::Count packets;
+        host::Count bytes;
+        host::Count errors;
+    };
+
+    static constexpr std::size_t kReadsMax = 32;
+    /// Address space, of which only what trains reach costs memory. The odd line keeps sidings in different cache sets.
+    static constexpr std::size_t kSidingBytes = (64U << 10U) + kCacheLine;
+
+    /// `sidings`: kReadsMax of them if a socket has UDP_GRO. Senders are added to `heard`. That and the sockets, two at
+    /// most, outlive this object.
+    Receiver(std::span<const Socket> sockets, LargeBuffer sidings, AddressSet& heard);
+
+    /// Fills `packets` from the front, and returns how many. While the pool is empty, datagrams wait.
+    [[nodiscard]] std::size_t receive(PoolCache& pool, std::span<Packet*> packets);
+    /// The latest receive() stopped before it had found the sockets empty.
+    [[nodiscard]] bool was_cut_short() const { return was_cut_short_; }
+    /// Datagrams wait here, for which no socket is readable.
+    [[nodiscard]] bool has_parked() const { return parked_ != parked_end_; }
+    [[nodiscard]] const Counters& counters() const { return counters_; }
+
+private:
+    struct Inlet {
+        const Socket* socket = nullptr;
+        MadeUpHeaders headers;
+        bool has_control = false;     ///< the kernel says more about a datagram than who sent it
+        std::size_t reads = 1;        ///< how many to try next
+        std::uint64_t heard_at = 0;   ///< in ticks of the time-stamp counter
+        std::uint64_t polled_at = 0;  ///< likewise
+    };
+    /// One datagram or train, as the kernel gives it.
+    struct Read {
+        SocketAddress source;
+        std::array<iovec, 2> places;  ///< the packet, then the siding
+        alignas(cmsghdr) std::array<std::byte, CMSG_SPACE(sizeof(int)) + CMSG_SPACE(sizeof(in6_pktinfo))> control;
+    };
+    /// What is left of a Read in its siding.
+    struct Parked {
+        MadeUpHeaders headers;
+        std::span<const std::byte> rest;
+        std::size_t each_bytes = 0;
+    };
+
+    std::size_t read_both(PoolCache& pool, std::span<Packet*> packets);
+    std::size_t read(Inlet& inlet, PoolCache& pool, std::span<Packet*> packets);
+    std::size_t prepare(const Inlet& inlet, PoolCache& pool, std::span<Packet*> packets);
+    std::size_t call_kernel(const Inlet& inlet, std::size_t count);
+    bool accept(Inlet& inlet, std::size_t index, Packet* packet);
+    std::size_t unpark(PoolCache& pool, std::span<Packet*> packets);
+    void make_frame(const MadeUpHeaders& headers, Packet* packet, std::size_t bytes);
+    [[nodiscard]] std::byte* siding(std::size_t index) const { return &sidings_.bytes()[index * kSidingBytes]; }
+
+    std::array<Inlet, 2> inlets_;
+    bool has_two_;
+    bool was_cut_short_ = false;
+    std::size_t first_inlet_ = 0;
+    std::size_t parked_ = 0;  ///< the oldest in `parking_`
+    std::size_t parked_end_ = 0;
+    LargeBuffer sidings_;
+    AddressSet& heard_;
+    Counters counters_;
+    std::array<mmsghdr, kReadsMax> messages_{};
+    std::array<Read, kReadsMax> reads_{};
+    std::array<Parked, kReadsMax> parking_;
+};
+
+}  // namespace bowline::dataplane::udp

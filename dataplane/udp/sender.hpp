@@ -1,0 +1,85 @@
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <span>
+
+#include <netinet/in.h>
+#include <sys/socket.h>
+#include <sys/uio.h>
+
+#include "dataplane/host/counters.hpp"
+#include "dataplane/port.hpp"
+#include "dataplane/spsc_ring.hpp"
+#include "dataplane/udp/address_set.hpp"
+#include "dataplane/udp/send_news.hpp"
+#include "dataplane/udp/socket.hpp"
+#include "dataplane/udp/socket_address.hpp"
+#include "protocol/wire/address.hpp"
+#include "protocol/wire/ethernet.hpp"
+
+namespace bowline::dataplane::udp {
+
+/// Sends the UDP payload of frames through a queue's sockets, to where their headers say. Consecutive datagrams of one
+/// length and one way form a train, which passes the kernel's stack once (UDP_SEGMENT); the last may be shorter.
+///
+/// Thread: the queue's worker; any for the counters, and one other for the failures.
+class Sender {
+public:
+    struct Counters {
+        host::Count packets;
+        host::Count bytes;
+        host::Count errors;
+    };
+
+    /// Both outlive this object. `heard` has the addresses that datagrams have come from.
+    Sender(std::span<const Socket> sockets, AddressSet& heard);
+
+    /// Returns how many packets, from the front, have been sent or dropped; their references stay with the caller. Only
+    /// a full socket refuses any: what fails for one destination is dropped, so that it does not hold up the others.
+    [[nodiscard]] std::size_t send(std::span<Packet* const> packets);
+
+    [[nodiscard]] const Counters& counters() const { return counters_; }
+    /// Those that find it full are only counted.
+    [[nodiscard]] SpscRing<SendFailure>& failures() { return failures_; }
+
+private:
+    /// Of a call, and so of a train, of which older kernels take no more.
+    static constexpr std::size_t kPacketsMax = 64;
+
+    struct Train {
+        [[nodiscard]] bool takes(const protocol::wire::ParsedFrame& frame) const;
+
+        protocol::wire::IpAddress source;
+        protocol::wire::IpAddress destination;
+        std::uint16_t port;
+        std::span<iovec> datagrams;
+        std::size_t bytes;
+        SocketAddress to;
+        alignas(cmsghdr) std::array<std::byte, CMSG_SPACE(sizeof(in6_pktinfo)) + CMSG_SPACE(sizeof(int))> control;
+    };
+
+    std::span<Train> gather(std::span<Packet* const> packets);
+    bool may_send(const Socket* socket, const protocol::wire::ParsedFrame& frame, const RxFrame& bytes, bool is_next);
+    bool may_knock(const Socket& socket, protocol::wire::IpAddress destination);
+    void address(Train& train, msghdr& message) const;
+    std::size_t call_kernel(std::size_t first, std::size_t count);
+    std::size_t on_failure(Train& train, int error);
+    void count_sent(const Train& train);
+    void report(const Train& train, int error, bool only_as_train);
+    [[nodiscard]] const Socket* socket_for(protocol::wire::IpAddress address) const {
+        return sockets_[address.is_v6() ? 1 : 0];
+    }
+
+    std::array<const Socket*, 2> sockets_{};  ///< IPv4 and IPv6, if there are such
+    AddressSet& heard_;
+    Counters counters_;
+    AddressSet refuses_trains_;
+    std::array<iovec, kPacketsMax> datagrams_{};
+    std::array<Train, kPacketsMax> trains_{};
+    std::array<mmsghdr, kPacketsMax> messages_{};
+    SpscRing<SendFailure> failures_{64};
+};
+
+}  // namespace bowline::dataplane::udp

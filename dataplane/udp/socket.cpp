@@ -1,0 +1,174 @@
+#include "dataplane/udp/socket.hpp"
+
+#include <algorithm>
+#include <cerrno>
+#include <climits>
+#include <cstring>
+#include <string>
+#include <system_error>
+#include <utility>
+
+#include <ifaddrs.h>
+#include <netinet/in.h>
+#include <netinet/udp.h>
+#include <sys/socket.h>
+
+#include "dataplane/udp/socket_address.hpp"
+
+namespace bowline::dataplane::udp {
+namespace {
+
+using protocol::wire::IpAddress;
+
+bool set_option(const os::Descriptor& fd, int level, int name, int value) {
+    return setsockopt(fd.get(), level, name, &value, sizeof value) == 0;
+}
+
+os::Descriptor new_socket(IpAddress address) {
+    return os::Descriptor(socket(address.is_v6() ? AF_INET6 : AF_INET, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
+}
+
+/// A link-local address means nothing without its interface. The scope stays 0 if none has it.
+SocketAddress own_address(IpAddress address, std::uint16_t port) {
+    SocketAddress own = SocketAddress::of(address, port);
+    ifaddrs* all = nullptr;
+    if (!address.is_link_local() || getifaddrs(&all) != 0) {
+        return own;
+    }
+    for (const ifaddrs* each = all; each != nullptr; each = each->ifa_next) {
+        if (each->ifa_addr != nullptr && each->ifa_addr->sa_family == AF_INET6) {
+            sockaddr_in6 found{};
+            std::memcpy(&found, each->ifa_addr, sizeof found);
+            if (IpAddress::load_v6(bytes_of(found.sin6_addr)) == address) {
+                own.v6.sin6_scope_id = found.sin6_scope_id;
+            }
+        }
+    }
+    freeifaddrs(all);
+    return own;
+}
+
+/// Returns what was granted. The kernel reports twice that.
+std::uint32_t grow_buffer(const os::Descriptor& fd, int name, std::uint64_t wanted_bytes) {
+    const auto granted = [&] {
+        int bytes = 0;
+        socklen_t size = sizeof bytes;
+        getsockopt(fd.get(), SOL_SOCKET, name, &bytes, &size);
+        return static_cast<std::uint32_t>(bytes / 2);
+    };
+    if (granted() < wanted_bytes) {
+        set_option(fd, SOL_SOCKET, name, static_cast<int>(std::min<std::uint64_t>(wanted_bytes, INT_MAX / 2)));
+    }
+    return granted();
+}
+
+Offloads ask_for(const os::Descriptor& fd, Offloads wanted) {
+    mmsghdr none{};
+    return {.batches = wanted.batches && sendmmsg(fd.get(), &none, 0, 0) == 0 &&
+                       (recvmmsg(fd.get(), &none, 0, 0, nullptr) == 0 || errno == EAGAIN),
+            // A kernel that does not know the option would ignore it in a message, and send one huge datagram.
+            .gso = wanted.gso && set_option(fd, SOL_UDP, UDP_SEGMENT, 0),
+            .gro = wanted.gro && set_option(fd, SOL_UDP, UDP_GRO, 1)};
+}
+
+/// False if an option is refused that the transport cannot do without. Sandboxes lack some of the others.
+bool set_ip_options(const os::Descriptor& fd, IpAddress address) {
+    set_option(fd, SOL_IP, IP_FREEBIND, 1);  // holds for both families
+    if (address.is_v6()) {
+        set_option(fd, SOL_IPV6, IPV6_MTU_DISCOVER, IPV6_PMTUDISC_DO);
+        set_option(fd, SOL_IPV6, IPV6_MULTICAST_ALL, 0);
+        return set_option(fd, SOL_IPV6, IPV6_V6ONLY, 1) &&
+               (!address.is_unspecified() || set_option(fd, SOL_IPV6, IPV6_RECVPKTINFO, 1));
+    }
+    set_option(fd, SOL_IP, IP_MTU_DISCOVER, IP_PMTUDISC_DO);
+    set_option(fd, SOL_IP, IP_MULTICAST_ALL, 0);  // or a wildcard would get the groups that other programs join
+    return !address.is_unspecified() || set_option(fd, SOL_IP, IP_PKTINFO, 1);
+}
+
+/// Returns errno, or 0. The first socket of an address binds before it allows sharing: so it fails if the port is
+/// taken, even by another node that shares it among its own queues.
+int open_socket(Socket& socket, const SocketOptions& options, bool is_first) {
+    socket.fd = new_socket(socket.address);
+    if (!socket.fd || !set_ip_options(socket.fd, socket.address)) {
+        return errno;
+    }
+    socket.offloads = ask_for(socket.fd, options.offloads);
+    socket.rmem_bytes = grow_buffer(socket.fd, SO_RCVBUF, options.buffer_bytes);
+    socket.wmem_bytes = grow_buffer(socket.fd, SO_SNDBUF, options.buffer_bytes);
+    SocketAddress own = own_address(socket.address, socket.port);
+    socklen_t size = own.size();
+    const auto share = [&] { return options.queues == 1 || set_option(socket.fd, SOL_SOCKET, SO_REUSEPORT, 1); };
+    if (!(is_first || share()) || bind(socket.fd.get(), &own.any, size) != 0 || !share() ||
+        getsockname(socket.fd.get(), &own.any, &size) != 0) {
+        return errno;
+    }
+    socket.port = ntohs(socket.address.is_v6() ? own.v6.sin6_port : own.v4.sin_port);
+    return 0;
+}
+
+Error cannot_open(const Socket& socket, int error) {
+    const std::string port = "UDP port " + std::to_string(socket.port);
+    const std::string what = "cannot open " + port + " on " + socket.address.to_string() + ": ";
+    if (error == EADDRINUSE) {
+        return {
+            Error::Kind::system,
+            what + "it is in use, perhaps by another node (ss -ulpn shows by whom); give this one another udp_port"};
+    }
+    if (error == EACCES && socket.port != 0 && socket.port < 1024) {
+        return {Error::Kind::system, what + "it needs a privilege; choose a udp_port from 1024 on"};
+    }
+    if (error == EAFNOSUPPORT) {
+        return {Error::Kind::system,
+                what + "this machine has no " + socket.address.family() + "; use the other family"};
+    }
+    if (socket.address.is_link_local() && (error == EINVAL || error == ENODEV)) {
+        return {Error::Kind::system, what + "no interface has this link-local address (ip address shows them)"};
+    }
+    const bool is_limit = error == EMFILE || error == ENFILE;
+    return {Error::Kind::system,
+            what + std::generic_category().message(error) + (is_limit ? "; raise the limit (ulimit -n)" : "")};
+}
+
+}  // namespace
+
+Result<std::vector<std::vector<Socket>>> open_sockets(const SocketOptions& options) {
+    // The port that the kernel has chosen for one family may be taken in the other.
+    for (int tries_left = options.port == 0 ? 16 : 0;; --tries_left) {
+        std::vector<std::vector<Socket>> queues(options.queues);
+        std::uint16_t port = options.port;
+        int error = 0;
+        for (std::size_t i = 0; i < options.addresses.size() * queues.size() && error == 0; ++i) {
+            Socket socket;
+            socket.address = options.addresses[i / queues.size()];
+            socket.port = port;
+            error = open_socket(socket, options, i % queues.size() == 0);
+            if (error == 0) {
+                port = socket.port;
+                queues[i % queues.size()].push_back(std::move(socket));
+            } else if (error == EAFNOSUPPORT && socket.address.is_v6() && socket.address.is_unspecified() &&
+                       options.addresses.size() > 1) {
+                error = 0;
+            } else if (error != EADDRINUSE || tries_left == 0) {
+                return cannot_open(socket, error);
+            }
+        }
+        if (error == 0) {
+            return queues;
+        }
+    }
+}
+
+std::optional<bool> machine_has(IpAddress address) {
+    const os::Descriptor probe = new_socket(address);
+    if (!probe) {
+        return std::nullopt;
+    }
+    set_option(probe, SOL_IP, IP_BIND_ADDRESS_NO_PORT, 1);
+    const SocketAddress own = own_address(address, 0);
+    if (bind(probe.get(), &own.any, own.size()) == 0) {
+        return true;
+    }
+    return errno == EADDRNOTAVAIL || errno == EINVAL ? std::optional(false) : std::nullopt;
+}
+
+}  // namespace bowline::dataplane::udp

@@ -1,0 +1,45 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <vector>
+
+#include "bowline/result.hpp"
+#include "os/descriptor.hpp"
+#include "protocol/wire/address.hpp"
+
+namespace bowline::dataplane::udp {
+
+/// What makes a socket faster, if the kernel has it.
+struct Offloads {
+    bool batches = true;  ///< sendmmsg and recvmmsg
+    bool gso = true;      ///< UDP_SEGMENT
+    bool gro = true;      ///< UDP_GRO
+};
+
+/// A bound socket that never blocks or fragments.
+struct Socket {
+    os::Descriptor fd;
+    protocol::wire::IpAddress address;  ///< unspecified: all of this family, and each datagram says which
+    std::uint16_t port = 0;
+    Offloads offloads;             ///< those that were wanted and granted
+    std::uint32_t rmem_bytes = 0;  ///< as granted, in the terms of socket_buffer.hpp
+    std::uint32_t wmem_bytes = 0;
+};
+
+struct SocketOptions {
+    std::vector<protocol::wire::IpAddress> addresses;  ///< one of each family at most
+    std::uint16_t port = 0;                            ///< 0: the kernel chooses
+    std::uint16_t queues = 1;
+    std::uint64_t buffer_bytes = 0;  ///< to ask for, in each direction
+    Offloads offloads;
+};
+
+/// For each queue, a socket for each address. All have one port, which no other program can then take. An address need
+/// not exist yet. `::` beside another address is left out if the kernel has no IPv6.
+[[nodiscard]] Result<std::vector<std::vector<Socket>>> open_sockets(const SocketOptions& options);
+
+/// Whether an interface has this address, ready for use. Nullopt if the kernel cannot be asked.
+[[nodiscard]] std::optional<bool> machine_has(protocol::wire::IpAddress address);
+
+}  // namespace bowline::dataplane::udp

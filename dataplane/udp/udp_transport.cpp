@@ -1,0 +1,227 @@
+#include "dataplane/udp/udp_transport.hpp"
+
+#include <algorithm>
+#include <array>
+#include <cstddef>
+#include <optional>
+#include <string_view>
+#include <utility>
+
+#include <linux/sock_diag.h>
+#include <sys/epoll.h>
+#include <sys/mman.h>
+#include <sys/socket.h>
+
+#include "dataplane/large_buffer.hpp"
+#include "dataplane/udp/made_up_headers.hpp"
+#include "dataplane/udp/socket.hpp"
+#include "dataplane/udp/socket_buffer.hpp"
+#include "dataplane/udp/udp_port.hpp"
+#include "protocol/check.hpp"
+
+namespace bowline::dataplane::udp {
+namespace {
+
+/// How many peers may fill their windows at once. A buffer costs memory only while packets wait in it.
+constexpr std::uint64_t kWindowsInBuffer = 8;
+/// Even with small windows, the send buffer must hold more than the kernel lets wait for one silent neighbour.
+constexpr std::uint64_t kBufferBytesMin = 1U << 20U;
+constexpr std::chrono::milliseconds kAddressesStaleAfter{100};
+
+class SocketAlarm final : public DeviceAlarm {
+public:
+    SocketAlarm(const Queue& queue, int epoll) : queue_(queue), epoll_(epoll) {
+        for (const Socket& socket : queue_.sockets()) {
+            epoll_event event{.events = EPOLLIN, .data = {}};
+            wakes_ = epoll_ctl(epoll_, EPOLL_CTL_ADD, socket.fd.get(), &event) == 0 && wakes_;
+        }
+    }
+    ~SocketAlarm() override {
+        for (const Socket& socket : queue_.sockets()) {
+            epoll_ctl(epoll_, EPOLL_CTL_DEL, socket.fd.get(), nullptr);
+        }
+    }
+    SocketAlarm(const SocketAlarm&) = delete;
+    SocketAlarm& operator=(const SocketAlarm&) = delete;
+
+    bool arm() override { return wakes_ && !queue_.receiver().has_parked(); }
+    void disarm() override {}
+    [[nodiscard]] bool may_take_packets() const override { return true; }
+
+private:
+    const Queue& queue_;
+    int epoll_;
+    bool wakes_ = true;
+};
+
+bool is_wanted(const DeviceSpec& spec, std::string_view option) {
+    const std::string* const value = spec.option(option);
+    return value == nullptr || *value != "off";
+}
+
+std::string absence_of(protocol::wire::IpAddress address) {
+    return "no interface of this machine has the address " + address.to_string() +
+           ": nothing is sent or received on it until one does (ip address shows them)";
+}
+
+/// What the kernel has dropped for want of room, modulo 2^32.
+std::uint32_t drops_of(const Socket& socket) {
+    std::array<std::uint32_t, SK_MEMINFO_VARS> figures{};
+    socklen_t size = sizeof figures;
+    getsockopt(socket.fd.get(), SOL_SOCKET, SO_MEMINFO, figures.data(), &size);
+    return figures[SK_MEMINFO_DROPS];
+}
+
+}  // namespace
+
+Result<std::unique_ptr<UdpTransport>> UdpTransport::open(const DeviceSpec& spec, const Options& options) {
+    const std::vector<protocol::wire::IpAddress>& addresses = options.addresses;
+    BOWLINE_CHECK(addresses.size() == 1 || (addresses.size() == 2 && addresses[0].is_v6() != addresses[1].is_v6()));
+    BOWLINE_CHECK(options.queues != 0 && options.mtu <= 0xFFFF);
+    auto sockets = open_sockets(
+        {.addresses = addresses,
+         .port = options.port,
+         .queues = options.queues,
+         .buffer_bytes = std::max(rmem_bytes_for(kWindowsInBuffer * options.window_pkts, options.mtu), kBufferBytesMin),
+         .offloads = {.gso = is_wanted(spec, "gso"), .gro = is_wanted(spec, "gro")}});
+    if (!sockets) {
+        return sockets.error();
+    }
+    auto pool =
+        PacketPool::make(options.pool_packets, static_cast<std::uint32_t>(kTxHeadroom) + options.mtu, options.queues);
+    if (!pool) {
+        return pool.error();
+    }
+    std::unique_ptr<UdpTransport> transport(new UdpTransport);
+    transport->pool_ = std::move(*pool);
+    for (std::vector<Socket>& of_queue : *sockets) {
+        LargeBuffer sidings(Receiver::kReadsMax * Receiver::kSidingBytes);
+        if (sidings.bytes().empty()) {
+            return Error{Error::Kind::system,
+                         "cannot reserve address space for received packets: raise the limit (ulimit -v)"};
+        }
+        madvise(sidings.bytes().data(), sidings.bytes().size(), MADV_NOHUGEPAGE);
+        transport->queues_.push_back(std::make_unique<Queue>(std::move(of_queue), std::move(sidings)));
+    }
+    for (const Socket& socket : transport->queues_.front()->sockets()) {
+        transport->known_.addresses.push_back({.address = socket.address});
+    }
+    transport->describe(spec, options);
+    return transport;
+}
+
+void UdpTransport::describe(const DeviceSpec& spec, const Options& options) {
+    info_.routing = TransportInfo::Routing::kernel;
+    info_.mac = kOwnMac;
+    info_.mtu = options.mtu;
+    const Socket& socket = queues_.front()->sockets().front();
+    info_.description = "kernel sockets, port " + std::to_string(socket.port) + ", MTU " + std::to_string(options.mtu) +
+                        (socket.offloads.gso ? ", GSO" : "") + (socket.offloads.gro ? ", GRO" : "");
+    if (const std::uint64_t fit = packets_that_fit(socket.rmem_bytes, options.mtu); fit < options.window_pkts) {
+        info_.window_pkts_max = std::max(static_cast<std::uint32_t>(fit), 1U);
+        info_.description += ", room for " + std::to_string(info_.window_pkts_max) + " of a window's " +
+                             std::to_string(options.window_pkts) + " packets (sysctl net.core.rmem_max=" +
+                             std::to_string(rmem_bytes_for(options.window_pkts, options.mtu)) + " makes room for all)";
+    }
+    const auto warn_unless = [this](bool is_fine, const std::string& what) {
+        if (!is_fine) {
+            info_.warnings.push_back("this kernel refuses " + what + ", so streams are slower");
+        }
+    };
+    warn_unless(socket.offloads.batches, "sendmmsg or recvmmsg");
+    warn_unless(socket.offloads.gso || !is_wanted(spec, "gso"), "UDP_SEGMENT (udp,gso=off does not ask for it)");
+    warn_unless(socket.offloads.gro || !is_wanted(spec, "gro"), "UDP_GRO (udp,gro=off does not ask for it)");
+}
+
+void UdpTransport::look_for_addresses() const {
+    const auto now = std::chrono::steady_clock::now();
+    if (now - known_.addresses_at < kAddressesStaleAfter) {
+        return;
+    }
+    known_.addresses_at = now;
+    for (OwnAddress& own : known_.addresses) {
+        const bool is_there = own.address.is_unspecified() || machine_has(own.address).value_or(own.is_there);
+        known_.epoch += is_there && !own.is_there ? 1 : 0;
+        own.is_there = is_there;
+    }
+}
+
+LinkStatus UdpTransport::link() const {
+    const std::lock_guard lock(mutex_);
+    look_for_addresses();
+    LinkStatus status;
+    status.mac = kOwnMac.bytes;
+    status.epoch = known_.epoch;
+    for (const OwnAddress& own : known_.addresses) {
+        status.up = status.up || own.is_there;
+        if (!own.is_there && status.trouble.empty()) {
+            status.trouble = absence_of(own.address);
+        }
+    }
+    return status;
+}
+
+std::vector<std::string> UdpTransport::take_news() {
+    const std::lock_guard lock(mutex_);
+    look_for_addresses();
+    std::vector<std::string> news;
+    for (OwnAddress& own : known_.addresses) {
+        if (std::exchange(own.told_is_there, own.is_there) != own.is_there) {
+            news.push_back(own.is_there ? "this machine has the address " + own.address.to_string() + " now"
+                                        : absence_of(own.address));
+        }
+    }
+    for (const std::unique_ptr<Queue>& queue : queues_) {
+        SpscRing<SendFailure>& failures = queue->sender().failures();
+        for (std::size_t left = failures.capacity(); left != 0 && failures.front() != nullptr; --left) {
+            const SendFailure& failure = *failures.front();
+            const bool is_explained = std::ranges::any_of(known_.addresses, [&](const OwnAddress& own) {
+                return !own.is_there && own.address.is_v6() == failure.destination.is_v6();
+            });
+            if (auto line = is_explained ? std::nullopt : send_news_.tell(std::chrono::steady_clock::now(), failure)) {
+                news.push_back(std::move(*line));
+            }
+            failures.pop();
+        }
+    }
+    return news;
+}
+
+DeviceStats UdpTransport::stats() const {
+    const std::lock_guard lock(mutex_);
+    DeviceStats stats;
+    std::uint32_t drops = 0;
+    for (const std::unique_ptr<Queue>& queue : queues_) {
+        const Receiver::Counters& received = queue->receiver().counters();
+        const Sender::Counters& sent = queue->sender().counters();
+        stats.rx_packets += received.packets.get();
+        stats.rx_bytes += received.bytes.get();
+        stats.rx_errors += received.errors.get();
+        stats.tx_packets += sent.packets.get();
+        stats.tx_bytes += sent.bytes.get();
+        stats.tx_errors += sent.errors.get();
+        for (const Socket& socket : queue->sockets()) {
+            drops += drops_of(socket);
+        }
+    }
+    known_.drops += drops - static_cast<std::uint32_t>(known_.drops);
+    stats.rx_missed = known_.drops;
+    return stats;
+}
+
+std::unique_ptr<AnyPort> UdpTransport::make_port(std::uint16_t queue) {
+    return std::make_unique<AnyPortOf<UdpPort>>(*pool_, queues_[queue].get());
+}
+
+std::unique_ptr<DeviceAlarm> UdpTransport::make_alarm(int epoll) {
+    return std::make_unique<SocketAlarm>(*queues_.front(), epoll);
+}
+
+Result<void> UdpTransport::set_tap(FrameTap* tap) {
+    for (const std::unique_ptr<Queue>& queue : queues_) {
+        queue->set_tap(tap);
+    }
+    return {};
+}
+
+}  // namespace bowline::dataplane::udp
