@@ -23,7 +23,7 @@ using protocol::Time;
 
 namespace {
 
-// Rate limits for replies to any host. They bound the work an unknown host can cause without throttling neighbours.
+// Rate limits for replies to any host. They bound the work an unknown host can cause without throttling peers.
 constexpr Duration kEchoInterval = Duration::us(500);
 constexpr std::uint32_t kEchoBurst = 256;
 constexpr Duration kArpReplyInterval = Duration::ms(1);
@@ -61,7 +61,7 @@ Controller::Controller(const protocol::Settings& settings, const LocalNode& loca
                  .message_max = settings.message_max},
       random_(random),
       log_(std::move(log)),
-      neighbours_(local.address, activity.size(), random_, counters_),
+      next_hops_(local.address, activity.size(), random_, counters_),
       liveness_(settings, activity, counters_),
       due_(activity.size()),
       command_storage_(kCommandsMax),
@@ -74,7 +74,7 @@ Controller::Controller(const protocol::Settings& settings, const LocalNode& loca
     commands_.attach(command_storage_);
     peers_.reserve(activity.size());
     for (const PeerSpec& spec : peers) {
-        neighbours_.set(peers_.size(), {.ip = spec.ip, .static_mac = spec.static_mac});
+        next_hops_.set(peers_.size(), {.ip = spec.ip, .static_mac = spec.static_mac});
         reserve_peer(spec.name);
         peers_.back().ip = spec.ip;
         peers_.back().static_mac = spec.static_mac;
@@ -106,13 +106,13 @@ void Controller::start(Time now) {
 
 void Controller::set_own_mac(wire::MacAddress mac) {
     local_.address.mac = mac;
-    neighbours_.set_own_mac(mac);
+    next_hops_.set_own_mac(mac);
 }
 
 void Controller::on_link_back(Time now) {
     claim_addresses(now);
     if (probe_) return;
-    neighbours_.expire_all(now);
+    next_hops_.expire_all(now);
     for (std::size_t i = 0; i < peers_.size(); ++i) {
         if (!peers_[i].configured) continue;
         peers_[i].endpoints_due = true;
@@ -137,7 +137,7 @@ void Controller::begin_stop(Time now) {
 
 Time Controller::next_deadline() const {
     if (is_view_due()) return Time();
-    const Time arp = earlier(probe_ ? probe_->next_deadline() : neighbours_.next_deadline(), listener_.next_deadline());
+    const Time arp = earlier(probe_ ? probe_->next_deadline() : next_hops_.next_deadline(), listener_.next_deadline());
     return earlier(earlier(due_.next(), idle_.next()), earlier(arp, liveness_.next_deadline()));
 }
 
@@ -156,8 +156,8 @@ void Controller::on_deadline(Time now) {
 
     if (has_room_for_deadline()) say_view_changed();
 
-    Neighbours::Request request;
-    while (!probe_ && has_room_for_deadline() && neighbours_.poll_request(now, request)) {
+    NextHops::Request request;
+    while (!probe_ && has_room_for_deadline() && next_hops_.poll_request(now, request)) {
         transmit(make_arp_frame(request.arp, request.to, local_.vlan));
     }
 }
@@ -331,10 +331,10 @@ void Controller::service(Time now, PeerIndex index) {
 
 /// Endpoints must reach the worker before the association that uses them.
 void Controller::say_endpoints(PeerIndex index) {
-    const Neighbours::Hop hop = neighbours_.hop_of(index);
+    const NextHops::Hop hop = next_hops_.hop_of(index);
     Peer& peer = peers_[index];
-    if (!peer.endpoints_due || hop == Neighbours::kNoHop) return;
-    const std::optional<wire::MacAddress> mac = neighbours_.mac_of(hop);
+    if (!peer.endpoints_due || hop == NextHops::kNoHop) return;
+    const std::optional<wire::MacAddress> mac = next_hops_.mac_of(hop);
     if (!mac) return;
     peer.endpoints_due = false;
     Command command;
@@ -368,12 +368,12 @@ void Controller::say_actions(PeerIndex index) {
 
 void Controller::transmit_handshake(Time now, PeerIndex index) {
     Peer& peer = peers_[index];
-    const Neighbours::Hop hop = neighbours_.hop_of(index);
-    if (probe_ || !peer.handshake.has_transmit() || hop == Neighbours::kNoHop) return;
-    const std::optional<wire::MacAddress> mac = neighbours_.mac_of(hop);
+    const NextHops::Hop hop = next_hops_.hop_of(index);
+    if (probe_ || !peer.handshake.has_transmit() || hop == NextHops::kNoHop) return;
+    const std::optional<wire::MacAddress> mac = next_hops_.mac_of(hop);
     if (!mac) {
         // The packet waits in the handshake, which keeps only the newest and starts timing when it is sent.
-        neighbours_.want(now, hop);
+        next_hops_.want(now, hop);
         return;
     }
     Handshake::Outgoing out;
@@ -401,19 +401,19 @@ void Controller::on_unreached(Time now, const Notice& notice) {
 }
 
 void Controller::on_reachable(Time now, PeerIndex index, wire::MacAddress mac) {
-    if (is_own_hop(index) && neighbours_.on_verified(now, neighbours_.hop_of(index), mac)) {
-        on_hop_changed(now, neighbours_.hop_of(index));
+    if (is_own_hop(index) && next_hops_.on_verified(now, next_hops_.hop_of(index), mac)) {
+        on_hop_changed(now, next_hops_.hop_of(index));
     }
 }
 
-void Controller::on_hop_changed(Time now, Neighbours::Hop hop) {
+void Controller::on_hop_changed(Time now, NextHops::Hop hop) {
     const auto redirect = [&](PeerIndex index) {
-        if (index == dataplane::kNoPeer || neighbours_.hop_of(index) != hop) return;
+        if (index == dataplane::kNoPeer || next_hops_.hop_of(index) != hop) return;
         peers_[index].endpoints_due = true;
         due_.hasten(index, now);
     };
     // Only a gateway serves more than one peer.
-    const wire::IpAddress ip = neighbours_.ip_of(hop);
+    const wire::IpAddress ip = next_hops_.ip_of(hop);
     if (ip != local_.address.subnet_for(ip)->gateway) return redirect(find_peer(ip));
     for (std::size_t i = 0; i < peers_.size(); ++i) redirect(static_cast<PeerIndex>(i));
 }
@@ -421,9 +421,9 @@ void Controller::on_hop_changed(Time now, Neighbours::Hop hop) {
 /// True if the peer is its own next hop and has no static MAC, so the MAC can be learned from its frames. An
 /// envelope does not cover the MAC, so a secured node never does that.
 bool Controller::is_own_hop(PeerIndex index) const {
-    const Neighbours::Hop hop = neighbours_.hop_of(index);
-    return !is_secured() && hop != Neighbours::kNoHop && neighbours_.ip_of(hop) == peers_[index].ip &&
-           !neighbours_.is_static(hop);
+    const NextHops::Hop hop = next_hops_.hop_of(index);
+    return !is_secured() && hop != NextHops::kNoHop && next_hops_.ip_of(hop) == peers_[index].ip &&
+           !next_hops_.is_static(hop);
 }
 
 PeerIndex Controller::find_peer(wire::IpAddress ip) const {

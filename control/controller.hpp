@@ -12,15 +12,15 @@
 #include <string_view>
 #include <vector>
 
-#include "control/address_probe.hpp"
 #include "control/counters.hpp"
 #include "control/deadline_queue.hpp"
-#include "control/group_listener.hpp"
 #include "control/key_exchange.hpp"
 #include "control/key_trust.hpp"
+#include "control/link/address_probe.hpp"
+#include "control/link/multicast_listener.hpp"
+#include "control/link/next_hops.hpp"
 #include "control/liveness.hpp"
 #include "control/log.hpp"
-#include "control/neighbours.hpp"
 #include "control/peer_change.hpp"
 #include "control/token_bucket.hpp"
 #include "control/view.hpp"
@@ -53,7 +53,7 @@ struct HostLink {
 };
 
 /// The control thread's decisions: notices in, commands out. Maintains an association with every configured peer that
-/// answers, by coordinating Handshake, Neighbours and Liveness.
+/// answers, by coordinating Handshake, NextHops and Liveness.
 ///
 /// Owner: the control thread, which runs this loop:
 ///
@@ -182,8 +182,8 @@ public:
     [[nodiscard]] protocol::Time changed_at(dataplane::PeerIndex peer) const { return peers_[peer].changed_at; }
     /// True if the MAC address of the peer's next hop is known.
     [[nodiscard]] bool reaches(dataplane::PeerIndex peer) const {
-        const Neighbours::Hop hop = neighbours_.hop_of(peer);
-        return hop != Neighbours::kNoHop && neighbours_.mac_of(hop).has_value();
+        const NextHops::Hop hop = next_hops_.hop_of(peer);
+        return hop != NextHops::kNoHop && next_hops_.mac_of(hop).has_value();
     }
     [[nodiscard]] const protocol::Handshake& handshake(dataplane::PeerIndex peer) const {
         return peers_[peer].handshake;
@@ -315,7 +315,7 @@ private:
     void on_associated(protocol::Time now, dataplane::PeerIndex index);
     void on_unreached(protocol::Time now, const dataplane::Notice& notice);
     void on_reachable(protocol::Time now, dataplane::PeerIndex index, protocol::wire::MacAddress mac);
-    void on_hop_changed(protocol::Time now, Neighbours::Hop hop);
+    void on_hop_changed(protocol::Time now, NextHops::Hop hop);
     void dissociate(protocol::Time now, dataplane::PeerIndex index, dataplane::DownReason reason,
                     protocol::Duration greet_after);
     void service(protocol::Time now, dataplane::PeerIndex index);
@@ -345,7 +345,7 @@ private:
     protocol::Random random_;
     LogSink log_;
     Counters counters_;
-    Neighbours neighbours_;
+    NextHops next_hops_;
     Liveness liveness_;
     std::vector<Peer> peers_;
     std::unique_ptr<Keys> keys_;               ///< with security on
@@ -360,7 +360,7 @@ private:
     std::optional<AddressProbe> probe_;  ///< until the address is ours
     std::atomic<AddressStatus> address_status_{AddressStatus{}};
     TokenBucket defences_{protocol::Duration::s(10), 1};  ///< DEFEND_INTERVAL of RFC 5227
-    GroupListener listener_;
+    MulticastListener listener_;
     TokenBucket echoes_;
     TokenBucket arp_replies_;
     WarningFilter warnings_;

@@ -112,9 +112,9 @@ void Controller::on_arp(Time now, const ParsedFrame& frame) {
     const std::optional<wire::Arp> arp = wire::parse_arp(frame);
     if (!arp) return counters_.add(wire::Stray::bad_arp);
     if (probe_) return on_arp_while_probing(now, *arp);
-    const Neighbours::Outcome outcome = neighbours_.on_arp(now, *arp);
+    const NextHops::Outcome outcome = next_hops_.on_arp(now, *arp);
     if (outcome.conflict || (outcome.reply && arp->is_probe())) defend_address(now, *arp);
-    if (outcome.changed != Neighbours::kNoHop) on_hop_changed(now, outcome.changed);
+    if (outcome.changed != NextHops::kNoHop) on_hop_changed(now, outcome.changed);
     if (!outcome.reply) return;
     if (!arp_replies_.try_take(now)) return counters_.add(Counter::arp_rate_limited);
     counters_.add(Counter::arp_replies_sent);
@@ -158,8 +158,8 @@ void Controller::on_hello(Time now, PeerIndex index, const ParsedFrame& frame, c
     if (refusal != HandshakeRefusal::none && refusal != HandshakeRefusal::simultaneous) return;
     if (is_own_hop(index)) {
         peer.greeted_from = frame.src_mac;
-        const Neighbours::Hop hop = neighbours_.hop_of(index);
-        if (neighbours_.on_heard(now, hop, frame.src_mac)) on_hop_changed(now, hop);
+        const NextHops::Hop hop = next_hops_.hop_of(index);
+        if (next_hops_.on_heard(now, hop, frame.src_mac)) on_hop_changed(now, hop);
     }
     service(now, index);
 }
@@ -213,9 +213,9 @@ void Controller::on_unknown_tag(Time now, const Notice& notice) {
     }
     const PeerIndex index = find_peer(frame.src_ip);
     if (index == dataplane::kNoPeer) return counters_.add(Counter::reset_unknown_address);
-    if (const Neighbours::Hop hop = neighbours_.hop_of(index); is_secured() && hop != Neighbours::kNoHop) {
-        if (!reaches(index)) return neighbours_.want(now, hop);
-        frame.src_mac = *neighbours_.mac_of(hop);
+    if (const NextHops::Hop hop = next_hops_.hop_of(index); is_secured() && hop != NextHops::kNoHop) {
+        if (!reaches(index)) return next_hops_.want(now, hop);
+        frame.src_mac = *next_hops_.mac_of(hop);
     }
     if (!peers_[index].resets.try_take(now)) return counters_.add(Counter::reset_rate_limited);
     counters_.add(Counter::resets_sent);

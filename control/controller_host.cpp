@@ -53,7 +53,7 @@ void Controller::on_host_link_lost(Time now, PeerIndex index) {
 
 void Controller::choose_way(PeerIndex index) {
     Peer& peer = peers_[index];
-    neighbours_.set(
+    next_hops_.set(
         index, {.ip = peer.ip, .static_mac = is_on_host(index) ? protocol::wire::host_mac(index) : peer.static_mac});
     peer.endpoints_due = true;
     liveness_.set_on_host(index, is_on_host(index) && !mutated(protocol::Mutant::host_heartbeats_apart));

@@ -114,10 +114,10 @@ void Controller::say_keys(Time now, PeerIndex index) {
         if (exchange.is_initiator()) say(Command::Kind::heartbeat, index);  // so that the peer switches too
     }
 
-    const Neighbours::Hop hop = neighbours_.hop_of(index);
-    if (probe_ || stopping_ || !exchange.has_init() || hop == Neighbours::kNoHop) return;
-    const std::optional<wire::MacAddress> mac = neighbours_.mac_of(hop);
-    if (!mac) return neighbours_.want(now, hop);
+    const NextHops::Hop hop = next_hops_.hop_of(index);
+    if (probe_ || stopping_ || !exchange.has_init() || hop == NextHops::kNoHop) return;
+    const std::optional<wire::MacAddress> mac = next_hops_.mac_of(hop);
+    if (!mac) return next_hops_.want(now, hop);
     if (const std::optional<KeyMessage> init = exchange.poll_init(now, peers_[index].handshake.greeting())) {
         send_key_message(index, *init, *mac);
     } else {

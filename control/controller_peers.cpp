@@ -41,7 +41,7 @@ void Controller::index_addresses() {
 }
 
 void Controller::look_for_way(PeerIndex index) {
-    if (neighbours_.hop_of(index) != Neighbours::kNoHop) return;
+    if (next_hops_.hop_of(index) != NextHops::kNoHop) return;
     const Peer& peer = peers_[index];
     const Subnet* const subnet = local_.address.subnet_for(peer.ip);
     if (subnet == nullptr) {
@@ -113,7 +113,7 @@ void Controller::remove_peer(Time now, PeerIndex index) {
     list_key(now, index, std::nullopt);
     peer.greeted_from = {};
     liveness_.unwatch(index);
-    neighbours_.unset(index);
+    next_hops_.unset(index);
     idle_.remove(index);
     due_.hasten(index, now);
     log(LogLevel::info, fmt::format("peer '{}' at {} is no longer configured", peer.name(), peer.ip.to_string()));

@@ -6,7 +6,7 @@
 #include <optional>
 #include <thread>
 
-#include "control/address_probe.hpp"
+#include "control/link/address_probe.hpp"
 #include "engine/config/address.hpp"
 #include "protocol/settings_text.hpp"
 

@@ -1,4 +1,4 @@
-// What IPv6 adds to the controller. The table and timers that it shares with ARP are in neighbours_test.cpp.
+// What IPv6 adds to the controller. The table and timers that it shares with ARP are in link/next_hops_test.cpp.
 #include <gtest/gtest.h>
 
 #include "control/controller.hpp"

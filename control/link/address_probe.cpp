@@ -1,4 +1,4 @@
-#include "control/address_probe.hpp"
+#include "control/link/address_probe.hpp"
 
 #include <fmt/format.h>
 

@@ -23,7 +23,7 @@ namespace bowline::control {
 /// hosts cannot fill it.
 ///
 /// Owner: the control thread. Sans-IO: ARP packets in and out, no frames.
-class Neighbours {
+class NextHops {
 public:
     using Hop = std::uint16_t;  ///< index of a next hop
     static constexpr Hop kNoHop = 0xFFFF;
@@ -39,7 +39,7 @@ public:
         std::optional<protocol::wire::MacAddress> static_mac;
     };
     /// Creates an empty table for up to `peers` peers. `random` and `counters` must outlive it.
-    Neighbours(const OwnAddress& own, std::size_t peers, protocol::Random& random, Counters& counters);
+    NextHops(const OwnAddress& own, std::size_t peers, protocol::Random& random, Counters& counters);
 
     /// Sets the peer's address. A next hop shared with other peers keeps its entry.
     void set(std::size_t peer, const Wanted& wanted);
@@ -77,7 +77,7 @@ public:
 
     struct Request {
         protocol::wire::Arp arp;
-        protocol::wire::MacAddress to;  ///< broadcast, or the neighbour being refreshed
+        protocol::wire::MacAddress to;  ///< broadcast, or the hop being refreshed
     };
     /// Pops the next due request. Returns false if there is none.
     [[nodiscard]] bool poll_request(protocol::Time now, Request& request);

@@ -1,4 +1,4 @@
-#include "control/neighbours.hpp"
+#include "control/link/next_hops.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -33,7 +33,7 @@ bool is_station(MacAddress mac) { return !mac.is_zero() && !mac.is_multicast(); 
 
 }  // namespace
 
-Neighbours::Neighbours(const OwnAddress& own, std::size_t peers, protocol::Random& random, Counters& counters)
+NextHops::NextHops(const OwnAddress& own, std::size_t peers, protocol::Random& random, Counters& counters)
     : own_(own),
       random_(&random),
       counters_(&counters),
@@ -46,7 +46,7 @@ Neighbours::Neighbours(const OwnAddress& own, std::size_t peers, protocol::Rando
     entries_.reserve(peers);
 }
 
-void Neighbours::set(std::size_t peer, const Wanted& wanted) {
+void NextHops::set(std::size_t peer, const Wanted& wanted) {
     unset(peer);
     const std::optional<IpAddress> next_hop = own_.next_hop(wanted.ip, wanted.static_mac.has_value());
     if (!next_hop) return;
@@ -62,7 +62,7 @@ void Neighbours::set(std::size_t peer, const Wanted& wanted) {
     }
 }
 
-void Neighbours::unset(std::size_t peer) {
+void NextHops::unset(std::size_t peer) {
     const Hop hop = std::exchange(hop_of_peer_[peer], kNoHop);
     if (hop == kNoHop || --entries_[hop].peers > 0) return;
     Hop* link = &buckets_[bucket_of(entries_[hop].ip)];
@@ -73,7 +73,7 @@ void Neighbours::unset(std::size_t peer) {
 }
 
 /// Finds or creates the hop with this address.
-Neighbours::Hop Neighbours::hop_to(IpAddress ip) {
+NextHops::Hop NextHops::hop_to(IpAddress ip) {
     if (const Hop known = find(ip); known != kNoHop) return known;
     auto hop = static_cast<Hop>(entries_.size());
     if (free_.empty()) {
@@ -88,31 +88,31 @@ Neighbours::Hop Neighbours::hop_to(IpAddress ip) {
     return hop;
 }
 
-Neighbours::Hop Neighbours::find(IpAddress ip) const {
+NextHops::Hop NextHops::find(IpAddress ip) const {
     Hop hop = buckets_[bucket_of(ip)];
     while (hop != kNoHop && entries_[hop].ip != ip) hop = entries_[hop].next;
     return hop;
 }
 
 /// Fibonacci hashing, which spreads evenly spaced addresses well.
-std::size_t Neighbours::bucket_of(IpAddress ip) const {
+std::size_t NextHops::bucket_of(IpAddress ip) const {
     std::uint32_t hash = 0;
     for (const std::uint32_t word : ip.words()) hash = (hash + word) * 0x9E37'79B9U;
     return (hash * buckets_.size()) >> 32U;
 }
 
-std::optional<MacAddress> Neighbours::mac_of(Hop hop) const {
+std::optional<MacAddress> NextHops::mac_of(Hop hop) const {
     if (!entries_[hop].known) return std::nullopt;
     return entries_[hop].mac;
 }
 
-void Neighbours::want(Time now, Hop hop) {
+void NextHops::want(Time now, Hop hop) {
     if (entries_[hop].known || !deadlines_.deadline_of(hop).is_never()) return;
     entries_[hop].asked = 0;
     deadlines_.set(hop, now);
 }
 
-void Neighbours::expire_all(Time now) {
+void NextHops::expire_all(Time now) {
     for (Hop hop = 0; hop < entries_.size(); ++hop) {
         Entry& entry = entries_[hop];
         if (entry.peers == 0 || !entry.known || entry.is_static) continue;
@@ -122,7 +122,7 @@ void Neighbours::expire_all(Time now) {
     }
 }
 
-bool Neighbours::learn(Time now, Hop hop, MacAddress mac) {
+bool NextHops::learn(Time now, Hop hop, MacAddress mac) {
     Entry& entry = entries_[hop];
     if (entry.is_static) return false;
     const bool changed = !entry.known || entry.mac != mac;
@@ -142,9 +142,9 @@ bool Neighbours::learn(Time now, Hop hop, MacAddress mac) {
     return changed;
 }
 
-bool Neighbours::on_verified(Time now, Hop hop, MacAddress mac) { return is_station(mac) && learn(now, hop, mac); }
+bool NextHops::on_verified(Time now, Hop hop, MacAddress mac) { return is_station(mac) && learn(now, hop, mac); }
 
-bool Neighbours::on_heard(Time now, Hop hop, MacAddress mac) {
+bool NextHops::on_heard(Time now, Hop hop, MacAddress mac) {
     if (entries_[hop].known || !is_station(mac)) return false;
     const bool changed = learn(now, hop, mac);
     // Unverified: send an ARP request now and expire the entry soon.
@@ -153,7 +153,7 @@ bool Neighbours::on_heard(Time now, Hop hop, MacAddress mac) {
     return changed;
 }
 
-Neighbours::Outcome Neighbours::on_arp(Time now, const Arp& arp) {
+NextHops::Outcome NextHops::on_arp(Time now, const Arp& arp) {
     Outcome outcome;
     if (!is_station(arp.sender_mac)) {
         counters_->add(Counter::bad_source_mac);
@@ -175,7 +175,7 @@ Neighbours::Outcome Neighbours::on_arp(Time now, const Arp& arp) {
     return outcome;
 }
 
-void Neighbours::learn_from(Time now, const Arp& arp, Outcome& outcome) {
+void NextHops::learn_from(Time now, const Arp& arp, Outcome& outcome) {
     const Hop hop = find(arp.sender_ip);
     if (hop == kNoHop) {
         // A probe has no sender.
@@ -204,12 +204,12 @@ void Neighbours::learn_from(Time now, const Arp& arp, Outcome& outcome) {
 
 /// RFC 1122 §2.3.2.1 recommends one request a second for each address. The first few come sooner, so that one lost
 /// frame does not cost a second.
-Duration Neighbours::retry_interval(Time now, std::uint32_t asked) {
+Duration NextHops::retry_interval(Time now, std::uint32_t asked) {
     const bool is_quick = asked < kQuickRetriesMax && quick_retries_.try_take(now);
     return is_quick ? Duration::ms(std::int64_t{1} << asked) : kRetryMax;
 }
 
-bool Neighbours::poll_request(Time now, Request& request) {
+bool NextHops::poll_request(Time now, Request& request) {
     DeadlineQueue::Index thing = 0;
     if (deadlines_.next() > now || !requests_.try_take(now) || !deadlines_.pop_due(now, thing)) return false;
     Entry& entry = entries_[thing];

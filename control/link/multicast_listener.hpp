@@ -11,7 +11,7 @@ namespace bowline::control {
 
 /// Decides when to report that we listen to our solicited-node group (MLD, RFC 3810 §6). Without the reports, a
 /// snooping switch passes us no neighbour solicitations. Sans-IO; one thread.
-class GroupListener {
+class MulticastListener {
 public:
     /// At start, and whenever the link returns.
     void join(protocol::Time now);
