@@ -6,8 +6,11 @@
 #include <fmt/format.h>
 
 #include "control/control_frame.hpp"
+#include "control/link/ethernet_link.hpp"
+#include "control/link/kernel_link.hpp"
 #include "protocol/check.hpp"
 #include "protocol/mutant.hpp"
+#include "protocol/wire/host_mac.hpp"
 
 namespace bowline::control {
 
@@ -23,11 +26,6 @@ using protocol::Time;
 
 namespace {
 
-// Rate limits for replies to any host. They bound the work an unknown host can cause without throttling peers.
-constexpr Duration kEchoInterval = Duration::us(500);
-constexpr std::uint32_t kEchoBurst = 256;
-constexpr Duration kArpReplyInterval = Duration::ms(1);
-constexpr std::uint32_t kArpReplyBurst = 256;
 constexpr Duration kUnreachedInterval = Duration::s(3'600);  // per peer
 
 const char* words_of(DownReason reason) {
@@ -61,12 +59,11 @@ Controller::Controller(const protocol::Settings& settings, const LocalNode& loca
                  .message_max = settings.message_max},
       random_(random),
       log_(std::move(log)),
-      next_hops_(local.address, activity.size(), random_, counters_),
+      addresses_(activity.size()),
+      link_(make_link(activity.size())),
       liveness_(settings, activity, counters_),
       due_(activity.size()),
       command_storage_(kCommandsMax),
-      echoes_(kEchoInterval, kEchoBurst),
-      arp_replies_(kArpReplyInterval, kArpReplyBurst),
       idle_(activity.size()),
       activity_(activity) {
     constexpr std::size_t peers_max = 0x7FFF;  // 16-bit slot numbers, two per peer
@@ -74,13 +71,14 @@ Controller::Controller(const protocol::Settings& settings, const LocalNode& loca
     commands_.attach(command_storage_);
     peers_.reserve(activity.size());
     for (const PeerSpec& spec : peers) {
-        next_hops_.set(peers_.size(), {.ip = spec.ip, .static_mac = spec.static_mac});
+        const auto index = static_cast<PeerIndex>(peers_.size());
         reserve_peer(spec.name);
-        peers_.back().ip = spec.ip;
+        addresses_.set(index, spec.address(local_.udp_port));
         peers_.back().static_mac = spec.static_mac;
         peers_.back().configured = true;
         peers_.back().in_view = peers_.back().worker_has_in_view = is_static();
-        if (is_static()) view_.peers.push_back(static_cast<PeerIndex>(peers_.size() - 1));
+        if (is_static()) view_.peers.push_back(index);
+        choose_way(index);
     }
     view_.id = view_said_ = is_static() ? 1 : 0;
     index_addresses();
@@ -89,8 +87,8 @@ Controller::Controller(const protocol::Settings& settings, const LocalNode& loca
 // — start and stop —
 
 void Controller::start(Time now) {
-    claim_addresses(now);
-    if (probe_) return;
+    link_->claim_addresses(now);
+    if (link_->is_probing()) return;
     for (std::size_t i = 0; i < peers_.size(); ++i) {
         if (!peers_[i].configured) continue;
         look_for_way(static_cast<PeerIndex>(i));
@@ -106,13 +104,13 @@ void Controller::start(Time now) {
 
 void Controller::set_own_mac(wire::MacAddress mac) {
     local_.address.mac = mac;
-    next_hops_.set_own_mac(mac);
+    link_->set_own_mac(mac);
 }
 
 void Controller::on_link_back(Time now) {
-    claim_addresses(now);
-    if (probe_) return;
-    next_hops_.expire_all(now);
+    link_->claim_addresses(now);
+    if (link_->is_probing()) return;
+    link_->doubt_routes(now);
     for (std::size_t i = 0; i < peers_.size(); ++i) {
         if (!peers_[i].configured) continue;
         peers_[i].endpoints_due = true;
@@ -123,6 +121,7 @@ void Controller::on_link_back(Time now) {
 void Controller::begin_stop(Time now) {
     if (stopping_) return;
     stopping_ = true;
+    link_->begin_stop();
     for (std::size_t i = 0; i < peers_.size(); ++i) {
         Peer& peer = peers_[i];
         peer.handshake.stop();
@@ -137,14 +136,12 @@ void Controller::begin_stop(Time now) {
 
 Time Controller::next_deadline() const {
     if (is_view_due()) return Time();
-    const Time arp = earlier(probe_ ? probe_->next_deadline() : next_hops_.next_deadline(), listener_.next_deadline());
-    return earlier(earlier(due_.next(), idle_.next()), earlier(arp, liveness_.next_deadline()));
+    return earlier(earlier(due_.next(), idle_.next()), earlier(link_->next_deadline(), liveness_.next_deadline()));
 }
 
 void Controller::on_deadline(Time now) {
     // Work that does not fit in the command queue stays due.
-    if (has_room_for_deadline()) report_group(now);
-    if (probe_ && has_room_for_deadline()) continue_probing(now);
+    link_->tend_addresses(now);
 
     Liveness::Due verdict;
     while (has_room_for_deadline() && liveness_.poll(now, verdict)) on_liveness(now, verdict);
@@ -156,10 +153,7 @@ void Controller::on_deadline(Time now) {
 
     if (has_room_for_deadline()) say_view_changed();
 
-    NextHops::Request request;
-    while (!probe_ && has_room_for_deadline() && next_hops_.poll_request(now, request)) {
-        transmit(make_arp_frame(request.arp, request.to, local_.vlan));
-    }
+    link_->tend_routes(now);
 }
 
 void Controller::on_liveness(Time now, const Liveness::Due& due) {
@@ -244,8 +238,9 @@ void Controller::on_confirmed(Time now, const Notice& notice) {
     // A HELLO_DONE has already confirmed the association.
     if (refusal == HandshakeRefusal::duplicate) return;
     if (refusal != HandshakeRefusal::none) return counters_.add(refusal);
-    // Use of the tag proves that the peer received our reply at that MAC address.
-    if (!peer.greeted_from.is_zero()) on_reachable(now, notice.peer, peer.greeted_from);
+    // Use of the tag proves that the peer received our answer by that route.
+    if (const std::optional<Route> back = link_->route_of_answer(notice.peer))
+        link_->on_proved(now, notice.peer, *back);
     on_associated(now, notice.peer);
 }
 
@@ -261,18 +256,17 @@ void Controller::on_associated(Time now, PeerIndex index) {
     peer.incarnation = incarnation;
     if (!was_up) peer.changed_at = now;
     peer.restart_due = has_restarted && !mutated(protocol::Mutant::r8_dead_comes_up);
-    peer.greeted_from = {};
+    link_->end_greeting(index);
     counters_.add(Counter::associations);
     if (is_static() && !peer.in_view) {
         set_in_view(now, index, true, DownReason::none);
         change_view(index);
     }
     liveness_.watch(now, index);
-    log(was_up ? LogLevel::debug : LogLevel::info,
-        fmt::format("peer '{}' at {} is {}", peer.name(), peer.ip.to_string(),
-                    was_up          ? "reassociated"
-                    : has_restarted ? "up; it has restarted"
-                                    : "up"));
+    log(was_up ? LogLevel::debug : LogLevel::info, fmt::format("peer '{}' at {} is {}", peer.name(), where(index),
+                                                               was_up          ? "reassociated"
+                                                               : has_restarted ? "up; it has restarted"
+                                                                               : "up"));
     service(now, index);
 }
 
@@ -296,11 +290,12 @@ void Controller::dissociate(Time now, PeerIndex index, DownReason reason, Durati
     say_actions(index);
     push(command);
     liveness_.unwatch(index);
+    link_->set_down(now, index, true);
     if (peer.close_due) {
         peer.close_due = false;
         --closes_left_;
     }
-    log(LogLevel::info, fmt::format("peer '{}' at {} is down: {}", peer.name(), peer.ip.to_string(), words_of(reason)));
+    log(LogLevel::info, fmt::format("peer '{}' at {} is down: {}", peer.name(), where(index), words_of(reason)));
     if (is_static() || peer.in_view) peer.handshake.greet_after(now, greet_after);
     service(now, index);
 }
@@ -324,23 +319,21 @@ void Controller::service(Time now, PeerIndex index) {
     say_actions(index);
     if (is_secured()) say_keys(now, index);
     if (!is_secured() || exchange_of(index).has_session()) transmit_handshake(now, index);
-    if (!peer.handshake.half_open()) peer.greeted_from = {};
+    if (!peer.handshake.half_open()) link_->end_greeting(index);
     due_.set(index, earlier(peer.handshake.next_deadline(),
                             is_secured() ? exchange_of(index).next_deadline() : Time::never()));
 }
 
 /// Endpoints must reach the worker before the association that uses them.
 void Controller::say_endpoints(PeerIndex index) {
-    const NextHops::Hop hop = next_hops_.hop_of(index);
     Peer& peer = peers_[index];
-    if (!peer.endpoints_due || hop == NextHops::kNoHop) return;
-    const std::optional<wire::MacAddress> mac = next_hops_.mac_of(hop);
-    if (!mac) return;
+    const std::optional<Route> route = peer.endpoints_due ? route_to(index) : std::nullopt;
+    if (!route) return;
     peer.endpoints_due = false;
     Command command;
     command.kind = Command::Kind::set_endpoints;
     command.peer = index;
-    command.endpoints = endpoints_to(peer.ip, *mac);
+    command.endpoints = endpoints_to(addresses_.of(index), *route);
     push(command);
 }
 
@@ -368,20 +361,17 @@ void Controller::say_actions(PeerIndex index) {
 
 void Controller::transmit_handshake(Time now, PeerIndex index) {
     Peer& peer = peers_[index];
-    const NextHops::Hop hop = next_hops_.hop_of(index);
-    if (probe_ || !peer.handshake.has_transmit() || hop == NextHops::kNoHop) return;
-    const std::optional<wire::MacAddress> mac = next_hops_.mac_of(hop);
-    if (!mac) {
-        // The packet waits in the handshake, which keeps only the newest and starts timing when it is sent.
-        next_hops_.want(now, hop);
-        return;
-    }
+    if (link_->is_probing() || !peer.handshake.has_transmit()) return;
+    const std::optional<Route> route = route_to(index);
+    // The packet waits in the handshake, which keeps only the newest and starts timing when it is sent.
+    if (!route) return link_->want_route(now, index);
     Handshake::Outgoing out;
     while (peer.handshake.poll_transmit(now, out)) {
         const bool is_answer = out.type == wire::Type::hello_ack;
-        // Reply to the source MAC of the peer's HELLO: unverified, but good enough for packets that prove nothing.
-        const bool goes_back = out.type != wire::Type::hello_done && !peer.greeted_from.is_zero();
-        const wire::Endpoints endpoints = endpoints_to(peer.ip, goes_back ? peer.greeted_from : *mac);
+        // Reply the way that the peer's HELLO came: unverified, but good enough for packets that prove nothing.
+        const std::optional<Route> back =
+            out.type != wire::Type::hello_done ? link_->route_of_answer(index) : std::nullopt;
+        const wire::Endpoints endpoints = endpoints_to(addresses_.of(index), back.value_or(*route));
         transmit(make_handshake_frame(out, endpoints, index, wire::trailer_bytes(security())));
         counters_.add(is_answer                       ? Counter::hello_ack_sent
                       : out.type == wire::Type::hello ? Counter::hello_sent
@@ -393,54 +383,11 @@ void Controller::on_unreached(Time now, const Notice& notice) {
     BOWLINE_CHECK(notice.peer < peers_.size());
     Peer& peer = peers_[notice.peer];
     const bool is_said = peer.unreached_said != Time() && now - peer.unreached_said < kUnreachedInterval;
-    if (is_said || notice.number <= wire::least_mtu(peer.ip.is_v6())) return;
+    if (is_said || notice.number <= wire::least_mtu(addresses_.of(notice.peer).ip.is_v6())) return;
     peer.unreached_said = now;
     warn(now, fmt::format("peer '{}' answers, but packets of {} bytes do not reach it, despite retransmissions: the "
                           "path MTU may be too small. Lower `mtu` on one of the two nodes",
                           peer.name(), notice.number + wire::trailer_bytes(security())));
-}
-
-void Controller::on_reachable(Time now, PeerIndex index, wire::MacAddress mac) {
-    if (is_own_hop(index) && next_hops_.on_verified(now, next_hops_.hop_of(index), mac)) {
-        on_hop_changed(now, next_hops_.hop_of(index));
-    }
-}
-
-void Controller::on_hop_changed(Time now, NextHops::Hop hop) {
-    const auto redirect = [&](PeerIndex index) {
-        if (index == dataplane::kNoPeer || next_hops_.hop_of(index) != hop) return;
-        peers_[index].endpoints_due = true;
-        due_.hasten(index, now);
-    };
-    // Only a gateway serves more than one peer.
-    const wire::IpAddress ip = next_hops_.ip_of(hop);
-    if (ip != local_.address.subnet_for(ip)->gateway) return redirect(find_peer(ip));
-    for (std::size_t i = 0; i < peers_.size(); ++i) redirect(static_cast<PeerIndex>(i));
-}
-
-/// True if the peer is its own next hop and has no static MAC, so the MAC can be learned from its frames. An
-/// envelope does not cover the MAC, so a secured node never does that.
-bool Controller::is_own_hop(PeerIndex index) const {
-    const NextHops::Hop hop = next_hops_.hop_of(index);
-    return !is_secured() && hop != NextHops::kNoHop && next_hops_.ip_of(hop) == peers_[index].ip &&
-           !next_hops_.is_static(hop);
-}
-
-PeerIndex Controller::find_peer(wire::IpAddress ip) const {
-    const auto ip_of = [this](PeerIndex index) { return peers_[index].ip; };
-    const auto at = std::ranges::lower_bound(by_ip_, ip, {}, ip_of);
-    return at != by_ip_.end() && ip_of(*at) == ip ? *at : dataplane::kNoPeer;
-}
-
-wire::Endpoints Controller::endpoints_to(wire::IpAddress ip, wire::MacAddress mac) const {
-    return {.src_mac = local_.address.mac,
-            .dst_mac = mac,
-            .src_ip = local_.address.source_for(ip),
-            .dst_ip = ip,
-            .src_port = local_.udp_port,
-            .dst_port = local_.udp_port,
-            .vlan = local_.vlan,
-            .dscp = 0};
 }
 
 dataplane::Association Controller::association_of(PeerIndex index, const protocol::Agreement& agreement) const {
@@ -453,6 +400,42 @@ dataplane::Association Controller::association_of(PeerIndex index, const protoco
     // A peer that answers rejoins a static view. Admitting it now saves the first message an extra exchange.
     association.admit = is_static() || peers_[index].in_view;
     return association;
+}
+
+// — the link layer —
+
+std::unique_ptr<LinkLayer> Controller::make_link(std::size_t peers) {
+    LinkOwner& owner = *this;
+    if (local_.routing == dataplane::Routing::kernel) {
+        return std::make_unique<KernelLink>(local_.address, peers, owner, counters_);
+    }
+    const EthernetLink::Options options{.peers = peers, .learns_from_handshakes = !is_secured()};
+    return std::make_unique<EthernetLink>(local_, options, addresses_, owner, random_, counters_);
+}
+
+void Controller::on_route_changed(Time now, PeerIndex index) {
+    peers_[index].endpoints_due = true;
+    due_.hasten(index, now);
+}
+
+void Controller::on_address_free(Time now) {
+    if (!stopping_) start(now);
+}
+
+std::optional<Route> Controller::route_to(PeerIndex index) const {
+    if (!is_on_host(index)) return link_->route_to(index);
+    return Route{wire::host_mac(index), local_.address.source_for(addresses_.of(index).ip)};
+}
+
+wire::Endpoints Controller::endpoints_to(const wire::UdpAddress& to, const Route& route) const {
+    return {.src_mac = local_.address.mac,
+            .dst_mac = route.next_hop,
+            .src_ip = route.source,
+            .dst_ip = to.ip,
+            .src_port = local_.udp_port,
+            .dst_port = to.port,
+            .vlan = local_.vlan,
+            .dscp = 0};
 }
 
 // — output —
@@ -487,6 +470,11 @@ void Controller::warn(Time now, const std::string& text) {
 
 void Controller::log(LogLevel level, const std::string& text) const {
     if (log_) log_(level, text);
+}
+
+std::string Controller::where(PeerIndex index) const {
+    const wire::UdpAddress& address = addresses_.of(index);
+    return address.ip.is_unspecified() ? "an unknown address" : address.to_string(local_.udp_port);
 }
 
 void Controller::check_invariants() const {

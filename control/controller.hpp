@@ -1,6 +1,5 @@
 #pragma once
 
-#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -16,11 +15,11 @@
 #include "control/deadline_queue.hpp"
 #include "control/key_exchange.hpp"
 #include "control/key_trust.hpp"
-#include "control/link/address_probe.hpp"
-#include "control/link/multicast_listener.hpp"
-#include "control/link/next_hops.hpp"
+#include "control/link/link_layer.hpp"
 #include "control/liveness.hpp"
+#include "control/local_node.hpp"
 #include "control/log.hpp"
+#include "control/peer_addresses.hpp"
 #include "control/peer_change.hpp"
 #include "control/token_bucket.hpp"
 #include "control/view.hpp"
@@ -36,24 +35,14 @@
 
 namespace bowline::control {
 
-/// This node's identity and address.
-struct LocalNode {
-    protocol::wire::NodeName name;
-    std::uint64_t incarnation = 0;
-    OwnAddress address;
-    std::uint16_t udp_port = 7727;
-    std::uint16_t vlan = protocol::wire::kNoVlan;
-    std::uint16_t max_packet = 0;  ///< largest UDP payload we accept, bytes
-};
-
 /// Shared memory with the process that has this address.
 struct HostLink {
-    protocol::wire::IpAddress ip;
+    protocol::wire::UdpAddress address;
     std::uint16_t max_packet = 0;  ///< replaces both ends' own, which are for the network
 };
 
 /// The control thread's decisions: notices in, commands out. Maintains an association with every configured peer that
-/// answers, by coordinating Handshake, NextHops and Liveness.
+/// answers, by coordinating Handshake, LinkLayer and Liveness.
 ///
 /// Owner: the control thread, which runs this loop:
 ///
@@ -64,7 +53,7 @@ struct HostLink {
 /// Every packet in a notice is returned in exactly one command. The command queue is bounded: work that does not fit
 /// stays due, and next_deadline() stays in the past until it is issued. Allocates only on construction, on
 /// reconfiguration, for a host link, for key exchanges and for log messages.
-class Controller {
+class Controller final : private LinkOwner {
 public:
     /// Command queue capacity (a power of two), and the most commands one notice can produce.
     static constexpr std::size_t kCommandsMax = 512;
@@ -77,9 +66,9 @@ public:
 
     /// Before start(), which then probes the address for `duration` first. Until it is found free, nothing else is sent
     /// or answered.
-    void probe_address_first(protocol::Duration duration);
+    void probe_address_first(protocol::Duration duration) { link_->probe_first(duration); }
     /// Readable from any thread.
-    [[nodiscard]] AddressStatus address_status() const { return address_status_; }
+    [[nodiscard]] AddressStatus address_status() const { return link_->address_status(); }
 
     [[nodiscard]] const LocalNode& local() const { return local_; }
 
@@ -120,8 +109,8 @@ public:
 
     /// Changes whenever address_of() may have.
     [[nodiscard]] std::uint64_t peers_version() const { return peers_version_; }
-    /// Nullopt unless the peer is configured.
-    [[nodiscard]] std::optional<protocol::wire::IpAddress> address_of(dataplane::PeerIndex peer) const;
+    /// Nullopt unless the peer is configured and has an address.
+    [[nodiscard]] std::optional<protocol::wire::UdpAddress> address_of(dataplane::PeerIndex peer) const;
     /// Sends the peer's packets to its wire::host_mac(). Returns the addresses that its own are to appear with.
     protocol::wire::Endpoints on_host_link(protocol::Time now, dataplane::PeerIndex index, const HostLink& link);
     /// After the notices of the link's last packets. Needs takes_notice().
@@ -180,11 +169,8 @@ public:
     [[nodiscard]] bool answers(protocol::Time now, dataplane::PeerIndex peer) const;
     /// When the peer was last added, came up, went down, or joined or left the view.
     [[nodiscard]] protocol::Time changed_at(dataplane::PeerIndex peer) const { return peers_[peer].changed_at; }
-    /// True if the MAC address of the peer's next hop is known.
-    [[nodiscard]] bool reaches(dataplane::PeerIndex peer) const {
-        const NextHops::Hop hop = next_hops_.hop_of(peer);
-        return hop != NextHops::kNoHop && next_hops_.mac_of(hop).has_value();
-    }
+    /// True if the peer's next hop is known.
+    [[nodiscard]] bool reaches(dataplane::PeerIndex peer) const { return route_to(peer).has_value(); }
     [[nodiscard]] const protocol::Handshake& handshake(dataplane::PeerIndex peer) const {
         return peers_[peer].handshake;
     }
@@ -204,10 +190,7 @@ private:
         std::uint64_t data_packets = 0;              ///< count at the last idle check
         protocol::Time busy_at{};                    ///< when data_packets last changed
         protocol::Time changed_at{};
-        protocol::wire::IpAddress ip;
         std::optional<protocol::wire::MacAddress> static_mac{};
-        /// Source MAC of the HELLO being answered, where the reply goes; zero if none.
-        protocol::wire::MacAddress greeted_from{};
         dataplane::DownReason out_reason = dataplane::DownReason::excluded;  ///< why the peer is out of view
         bool configured : 1 = false;    ///< false: no handshake is started or answered
         bool adopt_due : 1 = false;     ///< added, worker not yet told
@@ -236,27 +219,29 @@ private:
         std::size_t halts_due = 0;
     };
 
+    /// A frame for this node.
+    struct Frame : protocol::wire::ParsedFrame {
+        dataplane::PeerIndex sender = dataplane::kNoPeer;  ///< of a datagram: by its key, or else by its address
+    };
+
     /// Length of the reply to send in a notice's packet; 0 returns the packet to its pool.
     using ReplyBytes = std::uint32_t;
 
     // — frames —
     [[nodiscard]] ReplyBytes on_frame(protocol::Time now, const dataplane::Notice& notice);
-    [[nodiscard]] ReplyBytes on_echo_request(protocol::Time now, const dataplane::Notice& notice);
-    void on_arp(protocol::Time now, const protocol::wire::ParsedFrame& frame);
-    void on_greeting(protocol::Time now, const protocol::wire::ParsedFrame& frame);
-    void on_hello(protocol::Time now, dataplane::PeerIndex index, const protocol::wire::ParsedFrame& frame,
+    void on_greeting(protocol::Time now, const Frame& frame);
+    void on_hello(protocol::Time now, dataplane::PeerIndex index, const Frame& frame,
                   const protocol::wire::Hello& hello);
-    void on_hello_ack(protocol::Time now, dataplane::PeerIndex index, const protocol::wire::ParsedFrame& frame,
+    void on_hello_ack(protocol::Time now, dataplane::PeerIndex index, const Frame& frame,
                       const protocol::wire::Hello& hello);
-    void on_hello_done(protocol::Time now, dataplane::PeerIndex index, const protocol::wire::ParsedFrame& frame,
+    void on_hello_done(protocol::Time now, dataplane::PeerIndex index, const Frame& frame,
                        const protocol::wire::Segment& segment);
     void on_unknown_tag(protocol::Time now, const dataplane::Notice& notice);
     void on_reset(protocol::Time now, const dataplane::Notice& notice);
     void on_close(protocol::Time now, const dataplane::Notice& notice);
-    [[nodiscard]] bool parse_ours(const dataplane::Notice& notice, protocol::wire::ParsedFrame& frame);
-    [[nodiscard]] bool parse_datagram(const dataplane::Notice& notice, protocol::wire::ParsedFrame& frame,
-                                      protocol::wire::Segment& segment);
-    void refuse(protocol::Time now, protocol::HandshakeRefusal refusal, const Peer& peer,
+    [[nodiscard]] bool parse_ours(const dataplane::Notice& notice, Frame& frame);
+    [[nodiscard]] bool parse_datagram(const dataplane::Notice& notice, Frame& frame, protocol::wire::Segment& segment);
+    void refuse(protocol::Time now, protocol::HandshakeRefusal refusal, dataplane::PeerIndex index,
                 const protocol::wire::Hello& hello);
 
     // — security —
@@ -265,28 +250,26 @@ private:
     void list_key(protocol::Time now, dataplane::PeerIndex index, std::optional<protocol::PublicKey> listed);
     void list_keys_again(protocol::Time now);
     void say_keys(protocol::Time now, dataplane::PeerIndex index);
-    void send_key_message(dataplane::PeerIndex index, const protocol::KeyMessage& message,
-                          protocol::wire::MacAddress mac);
-    [[nodiscard]] bool attribute(protocol::wire::ParsedFrame& frame);
+    void send_key_message(dataplane::PeerIndex index, const protocol::KeyMessage& message, const Route& route);
+    [[nodiscard]] bool attribute(Frame& frame);
     void on_key_notice(protocol::Time now, const dataplane::Notice& notice);
     void on_unproven(protocol::Time now, const dataplane::Notice& notice);
     [[nodiscard]] bool may_complain(protocol::Time now, dataplane::PeerIndex index);
-    void on_key_message(protocol::Time now, dataplane::PeerIndex index, const protocol::wire::ParsedFrame& frame,
+    void on_key_message(protocol::Time now, dataplane::PeerIndex index, const Frame& frame,
                         const protocol::KeyMessage& message);
-    void send_response(protocol::Time now, dataplane::PeerIndex index, protocol::wire::MacAddress to,
+    void send_response(protocol::Time now, dataplane::PeerIndex index, const Route& route,
                        const protocol::KeyMessage& response, bool wants_hello);
-    void read_first_packet(protocol::Time now, dataplane::PeerIndex index, protocol::wire::ParsedFrame frame);
+    void read_first_packet(protocol::Time now, dataplane::PeerIndex index, Frame frame);
     void log_refusal(protocol::Time now, dataplane::PeerIndex index, KeyExchange::Verdict verdict,
                      protocol::Security theirs);
 
-    // — our address —
-    void claim_addresses(protocol::Time now);
-    void on_listener_query(protocol::Time now, const protocol::wire::ParsedFrame& frame);
-    void report_group(protocol::Time now);
-    void continue_probing(protocol::Time now);
-    void on_arp_while_probing(protocol::Time now, const protocol::wire::Arp& arp);
-    void defend_address(protocol::Time now, const protocol::wire::Arp& arp);
-    void broadcast(const protocol::wire::Arp& arp);
+    // — the link layer —
+    [[nodiscard]] std::unique_ptr<LinkLayer> make_link(std::size_t peers);
+    void on_route_changed(protocol::Time now, dataplane::PeerIndex index) override;
+    void on_address_free(protocol::Time now) override;
+    [[nodiscard]] std::optional<Route> route_to(dataplane::PeerIndex index) const;
+    [[nodiscard]] protocol::wire::Endpoints endpoints_to(const protocol::wire::UdpAddress& to,
+                                                         const Route& route) const;
 
     // — configuration —
     void put_peer(protocol::Time now, const PeerChange& change);
@@ -314,8 +297,6 @@ private:
     void on_confirmed(protocol::Time now, const dataplane::Notice& notice);
     void on_associated(protocol::Time now, dataplane::PeerIndex index);
     void on_unreached(protocol::Time now, const dataplane::Notice& notice);
-    void on_reachable(protocol::Time now, dataplane::PeerIndex index, protocol::wire::MacAddress mac);
-    void on_hop_changed(protocol::Time now, NextHops::Hop hop);
     void dissociate(protocol::Time now, dataplane::PeerIndex index, dataplane::DownReason reason,
                     protocol::Duration greet_after);
     void service(protocol::Time now, dataplane::PeerIndex index);
@@ -325,19 +306,17 @@ private:
     void say_endpoints(dataplane::PeerIndex index);
     void transmit_handshake(protocol::Time now, dataplane::PeerIndex index);
     void on_liveness(protocol::Time now, const Liveness::Due& due);
-    [[nodiscard]] bool is_own_hop(dataplane::PeerIndex index) const;
-    [[nodiscard]] dataplane::PeerIndex find_peer(protocol::wire::IpAddress ip) const;
-    [[nodiscard]] protocol::wire::Endpoints endpoints_to(protocol::wire::IpAddress ip,
-                                                         protocol::wire::MacAddress mac) const;
 
     // — output —
     [[nodiscard]] std::size_t room() const { return kCommandsMax - commands_.size(); }
-    [[nodiscard]] bool has_room_for_deadline() const { return room() >= 2 * kCommandsPerNotice; }
+    [[nodiscard]] bool has_room_for_deadline() const override { return room() >= 2 * kCommandsPerNotice; }
     void push(const dataplane::Command& command) { commands_.push(command); }
     void say(dataplane::Command::Kind kind, dataplane::PeerIndex index, std::uint64_t number = 0);
-    void transmit(const dataplane::ControlFrame& frame);
-    void warn(protocol::Time now, const std::string& text);
-    void log(LogLevel level, const std::string& text) const;
+    void transmit(const dataplane::ControlFrame& frame) override;
+    void warn(protocol::Time now, const std::string& text) override;
+    void log(LogLevel level, const std::string& text) const override;
+    /// The peer's address, for the log.
+    [[nodiscard]] std::string where(dataplane::PeerIndex index) const;
 
     protocol::Settings settings_;
     LocalNode local_;
@@ -345,11 +324,11 @@ private:
     protocol::Random random_;
     LogSink log_;
     Counters counters_;
-    NextHops next_hops_;
+    PeerAddresses addresses_;
+    std::unique_ptr<LinkLayer> link_;
     Liveness liveness_;
     std::vector<Peer> peers_;
-    std::unique_ptr<Keys> keys_;               ///< with security on
-    std::vector<dataplane::PeerIndex> by_ip_;  ///< configured peers, sorted by address
+    std::unique_ptr<Keys> keys_;  ///< with security on
     std::map<dataplane::PeerIndex, HostLink> host_links_;
     std::uint64_t peers_version_ = 0;
     DeadlineQueue due_;  ///< peers that need service()
@@ -357,12 +336,6 @@ private:
     std::vector<dataplane::Command> command_storage_;
     protocol::RingQueue<dataplane::Command> commands_;
 
-    std::optional<AddressProbe> probe_;  ///< until the address is ours
-    std::atomic<AddressStatus> address_status_{AddressStatus{}};
-    TokenBucket defences_{protocol::Duration::s(10), 1};  ///< DEFEND_INTERVAL of RFC 5227
-    MulticastListener listener_;
-    TokenBucket echoes_;
-    TokenBucket arp_replies_;
     WarningFilter warnings_;
     DeadlineQueue idle_;  ///< each peer's next idle check
     std::span<const dataplane::PeerActivity> activity_;

@@ -11,13 +11,14 @@ namespace bowline::control {
 using dataplane::PeerIndex;
 using protocol::Time;
 
-std::optional<protocol::wire::IpAddress> Controller::address_of(PeerIndex peer) const {
-    return peers_[peer].configured ? std::optional(peers_[peer].ip) : std::nullopt;
+std::optional<protocol::wire::UdpAddress> Controller::address_of(PeerIndex peer) const {
+    const protocol::wire::UdpAddress& address = addresses_.of(peer);
+    return peers_[peer].configured && !address.ip.is_unspecified() ? std::optional(address) : std::nullopt;
 }
 
 bool Controller::is_on_host(PeerIndex peer) const {
     const auto link = host_links_.find(peer);
-    return link != host_links_.end() && link->second.ip == address_of(peer);
+    return link != host_links_.end() && link->second.address == address_of(peer);
 }
 
 protocol::wire::Endpoints Controller::on_host_link(Time now, PeerIndex index, const HostLink& link) {
@@ -30,9 +31,11 @@ protocol::wire::Endpoints Controller::on_host_link(Time now, PeerIndex index, co
         if (is_secured()) exchange_of(index).hasten(now);
         due_.hasten(index, now);
     }
-    protocol::wire::Endpoints incoming = endpoints_to(link.ip, protocol::wire::host_mac(index));
+    protocol::wire::Endpoints incoming =
+        endpoints_to(link.address, {protocol::wire::host_mac(index), local_.address.source_for(link.address.ip)});
     std::swap(incoming.src_mac, incoming.dst_mac);
     std::swap(incoming.src_ip, incoming.dst_ip);
+    std::swap(incoming.src_port, incoming.dst_port);
     return incoming;
 }
 
@@ -44,7 +47,7 @@ void Controller::on_host_link_lost(Time now, PeerIndex index) {
     choose_way(index);
     due_.hasten(index, now);
     if (!peer.handshake.in_use() || stopping_ || mutated(protocol::Mutant::host_loss_waits)) return;
-    log(LogLevel::info, fmt::format("peer '{}' at {} has died or hung up", peer.name(), peer.ip.to_string()));
+    log(LogLevel::info, fmt::format("peer '{}' at {} has died or hung up", peer.name(), where(index)));
     counters_.add(Counter::peers_silent);
     // The process may live, and link again. So this counts as silence, which forgets nothing.
     leave(now, index, dataplane::DownReason::silent);
@@ -53,11 +56,13 @@ void Controller::on_host_link_lost(Time now, PeerIndex index) {
 
 void Controller::choose_way(PeerIndex index) {
     Peer& peer = peers_[index];
-    next_hops_.set(
-        index, {.ip = peer.ip, .static_mac = is_on_host(index) ? protocol::wire::host_mac(index) : peer.static_mac});
+    if (is_on_host(index) || !address_of(index)) {
+        link_->remove_peer(index);
+    } else {
+        link_->put_peer(index, addresses_.of(index).ip, peer.static_mac);
+    }
     peer.endpoints_due = true;
     liveness_.set_on_host(index, is_on_host(index) && !mutated(protocol::Mutant::host_heartbeats_apart));
-    if (is_on_host(index)) peer.greeted_from = {};
 }
 
 }  // namespace bowline::control

@@ -114,34 +114,36 @@ void Controller::say_keys(Time now, PeerIndex index) {
         if (exchange.is_initiator()) say(Command::Kind::heartbeat, index);  // so that the peer switches too
     }
 
-    const NextHops::Hop hop = next_hops_.hop_of(index);
-    if (probe_ || stopping_ || !exchange.has_init() || hop == NextHops::kNoHop) return;
-    const std::optional<wire::MacAddress> mac = next_hops_.mac_of(hop);
-    if (!mac) return next_hops_.want(now, hop);
+    if (link_->is_probing() || stopping_ || !exchange.has_init()) return;
+    const std::optional<Route> route = route_to(index);
+    if (!route) return link_->want_route(now, index);
     if (const std::optional<KeyMessage> init = exchange.poll_init(now, peers_[index].handshake.greeting())) {
-        send_key_message(index, *init, *mac);
+        send_key_message(index, *init, *route);
     } else {
         log_refusal(now, index, KeyExchange::Verdict::no_key, settings_.security);
     }
 }
 
-void Controller::send_key_message(PeerIndex index, const KeyMessage& message, wire::MacAddress mac) {
+void Controller::send_key_message(PeerIndex index, const KeyMessage& message, const Route& route) {
     counters_.add(Counter::key_messages_sent);
-    transmit(make_key_frame(message, endpoints_to(peers_[index].ip, mac), index));
+    transmit(make_key_frame(message, endpoints_to(addresses_.of(index), route), index));
 }
 
 // — input —
 
 /// Strips the trailer off a datagram that the worker has opened. Its sender is the owner of the key, whatever the outer
 /// headers say. Returns false if that is no peer any more.
-bool Controller::attribute(wire::ParsedFrame& frame) {
+bool Controller::attribute(Frame& frame) {
     BOWLINE_CHECK(frame.payload.size() >= wire::kTrailerBytes);
     const PeerIndex sender = wire::nonce_of(frame.payload).session.peer;
-    if (sender >= peers_.size() || !peers_[sender].configured) {
+    if (sender >= peers_.size() || !address_of(sender)) {
         counters_.add(Counter::hello_unknown_address);
         return false;
     }
-    frame.src_ip = peers_[sender].ip;
+    frame.sender = sender;
+    // A reply goes to the peer's address, and so cannot leave from one of the other family.
+    const wire::IpAddress ip = addresses_.of(sender).ip;
+    if (frame.dst_ip.is_v6() != ip.is_v6()) frame.dst_ip = local_.address.source_for(ip);
     frame.payload = frame.payload.first(frame.payload.size() - wire::kTrailerBytes);
     return true;
 }
@@ -154,21 +156,21 @@ void Controller::on_key_notice(Time now, const Notice& notice) {
 }
 
 void Controller::on_unproven(Time now, const Notice& notice) {
-    wire::ParsedFrame frame;
+    Frame frame;
     if (stopping_ || !parse_ours(notice, frame)) return;
-    const PeerIndex index = find_peer(frame.src_ip);
+    const PeerIndex index = frame.sender;
     const std::optional<KeyMessage> message = KeyMessage::decode(frame.payload);
     if (index == dataplane::kNoPeer) {
         counters_.add(Counter::key_unknown_address);
         if (discovers_ || !message) return;
         return warn(now, fmt::format("a node asks for keys from {}, which is the address of no configured peer; it is "
                                      "not answered",
-                                     frame.src_ip.to_string()));
+                                     wire::UdpAddress{frame.src_ip, frame.src_port}.to_string(local_.udp_port)));
     }
     if (message) return on_key_message(now, index, frame, *message);
     if (wire::is_envelope(frame.payload)) {
         const std::optional<KeyMessage> lost = exchange_of(index).disown(wire::nonce_of(frame.payload).session.id);
-        if (lost && may_complain(now, index)) send_key_message(index, *lost, frame.src_mac);
+        if (lost && may_complain(now, index)) send_key_message(index, *lost, Route::back_from(frame));
     } else if (const wire::Decoded<wire::Segment> plain = wire::decode(frame.payload); !plain) {
         counters_.add(plain.error());
     } else if (plain->header.type == wire::Type::hello) {
@@ -183,14 +185,15 @@ bool Controller::may_complain(Time now, PeerIndex index) {
     return may;
 }
 
-void Controller::on_key_message(Time now, PeerIndex index, const wire::ParsedFrame& frame, const KeyMessage& message) {
+void Controller::on_key_message(Time now, PeerIndex index, const Frame& frame, const KeyMessage& message) {
     using Verdict = KeyExchange::Verdict;
     KeyExchange::Outcome outcome{message.level == Security::none ? Verdict::stale : Verdict::other_level};
     if (is_secured()) outcome = exchange_of(index).on_message(now, message);
     switch (outcome.verdict) {
         case Verdict::taken:
+            link_->on_key_message(now, index, Route::back_from(frame));
             if (message.type == KeyMessage::Type::init) {
-                return send_response(now, index, frame.src_mac, *outcome.reply, message.wants_hello);
+                return send_response(now, index, Route::back_from(frame), *outcome.reply, message.wants_hello);
             }
             if (message.type == KeyMessage::Type::response) read_first_packet(now, index, frame);
             service(now, index);
@@ -210,26 +213,26 @@ void Controller::on_key_message(Time now, PeerIndex index, const wire::ParsedFra
             }
             break;
     }
-    if (outcome.reply) send_key_message(index, *outcome.reply, frame.src_mac);
+    if (outcome.reply) send_key_message(index, *outcome.reply, Route::back_from(frame));
 }
 
 /// If either side needs an association, a HELLO goes in the same datagram, which saves a message.
-void Controller::send_response(Time now, PeerIndex index, wire::MacAddress to, const KeyMessage& response,
+void Controller::send_response(Time now, PeerIndex index, const Route& route, const KeyMessage& response,
                                bool wants_hello) {
     Peer& peer = peers_[index];
     protocol::Handshake::Outgoing hello;
     const bool greets =
         (wants_hello || peer.handshake.greeting()) && reaches(index) && peer.handshake.greet_now(now, hello);
     service(now, index);  // the worker must have the keys before anybody uses them
-    if (!greets) return send_key_message(index, response, to);
+    if (!greets) return send_key_message(index, response, route);
     counters_.add(Counter::key_messages_sent);
     counters_.add(Counter::hello_sent);
-    transmit(make_response_frame(response, hello.hello, exchange_of(index).candidate_place(), endpoints_to(peer.ip, to),
-                                 index));
+    transmit(make_response_frame(response, hello.hello, exchange_of(index).candidate_place(),
+                                 endpoints_to(addresses_.of(index), route), index));
 }
 
 /// The HELLO behind a RESPONSE passed the worker before there were keys for it.
-void Controller::read_first_packet(Time now, PeerIndex index, wire::ParsedFrame frame) {
+void Controller::read_first_packet(Time now, PeerIndex index, Frame frame) {
     const protocol::ByteView envelope = wire::skip_key_message(frame.payload);
     if (envelope.empty()) return;
     const std::optional<std::vector<std::byte>> packet = exchange_of(index).open_first(envelope);
@@ -259,7 +262,7 @@ void Controller::log_refusal(Time now, PeerIndex index, KeyExchange::Verdict ver
             protocol::to_hex(exchange_of(index).peer_key()->bytes), local_.name.view(),
             protocol::to_hex(keys_->terms.key.public_key().bytes));
     }
-    warn(now, fmt::format("peer '{}' at {} is refused: {}", peer.name(), peer.ip.to_string(), why));
+    warn(now, fmt::format("peer '{}' at {} is refused: {}", peer.name(), where(index), why));
 }
 
 }  // namespace bowline::control

@@ -1,7 +1,5 @@
 // The set of configured peers, at start-up and on reload.
 
-#include <algorithm>
-
 #include <fmt/format.h>
 
 #include "control/controller.hpp"
@@ -26,32 +24,29 @@ void Controller::reserve_peer(const protocol::wire::NodeName& name) {
     BOWLINE_CHECK(peers_.size() < activity_.size());
     const auto slot_base = static_cast<std::uint16_t>(2 * peers_.size());
     peers_.push_back(Peer{.handshake = protocol::Handshake(own_terms_, name, slot_base, random_),
-                          .resets = TokenBucket(kResetInterval, kResetBurst),
-                          .ip = {}});
+                          .resets = TokenBucket(kResetInterval, kResetBurst)});
     list_key(Time(), static_cast<PeerIndex>(peers_.size() - 1), std::nullopt);
 }
 
 void Controller::index_addresses() {
     ++peers_version_;
-    by_ip_.clear();
-    for (std::size_t i = 0; i < peers_.size(); ++i) {
-        if (peers_[i].configured) by_ip_.push_back(static_cast<PeerIndex>(i));
-    }
-    std::ranges::sort(by_ip_, {}, [this](PeerIndex index) { return peers_[index].ip; });
+    addresses_.index([this](PeerIndex index) { return peers_[index].configured; });
 }
 
+/// Tells the user of a peer that no route can lead to.
 void Controller::look_for_way(PeerIndex index) {
-    if (next_hops_.hop_of(index) != NextHops::kNoHop) return;
     const Peer& peer = peers_[index];
-    const Subnet* const subnet = local_.address.subnet_for(peer.ip);
+    const protocol::wire::IpAddress ip = addresses_.of(index).ip;
+    if (ip.is_unspecified() || is_on_host(index) || local_.address.next_hop(ip, peer.static_mac.has_value())) return;
+    const Subnet* const subnet = local_.address.subnet_for(ip);
     if (subnet == nullptr) {
         return log(LogLevel::error, fmt::format("peer '{}' at {} cannot be reached: add an {} address to `address`",
-                                                peer.name(), peer.ip.to_string(), peer.ip.family()));
+                                                peer.name(), where(index), ip.family()));
     }
     log(LogLevel::error,
         fmt::format("peer '{}' at {} cannot be reached: the address is outside {} and no gateway is configured; set "
                     "`gateway`, or give the peer's `mac`",
-                    peer.name(), peer.ip.to_string(), subnet->to_string()));
+                    peer.name(), where(index), subnet->to_string()));
 }
 
 void Controller::change_peers(Time now, std::span<const PeerChange> changes) {
@@ -76,7 +71,7 @@ void Controller::put_peer(Time now, const PeerChange& change) {
     if (index == peers_.size()) reserve_peer(change.spec->name);
     BOWLINE_CHECK(index < peers_.size() && peers_[index].handshake.peer_name() == change.spec->name);
     Peer& peer = peers_[index];
-    peer.ip = change.spec->ip;
+    addresses_.set(index, change.spec->address(local_.udp_port));
     peer.static_mac = change.spec->static_mac;
     const bool was_configured = peer.configured;
     peer.configured = true;
@@ -111,12 +106,11 @@ void Controller::remove_peer(Time now, PeerIndex index) {
     set_in_view(now, index, false, DownReason::excluded);
     peer.handshake.on_forgotten();
     list_key(now, index, std::nullopt);
-    peer.greeted_from = {};
     liveness_.unwatch(index);
-    next_hops_.unset(index);
+    link_->remove_peer(index);
     idle_.remove(index);
     due_.hasten(index, now);
-    log(LogLevel::info, fmt::format("peer '{}' at {} is no longer configured", peer.name(), peer.ip.to_string()));
+    log(LogLevel::info, fmt::format("peer '{}' at {} is no longer configured", peer.name(), where(index)));
 }
 
 /// `part` precedes `adopt`, so that a peer removed and immediately re-added starts afresh.

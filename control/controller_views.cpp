@@ -60,7 +60,7 @@ void Controller::set_in_view(Time now, PeerIndex index, bool in_view, DownReason
     count_membership(peer);
     view_changes_.note(peer.name(), in_view);
     log(LogLevel::debug,
-        fmt::format("peer '{}' at {} is {} the view", peer.name(), peer.ip.to_string(), in_view ? "in" : "out of"));
+        fmt::format("peer '{}' at {} is {} the view", peer.name(), where(index), in_view ? "in" : "out of"));
     // Start the handshake with a new member now, so that the first message finds an association.
     if (in_view && !peer.handshake.in_use()) peer.handshake.greet(now);
     due_.hasten(static_cast<DeadlineQueue::Index>(index), now);
@@ -104,6 +104,7 @@ void Controller::leave(Time now, PeerIndex index, DownReason reason) {
     if (is_static() && peer.in_view) {
         set_in_view(now, index, false, reason);
         change_view(index);
+        link_->set_down(now, index, true);
         service(now, index);
     } else if (!is_static()) {
         // The verdict comes again and again for as long as the silence lasts.
@@ -111,7 +112,7 @@ void Controller::leave(Time now, PeerIndex index, DownReason reason) {
         const bool is_repeat =
             reason == DownReason::silent && std::exchange(peer.silence_said_ns, heard_ns) == heard_ns;
         log(is_repeat ? LogLevel::debug : LogLevel::info,
-            fmt::format("peer '{}' at {} stays in view, though {}", peer.name(), peer.ip.to_string(),
+            fmt::format("peer '{}' at {} stays in view, though {}", peer.name(), where(index),
                         reason == DownReason::silent ? "it is silent" : "it acknowledges nothing"));
     }
     if (peer.handshake.in_use() && !stopping_) {
@@ -134,6 +135,7 @@ void Controller::on_heard(Time now, PeerIndex index) {
     if (!is_static() || peer.in_view || stopping_ || !peer.handshake.in_use()) return;
     set_in_view(now, index, true, DownReason::none);
     change_view(index);
+    link_->set_down(now, index, false);
     liveness_.watch(now, index);
     service(now, index);
 }
@@ -197,7 +199,7 @@ void Controller::say_operators_word(Time now, PeerIndex index) {
         say(Command::Kind::forget, index);
         liveness_.unwatch(index);
         counters_.add(Counter::peers_forgotten);
-        log(LogLevel::info, fmt::format("peer '{}' at {} is forgotten", peer.name(), peer.ip.to_string()));
+        log(LogLevel::info, fmt::format("peer '{}' at {} is forgotten", peer.name(), where(index)));
         if (greets) peer.handshake.greet(now);
     }
 }

@@ -26,8 +26,9 @@ struct MemberEntry {
     /// Whether it describes a process that others can talk to.
     [[nodiscard]] bool is_node() const { return readable && !is_revocation; }
     [[nodiscard]] bool has(protocol::wire::IpAddress address) const { return address == ip || address == ip6; }
+    [[nodiscard]] protocol::wire::UdpAddress address() const { return {ip, port}; }
     [[nodiscard]] bool shares_address(const MemberEntry& other) const {
-        return other.has(ip) || (ip6 && other.has(*ip6));
+        return port == other.port && (other.has(ip) || (ip6 && other.has(*ip6)));
     }
     bool operator==(const MemberEntry&) const = default;
 };

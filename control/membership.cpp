@@ -19,7 +19,7 @@ namespace {
 /// A decision visits every entry, so thousands of peers that come up one by one must not cause one each.
 constexpr Duration kPausePerEntry = Duration::us(50);
 
-bool same_place(const MemberEntry& a, const MemberEntry& b) { return a.ip == b.ip && a.mac == b.mac; }
+bool same_place(const MemberEntry& a, const MemberEntry& b) { return a.address() == b.address() && a.mac == b.mac; }
 
 }  // namespace
 
@@ -27,11 +27,15 @@ Membership::Membership(Controller& controller, std::span<const PeerSpec> configu
                        LogSink log)
     : controller_(controller), linger_(linger), slot_of_(std::move(slot_of)), log_(std::move(log)) {
     controller.expect_discovery();
-    for (const Subnet& subnet : controller.local().address.subnets) {
-        fixed_holders_.emplace(subnet.ip, controller.local().name.view());
+    const LocalNode& local = controller.local();
+    fixed_names_.emplace(local.name.view());
+    for (const Subnet& subnet : local.address.subnets) {
+        fixed_holders_.emplace(wire::UdpAddress{subnet.ip, local.udp_port}, local.name.view());
     }
-    for (const PeerSpec& peer : configured) fixed_holders_.emplace(peer.ip, peer.name.view());
-    for (const auto& [ip, name] : fixed_holders_) fixed_names_.insert(name);
+    for (const PeerSpec& peer : configured) {
+        fixed_names_.emplace(peer.name.view());
+        fixed_holders_.emplace(peer.address(local.udp_port), peer.name.view());
+    }
 }
 
 void Membership::set_entries(std::vector<MemberEntry> entries) {
@@ -73,7 +77,7 @@ Time Membership::next_deadline() const {
 bool Membership::add(const Member& member, Plan& plan) const {
     const MemberEntry& entry = member.entry;
     if (plan.members.contains(entry.name) || !objection_to_key(entry, plan).empty()) return false;
-    if (!plan.holders.emplace(entry.ip, entry.name).second) return false;
+    if (!plan.holders.emplace(entry.address(), entry.name).second) return false;
     if (const std::optional<protocol::PublicKey> key = key_of(entry)) plan.key_holders.emplace(key->bytes, entry.name);
     plan.members.emplace(entry.name, member);
     return true;
@@ -81,7 +85,7 @@ bool Membership::add(const Member& member, Plan& plan) const {
 
 void Membership::remove(const std::string& name, Plan& plan) const {
     const MemberEntry& entry = plan.members.at(name).entry;
-    plan.holders.erase(entry.ip);
+    plan.holders.erase(entry.address());
     if (const std::optional<protocol::PublicKey> key = key_of(entry)) plan.key_holders.erase(key->bytes);
     plan.members.erase(name);
 }
@@ -173,12 +177,11 @@ void Membership::refuse(Time now, const MemberEntry& entry, const std::string& r
 std::string Membership::objection_to(const MemberEntry& entry, const Plan& plan) const {
     const LocalNode& local = controller_.local();
     if (!entry.readable || !wire::NodeName::make(entry.name)) return "its entry is unreadable; delete that key";
-    if (entry.port != local.udp_port) {
-        return fmt::format("it uses port {} and this node {}; `port` must be the same on all nodes", entry.port,
-                           local.udp_port);
+    if (const auto holder = plan.holders.find(entry.address()); holder != plan.holders.end()) {
+        return fmt::format("its address {} belongs to '{}'", entry.address().to_string(local.udp_port), holder->second);
     }
-    if (const auto holder = plan.holders.find(entry.ip); holder != plan.holders.end()) {
-        return fmt::format("its address {} belongs to '{}'", entry.ip.to_string(), holder->second);
+    if (entry.ip.is_loopback() && local.routing != dataplane::Routing::kernel) {
+        return fmt::format("its address {} is a loopback address; give it one of the network", entry.ip.to_string());
     }
     if (local.address.subnet_for(entry.ip) == nullptr) {
         return fmt::format("it has only an {} address, {}; add one of that family to `address`", entry.ip.family(),
@@ -212,13 +215,14 @@ std::vector<PeerChange> Membership::changes_for(const Plan& plan) const {
         const auto before = members_.find(name);
         const bool stays = before != members_.end() && same_place(before->second.entry, entry);
         if (stays && before->second.entry.public_key == entry.public_key) continue;
-        changes.push_back({.peer = member.peer,
-                           .spec = PeerSpec{*wire::NodeName::make(name), entry.ip, entry.mac, entry.public_key}});
+        changes.push_back(
+            {.peer = member.peer,
+             .spec = PeerSpec{*wire::NodeName::make(name), entry.ip, entry.mac, entry.public_key, entry.port}});
         log(LogLevel::info, fmt::format("member '{}' {} {}", name,
                                         before == members_.end() ? "is listed at"
                                         : stays                  ? "is listed with another key at"
                                                                  : "has moved to",
-                                        entry.ip.to_string()));
+                                        entry.address().to_string(controller_.local().udp_port)));
     }
     return changes;
 }

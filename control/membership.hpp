@@ -62,7 +62,7 @@ private:
     struct Plan {
         Members members;
         Refusals refusals;
-        std::map<protocol::wire::IpAddress, std::string> holders;
+        std::map<protocol::wire::UdpAddress, std::string> holders;
         std::map<protocol::KeyBytes, std::string> key_holders{};
         std::set<std::string> shut_out{};  ///< refused for their key
     };
@@ -83,7 +83,7 @@ private:
     SlotOf slot_of_;
     LogSink log_;
     std::set<std::string> fixed_names_;  ///< of this node and its configured peers
-    std::map<protocol::wire::IpAddress, std::string> fixed_holders_;
+    std::map<protocol::wire::UdpAddress, std::string> fixed_holders_;
 
     std::vector<MemberEntry> entries_;                 ///< the one written last first
     std::map<std::uint64_t, MemberEntry> superseded_;  ///< listed entries whose successor has answered, by incarnation

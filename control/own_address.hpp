@@ -11,8 +11,8 @@ namespace bowline::control {
 
 /// This node's place in the network of one IP family.
 struct Subnet {
-    protocol::wire::IpAddress ip;
-    std::uint8_t prefix_bits = 24;
+    protocol::wire::IpAddress ip;   ///< where the kernel routes, it may be a wildcard: 0.0.0.0 or ::
+    std::uint8_t prefix_bits = 24;  ///< 0 where the kernel routes, so that no peer needs a gateway
     std::optional<protocol::wire::IpAddress> gateway{};  ///< next hop of what is not on the link
 
     [[nodiscard]] bool is_on_link(protocol::wire::IpAddress other) const {
@@ -39,6 +39,15 @@ struct OwnAddress {
         return (other.is_v6() ? subnets.back() : subnets.front()).ip;
     }
     [[nodiscard]] bool has(protocol::wire::IpAddress ip) const { return source_for(ip) == ip; }
+    /// Whether a datagram to `ip` is for this node.
+    [[nodiscard]] bool takes(protocol::wire::IpAddress ip) const {
+        return has(ip) || (has(ip.unspecified()) && !ip.is_multicast());
+    }
+    /// Whether we can tell that this node is at `ip`. Behind a wildcard we know only the loopback addresses.
+    [[nodiscard]] bool is_at(protocol::wire::IpAddress ip) const { return has(ip) || (ip.is_loopback() && takes(ip)); }
+    [[nodiscard]] bool has_wildcard() const {
+        return subnets.front().ip.is_unspecified() || subnets.back().ip.is_unspecified();
+    }
     [[nodiscard]] std::optional<protocol::wire::IpAddress> ipv6() const {
         return subnets.back().ip.is_v6() ? std::optional(subnets.back().ip) : std::nullopt;
     }

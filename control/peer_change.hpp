@@ -1,6 +1,8 @@
 #pragma once
 
+#include <cstdint>
 #include <optional>
+#include <string>
 
 #include "dataplane/control_messages.hpp"
 #include "protocol/wire/address.hpp"
@@ -12,9 +14,15 @@ namespace bowline::control {
 /// index is never reassigned.
 struct PeerSpec {
     protocol::wire::NodeName name;
-    protocol::wire::IpAddress ip;
+    protocol::wire::IpAddress ip;  ///< unspecified while `host_name` has to be resolved
     std::optional<protocol::wire::MacAddress> static_mac;
     std::optional<protocol::PublicKey> listed_key{};  ///< from the source of members; see Keyring
+    std::uint16_t port = 0;                           ///< 0: the same as this node's
+    std::string host_name{};                          ///< if the configuration gives that instead of an IP address
+
+    [[nodiscard]] protocol::wire::UdpAddress address(std::uint16_t own_port) const {
+        return {ip, port != 0 ? port : own_port};
+    }
 };
 
 /// The change to one peer in a new configuration.

@@ -42,7 +42,8 @@ Registration::Action Registration::contest(Time now, const MemberEntry& own, con
     const char* shared = "key";
     if (rival.name == self_.name) {
         shared = "name";
-        conflict_ = fmt::format("the name '{}' is also used by the node at {}", self_.name, rival.ip.to_string());
+        conflict_ = fmt::format("the name '{}' is also used by the node at {}", self_.name,
+                                rival.address().to_string(self_.port));
     } else if (rival.shares_address(self_)) {
         shared = "address";
         conflict_ = fmt::format("the address {} is also used by node '{}'",

@@ -12,17 +12,14 @@
 #include "bowline/result.hpp"
 #include "dataplane/any_port.hpp"
 #include "dataplane/frame_tap.hpp"
+#include "dataplane/routing.hpp"
 #include "protocol/wire/address.hpp"
 
 namespace bowline::dataplane {
 
 /// The properties of an opened transport.
 struct TransportInfo {
-    /// Who finds the next hop of a packet, and answers for this node's address.
-    enum class Routing : std::uint8_t {
-        ethernet,  ///< this node: ARP, neighbour discovery, MLD
-        kernel,    ///< the kernel: a frame's MAC addresses and checksums mean nothing
-    };
+    using Routing = dataplane::Routing;
 
     Routing routing = Routing::ethernet;
     protocol::wire::MacAddress mac;  ///< at first; see LinkStatus

@@ -87,7 +87,12 @@ enum class Mutant : std::uint8_t {
     r13_reported_again,        ///< a later report includes withdrawn messages
     r13_never_expires,         ///< `expire_after` is ignored
     // Addresses
-    greeted_in_one_family,  ///< a node with two addresses takes handshakes only at the first
+    greeted_in_one_family,     ///< a node with two addresses takes handshakes only at the first
+    peer_by_ip_alone,          ///< of several peers at one IP address, the first gets the handshakes of all
+    lone_peer_needs_its_port,  ///< a peer that is alone at its IP address is refused from another source port
+    source_left_to_kernel,     ///< a node on a wildcard greets and answers from the address that the kernel prefers
+    source_follows_any_hello,  ///< a HELLO that proves nothing moves the source address of a peer that is up
+    source_outlives_peer,      ///< the address that a peer has asked stays in use while the peer is down
     // Receive timestamps
     own_wait_is_congestion,  ///< the time that an ack lay in our own device counts as delay of the path
     // Shared memory (docs/HOST.md)

@@ -61,7 +61,7 @@ void HostEnd::scribble(PeerIndex peer, protocol::Random& random) {
 void HostEnd::tend(Time now, control::Controller& controller, bool is_caught_up) {
     const auto plug = [&](std::uint32_t place, Connection& connection) -> host::Switchboard& {
         const auto peer = static_cast<PeerIndex>(place);
-        const control::HostLink link{controller.address_of(peer).value_or(protocol::wire::IpAddress()),
+        const control::HostLink link{controller.address_of(peer).value_or(protocol::wire::UdpAddress()),
                                      static_cast<std::uint16_t>(connection.link.packet_bytes_max)};
         connection.link.headers = protocol::wire::HeaderTemplate(controller.on_host_link(now, peer, link));
         return board_;

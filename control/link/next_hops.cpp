@@ -39,6 +39,7 @@ NextHops::NextHops(const OwnAddress& own, std::size_t peers, protocol::Random& r
       counters_(&counters),
       buckets_(peers + 1, kNoHop),
       hop_of_peer_(peers, kNoHop),
+      has_static_mac_(peers),
       deadlines_(peers),
       requests_(request_spacing(peers), kBurst),
       quick_retries_(kQuickRetryRefill, kBurst) {
@@ -57,14 +58,21 @@ void NextHops::set(std::size_t peer, const Wanted& wanted) {
     if (wanted.static_mac) {
         entry.mac = *wanted.static_mac;
         entry.known = true;
-        entry.is_static = true;
+        ++entry.static_peers;
+        has_static_mac_[peer] = true;
         deadlines_.remove(hop);
     }
 }
 
 void NextHops::unset(std::size_t peer) {
     const Hop hop = std::exchange(hop_of_peer_[peer], kNoHop);
-    if (hop == kNoHop || --entries_[hop].peers > 0) return;
+    if (hop == kNoHop) return;
+    if (has_static_mac_[peer]) {
+        has_static_mac_[peer] = false;
+        // Other peers may stay at the hop, and nobody vouches for its MAC any more.
+        if (--entries_[hop].static_peers == 0) deadlines_.set(hop, Time());
+    }
+    if (--entries_[hop].peers > 0) return;
     Hop* link = &buckets_[bucket_of(entries_[hop].ip)];
     while (*link != hop) link = &entries_[*link].next;
     *link = entries_[hop].next;
@@ -115,7 +123,7 @@ void NextHops::want(Time now, Hop hop) {
 void NextHops::expire_all(Time now) {
     for (Hop hop = 0; hop < entries_.size(); ++hop) {
         Entry& entry = entries_[hop];
-        if (entry.peers == 0 || !entry.known || entry.is_static) continue;
+        if (entry.peers == 0 || !entry.known || is_static(hop)) continue;
         entry.expires = now;
         entry.asked = 0;
         deadlines_.set(hop, now);
@@ -124,7 +132,7 @@ void NextHops::expire_all(Time now) {
 
 bool NextHops::learn(Time now, Hop hop, MacAddress mac) {
     Entry& entry = entries_[hop];
-    if (entry.is_static) return false;
+    if (is_static(hop)) return false;
     const bool changed = !entry.known || entry.mac != mac;
     if (changed) {
         counters_->add(Counter::arp_learned);
@@ -182,7 +190,7 @@ void NextHops::learn_from(Time now, const Arp& arp, Outcome& outcome) {
         if (!arp.sender_ip.is_unspecified()) counters_->add(Counter::arp_unknown_sender);
         return;
     }
-    if (entries_[hop].is_static) {
+    if (is_static(hop)) {
         if (entries_[hop].mac != arp.sender_mac) counters_->add(Counter::arp_static_ignored);
         return;
     }

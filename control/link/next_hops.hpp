@@ -52,7 +52,7 @@ public:
     [[nodiscard]] protocol::wire::IpAddress ip_of(Hop hop) const { return entries_[hop].ip; }
     /// Returns the hop with exactly this address, or kNoHop. Peers behind a gateway do not match.
     [[nodiscard]] Hop find(protocol::wire::IpAddress ip) const;
-    [[nodiscard]] bool is_static(Hop hop) const { return entries_[hop].is_static; }
+    [[nodiscard]] bool is_static(Hop hop) const { return entries_[hop].static_peers > 0; }
     /// Returns nullopt until the hop is resolved. The address is then kept until another replaces it.
     [[nodiscard]] std::optional<protocol::wire::MacAddress> mac_of(Hop hop) const;
 
@@ -90,10 +90,10 @@ private:
         protocol::wire::MacAddress previous;  ///< what `mac` was until changed_at_ms
         Hop next = kNoHop;                    ///< in its bucket
         std::uint16_t peers = 0;              ///< peers using this hop; 0: free entry
+        std::uint16_t static_peers = 0;       ///< those of them that are configured with a MAC
         std::uint8_t asked = 0;               ///< broadcast requests since the last reply
-        bool known = false;
-        bool is_static = false;
-        bool defended = false;            ///< `mac` has taken the address back from `previous`
+        bool known : 1 = false;
+        bool defended : 1 = false;        ///< `mac` has taken the address back from `previous`
         std::uint32_t changed_at_ms = 0;  ///< wraps
         protocol::Time expires;           ///< if unconfirmed by then, requests are broadcast again
     };
@@ -112,6 +112,7 @@ private:
     std::vector<Hop> buckets_;
     std::vector<Hop> free_;
     std::vector<Hop> hop_of_peer_;
+    std::vector<bool> has_static_mac_;  ///< by peer
     DeadlineQueue deadlines_;
     TokenBucket requests_;       ///< spreads out those that are due together
     TokenBucket quick_retries_;  ///< shared, so that many absent peers do not multiply them

@@ -10,11 +10,12 @@
 #include "protocol/wire/bytes.hpp"
 #include "protocol/wire/checksum.hpp"
 #include "protocol/wire/ethernet.hpp"
+#include "protocol/wire/kernel_mac.hpp"
 
 namespace bowline::dataplane::udp {
 
-inline constexpr protocol::wire::MacAddress kOwnMac{{2, 0, 0, 0, 0, 1}};
-inline constexpr protocol::wire::MacAddress kKernelMac{{2, 0, 0, 0, 0, 2}};  ///< every peer's next hop
+using protocol::wire::kKernelMac;
+using protocol::wire::kOwnMac;
 
 /// The headers that turn a received datagram into a frame. They are valid, with no UDP checksum: the kernel has
 /// verified the real one.

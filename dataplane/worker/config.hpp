@@ -17,13 +17,13 @@ inline constexpr std::uint32_t kOwnPackets = 2 * kOwnWindow + 2;
 /// A worker's start-up configuration.
 struct WorkerConfig {
     protocol::Settings settings;
-    std::uint16_t peers = 0;         ///< the node's total, over all workers
-    std::uint16_t spare_peers = 0;   ///< unassigned indices at the end of `peers` (Command::adopt)
-    std::uint16_t workers = 1;       ///< workers sharing the device; see Spread
-    std::uint16_t number = 0;        ///< this worker's index, from 0
-    std::uint64_t incarnation = 0;   ///< identifies this process
-    protocol::wire::Ipv4Address ip;  ///< local address; 0.0.0.0: none
-    std::optional<protocol::wire::IpAddress> ip6{};
+    std::uint16_t peers = 0;                         ///< the node's total, over all workers
+    std::uint16_t spare_peers = 0;                   ///< unassigned indices at the end of `peers` (Command::adopt)
+    std::uint16_t workers = 1;                       ///< workers sharing the device; see Spread
+    std::uint16_t number = 0;                        ///< this worker's index, from 0
+    std::uint64_t incarnation = 0;                   ///< identifies this process
+    protocol::wire::Ipv4Address ip;                  ///< local address; 0.0.0.0: none, unless `takes_any_ip`
+    std::optional<protocol::wire::IpAddress> ip6{};  ///< `::` takes any
     std::uint16_t udp_port = 0;
     std::uint16_t vlan = protocol::wire::kNoVlan;  ///< the only VLAN accepted
     bool write_checksums = true;                   ///< UDP: false only where processes share memory
@@ -33,16 +33,24 @@ struct WorkerConfig {
     std::uint32_t data_packets_max = 4096;            ///< pool budget for data; leaves some for acks and control
     std::uint32_t received_packets_max = UINT32_MAX;  ///< pool budget for receive rings
     std::uint16_t full_windows = 64;                  ///< per direction, for peers that need one concurrently
+    bool takes_any_ip = false;                        ///< any IPv4 destination is ours
 
+    /// An unspecified address is a wildcard for its family.
     void add_address(protocol::wire::IpAddress address) {
         if (address.is_v6()) {
             ip6 = address;
         } else {
             ip = address.v4();
+            takes_any_ip = address.is_unspecified();
         }
     }
     [[nodiscard]] bool has_address(const protocol::wire::IpAddress& address) const {
-        return address.is_v6() ? address == ip6 : address.v4() == ip && ip.value != 0;
+        return address.is_v6() ? address == ip6 || (ip6 && ip6->is_unspecified())
+                               : (address.v4() == ip && ip.value != 0) || takes_any_ip;
+    }
+    /// Like `ip6`.
+    [[nodiscard]] std::optional<protocol::wire::Ipv4Address> ip4() const {
+        return ip.value != 0 || takes_any_ip ? std::optional(ip) : std::nullopt;
     }
 };
 

@@ -65,7 +65,7 @@ protocol::wire::PlainMatcher Worker<P>::make_matcher() const {
     if (!short_cuts_ || config_.vlan != protocol::wire::kNoVlan) {
         return {};
     }
-    return {config_.ip, config_.udp_port, config_.ip6, protocol::wire::magic_of(config_.settings.security)};
+    return {config_.ip4(), config_.udp_port, config_.ip6, protocol::wire::magic_of(config_.settings.security)};
 }
 
 /// The general way to a frame's envelope. If there is none, it disposes of the packet and returns nothing.

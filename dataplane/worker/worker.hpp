@@ -555,7 +555,7 @@ private:
     const Peer* latest_peer_ = nullptr;    ///< sent to or heard from, and so in the cache
     bool has_application_thread_ = false;  ///< the application runs on another thread
     bool batch_is_unhandled_ = false;      ///< during send_before_handling()
-    std::uint32_t usual_ip_udp_bytes_ = protocol::wire::ip_udp_bytes(config_.ip.value == 0);
+    std::uint32_t usual_ip_udp_bytes_ = protocol::wire::ip_udp_bytes(!config_.ip4());
     PeerMemory peer_memory_;
     std::vector<PeerMemory::Pointer> peers_;  ///< by peer index; null for other workers' peers
     std::vector<Peer*> own_peers_;            ///< this worker's peers

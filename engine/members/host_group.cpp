@@ -39,7 +39,7 @@ Result<std::unique_ptr<HostGroup>> HostGroup::open(const Config& config, datapla
         group->bells_.push_back(*std::move(bells));
     }
     host::Mesh::Options meshing;
-    for (const control::Subnet& subnet : parse_subnets(config.address)) {
+    for (const control::Subnet& subnet : own_address(config).subnets) {
         meshing.own.address.at(meshing.own.address_count++) = subnet.ip;
     }
     meshing.own.port = config.port;
@@ -92,11 +92,11 @@ void HostGroup::seat_peers(const control::Controller& controller) {
         return;
     }
     for (PeerIndex peer = 0; peer < controller.peer_count(); ++peer) {
-        const IpAddress address = controller.address_of(peer).value_or(IpAddress());
+        const protocol::wire::UdpAddress address = controller.address_of(peer).value_or(protocol::wire::UdpAddress());
         if (std::exchange(seated_[peer], address) != address) {
             const bool is_reachable =
-                !address.is_unspecified() && controller.local().address.subnet_for(address) != nullptr;
-            mesh_->seat(peer, {is_reachable ? host::socket_name(address, config_.port) : "",
+                !address.ip.is_unspecified() && controller.local().address.subnet_for(address.ip) != nullptr;
+            mesh_->seat(peer, {is_reachable ? host::socket_name(address.ip, address.port) : "",
                                &bells_[spread_.owner(peer)], peer});
         }
     }

@@ -71,7 +71,7 @@ private:
     std::vector<dataplane::host::SharedBells> bells_;
     std::vector<std::unique_ptr<dataplane::host::Switchboard>> boards_;
     os::Descriptor wake_ups_;
-    std::vector<protocol::wire::IpAddress> seated_;  ///< by peer
+    std::vector<protocol::wire::UdpAddress> seated_;  ///< by peer
     std::optional<std::uint64_t> peers_version_;
     std::optional<protocol::wire::MacAddress> share_mac_;
     std::uint64_t share_epoch_ = 0;

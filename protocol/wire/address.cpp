@@ -92,6 +92,11 @@ std::string IpAddress::to_string() const {
     return text.data();
 }
 
+std::string UdpAddress::to_string(std::uint16_t usual_port) const {
+    if (port == usual_port) return ip.to_string();
+    return (ip.is_v6() ? '[' + ip.to_string() + ']' : ip.to_string()) + ':' + std::to_string(port);
+}
+
 bool IpAddress::shares_prefix(IpAddress other, unsigned prefix_bits) const {
     unsigned common = 0;
     for (std::size_t i = 0; i < words_.size() && common == 32 * i; ++i) {

@@ -85,6 +85,9 @@ public:
     [[nodiscard]] constexpr bool is_multicast() const {
         return is_v6() ? words_[0] >> 24U == 0xFF : v4().is_multicast();
     }
+    [[nodiscard]] constexpr bool is_loopback() const {
+        return is_v6() ? words_ == Words{0, 0, 0, 1} : v4().value >> 24U == 127;
+    }
     [[nodiscard]] constexpr bool is_link_local() const { return (words_[0] & 0xFFC0'0000U) == 0xFE80'0000U; }  ///< IPv6
     /// True if both are of one family and agree in their first `prefix_bits`.
     [[nodiscard]] bool shares_prefix(IpAddress other, unsigned prefix_bits) const;
@@ -93,6 +96,17 @@ public:
 
 private:
     Words words_ = {0, 0, 0xFFFF, 0};
+};
+
+/// Where a node receives its datagrams.
+struct UdpAddress {
+    IpAddress ip;
+    std::uint16_t port = 0;
+
+    /// "10.0.0.2:7728" or "[fd00::2]:7728"; only the IP address if the port is `usual_port`.
+    [[nodiscard]] std::string to_string(std::uint16_t usual_port) const;
+
+    constexpr auto operator<=>(const UdpAddress&) const = default;
 };
 
 }  // namespace bowline::protocol::wire

@@ -148,11 +148,11 @@ class PlainMatcher {
 public:
     /// Matches nothing.
     PlainMatcher() : PlainMatcher({}, 0) {}
-    /// `dst_ip` is 0.0.0.0 on a node without IPv4. With the `first_byte` of an envelope, a match has only its
-    /// payload().
-    PlainMatcher(Ipv4Address dst_ip, std::uint16_t dst_port, const std::optional<IpAddress>& dst_ip6 = {},
-                 std::uint8_t first_byte = kMagicVersion) {
-        dst_ip.value != 0 ? expect_v4(dst_ip, dst_port) : v4_head_.match_nothing();
+    /// An unspecified address is a wildcard: that destination is not looked at, since the kernel has accepted it. With
+    /// the `first_byte` of an envelope, a match has only its payload().
+    PlainMatcher(std::optional<Ipv4Address> dst_ip, std::uint16_t dst_port,
+                 const std::optional<IpAddress>& dst_ip6 = {}, std::uint8_t first_byte = kMagicVersion) {
+        dst_ip ? expect_v4(*dst_ip, dst_port) : v4_head_.match_nothing();
         dst_ip6 ? expect_v6(*dst_ip6, dst_port) : v6_head_.match_nothing();
         v4_tail_.expect(kUdp4At + kUdpBytes, 0xFF00, static_cast<std::uint16_t>(first_byte << 8U));
         v6_tail_.expect(kUdp6At + kUdpBytes, 0xFF00, static_cast<std::uint16_t>(first_byte << 8U));
@@ -167,8 +167,8 @@ public:
             // Too small a total length wraps to more than any frame holds.
             return if_lengths_agree(frame, kUdp4At, static_cast<std::uint16_t>(load_be16(at + kIpAt + 2) - kIpv4Bytes));
         }
-        // A source in ::/16 might be IPv4-mapped, which parse_frame() refuses.
-        if (frame.size() < kUdp6At + kUdpBytes + kHeaderBytes || load_le16(at + kIpAt + 8) == 0 ||
+        // A source with this third word might be IPv4-mapped, which parse_frame() refuses.
+        if (frame.size() < kUdp6At + kUdpBytes + kHeaderBytes || load_le32(at + kIpAt + 16) == 0xFFFF'0000U ||
             !all_match(v6_head_.compare(at), _mm_and_si128(v6_address_.compare(at), v6_tail_.compare(at)))) {
             return {};
         }
@@ -185,15 +185,16 @@ private:
         v4_head_.expect(kIpAt, 0xFF00, 0x4500);  // version 4, no options
         v4_head_.expect(kIpAt + 6, 0x3FFF, 0);   // not a fragment
         v4_head_.expect(kIpAt + 8, 0x00FF, kIpProtocolUdp);
-        v4_tail_.expect(kIpAt + 16, 0xFFFF, static_cast<std::uint16_t>(dst_ip.value >> 16U));
-        v4_tail_.expect(kIpAt + 18, 0xFFFF, static_cast<std::uint16_t>(dst_ip.value));
+        const std::uint16_t mask = dst_ip.value != 0 ? 0xFFFF : 0;
+        v4_tail_.expect(kIpAt + 16, mask, static_cast<std::uint16_t>(dst_ip.value >> 16U));
+        v4_tail_.expect(kIpAt + 18, mask, static_cast<std::uint16_t>(dst_ip.value));
         v4_tail_.expect(kUdp4At + 2, 0xFFFF, dst_port);
     }
     void expect_v6(IpAddress dst_ip, std::uint16_t dst_port) {
         v6_head_.expect(kIpAt - 2, 0xFFFF, kEtherTypeIpv6);
         v6_head_.expect(kIpAt, 0xF000, 0x6000);
         v6_head_.expect(kIpAt + 6, 0xFF00, kIpProtocolUdp << 8U);
-        for (std::size_t i = 0; i < dst_ip.words().size(); ++i) {
+        for (std::size_t i = 0; i < dst_ip.words().size() && !dst_ip.is_unspecified(); ++i) {
             v6_address_.expect(kIpAt + 24 + 4 * i, 0xFFFF, static_cast<std::uint16_t>(dst_ip.words()[i] >> 16U));
             v6_address_.expect(kIpAt + 26 + 4 * i, 0xFFFF, static_cast<std::uint16_t>(dst_ip.words()[i]));
         }

@@ -94,10 +94,10 @@ class Members(Cluster):
         a.sees("b")
         self.etcd.enter("extra", "10.0.0.3", public_key="a field of a later version")
         self.etcd.enter("far", "10.9.0.1")
-        self.etcd.enter("odd", "10.0.0.4", port=1)
+        self.etcd.enter("odd", "127.0.0.1", port=1)
         self.etcd.put(PREFIX + "junk\x1b", "[" * 100_000)
         a.counts("members_refused", 4)
-        for words in ("'extra' is refused: there is no room", "'far' is refused: its address", "'odd' is refused: it uses port 1",
+        for words in ("'extra' is refused: there is no room", "'far' is refused: its address", "'odd' is refused: its address 127.0.0.1 is a loopback",
                       "junk\\x1b' is refused: its entry is unreadable"):
             self.assertIn(words, a.ctl("members"))
             self.assertEqual(a.log().count(words), 1)

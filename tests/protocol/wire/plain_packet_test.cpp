@@ -27,7 +27,7 @@ std::vector<std::byte> frame_with(std::size_t messages, IpAddress to = kOurs) {
     }
     Endpoints endpoints;
     if (to.is_v6()) {
-        endpoints.src_ip = IpAddress::from_words({0xFD00'0000, 0, 0xFFFF, 1});  // one byte from IPv4-mapped
+        endpoints.src_ip = IpAddress::from_words({0, 0, 0xFF00, 1});  // one byte from IPv4-mapped
     }
     endpoints.dst_ip = to;
     endpoints.dst_port = kPort;
@@ -77,6 +77,16 @@ TEST(PlainPacket, WhateverItAcceptsDecodesTheSame) {
             }
         }
     }
+}
+
+TEST(PlainPacket, AWildcardMatchesEveryDestinationOfItsFamilyAndPort) {
+    const IpAddress any6 = kOurs6.unspecified();
+    EXPECT_TRUE(PlainMatcher(Ipv4Address(), kPort).match(frame_with(1)));
+    EXPECT_FALSE(PlainMatcher(Ipv4Address(), kPort).match(frame_with(1, kOurs6)));
+    EXPECT_TRUE(PlainMatcher({}, kPort, any6).match(frame_with(1, kOurs6)));
+    EXPECT_FALSE(PlainMatcher({}, kPort, any6).match(frame_with(1)));
+    EXPECT_FALSE(PlainMatcher(Ipv4Address(), kPort + 1, any6).match(frame_with(1)));
+    EXPECT_FALSE(PlainMatcher(Ipv4Address(), kPort + 1, any6).match(frame_with(1, kOurs6)));
 }
 
 TEST(PlainPacket, TheDefaultMatcherMatchesNothing) {

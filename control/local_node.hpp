@@ -1,0 +1,23 @@
+#pragma once
+
+#include <cstdint>
+
+#include "control/own_address.hpp"
+#include "dataplane/routing.hpp"
+#include "protocol/wire/control_body.hpp"
+#include "protocol/wire/ethernet.hpp"
+
+namespace bowline::control {
+
+/// This node's identity and address.
+struct LocalNode {
+    protocol::wire::NodeName name;
+    std::uint64_t incarnation = 0;
+    OwnAddress address;
+    std::uint16_t udp_port = 7727;
+    std::uint16_t vlan = protocol::wire::kNoVlan;
+    std::uint16_t max_packet = 0;                               ///< largest UDP payload we accept, bytes
+    dataplane::Routing routing = dataplane::Routing::ethernet;  ///< chooses the LinkLayer
+};
+
+}  // namespace bowline::control

@@ -1,0 +1,11 @@
+#pragma once
+
+#include "protocol/wire/address.hpp"
+
+/// Where the kernel routes, frames have these made-up MAC addresses. They never leave the process.
+namespace bowline::protocol::wire {
+
+inline constexpr MacAddress kOwnMac{{0x02, 0, 0, 0, 0, 1}};
+inline constexpr MacAddress kKernelMac{{0x02, 0, 0, 0, 0, 2}};  ///< every peer's next hop
+
+}  // namespace bowline::protocol::wire
