@@ -1,8 +1,10 @@
 config_sources = files(
   'config/address.cpp',
+  'config/address_rules.cpp',
   'config/change.cpp',
   'config/config.cpp',
   'config/cpu_list.cpp',
+  'config/device.cpp',
   'config/etcd.cpp',
   'config/keys.cpp',
   'config/paths.cpp',
@@ -19,12 +21,12 @@ config_lib = static_library('bowline-config',
   config_sources,
   include_directories: public_include,
   dependencies: [tomlplusplus],
-  link_with: protocol_lib,
+  link_with: [device_lib, protocol_lib],
   cpp_args: engine_args + isa_args,
   override_options: quick_to_compile,
   implicit_include_directories: false)
 config = declare_dependency(
-  link_with: [config_lib, os_lib],
+  link_with: [config_lib, device_lib, os_lib],
   include_directories: public_include,
   dependencies: [tomlplusplus])
 

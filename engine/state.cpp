@@ -250,7 +250,7 @@ engine::Report EngineState::make_report(const dataplane::WorkerSnapshot* worker_
         engine::PeerReport& peer = report.peers.emplace_back();
         peer.number = index;
         peer.name = roster.name(i);
-        peer.address = roster.ip(i).to_string();
+        peer.address = roster.address(i);
         peer.on_host = controller->is_on_host(index);
         peer.in_view = controller->in_view(index);
         peer.from_etcd = discovery != nullptr && discovery->membership().members().contains(peer.name);

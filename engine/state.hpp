@@ -225,7 +225,6 @@ inline Error moved_from_error() {
 }
 
 /// Converts a validated peer configuration for the control thread.
-control::PeerSpec peer_spec(const PeerConfig& peer);
 
 std::vector<Counter> counters_of(const dataplane::WorkerSnapshot& figures);
 

@@ -110,7 +110,7 @@ Result<void> check_memif_options(const DeviceSpec& spec) {
 Result<void> check_udp(const DeviceSpec& spec, std::string_view head) {
     if (head != "udp") {
         return wrong(spec.text,
-                     "write 'udp' alone: the kernel chooses the interface, and the keys address and udp_port say where "
+                     "write 'udp' alone: the kernel chooses the interface, and the keys address and port say where "
                      "this node listens");
     }
     for (const auto& [key, value] : spec.options) {
@@ -253,6 +253,13 @@ std::string_view to_string(DeviceKind kind) {
            : kind == DeviceKind::null ? "null"
            : kind == DeviceKind::mac  ? "mac"
                                       : "vdev";
+}
+
+bool DeviceSpec::has_wire() const {
+    if (kind == DeviceKind::vdev) {
+        return !target.starts_with("net_memif") && !target.starts_with("net_ring") && !target.starts_with("net_null");
+    }
+    return !shares_memory() && kind != DeviceKind::null;
 }
 
 const std::string* DeviceSpec::option(std::string_view key) const {

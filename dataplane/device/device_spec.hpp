@@ -48,6 +48,9 @@ struct DeviceSpec {
     /// True when packets pass between processes or threads through memory and cannot be corrupted in transit.
     /// `integrity = auto` then skips checksums.
     [[nodiscard]] bool shares_memory() const { return kind == DeviceKind::memif || kind == DeviceKind::ring; }
+    /// True when packets may cross a wire, whose rules then hold: at most 9216 bytes, and checksums in IPv6. That
+    /// includes `host`, through `bowline share`.
+    [[nodiscard]] bool has_wire() const;
     /// True when the port sits on a kernel interface, which can be deleted under it.
     [[nodiscard]] bool on_interface() const {
         return kind == DeviceKind::af_packet || kind == DeviceKind::af_xdp || kind == DeviceKind::pcap ||

@@ -467,7 +467,7 @@ View Engine::view() const try {
     for (const dataplane::PeerIndex index : known.peers) {
         const PeerState& peer = *state_->peers[index];
         view.members.push_back({.name = state_->name_of(index),
-                                .address = state_->roster.ip(index).to_string(),
+                                .address = state_->roster.address(index),
                                 .incarnation = peer.incarnation,
                                 .up = peer.up});
     }

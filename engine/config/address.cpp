@@ -1,8 +1,11 @@
 #include "engine/config/address.hpp"
 
 #include <algorithm>
+#include <charconv>
 
+#include "engine/config/device.hpp"
 #include "protocol/settings_text.hpp"
+#include "protocol/wire/ethernet.hpp"
 #include "protocol/wire/ipv6.hpp"
 
 namespace bowline::engine {
@@ -23,6 +26,60 @@ std::optional<Subnet> parse_subnet(std::string_view text) {
         return std::nullopt;
     }
     return Subnet{.ip = *address, .prefix_bits = static_cast<std::uint8_t>(*prefix)};
+}
+
+std::optional<IpAddress> parse_udp_address(std::string_view text) {
+    const std::optional<Subnet> subnet = parse_subnet(text);
+    // 0.0.0.0/0 is a common way to say "any".
+    return subnet ? subnet->ip : IpAddress::parse(text.ends_with("/0") ? text.substr(0, text.size() - 2) : text);
+}
+
+/// Without a sign or a leading zero.
+std::optional<std::uint16_t> parse_port(std::string_view text) {
+    std::uint16_t port = 0;
+    const char* const end = text.data() + text.size();
+    const bool is_port = std::from_chars(text.data(), end, port).ptr == end && port != 0 && text.front() != '0';
+    return is_port ? std::optional(port) : std::nullopt;
+}
+
+bool is_digits(std::string_view text) { return text.find_first_not_of("0123456789") == std::string_view::npos; }
+
+/// As in RFC 1123 §2.1, plus the underscore of containers' names. `name` is in lower case.
+bool is_host_name(std::string_view name) {
+    name.remove_suffix(name.ends_with('.') ? 1 : 0);
+    if (name.size() > 253 ||
+        name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-_.") != std::string_view::npos) {
+        return false;
+    }
+    std::size_t numbers = 0;
+    for (std::size_t labels = 1;; ++labels) {
+        const std::string_view label = name.substr(0, name.find('.'));
+        if (label.empty() || label.size() > 63 || label.starts_with('-') || label.ends_with('-')) {
+            return false;
+        }
+        // The resolver would read 10.1 and 0x0a000001 as addresses.
+        const bool is_number = is_digits(label) || label.starts_with("0x");
+        numbers += is_number ? 1U : 0U;
+        if (label.size() == name.size()) {
+            return !is_number && !(labels == 4 && numbers == 3);  // 10.0.0.l
+        }
+        name.remove_prefix(label.size() + 1);
+    }
+}
+
+std::vector<Subnet> udp_subnets(const Config& config) {
+    std::vector<IpAddress> addresses = parse_udp_addresses(config.address);
+    if (config.address.empty()) {
+        addresses = {IpAddress()};
+        if (config.mtu == 0 || config.mtu >= protocol::wire::least_mtu(true)) {
+            addresses.push_back(IpAddress::from_words({}));
+        }
+    }
+    std::vector<Subnet> subnets;
+    for (const IpAddress address : addresses) {
+        subnets.push_back({.ip = address, .prefix_bits = 0});
+    }
+    return subnets;
 }
 
 bool is_ipv6_text(std::string_view text) { return text.find(':') != std::string_view::npos; }
@@ -55,7 +112,45 @@ std::vector<IpAddress> parse_gateways(std::string_view text) {
     return parse_one_of_each_family(text, IpAddress::parse);
 }
 
+std::vector<IpAddress> parse_udp_addresses(std::string_view text) {
+    return parse_one_of_each_family(text, parse_udp_address);
+}
+
+std::optional<AddressAndPort> parse_address_and_port(std::string_view text) {
+    if (const std::optional<std::uint16_t> port = text.starts_with(':') ? parse_port(text.substr(1)) : std::nullopt) {
+        return AddressAndPort{"", *port};
+    }
+    const std::optional<PeerAddress> address = parse_peer_address(text);
+    if (!address || !address->host.empty() || address->port == 0) {
+        return std::nullopt;
+    }
+    return AddressAndPort{address->ip.to_string(), address->port};
+}
+
+std::optional<PeerAddress> parse_peer_address(std::string_view text) {
+    if (const std::optional<IpAddress> ip = IpAddress::parse(text)) {
+        return PeerAddress{.ip = *ip, .host = {}};
+    }
+    PeerAddress address;
+    if (const std::size_t colon = text.rfind(':'); colon != std::string_view::npos && !text.ends_with(']')) {
+        address.port = parse_port(text.substr(colon + 1)).value_or(0);
+        text = address.port != 0 ? text.substr(0, colon) : std::string_view();
+    }
+    const bool has_brackets = text.starts_with('[') && text.ends_with(']');
+    if (const std::optional<IpAddress> ip = IpAddress::parse(has_brackets ? text.substr(1, text.size() - 2) : text)) {
+        address.ip = *ip;
+        return ip->is_v6() == has_brackets ? std::optional(address) : std::nullopt;
+    }
+    for (const char c : text) {
+        address.host += c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
+    }
+    return is_host_name(address.host) ? std::optional(address) : std::nullopt;
+}
+
 control::OwnAddress own_address(const Config& config, protocol::wire::MacAddress mac) {
+    if (has_udp_device(config)) {
+        return {.mac = mac, .subnets = udp_subnets(config)};
+    }
     control::OwnAddress own{.mac = mac, .subnets = parse_subnets(config.address)};
     for (const IpAddress gateway : parse_gateways(config.gateway)) {
         for (Subnet& subnet : own.subnets) {
@@ -76,9 +171,16 @@ std::vector<std::array<std::uint8_t, 6>> multicast_groups(const Config& config) 
     return {wire::multicast_mac(wire::kAllNodes).bytes, wire::multicast_mac(wire::solicited_node_group(*ip)).bytes};
 }
 
-std::string canonical_address(const std::string& text) {
-    const std::optional<IpAddress> address = is_ipv6_text(text) ? IpAddress::parse(text) : std::nullopt;
-    return address ? address->to_string() : text;
+std::string canonical_address(const std::string& text, std::uint16_t own_port) {
+    const std::optional<PeerAddress> address = parse_peer_address(text);
+    if (!address) {
+        return text;
+    }
+    const std::uint16_t port = address->port != 0 ? address->port : own_port;
+    if (address->host.empty()) {
+        return protocol::wire::UdpAddress{address->ip, port}.to_string(own_port);
+    }
+    return port == own_port ? address->host : address->host + ':' + std::to_string(port);
 }
 
 bool is_network_address(const Subnet& subnet, IpAddress address) { return has_host_bits(subnet, address, 0); }

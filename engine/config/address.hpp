@@ -22,12 +22,34 @@ using protocol::wire::Ipv4Address;
 std::vector<control::Subnet> parse_subnets(std::string_view text);
 /// The same for addresses without prefix lengths.
 std::vector<IpAddress> parse_gateways(std::string_view text);
-/// Combines `address` and `gateway`, which must be well-formed.
+/// The same for `udp`, where a prefix length may be left out and means nothing.
+std::vector<IpAddress> parse_udp_addresses(std::string_view text);
+
+/// One address of this node together with its port.
+struct AddressAndPort {
+    std::string address;  ///< empty: any
+    std::uint16_t port = 0;
+};
+/// Parses `127.0.0.1:7728`, `[::1]:7728` or `:7728`.
+std::optional<AddressAndPort> parse_address_and_port(std::string_view text);
+
+/// What PeerConfig::address says.
+struct PeerAddress {
+    IpAddress ip;  ///< unspecified with a `host`
+    std::string host;
+    std::uint16_t port = 0;  ///< 0: the same as this node's
+};
+/// Parses `10.0.0.2`, `fd00::2` or a host name, or any of them with a port: `10.0.0.2:7728`, `[fd00::2]:7728`,
+/// `web:7728`. What looks like a mistyped number is no host name.
+std::optional<PeerAddress> parse_peer_address(std::string_view text);
+
+/// Combines `address` and `gateway`, which must be well-formed. On `udp`, no address means the wildcard of each family.
 control::OwnAddress own_address(const Config& config, protocol::wire::MacAddress mac = {});
-/// The Ethernet groups that a node's device must receive: those of neighbour discovery, if it has IPv6.
+/// The multicast MACs that a node's device must receive: those of neighbour discovery, if it has IPv6.
 std::vector<std::array<std::uint8_t, 6>> multicast_groups(const Config& config);
-/// The one spelling of an address, so that texts can be compared. Other text is returned as it is.
-std::string canonical_address(const std::string& text);
+/// The one spelling of a peer's address, so that texts can be compared: without the port if that is `own_port`. Other
+/// text is returned as it is.
+std::string canonical_address(const std::string& text, std::uint16_t own_port = 0);
 
 /// IPv4 with host bits all clear (network) or all set (broadcast). /31 and /32 networks have neither (RFC 3021).
 bool is_network_address(const control::Subnet& subnet, IpAddress address);

@@ -59,7 +59,7 @@ std::vector<ConfigChange> compare_configs(const Config& running, const Config& w
             continue;
         }
         const PeerConfig* const now = match.mapped();
-        if (canonical_address(now->address) != canonical_address(peer.address)) {
+        if (canonical_address(now->address, running.port) != canonical_address(peer.address, running.port)) {
             changes.push_back({from_to(named + ": address", peer.address, now->address)});
         }
         if (now->mac != peer.mac) {

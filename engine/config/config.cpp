@@ -7,6 +7,7 @@
 
 #include <toml++/toml.h>
 
+#include "engine/config/address.hpp"
 #include "engine/config/keys.hpp"
 #include "engine/config/peer.hpp"
 #include "engine/config/security.hpp"
@@ -107,6 +108,12 @@ public:
             if (!done) {
                 return done.error();
             }
+        }
+        const toml::node* const address = document.get("address");
+        const auto both = engine::parse_address_and_port(address != nullptr ? address->value_or("") : "");
+        if (both && both->port != document["port"].value_or(both->port)) {
+            return error(address->source(),
+                         about_key("address", "has another port than the key 'port': leave one out"));
         }
         return std::move(config_);
     }

@@ -53,7 +53,9 @@ bool is_metrics(std::string_view text) {
     return is_address && port && *port >= 1 && *port <= 65535;
 }
 bool is_cpu_list(std::string_view text) { return parse_cpu_list(text).has_value(); }
-bool is_network(std::string_view text) { return !parse_subnets(text).empty(); }
+bool is_network(std::string_view text) {
+    return text.empty() || !parse_udp_addresses(text).empty() || parse_address_and_port(text).has_value();
+}
 
 struct Range {
     std::int64_t min;
@@ -97,7 +99,7 @@ const std::array kKeys = {
     text("name", &Config::name, is_legal_name, "1 to 63 printable ASCII characters without space",
          "This node's name, by which its peers know it."),
     text("device", &Config::device, is_device, "a device such as 'af_packet:eth1' or 'memif:/run/a.sock'",
-         "The device to run on: `host[:GROUP]` for the processes of this machine, "
+         "The device to run on: `udp` for the kernel's sockets, `host[:GROUP]` for the processes of this machine, "
          "`memif:PATH[,role=server]`, `af_packet:IFACE`, `af_xdp:IFACE`, `tap:IFACE`, "
          "`pcap:IFACE`, `ring:NAME`, `null`, `pci:0000:3b:00.0`, or any DPDK device string. `bowline devices` "
          "lists what this machine has."),
@@ -105,13 +107,18 @@ const std::array kKeys = {
          "A group of this machine's processes to join beside `device`. Peers that are in it are reached through shared "
          "memory, and all others through the device."),
     text("address", &Config::address, is_network,
-         "an address with the length of its network's prefix such as '10.0.0.1/24' or 'fd00::1/64', or one of each",
-         "This node's address and network: IPv4, [IPv6](IPV6.md), or both with a comma between."),
+         "an address with the length of its network's prefix such as '10.0.0.1/24' or 'fd00::1/64', or one of each; on "
+         "udp "
+         "also '127.0.0.1' or '127.0.0.1:7728'",
+         "This node's address and network: IPv4, [IPv6](IPV6.md), or both with a comma between. On "
+         "[`udp`](UDP.md) it needs no prefix length, and may be a loopback address, a wildcard (`0.0.0.0`, `::`) or "
+         "left out, "
+         "which means both wildcards. There `ADDRESS:PORT` or `:PORT` also sets `port`."),
     text("gateway", &Config::gateway, is_gateway,
          "empty or an address such as '10.0.0.254' or 'fe80::1', or one of each",
          "The router through which peers outside this node's network are reached. It lies in that network, or anywhere "
          "on the link if the address is a /32 or /128. In IPv6 it may be link-local."),
-    number("port", &Config::port, {1, 65535}, "UDP port, the same on all nodes."),
+    number("port", &Config::port, {1, 65535}, "This node's UDP port, and that of each peer whose address has none."),
     or_auto(
         shared(keys::kMtu, &Config::mtu,
                "The largest IP packet in bytes; two peers use the smaller of theirs. Above 9216 only on devices that "
@@ -403,7 +410,12 @@ std::optional<std::string> assign_text(Config& config, const Key& key, const Val
     if (text == nullptr || !key.legal(*text)) {
         return must_be(key, value);
     }
-    config.*std::get<std::string Config::*>(key.field) = *text;
+    if (const auto both = key.name == "address" ? parse_address_and_port(*text) : std::nullopt) {
+        config.address = both->address;
+        config.port = both->port;
+    } else {
+        config.*std::get<std::string Config::*>(key.field) = *text;
+    }
     return std::nullopt;
 }
 
@@ -514,8 +526,13 @@ std::string configuration_reference() {
                 allowed_text(key) + " | " + std::string(key.help) + " |\n";
     }
     page +=
-        "\nEach `[[peer]]` table has `name`, `address` (IPv4 or IPv6) and, to bypass ARP or neighbour discovery, "
-        "`mac`.\n"
+        "\nEach `[[peer]]` table has `name`, `address` and, to bypass ARP or neighbour discovery, `mac`.\n"
+        "The address is IPv4, IPv6 or a host name, with or without a port: `10.0.0.2`, `[fd00::2]:7728`, `web:7728`.\n"
+        "Peers with different ports may share an IP address. On `udp` or in a `host` group, it may also be this "
+        "node's.\n"
+        "`udp` takes no `gateway`, `vlan`, `etcd_publish_mac` or `mac`; with `host` or etcd it needs an `address` that "
+        "is no "
+        "wildcard.\n"
         "On the command line a peer is `--peer NAME=ADDRESS[,MAC]` or `-o peer=NAME=ADDRESS[,MAC]`.\n"
         "With [security](SECURITY.md) a peer also has a `public_key`; on the command line, `-o public_key=NAME=KEY`.\n";
     return page;

@@ -1,6 +1,7 @@
 #include "engine/config/peer.hpp"
 
 #include <array>
+#include <utility>
 
 #include "engine/config/address.hpp"
 #include "engine/config/keys.hpp"
@@ -10,7 +11,7 @@ namespace bowline::engine {
 
 namespace {
 
-bool is_address(std::string_view text) { return IpAddress::parse(text).has_value(); }
+bool is_address(std::string_view text) { return parse_peer_address(text).has_value(); }
 
 bool is_unicast_mac(std::string_view text) {
     const auto mac = protocol::wire::MacAddress::parse(text);
@@ -19,17 +20,20 @@ bool is_unicast_mac(std::string_view text) {
 
 constexpr std::array<PeerField, 3> kPeerFields = {{
     {"name", &PeerConfig::name, true, is_legal_name, "1 to 63 printable ASCII characters without space"},
-    {"address", &PeerConfig::address, true, is_address, "an address such as '10.0.0.2' or 'fd00::2'"},
+    {"address", &PeerConfig::address, true, is_address,
+     "an address or a host name, with or without a port, such as '10.0.0.2', 'fd00::2', '[fd00::2]:7728' or "
+     "'web:7728'"},
     {"mac", &PeerConfig::mac, false, is_unicast_mac, "the MAC address of a node such as '02:00:00:00:00:02'"},
 }};
 
-std::optional<std::string> clash(std::span<const PeerConfig> peers, const PeerConfig& added) {
-    const std::string address = canonical_address(added.address);
+std::optional<std::string> clash(std::span<const PeerConfig> peers, const PeerConfig& added,
+                                 std::uint16_t own_port = 0) {
+    const std::string address = canonical_address(added.address, own_port);
     for (const PeerConfig& peer : peers) {
         if (peer.name == added.name) {
             return "peer '" + added.name + "' is configured twice";
         }
-        if (canonical_address(peer.address) == address) {
+        if (canonical_address(peer.address, own_port) == address) {
             return "peers '" + peer.name + "' and '" + added.name + "' have the same address " + added.address;
         }
     }
@@ -39,7 +43,9 @@ std::optional<std::string> clash(std::span<const PeerConfig> peers, const PeerCo
 std::size_t name_hash(const PeerConfig& peer) { return std::hash<std::string>()(peer.name); }
 
 // Inverted, because a peer may be named after an address.
-std::size_t address_hash(const PeerConfig& peer) { return ~std::hash<std::string>()(canonical_address(peer.address)); }
+std::size_t address_hash(const PeerConfig& peer, std::uint16_t own_port) {
+    return ~std::hash<std::string>()(canonical_address(peer.address, own_port));
+}
 
 }  // namespace
 
@@ -76,6 +82,24 @@ Result<PeerConfig> parse_peer(std::string_view text) {
     return peer;
 }
 
+control::PeerSpec peer_spec(const PeerConfig& peer) {
+    PeerAddress address = *parse_peer_address(peer.address);
+    return {.name = *protocol::wire::NodeName::make(peer.name),
+            .ip = address.ip,
+            .static_mac = protocol::wire::MacAddress::parse(peer.mac),
+            .port = address.port,
+            .host_name = std::move(address.host)};
+}
+
+std::vector<control::PeerSpec> peer_specs(const Config& config) {
+    std::vector<control::PeerSpec> specs;
+    specs.reserve(config.peers.size());
+    for (const PeerConfig& peer : config.peers) {
+        specs.push_back(peer_spec(peer));
+    }
+    return specs;
+}
+
 std::string too_many_peers() {
     return "too many peers: a node can have " + std::to_string(kPeersMax) + ", the limit of 'peers_max'";
 }
@@ -85,10 +109,10 @@ std::optional<std::string> PeerListCheck::refusal(std::span<const PeerConfig> pe
         return too_many_peers();
     }
     for (; hashed_ < peers.size(); ++hashed_) {
-        hashes_.insert({name_hash(peers[hashed_]), address_hash(peers[hashed_])});
+        hashes_.insert({name_hash(peers[hashed_]), address_hash(peers[hashed_], own_port_)});
     }
-    const bool seen = hashes_.contains(name_hash(added)) || hashes_.contains(address_hash(added));
-    return seen ? clash(peers, added) : std::nullopt;
+    const bool seen = hashes_.contains(name_hash(added)) || hashes_.contains(address_hash(added, own_port_));
+    return seen ? clash(peers, added, own_port_) : std::nullopt;
 }
 
 std::optional<std::string> append_peer(std::vector<PeerConfig>& peers, PeerConfig added) {

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <optional>
 #include <span>
 #include <string>
@@ -9,6 +10,7 @@
 #include <vector>
 
 #include "bowline/config.hpp"
+#include "control/peer_change.hpp"
 
 namespace bowline::engine {
 
@@ -32,6 +34,10 @@ std::string must_be(const PeerField& field, std::string_view text);
 /// Parses `NAME=ADDRESS[,MAC]`. The caller adds the location to an error.
 Result<PeerConfig> parse_peer(std::string_view text);
 
+/// For the controller. The configuration must be valid.
+control::PeerSpec peer_spec(const PeerConfig& peer);
+std::vector<control::PeerSpec> peer_specs(const Config& config);
+
 /// Slots on the wire have 16 bits, and each peer takes two.
 inline constexpr std::size_t kPeersMax = 0x7FFF;
 
@@ -41,6 +47,10 @@ std::string too_many_peers();
 /// Checks each peer that joins a growing list, in constant time.
 class PeerListCheck {
 public:
+    PeerListCheck() = default;
+    /// Also knows that a peer without a port has `own_port`.
+    explicit PeerListCheck(std::uint16_t own_port) : own_port_(own_port) {}
+
     /// Why `added` cannot follow `peers`: its name or address is taken, or the list is full. `peers` must begin with
     /// the peers of the previous call.
     std::optional<std::string> refusal(std::span<const PeerConfig> peers, const PeerConfig& added);
@@ -48,6 +58,7 @@ public:
 private:
     std::unordered_set<std::size_t> hashes_;  ///< of names and addresses
     std::size_t hashed_ = 0;                  ///< number of peers hashed
+    std::uint16_t own_port_ = 0;
 };
 
 /// Appends `added`, or says why not, as PeerListCheck does. Consecutive calls for one list take constant time each. If

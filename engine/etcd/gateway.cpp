@@ -71,6 +71,8 @@ std::string member_key(const std::string& prefix, const MemberEntry& entry) {
     return fmt::format("{}{}/{:016x}", prefix, entry.name, entry.incarnation);
 }
 
+bool is_of_a_node(IpAddress ip) { return is_unicast(ip) || ip.is_loopback(); }
+
 /// Nullopt if it is malformed.
 std::optional<MemberEntry> read_member(const std::string& prefix, const std::string& key, const Json& pair) {
     const Json value = Json::parse(from_base64(text(pair, "value")), nullptr, false);
@@ -80,7 +82,7 @@ std::optional<MemberEntry> read_member(const std::string& prefix, const std::str
     entry.incarnation = number<std::uint64_t>(value, "incarnation", 16);
     entry.ip = IpAddress::parse(text(value, "address")).value_or(IpAddress());
     entry.ip6 = IpAddress::parse(text(value, "address6"));
-    const bool ip6_is_good = entry.ip6 ? entry.ip6->is_v6() && is_unicast(*entry.ip6) && !entry.ip.is_v6()
+    const bool ip6_is_good = entry.ip6 ? entry.ip6->is_v6() && is_of_a_node(*entry.ip6) && !entry.ip.is_v6()
                                        : field(value, "address6").is_null();
     entry.port =
         port.is_number_unsigned() && port.get<std::uint64_t>() <= 0xFFFF ? port.get<std::uint16_t>() : std::uint16_t{0};
@@ -88,7 +90,7 @@ std::optional<MemberEntry> read_member(const std::string& prefix, const std::str
     entry.public_key = protocol::parse_public_key(text(value, "public_key"));
     const bool mac_is_good =
         entry.mac ? !entry.mac->is_zero() && !entry.mac->is_multicast() : field(value, "mac").is_null();
-    if (!is_legal_name(entry.name) || key != member_key(prefix, entry) || !is_unicast(entry.ip) || entry.port == 0 ||
+    if (!is_legal_name(entry.name) || key != member_key(prefix, entry) || !is_of_a_node(entry.ip) || entry.port == 0 ||
         !mac_is_good || !ip6_is_good) {
         return std::nullopt;
     }

@@ -2,6 +2,7 @@
 // them as one request; the control thread applies them.
 
 #include <algorithm>
+#include <cstdint>
 #include <string>
 #include <string_view>
 #include <unordered_map>
@@ -9,8 +10,10 @@
 #include <vector>
 
 #include "bowline/engine.hpp"
+#include "engine/config/address.hpp"
 #include "engine/config/change.hpp"
 #include "engine/config/paths.hpp"
+#include "engine/config/peer.hpp"
 #include "engine/observe/log.hpp"
 #include "engine/security/key_files.hpp"
 #include "engine/state.hpp"
@@ -22,22 +25,13 @@ namespace bowline {
 using dataplane::PeerIndex;
 using detail::EngineState;
 
-control::PeerSpec detail::peer_spec(const PeerConfig& peer) {
-    control::PeerSpec spec;
-    spec.name = *protocol::wire::NodeName::make(peer.name);
-    spec.ip = *protocol::wire::IpAddress::parse(peer.address);
-    if (!peer.mac.empty()) {
-        spec.static_mac = *protocol::wire::MacAddress::parse(peer.mac);
-    }
-    return spec;
-}
-
 namespace {
 
 Error configuration_error(std::string message) { return {Error::Kind::configuration, std::move(message)}; }
 
-bool is_same(const PeerConfig& a, const PeerConfig& b) {
-    return protocol::wire::IpAddress::parse(a.address) == protocol::wire::IpAddress::parse(b.address) && a.mac == b.mac;
+bool is_same(const PeerConfig& a, const PeerConfig& b, std::uint16_t own_port) {
+    return engine::canonical_address(a.address, own_port) == engine::canonical_address(b.address, own_port) &&
+           a.mac == b.mac;
 }
 
 /// Returns the peer changes, removals first. Error: no peer number is left for a new peer.
@@ -54,14 +48,14 @@ Result<std::vector<control::PeerChange>> changes_of(const EngineState& engine, c
         std::optional<PeerIndex> number = engine.roster.number_of(peer.name);
         kept -= number ? std::size_t{1} : 0;
         const auto known = running.extract(peer.name);
-        if (!known.empty() && is_same(*known.mapped(), peer)) {
+        if (!known.empty() && is_same(*known.mapped(), peer, engine.config.port)) {
             continue;
         }
         if (!number && next < engine.roster.capacity()) {
             number = static_cast<PeerIndex>(next++);
         }
         if (number) {
-            arriving.push_back({.peer = *number, .spec = detail::peer_spec(peer)});
+            arriving.push_back({.peer = *number, .spec = engine::peer_spec(peer)});
         } else {
             without_place.push_back(peer.name);
         }
@@ -139,12 +133,11 @@ Result<std::vector<ConfigChange>> Engine::reload(const Config& wanted) try {
     }
     // Nothing can fail from here on. Any request that names a new peer reaches the control thread after this one.
     for (const control::PeerChange& change : *changes) {
-        if (!change.spec) {
+        if (change.spec) {
+            BOWLINE_CHECK(engine.roster.put(*change.spec) == change.peer);
+        } else {
             engine.roster.remove(change.peer);
         }
-    }
-    for (const PeerConfig& peer : merged.peers) {
-        BOWLINE_CHECK(engine.roster.put(peer).has_value());
     }
     if (keyring) {
         std::ranges::move(engine::compare_keyrings(merged, engine.secrets->keyring, *keyring),

@@ -7,6 +7,7 @@
 #include "bowline/config.hpp"
 #include "bowline/result.hpp"
 #include "dataplane/pool_shares.hpp"
+#include "engine/config/device.hpp"
 #include "protocol/settings.hpp"
 
 namespace bowline::engine {
@@ -26,10 +27,5 @@ Result<Sizing> size_engine(const Config& config);
 
 /// The protocol's part of the configuration.
 protocol::Settings protocol_settings(const Config& config, const Sizing& sizing);
-
-/// Whether the engine has no device but shared memory.
-inline bool has_host_device(const Config& config) {
-    return config.device == "host" || config.device.starts_with("host:");
-}
 
 }  // namespace bowline::engine

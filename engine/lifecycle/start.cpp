@@ -16,6 +16,7 @@
 #include "dataplane/device/device_spec.hpp"
 #include "engine/config/address.hpp"
 #include "engine/config/cpu_list.hpp"
+#include "engine/config/peer.hpp"
 #include "engine/config/security.hpp"
 #include "engine/etcd/credentials.hpp"
 #include "engine/lifecycle/address_check.hpp"
@@ -193,7 +194,7 @@ void make_controller(EngineState& state, const dataplane::WorkerConfig& worker, 
     local.max_packet = worker.packet_bytes_max;
     std::vector<control::PeerSpec> specs;
     for (const PeerConfig& peer : config.peers) {
-        specs.push_back(detail::peer_spec(peer));
+        specs.push_back(engine::peer_spec(peer));
     }
     state.controller = std::make_unique<control::Controller>(worker.settings, local, specs, protocol::Random(entropy()),
                                                              state.activity, std::move(log));
@@ -208,7 +209,7 @@ void make_controller(EngineState& state, const dataplane::WorkerConfig& worker, 
 void sort_by_worker(const EngineState& state, spdlog::logger& logger) {
     std::vector<dataplane::dpdk::FlowRule> rules;
     for (std::size_t i = 0; i < state.config.peers.size(); ++i) {
-        const wire::IpAddress ip = *wire::IpAddress::parse(state.config.peers[i].address);
+        const wire::IpAddress ip = state.roster.ip(i);
         dataplane::dpdk::FlowRule& rule = rules.emplace_back();
         rule.queue = state.spread.owner(static_cast<dataplane::PeerIndex>(i));
         if (ip.is_v6()) {

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "engine/config/paths.hpp"
+#include "engine/config/peer.hpp"
 #include "engine/observe/log.hpp"
 #include "engine/state.hpp"
 
@@ -14,14 +15,6 @@ using detail::EngineState;
 using protocol::Time;
 
 namespace {
-
-std::vector<control::PeerSpec> configured_peers(const Config& config) {
-    std::vector<control::PeerSpec> specs;
-    for (const PeerConfig& peer : config.peers) {
-        specs.push_back(detail::peer_spec(peer));
-    }
-    return specs;
-}
 
 /// To the log, and to `bowline ctl events` whatever the log level.
 control::LogSink log_of(EngineState& state) {
@@ -58,7 +51,7 @@ etcd::Session::Hooks hooks_of(EngineState& state) {
 Discovery::Discovery(EngineState& state)
     : state_(state),
       membership_(
-          *state.controller, configured_peers(state.config), protocol::Duration::ns(state.config.etcd_lease_ns),
+          *state.controller, peer_specs(state.config), protocol::Duration::ns(state.config.etcd_lease_ns),
           [this](const std::string& name) { return slot_of(name); }, log_of(state)),
       session_(with_files_in(starting_directory(), state.config), entry_of(state.controller->local()), state.clock,
                hooks_of(state)) {}
@@ -89,7 +82,7 @@ Time Discovery::tend(Time now) {
     if (membership_.next_deadline() <= now) {
         const std::vector<control::PeerChange> changes = membership_.decide(now);
         for (const control::PeerChange& change : changes) {
-            change.spec ? state_.roster.configure(change.peer, change.spec->ip) : state_.roster.remove(change.peer);
+            change.spec ? state_.roster.configure(change.peer, *change.spec) : state_.roster.remove(change.peer);
         }
         state_.controller->change_peers(now, changes);
         count(now);
@@ -141,7 +134,7 @@ std::vector<MemberStatus> members_of(const EngineState& state) {
         }
         MemberStatus& member = members.emplace_back();
         member.name = state.roster.name(peer);
-        member.address = state.roster.ip(peer).to_string();
+        member.address = state.roster.address(peer);
         member.source = "config";
         member.listed = true;
         member.answers = controller.answers(now, peer);
@@ -159,7 +152,9 @@ std::vector<MemberStatus> members_of(const EngineState& state) {
     if (found != nullptr) {
         for (const auto& [name, refusal] : found->refusals()) {
             members.push_back({.name = name,
-                               .address = refusal.entry.readable ? refusal.entry.ip.to_string() : "",
+                               .address = refusal.entry.readable
+                                              ? refusal.entry.address().to_string(controller.local().udp_port)
+                                              : "",
                                .source = "etcd",
                                .refusal = refusal.reason,
                                .incarnation = refusal.entry.incarnation,

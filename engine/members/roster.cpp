@@ -33,16 +33,16 @@ std::size_t expected_peers(const Config& config) {
 
 Roster::Roster(const Config& config)
     : own_name_(config.name),
+      own_port_(config.port),
       views_(config.views),
       places_(places_for_peers(config)),
+      ports_(places_.size()),
       configured_(places_.size()),
       index_(2 * places_.size() + 1) {
     std::size_t count = 0;
     for (const PeerConfig& peer : config.peers) {
-        Place& place = places_[count];
-        place.name = peer.name;
-        place.ip = protocol::wire::IpAddress::parse(peer.address).value_or(protocol::wire::IpAddress());
-        configured_[count] = true;
+        places_[count].name = peer.name;
+        configure(static_cast<PeerIndex>(count), peer_spec(peer));
         add_to_index(count++);
     }
     size_ = count;
@@ -60,18 +60,45 @@ std::optional<PeerIndex> Roster::reserve(std::string_view name) {
     return number;
 }
 
-void Roster::configure(PeerIndex peer, protocol::wire::IpAddress ip) {
+void Roster::configure(PeerIndex peer, const control::PeerSpec& spec) {
     const std::lock_guard lock(mutex_);
-    places_[peer].ip = ip;
+    places_[peer].ip = spec.ip;
+    ports_[peer] = spec.address(own_port_).port;
+    if (spec.host_name.empty()) {
+        host_names_.erase(peer);
+    } else {
+        host_names_[peer] = spec.host_name;
+    }
     configured_[peer].store(true, std::memory_order_release);
 }
 
-std::optional<PeerIndex> Roster::put(const PeerConfig& peer) {
-    const std::optional<PeerIndex> number = reserve(peer.name);
+/// Apart from what is configured, since control may resolve a name before or after the owner has noted it.
+void Roster::set_resolved(PeerIndex peer, protocol::wire::IpAddress ip) {
+    const std::lock_guard lock(mutex_);
+    resolved_[peer] = ip;
+}
+
+std::optional<PeerIndex> Roster::put(const control::PeerSpec& spec) {
+    const std::optional<PeerIndex> number = reserve(spec.name.view());
     if (number) {
-        configure(*number, *protocol::wire::IpAddress::parse(peer.address));
+        configure(*number, spec);
     }
     return number;
+}
+
+protocol::wire::IpAddress Roster::ip(std::size_t peer) const {
+    const std::lock_guard lock(mutex_);
+    return host_names_.contains(peer) && resolved_.contains(peer) ? resolved_.at(peer) : places_[peer].ip;
+}
+
+std::string Roster::address(std::size_t peer) const {
+    const protocol::wire::IpAddress known = ip(peer);
+    const std::lock_guard lock(mutex_);
+    const std::uint16_t port = ports_[peer] != 0 ? ports_[peer] : own_port_;  // 0: reserved only
+    if (const auto host = host_names_.find(peer); host != host_names_.end() && known.is_unspecified()) {
+        return port == own_port_ ? host->second : host->second + ':' + std::to_string(port);
+    }
+    return protocol::wire::UdpAddress{known, port}.to_string(own_port_);
 }
 
 void Roster::add_to_index(std::size_t peer) {

@@ -2,6 +2,8 @@
 
 #include <atomic>
 #include <cstddef>
+#include <cstdint>
+#include <map>
 #include <mutex>
 #include <optional>
 #include <span>
@@ -10,6 +12,7 @@
 #include <vector>
 
 #include "bowline/config.hpp"
+#include "control/peer_change.hpp"
 #include "dataplane/control_messages.hpp"
 #include "protocol/wire/address.hpp"
 
@@ -31,9 +34,11 @@ public:
 
     /// Assigns the peer its previous number, or the next free one. Returns nullopt if none is left.
     std::optional<dataplane::PeerIndex> reserve(std::string_view name);
-    void configure(dataplane::PeerIndex peer, protocol::wire::IpAddress ip);
+    void configure(dataplane::PeerIndex peer, const control::PeerSpec& spec);
+    /// Control thread: what a peer's host name stands for at present; unspecified if nothing.
+    void set_resolved(dataplane::PeerIndex peer, protocol::wire::IpAddress ip);
     /// reserve() and configure().
-    std::optional<dataplane::PeerIndex> put(const PeerConfig& peer);
+    std::optional<dataplane::PeerIndex> put(const control::PeerSpec& spec);
     void remove(dataplane::PeerIndex peer) { configured_[peer].store(false, std::memory_order_relaxed); }
 
     /// How many peer numbers exist, and how many are assigned.
@@ -41,10 +46,10 @@ public:
     [[nodiscard]] std::size_t size() const { return size_.load(std::memory_order_acquire); }
     /// Requires `peer` < size(). The reference stays valid.
     [[nodiscard]] const std::string& name(std::size_t peer) const { return places_[peer].name; }
-    [[nodiscard]] protocol::wire::IpAddress ip(std::size_t peer) const {
-        const std::lock_guard lock(mutex_);
-        return places_[peer].ip;
-    }
+    /// Unspecified while a host name is unresolved.
+    [[nodiscard]] protocol::wire::IpAddress ip(std::size_t peer) const;
+    /// For a person: the IP address, or else the host name; with the port unless that is this node's too.
+    [[nodiscard]] std::string address(std::size_t peer) const;
     [[nodiscard]] bool is_configured(std::size_t peer) const {
         return peer < size() && configured_[peer].load(std::memory_order_acquire);
     }
@@ -69,9 +74,13 @@ private:
     [[nodiscard]] std::string known_names(std::string_view meant) const;
 
     std::string own_name_;
+    std::uint16_t own_port_;
     Config::Views views_;
     mutable std::mutex mutex_;  ///< for reserving, and for the addresses
     std::vector<Place> places_;
+    std::vector<std::uint16_t> ports_;               ///< apart, like `configured_`
+    std::map<std::size_t, std::string> host_names_;  ///< of the peers that are configured by one
+    std::map<std::size_t, protocol::wire::IpAddress> resolved_;
     std::vector<std::atomic<bool>> configured_;  ///< apart, since it would add 8 bytes to a Place
     /// Hash table of names with linear probing, at most half full: a peer's number plus one, or 0. Entries are only
     /// ever added, so readers need no lock.

@@ -15,7 +15,7 @@ namespace bowline {
 /// A manually configured peer.
 struct PeerConfig {
     std::string name = {};     ///< 1..63 printable characters, no spaces
-    std::string address = {};  ///< IPv4 or IPv6
+    std::string address = {};  ///< IPv4, IPv6 or a host name, with or without a port: [fd00::2]:7728, web:7728
     std::string mac = {};      ///< aa:bb:cc:dd:ee:ff, or empty to resolve by ARP
 };
 
@@ -85,7 +85,7 @@ struct [[gnu::abi_tag("v3")]] Config {
 
     std::string name = {};
     std::string device = {};
-    std::string address = {};   ///< 10.0.0.1/24, fd00::1/64, or both with a comma between
+    std::string address = {};   ///< 10.0.0.1/24, fd00::1/64, or both with a comma between; optional on udp
     std::string gateway = {};   ///< at most one address of each family, likewise
     std::uint16_t port = 7727;  ///< UDP
     std::uint32_t mtu = 1500;   ///< maximum IP packet size in bytes; 0: "auto", what the device takes

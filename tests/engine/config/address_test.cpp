@@ -1,5 +1,9 @@
 #include "engine/config/address.hpp"
 
+#include <initializer_list>
+#include <string>
+#include <utility>
+
 #include <gtest/gtest.h>
 
 namespace bowline::engine {
@@ -74,6 +78,148 @@ TEST(Ipv6Config, IsRefusedWhereItCannotWork) {
     EXPECT_TRUE(refusal([](Config& c) { c.gateway = ""; }).ends_with("there is no 'gateway'"));
     EXPECT_TRUE(refusal([](Config& c) { c.mtu = 1279; }).starts_with("key 'mtu'"));
     EXPECT_TRUE(refusal([](Config& c) { c.integrity = Config::Integrity::never; }).starts_with("key 'integrity'"));
+}
+
+TEST(PeerAddress, IsANumberOrANameWithOrWithoutAPort) {
+    for (const auto& [text, canonical] : {std::pair{"10.0.0.2", "10.0.0.2"},
+                                          {"10.0.0.2:7727", "10.0.0.2"},
+                                          {"10.0.0.2:65535", "10.0.0.2:65535"},
+                                          {"FD00:0::2", "fd00::2"},
+                                          {"[fd00::2]", "fd00::2"},
+                                          {"[::1]:1", "[::1]:1"},
+                                          {"fd00::2:7728", "fd00::2:7728"},
+                                          {"Web", "web"},
+                                          {"web:7727", "web"},
+                                          {"app_db-1.example.:80", "app_db-1.example.:80"},
+                                          {"3f2a9c", "3f2a9c"},
+                                          {"10.0.0.1.pods.example", "10.0.0.1.pods.example"}}) {
+        EXPECT_TRUE(parse_peer_address(text)) << text;
+        EXPECT_EQ(canonical_address(text, 7727), canonical);
+    }
+    EXPECT_EQ(parse_peer_address("fd00::2:7728")->port, 0) << "a port needs brackets";
+    for (const char* text : {"",
+                             ".",
+                             ":1",
+                             "10.0.0.300",
+                             "10.0.0.300:1",
+                             "10.0.0.l",
+                             "10.0.2",
+                             "10.0.0.2.",
+                             "10.0.0.02",
+                             "7728",
+                             "0x0a000001",
+                             "10.0.0.2/24",
+                             "10.0.0.2:",
+                             "10.0.0.2:0",
+                             "10.0.0.2:65536",
+                             "10.0.0.2:080",
+                             "10.0.0.2:+1",
+                             "[10.0.0.2]:1",
+                             "[web]:1",
+                             "[::1",
+                             "[::1]:",
+                             "[]",
+                             "fd00:::2",
+                             "fd00::g:1",
+                             "1:2:3:4:5:6:7:8:9",
+                             "web:http",
+                             "a..b",
+                             "-web",
+                             "w b"}) {
+        EXPECT_FALSE(parse_peer_address(text)) << text;
+    }
+    EXPECT_FALSE(parse_peer_address(std::string(64, 'a')));
+}
+
+using Keys = std::initializer_list<std::pair<const char*, const char*>>;
+
+Config udp_with(Keys keys) {
+    Config config{.name = "a", .device = "udp"};
+    for (const auto& [key, value] : keys) {
+        EXPECT_TRUE(config.set(key, value)) << key << '=' << value;
+    }
+    return config;
+}
+
+std::string objection(const Config& config) {
+    const Result<void> valid = config.validate();
+    return valid ? "" : valid.error().message;
+}
+
+std::string own_text(Keys keys) {
+    const Config config = udp_with(keys);
+    std::string text = objection(config);
+    for (const control::Subnet& own : own_address(config).subnets) {
+        text += own.ip.to_string() + ' ';
+    }
+    return text + std::to_string(config.port);
+}
+
+TEST(UdpConfig, TakesAnyAddressOfTheMachineOrNone) {
+    EXPECT_EQ(own_text({}), "0.0.0.0 :: 7727");
+    EXPECT_EQ(own_text({{"mtu", "1000"}}), "0.0.0.0 7727") << "too small for IPv6";
+    EXPECT_EQ(own_text({{"address", "10.0.0.255/24"}}), "10.0.0.255 7727");
+    EXPECT_EQ(own_text({{"address", "::1,0.0.0.0/0"}}), "0.0.0.0 ::1 7727");
+    EXPECT_EQ(own_text({{"address", "127.0.0.1:7728"}}), "127.0.0.1 7728");
+    EXPECT_EQ(own_text({{"address", "[::]:7728"}}), ":: 7728");
+    EXPECT_EQ(own_text({{"address", ":7728"}}), "0.0.0.0 :: 7728");
+}
+
+TEST(UdpConfig, SaysWhereAPortBelongs) {
+    EXPECT_EQ(objection({.name = "a", .device = "udp", .address = "127.0.0.1:7728"}),
+              "key 'address': '127.0.0.1:7728' includes a port: set address = '127.0.0.1' and port = 7728");
+    EXPECT_EQ(Config::parse("address = ':7728'\nport = 7729", "a.toml").error().message,
+              "a.toml:1:11: key 'address': has another port than the key 'port': leave one out");
+    EXPECT_EQ(Config::parse("address = ':7728'\nport = 7728", "a.toml")->port, 7728);
+}
+
+TEST(UdpConfig, RefusesWhatTheKernelDecidesAndWhatNeedsAnAddress) {
+    const auto is_refused = [](Keys keys, const char* beginning) {
+        const std::string wrong = objection(udp_with(keys));
+        EXPECT_TRUE(wrong.starts_with(beginning)) << wrong << " is not " << beginning;
+    };
+    is_refused({{"gateway", "10.0.0.254"}}, "key 'gateway': on udp");
+    is_refused({{"vlan", "7"}}, "key 'vlan': on udp");
+    is_refused({{"etcd_publish_mac", "on"}}, "key 'etcd_publish_mac': a node on udp");
+    is_refused({{"peer", "b=10.0.0.2,02:00:00:00:00:02"}}, "peer 'b': on udp");
+    is_refused({{"views", "etcd"}}, "key 'address': views = 'etcd' publishes it");
+    is_refused({{"host", "default"}, {"address", "127.0.0.1,::"}}, "key 'address': the processes of a 'host' group");
+    is_refused({{"address", "224.0.0.1"}}, "key 'address': 224.0.0.1 is not one");
+    is_refused({{"peer", "b=fe80::2"}}, "peer 'b': address fe80::2 is link-local");
+    is_refused({{"peer", "b=0.0.0.0:1"}}, "peer 'b': address 0.0.0.0:1 is not one");
+    is_refused({{"peer", "b=127.0.0.1"}}, "peer 'b': address 127.0.0.1 is this node's own: give each node a port");
+    is_refused({{"address", "127.0.0.1"}, {"peer", "b=[::1]:1"}}, "peer 'b': address ::1 is IPv6");
+    is_refused({{"device", "null"}, {"address", "10.0.0.1"}}, "key 'address': must be an address with the length");
+}
+
+TEST(PeerPorts, TellPeersAtOneAddressApart) {
+    EXPECT_EQ(objection(udp_with({{"address", "127.0.0.1"},
+                                  {"peer", "b=127.0.0.1:1"},
+                                  {"peer", "c=127.0.0.1:2"},
+                                  {"peer", "d=127.0.0.2"},
+                                  {"peer", "e=web"},
+                                  {"peer", "f=web:1"}})),
+              "");
+    EXPECT_EQ(objection(udp_with({{"peer", "b=10.0.0.2"}, {"peer", "c=10.0.0.2:7727"}})),
+              "peers 'b' and 'c' have the same address 10.0.0.2:7727");
+    Config card = udp_with({{"device", "af_packet:eth0"}, {"address", "10.0.0.1/24"}, {"peer", "b=10.0.0.1:1"}});
+    EXPECT_EQ(objection(card),
+              "peer 'b': address 10.0.0.1:1 is this node's own; only udp or a 'host' group reaches another port of it");
+    card.host = "default";
+    EXPECT_EQ(objection(card), "");
+}
+
+TEST(DeviceConfig, TheRulesOfAWireHoldOnlyWhereThereMayBeOne) {
+    const auto takes_long_packets = [](const char* device) {
+        return objection({.name = "a", .device = device, .address = "10.0.0.1/24", .mtu = 16'000}).empty();
+    };
+    for (const char* device :
+         {"memif:/run/a.sock", "ring:a", "null", "null,size=64", "net_memif0,role=server", "net_ring1", "net_null0"}) {
+        EXPECT_TRUE(takes_long_packets(device)) << device;
+    }
+    for (const char* device : {"af_packet:eth0", "net_tap0", "host", "udp"}) {
+        EXPECT_FALSE(takes_long_packets(device)) << device;
+    }
 }
 
 }  // namespace

@@ -94,7 +94,7 @@ TEST(ConfigParse, SaysWhatAKeyMayBeWhenItIsOutOfRange) {
               "a.toml:1:8: key 'mode': must be inline or dedicated, not 'dedicatd'; did you mean 'dedicated'?");
     EXPECT_EQ(parse_error("address = \"10.0.0.256/24\""),
               "a.toml:1:11: key 'address': must be an address with the length of its network's prefix such as "
-              "'10.0.0.1/24' or 'fd00::1/64', or one of each, "
+              "'10.0.0.1/24' or 'fd00::1/64', or one of each; on udp also '127.0.0.1' or '127.0.0.1:7728', "
               "not '10.0.0.256/24'");
     EXPECT_EQ(parse_error("name = \"a b\""),
               "a.toml:1:8: key 'name': must be 1 to 63 printable ASCII characters without space, not 'a b'");
@@ -206,8 +206,9 @@ TEST(ConfigSet, NamesTheKeyAndLeavesTheConfigAsItWas) {
     EXPECT_EQ(message_of(config.set("window", "many")), "key 'window': must be a power of two, 2 to 16384, not 'many'");
     EXPECT_EQ(message_of(config.set("window", "")), "key 'window': must be a power of two, 2 to 16384, not ''");
     EXPECT_EQ(message_of(config.set("peer", "b")), "key 'peer': must be NAME=ADDRESS or NAME=ADDRESS,MAC, not 'b'");
-    EXPECT_EQ(message_of(config.set("peer", "b=x")),
-              "key 'peer': address must be an address such as '10.0.0.2' or 'fd00::2', not 'x'");
+    EXPECT_EQ(message_of(config.set("peer", "b=10.0.0.300")),
+              "key 'peer': address must be an address or a host name, with or without a port, such as '10.0.0.2', "
+              "'fd00::2', '[fd00::2]:7728' or 'web:7728', not '10.0.0.300'");
     EXPECT_EQ(message_of(config.set("peer", "b=10.0.0.2,zz")),
               "key 'peer': mac must be the MAC address of a node such as '02:00:00:00:00:02', not 'zz'");
     EXPECT_EQ(config.window, Config().window);

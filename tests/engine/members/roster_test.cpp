@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "engine/config/peer.hpp"
+
 namespace bowline::engine {
 namespace {
 
@@ -63,13 +65,13 @@ TEST(Roster, ANumberStaysItsPeersForEver) {
     few.peers_max = 4;
     Roster roster(few);
     EXPECT_EQ(roster.capacity(), 4U);
-    EXPECT_EQ(roster.put({"eel", "10.0.0.5", ""}), 3);
-    EXPECT_EQ(roster.put({"fox", "10.0.0.6", ""}), std::nullopt) << "all are taken";
+    EXPECT_EQ(roster.put(peer_spec({"eel", "10.0.0.5", ""})), 3);
+    EXPECT_EQ(roster.put(peer_spec({"fox", "10.0.0.6", ""})), std::nullopt) << "all are taken";
     roster.remove(1);
     EXPECT_FALSE(roster.find("cat"));
     EXPECT_EQ(*roster.find("eel"), 3);
-    EXPECT_EQ(roster.put({"fox", "10.0.0.6", ""}), std::nullopt) << "and stay taken";
-    EXPECT_EQ(roster.put({"cat", "10.0.0.7", ""}), 1);
+    EXPECT_EQ(roster.put(peer_spec({"fox", "10.0.0.6", ""})), std::nullopt) << "and stay taken";
+    EXPECT_EQ(roster.put(peer_spec({"cat", "10.0.0.7", ""})), 1);
     EXPECT_EQ(roster.ip(1).to_string(), "10.0.0.7");
     EXPECT_TRUE(roster.find("cat"));
 }
@@ -79,6 +81,17 @@ TEST(Roster, HasRoomForMoreUnlessToldOtherwise) {
     EXPECT_EQ(Roster(many).capacity(), 3U + 16U);
     many.peers.resize(32'760);
     EXPECT_EQ(places_for_peers(many), 32'767U);
+}
+
+TEST(Roster, ShowsAPortThatIsNotOursAndAHostNameUntilItIsResolved) {
+    Roster roster(Config{.peers = {{"b", "10.0.0.2:7727"}, {"c", "[::1]:7728"}, {"d", "web:7728"}}});
+    EXPECT_EQ(roster.address(0), "10.0.0.2");
+    EXPECT_EQ(roster.address(1), "[::1]:7728");
+    EXPECT_EQ(roster.address(2), "web:7728");
+    roster.set_resolved(2, *protocol::wire::IpAddress::parse("10.0.0.4"));
+    EXPECT_EQ(roster.address(2), "10.0.0.4:7728");
+    roster.put(peer_spec({"d", "10.0.0.5"}));
+    EXPECT_EQ(roster.address(2), "10.0.0.5");
 }
 
 }  // namespace
