@@ -56,6 +56,13 @@ struct DeviceSpec {
         return kind == DeviceKind::af_packet || kind == DeviceKind::af_xdp || kind == DeviceKind::pcap ||
                kind == DeviceKind::tap;
     }
+    /// True when the driver only copies packets, so that they can lie in any memory.
+    [[nodiscard]] bool copies_packets() const {
+        const std::string* const zero_copy = option("zero-copy");
+        return kind == DeviceKind::af_packet || kind == DeviceKind::pcap || kind == DeviceKind::tap ||
+               kind == DeviceKind::null || kind == DeviceKind::host ||
+               (kind == DeviceKind::memif && (zero_copy == nullptr || *zero_copy != "yes"));
+    }
     /// True when EAL must scan the PCI bus.
     [[nodiscard]] bool on_pci() const { return kind == DeviceKind::pci || kind == DeviceKind::mac; }
     /// The driver's instance name: `prefix` and `number` for a device that DPDK creates (net_memif0), otherwise the

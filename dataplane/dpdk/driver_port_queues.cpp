@@ -17,19 +17,7 @@ std::atomic<unsigned> pools_made{0};
 
 /// Whether the driver holds our packets in its rings, which requires a larger pool.
 bool holds_packets(const DeviceSpec& spec) {
-    switch (spec.kind) {
-        case DeviceKind::af_packet:
-        case DeviceKind::host:
-        case DeviceKind::null:
-        case DeviceKind::pcap:
-            return false;
-        case DeviceKind::memif: {
-            const std::string* zero_copy = spec.option("zero-copy");
-            return zero_copy != nullptr && *zero_copy == "yes";
-        }
-        default:
-            return true;
-    }
+    return !spec.copies_packets() || spec.kind == DeviceKind::tap;  // which keeps empty ones ready
 }
 
 }  // namespace
@@ -126,8 +114,8 @@ Result<void> DriverPort::make_pool() {
     const std::uint32_t trimmed = xdp ? info.pool_packets / 60 : 0;  // gaps take up to a 64th of a pool
     const auto make = [&](std::uint32_t bytes) {
         const std::string name = "bl_pool_" + std::to_string(pools_made++);
-        return spec.kind == DeviceKind::host
-                   ? make_host_pool(name, info.pool_packets, bytes)
+        return spec.copies_packets()
+                   ? make_copying_pool(name, info.pool_packets, bytes)
                    : make_packet_pool(name, info.pool_packets + trimmed, bytes, rte_eth_dev_socket_id(port_id));
     };
     const bool rounds = traits_.buffers != CardTraits::Buffers::all && traits_.buffer_bytes(options.mtu) > buffer_bytes;

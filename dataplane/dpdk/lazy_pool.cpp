@@ -1,10 +1,15 @@
 #include "dataplane/dpdk/lazy_pool.hpp"
 
+#include <algorithm>
 #include <atomic>
 #include <bit>
-#include <new>
+#include <cerrno>
+#include <memory>
+#include <span>
+#include <string_view>
 
 #include <rte_errno.h>
+#include <rte_malloc.h>
 #include <rte_mbuf.h>
 #include <rte_mempool.h>
 #include <rte_ring.h>
@@ -14,76 +19,108 @@ namespace bowline::dataplane::dpdk {
 namespace {
 
 constexpr const char* kLazyOps = "bowline_lazy";
-constexpr unsigned kLazyCachePackets = 64;  // a cache is filled at once, which touches its packets
+/// Enough for the caches of a quiet node. Whoever needs more is busy, and gets transparent huge pages.
+constexpr std::size_t kSmallPagesBytes = std::size_t{2} << 20U;
 
-/// The start of the pool's mapping. The ring and the packets follow.
-struct alignas(RTE_CACHE_LINE_SIZE) LazyStore {
-    std::size_t mapped_bytes;
-    std::size_t stride;
-    rte_ring* returned;
-    std::byte* packets;
-    std::atomic<std::uint32_t> made{0};
-};
-
-LazyStore& store_of(const rte_mempool* pool) { return *static_cast<LazyStore*>(pool->pool_data); }
-
-int open_store(rte_mempool* pool) {
-    const unsigned entries = std::bit_ceil(pool->size + 1);
-    const std::size_t before = sizeof(LazyStore) + static_cast<std::size_t>(rte_ring_get_memsize(entries));
-    // An odd number of lines, so that the packets' headers spread over the cache's sets.
-    const std::size_t stride = ((pool->header_size + pool->elt_size + 63) / 64 | 1U) * std::size_t{64};
-    const std::size_t bytes = before + stride * pool->size;
-    void* const start =
-        mmap(nullptr, bytes, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
-    if (start == MAP_FAILED) {
-        return -ENOMEM;
+/// What is behind the caches of a lazy pool.
+///
+/// Thread: any.
+class LazyStore {
+public:
+    LazyStore() = default;
+    LazyStore(const LazyStore&) = delete;
+    LazyStore& operator=(const LazyStore&) = delete;
+    ~LazyStore() {
+        rte_free(in_dpdk_);
+        if (!mapping_.empty()) {
+            munmap(mapping_.data(), mapping_.size());
+        }
     }
-    auto* const ring = static_cast<rte_ring*>(static_cast<void*>(static_cast<LazyStore*>(start) + 1));
-    pool->pool_data = new (start) LazyStore{bytes, stride, ring, static_cast<std::byte*>(start) + before};
-    return rte_ring_init(ring, kLazyOps, entries, 0);
-}
 
-void close_store(rte_mempool* pool) {
-    if (pool->pool_data != nullptr) {
-        munmap(pool->pool_data, store_of(pool).mapped_bytes);
+    static LazyStore& of(const rte_mempool* pool) { return *static_cast<LazyStore*>(pool->pool_data); }
+
+    /// False if there is no address space.
+    bool open(const rte_mempool* pool, std::size_t dpdk_bytes) {
+        // An odd number of lines, so that the packets' headers spread over the cache's sets.
+        stride_ = ((pool->header_size + pool->elt_size + 63) / 64 | 1U) * std::size_t{64};
+        const std::size_t wanted = std::min<std::size_t>(dpdk_bytes / stride_, pool->size);
+        in_dpdk_ = static_cast<std::byte*>(rte_malloc(kLazyOps, wanted * stride_, RTE_CACHE_LINE_SIZE));
+        packets_in_dpdk_ = in_dpdk_ != nullptr ? wanted : 0;
+
+        const unsigned entries = std::bit_ceil(pool->size + 1);
+        const auto ring_bytes = static_cast<std::size_t>(rte_ring_get_memsize(entries));
+        const std::size_t bytes = ring_bytes + stride_ * (pool->size - packets_in_dpdk_);
+        void* const start =
+            mmap(nullptr, bytes, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
+        if (start == MAP_FAILED) {
+            return false;
+        }
+        mapping_ = {static_cast<std::byte*>(start), bytes};
+        mapped_packets_ = mapping_.data() + ring_bytes;
+        const std::size_t small = std::min(bytes, RTE_ALIGN_FLOOR(ring_bytes, 1U << 16U) + kSmallPagesBytes);
+        madvise(start, small, MADV_NOHUGEPAGE);
+        madvise(mapping_.data() + small, bytes - small, MADV_HUGEPAGE);
+        returned_ = static_cast<rte_ring*>(start);
+        return rte_ring_init(returned_, kLazyOps, entries, 0) == 0;
     }
-}
 
-int put_into_store(rte_mempool* pool, void* const* packets, unsigned count) {
-    return rte_ring_mp_enqueue_bulk(store_of(pool).returned, packets, count, nullptr) == count ? 0 : -ENOBUFS;
-}
+    int put(void* const* packets, unsigned count) {
+        return rte_ring_mp_enqueue_bulk(returned_, packets, count, nullptr) == count ? 0 : -ENOBUFS;
+    }
 
-int take_from_store(rte_mempool* pool, void** packets, unsigned count) {
-    LazyStore& store = store_of(pool);
-    if (rte_ring_mc_dequeue_bulk(store.returned, packets, count, nullptr) == count) {
+    /// All or none.
+    int take(rte_mempool* pool, void** packets, unsigned count) {
+        const unsigned old = rte_ring_mc_dequeue_burst(returned_, packets, count, nullptr);
+        if (old == count) {
+            return 0;
+        }
+        std::uint32_t index = made_.load(std::memory_order_relaxed);
+        do {
+            if (count - old > pool->size - index) {
+                put(packets, old);
+                return -ENOBUFS;
+            }
+        } while (!made_.compare_exchange_weak(index, index + count - old, std::memory_order_relaxed));
+        for (void*& packet : std::span(packets, count).subspan(old)) {
+            packet = place_of(index) + pool->header_size;
+            *rte_mempool_get_header(packet) = {};
+            rte_mempool_get_header(packet)->mp = pool;
+            rte_pktmbuf_init(pool, nullptr, packet, index++);
+        }
         return 0;
     }
-    std::uint32_t first = store.made.load(std::memory_order_relaxed);
-    do {
-        if (count > pool->size - first) {
-            return -ENOBUFS;
-        }
-    } while (!store.made.compare_exchange_weak(first, first + count, std::memory_order_relaxed));
-    for (unsigned i = 0; i < count; ++i) {
-        packets[i] = store.packets + (first + i) * store.stride + pool->header_size;
-        rte_mempool_get_header(packets[i])->mp = pool;
-        rte_pktmbuf_init(pool, nullptr, packets[i], first + i);
-    }
-    return 0;
-}
 
-unsigned count_in_store(const rte_mempool* pool) {
-    return rte_ring_count(store_of(pool).returned) + pool->size - store_of(pool).made.load(std::memory_order_relaxed);
-}
+    [[nodiscard]] unsigned available(const rte_mempool* pool) const {
+        return rte_ring_count(returned_) + pool->size - made_.load(std::memory_order_relaxed);
+    }
+
+private:
+    [[nodiscard]] std::byte* place_of(std::size_t index) const {
+        return index < packets_in_dpdk_ ? in_dpdk_ + index * stride_
+                                        : mapped_packets_ + (index - packets_in_dpdk_) * stride_;
+    }
+
+    std::size_t stride_ = 0;
+    std::byte* in_dpdk_ = nullptr;
+    std::size_t packets_in_dpdk_ = 0;
+    std::span<std::byte> mapping_;  ///< the ring, then the other packets
+    rte_ring* returned_ = nullptr;
+    std::byte* mapped_packets_ = nullptr;
+    std::atomic<std::uint32_t> made_{0};
+};
 
 int register_lazy_ops() {
     rte_mempool_ops ops{};
     std::string_view(kLazyOps).copy(ops.name, sizeof ops.name - 1);
-    ops.alloc = open_store;
-    ops.free = close_store;
-    ops.enqueue = put_into_store;
-    ops.dequeue = take_from_store;
-    ops.get_count = count_in_store;
+    ops.alloc = [](rte_mempool*) { return -ENOTSUP; };  // only a pool that DPDK populates calls it
+    ops.free = [](rte_mempool* pool) { delete static_cast<LazyStore*>(pool->pool_data); };
+    ops.enqueue = [](rte_mempool* pool, void* const* packets, unsigned count) {
+        return LazyStore::of(pool).put(packets, count);
+    };
+    ops.dequeue = [](rte_mempool* pool, void** packets, unsigned count) {
+        return LazyStore::of(pool).take(pool, packets, count);
+    };
+    ops.get_count = [](const rte_mempool* pool) { return LazyStore::of(pool).available(pool); };
     return rte_mempool_register_ops(&ops);
 }
 
@@ -94,20 +131,22 @@ bool can_make_lazy_pools() {
     return registered;
 }
 
-rte_mempool* make_lazy_pool(const std::string& name, std::uint32_t packets, std::uint32_t buffer_bytes) {
+rte_mempool* make_lazy_pool(const std::string& name, std::uint32_t packets, std::uint32_t buffer_bytes,
+                            unsigned cache_packets, std::size_t dpdk_bytes) {
+    auto store = std::make_unique<LazyStore>();
     const unsigned bytes = unsigned{sizeof(rte_mbuf)} + RTE_PKTMBUF_HEADROOM + buffer_bytes;
     rte_mempool* const pool =
-        rte_mempool_create_empty(name.c_str(), packets, bytes, kLazyCachePackets, sizeof(rte_pktmbuf_pool_private),
+        rte_mempool_create_empty(name.c_str(), packets, bytes, cache_packets, sizeof(rte_pktmbuf_pool_private),
                                  SOCKET_ID_ANY, RTE_MEMPOOL_F_NO_SPREAD);
     if (pool == nullptr) {
         return nullptr;
     }
-    int result = rte_mempool_set_ops_byname(pool, kLazyOps, nullptr);
-    if (result = result == 0 ? open_store(pool) : result; result != 0) {
+    if (rte_mempool_set_ops_byname(pool, kLazyOps, nullptr) != 0 || !store->open(pool, dpdk_bytes)) {
         rte_mempool_free(pool);
-        rte_errno = -result;
+        rte_errno = ENOMEM;
         return nullptr;
     }
+    pool->pool_data = store.release();
     rte_pktmbuf_pool_init(pool, nullptr);
     return pool;
 }

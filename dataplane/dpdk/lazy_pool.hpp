@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <string>
 
@@ -12,8 +13,12 @@ namespace bowline::dataplane::dpdk {
 bool can_make_lazy_pools();
 
 /// A packet pool that is only address space until its packets are needed, and reuses old ones before it touches new
-/// ones. So a quiet process stays small, whatever its windows could hold. No device can read it. nullptr, with
-/// rte_errno, on failure. Needs can_make_lazy_pools().
-rte_mempool* make_lazy_pool(const std::string& name, std::uint32_t packets, std::uint32_t buffer_bytes);
+/// ones. So a quiet process stays small, whatever its windows could hold. No device can read it: it is for drivers that
+/// copy.
+///
+/// The packets that are used first take up to `dpdk_bytes` of DPDK's memory. nullptr, with rte_errno, on failure. Needs
+/// can_make_lazy_pools().
+rte_mempool* make_lazy_pool(const std::string& name, std::uint32_t packets, std::uint32_t buffer_bytes,
+                            unsigned cache_packets, std::size_t dpdk_bytes);
 
 }  // namespace bowline::dataplane::dpdk

@@ -6,6 +6,8 @@
 
 #include <rte_eal.h>
 #include <rte_errno.h>
+#include <rte_lcore.h>
+#include <rte_malloc.h>
 #include <rte_mbuf.h>
 #include <rte_mempool.h>
 
@@ -15,8 +17,23 @@
 namespace bowline::dataplane::dpdk {
 namespace {
 
-// Per-thread caches in front of the pool. A worker's burst (32 in, 32 out) must not reach the shared ring each time.
-constexpr unsigned kCachePackets = RTE_MEMPOOL_CACHE_MAX_SIZE;
+/// For the cache that each thread has in front of the pool. A worker's burst (32 in, 32 out) must not reach the shared
+/// ring each time. DPDK needs a pool of 1.5 times the cache.
+unsigned cache_packets_for(std::uint32_t packets) {
+    return static_cast<unsigned>(std::min<std::uint64_t>(RTE_MEMPOOL_CACHE_MAX_SIZE, std::uint64_t{packets} * 2 / 3));
+}
+
+/// What a pool can have of the huge pages that DPDK has taken already. They are paid for, whether used or not.
+std::size_t spare_huge_bytes() {
+    constexpr std::size_t kKeptBytes = std::size_t{4} << 20U;  // for the pool's caches and the driver's queues
+    std::size_t most = kKeptBytes;
+    for (unsigned node = 0; rte_eal_has_hugepages() != 0 && node < rte_socket_count(); ++node) {
+        if (rte_malloc_socket_stats heap{}; rte_malloc_get_socket_stats(rte_socket_id_by_idx(node), &heap) == 0) {
+            most = std::max(most, heap.greatest_free_size);
+        }
+    }
+    return most - kKeptBytes;
+}
 
 std::mutex retired_mutex;
 
@@ -40,9 +57,8 @@ void sweep() {
 Result<rte_mempool*> make_packet_pool(const std::string& name, std::uint32_t packets, std::uint32_t buffer_bytes,
                                       int numa_node) {
     free_retired_pools();
-    const unsigned cache = std::min(kCachePackets, packets * 2 / 3);  // DPDK needs a pool of 1.5 times the cache
     const auto room = static_cast<std::uint16_t>(buffer_bytes + RTE_PKTMBUF_HEADROOM);
-    rte_mempool* pool = rte_pktmbuf_pool_create(name.c_str(), packets, cache, 0, room, numa_node);
+    rte_mempool* pool = rte_pktmbuf_pool_create(name.c_str(), packets, cache_packets_for(packets), 0, room, numa_node);
     if (pool == nullptr) {
         const std::uint64_t bytes = packet_memory_bytes(packets, buffer_bytes, rte_eal_has_hugepages() != 0);
         return Error{Error::Kind::system, "packet pool '" + name + "' of " + std::to_string(packets) +
@@ -54,17 +70,19 @@ Result<rte_mempool*> make_packet_pool(const std::string& name, std::uint32_t pac
     return pool;
 }
 
-Result<rte_mempool*> make_host_pool(const std::string& name, std::uint32_t packets, std::uint32_t buffer_bytes) {
+Result<rte_mempool*> make_copying_pool(const std::string& name, std::uint32_t packets, std::uint32_t buffer_bytes) {
     if (!can_make_lazy_pools()) {
         const Result<rte_mempool*> plain = make_packet_pool(name, packets, buffer_bytes, SOCKET_ID_ANY);
         if (plain) {
             return plain;
         }
         return Error{Error::Kind::system,
-                     "this process has taken all of DPDK's places for mempool handlers, so shared memory needs a " +
+                     "this process has taken all of DPDK's places for mempool handlers, so the device needs a " +
                          plain.error().message};
     }
-    rte_mempool* const pool = make_lazy_pool(name, packets, buffer_bytes);
+    free_retired_pools();
+    rte_mempool* const pool =
+        make_lazy_pool(name, packets, buffer_bytes, cache_packets_for(packets), spare_huge_bytes());
     if (pool == nullptr) {
         return Error{Error::Kind::system, "cannot reserve " +
                                               std::to_string(packet_memory_bytes(packets, buffer_bytes, true) >> 20U) +

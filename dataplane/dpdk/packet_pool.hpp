@@ -14,8 +14,8 @@ namespace bowline::dataplane::dpdk {
 Result<rte_mempool*> make_packet_pool(const std::string& name, std::uint32_t packets, std::uint32_t buffer_bytes,
                                       int numa_node);
 
-/// The same for `device = "host"`: see make_lazy_pool().
-Result<rte_mempool*> make_host_pool(const std::string& name, std::uint32_t packets, std::uint32_t buffer_bytes);
+/// The same for a driver that only copies packets. It takes memory as it is used: see make_lazy_pool().
+Result<rte_mempool*> make_copying_pool(const std::string& name, std::uint32_t packets, std::uint32_t buffer_bytes);
 
 /// Frees a pool, including outstanding packets, which must no longer be used.
 void free_packet_pool(rte_mempool* pool);

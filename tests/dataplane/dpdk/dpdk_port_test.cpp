@@ -171,9 +171,9 @@ TEST_F(DpdkPortTest, AClosedDeviceOpensAgainAndGivesItsMemoryBack) {
     DeviceOptions options = small_device();
     options.pool_packets = packets;
     for (int round = 0; round < 8; ++round) {
-        const auto device = open_device("null", options);
+        const auto device = open_device("ring:again", options);
         ASSERT_TRUE(device) << "round " << round;
-        EXPECT_EQ(device->pool_available(), packets);
+        EXPECT_EQ(device->pool_available(), device->info().pool_packets);
     }
 }
 
@@ -195,7 +195,7 @@ TEST_F(DpdkPortTest, AskedForAndPossibleAreSaidSideBySide) {
     EXPECT_NE(mtu.error().message.find("mtu = 100 is out of range: use 576 to"), std::string::npos);
     options = small_device();
     options.pool_packets = 1'000'000;
-    const auto pool = Device::open(*parse_device_spec("null"), options);
+    const auto pool = Device::open(*parse_device_spec("ring:large"), options);
     ASSERT_FALSE(pool);
     EXPECT_NE(pool.error().message.find("raise memory"), std::string::npos);
 }

@@ -6,6 +6,7 @@ if get_option('b_sanitize') == 'none'
       '../device/device_spec_test.cpp',
       'dpdk_port_test.cpp',
       'eal/eal_test.cpp',
+      'lazy_pool_test.cpp',
       'memif/memif_link_test.cpp',
       'memif/memif_socket_test.cpp',
       'tap_hooks_test.cpp',

@@ -26,8 +26,8 @@ struct NoPlaceForAHandler : testing::Test {
     }
 };
 
-TEST_F(NoPlaceForAHandler, SharedMemoryTakesItsPacketsFromDpdksMemory) {
-    const std::unique_ptr<Device> device = open_device("host");
+TEST_F(NoPlaceForAHandler, ADeviceThatCopiesTakesItsPacketsFromDpdksMemory) {
+    const std::unique_ptr<Device> device = open_device("null");
     ASSERT_NE(device, nullptr);
     EXPECT_EQ(device->pool_available(), small_device().pool_packets);
     rte_mbuf* const packet = rte_pktmbuf_alloc(device->pool());
@@ -36,7 +36,7 @@ TEST_F(NoPlaceForAHandler, SharedMemoryTakesItsPacketsFromDpdksMemory) {
 }
 
 TEST_F(NoPlaceForAHandler, TheErrorSaysWhyThatMemoryIsNeeded) {
-    const Result<rte_mempool*> pool = make_host_pool("large", 100'000, 8192);
+    const Result<rte_mempool*> pool = make_copying_pool("large", 100'000, 8192);
     ASSERT_FALSE(pool);
     EXPECT_PRED_FORMAT2(testing::IsSubstring, "places for mempool handlers", pool.error().message);
     EXPECT_PRED_FORMAT2(testing::IsSubstring, "raise memory", pool.error().message);
