@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "dataplane/device/device_spec.hpp"
 #include "dataplane/host/backlog.hpp"
 #include "engine/config/security.hpp"
 #include "engine/members/roster.hpp"
@@ -14,6 +15,26 @@ namespace {
 constexpr std::uint32_t kDevicePkts = 8192;
 /// Per additional worker: packets in its thread's pool cache, and packets being handed over to it.
 constexpr std::uint32_t kWorkerPkts = 2048;
+/// With a driver that copies, this many packets lie on huge pages: the full windows of two peers.
+constexpr std::uint32_t kBusyPkts = 8192;
+
+std::uint32_t dpdk_memory_mb(const Config& config, std::uint32_t pool_pkts, bool hugepages) {
+    if (config.memory_mb != 0) {
+        return config.memory_mb;
+    }
+    const auto megabytes = [&](std::uint64_t packets) {
+        const std::uint64_t buffer_bytes = std::max<std::uint64_t>(config.mtu + 18, 2048);
+        const std::uint64_t bytes = dataplane::packet_memory_bytes(packets, buffer_bytes, hugepages);
+        return static_cast<std::uint32_t>((bytes + bytes / 8) >> 20U);
+    };
+    // Huge pages are taken at once, and more can be had later. Ordinary ones cost nothing until they are used, but
+    // their number is fixed for the life of the process, whose next engine may have another device.
+    const Result<dataplane::DeviceSpec> device = dataplane::parse_device_spec(config.device);
+    if (hugepages && config.hugepages != Config::Hugepages::on && device && device->copies_packets()) {
+        return megabytes(std::min(pool_pkts, kBusyPkts)) + 16;
+    }
+    return megabytes(pool_pkts + std::uint64_t{kDevicePkts} * config.workers) + 48;
+}
 
 }  // namespace
 
@@ -45,16 +66,9 @@ Result<Sizing> size_engine(const Config& config) {
         sizing.backlog_pkts = 1024 + 2 * shares.window_pkts;
         sizing.host_pkts = config.workers * dataplane::host::extra_packets(sizing.backlog_pkts);
     }
-    // The pool of `host` lies outside DPDK's memory, which then only has to hold a capture's long packets.
-    const std::uint32_t pooled = has_host_device(config) ? kDevicePkts : shares.pool_pkts + sizing.host_pkts;
-    const auto needed_mb = [&](bool hugepages) {
-        const std::uint64_t packets = pooled + std::uint64_t{kDevicePkts} * config.workers;
-        const std::uint64_t buffer_bytes = std::max<std::uint64_t>(config.mtu + 18, 2048);
-        const std::uint64_t bytes = dataplane::packet_memory_bytes(packets, buffer_bytes, hugepages);
-        return config.memory_mb != 0 ? config.memory_mb : static_cast<std::uint32_t>((bytes + bytes / 8) >> 20U) + 48;
-    };
-    sizing.memory_mb = needed_mb(true);
-    sizing.ordinary_memory_mb = needed_mb(false);
+    const std::uint32_t pooled = has_host_device(config) ? 0 : shares.pool_pkts + sizing.host_pkts;
+    sizing.memory_mb = dpdk_memory_mb(config, pooled, true);
+    sizing.ordinary_memory_mb = dpdk_memory_mb(config, pooled, false);
     return sizing;
 }
 

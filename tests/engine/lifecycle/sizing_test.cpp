@@ -74,5 +74,24 @@ TEST(Sizing, SaysWhichKeyToRaiseWhenThePoolIsTooSmall) {
     EXPECT_EQ(sizing.error().kind, Error::Kind::configuration);
 }
 
+TEST(Sizing, ADriverThatCopiesTakesFewHugePagesHoweverManyPeersMayCome) {
+    const auto huge_mb = [](const char* device, std::uint16_t peers_max, Config::Hugepages hugepages) {
+        Config config;
+        config.device = device;
+        config.mtu = 1500;
+        config.peers_max = peers_max;
+        config.hugepages = hugepages;
+        return size_engine(config)->memory_mb;
+    };
+    EXPECT_EQ(huge_mb("af_packet:eth0", 1, Config::Hugepages::auto_), 27U);
+    for (const char* device : {"af_packet:eth0", "pcap:eth0", "tap:t0", "null", "memif:/m"}) {
+        EXPECT_EQ(huge_mb(device, 256, Config::Hugepages::auto_), 38U) << device;
+        EXPECT_EQ(huge_mb(device, 256, Config::Hugepages::on), 340U) << device;
+    }
+    for (const char* device : {"pci:0000:3b:00.0", "af_xdp:eth0", "ring:r", "memif:/m,role=client,zero-copy=yes"}) {
+        EXPECT_EQ(huge_mb(device, 256, Config::Hugepages::auto_), 340U) << device;
+    }
+}
+
 }  // namespace
 }  // namespace bowline::engine
