@@ -14,9 +14,6 @@
 
 namespace bowline::dataplane::udp {
 
-using protocol::wire::kKernelMac;
-using protocol::wire::kOwnMac;
-
 /// The headers that turn a received datagram into a frame. They are valid, with no UDP checksum: the kernel has
 /// verified the real one.
 class MadeUpHeaders {
@@ -25,8 +22,9 @@ public:
     /// For datagrams to this address and port.
     MadeUpHeaders(protocol::wire::IpAddress own, std::uint16_t port) : is_v6_(own.is_v6()) {
         namespace wire = protocol::wire;
-        std::byte* const ip = wire::encode_ethernet(
-            kOwnMac, kKernelMac, wire::kNoVlan, is_v6_ ? wire::kEtherTypeIpv6 : wire::kEtherTypeIpv4, bytes_.data());
+        std::byte* const ip =
+            wire::encode_ethernet(wire::kOwnMac, wire::kKernelMac, wire::kNoVlan,
+                                  is_v6_ ? wire::kEtherTypeIpv6 : wire::kEtherTypeIpv4, bytes_.data());
         wire::store_u8(ip, is_v6_ ? 0x60 : 0x45);
         wire::store_u8(ip + (is_v6_ ? 6 : 9), wire::kIpProtocolUdp);
         wire::store_u8(ip + (is_v6_ ? 7 : 8), wire::kHopLimit);

@@ -13,11 +13,11 @@
 #include <sys/socket.h>
 
 #include "dataplane/large_buffer.hpp"
-#include "dataplane/udp/made_up_headers.hpp"
 #include "dataplane/udp/socket.hpp"
 #include "dataplane/udp/socket_buffer.hpp"
 #include "dataplane/udp/udp_port.hpp"
 #include "protocol/check.hpp"
+#include "protocol/wire/kernel_mac.hpp"
 
 namespace bowline::dataplane::udp {
 namespace {
@@ -112,7 +112,7 @@ Result<std::unique_ptr<UdpTransport>> UdpTransport::open(const DeviceSpec& spec,
 
 void UdpTransport::describe(const DeviceSpec& spec, const Options& options) {
     info_.routing = TransportInfo::Routing::kernel;
-    info_.mac = kOwnMac;
+    info_.mac = protocol::wire::kOwnMac;
     info_.mtu = options.mtu;
     const Socket& socket = queues_.front()->sockets().front();
     info_.description = "kernel sockets, port " + std::to_string(socket.port) + ", MTU " + std::to_string(options.mtu) +
@@ -150,7 +150,7 @@ LinkStatus UdpTransport::link() const {
     const std::lock_guard lock(mutex_);
     look_for_addresses();
     LinkStatus status;
-    status.mac = kOwnMac.bytes;
+    status.mac = protocol::wire::kOwnMac.bytes;
     status.epoch = known_.epoch;
     for (const OwnAddress& own : known_.addresses) {
         status.up = status.up || own.is_there;
