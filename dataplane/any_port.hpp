@@ -58,6 +58,8 @@ public:
     }
     [[nodiscard]] bool checksum_offload() const override { return port_.checksum_offload(); }
 
+    [[nodiscard]] P& port() { return port_; }
+
 private:
     P port_;
 };

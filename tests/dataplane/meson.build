@@ -68,5 +68,7 @@ dataplane_allocation_tests = executable('dataplane-allocation-tests',
 test('dataplane-allocation', dataplane_allocation_tests, suite: 'unit', timeout: 300)
 
 subdir('capture')
+subdir('conformance')
 subdir('dpdk')
 subdir('host')
+subdir('udp')
