@@ -14,6 +14,7 @@ namespace {
 struct Registry {
     std::mutex mutex;  // held across fork()
     std::set<int> all;
+    std::uint32_t generation = 1;  // grows in a forked child
 };
 
 Registry& registry();
@@ -22,6 +23,7 @@ void close_in_child() {
     for (const int fd : std::exchange(registry().all, {})) {
         ::close(fd);
     }
+    ++registry().generation;
     registry().mutex.unlock();
 }
 
@@ -35,20 +37,41 @@ Registry& registry() {
 
 }  // namespace
 
-Descriptor::Descriptor(int fd) : fd_(fd) {
-    if (fd_ >= 0) {
+Descriptor::Descriptor(int fd, InChild in_child) {
+    if (fd >= 0 && in_child == InChild::closed) {
+        const int error = errno;
+        Descriptor unless_registered(fd, InChild::kept);
         const std::lock_guard lock(registry().mutex);
-        registry().all.insert(fd_);
+        registry().all.insert(fd);
+        generation_ = registry().generation;
+        unless_registered.fd_ = -1;
+        errno = error;
     }
+    fd_ = fd;
 }
 
-Descriptor::~Descriptor() {
-    if (fd_ >= 0) {
-        const std::lock_guard lock(registry().mutex);
-        if (registry().all.erase(fd_) != 0) {
-            ::close(fd_);
-        }
+Descriptor& Descriptor::operator=(Descriptor&& other) noexcept {
+    if (this != &other) {
+        reset();
+        fd_ = std::exchange(other.fd_, -1);
+        generation_ = other.generation_;
     }
+    return *this;
+}
+
+void Descriptor::reset() noexcept {
+    const int fd = std::exchange(fd_, -1);
+    if (fd < 0) {
+        return;
+    }
+    const int error = errno;
+    if (generation_ == 0) {
+        ::close(fd);
+    } else if (const std::lock_guard lock(registry().mutex); generation_ == registry().generation) {
+        registry().all.erase(fd);
+        ::close(fd);
+    }
+    errno = error;
 }
 
 std::string explain_errno(int error) {

@@ -1,29 +1,40 @@
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <utility>
 
 namespace bowline::os {
 
-/// Owns a file descriptor that a forked child does not keep. A child with a copy of a socket would make its dead parent
-/// look alive, and hold on to the parent's address.
+/// What fork() does to a descriptor.
+enum class InChild : std::uint8_t {
+    /// A child with a copy of a socket or a lock would make its dead parent look alive, and hold on to its address.
+    closed,
+    /// For what a child may use. Takes no lock and no memory, so it also serves in the child's handlers.
+    kept,
+};
+
+/// Owns a file descriptor. Nothing here changes errno, so it may go out of scope between a failure and its report.
+///
+/// Thread: any, one at a time.
 class Descriptor {
 public:
     Descriptor() = default;
-    /// `fd`: close-on-exec, or -1. Preserves errno.
-    explicit Descriptor(int fd);
-    ~Descriptor();
-    Descriptor(Descriptor&& other) noexcept : fd_(std::exchange(other.fd_, -1)) {}
-    Descriptor& operator=(Descriptor&& other) noexcept {
-        std::swap(fd_, other.fd_);
-        return *this;
-    }
+    /// `fd`: close-on-exec, or -1.
+    explicit Descriptor(int fd, InChild in_child = InChild::closed);
+    ~Descriptor() { reset(); }
+    Descriptor(Descriptor&& other) noexcept : fd_(std::exchange(other.fd_, -1)), generation_(other.generation_) {}
+    Descriptor& operator=(Descriptor&& other) noexcept;
 
     [[nodiscard]] int get() const { return fd_; }
     explicit operator bool() const { return fd_ >= 0; }
+    /// Closes it.
+    void reset() noexcept;
 
 private:
     int fd_ = -1;
+    /// Of the process that made it: in a child the number may have come to mean another file. 0: InChild::kept.
+    std::uint32_t generation_ = 0;
 };
 
 /// The text for an errno value, with the remedy if a limit has been reached.

@@ -1,6 +1,7 @@
 # The bottom layer: what the rest needs of Linux, as a guest in somebody else's process.
 os_lib = static_library('bowline-os',
   files(
+    'cpus.cpp',
     'cycle_clock.cpp',
     'descriptor.cpp',
     'import_table.cpp',
@@ -11,6 +12,7 @@ os_lib = static_library('bowline-os',
     'rights.cpp',
     'standard_descriptors.cpp',
     'threads.cpp',
+    'unix_socket.cpp',
   ),
   include_directories: public_include,
   cpp_args: os_args + isa_args,

@@ -1,25 +1,11 @@
 #include "os/open_descriptors.hpp"
 
 #include <cstdlib>
-#include <cstring>
 #include <filesystem>
 
 #include <sys/socket.h>
-#include <sys/un.h>
 
 namespace bowline::os {
-namespace {
-
-std::string path_of(int fd, int (*get_name)(int, sockaddr*, socklen_t*)) {
-    sockaddr_un address{};
-    socklen_t size = sizeof address;
-    if (get_name(fd, reinterpret_cast<sockaddr*>(&address), &size) != 0 || address.sun_family != AF_UNIX) {
-        return {};
-    }
-    return {address.sun_path, strnlen(address.sun_path, sizeof address.sun_path)};
-}
-
-}  // namespace
 
 std::vector<int> open_descriptors() {
     std::vector<int> descriptors;
@@ -42,8 +28,5 @@ int socket_option(int fd, int option) {
     socklen_t size = sizeof value;
     return getsockopt(fd, SOL_SOCKET, option, &value, &size) == 0 ? value : -1;
 }
-
-std::string local_path(int fd) { return path_of(fd, getsockname); }
-std::string remote_path(int fd) { return path_of(fd, getpeername); }
 
 }  // namespace bowline::os

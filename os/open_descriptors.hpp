@@ -1,7 +1,6 @@
 #pragma once
 
 #include <functional>
-#include <string>
 #include <vector>
 
 // DPDK keeps its sockets to itself. These functions find them in the kernel's list of the process's descriptors.
@@ -15,9 +14,5 @@ std::vector<int> find_descriptors(const std::function<bool(int fd)>& matches);
 
 /// An integer option at SOL_SOCKET; -1 if `fd` is not a socket.
 int socket_option(int fd, int option);
-
-/// The path of this end and of the other end of a Unix socket; empty if it has none.
-std::string local_path(int fd);
-std::string remote_path(int fd);
 
 }  // namespace bowline::os

@@ -9,6 +9,8 @@
 #include <sys/xattr.h>
 #include <unistd.h>
 
+#include "os/descriptor.hpp"
+
 namespace bowline::os {
 namespace {
 
@@ -49,20 +51,19 @@ std::optional<Rights> Rights::of(const std::string& path) {
 
 bool Rights::give_to(const std::string& path) const {
     // Through a descriptor, since whoever shares the folder could put a link in the file's place at any moment.
-    const int fd = open(path.c_str(), O_PATH | O_NOFOLLOW | O_CLOEXEC);
+    const Descriptor file(open(path.c_str(), O_PATH | O_NOFOLLOW | O_CLOEXEC));
     struct stat status {};
-    if (fd < 0) {
+    if (!file) {
         return false;
     }
-    const bool is_new = fstat(fd, &status) == 0 && (status.st_mode & S_IFMT) == (mode & S_IFMT) &&
+    const bool is_new = fstat(file.get(), &status) == 0 && (status.st_mode & S_IFMT) == (mode & S_IFMT) &&
                         status.st_uid == geteuid() && (S_ISDIR(mode) || status.st_nlink == 1);
     std::array<char, 32> held{};
-    std::snprintf(held.data(), held.size(), "/proc/self/fd/%d", fd);
-    const bool done = is_new && set_rights(*this, held.data());
-    const int error = is_new ? errno : EEXIST;
-    close(fd);
-    errno = error;
-    return done;
+    std::snprintf(held.data(), held.size(), "/proc/self/fd/%d", file.get());
+    if (!is_new) {
+        errno = EEXIST;
+    }
+    return is_new && set_rights(*this, held.data());
 }
 
 std::string Rights::text() const {

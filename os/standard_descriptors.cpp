@@ -9,6 +9,8 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include "os/descriptor.hpp"
+
 namespace bowline::os {
 
 namespace {
@@ -30,7 +32,7 @@ Result<void> open_standard_descriptors() {
                                                   "): start the program with standard input, output and error open"};
         }
         if (opened > STDERR_FILENO) {
-            close(opened);
+            Descriptor(opened, InChild::kept).reset();
         }
     }
     return {};

@@ -3,6 +3,7 @@
 #include <cerrno>
 #include <chrono>
 #include <csignal>
+#include <exception>
 #include <mutex>
 #include <stdexcept>
 #include <string>
@@ -10,8 +11,10 @@
 #include <vector>
 
 #include <pthread.h>
+#include <sched.h>
 #include <sys/mman.h>
 #include <sys/resource.h>
+#include <sys/wait.h>
 
 #include "os/memory_limit.hpp"
 
@@ -24,12 +27,14 @@ constexpr std::chrono::milliseconds kBetweenThreadAttempts{2};
 
 class SignalsBlocked {
 public:
-    SignalsBlocked() {
+    explicit SignalsBlocked(bool faults_too = false) {
         sigset_t blocked;
         sigfillset(&blocked);
         // A fault with its signal blocked kills the process without running a crash handler.
         for (const int fault : {SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGTRAP, SIGSYS}) {
-            sigdelset(&blocked, fault);
+            if (!faults_too) {
+                sigdelset(&blocked, fault);
+            }
         }
         pthread_sigmask(SIG_BLOCK, &blocked, &before_);
     }
@@ -130,6 +135,32 @@ void require_threads(unsigned count) {
     if (error != 0) {
         throw refusal_of(error, has_room);
     }
+}
+
+bool run_under_another_pid(const std::function<void()>& body) {
+    std::exception_ptr thrown;
+    std::function<void()> caught = [&] {
+        try {
+            body();
+        } catch (...) {
+            thrown = std::current_exception();
+        }
+    };
+    const auto run = [](void* function) {
+        (*static_cast<std::function<void()>*>(function))();
+        return 0;
+    };
+    std::vector<std::byte> stack(std::size_t{1} << 20U);
+    const SignalsBlocked blocked(true);
+    // As in posix_spawn(), but without an exit signal.
+    const pid_t child = clone(run, stack.data() + stack.size(), CLONE_VM | CLONE_FILES | CLONE_VFORK, &caught);
+    if (child > 0) {
+        waitpid(child, nullptr, __WALL);
+    }
+    if (thrown) {
+        std::rethrow_exception(thrown);
+    }
+    return child > 0;
 }
 
 }  // namespace bowline::os

@@ -19,6 +19,10 @@ void require_threads(unsigned count);
 /// first instruction on.
 int create_without_signals(const std::function<int()>& create);
 
+/// Runs `body` under another process id, with this process's memory and descriptors, while the calling thread waits.
+/// Neither a signal handler nor wait() sees that process. False if it cannot be made. Throws what `body` throws.
+[[nodiscard]] bool run_under_another_pid(const std::function<void()>& body);
+
 /// Marks the calling thread as working for the engine: see library_calls.hpp.
 class EngineScope {
 public:

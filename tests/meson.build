@@ -3,6 +3,7 @@ python = find_program('python3')
 # Threads race best when optimized, and ThreadSanitizer is what looks at that.
 racing = get_option('b_sanitize').contains('address') ? unoptimized : batched
 subdir('bench')
+subdir('os')
 subdir('protocol')
 subdir('control')
 subdir('dataplane')

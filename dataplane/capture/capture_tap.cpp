@@ -3,6 +3,8 @@
 #include <chrono>
 #include <thread>
 
+#include "os/wall_clock.hpp"
+
 namespace bowline::dataplane {
 
 void CaptureTap::on_frame(std::span<const std::byte> frame, bool outgoing) {
@@ -12,8 +14,7 @@ void CaptureTap::on_frame(std::span<const std::byte> frame, bool outgoing) {
     // Sequentially consistent, as in close(): either that sees this worker, or the worker sees no queue.
     ++workers_inside_;
     if (FrameQueue* const queue = queue_; queue != nullptr && filter_.passes(frame)) {
-        const std::chrono::nanoseconds now = std::chrono::system_clock::now().time_since_epoch();
-        if (!queue->try_push({frame, static_cast<std::uint64_t>(now.count()), outgoing})) {
+        if (!queue->try_push({frame, static_cast<std::uint64_t>(os::unix_time_ns()), outgoing})) {
             missed_.fetch_add(1, std::memory_order_relaxed);
         }
     }

@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "dataplane/device/pci_device.hpp"
+#include "os/descriptor.hpp"
 #include "os/limits.hpp"
 
 namespace bowline::dataplane {
@@ -44,12 +45,11 @@ std::string interfaces() {
 }
 
 bool may_open_packet_socket(std::string& why_not) {
-    const int fd = socket(AF_PACKET, SOCK_RAW | SOCK_CLOEXEC, 0);
-    if (fd < 0) {
+    const os::Descriptor probe(socket(AF_PACKET, SOCK_RAW | SOCK_CLOEXEC, 0));
+    if (!probe) {
         why_not = std::strerror(errno);
         return false;
     }
-    close(fd);
     return true;
 }
 
@@ -136,45 +136,42 @@ InterfaceState interface_state(const std::string& name) {
     if (name.size() >= IFNAMSIZ) {
         return state;
     }
-    const int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-    if (fd < 0) {
+    const os::Descriptor probe(socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0));
+    if (!probe) {
         return state;
     }
     ifreq request{};
     std::memcpy(request.ifr_name, name.c_str(), name.size() + 1);
-    if (ioctl(fd, SIOCGIFFLAGS, &request) == 0) {
+    if (ioctl(probe.get(), SIOCGIFFLAGS, &request) == 0) {
         state.exists = true;
         const auto flags = static_cast<unsigned short>(request.ifr_flags);
         state.up = (flags & IFF_UP) != 0;
         state.running = state.up && (flags & IFF_RUNNING) != 0;
     }
-    if (ioctl(fd, SIOCGIFMTU, &request) == 0) {
+    if (ioctl(probe.get(), SIOCGIFMTU, &request) == 0) {
         state.mtu = static_cast<std::uint32_t>(request.ifr_mtu);
     }
-    if (ioctl(fd, SIOCGIFHWADDR, &request) == 0) {
+    if (ioctl(probe.get(), SIOCGIFHWADDR, &request) == 0) {
         std::memcpy(state.mac.data(), request.ifr_hwaddr.sa_data, state.mac.size());
     }
-    if (ioctl(fd, SIOCGIFINDEX, &request) == 0) {
+    if (ioctl(probe.get(), SIOCGIFINDEX, &request) == 0) {
         state.index = request.ifr_ifindex;
     } else {
         state = {};  // deleted while we were asking
     }
-    close(fd);
     return state;
 }
 
 bool set_interface_mac(const std::string& name, const std::array<std::uint8_t, 6>& mac) {
-    const int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-    if (fd < 0) {
+    const os::Descriptor probe(socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0));
+    if (!probe) {
         return false;
     }
     ifreq request{};
     name.copy(request.ifr_name, IFNAMSIZ - 1);
     request.ifr_hwaddr.sa_family = ARPHRD_ETHER;
     std::memcpy(request.ifr_hwaddr.sa_data, mac.data(), mac.size());
-    const bool done = ioctl(fd, SIOCSIFHWADDR, &request) == 0;
-    close(fd);
-    return done;
+    return ioctl(probe.get(), SIOCSIFHWADDR, &request) == 0;
 }
 
 std::uint32_t choose_mtu(const std::string& device, std::uint32_t configured) {

@@ -78,18 +78,17 @@ bool can_get_hugepages(std::uint64_t bytes, std::string& why_not) {
         while ((1ULL << log2) < size.page_bytes) {
             ++log2;
         }
-        const int fd = memfd_create("bowline-probe", MFD_CLOEXEC | MFD_HUGETLB | (log2 << MFD_HUGE_SHIFT));
-        if (fd < 0) {
+        const os::Descriptor probe(memfd_create("bowline-probe", MFD_CLOEXEC | MFD_HUGETLB | (log2 << MFD_HUGE_SHIFT)));
+        if (!probe) {
             why_not = std::string("memfd_create: ") + std::strerror(errno);
             continue;
         }
         const std::uint64_t pages = std::min(size.available(), (bytes + size.page_bytes - 1) / size.page_bytes);
-        if (TEMP_FAILURE_RETRY(fallocate(fd, 0, 0, static_cast<off_t>(pages * size.page_bytes))) == 0) {
+        if (TEMP_FAILURE_RETRY(fallocate(probe.get(), 0, 0, static_cast<off_t>(pages * size.page_bytes))) == 0) {
             bytes -= std::min(bytes, pages * size.page_bytes);
         } else {
             why_not = std::string(std::strerror(errno)) + "; see the hugetlb limit of its cgroup or container";
         }
-        close(fd);
         if (bytes == 0) {
             return true;
         }
@@ -101,17 +100,12 @@ bool can_get_hugepages(std::uint64_t bytes, std::string& why_not) {
 }
 
 // Locks a world-readable file that is the same in every network namespace.
-HugepageTurn::HugepageTurn() : fd_(open("/proc/meminfo", O_RDONLY | O_CLOEXEC)) {
+HugepageTurn::HugepageTurn() : locked_(open("/proc/meminfo", O_RDONLY | O_CLOEXEC)) {
     using std::chrono::steady_clock;
     const steady_clock::time_point end = steady_clock::now() + std::chrono::seconds(10);
-    while (fd_ >= 0 && flock(fd_, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK && steady_clock::now() < end) {
+    while (locked_ && flock(locked_.get(), LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK &&
+           steady_clock::now() < end) {
         std::this_thread::sleep_for(std::chrono::milliseconds(1));
-    }
-}
-
-HugepageTurn::~HugepageTurn() {
-    if (fd_ >= 0) {
-        close(fd_);  // releases the lock
     }
 }
 

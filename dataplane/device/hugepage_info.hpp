@@ -4,6 +4,8 @@
 #include <string>
 #include <vector>
 
+#include "os/descriptor.hpp"
+
 namespace bowline::dataplane {
 
 /// The kernel's counts for one hugepage size.
@@ -35,12 +37,9 @@ bool can_get_hugepages(std::uint64_t bytes, std::string& why_not);
 class HugepageTurn {
 public:
     HugepageTurn();
-    ~HugepageTurn();
-    HugepageTurn(const HugepageTurn&) = delete;
-    HugepageTurn& operator=(const HugepageTurn&) = delete;
 
 private:
-    int fd_;
+    os::Descriptor locked_;
 };
 
 }  // namespace bowline::dataplane

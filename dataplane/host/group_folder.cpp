@@ -11,11 +11,11 @@
 #include <sys/file.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
-#include <sys/un.h>
 #include <unistd.h>
 
 #include "dataplane/host/greeting.hpp"
 #include "dataplane/host/group_name.hpp"
+#include "os/unix_socket.hpp"
 
 namespace bowline::dataplane::host {
 namespace {
@@ -31,24 +31,6 @@ std::string private_prefix() { return "bowline-host-" + std::to_string(::geteuid
 
 os::Descriptor open_folder(const std::string& path, int flags = 0) {
     return os::Descriptor(::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC | flags));
-}
-
-/// A new socket on which bind() or connect() has succeeded. Empty, with errno, otherwise.
-os::Descriptor socket_at(const std::string& folder, const std::string& name,
-                         int (*call)(int, const sockaddr*, socklen_t)) {
-    sockaddr_un address{.sun_family = AF_UNIX, .sun_path = {}};
-    std::string path = folder + "/" + name;
-    os::Descriptor short_cut;
-    if (path.size() >= sizeof address.sun_path) {
-        if (short_cut = open_folder(folder); !short_cut) {
-            return {};
-        }
-        path = "/proc/self/fd/" + std::to_string(short_cut.get()) + "/" + name;
-    }
-    path.copy(address.sun_path, sizeof address.sun_path - 1);
-    os::Descriptor socket(::socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
-    const bool done = socket && call(socket.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0;
-    return done ? std::move(socket) : os::Descriptor();
 }
 
 /// 0 if there is no socket.
@@ -72,16 +54,9 @@ bool is_socket_name(const std::string& name) {
                                     name.find_first_not_of("0123456789", at + 1) == std::string::npos);
 }
 
-std::optional<ucred> credentials_behind(const os::Descriptor& socket) {
-    ucred credentials{};
-    socklen_t bytes = sizeof credentials;
-    const bool is_known = ::getsockopt(socket.get(), SOL_SOCKET, SO_PEERCRED, &credentials, &bytes) == 0;
-    return is_known ? std::optional(credentials) : std::nullopt;
-}
-
 }  // namespace
 
-pid_t pid_behind(const os::Descriptor& socket) { return credentials_behind(socket).value_or(ucred{}).pid; }
+pid_t pid_behind(const os::Descriptor& socket) { return os::credentials_behind(socket).value_or(ucred{}).pid; }
 
 GroupFolder::GroupFolder(std::string_view group) : user_(::geteuid()) {
     std::error_code ignored;
@@ -158,8 +133,8 @@ Result<GroupFolder::Listener> GroupFolder::listen(const std::string& name, bool 
     if ((errno == ECONNREFUSED || errno == EACCES) && socket_inode(file) != 0 && ::unlink(file.c_str()) != 0) {
         return failure("replace the dead socket " + name + " in", errno);
     }
-    os::Descriptor socket = socket_at(path_, name, ::bind);
-    if (!socket || ::listen(socket.get(), SOMAXCONN) != 0) {
+    os::Descriptor socket = os::listen_unix(file, {.type = SOCK_SEQPACKET});
+    if (!socket) {
         return failure("create the socket " + name + " in", errno);
     }
     // The folder's rights decide, not the umask. A neighbour could have put a link in the socket's place by now.
@@ -191,7 +166,7 @@ void GroupFolder::leave(const Listener& listener) const {
 }
 
 bool GroupFolder::admits(const os::Descriptor& socket) const {
-    const std::optional<ucred> other = credentials_behind(socket);
+    const std::optional<ucred> other = os::credentials_behind(socket);
     return !is_private_ || (other && (other->uid == user_ || other->uid == 0));
 }
 
@@ -203,7 +178,7 @@ os::Descriptor GroupFolder::connect(const std::string& name) const {
         return {};
     }
     if (!is_private_ || (S_ISDIR(folder.st_mode) && folder.st_uid == user_)) {
-        if (os::Descriptor socket = socket_at(path_, name, ::connect); !socket || admits(socket)) {
+        if (os::Descriptor socket = os::connect_unix(path_ + "/" + name, SOCK_SEQPACKET); !socket || admits(socket)) {
             return socket;
         }
     }

@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "engine/config/peer.hpp"
+#include "os/descriptor.hpp"
 #include "protocol/settings_text.hpp"
 
 namespace bowline::engine {
@@ -81,12 +82,11 @@ Result<std::string> read_config_text(const std::string& path) {
     if (!is_pipe && !S_ISREG(status.st_mode) && !S_ISDIR(status.st_mode)) {
         return unreadable(path, "not a regular file or a pipe");
     }
-    const int fd = ::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-    if (fd < 0) {
+    const os::Descriptor file(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK));
+    if (!file) {
         return unreadable(path, std::strerror(errno));
     }
-    Result<std::string> text = read_all(fd, path);
-    ::close(fd);
+    Result<std::string> text = read_all(file.get(), path);
     // A reload must not mistake a drained pipe for a configuration without peers.
     if (is_pipe && text && text->empty()) {
         return unreadable(path, "the pipe is empty; it needs a writer, and can be read only once");

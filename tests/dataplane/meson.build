@@ -69,6 +69,7 @@ test('dataplane-allocation', dataplane_allocation_tests, suite: 'unit', timeout:
 
 subdir('capture')
 subdir('conformance')
+subdir('device')
 subdir('dpdk')
 subdir('host')
 subdir('udp')

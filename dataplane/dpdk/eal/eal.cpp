@@ -16,7 +16,6 @@
 #include <rte_lcore.h>
 #include <rte_log.h>
 #include <rte_version.h>
-#include <sched.h>
 #include <sys/mman.h>
 #include <unistd.h>
 
@@ -30,6 +29,7 @@
 #include "dataplane/dpdk/eal/eal_reuse.hpp"
 #include "dataplane/dpdk/eal/slow_start.hpp"
 #include "dataplane/dpdk/eal/telemetry_socket.hpp"
+#include "os/cpus.hpp"
 #include "os/library_calls.hpp"
 #include "os/limits.hpp"
 #include "os/memory_limit.hpp"
@@ -59,15 +59,9 @@ Process& this_process() {
 }
 
 std::string cpus_allowed() {
-    cpu_set_t set;
-    CPU_ZERO(&set);
     std::string list;
-    if (sched_getaffinity(0, sizeof(set), &set) == 0) {
-        for (unsigned cpu = 0; cpu < CPU_SETSIZE; ++cpu) {
-            if (CPU_ISSET(cpu, &set)) {
-                list += (list.empty() ? "" : ",") + std::to_string(cpu);
-            }
-        }
+    for (const int cpu : os::allowed_cpus()) {
+        list += (list.empty() ? "" : ",") + std::to_string(cpu);
     }
     return list.empty() ? "0" : list;
 }

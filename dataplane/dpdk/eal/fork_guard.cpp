@@ -4,6 +4,7 @@
 #include <cstdio>
 #include <mutex>
 #include <optional>
+#include <sstream>
 #include <string>
 #include <vector>
 
@@ -18,7 +19,10 @@
 #include <sys/sysmacros.h>
 #include <unistd.h>
 
+#include "os/descriptor.hpp"
 #include "os/open_descriptors.hpp"
+#include "os/text_file.hpp"
+#include "os/unix_socket.hpp"
 
 namespace bowline::dataplane::dpdk {
 namespace {
@@ -72,10 +76,7 @@ struct Mapping {
 
 std::vector<Mapping> shared_mappings() {
     std::vector<Mapping> mappings;
-    std::FILE* const file = std::fopen("/proc/self/maps", "re");
-    if (file == nullptr) {
-        return mappings;
-    }
+    std::istringstream maps = os::read_text_file("/proc/self/maps");
     std::uintptr_t start = 0;
     std::uintptr_t end = 0;
     char sharing = 0;
@@ -83,14 +84,14 @@ std::vector<Mapping> shared_mappings() {
     unsigned major_number = 0;
     unsigned minor_number = 0;
     std::uint64_t inode = 0;
-    while (std::fscanf(file, "%" SCNxPTR "-%" SCNxPTR " %*3c%c %" SCNx64 " %x:%x %" SCNu64 "%*[^\n]", &start, &end,
-                       &sharing, &offset, &major_number, &minor_number, &inode) == 7) {
-        if (sharing == 's') {
+    for (std::string line; std::getline(maps, line);) {
+        if (std::sscanf(line.c_str(), "%" SCNxPTR "-%" SCNxPTR " %*3c%c %" SCNx64 " %x:%x %" SCNu64, &start, &end,
+                        &sharing, &offset, &major_number, &minor_number, &inode) == 7 &&
+            sharing == 's') {
             mappings.push_back({reinterpret_cast<void*>(start), end - start, static_cast<off_t>(offset),
                                 makedev(major_number, minor_number), inode});
         }
     }
-    std::fclose(file);
     return mappings;
 }
 
@@ -117,7 +118,7 @@ void let_go(const DeviceSpec& device) {
             }
         }
         if (is_the_devices) {
-            close(fd);
+            os::Descriptor(fd, os::InChild::kept).reset();
         }
     }
 }

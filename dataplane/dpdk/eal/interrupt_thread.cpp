@@ -7,7 +7,8 @@
 #include <rte_alarm.h>
 #include <rte_interrupts.h>
 #include <sys/eventfd.h>
-#include <unistd.h>
+
+#include "os/descriptor.hpp"
 
 namespace bowline::dataplane::dpdk {
 namespace {
@@ -68,11 +69,10 @@ void refresh_interrupt_sources() {
     // It does so whenever a source comes or goes.
     const rte_intr_callback_fn never_called = [](void* /*unused*/) {};
     rte_intr_handle* const source = rte_intr_instance_alloc(RTE_INTR_INSTANCE_F_PRIVATE);
-    const int fd = eventfd(0, EFD_CLOEXEC);
-    if (rte_intr_fd_set(source, fd) == 0 && rte_intr_callback_register(source, never_called, nullptr) == 0) {
+    const os::Descriptor event(eventfd(0, EFD_CLOEXEC));
+    if (rte_intr_fd_set(source, event.get()) == 0 && rte_intr_callback_register(source, never_called, nullptr) == 0) {
         rte_intr_callback_unregister(source, never_called, nullptr);
     }
-    close(fd);
     rte_intr_instance_free(source);
 }
 

@@ -11,12 +11,13 @@
 
 #include <fcntl.h>
 #include <sys/socket.h>
-#include <sys/un.h>
 #include <unistd.h>
 
 #include "dataplane/dpdk/eal/dpdk_log.hpp"
+#include "os/descriptor.hpp"
 #include "os/kept_folder.hpp"
 #include "os/open_descriptors.hpp"
+#include "os/unix_socket.hpp"
 
 namespace bowline::dataplane::dpdk {
 namespace {
@@ -27,7 +28,7 @@ struct KeptSocket {
     std::filesystem::path spare;
     int listener;  ///< DPDK's
     os::KeptFolder folder;
-    int file = -1;  ///< reaches the socket even when its name is gone
+    os::Descriptor file;  ///< reaches the socket even when its name is gone
     std::optional<os::Rights> rights;
     std::chrono::steady_clock::time_point look_at;
     std::mutex mutex;
@@ -52,33 +53,16 @@ void note_file() {
     std::error_code ignored;
     std::filesystem::remove(kept->spare, ignored);  // left by a process that was killed
     std::filesystem::create_hard_link(kept->name, kept->spare, ignored);
-    kept->file = open(kept->name.c_str(), O_PATH | O_CLOEXEC);
-}
-
-/// A new socket on which bind() or connect() has succeeded, or -1.
-int socket_at(const std::string& path, int (*call)(int, const sockaddr*, socklen_t), int flags) {
-    sockaddr_un address{.sun_family = AF_UNIX, .sun_path = {}};
-    path.copy(address.sun_path, sizeof address.sun_path - 1);
-    const int fd = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | flags, 0);
-    if (fd >= 0 && call(fd, reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0) {
-        close(fd);
-        return -1;
-    }
-    return fd;
+    kept->file = os::Descriptor(open(kept->name.c_str(), O_PATH | O_CLOEXEC));
 }
 
 /// Puts a new socket under DPDK's descriptor.
 bool listen_again() {
-    const int fd = socket_at(kept->name, bind, 0);
-    if (fd < 0) {
-        return false;
-    }
-    const bool listens = listen(fd, 1) == 0 && dup3(fd, kept->listener, O_CLOEXEC) >= 0;
-    close(fd);
+    const os::Descriptor socket = os::listen_unix(kept->name, {.type = SOCK_SEQPACKET, .backlog = 1, .blocks = true});
+    const bool listens = socket && dup3(socket.get(), kept->listener, O_CLOEXEC) >= 0;
     if (listens) {
         // DPDK's thread waits on the old one until somebody calls there.
-        close(socket_at("/proc/self/fd/" + std::to_string(kept->file), connect, SOCK_NONBLOCK));
-        close(kept->file);
+        os::connect_unix("/proc/self/fd/" + std::to_string(kept->file.get()), SOCK_SEQPACKET).reset();
         note_file();
     }
     return listens;
@@ -93,7 +77,7 @@ void link_socket() {
                                   name.parent_path() / ("." + name.filename().string()),
                                   fd,
                                   os::KeptFolder(name.parent_path()),
-                                  -1,
+                                  {},
                                   {},
                                   {},
                                   {}};

@@ -9,28 +9,21 @@
 #include <net/if.h>
 #include <netinet/in.h>
 #include <sys/socket.h>
-#include <unistd.h>
 
 namespace bowline::dataplane::dpdk {
 
 KernelSocket::KernelSocket(const std::string& interface)
     : index_(static_cast<int>(if_nametoindex(interface.c_str()))),
-      fd_(index_ != 0 ? socket(AF_PACKET, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, 0) : -1) {}
-
-KernelSocket::~KernelSocket() {
-    if (fd_ >= 0) {
-        close(fd_);
-    }
-}
+      socket_(index_ != 0 ? socket(AF_PACKET, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, 0) : -1) {}
 
 bool KernelSocket::join(const DeviceOptions& options) const {
     const auto add = [this](unsigned short type, const MacBytes& mac) {
         packet_mreq request{.mr_ifindex = index_, .mr_type = type, .mr_alen = ETH_ALEN, .mr_address = {}};
         std::ranges::copy(mac, request.mr_address);
-        return setsockopt(fd_, SOL_PACKET, PACKET_ADD_MEMBERSHIP, &request, sizeof request) == 0;
+        return setsockopt(socket_.get(), SOL_PACKET, PACKET_ADD_MEMBERSHIP, &request, sizeof request) == 0;
     };
     const auto add_group = [&](const MacBytes& mac) { return add(PACKET_MR_MULTICAST, mac); };
-    if (fd_ < 0 || (options.promiscuous && !add(PACKET_MR_PROMISC, {}))) {
+    if (!socket_ || (options.promiscuous && !add(PACKET_MR_PROMISC, {}))) {
         return false;
     }
     return (!options.all_multicast && std::ranges::all_of(options.multicast, add_group)) || add(PACKET_MR_ALLMULTI, {});
@@ -56,10 +49,10 @@ bool KernelSocket::listen() const {
     address.sll_family = AF_PACKET;
     address.sll_protocol = htons(ETH_P_ALL);
     address.sll_ifindex = index_;
-    return fd_ >= 0 && setsockopt(fd_, SOL_SOCKET, SO_ATTACH_FILTER, &program, sizeof program) == 0 &&
-           setsockopt(fd_, SOL_PACKET, PACKET_IGNORE_OUTGOING, &on, sizeof on) == 0 &&
-           setsockopt(fd_, SOL_PACKET, PACKET_AUXDATA, &on, sizeof on) == 0 &&
-           bind(fd_, reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0;
+    return socket_ && setsockopt(socket_.get(), SOL_SOCKET, SO_ATTACH_FILTER, &program, sizeof program) == 0 &&
+           setsockopt(socket_.get(), SOL_PACKET, PACKET_IGNORE_OUTGOING, &on, sizeof on) == 0 &&
+           setsockopt(socket_.get(), SOL_PACKET, PACKET_AUXDATA, &on, sizeof on) == 0 &&
+           bind(socket_.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0;
 }
 
 std::size_t KernelSocket::receive(std::span<std::uint8_t> frame) const {
@@ -72,7 +65,7 @@ std::size_t KernelSocket::receive(std::span<std::uint8_t> frame) const {
     message.msg_iovlen = 1;
     message.msg_control = control;
     message.msg_controllen = sizeof control;
-    const ssize_t received = recvmsg(fd_, &message, 0);
+    const ssize_t received = recvmsg(socket_.get(), &message, 0);
     if (received < ETH_HLEN || (message.msg_flags & MSG_TRUNC) != 0) {
         return 0;
     }

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "dataplane/dpdk/device.hpp"
+#include "os/descriptor.hpp"
 
 namespace bowline::dataplane::dpdk {
 
@@ -16,9 +17,6 @@ namespace bowline::dataplane::dpdk {
 class KernelSocket {
 public:
     explicit KernelSocket(const std::string& interface);
-    ~KernelSocket();
-    KernelSocket(const KernelSocket&) = delete;
-    KernelSocket& operator=(const KernelSocket&) = delete;
 
     /// Opens the interface's address filter as the options say.
     [[nodiscard]] bool join(const DeviceOptions& options) const;
@@ -29,7 +27,7 @@ public:
 
 private:
     int index_;
-    int fd_;
+    os::Descriptor socket_;
 };
 
 }  // namespace bowline::dataplane::dpdk

@@ -20,6 +20,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "os/descriptor.hpp"
 #include "os/open_descriptors.hpp"
 #include "os/text_file.hpp"
 
@@ -157,7 +158,7 @@ void XdpLeftovers::release() const {
         munmap(memory.data(), memory.size());
     }
     if (inode_of(fd_) == inode_ && os::socket_option(fd_, SO_DOMAIN) == AF_XDP) {
-        close(fd_);
+        os::Descriptor(fd_, os::InChild::kept).reset();
     }
 }
 

@@ -9,11 +9,12 @@
 #include <rte_ethdev.h>
 #include <sys/eventfd.h>
 #include <sys/socket.h>
-#include <sys/un.h>
 #include <unistd.h>
 
+#include "os/descriptor.hpp"
 #include "os/limits.hpp"
 #include "os/open_descriptors.hpp"
+#include "os/unix_socket.hpp"
 
 namespace bowline::dataplane::dpdk {
 namespace {
@@ -50,11 +51,9 @@ int find_socket(bool (*is_it)(int fd, const std::string& path), const std::strin
 void refuse_waiting(int listener) {
     pollfd waiting{listener, POLLIN, 0};
     while (listener >= 0 && poll(&waiting, 1, 0) > 0) {
-        const int connection = accept4(listener, nullptr, nullptr, SOCK_CLOEXEC);
-        if (connection < 0) {
+        if (!os::Descriptor(accept4(listener, nullptr, nullptr, SOCK_CLOEXEC))) {
             return;
         }
-        close(connection);
     }
 }
 
@@ -63,9 +62,8 @@ void refuse_waiting(int listener) {
 /// descriptor that never becomes ready.
 void silence_listener(const std::string& path) {
     const int listener = find_socket(is_listener, path);
-    if (const int silent = listener >= 0 ? eventfd(0, EFD_CLOEXEC) : -1; silent >= 0) {
-        dup3(silent, listener, O_CLOEXEC);
-        close(silent);
+    if (const os::Descriptor silent(listener >= 0 ? eventfd(0, EFD_CLOEXEC) : -1); silent) {
+        dup3(silent.get(), listener, O_CLOEXEC);
     }
 }
 
@@ -78,7 +76,7 @@ MemifLink::MemifLink(MemifSocket socket, std::string path, const std::atomic<int
       open_devices_(open_devices) {}
 
 MemifLink::~MemifLink() {
-    stop_watching();
+    watched_.reset();
     if (role() == MemifRole::server) {
         silence_listener(path_);
     }
@@ -102,7 +100,7 @@ Result<void> MemifLink::start(std::uint16_t port_id, std::vector<std::unique_ptr
 
 bool MemifLink::tend() {
     const bool must_share = hold_ && open_devices_ > 1;
-    if (up_ && (must_share || (watch_fd_ >= 0 ? peer_speaks() : !connected()))) {
+    if (up_ && (must_share || (watched_ ? peer_speaks() : !connected()))) {
         up_ = false;
         leaving_ = true;
         for (const auto& gate : *gates_) {
@@ -114,7 +112,7 @@ bool MemifLink::tend() {
             return false;  // a worker is mid-burst: the next step retries
         }
         leaving_ = false;
-        stop_watching();
+        watched_.reset();
         if (hold_ && role() == MemifRole::server) {
             refuse_waiting(listener_);
         }
@@ -225,19 +223,11 @@ void MemifLink::note_rights() {
 
 /// Puts a new socket under the driver's descriptor.
 bool MemifLink::listen_again() {
-    sockaddr_un address{};
-    address.sun_family = AF_UNIX;
-    path_.copy(address.sun_path, sizeof(address.sun_path) - 1);
-    const int fd = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-    if (fd < 0) {
-        return false;
-    }
     if (std::error_code ignored; std::filesystem::is_socket(path_, ignored)) {
         unlink(path_.c_str());  // we have the lock, so it is our own or a dead server's
     }
-    const bool listens = bind(fd, reinterpret_cast<const sockaddr*>(&address), sizeof(address)) == 0 &&
-                         listen(fd, 1) == 0 && dup3(fd, listener_, O_CLOEXEC) >= 0;
-    close(fd);
+    const os::Descriptor socket = os::listen_unix(path_, {.type = SOCK_SEQPACKET, .backlog = 1});
+    const bool listens = socket && dup3(socket.get(), listener_, O_CLOEXEC) >= 0;
     if (listens) {
         refresh_interrupt_sources();
     }
@@ -265,8 +255,8 @@ void MemifLink::come_up() {
             return;
         } else {
             const int connection = find_socket(is_connection, path_);
-            watch_fd_ = connection >= 0 ? fcntl(connection, F_DUPFD_CLOEXEC, 0) : -1;
-            if (watch_fd_ < 0) {
+            watched_ = os::Descriptor(connection >= 0 ? fcntl(connection, F_DUPFD_CLOEXEC, 0) : -1);
+            if (!watched_) {
                 hold_.reset();
             }
         }
@@ -300,15 +290,8 @@ void MemifLink::connect_again() {
 }
 
 bool MemifLink::peer_speaks() const {
-    pollfd waiting{watch_fd_, POLLIN | POLLRDHUP, 0};
+    pollfd waiting{watched_.get(), POLLIN | POLLRDHUP, 0};
     return poll(&waiting, 1, 0) != 0;
-}
-
-void MemifLink::stop_watching() {
-    if (watch_fd_ >= 0) {
-        close(watch_fd_);
-        watch_fd_ = -1;
-    }
 }
 
 }  // namespace bowline::dataplane::dpdk

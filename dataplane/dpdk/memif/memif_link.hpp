@@ -13,6 +13,7 @@
 #include "dataplane/dpdk/device.hpp"
 #include "dataplane/dpdk/eal/interrupt_thread.hpp"
 #include "dataplane/dpdk/memif/memif_socket.hpp"
+#include "os/descriptor.hpp"
 #include "os/kept_folder.hpp"
 
 namespace bowline::dataplane::dpdk {
@@ -69,7 +70,6 @@ private:
     [[nodiscard]] std::array<std::string, 2> files() const { return {path_, path_ + ".lock"}; }
     void note_rights();
     [[nodiscard]] bool peer_speaks() const;
-    void stop_watching();
 
     MemifSocket socket_;
     std::string path_;
@@ -90,7 +90,7 @@ private:
     std::string socket_trouble_;
     bool up_ = false;
     bool leaving_ = false;
-    int watch_fd_ = -1;  ///< a duplicate of the driver's connection; -1: none
+    os::Descriptor watched_;  ///< a duplicate of the driver's connection
     std::optional<InterruptHold> hold_;
 };
 

@@ -9,8 +9,9 @@
 #include <sys/file.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
-#include <sys/un.h>
 #include <unistd.h>
+
+#include "os/unix_socket.hpp"
 
 namespace bowline::dataplane::dpdk {
 namespace {
@@ -30,19 +31,18 @@ enum class Lock { ours, theirs, error };
 
 /// Tries to take the lock file. A holder unlinks the file on release, so retry if the file we locked is no longer
 /// linked.
-Lock take_lock(const std::string& path, int& fd) {
+Lock take_lock(const std::string& path, os::Descriptor& file) {
     for (;;) {
-        fd = open(path.c_str(), O_CREAT | O_RDWR | O_CLOEXEC | O_NOFOLLOW, 0666);
-        if (fd < 0) {
+        file = os::Descriptor(open(path.c_str(), O_CREAT | O_RDWR | O_CLOEXEC | O_NOFOLLOW, 0666));
+        if (!file) {
             return Lock::error;
         }
-        if (flock(fd, LOCK_EX | LOCK_NB) != 0) {
+        if (flock(file.get(), LOCK_EX | LOCK_NB) != 0) {
             return errno == EWOULDBLOCK ? Lock::theirs : Lock::error;
         }
-        if (is_named(fd, path)) {
+        if (is_named(file.get(), path)) {
             return Lock::ours;
         }
-        close(fd);
     }
 }
 
@@ -63,20 +63,7 @@ void write_holder(int fd) {
 }  // namespace
 
 bool MemifSocket::served(const std::string& path) {
-    sockaddr_un address{};
-    address.sun_family = AF_UNIX;
-    if (path.size() >= sizeof(address.sun_path)) {
-        return false;
-    }
-    std::memcpy(address.sun_path, path.c_str(), path.size() + 1);
-    const int fd = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-    if (fd < 0) {
-        return false;
-    }
-    const int result = connect(fd, reinterpret_cast<const sockaddr*>(&address), sizeof(address));
-    const bool listening = result == 0 || errno == EAGAIN || errno == EINPROGRESS;  // EAGAIN: its backlog is full
-    close(fd);
-    return listening;
+    return os::connect_unix(path, SOCK_SEQPACKET) || errno == EAGAIN;  // EAGAIN: its backlog is full
 }
 
 Result<MemifSocket> MemifSocket::claim(const std::string& path, MemifRole wanted) {
@@ -86,23 +73,19 @@ Result<MemifSocket> MemifSocket::claim(const std::string& path, MemifRole wanted
                       "the directory " + directory + " does not exist: create it, or choose another path");
     }
     if (wanted == MemifRole::client) {
-        return MemifSocket(path, MemifRole::client, -1);
+        return MemifSocket(path, MemifRole::client);
     }
-    int fd = -1;
-    switch (take_lock(path + ".lock", fd)) {
+    os::Descriptor file;
+    switch (take_lock(path + ".lock", file)) {
         case Lock::error: {
             const std::string why = std::strerror(errno);
-            if (fd >= 0) {
-                close(fd);
-            }
             return failed(Error::Kind::system, path,
                           "cannot lock " + path + ".lock: " + why + ": choose a directory that this user may write to");
         }
         case Lock::theirs: {
-            const std::string holder = read_holder(fd);
-            close(fd);
+            const std::string holder = read_holder(file.get());
             if (wanted == MemifRole::automatic) {
-                return MemifSocket(path, MemifRole::client, -1);
+                return MemifSocket(path, MemifRole::client);
             }
             return failed(Error::Kind::system, path,
                           "another process" + holder + " is its server already: use role=client, or another path");
@@ -112,15 +95,15 @@ Result<MemifSocket> MemifSocket::claim(const std::string& path, MemifRole wanted
     }
     if (served(path)) {
         // A third-party server (VPP, testpmd), which takes no lock.
-        MemifSocket(path, MemifRole::server, fd).release();
+        MemifSocket(path, MemifRole::server, std::move(file)).release();
         if (wanted == MemifRole::automatic) {
-            return MemifSocket(path, MemifRole::client, -1);
+            return MemifSocket(path, MemifRole::client);
         }
         return failed(Error::Kind::system, path,
                       "another process is already listening on it: use role=client, or another path");
     }
-    write_holder(fd);
-    MemifSocket socket(path, MemifRole::server, fd);
+    write_holder(file.get());
+    MemifSocket socket(path, MemifRole::server, std::move(file));
     struct stat found {};
     if (lstat(path.c_str(), &found) == 0) {
         if (!S_ISSOCK(found.st_mode)) {
@@ -135,39 +118,33 @@ Result<MemifSocket> MemifSocket::claim(const std::string& path, MemifRole wanted
     return socket;
 }
 
-MemifSocket::MemifSocket(std::string path, MemifRole role, int lock_fd)
-    : path_(std::move(path)), role_(role), lock_fd_(lock_fd) {}
-
-MemifSocket::MemifSocket(MemifSocket&& other) noexcept
-    : path_(std::move(other.path_)), role_(other.role_), lock_fd_(std::exchange(other.lock_fd_, -1)) {}
+MemifSocket::MemifSocket(std::string path, MemifRole role, os::Descriptor lock_file)
+    : path_(std::move(path)), role_(role), lock_file_(std::move(lock_file)) {}
 
 MemifSocket& MemifSocket::operator=(MemifSocket&& other) noexcept {
     if (this != &other) {
         release();
         path_ = std::move(other.path_);
         role_ = other.role_;
-        lock_fd_ = std::exchange(other.lock_fd_, -1);
+        lock_file_ = std::move(other.lock_file_);
     }
     return *this;
 }
 
 MemifSocket::~MemifSocket() { release(); }
 
-bool MemifSocket::holds_lock() const { return is_named(lock_fd_, path_ + ".lock"); }
+bool MemifSocket::holds_lock() const { return is_named(lock_file_.get(), path_ + ".lock"); }
 
 Result<bool> MemifSocket::lock_again() {
     if (holds_lock()) {
         return true;
     }
-    int fd = -1;
-    const Lock lock = take_lock(path_ + ".lock", fd);
+    os::Descriptor file;
+    const Lock lock = take_lock(path_ + ".lock", file);
     const int error = errno;
     if (lock == Lock::ours) {
-        write_holder(fd);
-        std::swap(fd, lock_fd_);
-    }
-    if (fd >= 0) {
-        close(fd);
+        write_holder(file.get());
+        lock_file_ = std::move(file);
     }
     if (lock == Lock::error) {
         return failed(Error::Kind::system, path_, "cannot lock " + path_ + ".lock: " + std::strerror(error));
@@ -176,33 +153,32 @@ Result<bool> MemifSocket::lock_again() {
 }
 
 Result<void> MemifSocket::take_client_place() {
-    if (!is_named(lock_fd_, path_ + ".lock")) {
+    if (!is_named(lock_file_.get(), path_ + ".lock")) {
         release();
-        lock_fd_ = open((path_ + ".lock").c_str(), O_RDWR | O_CLOEXEC | O_NOFOLLOW);
+        lock_file_ = os::Descriptor(open((path_ + ".lock").c_str(), O_RDWR | O_CLOEXEC | O_NOFOLLOW));
     }
     struct flock place {};
     place.l_type = F_WRLCK;
     place.l_len = 1;
     // A lock of another length is the server's, on a file system that makes flock() a record lock.
-    if (lock_fd_ < 0 || fcntl(lock_fd_, F_SETLK, &place) == 0 || fcntl(lock_fd_, F_GETLK, &place) != 0 ||
+    if (!lock_file_ || fcntl(lock_file_.get(), F_SETLK, &place) == 0 || fcntl(lock_file_.get(), F_GETLK, &place) != 0 ||
         place.l_type == F_UNLCK || place.l_len != 1) {
         return {};
     }
-    return Error{Error::Kind::system, "the memif joins two processes already, a server" + read_holder(lock_fd_) +
-                                          " and a client" +
+    return Error{Error::Kind::system, "the memif joins two processes already, a server" +
+                                          read_holder(lock_file_.get()) + " and a client" +
                                           (place.l_pid > 0 ? " (process " + std::to_string(place.l_pid) + ")" : "") +
                                           ": stop that client, or give each pair of nodes a path of its own"};
 }
 
 void MemifSocket::release() {
-    if (lock_fd_ < 0) {
+    if (!lock_file_) {
         return;
     }
     if (role_ == MemifRole::server && holds_lock()) {
         unlink((path_ + ".lock").c_str());  // before unlocking, so that a waiter does not take a stale file
     }
-    close(lock_fd_);
-    lock_fd_ = -1;
+    lock_file_.reset();
 }
 
 }  // namespace bowline::dataplane::dpdk

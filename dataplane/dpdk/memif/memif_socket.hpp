@@ -4,6 +4,7 @@
 
 #include "bowline/result.hpp"
 #include "dataplane/device/device_spec.hpp"
+#include "os/descriptor.hpp"
 
 namespace bowline::dataplane::dpdk {
 
@@ -18,7 +19,7 @@ public:
     /// for it, role=server when a server exists.
     static Result<MemifSocket> claim(const std::string& path, MemifRole wanted);
     ~MemifSocket();
-    MemifSocket(MemifSocket&& other) noexcept;
+    MemifSocket(MemifSocket&& other) noexcept = default;
     MemifSocket& operator=(MemifSocket&& other) noexcept;
     MemifSocket(const MemifSocket&) = delete;
     MemifSocket& operator=(const MemifSocket&) = delete;
@@ -37,12 +38,12 @@ public:
     static bool served(const std::string& path);
 
 private:
-    MemifSocket(std::string path, MemifRole role, int lock_fd);
+    MemifSocket(std::string path, MemifRole role, os::Descriptor lock_file = {});
     void release();
 
     std::string path_;
     MemifRole role_ = MemifRole::client;
-    int lock_fd_ = -1;  ///< the lock file; -1: none
+    os::Descriptor lock_file_;
 };
 
 }  // namespace bowline::dataplane::dpdk

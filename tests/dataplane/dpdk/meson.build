@@ -2,8 +2,6 @@
 if get_option('b_sanitize') == 'none'
   dpdk_tests = executable('dpdk-tests',
     files(
-      '../device/device_list_test.cpp',
-      '../device/device_spec_test.cpp',
       'dpdk_port_test.cpp',
       'eal/eal_test.cpp',
       'lazy_pool_test.cpp',

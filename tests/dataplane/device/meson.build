@@ -1,0 +1,8 @@
+device_tests = executable('device-tests',
+  files('device_list_test.cpp', 'device_spec_test.cpp'),
+  dependencies: [device_dep, gtest, threads],
+  include_directories: public_include,
+  cpp_args: dataplane_args + isa_args,
+  override_options: unoptimized,
+  implicit_include_directories: false)
+test('device', device_tests, suite: 'unit', timeout: 120)
