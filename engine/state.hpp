@@ -20,7 +20,6 @@
 #include "dataplane/worker/worker.hpp"
 #include "engine/api/batch.hpp"
 #include "engine/api/batch_pace.hpp"
-#include "engine/api/conversation.hpp"
 #include "engine/api/peer_group.hpp"
 #include "engine/api/sender.hpp"
 #include "engine/lifecycle/engine_slot.hpp"
@@ -37,7 +36,8 @@
 #include "engine/threads/clock.hpp"
 #include "engine/threads/control_thread.hpp"
 #include "engine/threads/dedicated_worker.hpp"
-#include "engine/threads/waiter.hpp"
+#include "engine/threads/remote_poller.hpp"
+#include "engine/waiting/waiter.hpp"
 
 namespace spdlog {
 class logger;

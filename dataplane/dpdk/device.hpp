@@ -84,7 +84,7 @@ public:
         state_.store(State::open, std::memory_order_release);
     }
 
-    // For RxWake.
+    // For QueueAlarm.
     std::atomic<std::uint32_t> openings{0};  ///< each may come with new rings and descriptors
     std::atomic<int> packet_socket{-1};      ///< of an af_packet port with one queue
 

@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "dataplane/control_messages.hpp"
-#include "engine/api/conversation.hpp"
-#include "engine/threads/waiter.hpp"
+#include "engine/threads/remote_poller.hpp"
+#include "engine/waiting/waiter.hpp"
 
 namespace bowline::detail {
 

@@ -69,7 +69,7 @@ if get_option('b_sanitize') == 'none'
   test('restart', restart_tests, suite: ['dpdk', 'devices'], timeout: 300)
 
   embedding_tests = executable('embedding-tests',
-    files('embedding_test.cpp', 'threads/waiter_test.cpp'),
+    files('embedding_test.cpp', 'waiting/waiter_test.cpp'),
     link_with: shared_lib,
     dependencies: [gtest, threads],
     include_directories: [public_include, include_directories('../..')],

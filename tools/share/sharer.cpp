@@ -5,9 +5,9 @@
 #include <sys/epoll.h>
 
 #include "dataplane/dpdk/eal/eal.hpp"
-#include "dataplane/dpdk/rx_wake.hpp"
-#include "engine/lifecycle/device_options.hpp"
+#include "dataplane/dpdk/queue_alarm.hpp"
 #include "engine/threads/clock.hpp"
+#include "engine/transport/dpdk_options.hpp"
 #include "tools/errors.hpp"
 #include "tools/stop_flag.hpp"
 
@@ -76,7 +76,7 @@ void Sharer::forward(protocol::Duration sleep_after) {
         forwarder_.turn();
     }
     const engine::Clock clock;
-    dpdk::RxWake device_wake(device_, sleep_.get(), false);
+    dpdk::QueueAlarm device_wake(device_, sleep_.get(), false);
     for (protocol::Time busy_at = clock.now(); !stop_requested();) {
         bool moved = forwarder_.turn();
         if (!moved && clock.now() - busy_at > sleep_after) {

@@ -7,7 +7,7 @@
 
 #include "bowline/result.hpp"
 #include "dataplane/control_messages.hpp"
-#include "dataplane/dpdk/rx_wake.hpp"
+#include "dataplane/dpdk/queue_alarm.hpp"
 #include "engine/threads/alarm.hpp"
 #include "os/unique_fd.hpp"
 #include "protocol/time.hpp"
@@ -67,7 +67,7 @@ private:
     // inline mode
     os::UniqueFd timer_;
     protocol::Time timer_at_;
-    std::optional<dataplane::dpdk::RxWake> device_;
+    std::optional<dataplane::dpdk::QueueAlarm> device_;
     std::uint64_t moved_before_ = 0;
     bool asleep_ = false;
     bool refused_ = false;

@@ -1,4 +1,4 @@
-#include "engine/threads/waiter.hpp"
+#include "engine/waiting/waiter.hpp"
 
 #include <algorithm>
 #include <cerrno>

@@ -1,4 +1,4 @@
-#include "dataplane/dpdk/rx_wake.hpp"
+#include "dataplane/dpdk/queue_alarm.hpp"
 
 #include <atomic>
 #include <cinttypes>
@@ -106,7 +106,7 @@ MemifInterrupt find_memif_interrupt(const Device& device) {
 
 }  // namespace
 
-void RxWake::find() {
+void QueueAlarm::find() {
     int source = -1;
     if (device_.spec().kind == DeviceKind::memif) {
         const MemifInterrupt interrupt = find_memif_interrupt(device_);
@@ -125,7 +125,7 @@ void RxWake::find() {
     }
 }
 
-void RxWake::forget() {
+void QueueAlarm::forget() {
     if (fd_ >= 0) {
         epoll_ctl(epoll_, EPOLL_CTL_DEL, fd_, nullptr);
         close(std::exchange(fd_, -1));
@@ -134,7 +134,7 @@ void RxWake::forget() {
     armed_ = false;
 }
 
-bool RxWake::arm() {
+bool QueueAlarm::arm() {
     if (!gate_.open()) {
         forget();
         return true;  // nothing arrives, and the control thread reports the link's return
@@ -160,7 +160,7 @@ bool RxWake::arm() {
     return armed_;
 }
 
-void RxWake::disarm() {
+void QueueAlarm::disarm() {
     if (!gate_.open() || gate_.openings.load() != opening_) {
         return forget();
     }

@@ -10,14 +10,14 @@ namespace bowline::dataplane::dpdk {
 /// Works on memif, af_packet, and cards that were opened with `rx_interrupts`.
 ///
 /// Thread: the queue's worker, since the gate protects only that thread from a device that is being closed.
-class RxWake {
+class QueueAlarm {
 public:
     /// `device` and `epoll` outlive this object.
-    RxWake(Device& device, int epoll, bool rx_interrupts)
+    QueueAlarm(Device& device, int epoll, bool rx_interrupts)
         : device_(device), gate_(device.gate(0)), epoll_(epoll), is_card_(rx_interrupts && device.spec().on_pci()) {}
-    ~RxWake() { forget(); }
-    RxWake(const RxWake&) = delete;
-    RxWake& operator=(const RxWake&) = delete;
+    ~QueueAlarm() { forget(); }
+    QueueAlarm(const QueueAlarm&) = delete;
+    QueueAlarm& operator=(const QueueAlarm&) = delete;
 
     /// Before sleeping; poll the device once more after it. False if packets can arrive without waking anybody.
     [[nodiscard]] bool arm();

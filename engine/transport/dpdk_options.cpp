@@ -1,4 +1,4 @@
-#include "engine/lifecycle/device_options.hpp"
+#include "engine/transport/dpdk_options.hpp"
 
 #include "dataplane/device/device_check.hpp"
 #include "engine/config/address.hpp"
