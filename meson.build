@@ -72,17 +72,22 @@ unoptimized = batched + ['optimization=0']
 # Helper programs that only `bowline` runs.
 helpers_dir = get_option('libexecdir') / 'bowline'
 
-dpdk = dependency('libdpdk', include_type: 'system', version: '>=22.11')
+dpdk = dependency('libdpdk', include_type: 'system', version: '>=22.11', required: get_option('dpdk'))
 threads = dependency('threads')
 fmt = dependency('fmt')
 spdlog = dependency('spdlog')
 tomlplusplus = dependency('tomlplusplus')
 tbb = dependency('tbb')
 json = dependency('nlohmann_json')
-curl = dependency('libcurl', version: '>=7.76')
+curl = dependency('libcurl', version: '>=7.76', required: get_option('etcd'))
 crypto = dependency('libcrypto')
 ipsec_mb = cpp.find_library('IPSec_MB', has_headers: 'intel-ipsec-mb.h')
-prometheus = dependency('prometheus-cpp-pull')
+prometheus = dependency('prometheus-cpp-pull', required: get_option('metrics'))
+foreach name, library : {'DPDK': dpdk, 'ETCD': curl, 'METRICS': prometheus}
+  if library.found()
+    add_project_arguments('-DBOWLINE_' + name, language: 'cpp')
+  endif
+endforeach
 
 subdir('include')
 subdir('os')

@@ -24,6 +24,12 @@ dataplane_dep = declare_dependency(link_with: dataplane_lib, include_directories
 
 subdir('capture')
 subdir('device')
-subdir('dpdk')
+if dpdk.found()
+  subdir('dpdk')
+else
+  bowline_dpdk_lib = []
+  dpdk_drivers = []
+  dpdk_port_dep = []
+endif
 subdir('host')
 subdir('udp')

@@ -47,6 +47,59 @@ report_lib = static_library('bowline-report',
   override_options: quick_to_compile,
   implicit_include_directories: false)
 
+engine_deps = [
+  dataplane_dep, capture_dep, device_dep, dpdk_port_dep, host_dep, udp_dep, control_dep, config, crypto, curl, prometheus,
+  spdlog, tbb, threads,
+]
+engine_options = {
+  'include_directories': public_include,
+  'dependencies': engine_deps + json,
+  'cpp_args': engine_args + isa_args + ['-DBOWLINE_VERSION="' + meson.project_version() + '"'],
+  'implicit_include_directories': false,
+}
+
+# What starts, observes and serves an engine, but is never on the way of a message.
+keeping_lib = static_library('bowline-keeping',
+  files(
+    'etcd/credentials.cpp',
+    'etcd/gateway.cpp',
+    'etcd/session.cpp',
+    'lifecycle/address_check.cpp',
+    'lifecycle/node_setup.cpp',
+    'lifecycle/reload.cpp',
+    'lifecycle/start.cpp',
+    'lifecycle/stop.cpp',
+    'members/discovery.cpp',
+    'members/host_group.cpp',
+    'observe/admin.cpp',
+    'observe/capture_switch.cpp',
+    'observe/crash_dump.cpp',
+    'observe/log.cpp',
+    'observe/records.cpp',
+    'observe/reporter.cpp',
+    'observe/snapshot_taker.cpp',
+    'observe/telemetry.cpp',
+    'operate/capture_desk.cpp',
+    'operate/ctl_desk.cpp',
+    'operate/services.cpp',
+    'security/resume_guard.cpp',
+    'state.cpp',
+    'transport/factory.cpp',
+    'transport/host_transport.cpp',
+  ),
+  dpdk.found() ? [] : files('transport/no_dpdk.cpp'),
+  curl.found() ? files('etcd/http.cpp') : files('etcd/no_http.cpp'),
+  prometheus.found() ? files('operate/metric_families.cpp', 'operate/metrics.cpp') : files('operate/no_metrics.cpp'),
+  override_options: cold,
+  kwargs: engine_options)
+
+# Each of these has the workers of one type of port, which take long to compile.
+workers_lib = static_library('bowline-workers',
+  files('transport/pool_workers.cpp'),
+  dpdk.found() ? files('transport/dpdk.cpp', 'transport/dpdk_options.cpp') : [],
+  override_options: quick_to_compile + ['unity=off'],
+  kwargs: engine_options)
+
 engine_lib = static_library('bowline-engine',
   files(
     'api/batch.cpp',
@@ -66,52 +119,26 @@ engine_lib = static_library('bowline-engine',
     'c/peer.cpp',
     'c/request.cpp',
     'c/status.cpp',
-    'etcd/credentials.cpp',
-    'etcd/gateway.cpp',
-    'etcd/http.cpp',
-    'etcd/session.cpp',
-    'lifecycle/address_check.cpp',
-    'lifecycle/reload.cpp',
-    'lifecycle/start.cpp',
-    'lifecycle/stop.cpp',
-    'members/discovery.cpp',
-    'members/host_group.cpp',
-    'observe/admin.cpp',
-    'observe/capture_switch.cpp',
-    'observe/crash_dump.cpp',
-    'observe/log.cpp',
-    'observe/records.cpp',
-    'observe/snapshot_taker.cpp',
-    'observe/telemetry.cpp',
-    'operate/capture_desk.cpp',
-    'operate/ctl_desk.cpp',
-    'operate/metric_families.cpp',
-    'operate/metrics.cpp',
-    'operate/services.cpp',
-    'security/resume_guard.cpp',
-    'state.cpp',
     'threads/control_thread.cpp',
     'threads/dedicated_worker.cpp',
+    'threads/dedicated_workers.cpp',
     'threads/parker.cpp',
-    'transport/dpdk_options.cpp',
+    'threads/poller.cpp',
+    'threads/remote_poller.cpp',
+    'threads/workers.cpp',
+    'waiting/inline_waiter.cpp',
     'waiting/waiter.cpp',
   ),
-  link_with: report_lib,
-  include_directories: public_include,
-  dependencies: [json, dataplane_dep, capture_dep, dpdk_port_dep, host_dep, control_dep, config, crypto, curl, prometheus, spdlog, tbb, threads],
-  cpp_args: engine_args + isa_args + ['-DBOWLINE_VERSION="' + meson.project_version() + '"'],
-  override_options: batched,
-  implicit_include_directories: false)
-engine_dep = declare_dependency(
-  link_with: engine_lib,
-  include_directories: public_include,
-  dependencies: [dataplane_dep, capture_dep, dpdk_port_dep, host_dep, control_dep, config, crypto, curl, prometheus, spdlog, tbb, threads])
+  link_with: [keeping_lib, workers_lib, report_lib],
+  override_options: quick_to_compile,
+  kwargs: engine_options)
+engine_dep = declare_dependency(link_with: engine_lib, include_directories: public_include, dependencies: engine_deps)
 
 # The shared library: all layers in one file, exporting only the public functions. Bump the ABI version when programs
 # linked against an older library would no longer run.
 soversion = '1'
 library_map = meson.current_source_dir() / 'bowline.map'
-library_parts = [engine_lib, report_lib, config_lib, control_lib, bowline_dpdk_lib, udp_lib, device_lib, host_lib,
+library_parts = [engine_lib, keeping_lib, workers_lib, report_lib, config_lib, control_lib, bowline_dpdk_lib, udp_lib, device_lib, host_lib,
   os_lib, dataplane_lib, protocol_lib]
 library_deps = [dpdk, dpdk_drivers, fmt, crypto, curl, ipsec_mb, prometheus, spdlog, tbb, threads]
 shared_lib = shared_library('bowline', 'api/abi_v1.cpp', 'api/abi_v2.cpp',

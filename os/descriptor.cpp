@@ -74,6 +74,18 @@ void Descriptor::reset() noexcept {
     errno = error;
 }
 
+void close_in_children(int fd) {
+    if (fd >= 0) {
+        const std::lock_guard lock(registry().mutex);
+        registry().all.insert(fd);
+    }
+}
+
+void leave_to_children(int fd) {
+    const std::lock_guard lock(registry().mutex);
+    registry().all.erase(fd);
+}
+
 std::string explain_errno(int error) {
     const std::string text = std::generic_category().message(error);
     switch (error) {

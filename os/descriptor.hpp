@@ -37,6 +37,10 @@ private:
     std::uint32_t generation_ = 0;
 };
 
+/// InChild::closed for a descriptor that somebody else owns, until leave_to_children(), which must come before it is closed.
+void close_in_children(int fd);
+void leave_to_children(int fd);
+
 /// The text for an errno value, with the remedy if a limit has been reached.
 [[nodiscard]] std::string explain_errno(int error);
 

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cerrno>
+#include <cstdint>
 #include <ctime>
 
 #include <poll.h>
@@ -11,6 +12,14 @@ namespace bowline::os {
 
 /// On x86-64. glibc has a function for this call only from 2.35 on, and the kernel's headers a name only from 5.11.
 inline constexpr long kEpollPwait2 = 441;
+
+inline timespec timespec_of(std::int64_t ns) { return {.tv_sec = ns / 1'000'000'000, .tv_nsec = ns % 1'000'000'000}; }
+
+/// Has an epoll instance watch for `fd` to become readable. False with errno.
+inline bool add_to_epoll(int epoll, int fd) {
+    epoll_event event{.events = EPOLLIN, .data = {}};
+    return epoll_ctl(epoll, EPOLL_CTL_ADD, fd, &event) == 0;
+}
 
 /// Waits until an epoll instance has an event, with a timeout (nullptr: none) finer than epoll_wait()'s milliseconds.
 /// Returns 1, or 0 when the time is up, or -1 with errno.

@@ -14,8 +14,10 @@ meson.override_dependency('bowline', bowline_dep)
 # For pkg-config. List the static library's dependencies explicitly: as a required package, DPDK would pass its compiler
 # flags to all users, even those of the shared library. Only a static libdbus needs libsystemd, and Debian does not
 # install the two together. The same goes for much of what a static libcurl needs.
-static_needs = run_command(find_program('pkg-config'), '--static', '--libs', 'libdpdk', 'spdlog', 'fmt', 'tbb', 'tomlplusplus',
-  check: true).stdout().strip().replace('-lsystemd', '') + ' -lcurl -lcrypto -lIPSec_MB -lprometheus-cpp-pull -lprometheus-cpp-core'
+static_needs = run_command(find_program('pkg-config'), '--static', '--libs', dpdk.found() ? 'libdpdk' : [], 'spdlog', 'fmt', 'tbb',
+  'tomlplusplus', check: true).stdout().strip().replace('-lsystemd', '')
+static_needs += (curl.found() ? ' -lcurl' : '') + ' -lcrypto -lIPSec_MB'
+static_needs += prometheus.found() ? ' -lprometheus-cpp-pull -lprometheus-cpp-core' : ''
 facts = {'version': meson.project_version(), 'soversion': soversion, 'static_needs': static_needs}
 # Relative paths, so that the installation can be moved.
 foreach name : ['prefix', 'includedir']
@@ -31,4 +33,6 @@ foreach name, folder : {
 }
   configure_file(input: name + '.in', output: name, configuration: facts, install_dir: get_option('libdir') / folder)
 endforeach
-install_data('bowline-static-libs', install_dir: get_option('bindir'))
+if dpdk.found()
+  install_data('bowline-static-libs', install_dir: get_option('bindir'))
+endif

@@ -64,9 +64,9 @@ public:
         return packet(m);
     }
 
-    void free(Packet* p) { rte_pktmbuf_free(mbuf(p)); }
+    static void free(Packet* p) { rte_pktmbuf_free(mbuf(p)); }
     void free_bulk(Packet** packets, std::uint32_t count) { rte_pktmbuf_free_bulk(mbufs(packets), count); }
-    void ref(Packet* p) { rte_mbuf_refcnt_update(mbuf(p), 1); }
+    static void ref(Packet* p) { rte_mbuf_refcnt_update(mbuf(p), 1); }
     /// free() of one of several references, all of them this thread's.
     void unref_unshared(Packet* p) {
         rte_mbuf_refcnt_set(mbuf(p), static_cast<std::uint16_t>(rte_mbuf_refcnt_read(mbuf(p)) - 1));

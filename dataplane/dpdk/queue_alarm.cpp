@@ -145,7 +145,7 @@ bool QueueAlarm::arm() {
         find();
     }
     if (fd_ < 0) {
-        return device_.spec().kind == DeviceKind::host;  // where DPDK receives nothing
+        return false;
     }
     armed_ = true;
     if (memif_flags_ != nullptr) {

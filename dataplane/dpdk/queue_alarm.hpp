@@ -10,19 +10,18 @@ namespace bowline::dataplane::dpdk {
 /// Works on memif, af_packet, and cards that were opened with `rx_interrupts`.
 ///
 /// Thread: the queue's worker, since the gate protects only that thread from a device that is being closed.
-class QueueAlarm {
+class QueueAlarm final : public DeviceAlarm {
 public:
     /// `device` and `epoll` outlive this object.
     QueueAlarm(Device& device, int epoll, bool rx_interrupts)
         : device_(device), gate_(device.gate(0)), epoll_(epoll), is_card_(rx_interrupts && device.spec().on_pci()) {}
-    ~QueueAlarm() { forget(); }
+    ~QueueAlarm() override { forget(); }
     QueueAlarm(const QueueAlarm&) = delete;
     QueueAlarm& operator=(const QueueAlarm&) = delete;
 
-    /// Before sleeping; poll the device once more after it. False if packets can arrive without waking anybody.
-    [[nodiscard]] bool arm();
-    /// After sleeping, to spare both ends the cost of interrupts.
-    void disarm();
+    [[nodiscard]] bool arm() override;
+    void disarm() override;
+    [[nodiscard]] bool may_take_packets() const override { return gate_.open(); }
 
 private:
     void find();

@@ -40,7 +40,7 @@ public:
         courier_.reset();
         spare_max_ = 0;
         P::free_bulk(spare_.data(), std::exchange(spare_count_, 0));
-        std::ranges::for_each(for_device_, [this](Packet* packet) { P::free(packet); });
+        P::free_bulk(for_device_.data(), static_cast<std::uint32_t>(for_device_.size()));
         for_device_.clear();
     }
     /// Packets wait for room, which nobody signals.

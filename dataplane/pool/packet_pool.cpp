@@ -60,6 +60,14 @@ PoolPacket* PacketPool::take_chain() {
     return nullptr;
 }
 
+void PacketPool::release(Packet* packet) {
+    if (PoolPacket* const freed = PoolPacket::of(packet); freed->unref()) {
+        poison(freed->buffer(), buffer_bytes_);
+        freed->next_in_chain = nullptr;
+        put_chain(freed);
+    }
+}
+
 void PacketPool::put_chain(PoolPacket* first) {
     const auto offset = static_cast<std::size_t>(static_cast<std::byte*>(static_cast<void*>(first)) - memory_);
     const auto index = static_cast<std::uint32_t>(offset / stride_);

@@ -62,6 +62,8 @@ public:
     /// Up to kChainPackets packets, linked by `next_in_chain`; nullptr if there is none.
     [[nodiscard]] PoolPacket* take_chain();
     void put_chain(PoolPacket* first);
+    /// Drops a reference, for a thread without a cache.
+    void release(Packet* packet);
 
 private:
     PacketPool(std::byte* memory, std::uint32_t packets, std::uint32_t buffer_bytes)

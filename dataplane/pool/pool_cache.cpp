@@ -10,14 +10,6 @@ PoolCache::~PoolCache() {
     }
 }
 
-void PoolCache::release(Packet* packet) {
-    if (PoolPacket* const freed = PoolPacket::of(packet); freed->unref()) {
-        poison(freed->buffer(), pool_.buffer_bytes());
-        freed->next_in_chain = nullptr;
-        pool_.put_chain(freed);
-    }
-}
-
 [[gnu::noinline]] bool PoolCache::refill() {
     for (PoolPacket* packet = pool_.take_chain(); packet != nullptr; packet = packet->next_in_chain) {
         cached_[count_++] = packet;

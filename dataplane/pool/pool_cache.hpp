@@ -46,8 +46,6 @@ public:
             free(packet);
         }
     }
-    /// Any thread: free(), past the cache.
-    void release(Packet* packet);
 
     /// Any thread that has a reference. An only one is nobody else's to change, which spares the atomic operation.
     static void ref(Packet* packet) {

@@ -114,9 +114,13 @@ public:
 
     /// With `expire_after`, call before offering the peer's message `number`, on the application's thread.
     void stamp(PeerIndex peer, protocol::Time now, std::uint64_t number) {
-        if (ages_ != nullptr && peer != self()) {
-            ages_[peer].stamp(now, number, config_.settings.expire_after);
+        if (MessageAges* const ages = ages_of(peer)) {
+            ages->stamp(now, number, config_.settings.expire_after);
         }
+    }
+    /// What stamp() marks; nullptr if the peer's messages do not expire.
+    [[nodiscard]] MessageAges* ages_of(PeerIndex peer) {
+        return ages_ != nullptr && peer != self() ? &ages_[peer] : nullptr;
     }
     /// Withdraws a message whose last byte has not left (R13). True if a report of it as certainly undelivered is to
     /// come. The application must not be reading meanwhile. The one function here that uses the heap.

@@ -16,10 +16,18 @@
 #include "dataplane/peer_event.hpp"
 #include "engine/api/ownership.hpp"
 #include "engine/api/released_poll.hpp"
+#include "protocol/time.hpp"
+
+namespace bowline::dataplane {
+class MessageAges;
+struct Peer;
+}  // namespace bowline::dataplane
+
+namespace bowline::engine {
+class Poller;
+}
 
 namespace bowline::detail {
-
-struct Conversation;
 
 /// The state behind a Peer handle. Non-atomic members belong to the thread that owns the peer.
 struct alignas(64) PeerState {
@@ -27,13 +35,18 @@ struct alignas(64) PeerState {
 
     EngineState* engine = nullptr;
     std::atomic<const void*> thread{nullptr};  ///< owning thread; nullptr: none yet
-    Conversation* conversation = nullptr;      ///< dedicated mode: the peer's conversation
+    engine::Poller* poller = nullptr;          ///< that thread's. These pointers are valid until the engine has stopped
+    dataplane::Peer* inline_stream = nullptr;  ///< `stream`, if that thread is its worker
     std::uint64_t accepted = 0;                ///< number of the last message
     std::uint64_t delivered = 0;
-    dataplane::PeerIndex index = 0;
-    std::atomic<bool> up{false};                   ///< as last reported to the application
-    std::atomic<std::uint64_t> incarnation{0};     ///< as last reported to the application
     std::atomic<std::uint64_t> back_pressured{0};  ///< sends refused for lack of space; read by any thread
+    dataplane::PeerIndex index = 0;
+    std::atomic<bool> up{false};  ///< as last reported to the application
+
+    // What a plain message does not need.
+    alignas(64) dataplane::Peer* stream = nullptr;  ///< while its worker has a thread, only for what the two share
+    dataplane::MessageAges* ages = nullptr;         ///< with `expire_after`
+    std::atomic<std::uint64_t> incarnation{0};      ///< as last reported to the application
 };
 
 /// The messages and events that one poll delivers, in order, and the state of that poll. Allocates only in the
@@ -46,7 +59,9 @@ public:
         collected,    ///< copied for a binding, which has not confirmed it
     };
 
-    explicit Batch(std::size_t most) : items_(std::make_unique_for_overwrite<Item[]>(most)), most_(most) {
+    static constexpr std::size_t kMost = 1024;  ///< messages and events per poll
+
+    explicit Batch(std::size_t most = kMost) : items_(std::make_unique_for_overwrite<Item[]>(most)), most_(most) {
         events_.reserve(most);
         clear();
     }
@@ -100,7 +115,8 @@ public:
     [[nodiscard]] std::size_t most() const { return most_; }
 
     Phase phase = Phase::idle;
-    const EngineState* engine = nullptr;  ///< if the polling thread is its worker
+    const EngineState* engine = nullptr;             ///< if the polling thread is its owner
+    protocol::Time began = protocol::Time::never();  ///< its latest poll, if the thread is a worker
     ReleasedPoll released;
 
 private:

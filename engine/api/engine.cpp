@@ -4,6 +4,7 @@
 #include <cstring>
 #include <new>
 
+#include "dataplane/message_ages.hpp"
 #include "engine/observe/admin.hpp"
 #include "engine/state.hpp"
 #include "os/memory_limit.hpp"
@@ -15,51 +16,22 @@ using detail::PeerState;
 
 namespace {
 
-SendStatus status_of(dataplane::Offer offer) {
-    switch (offer) {
-        case dataplane::Offer::accepted:
-            return SendStatus::accepted;
-        case dataplane::Offer::back_pressured:
-            return SendStatus::back_pressured;
-        case dataplane::Offer::excluded:
-            return SendStatus::excluded;
-        case dataplane::Offer::closed:
-            return SendStatus::closed;
-        case dataplane::Offer::too_large:
-            return SendStatus::too_large;
-    }
-    return SendStatus::closed;
-}
-
-[[gnu::noinline]] void count_refusal(PeerState& peer, dataplane::Offer offer) {
-    if (offer != dataplane::Offer::back_pressured) {
-        return;
-    }
-    peer.back_pressured.store(peer.back_pressured.load(std::memory_order_relaxed) + 1, std::memory_order_relaxed);
-    detail::Waiter* const waiter = peer.conversation != nullptr ? peer.conversation->waiter : peer.engine->waiter.get();
-    if (waiter != nullptr) {
-        waiter->on_refused(peer.index);
-    }
-}
-
-/// What a send does first when EngineState::sends_detour is set. False if the engine is stopping.
+/// What a send does first when the SendDetour is on. False if the engine is stopping.
 [[gnu::noinline]] bool prepare_detour(PeerState& peer) {
     EngineState& engine = *peer.engine;
-    if (engine.stop != EngineState::Stop::running) {
+    if (engine.stop.has_begun()) {
         return false;
     }
     const protocol::Time now = engine.clock.now();
-    engine.stamp(peer, now);
-    if (!engine.is_dedicated()) {
-        engine.now = now;  // the last poll may have been long ago
-    }
+    detail::stamp(peer, now);
+    peer.poller->now = now;  // the last poll may have been long ago
     return true;
 }
 
 /// The inline worker has got work between polls.
 void wake_for_work(EngineState& engine) {
-    if (engine.sends_wake) {
-        engine.waiter->on_accepted();
+    if (engine.owner.sends.wakes()) {
+        engine.owner.waiter->on_accepted();
     }
 }
 
@@ -84,19 +56,23 @@ void copy_pieces(std::span<const Piece> pieces, std::byte* to) {
 
 }  // namespace
 
-[[gnu::noinline]] SendResult detail::offer_message(PeerState& peer, std::span<const std::byte> bytes) {
-    EngineState& engine = *peer.engine;
-    std::uint64_t number = 0;
-    const dataplane::Offer offer =
-        peer.conversation != nullptr
-            ? peer.conversation->application.offer(peer.index, bytes.data(), bytes.size(), number)
-            : engine.worker->offer(peer.index, engine.now, bytes.data(), bytes.size(), number);
-    if (offer != dataplane::Offer::accepted) [[unlikely]] {
-        count_refusal(peer, offer);
-        return {.status = status_of(offer), .number = 0};
+SendResult detail::offer_message(PeerState& peer, std::span<const std::byte> bytes) {
+    return peer.poller->choose([&](auto path) { return decltype(path)::offer(peer, bytes); });
+}
+
+void detail::stamp(const PeerState& peer, protocol::Time time) {
+    if (peer.ages != nullptr) {
+        peer.ages->stamp(time, peer.accepted + 1, protocol::Duration::ns(peer.engine->config.expire_after_ns));
     }
-    peer.accepted = number;
-    return {.status = SendStatus::accepted, .number = number};
+}
+
+dataplane::SendProgress detail::progress_of(const PeerState& peer) {
+    dataplane::SendProgress progress = peer.poller->progress_of(peer);
+    peer.stream->show(progress, peer.poller->batch.phase == Batch::Phase::collected);
+    if (peer.index == peer.engine->roster.capacity()) {
+        progress.handled = std::min(progress.handled, peer.delivered);
+    }
+    return progress;
 }
 
 // — Peer —
@@ -110,11 +86,11 @@ void copy_pieces(std::span<const Piece> pieces, std::byte* to) {
     if (!peer.on_its_thread()) [[unlikely]] {
         return {.status = detail::not_owner_status(), .number = 0};
     }
-    if (engine.sends_detour) [[unlikely]] {
+    if (engine.owner.sends.is_on()) [[unlikely]] {
         return send_by_detour(peer, bytes);
     }
-    if (std::uint64_t number = 0; engine.inline_peers != nullptr &&
-                                  engine.inline_peers[peer.index].try_append(bytes.data(), bytes.size(), number)) {
+    if (std::uint64_t number = 0;
+        peer.inline_stream != nullptr && peer.inline_stream->try_append(bytes.data(), bytes.size(), number)) {
         peer.accepted = number;
         return {.status = SendStatus::accepted, .number = number};
     }
@@ -155,16 +131,13 @@ std::optional<Claim> Peer::try_claim(std::size_t size, SendStatus* why) {
         EngineState& engine = *state_->engine;
         std::byte* at = nullptr;
         dataplane::Offer offer = dataplane::Offer::closed;
-        if (engine.stop == EngineState::Stop::running) [[likely]] {
-            offer = state_->conversation != nullptr
-                        ? state_->conversation->application.try_claim(state_->index, size, at)
-                        : engine.worker->try_claim(state_->index, engine.now, size, at);
+        if (!engine.stop.has_begun()) [[likely]] {
+            offer = state_->poller->choose([&](auto path) { return decltype(path)::try_claim(*state_, size, at); });
         }
         if (offer == dataplane::Offer::accepted) [[likely]] {
             return Claim(state_, {at, size});
         }
-        count_refusal(*state_, offer);
-        status = status_of(offer);
+        status = engine::note_refusal(*state_, offer);
     } else if (state_ != nullptr) {
         status = detail::not_owner_status();
     }
@@ -175,20 +148,17 @@ std::optional<Claim> Peer::try_claim(std::size_t size, SendStatus* why) {
 }
 
 std::size_t Peer::claim_max() const {
-    if (state_ == nullptr || !state_->on_its_thread() || state_->engine->stop != EngineState::Stop::running) {
+    if (state_ == nullptr || !state_->on_its_thread() || state_->engine->stop.has_begun()) {
         return 0;
     }
-    return state_->conversation != nullptr ? state_->conversation->application.claim_max(state_->index)
-                                           : state_->engine->worker->claim_max(state_->index);
+    return state_->poller->choose([this](auto path) { return decltype(path)::claim_max(*state_); });
 }
 
 bool Peer::withdraw(std::uint64_t number) {
-    if (state_ == nullptr || !state_->on_its_thread() || state_->engine->stop == EngineState::Stop::done) {
+    if (state_ == nullptr || !state_->on_its_thread() || state_->engine->stop.is_done()) {
         return false;
     }
-    bool withdrawn = false;
-    state_->engine->ask_worker_of(state_->index,
-                                  [&](auto& worker) { withdrawn = worker.withdraw(state_->index, number); });
+    const bool withdrawn = state_->engine->runtime->workers->withdraw(state_->index, number);
     if (withdrawn) {
         wake_for_work(*state_->engine);
     }
@@ -208,13 +178,10 @@ Result<void> Peer::deliver_fragments(bool on) {
     if (!state_->on_its_thread()) {
         return detail::not_owner_error("peer");
     }
-    if (engine.stop != EngineState::Stop::running) {
+    if (engine.stop.has_begun()) {
         return Error{Error::Kind::misuse, "the engine is stopping or has stopped"};
     }
-    dataplane::MessageReader& reader = state_->conversation != nullptr
-                                           ? state_->conversation->application.reader(state_->index)
-                                           : engine.worker->peer(state_->index).reader;
-    reader.deliver_fragments(on);
+    state_->stream->reader.deliver_fragments(on);
     return {};
 }
 
@@ -223,10 +190,10 @@ std::string_view Peer::name() const {
 }
 
 PeerStatus Peer::status() const {
-    if (state_ == nullptr || !state_->on_its_thread() || state_->engine->stop == EngineState::Stop::done) {
+    if (state_ == nullptr || !state_->on_its_thread() || state_->engine->stop.is_done()) {
         return {};
     }
-    const dataplane::SendProgress progress = state_->engine->progress_of(*state_);
+    const dataplane::SendProgress progress = detail::progress_of(*state_);
     return {.up = state_->up,
             .sent = state_->accepted,
             .acknowledged = progress.acknowledged,
@@ -278,15 +245,14 @@ SendResult Claim::commit() {
         return {.status = detail::not_owner_status(), .number = 0};
     }
     EngineState& engine = *peer->engine;
-    if (engine.sends_detour) [[unlikely]] {
+    if (engine.owner.sends.is_on()) [[unlikely]] {
         if (!prepare_detour(*peer)) {
             return {.status = SendStatus::closed, .number = 0};  // the claimed space may be gone
         }
         wake_for_work(engine);
     }
-    peer->accepted = peer->conversation != nullptr
-                         ? peer->conversation->application.commit_claim(peer->index, bytes_.size())
-                         : engine.worker->commit_claim(peer->index, bytes_.size());
+    peer->accepted =
+        peer->poller->choose([&](auto path) { return decltype(path)::commit_claim(*peer, bytes_.size()); });
     return {.status = SendStatus::accepted, .number = peer->accepted};
 }
 
@@ -294,17 +260,17 @@ SendResult Claim::commit() {
 
 std::optional<HeldMessage> Message::hold() const {
     EngineState& engine = *peer_.state_->engine;
-    if (!peer_.state_->on_its_thread() || !engine.take_hold()) {
+    if (!peer_.state_->on_its_thread() || !engine.holds.take()) {
         return std::nullopt;
     }
     if (buffer_ != nullptr) {
-        engine.port->ref(static_cast<protocol::Packet*>(static_cast<void*>(buffer_)));
+        engine.holds.ref(static_cast<protocol::Packet*>(static_cast<void*>(buffer_)));
         return HeldMessage(peer_, number_, {data_, size_}, buffer_);
     }
     // The message is in the reassembly buffer, which the next fragmented message needs, so copy it out.
     auto* copy = new (std::nothrow) std::byte[size_];
     if (copy == nullptr) {
-        engine.give_up_hold();
+        engine.holds.give_up();
         return std::nullopt;
     }
     std::memcpy(copy, data_, size_);
@@ -332,16 +298,42 @@ void HeldMessage::release() {
         return;
     }
     EngineState& engine = *peer_.state_->engine;
-    engine.give_up_hold();
+    engine.holds.give_up();
     if (buffer_ == nullptr) {
         delete[] bytes_.data();
-    } else if (engine.port != nullptr) {  // otherwise the engine has stopped and freed the pool
-        engine.port->DpdkPort::free(static_cast<protocol::Packet*>(static_cast<void*>(buffer_)));
+    } else {
+        engine.holds.release(static_cast<protocol::Packet*>(static_cast<void*>(buffer_)));
     }
     peer_ = Peer();
 }
 
 // — Engine —
+
+namespace {
+
+/// Creates the owner's waiter if there is none.
+Result<void> make_waiter(EngineState& state) try {
+    detail::Owner& owner = state.owner;
+    if (Result<void> usable = state.check_running(); !usable || owner.waiter != nullptr) {
+        return usable;
+    }
+    const auto must_poll = [&state, has_seen_request = false]() mutable {  // `ctl stop` wakes once
+        return state.stop.has_begun() || (state.stop_request.is_made && !std::exchange(has_seen_request, true)) ||
+               state.owner.senders.can_feed();
+    };
+    auto made = owner.poller->make_waiter({owner.batch, owner.alarm, must_poll, owner.sends});
+    const Result<void> opened = made->open(state.peers);
+    if (opened) {
+        owner.waiter = std::move(made);
+        owner.poller->waiter = owner.waiter.get();
+        owner.end_plain_polls();
+    }
+    return opened;
+} catch (const std::bad_alloc&) {
+    return os::no_memory();
+}
+
+}  // namespace
 
 Engine::Engine(std::shared_ptr<EngineState> state) : state_(std::move(state)) {}
 Engine::Engine(Engine&& other) noexcept = default;
@@ -355,8 +347,8 @@ Engine& Engine::operator=(Engine&& other) noexcept {
 Engine::~Engine() {
     EngineState* const state = state_.get();
     detail::notice_throw(state, __builtin_frame_address(0));
-    if (state != nullptr && state->on_owner_thread() && state->owners_batch().is_in_handler()) {
-        state->orphan = std::move(state_);
+    if (state != nullptr && state->owner.is_caller() && state->owner.batch.is_in_handler()) {
+        state->stop.orphan = std::move(state_);
     }
     detail::stop_unread(state);
 }
@@ -371,10 +363,10 @@ Result<Peer> Engine::peer(std::string_view name) const try {
         return detail::not_owner_error("engine");
     }
     if (name == state_->config.name) {
-        return Peer(state_->peers.back());
+        return Peer(&state_->peers.back());
     }
     const Result<dataplane::PeerIndex> number = state_->roster.find_or_expect(name);
-    return number ? Result<Peer>(Peer(state_->peers[*number])) : number.error();
+    return number ? Result<Peer>(Peer(&state_->peers[*number])) : number.error();
 } catch (const std::bad_alloc&) {
     return os::no_memory();
 }
@@ -386,7 +378,7 @@ std::vector<Peer> Engine::peers() const try {
     std::vector<Peer> peers;
     for (std::size_t i = 0; i < state_->roster.size(); ++i) {
         if (state_->roster.is_configured(i)) {
-            peers.push_back(Peer(state_->peers[i]));
+            peers.push_back(Peer(&state_->peers[i]));
         }
     }
     return peers;
@@ -398,38 +390,36 @@ Result<int> Engine::descriptor() {
     if (state_ == nullptr) {
         return detail::moved_from_error();
     }
-    const Result<void> made = state_->make_waiter();
-    return made ? Result<int>(state_->waiter->descriptor()) : made.error();
+    const Result<void> made = make_waiter(*state_);
+    return made ? Result<int>(state_->owner.waiter->descriptor()) : made.error();
 }
 
 Result<bool> Engine::wait(std::chrono::nanoseconds timeout) {
     if (state_ == nullptr) {
         return detail::moved_from_error();
     }
-    const Result<void> made = state_->make_waiter();
-    return made ? state_->waiter->wait(timeout, __builtin_frame_address(0)) : made.error();
+    const Result<void> made = make_waiter(*state_);
+    return made ? state_->owner.waiter->wait(timeout, __builtin_frame_address(0)) : made.error();
 }
 
 bool Engine::stop_requested() const {
     if (state_ == nullptr) {
         return false;
     }
-    if (!state_->heeds_stop.load(std::memory_order_relaxed)) {
-        state_->heeds_stop = true;
+    if (!state_->stop_request.is_heeded.load(std::memory_order_relaxed)) {
+        state_->stop_request.is_heeded = true;
     }
-    return state_->stop_asked;
+    return state_->stop_request.is_made;
 }
 
 std::vector<Counter> Engine::counters() const try {
     if (state_ == nullptr) {
         return {};
     }
-    if (state_->stop == EngineState::Stop::done || !state_->on_owner_thread()) {
+    if (state_->stop.is_done() || !state_->owner.is_caller()) {
         return {};
     }
-    dataplane::WorkerSnapshot figures(state_->peers.size());
-    state_->copy_figures(figures);
-    return state_->counters_with(figures);
+    return state_->runtime->reporter->counters();
 } catch (const std::bad_alloc&) {
     return {};
 }
@@ -438,7 +428,7 @@ Result<void> Engine::install_view(std::span<const std::string_view> names) try {
     if (state_ == nullptr) {
         return detail::moved_from_error();
     }
-    if (!state_->on_owner_thread()) {
+    if (!state_->owner.is_caller()) {
         return detail::not_owner_error("engine");
     }
     Result<std::vector<dataplane::PeerIndex>> peers = state_->roster.find_view(names);
@@ -459,13 +449,13 @@ View Engine::view() const try {
     }
     View view;
     view.self = state_->config.name;
-    if (!state_->on_owner_thread()) {
+    if (!state_->owner.is_caller()) {
         return view;
     }
     const control::View known = state_->control->view();
     view.id = known.id;
     for (const dataplane::PeerIndex index : known.peers) {
-        const PeerState& peer = *state_->peers[index];
+        const PeerState& peer = state_->peers[index];
         view.members.push_back({.name = state_->name_of(index),
                                 .address = state_->roster.address(index),
                                 .incarnation = peer.incarnation,

@@ -6,20 +6,22 @@
 #include <pthread.h>
 #include <sys/mman.h>
 
-#include "dataplane/dpdk/eal/eal.hpp"
-
 namespace bowline::detail {
 
 constinit ProcessMark process_mark{};
 
 namespace {
-std::atomic<bool> was_marked{false};  // unlike the mark, a child inherits this
+std::atomic<std::size_t> engines{0};  // unlike the mark, a child inherits this
 }  // namespace
 
+EngineCount::EngineCount() { ++engines; }
+EngineCount::~EngineCount() { --engines; }
+
 Result<void> mark_process() {
-    if (was_marked && is_inherited() && dataplane::dpdk::eal_running()) {
+    // With the mark set, the handles of the parent's engines would pass for this process's own.
+    if (engines != 0 && is_inherited()) {
         return Error{Error::Kind::misuse,
-                     "this process was forked from one that had started an engine, and DPDK does not survive fork(): "
+                     "this process was forked from one that had started an engine, which does not survive fork(): "
                      "fork before the first engine starts, or exec (in Python, use the \"spawn\" start method)"};
     }
     static std::once_flag once;
@@ -30,7 +32,6 @@ Result<void> mark_process() {
         }
     });
     process_mark.value.store(1, std::memory_order_relaxed);
-    was_marked = true;
     return {};
 }
 

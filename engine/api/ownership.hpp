@@ -29,8 +29,16 @@ inline const void* thread_token() {
 /// For whoever holds an engine or a handle of one: whether it came to this process by fork().
 inline bool is_inherited() { return process_mark.value.load(std::memory_order_relaxed) == 0; }
 
-/// Makes this process the one that engines belong to. Fails in the child of a process that had started DPDK.
+/// Makes this process the one that engines belong to. Fails in a child that has inherited one.
 Result<void> mark_process();
+
+/// Each engine has one, for mark_process().
+struct EngineCount {
+    EngineCount();
+    ~EngineCount();
+    EngineCount(const EngineCount&) = delete;
+    EngineCount& operator=(const EngineCount&) = delete;
+};
 
 inline constexpr std::string_view kInheritedEngine =
     "this engine belongs to the parent process and cannot be used after fork(): pass the data to the parent, or exec a "

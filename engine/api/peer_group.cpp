@@ -4,6 +4,7 @@
 
 #include "bowline/peer_group.hpp"
 #include "engine/state.hpp"
+#include "engine/threads/dedicated_workers.hpp"
 #include "os/memory_limit.hpp"
 
 namespace bowline {
@@ -13,6 +14,8 @@ using detail::EngineState;
 using detail::Group;
 
 namespace {
+
+using GroupPath = engine::PollPath<engine::Poller::Kind::remote>;
 
 Error misuse(std::string message) { return {Error::Kind::misuse, std::move(message)}; }
 
@@ -27,10 +30,10 @@ Result<std::vector<PeerIndex>> find_members(EngineState& engine, std::span<const
         if (std::ranges::find(members, *index) != members.end()) {
             return Error{Error::Kind::configuration, "'" + std::string(name) + "' is named twice in the group"};
         }
-        if (!engine.peers[*index]->on_its_thread()) {
+        if (!engine.peers[*index].on_its_thread()) {
             return misuse("peer '" + std::string(name) + "' is in another group: close that group first");
         }
-        if (engine.senders.send_to(*engine.peers[*index])) {
+        if (engine.owner.senders.send_to(engine.peers[*index])) {
             return misuse("peer '" + std::string(name) + "' has a sender: close it and poll first");
         }
         members.push_back(*index);
@@ -50,10 +53,12 @@ Result<void> make_group_waiter(Group* state) try {
     if (group.waiter != nullptr) {
         return {};
     }
-    auto made = std::make_unique<detail::Waiter>(engine, &group.conversation, std::make_shared<engine::Alarm>());
-    const Result<void> opened = made->open();
+    auto made = group.poller.make_waiter({group.batch, std::make_shared<engine::Alarm>(),
+                                          [&engine] { return engine.stop.is_done(); }, engine.owner.sends});
+    const Result<void> opened = made->open(engine.peers);
     if (opened) {
         group.waiter = std::move(made);
+        group.poller.waiter = group.waiter.get();
     }
     return opened;
 } catch (const std::bad_alloc&) {
@@ -65,8 +70,9 @@ void close_group(std::unique_ptr<Group> group) {
     if (group->waiter != nullptr) {
         group->waiter->close();
     }
-    engine->give(group->members, *engine->conversation, engine->owner);
-    engine->alarm->ring();  // for what the group has left unread
+    engine::DedicatedWorkers& workers = *engine->runtime->workers->dedicated();
+    workers.give(group->members, workers.owners_poller(), engine->owner.thread);
+    engine->owner.alarm->ring();  // for what the group has left unread
     group.reset();
     // After this the engine's memory may be freed, by the owner's stop or when this function drops its pointer.
     engine->open_groups.fetch_sub(1, std::memory_order_release);
@@ -79,32 +85,10 @@ bool detail::enter_group(Group& group) {
     if (thread == nullptr && !is_inherited() && group.thread.compare_exchange_strong(thread, thread_token())) {
         thread = thread_token();
         for (const PeerIndex index : group.members) {
-            group.engine->peers[index]->thread.store(thread, std::memory_order_release);
+            group.engine->peers[index].thread.store(thread, std::memory_order_release);
         }
     }
     return thread == thread_token();
-}
-
-/// Transfers the peers to `thread`, which reaches them through `to`. Called by their previous owner.
-void detail::EngineState::give(std::span<const PeerIndex> members, Conversation& to, const void* thread) {
-    for (const PeerIndex index : members) {
-        peers[index]->thread.store(nullptr, std::memory_order_relaxed);
-        peers[index]->conversation = &to;
-    }
-    for (std::uint16_t number = 0; number < spread.workers(); ++number) {
-        // Once a worker has answered, it no longer rings the old doorbells for these peers.
-        workers[number]->ask([&](engine::DedicatedWorker::Worker& asked) {
-            for (const PeerIndex index : members) {
-                if (spread.owner(index) == number) {
-                    asked.peer(index).application = &to.bells;
-                }
-            }
-        });
-    }
-    for (const PeerIndex index : members) {
-        to.bells.ring(index);  // pending work may have been signalled to the previous owner
-        peers[index]->thread.store(thread, std::memory_order_release);
-    }
 }
 
 Result<PeerGroup> Engine::open_group(std::span<const std::string_view> names) try {
@@ -112,21 +96,22 @@ Result<PeerGroup> Engine::open_group(std::span<const std::string_view> names) tr
         return detail::moved_from_error();
     }
     EngineState& engine = *state_;
-    if (!engine.on_owner_thread()) {
+    if (!engine.owner.is_caller()) {
         return detail::not_owner_error("engine");
     }
-    if (engine.stop != EngineState::Stop::running) {
+    if (engine.stop.has_begun()) {
         return misuse("the engine is stopping or has stopped");
     }
-    if (!engine.is_dedicated()) {
+    engine::DedicatedWorkers* const workers = engine.runtime->workers->dedicated();
+    if (workers == nullptr) {
         return Error{Error::Kind::configuration,
                      "mode = inline: the thread that polls is the worker itself, and it owns all peers; set mode = "
                      "\"dedicated\" to have several threads"};
     }
-    if (engine.conversation->batch.is_in_handler()) {
+    if (engine.owner.batch.is_in_handler()) {
         return misuse("called from within a handler: return from it first");
     }
-    engine.confirm();
+    detail::confirm(engine);
     if (names.empty()) {
         return misuse("a group needs at least one peer");
     }
@@ -134,10 +119,9 @@ Result<PeerGroup> Engine::open_group(std::span<const std::string_view> names) tr
     if (!members) {
         return members.error();
     }
-    auto group =
-        std::make_unique<Group>(state_, *std::move(members), engine.lines(), engine.peers, EngineState::kBatchMost);
-    engine.give(group->members, group->conversation, nullptr);
-    engine.conversation->application.release(group->members);
+    auto group = std::make_unique<Group>(state_, *workers, *std::move(members));
+    workers->give(group->members, group->poller, nullptr);
+    workers->owners_poller().release(group->members);
     engine.open_groups.fetch_add(1, std::memory_order_relaxed);
     return PeerGroup(std::move(group));
 } catch (const std::bad_alloc&) {
@@ -162,7 +146,7 @@ PeerGroup::~PeerGroup() {
         static_cast<void>(group_.release());
         return;
     }
-    const detail::Batch& batch = group_->conversation.batch;
+    const detail::Batch& batch = group_->batch;
     if (batch.released.frame != nullptr &&
         (group_->thread != detail::thread_token() || batch.released.has_left(__builtin_frame_address(0), false))) {
         group_->thread = detail::thread_token();
@@ -179,22 +163,21 @@ PeerGroup::~PeerGroup() {
 }
 
 detail::Turn* detail::begin_turn(Group* state, std::size_t limit) {
-    if (state == nullptr || !enter_group(*state) || state->conversation.batch.is_in_handler()) [[unlikely]] {
+    if (state == nullptr || !enter_group(*state) || state->batch.is_in_handler()) [[unlikely]] {
         return nullptr;
     }
     // Once the engine has ended, what can be read is all that is left.
-    if (state->engine->has_ended.load(std::memory_order_acquire) && !state->is_over) [[unlikely]] {
-        state->is_over =
-            !state->conversation.application.has_unread() && !state->conversation.report_unseen(state->members);
+    if (state->engine->stop.threads_have_ended.load(std::memory_order_acquire) && !state->is_over) [[unlikely]] {
+        state->is_over = !state->poller.has_unread() && !state->poller.report_unseen(state->members);
     }
-    return state->conversation.begin_poll(limit);
+    return GroupPath::begin_poll(state->poller, limit);
 }
 
 bool detail::end_turn(Group* state) {
     if (state->thread.load(std::memory_order_relaxed) != thread_token()) [[unlikely]] {
         return false;  // the handler has forked
     }
-    state->conversation.end_poll();
+    GroupPath::end_poll(state->poller);
     if (state->is_orphan) [[unlikely]] {
         close_group(std::unique_ptr<Group>(state));
     } else if (state->waiter != nullptr) [[unlikely]] {
@@ -223,7 +206,7 @@ std::vector<Peer> PeerGroup::peers() const {
         return peers;
     }
     for (const PeerIndex index : group_->members) {
-        peers.push_back(Peer(group_->engine->peers[index]));
+        peers.push_back(Peer(&group_->engine->peers[index]));
     }
     return peers;
 }

@@ -13,16 +13,16 @@ namespace bowline::detail {
 
 /// The state behind a PeerGroup.
 struct Group {
-    template <typename... Args>
-    Group(std::shared_ptr<EngineState> of, std::vector<dataplane::PeerIndex> peers, Args&&... args)
-        : engine(std::move(of)), members(std::move(peers)), conversation(std::forward<Args>(args)...) {}
+    Group(std::shared_ptr<EngineState> of, engine::DedicatedWorkers& workers, std::vector<dataplane::PeerIndex> peers)
+        : engine(std::move(of)), members(std::move(peers)), poller(workers, batch) {}
 
     std::shared_ptr<EngineState> engine;
     const std::vector<dataplane::PeerIndex> members;
-    Conversation conversation;                 ///< owner: the group's thread
+    Batch batch;  ///< owner: the group's thread, like the next
+    engine::RemotePoller poller;
     std::atomic<const void*> thread{nullptr};  ///< owning thread; nullptr until the first poll
     std::atomic<bool> is_over{false};
-    std::unique_ptr<Waiter> waiter;
+    std::unique_ptr<engine::Waiter> waiter;
     bool is_orphan = false;  ///< its handle was destroyed in its handler, so the end of the poll closes it
 };
 

@@ -3,6 +3,7 @@
 #include "engine/api/released_poll.hpp"
 
 #include <algorithm>
+#include <array>
 #include <bit>
 #include <exception>
 
@@ -44,12 +45,35 @@ bool ReleasedPoll::has_left(const void* call_frame, bool if_level) const {
 
 namespace {
 
-// The handler may have destroyed the handle that the end of a poll is called on.
-thread_local EngineState* engine_in_poll = nullptr;
+/// The engines of a thread's open polls, innermost last: the handler may have destroyed the handle that the end of a
+/// poll is called on. A poll that has thrown never ends, so its entry is skipped or overwritten.
+class OpenPolls {
+public:
+    void push(const Engine& handle, EngineState* engine) { polls_[count_++ % polls_.size()] = {&handle, engine}; }
+    EngineState* pop(const Engine& handle) {
+        for (std::size_t back = 1; back <= std::min(count_, polls_.size()); ++back) {
+            if (const Poll& poll = polls_[(count_ - back) % polls_.size()]; poll.handle == &handle) {
+                count_ -= back;
+                return poll.engine;
+            }
+        }
+        return Access::pointer(handle);
+    }
+
+private:
+    struct Poll {
+        const Engine* handle = nullptr;
+        EngineState* engine = nullptr;
+    };
+    std::array<Poll, 32> polls_{};
+    std::size_t count_ = 0;
+};
+
+thread_local OpenPolls open_polls;
 thread_local Group* orphaned_group = nullptr;
 
-Batch& batch_of(EngineState& engine) { return engine.owners_batch(); }
-Batch& batch_of(Group& group) { return group.conversation.batch; }
+Batch& batch_of(EngineState& engine) { return engine.owner.batch; }
+Batch& batch_of(Group& group) { return group.batch; }
 const EngineState& engine_of(const EngineState& engine) { return engine; }
 const EngineState& engine_of(const Group& group) { return *group.engine; }
 
@@ -159,21 +183,22 @@ void end_group_poll(PeerGroup& self) asm("_ZN7bowline9PeerGroup8end_pollEv");
 
 std::span<const Item> begin_poll(Engine& self, std::size_t limit) {
     EngineState* const engine = Access::pointer(self);
-    detail::engine_in_poll = engine != nullptr && engine->on_owner_thread() ? engine : nullptr;
-    if (detail::engine_in_poll == nullptr) {
+    const bool may_poll = engine != nullptr && engine->owner.is_caller();
+    detail::open_polls.push(self, may_poll ? engine : nullptr);
+    if (!may_poll) {
         return {};
     }
-    return detail::begin_released_poll(*engine, engine->pace.limit(limit), __builtin_frame_address(0),
+    return detail::begin_released_poll(*engine, engine->owner.pace.limit(limit), __builtin_frame_address(0),
                                        __builtin_return_address(0));
 }
 
-void end_poll(Engine& /*self*/) {
-    EngineState* const engine = detail::engine_in_poll;
-    if (engine == nullptr || !engine->on_owner_thread() || !detail::end_released_poll(engine->owners_batch())) {
+void end_poll(Engine& self) {
+    EngineState* const engine = detail::open_polls.pop(self);
+    if (engine == nullptr || !engine->owner.is_caller() || !detail::end_released_poll(engine->owner.batch)) {
         return;
     }
-    engine->pace_after_batch();
-    if (detail::end_turn(engine) && engine->stop_is_deferred) {
+    detail::pace_after_batch(*engine);
+    if (detail::end_turn(engine) && engine->stop.is_deferred) {
         detail::stop_unread(engine);  // the program's handlers are out of reach
     }
 }
@@ -186,7 +211,7 @@ bool begin_stop(Engine& self, std::chrono::nanoseconds linger) {
 
 bool stop_done(Engine& self) {
     EngineState* const engine = Access::pointer(self);
-    return engine == nullptr || (engine->owners_batch().released.owed.empty() && detail::step_stop(engine));
+    return engine == nullptr || (engine->owner.batch.released.owed.empty() && detail::step_stop(engine));
 }
 
 void finish_stop(Engine& /*self*/) {}
@@ -196,16 +221,14 @@ std::span<const Item> begin_group_poll(PeerGroup& self, std::size_t limit) {
     if (group == nullptr || !detail::enter_group(*group)) {
         return {};
     }
-    group->conversation.batch.released.handle = &self;
+    group->batch.released.handle = &self;
     return detail::begin_released_poll(*group, limit, __builtin_frame_address(0), __builtin_return_address(0));
 }
 
 void end_group_poll(PeerGroup& self) {
-    const bool is_gone =
-        detail::orphaned_group != nullptr && detail::orphaned_group->conversation.batch.released.handle == &self;
+    const bool is_gone = detail::orphaned_group != nullptr && detail::orphaned_group->batch.released.handle == &self;
     detail::Group* const group = is_gone ? std::exchange(detail::orphaned_group, nullptr) : Access::pointer(self);
-    if (group != nullptr && group->thread == detail::thread_token() &&
-        detail::end_released_poll(group->conversation.batch)) {
+    if (group != nullptr && group->thread == detail::thread_token() && detail::end_released_poll(group->batch)) {
         detail::end_turn(group);
     }
 }

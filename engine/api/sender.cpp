@@ -16,10 +16,10 @@ namespace {
 constexpr std::size_t kFedPerPoll = 256;  // per sender, so that a busy one cannot keep poll() from returning
 
 SendStatus admission_of(const PeerState& peer) {
-    if (peer.engine->stop != EngineState::Stop::running) {
+    if (peer.engine->stop.has_begun()) {
         return SendStatus::closed;
     }
-    const bool in_view = peer.engine->workers_peer(peer.index).shared.in_view.load(std::memory_order_relaxed);
+    const bool in_view = peer.stream->shared.in_view.load(std::memory_order_relaxed);
     return in_view ? SendStatus::accepted : SendStatus::excluded;
 }
 
@@ -38,8 +38,8 @@ void Senders::feed() {
         const std::uint64_t before = peer.accepted;
         line.blocked =
             !line.queue->feed(kFedPerPoll, [&](std::span<const std::byte> bytes, std::chrono::nanoseconds age) {
-                if (peer.engine->expires) {
-                    peer.engine->stamp(peer, peer.engine->clock.now() - protocol::Duration::ns(age.count()));
+                if (peer.ages != nullptr) {
+                    stamp(peer, peer.engine->clock.now() - protocol::Duration::ns(age.count()));
                 }
                 return offer_message(peer, bytes);
             });
@@ -59,7 +59,7 @@ void Senders::follow(std::span<const Item> items) {
             }
         }
         if (line.peer->on_its_thread()) {  // a sender that is finished does not keep its peer out of a group
-            const dataplane::SendProgress progress = line.peer->engine->progress_of(*line.peer);
+            const dataplane::SendProgress progress = progress_of(*line.peer);
             line.queue->on_progress(progress.acknowledged, progress.handled);
         }
         line.queue->set_status(admission_of(*line.peer));
@@ -95,22 +95,21 @@ Result<Sender> Engine::open_sender(Peer peer, std::size_t queue_bytes) try {
     if (const Result<void> usable = state_->check_running(); !usable) {
         return usable.error();
     }
-    if (peer.state_ == nullptr || peer.state_->engine != state_.get() ||
-        peer.state_->conversation != state_->conversation.get()) {
+    if (peer.state_ == nullptr || peer.state_->engine != state_.get() || peer.state_->poller != state_->owner.poller) {
         return Error{Error::Kind::misuse, "a sender needs a peer of this engine that is not in a group"};
     }
     if (!std::has_single_bit(queue_bytes) || queue_bytes < (1U << 12U) || queue_bytes > (1U << 30U)) {
         return Error{Error::Kind::configuration,
                      "queue_bytes = " + std::to_string(queue_bytes) + ": expected a power of two from 4 KiB to 1 GiB"};
     }
-    auto queue = std::make_shared<detail::SenderQueue>(queue_bytes, state_->config.message_max, state_->alarm,
+    auto queue = std::make_shared<detail::SenderQueue>(queue_bytes, state_->config.message_max, state_->owner.alarm,
                                                        state_->config.expire_after());
     if (!queue->is_usable()) {
         return Error{Error::Kind::system,
                      "no address space for the sender's queue: lower queue_bytes or raise the limit (ulimit -v)"};
     }
-    state_->senders.add(*peer.state_, queue);
-    state_->plain_poller.store(nullptr, std::memory_order_relaxed);
+    state_->owner.senders.add(*peer.state_, queue);
+    state_->owner.end_plain_polls();
     return Sender(std::move(queue));
 } catch (const std::bad_alloc&) {
     return os::no_memory();

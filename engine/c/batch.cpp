@@ -76,7 +76,7 @@ bowline_status bowline_engine_collect(bowline_engine* engine, bowline_batch* bat
         }
         bowline::detail::EngineState& state = *bowline::detail::Access::pointer(engine->engine);
         bowline::c_abi::Adapter adapter(engine->owner, &batch->handler);
-        const std::span<const bowline::detail::Item> items = state.collect(limit)->items();
+        const std::span<const bowline::detail::Item> items = bowline::detail::collect(state, limit)->items();
         const std::size_t items_before = bowline_batch::ready(batch).items.size();
         const std::size_t bytes_before = batch->payloads.size();
         for (const bowline::detail::Item& item : items) {
@@ -85,7 +85,7 @@ bowline_status bowline_engine_collect(bowline_engine* engine, bowline_batch* bat
         if (batch->items.size() != items_before + items.size()) {  // no memory for the copy
             batch->items.resize(items_before);
             batch->payloads.resize(bytes_before);
-            state.put_back_collected();
+            bowline::detail::put_back_collected(state);
             return bowline::c_abi::fail(BOWLINE_NO_MEMORY);
         }
         if (count != nullptr) {
@@ -102,7 +102,7 @@ bowline_status bowline_engine_confirm(bowline_engine* engine) {
     return bowline::c_abi::guarded([&] {
         const bowline_status status = check_may_poll(*engine);
         if (status == BOWLINE_OK) {
-            bowline::detail::Access::pointer(engine->engine)->confirm();
+            bowline::detail::confirm(*bowline::detail::Access::pointer(engine->engine));
         }
         return status;
     });

@@ -56,9 +56,9 @@ bowline_status bowline_engine_start(const bowline_config* config, bowline_engine
             return fail(started.error());
         }
         auto made = std::make_unique<bowline_engine>(*std::move(started));
-        for (const auto& state : Access::state(made->engine).peers) {
+        for (auto& state : Access::state(made->engine).peers) {
             made->peers.push_back(
-                {.engine = made.get(), .poller = &made->owner, .peer = Access::handle(*state), .claim = {}});
+                {.engine = made.get(), .poller = &made->owner, .peer = Access::handle(state), .claim = {}});
         }
         *engine = made.release();
         return BOWLINE_OK;
@@ -273,7 +273,7 @@ bowline_status bowline_message_hold(const bowline_message* message, bowline_held
         std::optional<bowline::HeldMessage> kept = poller.current->hold();
         if (!kept) {
             const auto& engine = bowline::detail::Access::state(poller.engine->engine);
-            const bool all = engine.held >= engine.config.held_max;
+            const bool all = engine.holds.is_full();
             return all ? fail(BOWLINE_LIMIT_REACHED, "the held_max limit on held messages has been reached")
                        : fail(BOWLINE_NO_MEMORY);
         }

@@ -42,7 +42,7 @@ void notice_jump(bowline_poller& poller, const void* frame) {
         if (poller.group != nullptr) {
             detail::break_turn(detail::Access::pointer(poller.group->group));
         } else if (detail::EngineState* const engine = detail::Access::pointer(poller.engine->engine);
-                   engine->owners_batch().is_in_handler()) {
+                   engine->owner.batch.is_in_handler()) {
             detail::break_turn(engine);
         }
     }

@@ -95,7 +95,7 @@ bowline_status refuse_unless_owner(bool right, std::string_view of_what) noexcep
 }
 
 bowline_status closed_unless_running(const bowline_engine& engine) noexcept {
-    return detail::Access::state(engine.engine).stop == detail::EngineState::Stop::running
+    return !detail::Access::state(engine.engine).stop.has_begun()
                ? BOWLINE_OK
                : fail(BOWLINE_CLOSED, "the engine is stopping or has stopped");
 }
@@ -103,7 +103,7 @@ bowline_status closed_unless_running(const bowline_engine& engine) noexcept {
 }  // namespace
 
 bowline_status check_owner(const bowline_engine& engine) noexcept {
-    return refuse_unless_owner(detail::Access::state(engine.engine).on_owner_thread(),
+    return refuse_unless_owner(detail::Access::state(engine.engine).owner.is_caller(),
                                "called from a thread that does not own this engine");
 }
 

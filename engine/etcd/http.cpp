@@ -128,6 +128,8 @@ struct Http::Transfer {
     std::array<char, CURL_ERROR_SIZE> detail{};
 };
 
+Result<void> Http::check_built() { return {}; }
+
 Http::Http(const Config& config)
     : ca_file_(config.etcd_ca_file),
       cert_file_(config.etcd_cert_file),

@@ -35,6 +35,9 @@ public:
         std::optional<std::int64_t> certificate_ends_s;  ///< only on a new TLS connection
     };
 
+    /// Fails in a build without etcd, as every request then does.
+    static Result<void> check_built();
+
     explicit Http(const Config& config);
     ~Http();
     Http(const Http&) = delete;

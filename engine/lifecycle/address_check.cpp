@@ -14,11 +14,8 @@ namespace bowline::engine {
 
 using control::AddressStatus;
 using protocol::Duration;
-using protocol::Time;
 
-namespace {
-
-Result<Duration> probe_duration() {
+Result<Duration> address_probe_duration() {
     const char* const text = std::getenv("BOWLINE_ADDRESS_PROBE_MS");
     if (text == nullptr || *text == '\0') {
         return Duration::ms(100);
@@ -31,43 +28,18 @@ Result<Duration> probe_duration() {
     return Duration::ms(*ms);
 }
 
-bool may_have_other_hosts(const dataplane::DeviceSpec& spec) {
-    return !spec.shares_memory() && spec.kind != dataplane::DeviceKind::host &&
-           spec.kind != dataplane::DeviceKind::null && spec.option("rx_pcap") == nullptr;
-}
-
-/// The application cannot poll yet. Nothing is read, so it misses no event.
-void turn_inline_worker(detail::EngineState& state) {
-    state.worker->receive(state.now);
-    state.worker->send(state.now);
-    state.control->worker_turned(*state.links.front());
-}
-
-}  // namespace
-
-Result<void> start_control_and_check_address(detail::EngineState& state) {
-    const Result<Duration> duration = probe_duration();
-    if (!duration) {
-        return duration.error();
-    }
-    const bool is_behind_share = state.host != nullptr && state.control->follow(*state.host);
-    if (duration->ns() > 0 && (is_behind_share || may_have_other_hosts(state.device->spec()))) {
-        state.controller->probe_address_first(*duration);
-    }
-    state.control->start();
-
-    const Time deadline = state.clock.now() + *duration + Duration::s(2);  // a flapping link restarts the probe
-    while (state.controller->address_status().state == AddressStatus::State::probing && state.device->link_up() &&
-           state.now < deadline) {
-        state.now = state.clock.now();
-        if (!state.is_dedicated()) {
-            turn_inline_worker(state);
-        }
+Result<void> await_address_probe(const Config& config, const control::Controller& controller,
+                                 const dataplane::Transport& transport, Workers& workers, Duration duration) {
+    // A flapping link restarts the probe.
+    const auto deadline = std::chrono::steady_clock::now() + std::chrono::nanoseconds((duration + Duration::s(2)).ns());
+    while (controller.address_status().state == AddressStatus::State::probing && transport.link().up &&
+           std::chrono::steady_clock::now() < deadline) {
+        workers.turn_unread();
         std::this_thread::sleep_for(std::chrono::microseconds(200));
     }
-    if (const AddressStatus status = state.controller->address_status(); status.state == AddressStatus::State::taken) {
+    if (const AddressStatus status = controller.address_status(); status.state == AddressStatus::State::taken) {
         return Error{Error::Kind::system,
-                     control::address_taken_text(status.taken_of(own_address(state.config)), status.holder)};
+                     control::address_taken_text(status.taken_of(own_address(config)), status.holder)};
     }
     return {};
 }

@@ -92,7 +92,7 @@ Result<std::vector<ConfigChange>> Engine::reload(const Config& wanted) try {
         return detail::moved_from_error();
     }
     EngineState& engine = *state_;
-    if (!engine.on_owner_thread()) {
+    if (!engine.owner.is_caller()) {
         return detail::not_owner_error("engine");
     }
     if (Result<void> valid = wanted.validate(); !valid) {
@@ -142,8 +142,8 @@ Result<std::vector<ConfigChange>> Engine::reload(const Config& wanted) try {
     if (keyring) {
         std::ranges::move(engine::compare_keyrings(merged, engine.secrets->keyring, *keyring),
                           std::back_inserter(differences));
-        if (engine.discovery != nullptr) {
-            engine.discovery->session().publish_key(keyring->own.public_key());
+        if (engine.runtime->discovery != nullptr) {
+            engine.runtime->discovery->session().publish_key(keyring->own.public_key());
         }
         engine.secrets->keyring = *std::move(keyring);
     }
@@ -155,6 +155,9 @@ Result<std::vector<ConfigChange>> Engine::reload(const Config& wanted) try {
     engine.config.log_level = merged.log_level;
     engine.config.log_format = merged.log_format;
     engine::configure_logger(*engine.logger, engine.config);
+    if (!engine.stop.is_done()) {  // DPDK may belong to the next engine
+        engine::route_driver_log(engine.config, engine::make_driver_log_sink(*engine.logger, engine.config));
+    }
     engine.records->format_dump(engine.config);
     return differences;
 } catch (const std::bad_alloc&) {

@@ -2,9 +2,12 @@
 #include <algorithm>
 #include <atomic>
 #include <cstdlib>
+#include <mutex>
+#include <vector>
 
 #include <spdlog/logger.h>
 
+#include "engine/observe/log.hpp"
 #include "engine/state.hpp"
 #include "protocol/printable.hpp"
 
@@ -12,129 +15,109 @@ namespace bowline::detail {
 
 namespace {
 
-using Stop = EngineState::Stop;
+using Stop = StopState::Stage;
 
 /// For the control thread to have the farewell sent, which it does at once unless the machine is overloaded.
 constexpr protocol::Duration kFarewellPatience = protocol::Duration::s(2);
 /// For a neighbour to make room for the farewell in its ring.
 constexpr protocol::Duration kBacklogPatience = protocol::Duration::ms(200);
 
-/// The engine whose stop waits for the end of a poll. A process has one engine at a time.
-std::atomic<EngineState*> deferred_engine{nullptr};
+/// The engines whose stops wait for the end of a poll.
+class DeferredStops {
+public:
+    static DeferredStops& of_process() {
+        static auto* const stops = [] {  // never destroyed: it is needed at exit
+            static_cast<void>(std::atexit([] { of_process().finish_own(); }));
+            return new DeferredStops;
+        }();
+        return *stops;
+    }
+    void add(EngineState& engine) {
+        const std::lock_guard lock(mutex_);
+        engines_.push_back(&engine);
+    }
+    void remove(EngineState& engine) {
+        const std::lock_guard lock(mutex_);
+        std::erase(engines_, &engine);
+    }
 
-/// A handler that calls exit() never returns to its poll.
-void finish_deferred_stop() {
-    EngineState* const engine = deferred_engine.load();
-    if (engine != nullptr && engine->on_owner_thread()) {
-        if (engine->owners_batch().is_in_handler()) {
-            engine->owners_batch().released.frame = nullptr;
-            end_turn(engine);
+private:
+    EngineState* own_engine() {
+        const std::lock_guard lock(mutex_);
+        const auto own = std::ranges::find_if(engines_, [](const EngineState* it) { return it->owner.is_caller(); });
+        return own != engines_.end() ? *own : nullptr;
+    }
+    /// A handler that calls exit() never returns to its poll.
+    void finish_own() {
+        while (EngineState* const engine = is_inherited() ? nullptr : own_engine()) {
+            remove(*engine);
+            if (engine->owner.batch.is_in_handler()) {
+                engine->owner.batch.released.frame = nullptr;
+                end_turn(engine);
+            }
+            stop_unread(engine);
         }
-        stop_unread(engine);
     }
-}
 
-template <typename Question>
-void ask_all(EngineState& engine, Question&& question) {
-    if (!engine.is_dedicated()) {
-        question(*engine.worker);
-    }
-    for (const auto& dedicated : engine.workers) {
-        dedicated->ask(question);
-    }
-}
+    std::mutex mutex_;
+    std::vector<EngineState*> engines_;
+};
 
 bool is_drained(EngineState& engine) {
     // Without a handler only Senders would hear how the peers' applications have fared.
-    const bool awaits_handling = !engine.stops_unread || !engine.senders.empty();
-    bool drained = engine.senders.drained();
-    ask_all(engine, [&](const auto& worker) {
-        drained = drained && worker.drained() && (!awaits_handling || worker.all_handled());
-    });
-    return drained;
+    const bool awaits_handling = !engine.stop.is_unread || !engine.owner.senders.empty();
+    return engine.owner.senders.drained() && engine.runtime->workers->drained(awaits_handling);
 }
 
-bool owner_has_unread(EngineState& engine) {
-    return !engine.stops_unread &&
-           (engine.is_dedicated() ? engine.conversation->application.has_unread() : engine.worker->readable());
-}
+bool owner_has_unread(EngineState& engine) { return !engine.stop.is_unread && engine.owner.poller->has_unread(); }
 
 /// A group that nobody polls, or that this thread does, is not waited for.
 bool groups_have_unread(const EngineState& engine) {
-    return std::ranges::any_of(engine.peers, [&](const PeerState* peer) {
-        const void* const thread = peer->thread.load(std::memory_order_acquire);
-        const dataplane::ReceiveRing& ring = engine.workers_peer(peer->index).ring;
-        return thread != nullptr && thread != engine.owner && ring.consumed() != ring.readable();
+    return std::ranges::any_of(engine.peers, [&](const PeerState& peer) {
+        const void* const thread = peer.thread.load(std::memory_order_acquire);
+        const dataplane::ReceiveRing& ring = peer.stream->ring;
+        return thread != nullptr && thread != engine.owner.thread && ring.consumed() != ring.readable();
     });
-}
-
-void say_farewell(EngineState& engine) {
-    if (engine.is_dedicated()) {
-        engine.conversation->application.begin_stop();
-    }
-    engine.control->begin_stop();
-}
-
-/// The owner's own peers. Those of a group are read on, also after the stop.
-void stop_reading(EngineState& engine) {
-    const dataplane::Doorbells* const owners = engine.is_dedicated() ? &engine.conversation->bells : nullptr;
-    ask_all(engine, [&](auto& worker) { worker.stop_reading(owners); });
-}
-
-void report_all(EngineState& engine, protocol::Time now) {
-    if (!engine.is_dedicated()) {
-        engine.worker->send(now);
-    }
-    ask_all(engine, [](auto& worker) {
-        worker.begin_stop();  // a thread that is sending right now reports its own messages
-        worker.report_all();
-    });
-}
-
-/// The farewell may be waiting behind other packets for room in a neighbour's ring.
-bool has_backlog(const EngineState& engine) {
-    bool waits = engine.port->has_backlog();
-    for (const auto& dedicated : engine.workers) {
-        dedicated->ask([&](const auto& /*worker*/) { waits = waits || dedicated->port().has_backlog(); });
-    }
-    return waits;
 }
 
 void advance(EngineState& engine) {
     const protocol::Time now = engine.clock.now();
-    const bool is_late = now >= engine.stop_deadline;
-    switch (engine.stop.load()) {
+    engine::Workers& workers = *engine.runtime->workers;
+    const bool is_late = now >= engine.stop.deadline;
+    switch (engine.stop.stage.load()) {
         case Stop::running:
         case Stop::done:
             break;
         case Stop::draining:
             if (const bool drained = is_drained(engine); drained || is_late) {
-                engine.has_lingered = !drained;
-                ask_all(engine, [](auto& worker) { worker.stop_admitting(); });
-                engine.stop = Stop::handing_out;
+                engine.stop.has_lingered = !drained;
+                workers.stop_admitting();
+                engine.stop.stage = Stop::handing_out;
             }
             break;
         case Stop::handing_out:
             // Nothing is admitted any more, so this ends, and what the peers are then told is final.
             if (!owner_has_unread(engine) && (is_late || !groups_have_unread(engine))) {
-                if (engine.stops_unread && !engine.stops_in_doubt) {
-                    stop_reading(engine);
+                if (engine.stop.is_unread && !engine.stop.is_in_doubt) {
+                    workers.stop_reading();
                 }
-                say_farewell(engine);
-                engine.stop = Stop::saying_farewell;
-                engine.stop_deadline = now + kFarewellPatience;
+                engine.owner.poller->begin_stop();
+                engine.control->begin_stop();
+                engine.stop.stage = Stop::saying_farewell;
+                engine.stop.deadline = now + kFarewellPatience;
             }
             break;
         case Stop::saying_farewell:
             if (engine.control->farewell_said() || is_late) {
-                report_all(engine, now);
-                engine.stop = Stop::reporting;
-                engine.stop_deadline = now + kBacklogPatience;
+                workers.report_all(now);
+                engine.stop.stage = Stop::reporting;
+                engine.stop.deadline = now + kBacklogPatience;
             }
             break;
         case Stop::reporting:
-            if (!owner_has_unread(engine) && (is_late || !has_backlog(engine))) {
-                engine.stop = Stop::done;
+            // The farewell may be waiting behind other packets for room in a neighbour's ring.
+            if (!owner_has_unread(engine) && (is_late || !workers.has_backlog())) {
+                engine.stop.stage = Stop::done;
             }
             break;
     }
@@ -143,99 +126,122 @@ void advance(EngineState& engine) {
 void log_report(const EngineState& engine, const Event& report) {
     const bool is_certain = report.certainty == Certainty::undelivered;
     // Without a handler the stop does not wait for the peer's application, which is most likely just behind.
-    engine.logger->log(is_certain || engine.has_lingered ? spdlog::level::warn : spdlog::level::info,
+    engine.logger->log(is_certain || engine.stop.has_lingered ? spdlog::level::warn : spdlog::level::info,
                        "the engine has stopped without a handler; messages {} to {} for '{}' {}", report.first,
                        report.last, protocol::printable(report.peer.name()),
                        is_certain ? "were not delivered" : "may not have been delivered");
 }
 
-}  // namespace
-
-bool begin_stop(EngineState* state, std::chrono::nanoseconds linger) {
-    if (state == nullptr || !state->on_owner_thread() || state->stop == Stop::done) {
-        return false;
-    }
-    if (state->stop == Stop::running) {
-        state->stop = Stop::draining;
-        state->stop_deadline = state->clock.now() + protocol::Duration::ns(linger.count());
-        state->sends_detour = true;
-        state->plain_poller = nullptr;
-        if (state->owners_batch().is_in_handler()) {
-            state->stop_is_deferred = true;
-            deferred_engine = state;
-            static_cast<void>(std::atexit(finish_deferred_stop));
-        }
-    }
-    return !state->owners_batch().is_in_handler();
-}
-
-bool step_stop(EngineState* state) {
-    if (is_inherited()) {
-        return true;  // the handler has forked during stop()
-    }
-    state->stop_is_deferred = false;
-    if (!state->stops_unread) {
-        state->confirm();
-    }
-    advance(*state);
-    if (state->stop != Stop::done) {
-        return false;
-    }
-    const std::shared_ptr<EngineState> last_owner = std::move(state->orphan);
-    state->tear_down();
-    return true;
-}
-
-void stop_unread(EngineState* engine, std::chrono::nanoseconds linger) {
-    if (engine == nullptr || !engine->on_owner_thread()) {
-        return;
-    }
-    engine->stops_unread = true;
-    if (begin_stop(engine, linger)) {
-        const Batch& batch = engine->owners_batch();
-        engine->stops_in_doubt = batch.phase == Batch::Phase::collected &&
-                                 std::ranges::any_of(batch.items(), [](const Item& item) { return item.number != 0; });
-        engine->put_back_collected();
-        const auto nothing_comes = [](const Message& /*message*/) {};
-        run_stop(engine, nothing_comes);
-    }
-}
-
-void notice_throw(EngineState* engine, const void* frame) {
-    if (engine != nullptr && engine->on_owner_thread() && engine->owners_batch().released.has_left(frame, false)) {
-        recover_from_throw(*engine);
-    }
-}
-
 void drain_reports(EngineState& engine) {
-    EngineState* expected = &engine;
-    deferred_engine.compare_exchange_strong(expected, nullptr);
-    if (!std::exchange(engine.stops_unread, false)) {
+    if (!std::exchange(engine.stop.is_unread, false)) {
         return;
     }
     // The peers have been told where the application stopped, and nothing is sent any more, so reading on is harmless.
-    Batch& batch = engine.owners_batch();
+    const Batch& batch = engine.owner.batch;
     while (owner_has_unread(engine)) {
-        if (engine.is_dedicated()) {
-            engine.conversation->begin_poll(batch.most());
-        } else {
-            batch.clear();
-            engine.worker->read(batch.most(), dataplane::NoFragments(),
-                                [&](dataplane::PeerIndex peer, const dataplane::PeerEvent& event) {
-                                    batch.add_event(*engine.peers[peer], event);
-                                });
-            batch.begin_handing_out();
-        }
-        batch.next = batch.end;
-        engine.is_dedicated() ? engine.conversation->end_poll() : engine.worker->finish_batch();
-        batch.phase = Batch::Phase::idle;
-        engine.senders.follow(batch.items());
+        engine.owner.poller->read_leftovers();
+        engine.owner.senders.follow(batch.items());
         for (const Item& item : batch.items()) {
             if (item.number == 0 && item.event().kind == Event::Kind::undelivered) {
                 log_report(engine, item.event());
             }
         }
     }
+}
+
+}  // namespace
+
+bool begin_stop(EngineState* state, std::chrono::nanoseconds linger) {
+    if (state == nullptr || !state->owner.is_caller() || state->stop.is_done()) {
+        return false;
+    }
+    if (!state->stop.has_begun()) {
+        state->stop.stage = Stop::draining;
+        state->stop.deadline = state->clock.now() + protocol::Duration::ns(linger.count());
+        state->owner.sends.turn_on_for_good();
+        state->owner.end_plain_polls();
+        if (state->owner.batch.is_in_handler()) {
+            state->stop.is_deferred = state->stop.was_deferred = true;
+            DeferredStops::of_process().add(*state);
+        }
+    }
+    return !state->owner.batch.is_in_handler();
+}
+
+bool step_stop(EngineState* state) {
+    if (is_inherited()) {
+        return true;  // the handler has forked during stop()
+    }
+    state->stop.is_deferred = false;
+    if (!state->stop.is_unread) {
+        confirm(*state);
+    }
+    advance(*state);
+    if (!state->stop.is_done()) {
+        return false;
+    }
+    const std::shared_ptr<EngineState> last_owner = std::move(state->stop.orphan);
+    end_threads(*state);
+    // Otherwise other threads are still reading, and the destructor runs after the last one.
+    if (state->open_groups.load(std::memory_order_acquire) == 0) {
+        state->holds.close();
+        state->runtime.reset();
+    }
+    return true;
+}
+
+void stop_unread(EngineState* engine, std::chrono::nanoseconds linger) {
+    if (engine == nullptr || !engine->owner.is_caller()) {
+        return;
+    }
+    engine->stop.is_unread = true;
+    if (begin_stop(engine, linger)) {
+        const Batch& batch = engine->owner.batch;
+        engine->stop.is_in_doubt =
+            batch.phase == Batch::Phase::collected &&
+            std::ranges::any_of(batch.items(), [](const Item& item) { return item.number != 0; });
+        put_back_collected(*engine);
+        const auto nothing_comes = [](const Message& /*message*/) {};
+        run_stop(engine, nothing_comes);
+    }
+}
+
+void notice_throw(EngineState* engine, const void* frame) {
+    if (engine != nullptr && engine->owner.is_caller() && engine->owner.batch.released.has_left(frame, false)) {
+        recover_from_throw(*engine);
+    }
+}
+
+void end_threads(EngineState& engine) {
+    engine.stop.stage = Stop::done;
+    engine.owner.sends.turn_on_for_good();
+    engine.owner.end_plain_polls();
+    if (engine.stop.threads_have_ended) {
+        return;
+    }
+    if (engine.stop.was_deferred) {
+        DeferredStops::of_process().remove(engine);
+    }
+    if (engine.runtime->workers != nullptr) {
+        engine.runtime->workers->end();
+    }
+    if (engine.control != nullptr) {
+        engine.control->join();
+    }
+    if (engine.runtime->discovery != nullptr) {
+        engine.runtime->discovery->session().stop();
+    }
+    engine.services.reset();
+    engine.capture.detach();
+    drain_reports(engine);
+    engine.owner.senders.end();
+    if (engine.owner.waiter != nullptr) {
+        engine.owner.waiter->close();
+    }
+    if (engine.logger != nullptr) {
+        engine::end_log_callback(*engine.logger);
+    }
+    engine.stop.threads_have_ended.store(true, std::memory_order_release);
 }
 
 }  // namespace bowline::detail

@@ -5,21 +5,17 @@
 
 #include "engine/config/paths.hpp"
 #include "engine/config/peer.hpp"
-#include "engine/observe/log.hpp"
-#include "engine/state.hpp"
 
 namespace bowline::engine {
 
 using dataplane::PeerIndex;
-using detail::EngineState;
 using protocol::Time;
 
 namespace {
 
 /// To the log, and to `bowline ctl events` whatever the log level.
-control::LogSink log_of(EngineState& state) {
-    return [&records = *state.records, log = make_log_sink(state.logger)](control::LogLevel level,
-                                                                          const std::string& text) {
+control::LogSink log_of(const Discovery::Parts& parts) {
+    return [&records = parts.records, log = parts.log](control::LogLevel level, const std::string& text) {
         if (level != control::LogLevel::debug) {
             records.note_membership(text);
         }
@@ -35,42 +31,40 @@ control::MemberEntry entry_of(const control::LocalNode& local) {
             .port = local.udp_port};
 }
 
-etcd::Session::Hooks hooks_of(EngineState& state) {
+etcd::Session::Hooks hooks_of(const Discovery::Parts& parts) {
     etcd::Session::Hooks hooks;
-    hooks.log = log_of(state);
+    hooks.log = log_of(parts);
     // Any request wakes the control thread. If there is no room for one, it is awake already.
-    hooks.has_entries = [&state] { static_cast<void>(state.control->post({})); };
-    if (state.config.etcd_publish_mac == Config::PublishMac::on) {
-        hooks.own_mac = [&state] { return protocol::wire::MacAddress{state.device->link().mac}; };
+    hooks.has_entries = [&thread = parts.control] { static_cast<void>(thread.post({})); };
+    if (parts.config.etcd_publish_mac == Config::PublishMac::on) {
+        hooks.own_mac = [&transport = parts.transport] { return protocol::wire::MacAddress{transport.link().mac}; };
     }
     return hooks;
 }
 
 }  // namespace
 
-Discovery::Discovery(EngineState& state)
-    : state_(state),
+Discovery::Discovery(const Parts& parts)
+    : roster_(parts.roster),
+      controller_(parts.controller),
       membership_(
-          *state.controller, peer_specs(state.config), protocol::Duration::ns(state.config.etcd_lease_ns),
-          [this](const std::string& name) { return slot_of(name); }, log_of(state)),
-      session_(with_files_in(starting_directory(), state.config), entry_of(state.controller->local()), state.clock,
-               hooks_of(state)) {}
+          controller_, peer_specs(parts.config), protocol::Duration::ns(parts.config.etcd_lease_ns),
+          [this](const std::string& name) { return slot_of(name); }, log_of(parts)),
+      session_(with_files_in(starting_directory(), parts.config), entry_of(controller_.local()), parts.clock,
+               hooks_of(parts)) {}
 
-Result<void> Discovery::join() {
-    if (state_.secrets) {
-        session_.publish_key(state_.secrets->keyring.own.public_key());
+Result<void> Discovery::join(const std::optional<protocol::PublicKey>& key) {
+    if (key) {
+        session_.publish_key(*key);
     }
-    const Result<void> started = session_.start();
-    // A round trip through the control thread, so that Engine::peers() has the first listing.
-    static_cast<void>(state_.admin->view());
-    return started;
+    return session_.start();
 }
 
 PeerIndex Discovery::slot_of(const std::string& name) {
-    const PeerIndex slot = state_.roster.reserve(name).value_or(dataplane::kNoPeer);
+    const PeerIndex slot = roster_.reserve(name).value_or(dataplane::kNoPeer);
     // The application reserves names, too.
-    for (std::size_t i = state_.controller->peer_count(); i < state_.roster.size(); ++i) {
-        state_.controller->reserve_peer(*protocol::wire::NodeName::make(state_.roster.name(i)));
+    for (std::size_t i = controller_.peer_count(); i < roster_.size(); ++i) {
+        controller_.reserve_peer(*protocol::wire::NodeName::make(roster_.name(i)));
     }
     return slot;
 }
@@ -82,9 +76,9 @@ Time Discovery::tend(Time now) {
     if (membership_.next_deadline() <= now) {
         const std::vector<control::PeerChange> changes = membership_.decide(now);
         for (const control::PeerChange& change : changes) {
-            change.spec ? state_.roster.configure(change.peer, *change.spec) : state_.roster.remove(change.peer);
+            change.spec ? roster_.configure(change.peer, *change.spec) : roster_.remove(change.peer);
         }
-        state_.controller->change_peers(now, changes);
+        controller_.change_peers(now, changes);
         count(now);
     }
     return membership_.next_deadline();
@@ -95,7 +89,7 @@ void Discovery::count(Time now) {
     std::uint64_t answering = 0;
     for (const auto& [name, member] : membership_.members()) {
         listed += member.listed ? 1U : 0U;
-        answering += state_.controller->answers(now, member.peer) ? 1U : 0U;
+        answering += controller_.answers(now, member.peer) ? 1U : 0U;
     }
     listed_ = listed;
     answering_ = answering;
@@ -122,19 +116,17 @@ void Discovery::add_counters(const Discovery* discovery, std::vector<Counter>& c
                                     });
 }
 
-std::vector<MemberStatus> members_of(const EngineState& state) {
-    const control::Controller& controller = *state.controller;
-    const control::Membership* const found = state.discovery != nullptr ? &state.discovery->membership() : nullptr;
-    const Time now = state.clock.now();
-    const std::int64_t wall_offset_ns = state.records->wall_offset_ns();
+std::vector<MemberStatus> members_of(const Roster& roster, const control::Controller& controller,
+                                     const Discovery* discovery, Time now, std::int64_t wall_offset_ns) {
+    const control::Membership* const found = discovery != nullptr ? &discovery->membership() : nullptr;
     std::vector<MemberStatus> members;
-    for (PeerIndex peer = 0; peer < std::min(state.roster.size(), controller.peer_count()); ++peer) {
-        if (!state.roster.is_configured(peer)) {
+    for (PeerIndex peer = 0; peer < std::min(roster.size(), controller.peer_count()); ++peer) {
+        if (!roster.is_configured(peer)) {
             continue;
         }
         MemberStatus& member = members.emplace_back();
-        member.name = state.roster.name(peer);
-        member.address = state.roster.address(peer);
+        member.name = roster.name(peer);
+        member.address = roster.address(peer);
         member.source = "config";
         member.listed = true;
         member.answers = controller.answers(now, peer);

@@ -2,12 +2,17 @@
 
 #include <atomic>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "bowline/engine.hpp"
 #include "control/membership.hpp"
+#include "dataplane/transport.hpp"
 #include "engine/etcd/session.hpp"
+#include "engine/members/roster.hpp"
+#include "engine/observe/records.hpp"
+#include "engine/threads/control_thread.hpp"
 
 namespace bowline::engine {
 
@@ -16,11 +21,22 @@ namespace bowline::engine {
 /// Thread: control, unless noted.
 class Discovery {
 public:
-    /// Owner, before the control thread starts. `state` must outlive this object.
-    explicit Discovery(detail::EngineState& state);
+    /// All of it outlives the Discovery.
+    struct Parts {
+        const Config& config;
+        Roster& roster;
+        control::Controller& controller;
+        ControlThread& control;
+        const dataplane::Transport& transport;
+        Records& records;
+        const Clock& clock;
+        control::LogSink log;
+    };
+    /// Owner, before the control thread starts.
+    explicit Discovery(const Parts& parts);
 
-    /// Owner, once the control thread runs. See Session::start().
-    Result<void> join();
+    /// Owner, once the control thread runs. See Session::start(). `key`: this node's, if it has one.
+    Result<void> join(const std::optional<protocol::PublicKey>& key);
     /// Does what is due, and returns when to call again at the latest.
     protocol::Time tend(protocol::Time now);
 
@@ -34,7 +50,8 @@ private:
     dataplane::PeerIndex slot_of(const std::string& name);
     void count(protocol::Time now);
 
-    detail::EngineState& state_;
+    Roster& roster_;
+    control::Controller& controller_;
     control::Membership membership_;
     std::atomic<std::uint64_t> listed_{0};
     std::atomic<std::uint64_t> answering_{0};
@@ -43,6 +60,7 @@ private:
 };
 
 /// Control thread: everybody that the engine knows of, with any source of views.
-std::vector<MemberStatus> members_of(const detail::EngineState& state);
+std::vector<MemberStatus> members_of(const Roster& roster, const control::Controller& controller,
+                                     const Discovery* discovery, protocol::Time now, std::int64_t wall_offset_ns);
 
 }  // namespace bowline::engine

@@ -10,10 +10,10 @@
 
 #include "bowline/engine.hpp"
 #include "control/controller.hpp"
-#include "dataplane/dpdk/device.hpp"
 #include "dataplane/host/mesh.hpp"
 #include "dataplane/host/patch_panel.hpp"
 #include "dataplane/spread.hpp"
+#include "dataplane/transport.hpp"
 
 namespace bowline::engine {
 

@@ -12,6 +12,7 @@
 #include "bowline/engine.hpp"
 #include "bowline/result.hpp"
 #include "engine/members/roster.hpp"
+#include "engine/observe/capture_switch.hpp"
 #include "engine/observe/report.hpp"
 #include "engine/threads/control_inbox.hpp"
 #include "engine/threads/control_thread.hpp"
@@ -29,8 +30,9 @@ public:
     static constexpr protocol::Duration kPatience = protocol::Duration::s(1);
 
     /// All arguments must outlive this object.
-    Admin(const Config& config, const Roster& roster, ControlThread& control, const Records& records)
-        : config_(config), roster_(roster), control_(control), records_(records) {}
+    Admin(const Config& config, const Roster& roster, ControlThread& control, const Records& records,
+          CaptureSwitch& capture)
+        : config_(config), roster_(roster), control_(control), records_(records), capture_(capture) {}
 
     /// Peers and view, without worker statistics. Works even if the application does not poll.
     Result<Report> view();
@@ -42,6 +44,8 @@ public:
 
     /// The workers' events and timings. Available immediately, even if a worker is stuck.
     [[nodiscard]] const Records& records() const { return records_; }
+
+    [[nodiscard]] CaptureSwitch& capture() const { return capture_; }
 
     /// What is wrong with the device; empty: nothing known. Answered at once.
     [[nodiscard]] std::string device_trouble() const;
@@ -65,6 +69,7 @@ private:
     const Roster& roster_;
     ControlThread& control_;
     const Records& records_;
+    CaptureSwitch& capture_;
     std::mutex mutex_;                              ///< guards the members below
     std::map<std::string, std::uint64_t> counted_;  ///< values at the last reset
 };

@@ -64,9 +64,4 @@ Result<CaptureSwitch::Figures> CaptureSwitch::stop() {
     return figures;
 }
 
-CaptureSwitch& capture_switch() {
-    static CaptureSwitch of_this_process;
-    return of_this_process;
-}
-
 }  // namespace bowline::engine

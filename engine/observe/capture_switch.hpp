@@ -39,7 +39,4 @@ private:
     std::unique_ptr<dataplane::Capture> running_;
 };
 
-/// The process-wide instance; a process has one engine.
-CaptureSwitch& capture_switch();
-
 }  // namespace bowline::engine

@@ -1,5 +1,6 @@
 #include "engine/observe/crash_dump.hpp"
 
+#include <array>
 #include <atomic>
 #include <csignal>
 
@@ -11,11 +12,22 @@ namespace bowline::engine {
 
 namespace {
 
-std::atomic<const Records*> records_to_dump{nullptr};  // claimed by the first thread to dump
+// A signal handler can take no lock, so this has a fixed size. Further engines go without a dump.
+std::array<std::atomic<const Records*>, 64> records_to_dump{};  // each is claimed by the first thread to dump
 
 void dump() noexcept {
-    if (const Records* const records = records_to_dump.exchange(nullptr); records != nullptr) {
-        records->dump(STDERR_FILENO);
+    for (std::atomic<const Records*>& place : records_to_dump) {
+        if (const Records* const records = place.exchange(nullptr); records != nullptr) {
+            records->dump(STDERR_FILENO);
+        }
+    }
+}
+
+void replace_first(const Records* old, const Records* by) {
+    for (std::atomic<const Records*>& place : records_to_dump) {
+        if (const Records* expected = old; place.compare_exchange_strong(expected, by)) {
+            return;
+        }
     }
 }
 
@@ -27,15 +39,12 @@ void on_fatal_signal(int signal) {
 
 }  // namespace
 
-CrashDump::CrashDump(const Records& records) {
-    records_to_dump.store(&records);
+CrashDump::CrashDump(const Records& records) : records_(records) {
+    replace_first(nullptr, &records_);
     protocol::on_check_failed(dump);
 }
 
-CrashDump::~CrashDump() {
-    protocol::on_check_failed(nullptr);
-    records_to_dump.store(nullptr);
-}
+CrashDump::~CrashDump() { replace_first(&records_, nullptr); }
 
 void dump_on_fatal_signals() {
     struct sigaction action {};

@@ -15,7 +15,6 @@
 #include <spdlog/sinks/stdout_sinks.h>
 #include <spdlog/spdlog.h>
 
-#include "dataplane/dpdk/eal/dpdk_log.hpp"
 #include "engine/observe/json_line.hpp"
 #include "protocol/printable.hpp"
 
@@ -109,25 +108,6 @@ spdlog::level::level_enum level_of(control::LogLevel level) {
     return spdlog::level::err;
 }
 
-/// DPDK's words: escaped, or, as JSON, by a logger of their own beside ours, which lets through what DPDK does.
-void format_dpdk_log(const spdlog::logger& logger, const Config& config) {
-    using Level = dataplane::dpdk::DpdkLogLevel;
-    if (config.log_format == Config::LogFormat::plain && !config.on_log) {
-        return dataplane::dpdk::set_dpdk_log_writer([](Level /*level*/, std::string_view line) {
-            std::fputs((protocol::printable(line) + '\n').c_str(), stderr);
-        });
-    }
-    const auto of_dpdk = std::make_shared<spdlog::logger>(std::string(kDpdk), logger.sinks().front());
-    of_dpdk->set_level(spdlog::level::trace);
-    dataplane::dpdk::set_dpdk_log_writer([of_dpdk](Level level, std::string_view line) {
-        of_dpdk->log(level == Level::error     ? spdlog::level::err
-                     : level == Level::warning ? spdlog::level::warn
-                     : level == Level::info    ? spdlog::level::info
-                                               : spdlog::level::debug,
-                     line);
-    });
-}
-
 }  // namespace
 
 std::shared_ptr<spdlog::logger> make_logger(const Config& config) {
@@ -145,13 +125,24 @@ void configure_logger(spdlog::logger& logger, const Config& config) {
     } else {
         logger.set_formatter(std::make_unique<PlainFormatter>());
     }
-    format_dpdk_log(logger, config);
 }
 
 void end_log_callback(spdlog::logger& logger) {
     if (auto* const sink = dynamic_cast<CallbackSink*>(logger.sinks().front().get()); sink != nullptr) {
         sink->end();
     }
+}
+
+/// DPDK's words: escaped, or, as JSON, by a logger of their own beside ours, which lets through what DPDK does.
+control::LogSink make_driver_log_sink(const spdlog::logger& logger, const Config& config) {
+    if (config.log_format == Config::LogFormat::plain && !config.on_log) {
+        return [](control::LogLevel /*level*/, const std::string& line) {
+            std::fputs((protocol::printable(line) + '\n').c_str(), stderr);
+        };
+    }
+    auto of_dpdk = std::make_shared<spdlog::logger>(std::string(kDpdk), logger.sinks().front());
+    of_dpdk->set_level(spdlog::level::trace);
+    return make_log_sink(std::move(of_dpdk));
 }
 
 control::LogSink make_log_sink(std::shared_ptr<spdlog::logger> logger) {

@@ -12,9 +12,9 @@ namespace bowline::engine {
 
 namespace {
 
-using dataplane::dpdk::TelemetryAnswer;
-using dataplane::dpdk::TelemetryFields;
-using dataplane::dpdk::TelemetryValue;
+using dataplane::TelemetryAnswer;
+using dataplane::TelemetryFields;
+using dataplane::TelemetryValue;
 using Json = nlohmann::ordered_json;
 
 // Only the latest events: DPDK truncates replies at 16 KiB.
@@ -79,8 +79,8 @@ TelemetryAnswer view(Admin& admin) {
         for (const PeerReport& peer : report.peers) {
             members += peer.in_view ? (members.empty() ? "" : " ") + peer.name : "";
         }
-        if (members.size() > dataplane::dpdk::kTelemetryTextMax) {
-            members.resize(members.rfind(' ', dataplane::dpdk::kTelemetryTextMax));
+        if (members.size() > dataplane::kTelemetryTextMax) {
+            members.resize(members.rfind(' ', dataplane::kTelemetryTextMax));
             fields.push_back({.name = "more", .value = "/bowline/members"});
         }
         fields.push_back({.name = "members", .value = std::move(members)});
@@ -125,7 +125,7 @@ TelemetryAnswer events(Admin& admin) {
 
 }  // namespace
 
-std::vector<dataplane::dpdk::TelemetryCommand> telemetry_commands(Admin& admin) {
+std::vector<dataplane::TelemetryCommand> telemetry_commands(Admin& admin) {
     constexpr bool paged = true;
     return {
         {"/bowline/peers", "Returns the names of the configured peers. Parameters: how many to skip (optional)",

@@ -29,7 +29,7 @@ Json figures_answer(const CaptureSwitch::Figures& figures) {
             {"failure", figures.failure}};
 }
 
-Result<Json> start(const Request& request) {
+Result<Json> start(CaptureSwitch& capture, const Request& request) {
     const std::string file = request.value("file", "");
     if (!file.starts_with('/')) {
         return usage_error("capture: 'file' must be an absolute path");
@@ -38,15 +38,14 @@ Result<Json> start(const Request& request) {
     if (!types) {
         return types.error();
     }
-    const Result<void> started = capture_switch().start(file, request.value("peer", ""), *types);
+    const Result<void> started = capture.start(file, request.value("peer", ""), *types);
     return started ? Result<Json>(Json{{"ok", true}}) : Result<Json>(started.error());
 }
 
-Result<Json> perform(const std::string& command, const Request& request) {
+Result<Json> perform(CaptureSwitch& capture, const std::string& command, const Request& request) {
     if (command == "capture") {
-        return start(request);
+        return start(capture, request);
     }
-    CaptureSwitch& capture = capture_switch();
     const Result<CaptureSwitch::Figures> figures = command == "capture-stop" ? capture.stop() : capture.figures();
     return figures ? Result<Json>(figures_answer(*figures)) : Result<Json>(figures.error());
 }
@@ -78,7 +77,7 @@ Result<std::uint32_t> packet_type_bits(const std::vector<std::string>& names) {
     return bits;
 }
 
-std::optional<std::string> answer_capture(std::string_view line) {
+std::optional<std::string> answer_capture(CaptureSwitch& capture, std::string_view line) {
     const Request request = Request::parse(line, nullptr, false);
     const auto command = request.is_object() ? request.find("command") : request.end();
     if (command == request.end() || !command->is_string()) {
@@ -89,7 +88,7 @@ std::optional<std::string> answer_capture(std::string_view line) {
         return std::nullopt;
     }
     try {
-        const Result<Json> answer = perform(name, request);
+        const Result<Json> answer = perform(capture, name, request);
         return answer ? answer->dump(-1, ' ', false, Json::error_handler_t::replace) : write_refusal(answer.error());
     } catch (const Json::exception&) {
         return write_refusal(usage_error(name + ": 'file' and 'peer' must be strings, 'types' a list of strings"));

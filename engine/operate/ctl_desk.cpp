@@ -80,7 +80,7 @@ Result<Json> perform(Admin& admin, const RequestStop& request_stop, const CtlCal
 }  // namespace
 
 std::string answer_call(Admin& admin, const RequestStop& request_stop, std::string_view line) {
-    if (std::optional<std::string> answer = answer_capture(line)) {
+    if (std::optional<std::string> answer = answer_capture(admin.capture(), line)) {
         return *std::move(answer);
     }
     const Result<CtlCall> call = parse_call(line);

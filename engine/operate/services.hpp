@@ -2,20 +2,28 @@
 
 #include <memory>
 #include <string>
+#include <utility>
+#include <vector>
 
+#include "control/log.hpp"
 #include "engine/operate/ctl_server.hpp"
 #include "engine/operate/metrics.hpp"
 #include "engine/operate/serving.hpp"
+#include "engine/operate/stop_request.hpp"
+#include "engine/threads/alarm.hpp"
 
 namespace bowline::engine {
 
-/// An engine's control socket and metrics endpoint, each on threads of its own. One at a time in a process.
+/// An engine's control socket and metrics endpoint, each on threads of its own.
 ///
 /// A forked child closes its copies of the listening sockets. Otherwise a helper that outlives the node would keep its
 /// name and its port taken.
 class Services {
 public:
-    Services(detail::EngineState& state, const Serving& serving) : state_(state), serving_(serving) {}
+    /// `alarm` wakes the program for `stop_request`. The references outlive this object.
+    Services(const Config& config, const Serving& serving, control::LogSink log, StopRequest& stop_request,
+             Alarm& alarm)
+        : config_(config), serving_(serving), log_(std::move(log)), stop_request_(stop_request), alarm_(alarm) {}
     ~Services();
     Services(const Services&) = delete;
     Services& operator=(const Services&) = delete;
@@ -23,15 +31,20 @@ public:
     /// Opens the control socket. Comes before the device, to fail fast if this node is already running.
     Result<void> listen();
     /// Starts answering, once the engine runs.
-    Result<void> serve();
+    Result<void> serve(Admin& admin);
     [[nodiscard]] std::string socket_path() const { return control_ != nullptr ? control_->path() : ""; }
 
 private:
     Result<void> do_without(const char* what, const Error& error) const;
     Result<void> request_stop();
+    void keep_from_children(int listener);
 
-    detail::EngineState& state_;
+    const Config& config_;
     Serving serving_;
+    control::LogSink log_;
+    StopRequest& stop_request_;
+    Alarm& alarm_;
+    std::vector<int> listeners_;
     std::unique_ptr<CtlServer> control_;
     std::unique_ptr<MetricsEndpoint> metrics_;
 };

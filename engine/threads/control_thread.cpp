@@ -91,7 +91,7 @@ bool ControlThread::step(Time now) {
 }
 
 void ControlThread::follow_link(Time now) {
-    dataplane::LinkStatus link = device_.link();
+    dataplane::LinkStatus link = transport_.link();
     if (host_ != nullptr) {
         host_->amend(link);
     }
@@ -99,8 +99,8 @@ void ControlThread::follow_link(Time now) {
     if (std::exchange(link_was_up_, link.up) != link.up) {
         wake_worker();
     }
-    for (const std::string& line : device_.take_news()) {
-        log_(control::LogLevel::warning, "device '" + device_.spec().text + "': " + line);
+    for (const std::string& line : transport_.take_news()) {
+        log_(control::LogLevel::warning, "device '" + device_ + "': " + line);
     }
     if ((link.up || host_ != nullptr) && link.epoch != link_epoch_ && !stopping_ && controller_.takes_notice()) {
         controller_.set_own_mac(protocol::wire::MacAddress{link.mac});

@@ -10,12 +10,13 @@
 
 #include "control/controller.hpp"
 #include "dataplane/control_messages.hpp"
-#include "dataplane/dpdk/device.hpp"
 #include "dataplane/spread.hpp"
+#include "dataplane/transport.hpp"
 #include "engine/observe/progress_watchdog.hpp"
 #include "engine/observe/report.hpp"
 #include "engine/observe/snapshot_taker.hpp"
 #include "engine/security/resume_guard.hpp"
+#include "engine/threads/channels.hpp"
 #include "engine/threads/clock.hpp"
 #include "engine/threads/control_inbox.hpp"
 #include "engine/threads/parker.hpp"
@@ -36,21 +37,21 @@ public:
     /// Builds an operator report on the control thread. `figures` holds the workers' statistics, or is nullptr.
     using MakeReport = std::function<Report(const dataplane::WorkerSnapshot* figures)>;
 
-    /// One link per worker of `spread`, in order. Everything this thread communicates with must outlive it.
     using Links = std::vector<std::unique_ptr<WorkerLink>>;
 
-    ControlThread(control::Controller& controller, dataplane::dpdk::Device& device, const Links& links,
-                  dataplane::Spread spread, const Clock& clock, dataplane::WorkerSnapshot& snapshot,
-                  ProgressWatchdog& watchdog, control::LogSink log, MakeReport make_report)
+    /// Everything this thread communicates with must outlive its join(). `device` names the transport in the log.
+    ControlThread(control::Controller& controller, dataplane::Transport& transport, std::string device,
+                  Channels& channels, const Clock& clock, control::LogSink log)
         : controller_(controller),
-          device_(device),
-          links_(links),
-          spread_(spread),
+          transport_(transport),
+          device_(std::move(device)),
+          links_(channels.links),
+          spread_(channels.spread),
           clock_(clock),
-          snapshots_(snapshot, spread.workers()),
-          watchdog_(watchdog),
+          snapshot_(channels.activity.size() + 1),
+          snapshots_(snapshot_, spread_.workers()),
+          watchdog_(channels.activity),
           log_(std::move(log)),
-          make_report_(std::move(make_report)),
           view_(controller.view()) {}
     ~ControlThread() { join(); }
 
@@ -58,14 +59,16 @@ public:
     void follow(Discovery& discovery) { discovery_ = &discovery; }
     /// Before start(). True if `bowline share` connects the group to a network.
     bool follow(HostGroup& host);
-    /// Before start(), in inline mode. `alarm` wakes the worker's thread, and `peek` makes a report without it.
+    /// Before start(), in inline mode. `alarm` wakes the worker's thread.
     /// `worker_waits` is set with each wake-up, for a thread that is busy in a handler.
-    void serve_inline(Alarm& alarm, std::atomic<bool>& worker_waits, std::function<Report()> peek) {
+    void serve_inline(Alarm& alarm, std::atomic<bool>& worker_waits) {
         worker_waits_ = &worker_waits;
         worker_alarm_ = &alarm;
-        peek_ = std::move(peek);
     }
-    void start() {
+    /// `peek` makes a report without the help of an inline worker.
+    void start(MakeReport make_report, std::function<Report()> peek) {
+        make_report_ = std::move(make_report);
+        peek_ = std::move(peek);
         thread_ = os::start_thread([this] { run(); });
     }
     /// Worker: call after each turn with its own link. Wakes the control thread if notices are pending.
@@ -89,6 +92,7 @@ public:
         }
         return posted;
     }
+    [[nodiscard]] std::uint64_t peer_stalls() const { return watchdog_.stalls(); }
     [[nodiscard]] std::uint64_t requests_refused() const { return inbox_.refused(); }
     /// Any thread: what is wrong with the device, as of a moment ago; empty: nothing known.
     [[nodiscard]] std::string device_trouble() const {
@@ -128,15 +132,17 @@ private:
     void refuse_all();
 
     control::Controller& controller_;
-    dataplane::dpdk::Device& device_;
+    dataplane::Transport& transport_;
+    std::string device_;
     const Links& links_;
     dataplane::Spread spread_;
     Clock clock_;
     Parker parker_;
     ControlInbox inbox_;
+    dataplane::WorkerSnapshot snapshot_;  ///< owner: this thread and the workers in turn
     SnapshotTaker snapshots_;
     ResumeGuard resume_guard_;
-    ProgressWatchdog& watchdog_;
+    ProgressWatchdog watchdog_;
     control::LogSink log_;
     MakeReport make_report_;
     std::function<Report()> peek_;

@@ -2,61 +2,78 @@
 
 #include <atomic>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <span>
 #include <thread>
 #include <vector>
 
-#include "dataplane/attention.hpp"
-#include "dataplane/control_messages.hpp"
 #include "dataplane/doorbells.hpp"
-#include "dataplane/dpdk/device.hpp"
-#include "dataplane/questions.hpp"
+#include "dataplane/port.hpp"
 #include "dataplane/steering_port.hpp"
-#include "dataplane/worker/worker.hpp"
-#include "engine/engine_port.hpp"
 #include "engine/threads/alarm.hpp"
 #include "engine/threads/clock.hpp"
-#include "engine/threads/control_thread.hpp"
-#include "engine/threads/worker_link.hpp"
+#include "engine/threads/workers.hpp"
 
 namespace bowline::engine {
 
-/// A worker on its own thread (`mode = dedicated`), with a device queue pair, its share of the peers, and the doorbells
-/// that application threads ring.
+/// A worker on its own thread (`mode = dedicated`), with a queue of the transport, its share of the peers, and the
+/// doorbells that application threads ring. This is the part that does not depend on the port: see DedicatedWorkerOn.
+///
+/// Thread: any, unless noted. Whatever needs the worker waits for the end of its turn, and does nothing unless it runs.
 class DedicatedWorker {
 public:
-    using Port = dataplane::SteeringPort<EnginePort>;
-    using Worker = dataplane::Worker<Port>;
-
-    /// Reference arguments must outlive this object. `config.number` is also the queue pair index.
-    DedicatedWorker(dataplane::dpdk::Device& device, dataplane::HandOver& ways, const dataplane::WorkerConfig& config,
-                    WorkerLink& link, std::span<dataplane::PeerActivity> activity, protocol::Random random,
-                    const Clock& clock);
-    ~DedicatedWorker() { end(); }
+    explicit DedicatedWorker(const WorkerSetup& setup);
+    virtual ~DedicatedWorker() = default;
     DedicatedWorker(const DedicatedWorker&) = delete;
     DedicatedWorker& operator=(const DedicatedWorker&) = delete;
 
-    /// `cpu`: the CPU to pin the thread to; -1: any. `idle_sleep`: the length of each sleep once the worker has been
-    /// idle for a while; 0: never sleep.
-    void start(ControlThread& control, int cpu, protocol::Duration idle_sleep);
-    /// Joins the thread, leaving the worker's state intact.
+    /// Owner. `cpu`: the CPU to pin the thread to; -1: any.
+    void start(int cpu);
+    /// Owner: joins the thread, leaving the worker's state intact.
     void end();
 
-    /// Use only before start() or after end(). The application side of its peers is accessible at any time.
-    [[nodiscard]] Worker& worker() { return worker_; }
-    [[nodiscard]] Port& port() { return port_; }
     /// Signals new work for a peer to the worker. Rung by whichever thread owns the peer.
     [[nodiscard]] dataplane::Doorbells& bells() { return bells_; }
-    /// Any thread: see Questions. Doorbells triggered by the question have rung by the time ask() returns.
-    template <typename Question>
-    bool ask(Question&& question) {
-        return questions_.ask(question);
-    }
-    /// Any thread: has the worker ring `alarm` whenever it rings `bells`; nullptr ends that. Waits for one turn.
+    /// Has the worker ring `alarm` whenever it rings `bells`; nullptr ends that.
     void set_alarm(const dataplane::Doorbells& bells, std::shared_ptr<Alarm> alarm);
     /// A thread with an alarm: asks to be woken once the peer's send ring has drained.
     void want_room(dataplane::PeerIndex peer) { room_wanted_.ring(peer); }
+    /// Runs `job` between two turns. Doorbells that it triggers have rung by the time this returns.
+    virtual void between_turns(const std::function<void()>& job) = 0;
+
+    // — see Worker; before start(), or from a job —
+
+    [[nodiscard]] virtual bool open_inboxes(std::size_t bytes) = 0;
+    virtual bool withdraw(dataplane::PeerIndex peer, std::uint64_t number) = 0;
+    virtual void copy_figures(dataplane::WorkerSnapshot& out) const = 0;
+    [[nodiscard]] virtual bool drained(bool and_handled) const = 0;
+    virtual void stop_admitting() = 0;
+    virtual void stop_reading(const dataplane::Doorbells& application) = 0;
+    virtual void report_all() = 0;
+    [[nodiscard]] virtual bool has_backlog() const = 0;
+
+    // — at any time —
+
+    [[nodiscard]] virtual const dataplane::PortCounters& port_counters() const = 0;
+    [[nodiscard]] virtual const dataplane::SteeringCounters& steering() const = 0;
+
+protected:
+    /// Before the thread starts: from then on jobs wait for it.
+    virtual void open() = 0;
+    /// Turns until is_ending().
+    virtual void run() = 0;
+
+    [[nodiscard]] bool is_ending() const { return end_.load(std::memory_order_acquire); }
+    [[nodiscard]] bool has_sleepers() const { return !sleepers_.empty(); }
+    /// Rings the doorbell of the peer's application, and its alarm if it has one.
+    void wake_application(dataplane::PeerIndex index);
+    void wake_those_with_room();
+    /// With `idle_sleep`, after each turn. True if it has slept.
+    bool sleep_when_idle(protocol::Time now, bool has_work, std::uint64_t packets, protocol::Time deadline);
+
+    [[nodiscard]] const Clock& clock() const { return clock_; }
+    [[nodiscard]] bool sleeps_when_idle() const { return idle_sleep_.ns() > 0; }
 
 private:
     struct Sleeper {
@@ -65,25 +82,18 @@ private:
     };
 
     [[nodiscard]] Alarm* alarm_of(const dataplane::Peer& peer) const;
-    [[gnu::noinline]] void wake_applications();
-    void run(ControlThread& control, int cpu);
-    void sleep_when_idle(protocol::Time now, bool has_work);
-    void tell_applications();
+    void live(int cpu);
 
-    WorkerLink& link_;
     Clock clock_;
+    dataplane::Transport& transport_;
+    std::span<const detail::PeerState> peers_;
     dataplane::Doorbells bells_;
-    dataplane::Attention attention_;
-    Port port_;
-    Worker worker_;
-    std::uint64_t told_ = 0;
     std::vector<Sleeper> sleepers_;
     dataplane::Doorbells room_wanted_;
-    protocol::Duration idle_sleep_;
+    protocol::Duration idle_sleep_;      ///< the length of each sleep once the worker has been idle for a while
     protocol::Time busy_at_;             ///< when sleep_when_idle() last saw work
     std::uint64_t packets_at_busy_ = 0;  ///< packets received as of busy_at_
     std::thread thread_;
-    dataplane::Questions<Worker> questions_;
     alignas(dataplane::kCacheLine) std::atomic<bool> end_{false};
 };
 

@@ -2,66 +2,83 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <cstdint>
 #include <memory>
 #include <span>
-#include <utility>
-#include <vector>
 
 #include "dataplane/doorbells.hpp"
 #include "dataplane/remote_application.hpp"
-#include "engine/api/batch.hpp"
+#include "engine/threads/poller.hpp"
 
-namespace bowline::detail {
+namespace bowline::engine {
 
-class Waiter;
+class DedicatedWorkers;
 
-/// An application thread's state in dedicated mode: its end of its peers' rings, the doorbells that the workers ring,
-/// and the batch that its poll delivers.
+/// An application thread in dedicated mode: its end of its peers' rings, and the doorbells that the workers ring.
 ///
 /// Thread: that application thread, except for the doorbells, which any worker may ring.
-struct Conversation {
-    /// `lines` and `all_peers` are indexed by peer number.
-    Conversation(std::vector<dataplane::RemoteApplication::Line> lines, std::span<PeerState* const> all_peers,
-                 std::size_t batch_most)
-        : peers(all_peers), bells(lines.size()), application(std::move(lines), bells), batch(batch_most) {}
+class RemotePoller final : public Poller {
+public:
+    RemotePoller(DedicatedWorkers& workers, detail::Batch& to_fill);
 
-    [[gnu::flatten, gnu::noinline]] Turn* begin_poll(std::size_t limit) {
+    // — the way of a message; see PollPath —
+
+    detail::Turn* begin_poll(std::size_t limit) {
         batch.clear();
-        application.read(
+        application_.read(
             std::min(limit, batch.most()),
             [this](dataplane::PeerIndex peer, const std::byte* bytes, std::uint32_t size, std::uint64_t number,
-                   protocol::Packet* packet) { batch.add_message(*peers[peer], bytes, size, number, packet); },
+                   protocol::Packet* packet) { batch.add_message(peers_[peer], bytes, size, number, packet); },
             [this](dataplane::PeerIndex peer, const dataplane::PeerEvent& event) {
-                batch.add_event(*peers[peer], event);
+                batch.add_event(peers_[peer], event);
             },
             [this](dataplane::PeerIndex peer, const dataplane::Fragment& fragment) {
-                batch.add_fragment(*peers[peer], fragment);
+                batch.add_fragment(peers_[peer], fragment);
             });
         return batch.begin_handing_out();
     }
-    [[gnu::noinline]] void end_poll() {
+    void end_poll() {
         if (batch.next != batch.end) [[unlikely]] {
             batch.put_back_rest(
-                [this](dataplane::PeerIndex peer, std::size_t count) { application.rewind(peer, count); });
+                [this](dataplane::PeerIndex peer, std::size_t count) { application_.rewind(peer, count); });
         }
-        application.finish_batch();
-        batch.phase = Batch::Phase::idle;
+        application_.finish_batch();
+        batch.phase = detail::Batch::Phase::idle;
     }
+    dataplane::Offer offer(dataplane::PeerIndex peer, const std::byte* bytes, std::size_t size, std::uint64_t& number) {
+        return application_.offer(peer, bytes, size, number);
+    }
+    dataplane::Offer try_claim(dataplane::PeerIndex peer, std::size_t size, std::byte*& at) {
+        return application_.try_claim(peer, size, at);
+    }
+    std::uint64_t commit_claim(dataplane::PeerIndex peer, std::size_t size) {
+        return application_.commit_claim(peer, size);
+    }
+    [[nodiscard]] std::size_t claim_max(dataplane::PeerIndex peer) const { return application_.claim_max(peer); }
+
+    // — peer groups —
+
+    [[nodiscard]] dataplane::Doorbells& bells() { return bells_; }
+    /// See RemoteApplication::release().
+    void release(std::span<const dataplane::PeerIndex> members) { application_.release(members); }
     /// After the workers exit: has the next poll report the messages that were accepted too late for any to see.
     /// Returns whether there are any.
-    bool report_unseen(std::span<const dataplane::PeerIndex> members) {
-        bool any = false;
-        for (const dataplane::PeerIndex index : members) {
-            any = application.report_unseen(index) || any;
-        }
-        return any;
-    }
+    bool report_unseen(std::span<const dataplane::PeerIndex> members);
 
-    std::span<PeerState* const> peers;
-    dataplane::Doorbells bells;
-    dataplane::RemoteApplication application;
-    Batch batch;
-    Waiter* waiter = nullptr;  ///< once the thread has waited
+    void collect(std::size_t limit) override;
+    void after_collecting() override {}
+    void finish_collected() override { end_poll(); }
+    bool has_unread() override { return application_.has_unread(); }
+    [[nodiscard]] dataplane::SendProgress progress_of(const detail::PeerState& peer) const override;
+    void begin_stop() override { application_.begin_stop(); }
+    void read_leftovers() override;
+    std::unique_ptr<Waiter> make_waiter(Waiter::Setup setup) override;
+
+private:
+    DedicatedWorkers& workers_;
+    std::span<detail::PeerState> peers_;
+    dataplane::Doorbells bells_;
+    dataplane::RemoteApplication application_;
 };
 
-}  // namespace bowline::detail
+}  // namespace bowline::engine

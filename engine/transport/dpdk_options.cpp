@@ -1,9 +1,43 @@
 #include "engine/transport/dpdk_options.hpp"
 
+#include <algorithm>
+#include <cctype>
+#include <string>
+
 #include "dataplane/device/device_check.hpp"
 #include "engine/config/address.hpp"
 
 namespace bowline::engine {
+
+namespace dpdk = dataplane::dpdk;
+
+namespace {
+
+/// A node name may contain characters that a directory name cannot.
+std::string run_directory_name(std::string name) {
+    std::ranges::replace_if(
+        name, [](unsigned char c) { return std::isalnum(c) == 0 && c != '-' && c != '_' && c != '.'; }, '_');
+    return name.front() == '.' ? "_" + name : name;
+}
+
+}  // namespace
+
+dpdk::EalOptions eal_options(const Config& config, const Sizing& sizing) {
+    dpdk::EalOptions options;
+    options.hugepages = config.hugepages == Config::Hugepages::on    ? dpdk::EalOptions::Hugepages::on
+                        : config.hugepages == Config::Hugepages::off ? dpdk::EalOptions::Hugepages::off
+                                                                     : dpdk::EalOptions::Hugepages::automatic;
+    options.memory_mb = sizing.memory_mb;
+    options.ordinary_memory_mb = sizing.ordinary_memory_mb;
+    options.telemetry = config.telemetry == Config::Telemetry::on;
+    options.file_prefix = run_directory_name(config.name);
+    using Level = dpdk::EalOptions::LogLevel;
+    options.log_level = config.log_level == "error"   ? Level::error
+                        : config.log_level == "info"  ? Level::info
+                        : config.log_level == "debug" ? Level::debug
+                                                      : Level::warning;
+    return options;
+}
 
 dataplane::dpdk::UdpEndpoint udp_endpoint(protocol::wire::IpAddress ip, std::uint16_t port) {
     dataplane::dpdk::UdpEndpoint endpoint{.port = port};
@@ -22,7 +56,6 @@ dataplane::dpdk::DeviceOptions device_options(const Config& config, const Sizing
     options.vlan = config.vlan;
     options.queue_pairs = config.workers;
     options.pool_packets = sizing.shares.pool_pkts + sizing.host_pkts;
-    options.checksum_offload = !has_host_device(config);
     options.rx_interrupts = config.rx_interrupts == Config::RxInterrupts::on;
     options.tx_checksum_offload = config.tx_checksum_offload == Config::TxChecksumOffload::on;
     options.rx_timestamps = config.rx_timestamps == Config::RxTimestamps::auto_

@@ -2,6 +2,7 @@
 
 #include "bowline/config.hpp"
 #include "dataplane/dpdk/device.hpp"
+#include "dataplane/dpdk/eal/eal.hpp"
 #include "engine/lifecycle/sizing.hpp"
 #include "protocol/wire/address.hpp"
 
@@ -11,5 +12,8 @@ dataplane::dpdk::UdpEndpoint udp_endpoint(protocol::wire::IpAddress ip, std::uin
 
 /// What an engine with this validated configuration asks of its device.
 dataplane::dpdk::DeviceOptions device_options(const Config& config, const Sizing& sizing);
+
+/// What an engine with this configuration asks of DPDK itself.
+dataplane::dpdk::EalOptions eal_options(const Config& config, const Sizing& sizing);
 
 }  // namespace bowline::engine

@@ -1,36 +1,41 @@
 #pragma once
 
 #include <chrono>
-#include <cstdint>
+#include <functional>
 #include <memory>
-#include <optional>
+#include <span>
+#include <utility>
 
 #include "bowline/result.hpp"
 #include "dataplane/control_messages.hpp"
-#include "dataplane/dpdk/queue_alarm.hpp"
+#include "engine/api/batch.hpp"
+#include "engine/api/send_detour.hpp"
 #include "engine/threads/alarm.hpp"
 #include "os/unique_fd.hpp"
-#include "protocol/time.hpp"
 
-namespace bowline::detail {
-
-class Batch;
-struct Conversation;
-struct EngineState;
+namespace bowline::engine {
 
 /// Lets a polling thread sleep until its next poll has work. It exists from that thread's first wait() or descriptor().
-///
-/// In dedicated mode the workers ring the thread's Alarm. In inline mode the thread is the worker, so it also waits for
-/// the device and for a timer, and the control thread rings for its commands.
+/// Whoever has work for the thread rings its Alarm; its Poller knows what else there is to wait for.
 ///
 /// Thread: the polling one.
 class Waiter {
 public:
-    /// `conversation`: the thread's, or nullptr in inline mode.
-    Waiter(EngineState& engine, Conversation* conversation, std::shared_ptr<engine::Alarm> alarm)
-        : engine_(engine), conversation_(conversation), alarm_(std::move(alarm)) {}
-    Result<void> open();
-    /// Lets go of the device and the workers. The descriptor stays readable.
+    struct Setup {
+        const detail::Batch& batch;  ///< the thread's
+        std::shared_ptr<Alarm> alarm;
+        std::function<bool()> must_poll;  ///< for a reason outside the poller, such as a stop
+        detail::SendDetour& sends;
+    };
+
+    explicit Waiter(Setup setup) : setup_(std::move(setup)) {}
+    virtual ~Waiter() = default;
+    Waiter(const Waiter&) = delete;
+    Waiter& operator=(const Waiter&) = delete;
+
+    /// `peers`: all of the engine's.
+    Result<void> open(std::span<const detail::PeerState> peers);
+    /// Lets go of the transport and the workers. The descriptor stays readable.
     void close();
 
     /// From now on, every poll leaves the descriptor up to date.
@@ -38,40 +43,38 @@ public:
     /// `frame`: on the stack, of the program's call; see ReleasedPoll.
     Result<bool> wait(std::chrono::nanoseconds timeout, const void* frame);
 
-    /// Needed in inline mode only.
-    void before_poll();
+    virtual void before_poll() {}
     void after_poll();
     /// Inline mode: a message that was accepted between polls needs one to leave.
     void on_accepted();
     /// A send to the peer was back-pressured.
-    void on_refused(dataplane::PeerIndex peer);
+    virtual void on_refused(dataplane::PeerIndex peer) = 0;
+
+protected:
+    /// Starts listening to the thread's sources of work. False with errno.
+    virtual bool attach(int epoll) = 0;
+    virtual void detach() = 0;
+    [[nodiscard]] virtual int exported_descriptor(int epoll) const { return epoll; }
+    [[nodiscard]] virtual bool has_own_work() = 0;
+    /// The last step before sleep. False if there is work instead.
+    [[nodiscard]] virtual bool arm_sources() { return true; }
+    /// After a poll: whether a refused send is worth another try.
+    [[nodiscard]] virtual bool has_made_room() { return false; }
+
+    [[nodiscard]] const std::shared_ptr<Alarm>& alarm() const { return setup_.alarm; }
+    [[nodiscard]] const detail::Batch& batch() const { return setup_.batch; }
+    /// While the thread sleeps on the exported descriptor, a send has to make that readable.
+    void set_asleep(bool asleep) { setup_.sends.set_wakes(asleep && exported_); }
 
 private:
-    [[nodiscard]] const Batch& polled_batch() const;
-    [[nodiscard]] bool is_owners() const;
     [[nodiscard]] bool has_work();
     /// Prepares for sleep. False if there is work instead.
     [[nodiscard]] bool arm();
-    [[nodiscard]] bool arm_worker();
-    void set_timer(protocol::Time now, protocol::Time deadline);
-    [[nodiscard]] std::uint64_t packets_moved() const;
 
-    EngineState& engine_;
-    Conversation* conversation_;
-    std::shared_ptr<engine::Alarm> alarm_;
+    Setup setup_;
     os::UniqueFd epoll_;
     bool exported_ = false;
-    bool has_room_ = false;   ///< seen, and not followed by a poll yet
-    bool stop_seen_ = false;  ///< `ctl stop` wakes once
-
-    // inline mode
-    os::UniqueFd timer_;
-    protocol::Time timer_at_;
-    std::optional<dataplane::dpdk::QueueAlarm> device_;
-    std::uint64_t moved_before_ = 0;
-    bool asleep_ = false;
-    bool refused_ = false;
-    bool stuck_ = false;  ///< the last poll had packets to send, and the device took none
+    bool has_room_ = false;  ///< seen, and not followed by a poll yet
 };
 
-}  // namespace bowline::detail
+}  // namespace bowline::engine

@@ -70,6 +70,8 @@ test('dataplane-allocation', dataplane_allocation_tests, suite: 'unit', timeout:
 subdir('capture')
 subdir('conformance')
 subdir('device')
-subdir('dpdk')
+if dpdk.found()
+  subdir('dpdk')
+endif
 subdir('host')
 subdir('udp')

@@ -17,7 +17,7 @@
 #include <rte_mempool.h>
 
 #include "bowline/bowline.hpp"
-#include "engine/observe/capture_switch.hpp"
+#include "engine/observe/admin.hpp"
 #include "tests/engine/reflector.hpp"
 
 namespace bowline {
@@ -219,7 +219,7 @@ TEST(Restart, WhatIsLeftOfAStoppedEngineDoesNotTouchTheNext) {
     Result<Engine> second = Engine::start(lonely_config());
     ASSERT_TRUE(second) << second.error().message;
     first.reset();
-    const Result<void> captures = engine::capture_switch().start(std::string(folder) + "/x.pcapng", "", 0);
+    const Result<void> captures = engine::admin_of(*second).capture().start(std::string(folder) + "/x.pcapng", "", 0);
     EXPECT_TRUE(captures) << captures.error().message;
     EXPECT_TRUE(Talk{.peer = *second->peer("a")}.run(*second));
     std::filesystem::remove_all(folder);

@@ -7,8 +7,7 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
-#include "dataplane/dpdk/cards/rx_timestamps.hpp"
-#include "engine/state.hpp"
+#include "engine/transport/transport_of.hpp"
 #include "os/cycle_clock.hpp"
 #include "protocol/settings_text.hpp"
 #include "tools/command.hpp"
@@ -42,11 +41,9 @@ struct PingOptions {
 };
 
 /// Null unless the device's latest timestamp is that of the answer in hand: one queue, and one ping at a time.
-const dataplane::dpdk::RxTimestamps* timestamps_of(const Session& session, const PingOptions& options) {
-    const dataplane::dpdk::Device* const device = detail::Access::state(session.engine).device.get();
-    const bool usable =
-        device != nullptr && device->info().rx_timestamps && session.config.workers == 1 && options.rate == 0;
-    return usable ? &device->timestamps() : nullptr;
+const dataplane::Transport* timestamps_of(const Session& session, const PingOptions& options) {
+    const dataplane::Transport& transport = engine::transport_of(session.engine);
+    return transport.card_time() && session.config.workers == 1 && options.rate == 0 ? &transport : nullptr;
 }
 
 class Pinger {
@@ -109,13 +106,13 @@ public:
     [[nodiscard]] const Histogram& histogram() const { return histogram_; }
     [[nodiscard]] const Histogram& to_card() const { return to_card_; }
     /// Null if no answer was timed by the card.
-    [[nodiscard]] const dataplane::dpdk::RxTimestamps* card() const { return to_card_.count() != 0 ? card_ : nullptr; }
+    [[nodiscard]] const dataplane::Transport* card() const { return to_card_.count() != 0 ? card_ : nullptr; }
     [[nodiscard]] std::uint64_t warm_up() const { return warm_up_; }
     [[nodiscard]] std::uint64_t retransmits() const { return peer_.status().retransmits - before_.retransmits; }
 
 private:
     void record_arrival(std::uint64_t sent) {
-        const std::optional<std::int64_t> since = card_->ns_since_arrival();
+        const std::optional<std::int64_t> since = card_->card_time()->ns_since_arrival;
         const auto rtt = static_cast<std::int64_t>(clock_.to_ns(os::CycleClock::elapsed(sent, clock_.ticks())));
         if (since && *since < rtt) {
             to_card_.record(static_cast<std::uint64_t>(rtt - *since));
@@ -233,7 +230,7 @@ private:
     const PingOptions& options_;
     PeerWatch watch_;
     os::CycleClock clock_;
-    const dataplane::dpdk::RxTimestamps* card_;
+    const dataplane::Transport* card_;
     Histogram histogram_;
     Histogram to_card_;  // until the answer reached the card
     std::vector<std::byte> ping_;
@@ -254,8 +251,9 @@ private:
 
 void print(const Pinger& pinger, const PingOptions& options) {
     const Histogram& rtt = pinger.histogram();
-    const dataplane::dpdk::RxTimestamps* const card = pinger.card();
-    const double drift = card != nullptr ? card->drift_ppm().value_or(NAN) : NAN;  // which JSON shows as null
+    const dataplane::Transport* const card = pinger.card();
+    const double drift =
+        card != nullptr ? card->card_time()->drift_ppm.value_or(NAN) : NAN;  // which JSON shows as null
     if (options.common.json) {
         nlohmann::ordered_json json = {{"count", rtt.count()}, {"size", options.size}};
         json["rtt_ns"] = percentiles(rtt);
@@ -267,7 +265,7 @@ void print(const Pinger& pinger, const PingOptions& options) {
         if (card != nullptr) {
             json["card"] = {{"count", pinger.to_card().count()},
                             {"rtt_ns", percentiles(pinger.to_card())},
-                            {"clock_hz", card->card_hz()},
+                            {"clock_hz", card->card_time()->hz},
                             {"drift_ppm", drift}};
         }
         fmt::print("{}\n", json.dump());
@@ -283,7 +281,7 @@ void print(const Pinger& pinger, const PingOptions& options) {
         fmt::print("{} of them until the card's timestamp; against this host's, its clock {}\n{}\n",
                    pinger.to_card().count(),
                    !std::isnan(drift) ? fmt::format("drifts by {:+.1f} ppm", drift)
-                                      : fmt::format("runs at {:.0f} Hz", card->card_hz()),
+                                      : fmt::format("runs at {:.0f} Hz", card->card_time()->hz),
                    percentiles_text(pinger.to_card()));
     }
 }

@@ -7,6 +7,7 @@
 
 #include "bowline/result.hpp"
 #include "dataplane/device/device_spec.hpp"
+#include "dataplane/transport.hpp"
 
 namespace bowline::dataplane::dpdk {
 
@@ -63,10 +64,10 @@ Result<EalInfo> start_eal(const EalOptions& options, std::span<const DeviceSpec>
 /// Registers the calling thread with DPDK for the object's lifetime. An unregistered thread has no pool cache, so every
 /// allocation or free, including the driver's, hits the pool's shared ring. The worker's thread creates one first; this
 /// is harmless on an EAL thread or one that is already registered. Create and destroy on the same thread.
-class WorkerThread {
+class WorkerThread final : public PortThread {
 public:
     WorkerThread();
-    ~WorkerThread();
+    ~WorkerThread() override;
     WorkerThread(const WorkerThread&) = delete;
     WorkerThread& operator=(const WorkerThread&) = delete;
 

@@ -57,7 +57,7 @@ TEST(PoolCache, KeepsAPacketUntilItsLastReferenceGoes) {
     EXPECT_FALSE(PoolCache::exclusive(held));
     cache.free(held);
     EXPECT_EQ(cache.alloc(), nullptr);
-    cache.release(held);
+    pool->release(held);
     EXPECT_EQ(cache.alloc(), held);
     EXPECT_TRUE(PoolCache::exclusive(held));
 }
@@ -77,7 +77,7 @@ TEST(PoolCache, ThreadsNeitherShareNorLoseAPacket) {
                 }
                 for (Packet* const packet : out) {
                     overwritten += static_cast<int>(*PoolCache::payload(packet)) != number ? 1 : 0;
-                    round % 4 == 0 ? cache.release(packet) : cache.free(packet);
+                    round % 4 == 0 ? pool->release(packet) : cache.free(packet);
                 }
             }
         });

@@ -1,0 +1,41 @@
+#pragma once
+
+#include <atomic>
+#include <memory>
+
+#include "bowline/config.hpp"
+#include "engine/api/batch.hpp"
+#include "engine/api/batch_pace.hpp"
+#include "engine/api/ownership.hpp"
+#include "engine/api/send_detour.hpp"
+#include "engine/api/sender.hpp"
+#include "engine/threads/alarm.hpp"
+#include "engine/threads/poller.hpp"
+#include "engine/waiting/waiter.hpp"
+
+namespace bowline::detail {
+
+/// What belongs to the thread that has started an engine. It outlives the stop, so that handles stay safe to use.
+struct Owner {
+    explicit Owner(const Config& config) : expires(config.expire_after_ns > 0) {}
+
+    [[nodiscard]] bool is_caller() const { return thread == thread_token(); }
+    /// Polls need nothing but the worker.
+    [[nodiscard]] bool polls_plainly() const { return plain_thread.load(std::memory_order_relaxed) == thread_token(); }
+    /// There is waiting, a Sender or a stop.
+    void end_plain_polls() { plain_thread.store(nullptr, std::memory_order_relaxed); }
+
+    const void* const thread = thread_token();
+    const bool expires;
+    /// `thread` or nullptr, so that a poll's thread check also tests for all that polls_plainly() excludes.
+    std::atomic<const void*> plain_thread{expires ? nullptr : thread};
+    SendDetour sends{expires};
+    engine::Poller* poller = nullptr;  ///< until the engine has stopped
+    Batch batch;
+    BatchPace pace;
+    const std::shared_ptr<engine::Alarm> alarm = std::make_shared<engine::Alarm>();  ///< any thread may ring
+    std::unique_ptr<engine::Waiter> waiter;                                          ///< once the thread has waited
+    Senders senders;
+};
+
+}  // namespace bowline::detail

@@ -1,0 +1,109 @@
+#include "engine/lifecycle/node_setup.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <cstdint>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <fmt/format.h>
+#include <sched.h>
+
+#include "engine/config/address.hpp"
+#include "engine/config/peer.hpp"
+#include "engine/members/roster.hpp"
+#include "engine/security/key_files.hpp"
+#include "engine/threads/dedicated_workers.hpp"
+#include "os/entropy.hpp"
+
+namespace bowline::engine {
+
+namespace wire = protocol::wire;
+
+dataplane::WorkerConfig worker_config(const Config& config, const Sizing& sizing, const OpenedTransport& opened) {
+    const std::size_t places = places_for_peers(config);
+    dataplane::WorkerConfig out;
+    out.settings = protocol_settings(config, sizing);
+    out.peers = static_cast<std::uint16_t>(places);
+    out.spare_peers = static_cast<std::uint16_t>(places - config.peers.size());
+    out.workers = config.workers;
+    out.incarnation = os::entropy() | 1U;  // never 0, which means "none"
+    for (const control::Subnet& subnet : own_address(config).subnets) {
+        out.add_address(subnet.ip);
+    }
+    out.udp_port = config.port;
+    out.vlan = config.vlan == 0 ? wire::kNoVlan : config.vlan;
+    out.write_checksums = opened.needs_checksums;
+    out.verify_checksums = opened.needs_checksums;
+    const std::uint32_t room = opened.payload_capacity + wire::kHeaderBytes;
+    // One size for all peers, since a peer may move to IPv6 with packets in its window.
+    const std::uint32_t headers = wire::ip_udp_bytes(out.ip6.has_value());
+    out.packet_bytes_max = static_cast<std::uint16_t>(
+        std::min({opened.transport->info().mtu - headers, room, 65'507U}) - wire::trailer_bytes(out.settings.security));
+    // Messages to self use the reserve, so they do not reduce any peer's share.
+    out.data_packets_max = sizing.shares.data_pkts_max + dataplane::kOwnPackets;
+    out.received_packets_max = sizing.shares.received_pkts_max + dataplane::kOwnWindow;
+    out.full_windows = config.active_peers;
+    return out;
+}
+
+std::unique_ptr<control::Controller> make_controller(const Config& config, const dataplane::WorkerConfig& worker,
+                                                     const dataplane::TransportInfo& transport, const Secrets* secrets,
+                                                     std::span<const dataplane::PeerActivity> activity,
+                                                     control::LogSink log) {
+    control::LocalNode local;
+    local.name = *wire::NodeName::make(config.name);
+    local.incarnation = worker.incarnation;
+    local.address = own_address(config, transport.mac);
+    local.routing = transport.routing;
+    local.udp_port = config.port;
+    local.vlan = config.vlan == 0 ? wire::kNoVlan : config.vlan;
+    local.max_packet = worker.packet_bytes_max;
+    auto controller = std::make_unique<control::Controller>(worker.settings, local, peer_specs(config),
+                                                            protocol::Random(os::entropy()), activity, std::move(log));
+    if (secrets != nullptr) {
+        const std::chrono::nanoseconds time_of_day = std::chrono::system_clock::now().time_since_epoch();
+        controller->secure(secrets->keyring, system_entropy, static_cast<std::uint64_t>(time_of_day.count()),
+                           secrets->key_log);
+    }
+    return controller;
+}
+
+void steer_peers(const Config& config, dataplane::Spread spread, dataplane::Transport& transport,
+                 const control::LogSink& log) {
+    std::vector<dataplane::Steering> rules;
+    for (std::size_t i = 0; i < config.peers.size(); ++i) {
+        if (const wire::IpAddress ip = peer_spec(config.peers[i]).ip; !ip.is_unspecified()) {
+            rules.push_back({.sender = ip, .queue = spread.owner(static_cast<dataplane::PeerIndex>(i))});
+        }
+    }
+    log(control::LogLevel::info, fmt::format("the device steers the packets of {} of {} peers to their worker's queue",
+                                             transport.steer(config.port, rules), config.peers.size()));
+}
+
+Result<void> check_cpus(const Config& config, const control::LogSink& log) {
+    cpu_set_t allowed;
+    CPU_ZERO(&allowed);
+    sched_getaffinity(0, sizeof allowed, &allowed);
+    const int count = CPU_COUNT(&allowed);
+    for (const int cpu : worker_cpus(config)) {
+        if (cpu >= CPU_SETSIZE || (cpu >= 0 && !CPU_ISSET(static_cast<std::size_t>(cpu), &allowed))) {
+            return Error{Error::Kind::configuration,
+                         (config.cpus.empty() ? "cpu = " + std::to_string(config.cpu)
+                                              : "cpus = " + config.cpus + ": " + std::to_string(cpu)) +
+                             ": this process may not run on that CPU; it has " + std::to_string(count) +
+                             " (see `taskset -p $$`): name one of them, or leave it out"};
+        }
+    }
+    if (config.workers > 1 && count <= config.workers) {
+        log(control::LogLevel::warning,
+            fmt::format(
+                "{} workers and the application have {} CPUs: spinning threads wait for each other's time slices, "
+                "which last milliseconds",
+                config.workers, count));
+    }
+    return {};
+}
+
+}  // namespace bowline::engine

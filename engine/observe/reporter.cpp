@@ -1,0 +1,140 @@
+#include "engine/observe/reporter.hpp"
+
+#include <algorithm>
+#include <string>
+
+#include "dataplane/counter_names.hpp"
+#include "engine/observe/stall.hpp"
+
+namespace bowline::engine {
+
+using dataplane::PeerIndex;
+
+namespace {
+
+std::vector<Counter> counters_of(const dataplane::WorkerSnapshot& figures) {
+    std::vector<Counter> out;
+    for (const auto& counter : dataplane::kWorkerCounterNames) {
+        out.push_back({counter.name, figures.counters.*counter.value});
+    }
+    const auto sum = [&](const auto& names, auto counters_of_peer) {
+        for (const auto& counter : names) {
+            std::uint64_t value = 0;
+            for (const dataplane::ConnectionSnapshot& peer : figures.peers) {
+                value += counters_of_peer(peer).*counter.value;
+            }
+            out.push_back({counter.name, value});
+        }
+    };
+    sum(dataplane::kSendCounterNames, [](const dataplane::ConnectionSnapshot& peer) { return peer.send.counters; });
+    sum(dataplane::kReceiveCounterNames,
+        [](const dataplane::ConnectionSnapshot& peer) { return peer.receive.counters; });
+    for (std::size_t i = 1; i < protocol::wire::kDecodeErrors; ++i) {
+        const auto error = static_cast<protocol::wire::DecodeError>(i);
+        out.push_back(
+            {std::string(dataplane::kMalformedPrefix) + protocol::wire::name_of(error), figures.decode_errors[i]});
+    }
+    for (std::size_t i = 1; i < protocol::wire::kStrays; ++i) {
+        const auto stray = static_cast<protocol::wire::Stray>(i);
+        out.push_back({std::string(dataplane::kStrayPrefix) + protocol::wire::name_of(stray), figures.strays[i]});
+    }
+    return out;
+}
+
+}  // namespace
+
+std::vector<Counter> Reporter::counters_with(const dataplane::WorkerSnapshot& figures) const {
+    std::vector<Counter> counters = counters_of(figures);
+    controller.counters().for_each([&](const char* group, const char* name, std::uint64_t value) {
+        counters.push_back({std::string(group) + "_" + name, value});
+    });
+    counters.push_back({"control_requests_refused", control.requests_refused()});
+    counters.push_back({"turn_stalls", records.stalls()});
+    counters.push_back({"peer_stalls", control.peer_stalls()});
+    Discovery::add_counters(discovery, counters);
+    HostGroup::add_counters(host, counters);
+    const dataplane::DeviceStats stats = transport.stats();
+    counters.push_back({"device_rx_packets", stats.rx_packets});
+    counters.push_back({"device_tx_packets", stats.tx_packets});
+    counters.push_back({"device_rx_missed", stats.rx_missed});
+    counters.push_back({"device_rx_errors", stats.rx_errors});
+    counters.push_back({"device_tx_errors", stats.tx_errors});
+    counters.push_back({"device_rx_no_buffer", stats.rx_no_buffer});
+    const dataplane::LinkStatus link = transport.link();
+    counters.push_back({"device_link_up", link.up ? 1U : 0U});
+    counters.push_back({"device_reopened", link.reopened});
+    workers.add_counters(counters);
+    return counters;
+}
+
+std::vector<Counter> Reporter::counters() const {
+    dataplane::WorkerSnapshot figures(peers.size());
+    workers.copy_figures(figures);
+    return counters_with(figures);
+}
+
+/// Reads the worker's memory as a monitor of shared memory would. It follows no pointer that the worker changes, so if
+/// the application resumes meanwhile, the worst outcome is figures from two different turns.
+Report Reporter::peek() const {
+    dataplane::WorkerSnapshot seen(peers.size());
+    workers.copy_figures(seen);
+    Report peeked = report(&seen);
+    peeked.worker_answers = false;
+    return peeked;
+}
+
+Report Reporter::report(const dataplane::WorkerSnapshot* figures) const {
+    Report report;
+    report.name = config.name;
+    report.address = config.address;
+    report.incarnation = controller.local().incarnation;
+    report.external_views = config.views == Config::Views::external;
+    report.view_id = controller.view().id;
+    report.security = controller.security();
+    report.members = members_of(roster, controller, discovery, clock.now(), records.wall_offset_ns());
+    if (discovery != nullptr) {
+        report.etcd = discovery->session().status();
+    }
+    // After a reload, the roster or the controller may not know the new peers yet.
+    const std::size_t known = std::min(roster.size(), controller.peer_count());
+    for (std::size_t i = 0; i < known; ++i) {
+        if (!roster.is_configured(i)) {
+            continue;
+        }
+        const auto index = static_cast<PeerIndex>(i);
+        PeerReport& peer = report.peers.emplace_back();
+        peer.number = index;
+        peer.name = roster.name(i);
+        peer.address = roster.address(i);
+        peer.on_host = controller.is_on_host(index);
+        peer.in_view = controller.in_view(index);
+        peer.from_etcd = discovery != nullptr && discovery->membership().members().contains(peer.name);
+        peer.back_pressured = peers[i].back_pressured.load(std::memory_order_relaxed);
+        peer.associated = controller.associated(index);
+        peer.incarnation = peer.associated ? controller.handshake(index).agreement().peer.incarnation : 0;
+        if (const control::KeyExchange* const exchange = controller.key_exchange(index)) {
+            peer.proved = exchange->has_session() && peer.associated;
+            peer.public_key = exchange->peer_key() ? protocol::to_hex(exchange->peer_key()->bytes) : "";
+            peer.sessions = exchange->sessions_made();
+        }
+        if (figures != nullptr) {
+            peer.connection = figures->peers[i];
+        }
+    }
+    if (figures != nullptr) {
+        for (PeerReport& peer : report.peers) {
+            const Reachability reachability{.in_view = peer.in_view,
+                                            .external_views = report.external_views,
+                                            .neighbour_known = controller.reaches(peer.number),
+                                            .associated = peer.associated,
+                                            .on_host = peer.on_host,
+                                            .congestion_controlled = config.congestion != Config::Congestion::fixed};
+            peer.not_sending = why_not_sending(reachability, peer.connection);
+            peer.not_receiving = why_not_receiving(peer.connection);
+        }
+        report.counters = counters_with(*figures);
+    }
+    return report;
+}
+
+}  // namespace bowline::engine

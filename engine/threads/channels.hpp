@@ -1,0 +1,31 @@
+#pragma once
+
+#include <bit>
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <vector>
+
+#include "dataplane/control_messages.hpp"
+#include "dataplane/spread.hpp"
+#include "engine/threads/worker_link.hpp"
+
+namespace bowline::engine {
+
+/// All that the control thread shares with the workers.
+struct Channels {
+    Channels(std::uint16_t workers, std::uint16_t peers) : spread(workers, peers), activity(peers) {
+        constexpr std::size_t kCommands = 1024;
+        constexpr std::size_t kFrameNotices = 1024;  // maximum frames queued for the control thread
+        for (std::uint16_t i = 0; i < workers; ++i) {
+            links.push_back(std::make_unique<WorkerLink>(
+                kCommands, std::bit_ceil(kFrameNotices + dataplane::kNoticesPerPeer * peers)));
+        }
+    }
+
+    const dataplane::Spread spread;                  ///< assigns peers to workers
+    std::vector<std::unique_ptr<WorkerLink>> links;  ///< by worker
+    std::vector<dataplane::PeerActivity> activity;   ///< by peer
+};
+
+}  // namespace bowline::engine

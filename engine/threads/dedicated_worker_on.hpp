@@ -1,0 +1,104 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <utility>
+
+#include "dataplane/attention.hpp"
+#include "dataplane/host/host_port.hpp"
+#include "dataplane/questions.hpp"
+#include "dataplane/steering_port.hpp"
+#include "engine/threads/dedicated_worker.hpp"
+#include "engine/threads/seated_worker.hpp"
+
+namespace bowline::engine {
+
+/// The loop of a dedicated worker on a port of type P.
+template <dataplane::Port P>
+class DedicatedWorkerOn final : public DedicatedWorker {
+public:
+    /// The remaining arguments go to P.
+    template <typename... Args>
+    DedicatedWorkerOn(const WorkerSetup& setup, const dataplane::WorkerConfig& config, dataplane::HandOver& ways,
+                      Args&&... args)
+        : DedicatedWorker(setup),
+          control_(setup.control),
+          seated_(setup, config, ways, config.number, std::forward<Args>(args)...) {}
+    ~DedicatedWorkerOn() override { end(); }
+
+    void between_turns(const std::function<void()>& job) override {
+        questions_.ask([&](auto& /*worker*/) { job(); });
+    }
+    bool open_inboxes(std::size_t bytes) override { return seated_.worker.open_inboxes(bytes); }
+    bool withdraw(dataplane::PeerIndex peer, std::uint64_t number) override {
+        return seated_.worker.withdraw(peer, number);
+    }
+    void copy_figures(dataplane::WorkerSnapshot& out) const override {
+        seated_.worker.copy_figures(out, 0, seated_.worker.peer_count());
+    }
+    [[nodiscard]] bool drained(bool and_handled) const override {
+        return seated_.worker.drained() && (!and_handled || seated_.worker.all_handled());
+    }
+    void stop_admitting() override { seated_.worker.stop_admitting(); }
+    void stop_reading(const dataplane::Doorbells& application) override { seated_.worker.stop_reading(&application); }
+    void report_all() override {
+        seated_.worker.begin_stop();  // a thread that is sending right now reports its own messages
+        seated_.worker.report_all();
+    }
+    [[nodiscard]] bool has_backlog() const override { return seated_.port.has_backlog(); }
+    [[nodiscard]] const dataplane::PortCounters& port_counters() const override { return seated_.port.counters(); }
+    [[nodiscard]] const dataplane::SteeringCounters& steering() const override { return seated_.port.steering(); }
+
+private:
+    using PeerIndex = dataplane::PeerIndex;
+    using Port = dataplane::SteeringPort<dataplane::host::HostPort<P>>;
+
+    void open() override { questions_.open(); }
+    void run() override {
+        auto& worker = seated_.worker;
+        protocol::Time before = clock().now();
+        while (!is_ending()) {
+            const protocol::Time now = clock().now();
+            worker.on_gap(std::exchange(before, now), now);
+            worker.receive(now);
+            attention_.turn(
+                bells(), [&](PeerIndex peer) { return worker.has_news(peer); },
+                [&](PeerIndex peer) { worker.on_doorbell(peer); });
+            const bool has_work = worker.has_to_send();
+            worker.send(now);
+            tell_applications();
+            questions_.answer(worker, [this] { tell_applications(); });
+            worker.end_turn(now, has_work);
+            control_.worker_turned(seated_.link);
+            if (sleeps_when_idle() &&
+                sleep_when_idle(now, has_work, worker.counters().rx_packets, worker.next_deadline())) [[unlikely]] {
+                worker.on_slept(clock().now());
+            }
+        }
+        questions_.close(worker, [this] { tell_applications(); });
+    }
+
+    void tell_applications() {
+        if (has_sleepers()) [[unlikely]] {
+            wake_applications();
+        }
+        seated_.worker.take_ready([this](PeerIndex peer) { seated_.worker.peer(peer).application->ring(peer); });
+        if (const std::uint64_t obeyed = seated_.link.commands.popped(); obeyed != told_) [[unlikely]] {
+            told_ = obeyed;
+            seated_.link.told.store(obeyed, std::memory_order_release);
+        }
+    }
+    [[gnu::noinline]] void wake_applications() {
+        seated_.worker.take_ready([this](PeerIndex peer) { wake_application(peer); });
+        wake_those_with_room();
+    }
+
+    ControlThread& control_;
+    dataplane::Attention attention_;
+    std::uint64_t told_ = 0;
+    SeatedWorker<Port> seated_;
+    dataplane::Questions<dataplane::Worker<Port>> questions_;
+};
+
+}  // namespace bowline::engine

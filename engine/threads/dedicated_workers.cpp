@@ -1,0 +1,148 @@
+#include "engine/threads/dedicated_workers.hpp"
+
+#include <algorithm>
+#include <string>
+
+#include "dataplane/worker/worker.hpp"
+#include "engine/config/cpu_list.hpp"
+#include "engine/members/roster.hpp"
+
+namespace bowline::engine {
+
+namespace {
+
+constexpr std::size_t kInboxBytes = 1U << 18U;
+
+/// One worker's share of the node's packets.
+dataplane::WorkerConfig share_of(const WorkerSetup& setup, std::uint16_t number) {
+    const dataplane::PoolShares& shares = setup.sizing.shares;
+    const std::uint32_t all = std::max(static_cast<std::uint32_t>(expected_peers(setup.config)), 1U);
+    dataplane::WorkerConfig own = setup.node;
+    own.number = number;
+    const std::size_t peers = dataplane::count_own(own, all);
+    // Plus one packet per peer slot, for the application to fill.
+    own.data_packets_max = static_cast<std::uint32_t>(shares.data_pkts_max / all * peers +
+                                                      dataplane::count_own(own, own.peers) + dataplane::kOwnPackets);
+    own.received_packets_max =
+        static_cast<std::uint32_t>(shares.received_pkts_max / all * peers + dataplane::kOwnWindow);
+    return own;
+}
+
+}  // namespace
+
+std::vector<int> worker_cpus(const Config& config) {
+    std::vector<int> cpus = *parse_cpu_list(config.cpus);
+    cpus.resize(config.workers, config.cpu);
+    return cpus;
+}
+
+DedicatedWorkers::DedicatedWorkers(const WorkerSetup& setup)
+    : spread_(setup.channels.spread), peers_(setup.peers), cpus_(worker_cpus(setup.config)), ways_(spread_) {}
+
+Result<std::unique_ptr<Workers>> DedicatedWorkers::make(const WorkerSetup& setup, const MakeWorker& make_worker) {
+    std::unique_ptr<DedicatedWorkers> all(new DedicatedWorkers(setup));
+    for (std::uint16_t number = 0; number < setup.config.workers; ++number) {
+        all->workers_.push_back(make_worker(share_of(setup, number), all->ways_));
+        if (!all->workers_.back()->open_inboxes(kInboxBytes)) {
+            return no_address_space(setup.config);
+        }
+    }
+    all->owner_ = std::make_unique<RemotePoller>(*all, setup.owners_batch);
+    for (detail::PeerState& peer : setup.peers) {
+        peer.poller = all->owner_.get();
+        peer.stream->application = &all->owner_->bells();
+    }
+    return std::unique_ptr<Workers>(std::move(all));
+}
+
+void DedicatedWorkers::start() {
+    for (std::size_t i = 0; i < workers_.size(); ++i) {
+        workers_[i]->start(cpus_[i]);
+    }
+}
+
+void DedicatedWorkers::end() {
+    for (const std::unique_ptr<DedicatedWorker>& worker : workers_) {
+        worker->end();
+    }
+    have_ended_.store(true, std::memory_order_release);
+}
+
+void DedicatedWorkers::ask_all(const std::function<void(DedicatedWorker&)>& question) {
+    for (const std::unique_ptr<DedicatedWorker>& worker : workers_) {
+        worker->between_turns([&] { question(*worker); });
+    }
+}
+
+void DedicatedWorkers::set_alarm(const dataplane::Doorbells& bells, const std::shared_ptr<Alarm>& alarm) {
+    for (const std::unique_ptr<DedicatedWorker>& worker : workers_) {
+        worker->set_alarm(bells, alarm);
+    }
+}
+
+void DedicatedWorkers::give(std::span<const dataplane::PeerIndex> members, RemotePoller& to, const void* thread) {
+    for (const dataplane::PeerIndex index : members) {
+        peers_[index].thread.store(nullptr, std::memory_order_relaxed);
+        peers_[index].poller = &to;
+    }
+    // Once a worker has answered, it no longer rings the old doorbells for these peers.
+    ask_all([&](const DedicatedWorker& asked) {
+        for (const dataplane::PeerIndex index : members) {
+            if (&worker_of(index) == &asked) {
+                peers_[index].stream->application = &to.bells();
+            }
+        }
+    });
+    for (const dataplane::PeerIndex index : members) {
+        to.bells().ring(index);  // pending work may have been signalled to the previous owner
+        peers_[index].thread.store(thread, std::memory_order_release);
+    }
+}
+
+bool DedicatedWorkers::withdraw(dataplane::PeerIndex peer, std::uint64_t number) {
+    bool withdrawn = false;
+    worker_of(peer).between_turns([&] { withdrawn = worker_of(peer).withdraw(peer, number); });
+    return withdrawn;
+}
+
+void DedicatedWorkers::copy_figures(dataplane::WorkerSnapshot& out) {
+    ask_all([&](const DedicatedWorker& worker) { worker.copy_figures(out); });
+}
+
+void DedicatedWorkers::add_counters(std::vector<Counter>& counters) const {
+    std::vector<const dataplane::PortCounters*> ports;
+    for (const std::unique_ptr<DedicatedWorker>& worker : workers_) {
+        ports.push_back(&worker->port_counters());
+    }
+    add_port_counters(ports, counters);
+    // These counters reveal a queue that receives nothing, or whose packets are never delivered.
+    for (std::size_t i = 0; i < workers_.size(); ++i) {
+        const dataplane::SteeringCounters& steering = workers_[i]->steering();
+        const std::string queue = "queue_" + std::to_string(i);
+        counters.push_back({queue + "_rx_packets", steering.from_queue.load(std::memory_order_relaxed)});
+        counters.push_back({queue + "_handed_over", steering.handed_over.load(std::memory_order_relaxed)});
+        counters.push_back({queue + "_hand_over_refused", steering.refused.load(std::memory_order_relaxed)});
+    }
+}
+
+bool DedicatedWorkers::drained(bool and_handled) {
+    bool all = true;
+    ask_all([&](const DedicatedWorker& worker) { all = all && worker.drained(and_handled); });
+    return all;
+}
+
+void DedicatedWorkers::stop_admitting() { ask_all(&DedicatedWorker::stop_admitting); }
+
+void DedicatedWorkers::stop_reading() {
+    ask_all([this](DedicatedWorker& worker) { worker.stop_reading(owner_->bells()); });
+}
+
+void DedicatedWorkers::report_all(protocol::Time /*now*/) { ask_all(&DedicatedWorker::report_all); }
+
+bool DedicatedWorkers::has_backlog() {
+    bool any = false;
+    ask_all([&](const DedicatedWorker& worker) { any = any || worker.has_backlog(); });
+    return any;
+}
+
+}  // namespace bowline::engine

@@ -1,0 +1,212 @@
+#pragma once
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <utility>
+#include <vector>
+
+#include "dataplane/host/host_port.hpp"
+#include "engine/threads/seated_worker.hpp"
+#include "engine/threads/workers.hpp"
+#include "engine/waiting/inline_waiter.hpp"
+
+namespace bowline::engine {
+
+/// `mode = inline`: the owner's thread is the worker, and a poll is one turn of it.
+template <dataplane::Port P>
+class InlineWorkerOn final : public Poller, public Workers, private InlineWaiter::Worker {
+public:
+    /// The remaining arguments go to the port.
+    template <typename... Args>
+    InlineWorkerOn(const WorkerSetup& setup, Kind kind, Args&&... args)
+        : Poller(kind, setup.owners_batch),
+          peers_(setup.peers),
+          clock_(setup.clock),
+          control_(setup.control),
+          transport_(setup.transport),
+          host_(setup.host),
+          seated_(setup, setup.node, std::forward<Args>(args)...) {
+        now = batch.began = clock_.now();
+        for (detail::PeerState& peer : peers_) {
+            peer.poller = this;
+            peer.inline_stream = peer.stream;
+        }
+        control_.serve_inline(setup.owners_alarm, batch.worker_waits);
+    }
+
+    // — the way of a message; see PollPath —
+
+    /// `ToRewind`: even the first item may be put back.
+    template <bool ToRewind = false>
+    detail::Turn* begin_poll(std::size_t limit) {
+        auto& worker = seated_.worker;
+        detail::Batch& filled = batch;
+        filled.clear();
+        filled.worker_waits.store(false, std::memory_order_relaxed);
+        // Read the clock before polling the device, so that it adds no latency to a received packet.
+        now = clock_.now();
+        worker.on_gap(std::exchange(filled.began, now), now);
+        if (worker.has_to_send()) {
+            // Transmit messages queued since the last turn first, then poll the device while they are in flight.
+            worker.transmit(now);
+            // A burst can take longer than a round trip, whose ack would then seem to have taken no time.
+            now = clock_.now();
+        }
+        is_idle_turn_ = !worker.fetch() && !worker.readable() && !worker.due(now);
+        if (is_idle_turn_) {
+            return filled.begin_handing_out();
+        }
+        worker.receive(now);
+        const auto on_message = [this](PeerIndex peer, const std::byte* bytes, std::uint32_t size, std::uint64_t number,
+                                       protocol::Packet* packet) {
+            batch.add_message(peers_[peer], bytes, size, number, packet);
+        };
+        const auto on_event = [this](PeerIndex peer, const dataplane::PeerEvent& event) {
+            batch.add_event(peers_[peer], event);
+        };
+        const auto on_fragment = [this](PeerIndex peer, const dataplane::Fragment& fragment) {
+            batch.add_fragment(peers_[peer], fragment);
+        };
+        if constexpr (ToRewind) {
+            worker.read_any(std::min(limit, filled.most()), on_message, on_event, on_fragment);
+        } else {
+            worker.read(std::min(limit, filled.most()), on_message, on_event, on_fragment);
+        }
+        return filled.begin_handing_out();
+    }
+    void end_poll() {
+        if (!is_idle_turn_) {
+            if (batch.next != batch.end) [[unlikely]] {
+                put_back_rest();
+            }
+            // Transmit replies first, then free the requests' buffers while the replies are in flight.
+            seated_.worker.send(now);
+            seated_.worker.finish_batch();
+        }
+        batch.phase = detail::Batch::Phase::idle;
+        close_turn();
+    }
+    [[gnu::always_inline]] dataplane::Offer offer(dataplane::PeerIndex peer, const std::byte* bytes, std::size_t size,
+                                                  std::uint64_t& number) {
+        return seated_.worker.offer(peer, now, bytes, size, number);
+    }
+    dataplane::Offer try_claim(dataplane::PeerIndex peer, std::size_t size, std::byte*& at) {
+        return seated_.worker.try_claim(peer, now, size, at);
+    }
+    std::uint64_t commit_claim(dataplane::PeerIndex peer, std::size_t size) {
+        return seated_.worker.commit_claim(peer, size);
+    }
+    [[nodiscard]] std::size_t claim_max(dataplane::PeerIndex peer) const { return seated_.worker.claim_max(peer); }
+
+    // — Poller —
+
+    [[gnu::flatten]] void collect(std::size_t limit) override { begin_poll<true>(limit); }
+    void after_collecting() override {
+        seated_.worker.send_before_handling(now);
+        close_turn();
+    }
+    void finish_collected() override {
+        put_back_rest();
+        seated_.worker.finish_batch();
+        batch.phase = detail::Batch::Phase::idle;
+    }
+    bool has_unread() override { return seated_.worker.readable(); }
+    [[nodiscard]] dataplane::SendProgress progress_of(const detail::PeerState& peer) const override {
+        return dataplane::SendProgress(peer.stream->send);
+    }
+    void begin_stop() override {}  // report_all() comes before the next send could
+    void read_leftovers() override {
+        batch.clear();
+        seated_.worker.read(
+            batch.most(), dataplane::NoFragments(),
+            [this](PeerIndex peer, const dataplane::PeerEvent& event) { batch.add_event(peers_[peer], event); });
+        batch.begin_handing_out();
+        batch.next = batch.end;
+        seated_.worker.finish_batch();
+        batch.phase = detail::Batch::Phase::idle;
+    }
+    std::unique_ptr<Waiter> make_waiter(Waiter::Setup setup) override {
+        return std::make_unique<InlineWaiter>(std::move(setup), static_cast<InlineWaiter::Worker&>(*this), transport_,
+                                              host_, clock_);
+    }
+
+    // — Workers —
+
+    Poller& owners_poller() override { return *this; }
+    DedicatedWorkers* dedicated() override { return nullptr; }
+    void start() override { thread_ = transport_.enter_thread(); }
+    void turn_unread() override {
+        now = clock_.now();
+        seated_.worker.receive(now);
+        seated_.worker.send(now);
+        control_.worker_turned(seated_.link);
+    }
+    void end() override {}
+    bool withdraw(dataplane::PeerIndex peer, std::uint64_t number) override {
+        return seated_.worker.withdraw(peer, number);
+    }
+    void copy_figures(dataplane::WorkerSnapshot& out) override { seated_.worker.copy_figures(out, 0, peers_.size()); }
+    void add_counters(std::vector<Counter>& counters) const override {
+        const dataplane::PortCounters* const own = &seated_.port.counters();
+        add_port_counters({&own, 1}, counters);
+    }
+    bool drained(bool and_handled) override {
+        return seated_.worker.drained() && (!and_handled || seated_.worker.all_handled());
+    }
+    void stop_admitting() override { seated_.worker.stop_admitting(); }
+    void stop_reading() override { seated_.worker.stop_reading(nullptr); }
+    void report_all(protocol::Time time) override {
+        seated_.worker.send(time);
+        seated_.worker.begin_stop();
+        seated_.worker.report_all();
+    }
+    bool has_backlog() override { return seated_.port.has_backlog(); }
+
+private:
+    using PeerIndex = dataplane::PeerIndex;
+
+    [[gnu::noinline]] void put_back_rest() {
+        batch.put_back_rest([this](PeerIndex peer, std::size_t count) { seated_.worker.rewind(peer, count); });
+    }
+    void close_turn() {
+        seated_.worker.end_turn(now, !is_idle_turn_);
+        control_.worker_turned(seated_.link);
+    }
+
+    // — InlineWaiter::Worker —
+
+    [[nodiscard]] Outlook outlook() const override {
+        const auto& worker = seated_.worker;
+        return {.packets_moved = worker.counters().rx_packets + worker.counters().tx_packets,
+                .is_readable = worker.readable(),
+                .has_to_send = worker.has_to_send(),
+                .has_backlog = seated_.port.has_backlog(),
+                .was_idle = is_idle_turn_};
+    }
+    bool finds_work(protocol::Time time) override { return seated_.worker.fetch() || seated_.worker.due(time); }
+    protocol::Time fall_asleep(protocol::Time time, bool was_awake) override {
+        // The control thread may have fallen asleep just as the last turn left it a notice.
+        control_.worker_turned(seated_.link);
+        if (was_awake) {
+            seated_.worker.end_turn(time, false);
+        }
+        return seated_.worker.next_deadline();
+    }
+    void wake_up() override {
+        now = clock_.now();
+        seated_.worker.on_slept(now);
+    }
+
+    std::span<detail::PeerState> peers_;
+    Clock clock_;
+    ControlThread& control_;
+    bool is_idle_turn_ = false;
+    dataplane::Transport& transport_;
+    HostGroup* host_;
+    std::unique_ptr<dataplane::PortThread> thread_;
+    SeatedWorker<dataplane::host::HostPort<P>> seated_;
+};
+
+}  // namespace bowline::engine

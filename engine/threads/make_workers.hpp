@@ -1,0 +1,25 @@
+#pragma once
+
+#include <memory>
+
+#include "engine/threads/dedicated_worker_on.hpp"
+#include "engine/threads/dedicated_workers.hpp"
+#include "engine/threads/inline_worker.hpp"
+#include "engine/threads/poll_path.hpp"
+
+namespace bowline::engine {
+
+/// Decides between inline and dedicated mode, for good. The port of a queue is `P(source, of_queue(number))`.
+template <dataplane::Port P, typename Source, typename OfQueue>
+Result<std::unique_ptr<Workers>> make_workers(const WorkerSetup& setup, Poller::Kind inline_kind, Source& source,
+                                              OfQueue of_queue) {
+    if (setup.config.mode == Config::Mode::inline_) {
+        return std::unique_ptr<Workers>(
+            std::make_unique<InlineWorkerOn<P>>(setup, inline_kind, source, of_queue(std::uint16_t{0})));
+    }
+    return DedicatedWorkers::make(setup, [&](const dataplane::WorkerConfig& config, dataplane::HandOver& ways) {
+        return std::make_unique<DedicatedWorkerOn<P>>(setup, config, ways, source, of_queue(config.number));
+    });
+}
+
+}  // namespace bowline::engine

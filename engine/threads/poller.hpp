@@ -1,0 +1,92 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <span>
+
+#include "bowline/engine.hpp"
+#include "dataplane/offer.hpp"
+#include "dataplane/peer.hpp"
+#include "dataplane/send_progress.hpp"
+#include "engine/api/batch.hpp"
+#include "engine/waiting/waiter.hpp"
+#include "protocol/time.hpp"
+
+namespace bowline::engine {
+
+/// An application thread's way to its peers: the worker itself (inline mode), or the rings to dedicated ones.
+///
+/// The way of a message is not virtual. choose() is the one place that tells the kinds apart, and calls code that was
+/// compiled for each (poll_path.hpp). The rest is an ordinary interface.
+///
+/// Thread: that application thread.
+class Poller {
+public:
+    enum class Kind : std::uint8_t { inline_on_driver, inline_on_pool, remote };
+
+    Poller(Kind kind, detail::Batch& to_fill) : batch(to_fill), kind_(kind) {}
+    virtual ~Poller() = default;
+    Poller(const Poller&) = delete;
+    Poller& operator=(const Poller&) = delete;
+
+    /// Calls `step` with the PollPath of this poller's kind.
+    template <typename Step>
+    [[gnu::always_inline]] auto choose(Step step) const;
+
+    // — a batch that counts as handled only when the program confirms it —
+
+    /// Like the beginning of a poll, but even the first item may be put back.
+    virtual void collect(std::size_t limit) = 0;
+    /// What the end of a poll does, as far as it cannot wait for the program.
+    virtual void after_collecting() = 0;
+    /// The program has had the items before `batch.next`.
+    virtual void finish_collected() = 0;
+
+    [[nodiscard]] virtual bool has_unread() = 0;
+    /// How sending to the peer stands.
+    [[nodiscard]] virtual dataplane::SendProgress progress_of(const detail::PeerState& peer) const = 0;
+    /// Refuses further messages.
+    virtual void begin_stop() = 0;
+    /// Once the workers have ended: fills the batch with what is left, at least its events, and takes it for handled.
+    virtual void read_leftovers() = 0;
+    /// An unopened one. It is this poller's `waiter` once it has been opened.
+    [[nodiscard]] virtual std::unique_ptr<Waiter> make_waiter(Waiter::Setup setup) = 0;
+
+    detail::Batch& batch;
+    protocol::Time now;        ///< what an inline worker takes for the time of a send
+    Waiter* waiter = nullptr;  ///< once the thread has waited
+
+private:
+    const Kind kind_;
+};
+
+/// The way of a message through one kind of Poller.
+template <auto kKind>
+struct PollPath {
+    static detail::Turn* begin_poll(Poller& poller, std::size_t limit);
+    static void end_poll(Poller& poller);
+    static SendResult offer(detail::PeerState& peer, std::span<const std::byte> bytes);
+    static dataplane::Offer try_claim(detail::PeerState& peer, std::size_t size, std::byte*& at);
+    static std::uint64_t commit_claim(detail::PeerState& peer, std::size_t size);
+    static std::size_t claim_max(const detail::PeerState& peer);
+};
+
+extern template struct PollPath<Poller::Kind::inline_on_driver>;
+extern template struct PollPath<Poller::Kind::inline_on_pool>;
+extern template struct PollPath<Poller::Kind::remote>;
+
+template <typename Step>
+inline auto Poller::choose(Step step) const {
+#ifdef BOWLINE_DPDK
+    if (kind_ == Kind::inline_on_driver) {
+        return step(PollPath<Kind::inline_on_driver>());
+    }
+#endif
+    return kind_ == Kind::inline_on_pool ? step(PollPath<Kind::inline_on_pool>()) : step(PollPath<Kind::remote>());
+}
+
+/// Counts a refusal, and has the thread woken when it is worth another try.
+SendStatus note_refusal(detail::PeerState& peer, dataplane::Offer offer);
+
+}  // namespace bowline::engine

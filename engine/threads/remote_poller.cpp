@@ -1,0 +1,88 @@
+#include "engine/threads/remote_poller.hpp"
+
+#include <thread>
+#include <utility>
+#include <vector>
+
+#include "engine/threads/dedicated_workers.hpp"
+#include "engine/threads/poll_path.hpp"
+
+namespace bowline::engine {
+
+template <>
+struct PollerOf<Poller::Kind::remote> {
+    using Type = RemotePoller;
+};
+template struct PollPath<Poller::Kind::remote>;
+
+namespace {
+
+std::vector<dataplane::RemoteApplication::Line> lines_to(const DedicatedWorkers& workers) {
+    std::vector<dataplane::RemoteApplication::Line> lines;
+    lines.reserve(workers.peers().size());
+    for (const detail::PeerState& peer : workers.peers()) {
+        lines.push_back({peer.stream, &workers.worker_of(peer.index).bells()});
+    }
+    return lines;
+}
+
+/// The workers ring the thread's alarm whenever they ring its doorbells.
+class RemoteWaiter final : public Waiter {
+public:
+    RemoteWaiter(Setup setup, RemotePoller& poller, DedicatedWorkers& workers)
+        : Waiter(std::move(setup)), poller_(poller), workers_(workers) {}
+
+    void on_refused(dataplane::PeerIndex peer) override { workers_.worker_of(peer).want_room(peer); }
+
+private:
+    bool attach(int /*epoll*/) override {
+        workers_.set_alarm(poller_.bells(), alarm());
+        return true;
+    }
+    void detach() override { workers_.set_alarm(poller_.bells(), nullptr); }
+    [[nodiscard]] int exported_descriptor(int /*epoll*/) const override { return alarm()->fd(); }
+    bool has_own_work() override { return poller_.has_unread(); }
+
+    RemotePoller& poller_;
+    DedicatedWorkers& workers_;
+};
+
+}  // namespace
+
+RemotePoller::RemotePoller(DedicatedWorkers& workers, detail::Batch& to_fill)
+    : Poller(Kind::remote, to_fill),
+      workers_(workers),
+      peers_(workers.peers()),
+      bells_(peers_.size()),
+      application_(lines_to(workers), bells_) {}
+
+bool RemotePoller::report_unseen(std::span<const dataplane::PeerIndex> members) {
+    bool any = false;
+    for (const dataplane::PeerIndex index : members) {
+        any = application_.report_unseen(index) || any;
+    }
+    return any;
+}
+
+void RemotePoller::collect(std::size_t limit) { PollPath<Kind::remote>::begin_poll(*this, limit); }
+
+dataplane::SendProgress RemotePoller::progress_of(const detail::PeerState& peer) const {
+    const dataplane::Peer& stream = *peer.stream;
+    // Whoever has seen an answer expects the question to be acknowledged. The worker is then in mid-turn.
+    while (!stream.inbox->progress().covers(stream.reader.position()) && !workers_.have_ended()) {
+        std::this_thread::yield();
+    }
+    return stream.inbox->progress().load(peer.accepted + 1);
+}
+
+void RemotePoller::read_leftovers() {
+    collect(batch.most());
+    batch.next = batch.end;
+    end_poll();
+}
+
+std::unique_ptr<Waiter> RemotePoller::make_waiter(Waiter::Setup setup) {
+    return std::make_unique<RemoteWaiter>(std::move(setup), *this, workers_);
+}
+
+}  // namespace bowline::engine

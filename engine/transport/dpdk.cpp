@@ -1,0 +1,154 @@
+// The engine on DPDK.
+#include <atomic>
+#include <optional>
+#include <span>
+#include <utility>
+
+#include <unistd.h>
+
+#include "dataplane/dpdk/dpdk_port.hpp"
+#include "dataplane/dpdk/dpdk_transport.hpp"
+#include "dataplane/dpdk/eal/dpdk_log.hpp"
+#include "dataplane/dpdk/eal/eal.hpp"
+#include "dataplane/dpdk/eal/fork_guard.hpp"
+#include "dataplane/dpdk/eal/telemetry.hpp"
+#include "engine/threads/make_workers.hpp"
+#include "engine/transport/dpdk_options.hpp"
+#include "engine/transport/driver.hpp"
+
+namespace bowline::engine {
+
+template <>
+struct PollerOf<Poller::Kind::inline_on_driver> {
+    using Type = InlineWorkerOn<dataplane::dpdk::DpdkPort>;
+};
+template struct PollPath<Poller::Kind::inline_on_driver>;
+
+std::shared_ptr<void> serve_telemetry(std::vector<dataplane::TelemetryCommand> commands) {
+    return std::make_shared<dataplane::dpdk::Telemetry>(std::move(commands));
+}
+
+namespace driver {
+namespace {
+
+namespace dpdk = dataplane::dpdk;
+
+std::atomic<bool> is_leased{false};
+std::atomic<pid_t> started_by{0};
+
+Error leased_error() {
+    return {Error::Kind::misuse,
+            "this process has an engine already that uses DPDK, and can have one of those at a time. Stop that one "
+            "first, run the second node in a process of its own, or give it the device 'udp' or 'host'"};
+}
+
+/// DPDK's state is process-wide, so it serves one engine at a time.
+struct Lease {
+    Lease() = default;
+    ~Lease() {
+        fork_guard.reset();
+        if (is_ours) {
+            is_leased.store(false, std::memory_order_release);
+        }
+    }
+    Lease(const Lease&) = delete;
+    Lease& operator=(const Lease&) = delete;
+
+    const bool is_ours = !is_leased.exchange(true, std::memory_order_acq_rel);
+    bool has_hugepages = false;
+    std::optional<dpdk::ForkGuard> fork_guard;
+};
+
+Result<std::shared_ptr<Lease>> start(const dpdk::EalOptions& options, const dataplane::DeviceSpec& spec,
+                                     const control::LogSink& log) {
+    auto lease = std::make_shared<Lease>();
+    if (!lease->is_ours) {
+        return leased_error();
+    }
+    const Result<dpdk::EalInfo> eal = dpdk::start_eal(options, {&spec, 1});
+    if (!eal) {
+        return eal.error();
+    }
+    started_by = getpid();
+    for (const std::string& warning : eal->warnings) {
+        log(control::LogLevel::warning, warning);
+    }
+    log(control::LogLevel::info, "EAL: " + eal->line);
+    lease->has_hugepages = eal->hugepages;
+    lease->fork_guard.emplace(spec);
+    return lease;
+}
+
+std::string describe(const Config& config, const dpdk::DpdkTransport& transport, bool hugepages, bool checksums) {
+    const dpdk::DeviceInfo& info = transport.device().info();
+    std::string text = transport.info().description + (hugepages ? ", hugepages, " : ", no hugepages, ");
+    text += config.workers > 1 ? std::to_string(config.workers) + " workers, " : "";
+    text += "UDP checksums ";
+    text += !checksums ? "skipped" : info.tx_checksum_offload ? "by the device" : "in software";
+    text += info.rx_timestamps ? ", timestamps by the device" : "";
+    return text + (info.shared_interface.empty() ? "" : ", shared with " + info.shared_interface);
+}
+
+}  // namespace
+
+Result<void> check_is_free(const Config& /*config*/) {
+    if (const pid_t starter = started_by; starter != 0 && starter != getpid()) {
+        return Error{Error::Kind::misuse,
+                     "this process was forked from one that had started an engine, and DPDK does not survive fork(): "
+                     "fork before the first engine starts, or exec (in Python, use the \"spawn\" start method)"};
+    }
+    return is_leased.load(std::memory_order_acquire) ? Result<void>(leased_error()) : Result<void>();
+}
+
+Result<std::shared_ptr<void>> start_without_device(const Config& config, const control::LogSink& log) {
+    constexpr std::uint32_t kMemoryMb = 64;  // it holds no packets
+    dpdk::EalOptions options = eal_options(config, {});
+    options.hugepages = dpdk::EalOptions::Hugepages::off;
+    options.memory_mb = config.memory_mb != 0 ? config.memory_mb : kMemoryMb;
+    Result<std::shared_ptr<Lease>> lease = start(options, {}, log);
+    return lease ? Result<std::shared_ptr<void>>(std::shared_ptr<void>(*lease)) : lease.error();
+}
+
+Result<OpenedTransport> open(const Config& config, const dataplane::DeviceSpec& spec, const Sizing& sizing,
+                             const control::LogSink& log) {
+    const Result<std::shared_ptr<Lease>> lease = start(eal_options(config, sizing), spec, log);
+    if (!lease) {
+        return lease.error();
+    }
+    auto transport = dpdk::DpdkTransport::open(spec, device_options(config, sizing));
+    if (!transport) {
+        return transport.error();
+    }
+    dpdk::Device& device = (*transport)->device();
+    OpenedTransport opened;
+    opened.lease = *lease;
+    opened.payload_capacity = dpdk::DpdkPort(device).payload_capacity();
+    opened.needs_checksums = config.integrity == Config::Integrity::auto_
+                                 ? !spec.shares_memory()
+                                 : config.integrity == Config::Integrity::always;
+    opened.description = describe(config, **transport, (*lease)->has_hugepages, opened.needs_checksums);
+    opened.transport = *std::move(transport);
+    opened.make_workers = [&device](const WorkerSetup& setup) {
+        return make_workers<dpdk::DpdkPort>(setup, Poller::Kind::inline_on_driver, device,
+                                            [](std::uint16_t queue) { return queue; });
+    };
+    return opened;
+}
+
+void route_log(const control::LogSink& sink) {
+    using Level = dpdk::DpdkLogLevel;
+    dpdk::set_dpdk_log_writer([sink](Level level, std::string_view line) {
+        sink(level == Level::error     ? control::LogLevel::error
+             : level == Level::warning ? control::LogLevel::warning
+             : level == Level::info    ? control::LogLevel::info
+                                       : control::LogLevel::debug,
+             std::string(line));
+    });
+}
+
+void ref(protocol::Packet* packet) { dpdk::DpdkPort::ref(packet); }
+void release(protocol::Packet* packet) { dpdk::DpdkPort::free(packet); }
+
+}  // namespace driver
+
+}  // namespace bowline::engine

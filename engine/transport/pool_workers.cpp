@@ -1,0 +1,23 @@
+#include "engine/transport/pool_workers.hpp"
+
+#include <cstdint>
+
+#include "dataplane/udp/udp_port.hpp"
+#include "engine/threads/make_workers.hpp"
+
+namespace bowline::engine {
+
+template <>
+struct PollerOf<Poller::Kind::inline_on_pool> {
+    using Type = InlineWorkerOn<dataplane::udp::UdpPort>;
+};
+template struct PollPath<Poller::Kind::inline_on_pool>;
+
+Result<std::unique_ptr<Workers>> make_pool_workers(const WorkerSetup& setup, dataplane::PacketPool& pool,
+                                                   dataplane::udp::UdpTransport* udp) {
+    return make_workers<dataplane::udp::UdpPort>(setup, Poller::Kind::inline_on_pool, pool, [udp](std::uint16_t queue) {
+        return udp != nullptr ? udp->queue(queue) : nullptr;
+    });
+}
+
+}  // namespace bowline::engine
