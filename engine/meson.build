@@ -143,7 +143,7 @@ library_parts = [engine_lib, keeping_lib, workers_lib, report_lib, config_lib, c
 library_deps = [dpdk, dpdk_drivers, fmt, crypto, curl, ipsec_mb, prometheus, spdlog, tbb, threads]
 shared_lib = shared_library('bowline', 'api/abi_v1.cpp', 'api/abi_v2.cpp',
   include_directories: public_include,
-  cpp_args: isa_args,
+  cpp_args: engine_args + isa_args,
   implicit_include_directories: false,
   link_whole: library_parts,
   link_args: ['-Wl,--version-script=' + library_map],

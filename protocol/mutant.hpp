@@ -87,14 +87,20 @@ enum class Mutant : std::uint8_t {
     r13_reported_again,        ///< a later report includes withdrawn messages
     r13_never_expires,         ///< `expire_after` is ignored
     // Addresses
-    greeted_in_one_family,     ///< a node with two addresses takes handshakes only at the first
-    peer_by_ip_alone,          ///< of several peers at one IP address, the first gets the handshakes of all
-    lone_peer_needs_its_port,  ///< a peer that is alone at its IP address is refused from another source port
-    source_left_to_kernel,     ///< a node on a wildcard greets and answers from the address that the kernel prefers
-    source_follows_any_hello,  ///< a HELLO that proves nothing moves the source address of a peer that is up
-    source_outlives_peer,      ///< the address that a peer has asked stays in use while the peer is down
+    greeted_in_one_family,      ///< a node with two addresses takes handshakes only at the first
+    peer_by_ip_alone,           ///< of several peers at one IP address, the first gets the handshakes of all
+    lone_peer_needs_its_port,   ///< a peer that is alone at its IP address is refused from another source port
+    source_left_to_kernel,      ///< a node on a wildcard greets and answers from the address that the kernel prefers
+    source_follows_any_hello,   ///< a HELLO that proves nothing moves the source address of a peer that is up
+    source_outlives_peer,       ///< the address that a peer has asked stays in use while the peer is down
+    named_peer_stays_if_heard,  ///< a peer keeps an address of its host name at which no handshake has completed
     // Receive timestamps
     own_wait_is_congestion,  ///< the time that an ack lay in our own device counts as delay of the path
+    // Swift with `swift_queue_delay`
+    swift_spike_is_queue,    ///< one late ack shrinks the window
+    swift_path_never_grows,  ///< the least delay is kept although the path has become longer
+    swift_timeout_lasts,     ///< the window does not come back quickly after a timeout
+    swift_latecomer_stays,   ///< a new flow takes the queue that it has found for the path's own delay
     // Shared memory (docs/HOST.md)
     host_loss_waits,        ///< a dead neighbour stays in view until it has been silent for long enough
     host_loss_forgets,      ///< a lost link is taken for proof that the neighbour's stream has ended

@@ -39,6 +39,7 @@ struct SwiftSettings {
     std::uint32_t beta_milli = 800;             ///< decrease, as a fraction of the relative excess delay
     std::uint32_t max_mdf_milli = 500;          ///< largest single decrease, as a fraction of the window
     std::uint32_t min_cwnd_milli = 10;          ///< minimum window, packets
+    Duration queue_delay{};  ///< if not 0, the target is at least this much above the path's own delay
 
     bool operator==(const SwiftSettings&) const = default;
 };

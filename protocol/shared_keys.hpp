@@ -48,6 +48,8 @@ inline constexpr KeyRule kConnExpiry{
 inline constexpr KeyRule kCongestion{.name = "congestion", .kind = ValueKind::choice, .choices = kCongestionWords};
 inline constexpr KeyRule kSwiftBaseTarget{
     .name = "swift_base_target", .kind = ValueKind::duration, .min = kUs, .max = 10 * kSecond};
+inline constexpr KeyRule kSwiftQueueDelay{
+    .name = "swift_queue_delay", .kind = ValueKind::duration, .min = kUs, .max = kSecond};
 inline constexpr KeyRule kSwiftFsRange{
     .name = "swift_fs_range", .kind = ValueKind::duration, .min = 0, .max = 10 * kSecond};
 inline constexpr KeyRule kSwiftFsMinCwnd{

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "bowline/engine.hpp"
+#include "engine/config/device.hpp"
 
 namespace bowline::abi_v1 {
 
@@ -107,8 +108,14 @@ Result<OldConfig> narrow(const Result<Config>& config) {
             Error::Kind::configuration,
             "this program was compiled against Bowline 0.1.0, which has no key 'expire_after': compile it again"};
     }
+    if (config->swift_queue_delay_ns != 0) {
+        return Error{
+            Error::Kind::configuration,
+            "this program was compiled against Bowline 0.1.0, which has no key 'swift_queue_delay': compile it again"};
+    }
     OldConfig old{};
     common_fields(old) = common_fields(*config);
+    old.congestion = engine::congestion_of(*config);
     return old;
 }
 

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "bowline/engine.hpp"
+#include "engine/config/device.hpp"
 
 namespace bowline::abi_v2 {
 
@@ -197,6 +198,12 @@ Result<OldConfig> narrow(Result<Config> config) {
             Error::Kind::configuration,
             "this program was compiled against Bowline 0.2.0, which has no key 'expire_after': compile it again"};
     }
+    if (config->swift_queue_delay_ns != 0) {
+        return Error{
+            Error::Kind::configuration,
+            "this program was compiled against Bowline 0.2.0, which has no key 'swift_queue_delay': compile it again"};
+    }
+    config->congestion = engine::congestion_of(*config);
     OldConfig old{};
     each_common_field(old, *config, [](auto& to, auto& from) { to = std::move(from); });
     return old;
@@ -229,6 +236,7 @@ Result<void> set(OldConfig& self, std::string_view key, std::string_view value) 
     Config config;
     each_common_field(config, self, swap);
     const Result<void> done = config.set(key, value);
+    config.congestion = engine::congestion_of(config);
     each_common_field(config, self, swap);
     const Result<OldConfig> fits = narrow(std::move(config));
     return fits ? done : fits.error();

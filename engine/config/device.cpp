@@ -22,4 +22,11 @@ bool has_wire(const Config& config) {
     return spec && spec->has_wire();
 }
 
+Config::Congestion congestion_of(const Config& config) {
+    if (config.congestion != Config::Congestion::auto_) {
+        return config.congestion;
+    }
+    return has_udp_device(config) ? Config::Congestion::swift : Config::Congestion::fixed;
+}
+
 }  // namespace bowline::engine

@@ -12,5 +12,7 @@ bool has_host_device(const Config& config);
 bool has_udp_device(const Config& config);
 /// Whether the device's packets may cross a wire.
 bool has_wire(const Config& config);
+/// `congestion`, with `auto` decided.
+Config::Congestion congestion_of(const Config& config);
 
 }  // namespace bowline::engine

@@ -8,6 +8,7 @@
 #include "dataplane/host/group_name.hpp"
 #include "engine/config/address.hpp"
 #include "engine/config/cpu_list.hpp"
+#include "engine/config/device.hpp"
 #include "engine/config/etcd.hpp"
 #include "engine/config/security.hpp"
 #include "protocol/printable.hpp"
@@ -29,6 +30,7 @@ constexpr std::array kAutoOnOff = {"auto"sv, "on"sv, "off"sv};
 constexpr std::array kOffOn = {"off"sv, "on"sv};
 constexpr std::array kViews = {"static"sv, "external"sv, "etcd"sv};
 constexpr std::array kSecurities = {"auto"sv, "none"sv, "authenticated"sv, "sealed"sv};
+constexpr std::array kCongestions = {"fixed"sv, "swift"sv, "auto"sv};
 constexpr std::array kAutoOn = {"auto"sv, "on"sv};
 constexpr std::array kLogFormats = {"plain"sv, "json"sv};
 constexpr std::array kLogLevels = {"error"sv, "warning"sv, "info"sv, "debug"sv};
@@ -264,12 +266,17 @@ const std::array kKeys = {
     shared(keys::kConnExpiry, &Config::conn_expiry_ns,
            "Connections that carry no message for this long are closed; the next message opens a new one "
            "without delay. 0: never."),
-    shared(keys::kCongestion, &Config::congestion,
+    choice(keys::kCongestion.name, &Config::congestion, kCongestions,
            "How many packets may be in flight to a peer. `fixed`: up to `window`, for links without competing "
-           "traffic; `swift`: as many as keep the measured delay at a target, for networks."),
+           "traffic; `swift`: as many as keep the measured delay at a target, for networks; `auto`, which is what "
+           "holds unless the key is set: `swift` on `udp`, else `fixed`."),
     shared(keys::kSwiftBaseTarget, &Config::swift_base_target_ns,
            "With `congestion = swift`: the target round-trip time with many packets in flight. It must exceed "
            "that of the unloaded path; the difference is the allowed queueing delay."),
+    or_auto(shared(
+        keys::kSwiftQueueDelay, &Config::swift_queue_delay_ns,
+        "For paths of unknown length: the target is at least this much above the least round-trip time seen, and "
+        "only a delay that lasts counts. `auto`: 1ms on `udp`; elsewhere `swift_base_target` holds alone.")),
     shared(keys::kSwiftFsRange, &Config::swift_fs_range_ns,
            "The maximum added to the target for small windows, so that many flows leave each other room. 0: nothing."),
     shared(keys::kSwiftFsMinCwnd, &Config::swift_fs_min_cwnd_milli,
@@ -460,7 +467,9 @@ std::string value_text(const Config& config, const Key& key) {
         }
         return list;
     }
-    const std::int64_t number = number_of(config, key);
+    // Released programs that ask for `congestion` know only the two algorithms.
+    const std::int64_t number =
+        key.name == keys::kCongestion.name ? static_cast<std::int64_t>(congestion_of(config)) : number_of(config, key);
     if (key.zero_is_auto && number == 0) {
         return "auto";
     }

@@ -94,8 +94,8 @@ protocol::Settings protocol_settings(const Config& config, const Sizing& sizing)
     settings.on_uncertain = config.on_uncertain == Config::OnUncertain::report ? protocol::OnUncertain::report
                                                                                : protocol::OnUncertain::resend;
     settings.conn_expiry = Duration::ns(config.conn_expiry_ns);
-    settings.congestion = config.congestion == Config::Congestion::swift ? protocol::CongestionAlgorithm::swift
-                                                                         : protocol::CongestionAlgorithm::fixed;
+    settings.congestion = congestion_of(config) == Config::Congestion::swift ? protocol::CongestionAlgorithm::swift
+                                                                             : protocol::CongestionAlgorithm::fixed;
     settings.swift = {.base_target = Duration::ns(config.swift_base_target_ns),
                       .fs_range = Duration::ns(config.swift_fs_range_ns),
                       .fs_min_cwnd_milli = config.swift_fs_min_cwnd_milli,
@@ -103,7 +103,11 @@ protocol::Settings protocol_settings(const Config& config, const Sizing& sizing)
                       .ai_milli = config.swift_ai_milli,
                       .beta_milli = config.swift_beta_milli,
                       .max_mdf_milli = config.swift_max_mdf_milli,
-                      .min_cwnd_milli = config.swift_min_cwnd_milli};
+                      .min_cwnd_milli = config.swift_min_cwnd_milli,
+                      .queue_delay = Duration::ns(config.swift_queue_delay_ns)};
+    if (config.swift_queue_delay_ns == 0 && has_udp_device(config)) {
+        settings.swift.queue_delay = Duration::ms(1);
+    }
     settings.security = security_of(config);
     settings.rekey_after = Duration::ns(config.rekey_after_ns);
     return settings;

@@ -4,6 +4,7 @@
 #include <string>
 
 #include "dataplane/counter_names.hpp"
+#include "engine/config/device.hpp"
 #include "engine/observe/stall.hpp"
 
 namespace bowline::engine {
@@ -123,12 +124,13 @@ Report Reporter::report(const dataplane::WorkerSnapshot* figures) const {
     }
     if (figures != nullptr) {
         for (PeerReport& peer : report.peers) {
-            const Reachability reachability{.in_view = peer.in_view,
-                                            .external_views = report.external_views,
-                                            .neighbour_known = controller.reaches(peer.number),
-                                            .associated = peer.associated,
-                                            .on_host = peer.on_host,
-                                            .congestion_controlled = config.congestion != Config::Congestion::fixed};
+            const Reachability reachability{
+                .in_view = peer.in_view,
+                .external_views = report.external_views,
+                .neighbour_known = controller.reaches(peer.number),
+                .associated = peer.associated,
+                .on_host = peer.on_host,
+                .congestion_controlled = congestion_of(config) != Config::Congestion::fixed};
             peer.not_sending = why_not_sending(reachability, peer.connection);
             peer.not_receiving = why_not_receiving(peer.connection);
         }

@@ -6,6 +6,7 @@
 
 #include "dataplane/device/device_check.hpp"
 #include "engine/config/address.hpp"
+#include "engine/config/device.hpp"
 
 namespace bowline::engine {
 
@@ -59,7 +60,7 @@ dataplane::dpdk::DeviceOptions device_options(const Config& config, const Sizing
     options.rx_interrupts = config.rx_interrupts == Config::RxInterrupts::on;
     options.tx_checksum_offload = config.tx_checksum_offload == Config::TxChecksumOffload::on;
     options.rx_timestamps = config.rx_timestamps == Config::RxTimestamps::auto_
-                                ? config.congestion == Config::Congestion::swift
+                                ? congestion_of(config) == Config::Congestion::swift
                                 : config.rx_timestamps == Config::RxTimestamps::on;
     options.multicast = multicast_groups(config);
     for (const control::Subnet& subnet : parse_subnets(config.address)) {

@@ -70,6 +70,7 @@ struct [[gnu::abi_tag("v3")]] Config {
     enum class Congestion {
         fixed,  ///< up to `window`: for links without competing traffic
         swift,  ///< adapts to keep the delay at a target: for shared networks
+        auto_,  ///< "auto": `swift` on the device `udp`, else `fixed`
     };
     /// What protects packets. It must be the same on all nodes; see `docs/SECURITY.md`.
     enum class Security {
@@ -129,7 +130,7 @@ struct [[gnu::abi_tag("v3")]] Config {
     std::int64_t retain_time_ns = 10'000'000'000;
     OnUncertain on_uncertain = OnUncertain::report;
     std::int64_t conn_expiry_ns = 0;
-    Congestion congestion = Congestion::fixed;
+    Congestion congestion = Congestion::auto_;
     std::int64_t swift_base_target_ns = 50'000;
     std::int64_t swift_fs_range_ns = 250'000;
     std::uint32_t swift_fs_min_cwnd_milli = 100;      ///< thousandths of a packet
@@ -169,6 +170,8 @@ struct [[gnu::abi_tag("v3")]] Config {
     CoreDumps core_dumps = CoreDumps::auto_;
 
     std::int64_t expire_after_ns = 0;  ///< a message that has not left by this age is withdrawn; 0: never
+    /// What Swift allows above the least round trip of a path; 0: "auto", 1 ms on `udp` and no such rule elsewhere.
+    std::int64_t swift_queue_delay_ns = 0;
 
     // The `_ns` fields as std::chrono durations.
     [[nodiscard]] std::chrono::nanoseconds idle_sleep() const { return std::chrono::nanoseconds(idle_sleep_ns); }
@@ -207,6 +210,10 @@ struct [[gnu::abi_tag("v3")]] Config {
     void set_rekey_after(std::chrono::nanoseconds value) { rekey_after_ns = value.count(); }
     [[nodiscard]] std::chrono::nanoseconds expire_after() const { return std::chrono::nanoseconds(expire_after_ns); }
     void set_expire_after(std::chrono::nanoseconds value) { expire_after_ns = value.count(); }
+    [[nodiscard]] std::chrono::nanoseconds swift_queue_delay() const {
+        return std::chrono::nanoseconds(swift_queue_delay_ns);
+    }
+    void set_swift_queue_delay(std::chrono::nanoseconds value) { swift_queue_delay_ns = value.count(); }
 
     /// Reads a TOML file.
     static Result<Config> load(const std::string& path);

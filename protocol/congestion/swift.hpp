@@ -15,6 +15,9 @@ namespace bowline::protocol {
 /// RTT. The target is higher for small windows (§3.5: flow-based scaling), so that many flows can share the path and
 /// large ones yield to small ones. A window below one packet is paced: one packet every rtt / cwnd.
 ///
+/// The paper's target is absolute, for one data centre's hardware. With `queue_delay` it is relative to the least delay
+/// seen, for paths of any length through kernels and schedulers, and only a delay that lasts for a round trip counts.
+///
 /// docs/PROTOCOL.md §6.7 lists the differences from the paper; docs/adr/0014 explains them.
 ///
 /// Uses integer arithmetic, with windows in 1/65536 of a packet, so that runs are identical on every machine. Owner:
@@ -50,6 +53,11 @@ public:
 private:
     friend struct bowline::Inspector;
     [[nodiscard]] bool may_decrease(Time now, Duration rtt) const { return now - decreased_at_ >= rtt; }
+    [[nodiscard]] bool is_relative() const { return queue_delay_us_ != 0; }
+    void note_delay(Duration delay);
+    [[nodiscard]] Duration least_target() const;
+    [[nodiscard]] std::uint64_t share_for(Duration delay, Duration target) const;
+    void on_queue(Time now, Duration delay, Duration target);
     void grow(std::uint64_t pkts);
     void decrease(Time now, std::uint64_t share);
     void settle(const CongestionView& view);
@@ -63,15 +71,20 @@ private:
     std::uint32_t beta_;
     std::uint32_t max_mdf_;
     std::uint32_t min_cwnd_;
-    std::uint64_t max_cwnd_;
+    std::uint32_t max_cwnd_;
+    std::uint32_t queue_delay_us_;
     Duration gap_max_;
 
-    std::uint64_t cwnd_;
-    std::uint32_t allowed_pkts_ = 0;
-    std::uint32_t granted_pkts_ = 0;  ///< allowed from a timeout to the next ack, regardless of cwnd; 0: none
-    std::uint32_t timeouts_ = 0;      ///< consecutive
-    bool starting_ = true;            ///< no congestion seen yet
-    Duration rtt_;                    ///< latest sample; 0: none
+    // Narrow, since every peer has them.
+    std::uint32_t cwnd_;
+    std::uint16_t allowed_pkts_ = 0;
+    std::uint16_t granted_pkts_ = 0;         ///< allowed from a timeout to the next ack, regardless of cwnd; 0: none
+    std::uint32_t doubles_until_;            ///< the window up to which it doubles each round trip; 0 after congestion
+    std::uint32_t least_delay_us_ : 27 = 0;  ///< if is_relative(): the path's own delay; 0: unknown
+    std::uint32_t timeouts_ : 3 = 0;         ///< consecutive, as far as they matter
+    std::uint32_t has_drained_ : 1 = 0;      ///< if is_relative(): least_delay_us_ has had its chance to be right
+    Time late_since_ = Time::never();        ///< if is_relative(): no delay has been below the target since
+    Duration rtt_;                           ///< latest sample; 0: none
     Time decreased_at_ = Time::at_ns(INT64_MIN / 2);
     Time release_at_ = Time::never();
 };

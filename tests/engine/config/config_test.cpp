@@ -117,7 +117,7 @@ TEST(ConfigParse, TakesDecimalsAsFloatsAndAsWholeNumbers) {
     EXPECT_EQ(parse_error("swift_ai = 1000000"),
               "a.toml:1:12: key 'swift_ai': must be a number such as 0.5, 0.001 to 100, not 1000000");
     EXPECT_EQ(parse_error("congestion = \"swfit\""),
-              "a.toml:1:14: key 'congestion': must be fixed or swift, not 'swfit'; did you mean 'swift'?");
+              "a.toml:1:14: key 'congestion': must be fixed, swift or auto, not 'swfit'; did you mean 'swift'?");
 }
 
 TEST(ConfigParse, SaysWhatAKeyMayBeWhenItsTypeIsWrong) {

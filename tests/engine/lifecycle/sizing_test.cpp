@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "engine/config/keys.hpp"
+
 namespace bowline::engine {
 namespace {
 
@@ -63,6 +65,24 @@ TEST(ProtocolSettings, AreThoseOfTheConfigurationAndTheSameByDefault) {
                                                          .beta_milli = 6,
                                                          .max_mdf_milli = 7,
                                                          .min_cwnd_milli = 8}));
+}
+
+TEST(ProtocolSettings, OnUdpSwiftFollowsThePathUnlessTheUserChoosesOtherwise) {
+    Config config = with_peers(1);
+    const auto settings = [&config] { return protocol_settings(config, *size_engine(config)); };
+    const auto shown = [&config] { return value_text(config, *find_key("congestion")); };
+    EXPECT_EQ(shown(), "fixed");
+    config.device = "udp,gso=off";
+    EXPECT_EQ(shown(), "swift");
+    EXPECT_EQ(settings().congestion, protocol::CongestionAlgorithm::swift);
+    EXPECT_EQ(settings().swift.queue_delay, protocol::Duration::ms(1));
+    ASSERT_TRUE(config.set("swift_queue_delay", "5ms"));
+    EXPECT_EQ(settings().swift.queue_delay, protocol::Duration::ms(5));
+    config.congestion = Config::Congestion::fixed;
+    EXPECT_EQ(shown(), "fixed");
+    EXPECT_EQ(settings().congestion, protocol::CongestionAlgorithm::fixed);
+    ASSERT_TRUE(config.set("congestion", "auto"));
+    EXPECT_EQ(shown(), "swift");
 }
 
 TEST(Sizing, SaysWhichKeyToRaiseWhenThePoolIsTooSmall) {
