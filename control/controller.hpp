@@ -9,6 +9,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "control/counters.hpp"
@@ -100,6 +101,16 @@ public:
     /// Before start(): peers come from a Membership. Those added later join the view only once they answer, and a HELLO
     /// from an unknown address is no cause for a warning, since it may simply have overtaken the sender's entry.
     void expect_discovery() { discovers_ = true; }
+    /// Gives a configured peer another IP address, or none. As on a reload, its streams go on.
+    void move_peer(protocol::Time now, dataplane::PeerIndex peer, protocol::wire::IpAddress ip);
+    /// The configured peer with this address, or kNoPeer.
+    [[nodiscard]] dataplane::PeerIndex holder_of(const protocol::wire::UdpAddress& address) const {
+        return addresses_.holder_of(address);
+    }
+    /// Hears of a greeting from where no peer of that name is; `name` is empty if keys hide it. Returns true if that
+    /// is no cause for a warning yet. It must not call the controller's mutating functions.
+    using OnStranger = std::function<bool(protocol::Time now, std::string_view name, protocol::wire::IpAddress from)>;
+    void set_on_stranger(OnStranger on_stranger) { on_stranger_ = std::move(on_stranger); }
     /// See Liveness::set_worker_behind().
     void set_worker_behind(bool behind) { liveness_.set_worker_behind(behind); }
     /// Number of peers ever configured, each of which has an index.
@@ -276,6 +287,9 @@ private:
     void remove_peer(protocol::Time now, dataplane::PeerIndex index);
     void say_configuration(dataplane::PeerIndex index);
     void index_addresses();
+    [[nodiscard]] bool is_expected(protocol::Time now, std::string_view name, protocol::wire::IpAddress from) const {
+        return on_stranger_ && on_stranger_(now, name, from);
+    }
     void choose_way(dataplane::PeerIndex index);
     void look_for_way(dataplane::PeerIndex index);
 
@@ -323,6 +337,7 @@ private:
     protocol::OwnTerms own_terms_;  ///< advertised in every handshake
     protocol::Random random_;
     LogSink log_;
+    OnStranger on_stranger_;
     Counters counters_;
     PeerAddresses addresses_;
     std::unique_ptr<LinkLayer> link_;

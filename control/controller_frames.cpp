@@ -112,7 +112,7 @@ void Controller::on_greeting(Time now, const Frame& frame) {
     if (!hello) return counters_.add(hello.error());
     if (index == dataplane::kNoPeer) {
         counters_.add(Counter::hello_unknown_address);
-        if (discovers_) return;
+        if (is_expected(now, hello->from.view(), frame.src_ip) || discovers_) return;
         return warn(now, fmt::format("'{}' greets from {}, which is the address of no configured peer; it is not "
                                      "answered. To accept it, add a peer with that name and address",
                                      hello->from.view(),
@@ -164,6 +164,7 @@ void Controller::refuse(Time now, HandshakeRefusal refusal, PeerIndex index, con
                               hello.from.view()));
     } else if (refusal == HandshakeRefusal::wrong_name) {
         counters_.add(Counter::hello_name_mismatch);
+        if (hello.to == local_.name && is_expected(now, hello.from.view(), addresses_.of(index).ip)) return;
         warn(now,
              fmt::format("{}: '{}' greets '{}', but this node is '{}' and its configuration has '{}' at that "
                          "address; names and addresses must agree on both sides",

@@ -61,6 +61,7 @@ void Controller::choose_way(PeerIndex index) {
     } else {
         link_->put_peer(index, addresses_.of(index).ip, peer.static_mac);
     }
+    link_->end_greeting(index);  // its answer would take the old way
     peer.endpoints_due = true;
     liveness_.set_on_host(index, is_on_host(index) && !mutated(protocol::Mutant::host_heartbeats_apart));
 }

@@ -162,7 +162,7 @@ void Controller::on_unproven(Time now, const Notice& notice) {
     const std::optional<KeyMessage> message = KeyMessage::decode(frame.payload);
     if (index == dataplane::kNoPeer) {
         counters_.add(Counter::key_unknown_address);
-        if (discovers_ || !message) return;
+        if (!message || is_expected(now, {}, frame.src_ip) || discovers_) return;
         return warn(now, fmt::format("a node asks for keys from {}, which is the address of no configured peer; it is "
                                      "not answered",
                                      wire::UdpAddress{frame.src_ip, frame.src_port}.to_string(local_.udp_port)));

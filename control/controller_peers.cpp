@@ -95,6 +95,16 @@ void Controller::put_peer(Time now, const PeerChange& change) {
     due_.hasten(index, now);
 }
 
+void Controller::move_peer(Time now, PeerIndex peer, protocol::wire::IpAddress ip) {
+    BOWLINE_CHECK(peer < peers_.size() && peers_[peer].configured);
+    addresses_.set(peer, {ip, addresses_.of(peer).port});
+    index_addresses();
+    choose_way(peer);
+    peers_[peer].handshake.greet(now);
+    if (is_secured()) exchange_of(peer).hasten(now);
+    due_.hasten(peer, now);
+}
+
 /// Stops all handshakes with the peer. service() tells the worker, which tells the peer.
 void Controller::remove_peer(Time now, PeerIndex index) {
     BOWLINE_CHECK(index < peers_.size());

@@ -13,6 +13,7 @@ config_sources = files(
   'config/source.cpp',
   'config/validate.cpp',
   'lifecycle/sizing.cpp',
+  'members/resolver.cpp',
   'members/roster.cpp',
   'security/key_files.cpp',
   'security/secrets.cpp',

@@ -5,6 +5,7 @@
 #include "control/controller.hpp"
 #include "engine/members/discovery.hpp"
 #include "engine/members/host_group.hpp"
+#include "engine/members/host_names.hpp"
 #include "engine/observe/crash_dump.hpp"
 #include "engine/observe/reporter.hpp"
 #include "engine/threads/workers.hpp"
@@ -18,6 +19,7 @@ struct Runtime {
     std::unique_ptr<HostGroup> host;                  ///< if the engine has joined one
     std::unique_ptr<control::Controller> controller;  ///< owner: the control thread
     std::unique_ptr<Workers> workers;
+    std::unique_ptr<HostNames> host_names;
     std::unique_ptr<Discovery> discovery;  ///< with `views = "etcd"`
     std::unique_ptr<Reporter> reporter;
     std::unique_ptr<CrashDump> crash_dump;

@@ -12,6 +12,7 @@
 #include "dataplane/device/device_check.hpp"
 #include "dataplane/device/device_spec.hpp"
 #include "engine/config/device.hpp"
+#include "engine/config/peer.hpp"
 #include "engine/config/security.hpp"
 #include "engine/etcd/credentials.hpp"
 #include "engine/etcd/http.hpp"
@@ -221,6 +222,11 @@ Result<void> Start::make_workers() {
 }
 
 Result<void> Start::make_observers() {
+    // Any request wakes the control thread. If there is no room for one, it is awake already.
+    const auto wake = [&control = *state_.control] { static_cast<void>(control.post({})); };
+    runtime_.host_names = std::make_unique<HostNames>(
+        peer_specs(config_), HostNames::Parts{state_.roster, *runtime_.controller, resolve_by_system, wake, log_});
+    state_.control->follow(*runtime_.host_names);
     if (config_.views == Config::Views::etcd) {
         runtime_.discovery =
             std::make_unique<Discovery>(Discovery::Parts{config_, state_.roster, *runtime_.controller, *state_.control,

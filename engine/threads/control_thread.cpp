@@ -7,6 +7,7 @@
 
 #include "engine/members/discovery.hpp"
 #include "engine/members/host_group.hpp"
+#include "engine/members/host_names.hpp"
 #include "engine/threads/alarm.hpp"
 #include "protocol/wire/host_mac.hpp"
 
@@ -128,9 +129,10 @@ void ControlThread::follow_host(Time now) {
 }
 
 void ControlThread::follow_members(Time now) {
+    members_at_ = stopping_ ? Time::never() : host_names_->tend(now);
     if (discovery_ != nullptr) {
         controller_.set_worker_behind(!all_obeyed());
-        members_at_ = stopping_ ? Time::never() : discovery_->tend(now);
+        members_at_ = stopping_ ? Time::never() : std::min(members_at_, discovery_->tend(now));
     }
 }
 
@@ -249,6 +251,7 @@ void ControlThread::obey(Time now, ControlRequest& request) {
                     controller_.change_keys(now, *request.keyring);
                 }
                 controller_.change_peers(now, request.changes);
+                host_names_->change_peers(request.changes);
                 break;
             case Kind::exclude:
                 controller_.exclude(now, request.peer);

@@ -28,6 +28,7 @@ namespace bowline::engine {
 class Alarm;
 class Discovery;
 class HostGroup;
+class HostNames;
 
 /// The thread that drives the Controller: notices of the workers in, commands out, deadlines; follows the link; and
 /// does what the application and operators ask (post()). It sleeps when there is nothing to do, and whoever has
@@ -57,6 +58,8 @@ public:
 
     /// Before start(), with `views = "etcd"`.
     void follow(Discovery& discovery) { discovery_ = &discovery; }
+    /// Before start().
+    void follow(HostNames& names) { host_names_ = &names; }
     /// Before start(). True if `bowline share` connects the group to a network.
     bool follow(HostGroup& host);
     /// Before start(), in inline mode. `alarm` wakes the worker's thread.
@@ -160,6 +163,7 @@ private:
     protocol::Time tend_at_;
     HostGroup* host_ = nullptr;
     Discovery* discovery_ = nullptr;
+    HostNames* host_names_ = nullptr;
     protocol::Time members_at_ = protocol::Time::never();
     std::atomic<bool> stop_asked_{false};
     std::atomic<bool> farewell_said_{false};

@@ -16,6 +16,7 @@
 #include "control/control_frame.hpp"
 #include "control/controller.hpp"
 #include "protocol/wire/control_body.hpp"
+#include "protocol/wire/kernel_mac.hpp"
 
 /// A test bench for the controller: tests inject frames and inspect the resulting commands.
 namespace bowline::control::test {
@@ -42,6 +43,14 @@ inline LocalNode node(const char* own_name, const char* own_ip, std::uint8_t own
     local.incarnation = 1'000U + own_mac;
     local.address = {.mac = mac(own_mac), .subnets = {{.ip = ip(own_ip)}}};
     local.max_packet = 1472;
+    return local;
+}
+
+/// A node on the kernel's sockets that listens on both wildcards.
+inline LocalNode kernel_node(const char* own_name) {
+    LocalNode local = node(own_name, "0.0.0.0", 1);
+    local.address.subnets = {{.ip = ip("0.0.0.0"), .prefix_bits = 0}, {.ip = ip("::"), .prefix_bits = 0}};
+    local.routing = dataplane::Routing::kernel;
     return local;
 }
 
@@ -203,10 +212,15 @@ public:
                 .dst_mac = local_.address.mac,
                 .src_ip = peers_[peer].ip,
                 .dst_ip = local_.address.source_for(peers_[peer].ip),
-                .src_port = local_.udp_port,
+                .src_port = peers_[peer].address(local_.udp_port).port,
                 .dst_port = local_.udp_port,
                 .vlan = local_.vlan,
                 .dscp = 0};
+    }
+    /// As a kernel passes it on.
+    [[nodiscard]] wire::Endpoints via_kernel(const char* from_ip, const char* to_ip,
+                                             std::uint16_t from_port = 7727) const {
+        return {wire::kKernelMac, wire::kOwnMac, ip(from_ip), ip(to_ip), from_port, local_.udp_port};
     }
     [[nodiscard]] wire::Hello hello_of(PeerIndex peer, std::uint64_t incarnation, std::uint64_t count,
                                        std::uint32_t tag) const {
@@ -292,8 +306,10 @@ public:
     /// Runs start-up, ARP and a handshake with the peer, acting as responder. Returns the local tag.
     std::uint32_t associate(PeerIndex peer, std::uint8_t peer_mac, std::uint64_t incarnation, std::uint64_t count,
                             std::uint32_t tag) {
-        notice(Notice::Kind::frame,
-               hello_frame(wire::Type::hello, hello_of(peer, incarnation, count, tag), from(peer, peer_mac)));
+        return associate(peer, hello_of(peer, incarnation, count, tag), from(peer, peer_mac));
+    }
+    std::uint32_t associate(PeerIndex peer, const wire::Hello& hello, const wire::Endpoints& endpoints) {
+        notice(Notice::Kind::frame, hello_frame(wire::Type::hello, hello, endpoints));
         const auto expected = said(Command::Kind::expect);
         if (expected.empty()) {
             ADD_FAILURE() << "the HELLO was not answered";
