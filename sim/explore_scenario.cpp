@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <iterator>
 #include <string>
+#include <string_view>
 #include <utility>
 
 #include <fmt/format.h>
@@ -57,6 +58,7 @@ public:
         set_congestion();
         set_sharing();
         set_families();
+        set_stations();
         for (NodeId from = 0; from < size; ++from) {
             for (NodeId to = 0; to < size; ++to) {
                 if (from != to) {
@@ -141,6 +143,28 @@ private:
         for (NodeId node = 0; node < scenario_.nodes.size(); ++node) {
             if (chance(random, percent)) {
                 set(node, "ipv6", "on");
+            }
+        }
+    }
+
+    /// A quarter of the seeds have nodes on the kernel's sockets, and ports of their own.
+    void set_stations() {
+        Random random(scenario_.seed ^ 0x55647021);  // "Udp!"
+        if (!chance(random, 25)) {
+            return;
+        }
+        // Two nodes that each greet from an address that the other does not know would never meet.
+        bool has_second_address = false;
+        for (NodeId node = 0; node < scenario_.nodes.size(); ++node) {
+            if (chance(random, 50)) {
+                set(node, "port", 7700 + 10 * std::uint64_t{node});
+            }
+            const char* const udp = pick(random, {"off", "on", "shared", "shared", "two_addresses", "behind_nat"});
+            if (std::string_view(udp) != "two_addresses" || !std::exchange(has_second_address, true)) {
+                set(node, "udp", udp);
+            }
+            if (chance(random, 70)) {
+                set(node, "swift_queue_delay", between(random, Duration::us(10), Duration::ms(2)));
             }
         }
     }

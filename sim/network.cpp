@@ -7,7 +7,6 @@
 #include "protocol/wire/bytes.hpp"
 #include "protocol/wire/envelope.hpp"
 #include "protocol/wire/ethernet.hpp"
-#include "protocol/wire/header_template.hpp"
 
 namespace bowline::sim {
 
@@ -70,7 +69,8 @@ Network::Network(Clock& clock, protocol::Random random, std::size_t nodes)
       links_(nodes * nodes),
       sent_(nodes * nodes),
       sinks_(nodes, nullptr),
-      ipv6_(nodes) {
+      ipv6_(nodes),
+      stations_(nodes) {
     BOWLINE_CHECK(nodes > 0 && nodes < 200);
 }
 
@@ -88,6 +88,13 @@ BottleneckId Network::add_bottleneck(const Bottleneck::Config& config) {
 
 void Network::transmit(NodeId from, std::span<const std::byte> frame) {
     BOWLINE_CHECK(frame.size() >= wire::kEthernetBytes && frame.size() <= kFrameBytesMax);
+    if (stations_.of(from).has_kernel()) {
+        return forward(from, stations_.send(from, frame));
+    }
+    forward(from, frame);
+}
+
+void Network::forward(NodeId from, std::span<const std::byte> frame) {
     const auto mac = wire::MacAddress::load(frame.data());
     if (mac.is_multicast()) {
         for (std::size_t to = 0; to < nodes_; ++to) {
@@ -99,7 +106,7 @@ void Network::transmit(NodeId from, std::span<const std::byte> frame) {
     }
     for (std::size_t to = 0; to < nodes_; ++to) {
         if (mac == mac_of(static_cast<NodeId>(to))) {
-            send_on(from, static_cast<NodeId>(to), frame);
+            send_on(from, stations_.receiver_behind(static_cast<NodeId>(to), frame), frame);
             return;
         }
     }
@@ -168,18 +175,7 @@ void Network::forge(NodeId from, NodeId to, std::span<const std::byte> frame) {
     }
     const Forger::Datagram forged = forger_->forge({from, to, {payload.begin(), payload.end()}});
     const bool ipv6 = talk_ipv6(forged.from, forged.to);
-    const std::uint16_t port = wire::load_be16(payload.data() - wire::kUdpBytes);
-    const wire::HeaderTemplate headers({.src_mac = mac_of(forged.from),
-                                        .dst_mac = mac_of(forged.to),
-                                        .src_ip = ip_of(forged.from, ipv6),
-                                        .dst_ip = ip_of(forged.to, ipv6),
-                                        .src_port = port,
-                                        .dst_port = port});
-    std::vector<std::byte> buffer(wire::HeaderTemplate::kWriteBytes + forged.payload.size());
-    std::byte* const copy = buffer.data() + wire::HeaderTemplate::kWriteBytes;
-    std::ranges::copy(forged.payload, copy);
-    const std::span<const std::byte> whole(headers.write(copy, forged.payload.size()), copy + forged.payload.size());
-    headers.fill_udp_checksum(copy, forged.payload.size());
+    const Stations::Bytes whole = stations_.frame_between(forged.from, forged.to, ipv6, forged.payload);
     note(forged.from, forged.to, whole, Outcome::forged);
     clock_.plan(clock_.now() + link(from, to).delay / 2, Event::Kind::frame, store(forged.to, whole));
 }
@@ -244,7 +240,14 @@ void Network::arrive(std::uint32_t subject) {
     if (audit_ != nullptr) {
         audit_->on_arrived(stored.to, std::span(stored.bytes).first(stored.length));
     }
-    sinks_[stored.to]->on_frame(std::span(stored.bytes).first(stored.length));
+    const std::span<const std::byte> frame = std::span(stored.bytes).first(stored.length);
+    if (!stations_.of(stored.to).has_kernel()) {
+        sinks_[stored.to]->on_frame(frame);
+    } else if (const Stations::Bytes datagram = stations_.receive(stored.to, frame); !datagram.empty()) {
+        sinks_[stored.to]->on_frame(datagram);
+    } else if (const Stations::Bytes reply = stations_.answer_arp(stored.to, frame); !reply.empty()) {
+        forward(stored.to, reply);
+    }
     drop(subject);
 }
 

@@ -16,6 +16,7 @@
 #include "sim/clock.hpp"
 #include "sim/envelope_audit.hpp"
 #include "sim/forger.hpp"
+#include "sim/stations.hpp"
 
 namespace bowline::sim {
 
@@ -101,6 +102,9 @@ public:
     /// Two nodes talk IPv6 if both have it, else IPv4. Set before the nodes are made.
     void enable_ipv6(NodeId node) { ipv6_[node] = true; }
     [[nodiscard]] bool talk_ipv6(NodeId a, NodeId b) const { return ipv6_[a] && ipv6_[b]; }
+    /// Set before the nodes are made.
+    [[nodiscard]] Stations& stations() { return stations_; }
+    [[nodiscard]] const Stations& stations() const { return stations_; }
     void attach(NodeId node, FrameSink& sink) { sinks_[node] = &sink; }
     /// Has the audit watch this node. Without any secured node there is none.
     void mark_secured(NodeId node);
@@ -145,6 +149,7 @@ private:
         bool heartbeat;
     };
 
+    void forward(NodeId from, std::span<const std::byte> frame);
     void send_on(NodeId from, NodeId to, std::span<const std::byte> frame);
     void forge(NodeId from, NodeId to, std::span<const std::byte> frame);
     void launch(NodeId from, NodeId to, std::span<const std::byte> frame, Duration extra, bool corrupt,
@@ -167,6 +172,7 @@ private:
     std::vector<std::array<std::uint64_t, kTypes>> sent_;
     std::vector<FrameSink*> sinks_;
     std::vector<bool> ipv6_;
+    Stations stations_;
     std::vector<std::unique_ptr<Stored>> stored_;
     std::vector<std::uint32_t> free_;
     Filter filter_;

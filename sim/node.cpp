@@ -7,12 +7,12 @@
 #include <fmt/format.h>
 
 #include "protocol/check.hpp"
+#include "protocol/wire/kernel_mac.hpp"
 
 namespace bowline::sim {
 
 namespace {
 
-constexpr std::uint16_t kUdpPort = 7727;
 constexpr std::size_t kCommands = 64;
 /// How many times unproductive turns double the delay to the next turn. A loop that cannot do due work, such as sending
 /// an ack with no free packet, would otherwise retry as often as a real one, which is too slow to simulate.
@@ -32,9 +32,10 @@ std::vector<control::PeerSpec> specs_of(NodeId self, const std::vector<std::stri
     std::vector<control::PeerSpec> specs;
     for (NodeId node = 0; node < names.size(); ++node) {
         if (node != self) {
-            specs.push_back({.name = name_of(names[node]),
-                             .ip = Network::ip_of(node, network.talk_ipv6(self, node)),
-                             .static_mac = std::nullopt});
+            const protocol::wire::UdpAddress address =
+                network.stations().address_of(node, network.talk_ipv6(self, node));
+            specs.push_back(
+                {.name = name_of(names[node]), .ip = address.ip, .static_mac = std::nullopt, .port = address.port});
         }
     }
     return specs;
@@ -44,13 +45,22 @@ bool has_ipv4(const NodeConfig& config, std::span<const control::PeerSpec> peers
     return !config.ipv6 || std::ranges::any_of(peers, [](const control::PeerSpec& peer) { return !peer.ip.is_v6(); });
 }
 
-control::OwnAddress address_of(NodeId node, const NodeConfig& config, std::span<const control::PeerSpec> peers) {
-    control::OwnAddress own{.mac = Network::mac_of(node), .subnets = {}};
+control::OwnAddress address_of(NodeId node, const NodeConfig& config, const Stations& stations,
+                               std::span<const control::PeerSpec> peers) {
+    const bool has_kernel = config.station.has_kernel();
+    // As in the engine, shared memory needs a definite address.
+    const bool has_wildcard = config.station.udp == Station::Udp::two_addresses && !config.host;
+    control::OwnAddress own{.mac = has_kernel ? protocol::wire::kOwnMac : Network::mac_of(node), .subnets = {}};
+    const auto add = [&](bool ipv6, std::uint8_t prefix_bits) {
+        const protocol::wire::IpAddress ip = stations.address_of(node, ipv6).ip;
+        own.subnets.push_back(
+            {.ip = has_wildcard ? ip.unspecified() : ip, .prefix_bits = has_kernel ? std::uint8_t{0} : prefix_bits});
+    };
     if (has_ipv4(config, peers)) {
-        own.subnets.push_back({.ip = Network::ip_of(node), .prefix_bits = 24});
+        add(false, 24);
     }
     if (config.ipv6) {
-        own.subnets.push_back({.ip = Network::ip_of(node, true), .prefix_bits = 64});
+        add(true, 64);
     }
     return own;
 }
@@ -70,34 +80,38 @@ Node::Process::Process(const Node& node, std::uint64_t incarnation_of_it, NodePo
       activity(peers.size()),
       commands(kCommands),
       notices(notices_for(peers.size())),
-      controller(node.config_.settings,
-                 {.name = name_of(node.config_.name),
-                  .incarnation = incarnation,
-                  .address = address_of(node.id_, node.config_, peers),
-                  .udp_port = kUdpPort,
-                  .vlan = protocol::wire::kNoVlan,
-                  .max_packet = packet_bytes_of(node.config_)},
-                 node.config_.discovers ? peers.first(0) : peers, protocol::Random(incarnation ^ 0xC0), activity,
-                 [&node](control::LogLevel level, const std::string& text) {
-                     if (node.log_) {
-                         node.log_(level, text);
-                     }
-                 }),
+      controller(
+          node.config_.settings,
+          {.name = name_of(node.config_.name),
+           .incarnation = incarnation,
+           .address = address_of(node.id_, node.config_, node.network_.stations(), peers),
+           .udp_port = node.network_.stations().address_of(node.id_).port,
+           .vlan = protocol::wire::kNoVlan,
+           .max_packet = packet_bytes_of(node.config_),
+           .routing = node.config_.station.has_kernel() ? dataplane::Routing::kernel : dataplane::Routing::ethernet},
+          node.config_.discovers ? peers.first(0) : peers, protocol::Random(incarnation ^ 0xC0), activity,
+          [&node](control::LogLevel level, const std::string& text) {
+              if (node.log_) {
+                  node.log_(level, text);
+              }
+          }),
       worker(port,
              {.settings = node.config_.settings,
               .peers = static_cast<std::uint16_t>(peers.size()),
               .spare_peers = static_cast<std::uint16_t>(node.config_.discovers ? peers.size() : 0),
               .incarnation = incarnation,
-              .ip = has_ipv4(node.config_, peers) ? Network::ip_of(node.id_).v4() : protocol::wire::Ipv4Address(),
+              .ip = has_ipv4(node.config_, peers) ? controller.local().address.subnets.front().ip.v4()
+                                                  : protocol::wire::Ipv4Address(),
               .ip6 = controller.local().address.ipv6(),
-              .udp_port = kUdpPort,
-              .write_checksums = true,
-              .verify_checksums = true,
+              .udp_port = controller.local().udp_port,
+              .write_checksums = !node.config_.station.has_kernel(),
+              .verify_checksums = !node.config_.station.has_kernel(),
               .short_cuts = node.id_ % 2 == 0,  // off on odd nodes: behaviour must be identical
               .packet_bytes_max = packet_bytes_of(node.config_),
               .data_packets_max = node.config_.data_packets_max,
               .received_packets_max = node.config_.received_packets_max,
-              .full_windows = node.config_.full_windows},
+              .full_windows = node.config_.full_windows,
+              .takes_any_ip = controller.local().address.has(protocol::wire::IpAddress())},
              commands, notices, activity, protocol::Random(incarnation ^ 0xDA), now,
              dataplane::make_key_table(
                  {.settings = node.config_.settings, .peers = static_cast<std::uint16_t>(peers.size()), .ip = {}})) {}

@@ -39,6 +39,7 @@ struct NodeConfig {
     bool host = false;                  ///< shares memory with the other nodes that have this
     bool discovers = false;             ///< starts without peers and learns them from set_members()
     bool ipv6 = false;                  ///< with the peers that have it too; it keeps IPv4 if others need that
+    Station station;
 };
 
 /// The key that a simulated node of this name starts with.

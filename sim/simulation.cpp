@@ -38,6 +38,7 @@ Simulation::Simulation(std::uint64_t seed, std::span<const NodeConfig> nodes, Ar
         arena.pools.push_back(std::make_unique<PacketPool>());
     }
     for (NodeId id = 0; id < nodes.size(); ++id) {
+        network_.stations().set(id, nodes[id].station);
         if (nodes[id].ipv6) {
             network_.enable_ipv6(id);
         }

@@ -29,6 +29,7 @@ constexpr std::int64_t kDay = 86'400 * kSecond;
 constexpr std::int64_t kMtuMax = 2000;
 constexpr std::int64_t kIpAndUdpBytes = 28;
 constexpr std::array<std::string_view, 2> kOffOn = {"off", "on"};
+constexpr std::array<std::string_view, 5> kUdpWords = {"off", "on", "shared", "two_addresses", "behind_nat"};
 
 using Setter = void (*)(NodeSettings& settings, std::int64_t value);
 
@@ -102,6 +103,7 @@ constexpr std::array kKeys = {
                settings.config.settings.congestion = static_cast<protocol::CongestionAlgorithm>(value);
            }),
     shared(keys::kSwiftBaseTarget, set_swift_duration<&SwiftSettings::base_target>),
+    shared(keys::kSwiftQueueDelay, set_swift_duration<&SwiftSettings::queue_delay>),
     shared(keys::kSwiftFsRange, set_swift_duration<&SwiftSettings::fs_range>),
     shared(keys::kSwiftFsMinCwnd, set_swift<&SwiftSettings::fs_min_cwnd_milli>),
     shared(keys::kSwiftFsMaxCwnd, set_swift<&SwiftSettings::fs_max_cwnd_milli>),
@@ -141,6 +143,14 @@ constexpr std::array kKeys = {
         [](NodeSettings& settings, std::int64_t value) { settings.config.host = value != 0; }},
     Key{{.name = "ipv6", .kind = ValueKind::choice, .choices = kOffOn},
         [](NodeSettings& settings, std::int64_t value) { settings.config.ipv6 = value != 0; }},
+    Key{{.name = "udp", .kind = ValueKind::choice, .choices = kUdpWords},
+        [](NodeSettings& settings, std::int64_t value) {
+            settings.config.station.udp = static_cast<Station::Udp>(value);
+        }},
+    sim_key("port", ValueKind::number, 1, 65'000,
+            [](NodeSettings& settings, std::int64_t value) {
+                settings.config.station.port = static_cast<std::uint16_t>(value);
+            }),
     sim_key("rx_ring", ValueKind::number, 1, 65536,
             [](NodeSettings& settings, std::int64_t value) {
                 settings.config.port.rx_ring = static_cast<std::uint32_t>(value);

@@ -12,8 +12,10 @@
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 
+#include "../control/address_drills.hpp"
 #include "../sim/key_drills.hpp"
 #include "../sim/members.hpp"
+#include "../sim/path_drills.hpp"
 #include "protocol/mutant.hpp"
 #include "sim/explore.hpp"
 #include "sim/isolated.hpp"
@@ -128,10 +130,22 @@ std::string lying_source_that_notices(Mutant mutant) {
 }
 
 std::string what_notices(Mutant mutant) {
-    const std::map<Mutant, std::string (*)(Arena&)> drills = {{Mutant::r11_sends_after_jump, drill_clock_jump},
-                                                              {Mutant::members_revoked_stays, drill_revocation},
-                                                              {Mutant::members_withdrawn_listed, drill_withdrawal},
-                                                              {Mutant::members_share_key, drill_shared_key}};
+    const std::map<Mutant, std::string (*)(Arena&)> drills = {
+        {Mutant::r11_sends_after_jump, drill_clock_jump},
+        {Mutant::members_revoked_stays, drill_revocation},
+        {Mutant::members_withdrawn_listed, drill_withdrawal},
+        {Mutant::members_share_key, drill_shared_key},
+        {Mutant::swift_spike_is_queue, drill_pauses_on_a_long_path},
+        {Mutant::swift_path_never_grows, drill_longer_path},
+        {Mutant::swift_timeout_lasts, drill_long_pause},
+        {Mutant::swift_latecomer_stays, drill_latecomer}};
+    const std::map<Mutant, std::string (*)()> address_drills = {
+        {Mutant::source_follows_any_hello, control::test::drill_unproved_hello},
+        {Mutant::source_outlives_peer, control::test::drill_source_while_down},
+        {Mutant::named_peer_stays_if_heard, control::test::drill_heard_from_the_old_address}};
+    if (address_drills.contains(mutant)) {
+        return with_mutant(mutant, address_drills.at(mutant));
+    }
     if (drills.contains(mutant)) {
         return with_mutant(mutant, [&] {
             Arena arena;
