@@ -63,8 +63,8 @@ int open_pidfd(pid_t pid) { return static_cast<int>(syscall(SYS_pidfd_open, pid,
 Result<ChildProcess> ChildProcess::start(const std::vector<std::string>& command, const std::string& out,
                                          const std::string& err, const std::vector<std::string>& environment) {
     constexpr int flags = O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC;
-    const os::UniqueFd out_fd(::open(out.c_str(), flags, 0600));
-    const os::UniqueFd err_fd(::open(err.c_str(), flags, 0600));
+    const os::Descriptor out_fd(::open(out.c_str(), flags, 0600), os::InChild::kept);
+    const os::Descriptor err_fd(::open(err.c_str(), flags, 0600), os::InChild::kept);
     if (!out_fd || !err_fd) {
         return failed(fmt::format("cannot write '{}'", out_fd ? err : out));
     }
@@ -76,7 +76,7 @@ Result<ChildProcess> ChildProcess::start(const std::vector<std::string>& command
     if (pid == 0) {
         become(command, out_fd.get(), err_fd.get(), environment, parent);
     }
-    return ChildProcess(pid, os::UniqueFd(open_pidfd(pid)));
+    return ChildProcess(pid, os::Descriptor(open_pidfd(pid)));
 }
 
 ChildProcess::ChildProcess(ChildProcess&& other) noexcept

@@ -7,7 +7,7 @@
 #include <sys/types.h>
 
 #include "bowline/result.hpp"
-#include "os/unique_fd.hpp"
+#include "os/descriptor.hpp"
 
 namespace bowline::tools {
 
@@ -28,12 +28,12 @@ public:
     void stop(std::chrono::milliseconds patience);
 
 private:
-    ChildProcess(pid_t pid, os::UniqueFd pidfd) : pid_(pid), pidfd_(std::move(pidfd)) {}
+    ChildProcess(pid_t pid, os::Descriptor pidfd) : pid_(pid), pidfd_(std::move(pidfd)) {}
     bool ends_within(std::chrono::milliseconds patience, bool until_told_to_stop);
     int collect();
 
     pid_t pid_ = -1;  ///< -1: reaped
-    os::UniqueFd pidfd_;
+    os::Descriptor pidfd_;
 };
 
 /// Runs `command` to completion. Returns its output, or an error that includes its standard error.

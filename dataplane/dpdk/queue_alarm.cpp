@@ -20,6 +20,7 @@
 #include <unistd.h>
 
 #include "dataplane/dpdk/dpdk_version.hpp"
+#include "os/epoll_wait.hpp"
 #include "os/open_descriptors.hpp"
 #include "os/text_file.hpp"
 
@@ -118,17 +119,16 @@ void QueueAlarm::find() {
     } else {
         source = gate_.packet_socket.load();
     }
-    fd_ = source >= 0 ? fcntl(source, F_DUPFD_CLOEXEC, 0) : -1;
-    if (epoll_event event{.events = EPOLLIN, .data = {}};
-        fd_ >= 0 && epoll_ctl(epoll_, EPOLL_CTL_ADD, fd_, &event) != 0) {
+    source_ = os::Descriptor(source >= 0 ? fcntl(source, F_DUPFD_CLOEXEC, 0) : -1);
+    if (source_ && !os::add_to_epoll(epoll_, source_.get())) {
         forget();
     }
 }
 
 void QueueAlarm::forget() {
-    if (fd_ >= 0) {
-        epoll_ctl(epoll_, EPOLL_CTL_DEL, fd_, nullptr);
-        close(std::exchange(fd_, -1));
+    if (source_) {
+        epoll_ctl(epoll_, EPOLL_CTL_DEL, source_.get(), nullptr);
+        source_.reset();
     }
     memif_flags_ = nullptr;
     armed_ = false;
@@ -144,7 +144,7 @@ bool QueueAlarm::arm() {
         forget();
         find();
     }
-    if (fd_ < 0) {
+    if (!source_) {
         return false;
     }
     armed_ = true;
@@ -152,10 +152,11 @@ bool QueueAlarm::arm() {
         std::atomic_ref(*memif_flags_).store(0);  // the driver's next poll also clears the eventfd
     } else if (is_card_) {
         eventfd_t ignored = 0;
-        eventfd_read(fd_, &ignored);
+        eventfd_read(source_.get(), &ignored);
         armed_ = rte_eth_dev_rx_intr_enable(device_.port_id(), 0) == 0;
     } else {
-        os::socket_option(fd_, SO_ERROR);  // once the interface has been down, an unread error keeps the socket ready
+        os::socket_option(source_.get(),
+                          SO_ERROR);  // once the interface has been down, an unread error keeps the socket ready
     }
     return armed_;
 }

@@ -3,6 +3,7 @@
 #include <cstdint>
 
 #include "dataplane/dpdk/device.hpp"
+#include "os/descriptor.hpp"
 
 namespace bowline::dataplane::dpdk {
 
@@ -33,7 +34,7 @@ private:
     bool is_card_;
     bool armed_ = false;
     std::uint32_t opening_ = 0;  ///< of the gate, for which the members below hold
-    int fd_ = -1;  ///< a duplicate, so that it can leave the epoll set after the driver has closed its own
+    os::Descriptor source_;  ///< a duplicate, so that it can leave the epoll set after the driver has closed its own
     std::uint16_t* memif_flags_ = nullptr;
 };
 

@@ -12,7 +12,7 @@
 #include <fcntl.h>
 #include <unistd.h>
 
-#include "os/unique_fd.hpp"
+#include "os/descriptor.hpp"
 #include "protocol/printable.hpp"
 
 namespace bowline::engine::etcd {
@@ -50,7 +50,7 @@ Result<std::string> read_password(const Config& config) {
         return readable.error();
     }
     std::array<char, 2048> bytes{};
-    const os::UniqueFd file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
+    const os::Descriptor file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
     const ssize_t length = std::max<ssize_t>(::read(file.get(), bytes.data(), bytes.size()), 0);
     std::string_view text(bytes.data(), static_cast<std::size_t>(length));
     text.remove_prefix(text.starts_with("\xEF\xBB\xBF") ? 3 : 0);

@@ -107,7 +107,7 @@ void CtlServer::keep_socket() {
 }
 
 void CtlServer::accept() {
-    os::UniqueFd fd(::accept4(socket_.fd(), nullptr, nullptr, SOCK_CLOEXEC | SOCK_NONBLOCK));
+    os::Descriptor fd(::accept4(socket_.fd(), nullptr, nullptr, SOCK_CLOEXEC | SOCK_NONBLOCK));
     if (!fd) {
         if (errno != EAGAIN && errno != EINTR && errno != ECONNABORTED) {
             accept_at_ = Clock::now() + kAcceptPause;

@@ -10,7 +10,7 @@
 #include <thread>
 
 #include "engine/operate/ctl_socket.hpp"
-#include "os/unique_fd.hpp"
+#include "os/descriptor.hpp"
 
 namespace bowline::engine {
 
@@ -47,7 +47,7 @@ public:
 private:
     using Clock = std::chrono::steady_clock;
     struct Client {
-        os::UniqueFd fd;
+        os::Descriptor fd;
         std::string in;
         std::string out;
         std::size_t written = 0;
@@ -67,7 +67,7 @@ private:
 
     ListeningSocket socket_;
     Limits limits_;
-    os::UniqueFd end_;  ///< an eventfd
+    os::Descriptor end_;  ///< an eventfd
     Answer answer_;
     Refuse refuse_;
     Warn warn_;

@@ -19,10 +19,9 @@
 #include <sys/file.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
-#include <sys/time.h>
-#include <sys/un.h>
 
 #include "engine/errors.hpp"
+#include "os/unix_socket.hpp"
 
 namespace bowline::engine {
 
@@ -39,47 +38,12 @@ std::string words(int error) {
     return std::generic_category().message(error) + (error == EMFILE ? " (raise the limit: ulimit -n)" : "");
 }
 
-std::optional<sockaddr_un> address_of(const std::string& path) {
-    sockaddr_un address{};
-    address.sun_family = AF_UNIX;
-    if (path.size() >= sizeof address.sun_path) {
-        return std::nullopt;
-    }
-    std::memcpy(address.sun_path, path.data(), path.size());
-    return address;
-}
+// Other programs could not reach a longer one.
+bool fits_an_address(const std::string& path) { return path.size() <= os::kUnixPathBytesMax; }
 
 Error too_long(const std::string& path) {
     return system_error(fmt::format("{}: a socket's path has at most {} bytes: name a shorter one with control_socket",
-                                    path, sizeof(sockaddr_un::sun_path) - 1));
-}
-
-template <typename Call>
-int with_address(const sockaddr_un& address, Call&& call) {
-    return call(static_cast<const sockaddr*>(static_cast<const void*>(&address)), sizeof address);
-}
-
-// A connected socket, or errno.
-struct Connected {
-    os::UniqueFd fd;
-    int error = 0;
-};
-// `patience`: how long to wait if the backlog is full; 0 fails immediately (EAGAIN).
-Connected connect_to(const sockaddr_un& address, std::chrono::milliseconds patience) {
-    const int flags = SOCK_STREAM | SOCK_CLOEXEC | (patience.count() == 0 ? SOCK_NONBLOCK : 0);
-    os::UniqueFd fd(::socket(AF_UNIX, flags, 0));
-    const timeval timeout{.tv_sec = patience.count() / 1000, .tv_usec = patience.count() % 1000 * 1000};
-    if (!fd || ::setsockopt(fd.get(), SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof timeout) != 0) {
-        return {.fd = {}, .error = errno};
-    }
-    int done = -1;
-    do {
-        done = with_address(address, [&](const sockaddr* to, socklen_t size) { return ::connect(fd.get(), to, size); });
-    } while (done != 0 && errno == EINTR);
-    if (done != 0 || ::fcntl(fd.get(), F_SETFL, O_NONBLOCK) != 0) {
-        return {.fd = {}, .error = errno};
-    }
-    return {.fd = std::move(fd), .error = 0};
+                                    path, os::kUnixPathBytesMax));
 }
 
 // Ensures that the directory exists, is ours, and is not writable by others. Returns the problem, or nullopt.
@@ -171,7 +135,7 @@ Result<std::string> receive_line(int fd, steady_clock::time_point deadline) {
 }
 
 // Ensures that the path is free, removing a stale socket if needed.
-Result<void> clear(const std::string& path, const sockaddr_un& address) {
+Result<void> clear(const std::string& path) {
     struct stat info {};
     if (::lstat(path.c_str(), &info) != 0) {
         return errno == ENOENT ? Result<void>() : Result<void>(system_error(fmt::format("{}: {}", path, words(errno))));
@@ -180,7 +144,7 @@ Result<void> clear(const std::string& path, const sockaddr_un& address) {
         return system_error(path +
                             ": there is something else than a socket: remove it, or name another control_socket");
     }
-    const int error = connect_to(address, {}).error;
+    const int error = os::connect_unix(path, SOCK_STREAM) ? 0 : errno;
     if (error == 0 || error == EAGAIN) {
         return system_error(fmt::format(
             "{0}: another process listens here: a node of this name is already running; stop it (`bowline ctl --socket "
@@ -197,11 +161,11 @@ Result<void> clear(const std::string& path, const sockaddr_un& address) {
     return {};
 }
 
-Result<os::UniqueFd> listen_at(const std::filesystem::path& file) {
+Result<os::Descriptor> listen_at(const std::filesystem::path& file) {
     const std::string path = file;
     const std::string folder = file.parent_path();
     // Lock, so that a process starting concurrently does not mistake our new socket for a stale one.
-    const os::UniqueFd lock(::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+    const os::Descriptor lock(::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
     if (!lock) {
         return system_error(fmt::format("{}: the control socket's folder: {}", folder, words(errno)));
     }
@@ -209,22 +173,14 @@ Result<os::UniqueFd> listen_at(const std::filesystem::path& file) {
     while (::flock(lock.get(), LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK && steady_clock::now() < deadline) {
         std::this_thread::sleep_for(std::chrono::milliseconds(1));
     }
-    // A short relative path may be a long absolute one.
-    const std::optional<sockaddr_un> address =
-        address_of(address_of(path) ? path : fmt::format("/proc/self/fd/{}/{}", lock.get(), file.filename().string()));
-    if (!address) {
-        return too_long(path);
-    }
-    if (const Result<void> cleared = clear(path, *address); !cleared) {
+    if (const Result<void> cleared = clear(path); !cleared) {
         return cleared.error();
     }
-    os::UniqueFd fd(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
-    // The file inherits the socket's mode, so there is no window in which other users could connect.
-    const bool made =
-        fd && ::fchmod(fd.get(), 0600) == 0 &&
-        with_address(*address, [&](const sockaddr* at, socklen_t size) { return ::bind(fd.get(), at, size); }) == 0 &&
-        ::listen(fd.get(), 64) == 0;
-    if (!made) {
+    os::Descriptor fd = os::listen_unix(path, {.backlog = 64, .mode = 0600});
+    if (!fd && errno == ENAMETOOLONG) {
+        return too_long(path);
+    }
+    if (!fd) {
         return system_error(
             fmt::format("{}: cannot create the control socket: {}; set control_socket to another path, or to none",
                         path, words(errno)));
@@ -296,9 +252,8 @@ std::vector<LiveSocket> find_sockets(std::span<const std::string> folders) {
         std::error_code error;
         for (const auto& entry : std::filesystem::directory_iterator(folder, error)) {
             const std::string file = entry.path().filename().string();
-            const std::optional<sockaddr_un> address = address_of(entry.path().string());
-            if (file.size() > kSuffix.size() && file.ends_with(kSuffix) && address &&
-                connect_to(*address, {}).error == 0) {
+            if (file.size() > kSuffix.size() && file.ends_with(kSuffix) && fits_an_address(entry.path()) &&
+                os::connect_unix(entry.path(), SOCK_STREAM)) {
                 found.push_back({.path = entry.path().string(),
                                  .node = node_of(std::string_view(file).substr(0, file.size() - kSuffix.size()))});
             }
@@ -310,7 +265,7 @@ std::vector<LiveSocket> find_sockets(std::span<const std::string> folders) {
 
 // — ListeningSocket —
 
-ListeningSocket::ListeningSocket(std::string path, const std::filesystem::path& file, os::UniqueFd fd)
+ListeningSocket::ListeningSocket(std::string path, const std::filesystem::path& file, os::Descriptor fd)
     : path_(std::move(path)), file_(file), folder_(file.parent_path()), fd_(std::move(fd)) {
     note_file();
 }
@@ -335,12 +290,12 @@ bool ListeningSocket::has_file() const {
 }
 
 Result<ListeningSocket> ListeningSocket::at(const std::string& path) {
-    if (!address_of(path)) {
+    if (!fits_an_address(path)) {
         return too_long(path);
     }
     std::error_code error;
     const std::filesystem::path file = std::filesystem::absolute(path, error);
-    Result<os::UniqueFd> fd = error ? system_error(path + ": " + error.message()) : listen_at(file);
+    Result<os::Descriptor> fd = error ? system_error(path + ": " + error.message()) : listen_at(file);
     return fd ? Result<ListeningSocket>(ListeningSocket(path, file, *std::move(fd))) : fd.error();
 }
 
@@ -355,7 +310,7 @@ Result<std::string> ListeningSocket::keep() {
         }
         return std::string();
     }
-    const Result<os::UniqueFd> fd = listen_at(file_);
+    const Result<os::Descriptor> fd = listen_at(file_);
     if (!fd) {
         return fd.error();
     }
@@ -369,26 +324,26 @@ Result<std::string> ListeningSocket::keep() {
 // — asking —
 
 Result<std::string> ask_socket(const std::string& path, std::string_view line, std::chrono::milliseconds patience) {
-    const std::optional<sockaddr_un> address = address_of(path);
-    if (!address) {
+    if (!fits_an_address(path)) {
         return too_long(path);
     }
     const steady_clock::time_point deadline = steady_clock::now() + patience;
-    const Connected connected = connect_to(*address, patience);
-    if (!connected.fd) {
+    const os::Descriptor connection = os::connect_unix(path, SOCK_STREAM, patience);
+    if (!connection) {
+        const int error = errno;
         std::error_code unseen;
         const bool is_socket = std::filesystem::is_socket(path, unseen);
-        const char* const what =
-            connected.error == ECONNREFUSED ? (is_socket ? ": its process has died" : ": this is not a socket")
-            : connected.error == EACCES     ? ": it belongs to another user; run as that user or as root"
-            : connected.error == ENOENT     ? ": no node listens here"
-                                            : "";
-        return system_error(fmt::format("{}: {}{}", path, words(connected.error), what));
+        const char* const what = error == ECONNREFUSED
+                                     ? (is_socket ? ": its process has died" : ": this is not a socket")
+                                 : error == EACCES ? ": it belongs to another user; run as that user or as root"
+                                 : error == ENOENT ? ": no node listens here"
+                                                   : "";
+        return system_error(fmt::format("{}: {}{}", path, words(error), what));
     }
-    if (const Result<void> sent = send_all(connected.fd.get(), std::string(line) + '\n', deadline); !sent) {
+    if (const Result<void> sent = send_all(connection.get(), std::string(line) + '\n', deadline); !sent) {
         return system_error(path + ": " + sent.error().message);
     }
-    Result<std::string> answer = receive_line(connected.fd.get(), deadline);
+    Result<std::string> answer = receive_line(connection.get(), deadline);
     return answer ? std::move(answer) : Result<std::string>(system_error(path + ": " + answer.error().message));
 }
 

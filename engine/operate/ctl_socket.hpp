@@ -11,8 +11,8 @@
 #include <sys/types.h>
 
 #include "bowline/result.hpp"
+#include "os/descriptor.hpp"
 #include "os/kept_folder.hpp"
-#include "os/unique_fd.hpp"
 
 // A node's control socket for `bowline ctl`: a Unix stream socket with mode 0600, named after the node, in one of a few
 // directories.
@@ -60,7 +60,7 @@ public:
     [[nodiscard]] const std::string& path() const { return path_; }
 
 private:
-    ListeningSocket(std::string path, const std::filesystem::path& file, os::UniqueFd fd);
+    ListeningSocket(std::string path, const std::filesystem::path& file, os::Descriptor fd);
     void note_file();
     [[nodiscard]] bool has_file() const;
 
@@ -68,7 +68,7 @@ private:
     std::string file_;  ///< absolute, since the program may change its directory
     os::KeptFolder folder_;
     std::optional<os::Rights> rights_;
-    os::UniqueFd fd_;
+    os::Descriptor fd_;
     dev_t device_ = 0;  ///< identifies our file, so that we never remove another process's
     ino_t inode_ = 0;
 };

@@ -15,10 +15,10 @@
 #include <unistd.h>
 
 #include "engine/operate/metric_families.hpp"
+#include "os/descriptor.hpp"
 #include "os/limits.hpp"
 #include "os/open_descriptors.hpp"
 #include "os/threads.hpp"
-#include "os/unique_fd.hpp"
 
 namespace bowline::engine {
 
@@ -65,7 +65,7 @@ void move_to_ipv6(int listener, const std::string& address) {
     at.sin6_port = htons(static_cast<std::uint16_t>(std::stoi(address.substr(colon + 1))));
     inet_pton(AF_INET6, address.substr(1, colon - 2).c_str(), &at.sin6_addr);
     const int on = 1;
-    const os::UniqueFd fd(socket(AF_INET6, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
+    const os::Descriptor fd(socket(AF_INET6, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
     if (!fd || setsockopt(fd.get(), SOL_SOCKET, SO_REUSEADDR, &on, sizeof on) != 0 ||
         setsockopt(fd.get(), IPPROTO_IPV6, IPV6_V6ONLY, &on, sizeof on) != 0 ||
         bind(fd.get(), reinterpret_cast<const sockaddr*>(&at), sizeof at) != 0 || listen(fd.get(), SOMAXCONN) != 0 ||

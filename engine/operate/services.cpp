@@ -7,14 +7,9 @@
 namespace bowline::engine {
 
 Services::~Services() {
-    for (const int listener : listeners_) {
-        os::leave_to_children(listener);
+    if (metrics_ != nullptr) {
+        os::leave_to_children(metrics_->listener());
     }
-}
-
-void Services::keep_from_children(int listener) {
-    listeners_.push_back(listener);
-    os::close_in_children(listener);
 }
 
 Result<void> Services::do_without(const char* what, const Error& error) const {
@@ -36,7 +31,6 @@ Result<void> Services::listen() {
     if (!socket) {
         return do_without("a control socket", socket.error());
     }
-    keep_from_children(socket->fd());
     control_ = std::make_unique<CtlServer>(*std::move(socket));
     return {};
 }
@@ -58,7 +52,7 @@ Result<void> Services::serve(Admin& admin) {
         return do_without("metrics", metrics.error());
     }
     metrics_ = *std::move(metrics);
-    keep_from_children(metrics_->listener());
+    os::close_in_children(metrics_->listener());
     return {};
 }
 

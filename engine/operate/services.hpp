@@ -3,7 +3,6 @@
 #include <memory>
 #include <string>
 #include <utility>
-#include <vector>
 
 #include "control/log.hpp"
 #include "engine/operate/ctl_server.hpp"
@@ -37,14 +36,12 @@ public:
 private:
     Result<void> do_without(const char* what, const Error& error) const;
     Result<void> request_stop();
-    void keep_from_children(int listener);
 
     const Config& config_;
     Serving serving_;
     control::LogSink log_;
     StopRequest& stop_request_;
     Alarm& alarm_;
-    std::vector<int> listeners_;
     std::unique_ptr<CtlServer> control_;
     std::unique_ptr<MetricsEndpoint> metrics_;
 };

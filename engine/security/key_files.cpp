@@ -15,7 +15,7 @@
 #include "engine/config/keys.hpp"
 #include "engine/config/security.hpp"
 #include "engine/errors.hpp"
-#include "os/unique_fd.hpp"
+#include "os/descriptor.hpp"
 #include "protocol/check.hpp"
 #include "protocol/printable.hpp"
 #include "protocol/security/aes_gcm.hpp"
@@ -106,7 +106,7 @@ std::string objection_to_file(const struct stat& file, Holds holds) {
 
 /// Reads the file into `text` and returns it without a byte order mark or trailing white space.
 Result<std::string_view> read_guarded(const std::string& path, Holds holds, WipedText& text) {
-    const os::UniqueFd fd(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY));
+    const os::Descriptor fd(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY));
     struct stat file {};
     if (!fd || ::fstat(fd.get(), &file) != 0) {
         return key_file_error(path, why_it_does_not_open(path, holds));
@@ -197,7 +197,7 @@ Result<protocol::PublicKey> create_key_file(const std::string& path) {
     if (const Result<void> possible = check_cryptography(); !possible) {
         return possible.error();
     }
-    const os::UniqueFd fd(::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, S_IRUSR | S_IWUSR));
+    const os::Descriptor fd(::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, S_IRUSR | S_IWUSR));
     if (!fd) {
         return key_file_error(path, errno == EEXIST
                                         ? "exists already, and a key is never overwritten; name another file"

@@ -13,7 +13,7 @@
 #include "engine/config/paths.hpp"
 #include "engine/errors.hpp"
 #include "engine/security/key_files.hpp"
-#include "os/unique_fd.hpp"
+#include "os/descriptor.hpp"
 #include "protocol/printable.hpp"
 
 namespace bowline::engine {
@@ -21,7 +21,7 @@ namespace bowline::engine {
 namespace {
 
 /// Or is empty. A secret key has the same rights as a key log, and appending would ruin it.
-bool begins_as_key_log(const os::UniqueFd& file) {
+bool begins_as_key_log(const os::Descriptor& file) {
     std::string head(9, '\0');
     return ::pread(file.get(), head.data(), head.size(), 0) == 0 ||
            (head.find_first_not_of("0123456789abcdef") == 8 && head.back() == ' ');
@@ -29,7 +29,7 @@ bool begins_as_key_log(const os::UniqueFd& file) {
 
 Result<void> open_key_log(const std::string& path, const control::LogSink& log, Secrets& secrets) {
     const std::string about = "key 'key_log': " + protocol::printable(path) + ": ";
-    const auto fd = std::make_shared<os::UniqueFd>(
+    const auto fd = std::make_shared<os::Descriptor>(
         ::open(path.c_str(), O_RDWR | O_CREAT | O_APPEND | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK, S_IRUSR | S_IWUSR));
     struct stat file {};
     if (!*fd || ::fstat(fd->get(), &file) != 0) {

@@ -4,7 +4,7 @@
 
 #include <sys/eventfd.h>
 
-#include "os/unique_fd.hpp"
+#include "os/descriptor.hpp"
 
 namespace bowline::engine {
 
@@ -18,7 +18,7 @@ public:
 
     /// False if the system has no descriptor left. The alarm starts out ringing.
     [[nodiscard]] bool open() {
-        fd_ = os::UniqueFd(::eventfd(1, EFD_CLOEXEC | EFD_NONBLOCK));
+        fd_ = os::Descriptor(::eventfd(1, EFD_CLOEXEC | EFD_NONBLOCK), os::InChild::kept);
         return static_cast<bool>(fd_);
     }
     [[nodiscard]] int fd() const { return fd_.get(); }
@@ -44,7 +44,7 @@ public:
 private:
     alignas(64) std::atomic<bool> armed_{false};
     std::atomic<bool> room_{false};
-    os::UniqueFd fd_;
+    os::Descriptor fd_;
 };
 
 }  // namespace bowline::engine

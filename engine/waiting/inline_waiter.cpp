@@ -18,7 +18,7 @@ constexpr protocol::Duration kLongestSleep = protocol::Duration::ms(100);
 }  // namespace
 
 bool InlineWaiter::attach(int epoll) {
-    timer_ = os::UniqueFd(timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC | TFD_NONBLOCK));
+    timer_ = os::Descriptor(timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC | TFD_NONBLOCK), os::InChild::kept);
     if (!timer_ || !os::add_to_epoll(epoll, timer_.get()) ||
         (host_ != nullptr && !os::add_to_epoll(epoll, host_->wake_ups()))) {
         return false;

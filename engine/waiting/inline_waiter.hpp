@@ -8,7 +8,7 @@
 #include "engine/members/host_group.hpp"
 #include "engine/threads/clock.hpp"
 #include "engine/waiting/waiter.hpp"
-#include "os/unique_fd.hpp"
+#include "os/descriptor.hpp"
 #include "protocol/time.hpp"
 
 namespace bowline::engine {
@@ -57,7 +57,7 @@ private:
     dataplane::Transport& transport_;
     HostGroup* host_;
     Clock clock_;
-    os::UniqueFd timer_;
+    os::Descriptor timer_;
     protocol::Time timer_at_;
     std::unique_ptr<dataplane::DeviceAlarm> device_;
     std::uint64_t moved_before_ = 0;

@@ -12,7 +12,7 @@ namespace bowline::engine {
 Result<void> Waiter::open(std::span<const detail::PeerState> peers) {
     bool opened = alarm()->open();
     if (opened) {
-        epoll_ = os::UniqueFd(epoll_create1(EPOLL_CLOEXEC));
+        epoll_ = os::Descriptor(epoll_create1(EPOLL_CLOEXEC), os::InChild::kept);
         opened = epoll_ && os::add_to_epoll(epoll_.get(), alarm()->fd()) && attach(epoll_.get());
     }
     if (!opened) {

@@ -11,7 +11,7 @@
 #include "engine/api/batch.hpp"
 #include "engine/api/send_detour.hpp"
 #include "engine/threads/alarm.hpp"
-#include "os/unique_fd.hpp"
+#include "os/descriptor.hpp"
 
 namespace bowline::engine {
 
@@ -72,7 +72,7 @@ private:
     [[nodiscard]] bool arm();
 
     Setup setup_;
-    os::UniqueFd epoll_;
+    os::Descriptor epoll_;
     bool exported_ = false;
     bool has_room_ = false;  ///< seen, and not followed by a poll yet
 };

@@ -11,7 +11,7 @@
 #include <unistd.h>
 #include <zlib.h>
 
-#include "os/unique_fd.hpp"
+#include "os/descriptor.hpp"
 #include "protocol/printable.hpp"
 #include "target.hpp"
 #include "tools/traffic/capture_file.hpp"
@@ -32,7 +32,7 @@ public:
     [[nodiscard]] std::string path() const { return "/proc/self/fd/" + std::to_string(fd_.get()); }
 
 private:
-    os::UniqueFd fd_{::memfd_create("capture", MFD_CLOEXEC)};
+    os::Descriptor fd_{::memfd_create("capture", MFD_CLOEXEC)};
 };
 
 struct Datagram {

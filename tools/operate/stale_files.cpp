@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstdlib>
-#include <cstring>
 #include <filesystem>
 #include <fstream>
 #include <sstream>
@@ -12,11 +11,11 @@
 #include <fmt/format.h>
 #include <sys/file.h>
 #include <sys/socket.h>
-#include <sys/un.h>
 #include <unistd.h>
 
 #include "engine/operate/ctl_socket.hpp"
-#include "os/unique_fd.hpp"
+#include "os/descriptor.hpp"
+#include "os/unix_socket.hpp"
 
 namespace bowline::tools {
 
@@ -34,22 +33,12 @@ std::vector<fs::path> entries(const std::string& folder) {
 }
 
 // A running EAL holds a shared lock on each of its page files, and uses this same test to clean a directory.
-bool lock_page_file(const std::string& path, os::UniqueFd& fd) {
-    fd = os::UniqueFd(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NOFOLLOW));
+bool lock_page_file(const std::string& path, os::Descriptor& fd) {
+    fd = os::Descriptor(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NOFOLLOW));
     return fd && flock(fd.get(), LOCK_EX | LOCK_NB) == 0;
 }
 
-bool nobody_listens(const std::string& path) {
-    sockaddr_un address{};
-    address.sun_family = AF_UNIX;
-    if (path.size() >= sizeof address.sun_path) {
-        return false;
-    }
-    std::memcpy(address.sun_path, path.c_str(), path.size() + 1);
-    const os::UniqueFd fd(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
-    return fd && ::connect(fd.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0 &&
-           errno == ECONNREFUSED;
-}
+bool nobody_listens(const std::string& path) { return !os::connect_unix(path, SOCK_STREAM) && errno == ECONNREFUSED; }
 
 // A live DPDK process locks `config` in its directory, listens on the telemetry socket there, or both.
 bool runtime_in_use(const std::string& folder) {
@@ -59,7 +48,7 @@ bool runtime_in_use(const std::string& folder) {
     if (has_telemetry && !nobody_listens(telemetry)) {
         return true;
     }
-    const os::UniqueFd fd(::open((folder + "/config").c_str(), O_RDONLY | O_CLOEXEC | O_NOFOLLOW));
+    const os::Descriptor fd(::open((folder + "/config").c_str(), O_RDONLY | O_CLOEXEC | O_NOFOLLOW));
     if (!fd) {
         return errno != ENOENT || !has_telemetry;  // another user's, or not a DPDK directory
     }
@@ -70,7 +59,7 @@ bool runtime_in_use(const std::string& folder) {
 }
 
 bool is_stale(const StaleFile& file) {
-    os::UniqueFd fd;
+    os::Descriptor fd;
     switch (file.kind) {
         case StaleFile::Kind::huge_page:
             return lock_page_file(file.path, fd);
@@ -129,7 +118,7 @@ Result<void> reclaim(const StaleFile& file) {
     const auto failed = [&file](const std::string& why) {
         return Error{Error::Kind::system, fmt::format("cannot remove '{}': {}", file.path, why)};
     };
-    os::UniqueFd held;  // keeps an EAL from taking the file between check and removal
+    os::Descriptor held;  // keeps an EAL from taking the file between check and removal
     const bool stale = file.kind == StaleFile::Kind::huge_page ? lock_page_file(file.path, held) : is_stale(file);
     if (!stale) {
         return failed("it is in use again");

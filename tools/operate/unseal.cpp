@@ -13,7 +13,7 @@
 #include <fmt/format.h>
 #include <sys/stat.h>
 
-#include "os/unique_fd.hpp"
+#include "os/descriptor.hpp"
 #include "protocol/security/aes_gcm.hpp"
 #include "protocol/security/open_envelope.hpp"
 #include "protocol/wire/envelope.hpp"
@@ -85,7 +85,7 @@ Result<void> Unsealer::unseal_file(const std::string& path) {
     const auto failure = [&](const std::string& why) {
         return system_error(fmt::format("cannot decrypt '{}': {}", path, why));
     };
-    const os::UniqueFd fd(::open(path.c_str(), O_RDWR | O_CLOEXEC | O_NONBLOCK));
+    const os::Descriptor fd(::open(path.c_str(), O_RDWR | O_CLOEXEC | O_NONBLOCK));
     struct stat file {};
     if (fd && ::fstat(fd.get(), &file) == 0 && !S_ISREG(file.st_mode)) {
         return failure("it is not a regular file");

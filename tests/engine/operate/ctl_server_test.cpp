@@ -62,7 +62,7 @@ public:
     bool is_dropped() { return receive(1).empty() && !testing::Test::HasFailure(); }
 
 private:
-    os::UniqueFd fd_;
+    os::Descriptor fd_;
 };
 
 class CtlServerTest : public testing::Test {

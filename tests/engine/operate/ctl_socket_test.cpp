@@ -18,7 +18,7 @@ namespace fs = std::filesystem;
 
 // Leaves a socket with no listener, as a killed process does.
 void leave_stale(const std::string& path) {
-    const os::UniqueFd fd(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0));
+    const os::Descriptor fd(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0));
     sockaddr_un address{};
     address.sun_family = AF_UNIX;
     std::strncpy(address.sun_path, path.c_str(), sizeof address.sun_path - 1);

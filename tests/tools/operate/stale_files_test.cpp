@@ -11,7 +11,7 @@
 
 #include "../scratch_folder.hpp"
 #include "engine/operate/ctl_socket.hpp"
-#include "os/unique_fd.hpp"
+#include "os/descriptor.hpp"
 
 namespace bowline::tools {
 
@@ -19,8 +19,8 @@ namespace {
 
 using Kind = StaleFile::Kind;
 
-os::UniqueFd made(const std::string& path) {
-    return os::UniqueFd(::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
+os::Descriptor made(const std::string& path) {
+    return os::Descriptor(::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
 }
 
 /// Runs find_stale_files() in a child, because a process does not see its own locks.
@@ -39,7 +39,7 @@ std::size_t count_from_another_process(const StalePlaces& places) {
 TEST(StaleFiles, PagesThatAProcessHoldsAreItsOwn) {
     const ScratchFolder folder;
     const StalePlaces places = {{folder.path()}, {}, {}};
-    const os::UniqueFd held = made(folder / "rtemap_0");
+    const os::Descriptor held = made(folder / "rtemap_0");
     ASSERT_EQ(flock(held.get(), LOCK_SH), 0);
     made(folder / "rtemap_1");
     made(folder / "something_else");
@@ -58,7 +58,7 @@ TEST(StaleFiles, ARunFolderIsAliveAsLongAsItsConfigurationIsLocked) {
     std::filesystem::create_directory(folder / "rte");
     std::filesystem::create_directory(folder / "not-of-dpdk");
     {
-        const os::UniqueFd config = made(folder / "rte/config");
+        const os::Descriptor config = made(folder / "rte/config");
         struct flock lock {};
         lock.l_type = F_WRLCK;
         lock.l_whence = SEEK_SET;
