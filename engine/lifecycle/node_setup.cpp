@@ -1,21 +1,21 @@
 #include "engine/lifecycle/node_setup.hpp"
 
 #include <algorithm>
-#include <chrono>
 #include <cstdint>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include <fmt/format.h>
-#include <sched.h>
 
 #include "engine/config/address.hpp"
 #include "engine/config/peer.hpp"
 #include "engine/members/roster.hpp"
 #include "engine/security/key_files.hpp"
 #include "engine/threads/dedicated_workers.hpp"
+#include "os/cpus.hpp"
 #include "os/entropy.hpp"
+#include "os/wall_clock.hpp"
 
 namespace bowline::engine {
 
@@ -63,8 +63,7 @@ std::unique_ptr<control::Controller> make_controller(const Config& config, const
     auto controller = std::make_unique<control::Controller>(worker.settings, local, peer_specs(config),
                                                             protocol::Random(os::entropy()), activity, std::move(log));
     if (secrets != nullptr) {
-        const std::chrono::nanoseconds time_of_day = std::chrono::system_clock::now().time_since_epoch();
-        controller->secure(secrets->keyring, system_entropy, static_cast<std::uint64_t>(time_of_day.count()),
+        controller->secure(secrets->keyring, system_entropy, static_cast<std::uint64_t>(os::unix_time_ns()),
                            secrets->key_log);
     }
     return controller;
@@ -83,12 +82,10 @@ void steer_peers(const Config& config, dataplane::Spread spread, dataplane::Tran
 }
 
 Result<void> check_cpus(const Config& config, const control::LogSink& log) {
-    cpu_set_t allowed;
-    CPU_ZERO(&allowed);
-    sched_getaffinity(0, sizeof allowed, &allowed);
-    const int count = CPU_COUNT(&allowed);
+    const std::vector<int> allowed = os::allowed_cpus();
+    const std::size_t count = allowed.size();
     for (const int cpu : worker_cpus(config)) {
-        if (cpu >= CPU_SETSIZE || (cpu >= 0 && !CPU_ISSET(static_cast<std::size_t>(cpu), &allowed))) {
+        if (cpu >= 0 && std::ranges::count(allowed, cpu) == 0) {
             return Error{Error::Kind::configuration,
                          (config.cpus.empty() ? "cpu = " + std::to_string(config.cpu)
                                               : "cpus = " + config.cpus + ": " + std::to_string(cpu)) +

@@ -1,10 +1,10 @@
 #include "engine/observe/records.hpp"
 
 #include <algorithm>
-#include <chrono>
 
 #include "dataplane/event_names.hpp"
 #include "engine/observe/signal_text.hpp"
+#include "os/wall_clock.hpp"
 
 namespace bowline::engine {
 
@@ -16,11 +16,6 @@ using dataplane::PeerIndex;
 namespace {
 
 constexpr std::uint64_t kDumped = 200;  // most recent records per worker
-
-std::int64_t wall_now_ns() {
-    const auto since = std::chrono::system_clock::now().time_since_epoch();
-    return std::chrono::duration_cast<std::chrono::nanoseconds>(since).count();
-}
 
 void write_field(SignalText& text, const dataplane::LogField& field, std::uint64_t value) {
     if (field.value == dataplane::LogValue::none) {
@@ -43,20 +38,20 @@ void begin_dump_line(SignalText& text, const char* json_node, const char* prefix
         return;
     }
     // No `time`: the calendar functions are not async-signal-safe.
-    text.add(R"({"time_ns":)").add_number(static_cast<std::uint64_t>(wall_now_ns()));
+    text.add(R"({"time_ns":)").add_number(static_cast<std::uint64_t>(os::unix_time_ns()));
     text.add(R"(,"level":"error","source":"crash","node":")").add_escaped(json_node).add(R"(","message":")");
 }
 
 }  // namespace
 
-std::int64_t Records::wall_offset_ns() const { return wall_now_ns() - clock_.now().ns(); }
+std::int64_t Records::wall_offset_ns() const { return os::unix_time_ns() - clock_.now().ns(); }
 
 void Records::note_membership(std::string text) {
     const std::lock_guard lock(mutex_);
     if (membership_.size() == EventLog::kRecords) {
         membership_.pop_front();
     }
-    membership_.push_back({.wall_ns = wall_now_ns(), .peer = "", .record = {}, .membership = std::move(text)});
+    membership_.push_back({.wall_ns = os::unix_time_ns(), .peer = "", .record = {}, .membership = std::move(text)});
     ++membership_count_;
 }
 

@@ -1,13 +1,13 @@
 #include "engine/security/resume_guard.hpp"
 
-#include <chrono>
 #include <cstddef>
+
+#include "os/wall_clock.hpp"
 
 namespace bowline::engine {
 
 void ResumeGuard::look(protocol::Time now, control::Controller& controller, Links links, bool has_commands) {
-    const std::chrono::nanoseconds wall = std::chrono::system_clock::now().time_since_epoch();
-    if (watch_.has_jumped(now, wall.count())) {
+    if (watch_.has_jumped(now, os::unix_time_ns())) {
         controller.on_clock_jump(now);
         phase_ = Phase::halting;
     } else if (phase_ == Phase::halting && !controller.has_halts_due() && !has_commands) {

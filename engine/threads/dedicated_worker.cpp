@@ -4,9 +4,9 @@
 #include <chrono>
 #include <utility>
 
-#include <sched.h>
 #include <sys/prctl.h>
 
+#include "os/cpus.hpp"
 #include "os/threads.hpp"
 
 namespace bowline::engine {
@@ -46,10 +46,7 @@ void DedicatedWorker::end() {
 
 void DedicatedWorker::live(int cpu) {
     if (cpu >= 0) {
-        cpu_set_t cpus;
-        CPU_ZERO(&cpus);
-        CPU_SET(static_cast<std::size_t>(cpu), &cpus);
-        sched_setaffinity(0, sizeof cpus, &cpus);  // Engine::start has checked that the CPU exists
+        os::confine_this_thread({&cpu, 1});  // Engine::start has checked that the CPU exists
     }
     if (idle_sleep_.ns() > 0) {
         prctl(PR_SET_TIMERSLACK, kTimerSlackNs);

@@ -1,6 +1,5 @@
 config_tests = executable('config-tests',
   files(
-    '../os/cycle_clock_test.cpp',
     'config/address_test.cpp',
     'config/change_test.cpp',
     'config/config_test.cpp',
@@ -32,7 +31,7 @@ test('sender-queue', sender_queue_tests, suite: ['unit', 'tsan'], timeout: 120)
 
 # What stands in for calls that older systems lack. The test hides libcurl's newer options, and has its own resolver.
 old_system_tests = executable('old-system-tests',
-  files('../../engine/etcd/http.cpp', '../os/epoll_wait_test.cpp', 'etcd_http_test.cpp'),
+  files('../../engine/etcd/http.cpp', 'etcd_http_test.cpp'),
   dependencies: [config, curl, dataplane_dep, gtest, os_dep, threads],
   cpp_args: engine_args + isa_args,
   link_args: ['-Wl,--wrap=curl_easy_setopt'],

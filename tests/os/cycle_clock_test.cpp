@@ -4,23 +4,23 @@
 
 #include "os/clock_calibration.hpp"
 
-namespace bowline::engine {
+namespace bowline::os {
 namespace {
 
 TEST(CycleClock, ElapsedTimeIsTheDifference) {
-    EXPECT_EQ(os::CycleClock::elapsed(40, 42), 2U);
-    EXPECT_EQ(os::CycleClock::elapsed(0, ~std::uint64_t{0}), ~std::uint64_t{0});
+    EXPECT_EQ(CycleClock::elapsed(40, 42), 2U);
+    EXPECT_EQ(CycleClock::elapsed(0, ~std::uint64_t{0}), ~std::uint64_t{0});
 }
 
 // A reading taken before the event it is compared with must not look like centuries of silence.
 TEST(CycleClock, NothingHasElapsedBetweenReadingsOutOfOrder) {
-    EXPECT_EQ(os::CycleClock::elapsed(42, 42), 0U);
-    EXPECT_EQ(os::CycleClock::elapsed(43, 42), 0U);
-    EXPECT_EQ(os::CycleClock::elapsed(~std::uint64_t{0}, 0), 0U);
+    EXPECT_EQ(CycleClock::elapsed(42, 42), 0U);
+    EXPECT_EQ(CycleClock::elapsed(43, 42), 0U);
+    EXPECT_EQ(CycleClock::elapsed(~std::uint64_t{0}, 0), 0U);
 }
 
 TEST(CycleClock, TicksAndNanosecondsAgree) {
-    const os::CycleClock clock = os::CycleClock::calibrate();
+    const CycleClock clock = CycleClock::calibrate();
     const std::uint64_t start = clock.ticks();
     const std::uint64_t ticks = clock.to_ticks(1e9);
     EXPECT_NEAR(static_cast<double>(clock.to_ns(ticks)), 1e9, 1e3);
@@ -35,7 +35,7 @@ double calibrated_with_stalls(int first, int last, std::uint64_t stall_ns) {
         ++reads;
         return now += 20 + (reads >= first && reads <= last ? stall_ns : 0);
     };
-    return os::measure_ns_per_tick([&] { return read_ns() * 5 / 2; }, read_ns, 50'000);
+    return measure_ns_per_tick([&] { return read_ns() * 5 / 2; }, read_ns, 50'000);
 }
 
 TEST(CycleClock, CalibrationIsRightWhereverTheThreadIsPreempted) {
@@ -49,4 +49,4 @@ TEST(CycleClock, CalibrationIsRightWhenEveryReadAtItsStartIsSlow) {
 }
 
 }  // namespace
-}  // namespace bowline::engine
+}  // namespace bowline::os

@@ -1,7 +1,9 @@
 os_tests = executable('os-tests',
   files(
     'cpus_test.cpp',
+    'cycle_clock_test.cpp',
     'descriptor_test.cpp',
+    'epoll_wait_test.cpp',
     'threads_test.cpp',
     'unix_socket_test.cpp',
   ),

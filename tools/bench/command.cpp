@@ -13,6 +13,7 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
+#include "os/cpus.hpp"
 #include "protocol/printable.hpp"
 #include "tools/bench/cpu_watch.hpp"
 #include "tools/bench/machine.hpp"
@@ -52,7 +53,7 @@ struct BenchOptions {
 };
 
 Result<std::pair<int, int>> choose_cpus(const BenchOptions& options) {
-    const std::vector<int> allowed = allowed_cpus();
+    const std::vector<int> allowed = os::allowed_cpus();
     if (options.cpus.empty()) {
         if (allowed.size() < 2 && !options.between_hosts()) {
             return usage_error("two CPUs are needed, one for each end to poll on; this process may use only one");

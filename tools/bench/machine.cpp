@@ -10,8 +10,9 @@
 #include <fmt/format.h>
 #include <sys/utsname.h>
 
+#include "os/cpus.hpp"
+#include "os/wall_clock.hpp"
 #include "tools/child_process.hpp"
-#include "tools/cpu.hpp"
 
 namespace bowline::tools {
 
@@ -128,7 +129,7 @@ std::vector<std::string> device_warnings(int device_node, int cpu) {
 
 std::vector<std::string> machine_warnings(const std::vector<int>& cpus) {
     std::vector<std::string> warnings;
-    const std::size_t allowed = allowed_cpus().size();
+    const std::size_t allowed = os::allowed_cpus().size();
     if (allowed < cpus.size() + 2) {
         warnings.push_back(
             fmt::format("only {} CPUs may be used: all other work has to interrupt the polling threads", allowed));

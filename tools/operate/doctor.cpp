@@ -24,9 +24,10 @@
 #include "engine/operate/ctl_socket.hpp"
 #include "engine/security/key_files.hpp"
 #include "engine/transport/dpdk_options.hpp"
+#include "os/cpus.hpp"
+#include "os/wall_clock.hpp"
 #include "protocol/settings_text.hpp"
 #include "tools/command.hpp"
-#include "tools/cpu.hpp"
 #include "tools/operate/cloud_checks.hpp"
 #include "tools/operate/diagnosis.hpp"
 #include "tools/operate/etcd_checks.hpp"
@@ -113,7 +114,7 @@ void look_at_machine(const Config& config, const DoctorOptions& options, const D
     diagnosis.add(
         check_memlock(limit.rlim_cur, needed, spec.on_pci() || spec.kind == DeviceKind::af_xdp, may_lock_memory("")));
     const std::optional<int> cpu = polling_cpu(config, options);
-    diagnosis.add(check_cores("", cpu, allowed_cpus()));
+    diagnosis.add(check_cores("", cpu, os::allowed_cpus()));
     diagnosis.add(check_governor("", cpu));
     diagnosis.add(check_clock_source(""));
     for (const Finding& finding : check_cloud("", spec.kind == DeviceKind::pci ? spec.target : "")) {

@@ -1,7 +1,6 @@
 #include "tools/operate/node_printer.hpp"
 
 #include <algorithm>
-#include <chrono>
 #include <cstdio>
 #include <span>
 #include <string_view>
@@ -14,6 +13,7 @@
 
 #include "engine/observe/json_line.hpp"
 #include "engine/operate/serving.hpp"
+#include "os/wall_clock.hpp"
 #include "protocol/printable.hpp"
 #include "tools/standard_error.hpp"
 
@@ -26,8 +26,6 @@ using Names = std::vector<std::string>;
 
 constexpr std::size_t kNamesShown = 8;
 
-std::int64_t now_ns() { return std::chrono::nanoseconds(std::chrono::system_clock::now().time_since_epoch()).count(); }
-
 void write_out(const std::string& text) {
     std::fputs(text.c_str(), stdout);
     std::fflush(stdout);
@@ -35,7 +33,7 @@ void write_out(const std::string& text) {
 
 /// Flushes once for all lines: a reload can bring thousands.
 void print_text(const std::vector<std::string>& lines) {
-    const std::int64_t now = now_ns();
+    const std::int64_t now = os::unix_time_ns();
     const std::time_t seconds = now / 1'000'000'000;
     const std::string time = fmt::format("{:%H:%M:%S}.{:06} ", fmt::localtime(seconds), now % 1'000'000'000 / 1000);
     std::string text;
@@ -48,7 +46,7 @@ void print_text(const std::vector<std::string>& lines) {
 /// An event with the fields of a log line. `event` repeats `kind`, unless `fields` has the spelling of version 0.1.0.
 std::string event_line(const std::string& node, const char* kind, const char* level, const std::string& text,
                        const Json& fields) {
-    const std::int64_t now = now_ns();
+    const std::int64_t now = os::unix_time_ns();
     Json line = {{"event", kind}};
     line.update(fields);
     line.update({{"time_ns", now},

@@ -1,6 +1,5 @@
 #include "tools/command.hpp"
 
-#include <chrono>
 #include <cstdio>
 #include <optional>
 #include <thread>
@@ -15,6 +14,7 @@
 #include "dataplane/pool_shares.hpp"
 #include "engine/observe/json_line.hpp"
 #include "os/threads.hpp"
+#include "os/wall_clock.hpp"
 #include "protocol/printable.hpp"
 #include "tools/cpu.hpp"
 #include "tools/errors.hpp"
@@ -45,8 +45,7 @@ struct ShareOptions {
 /// A failed write is ignored: the members' traffic matters more than this log.
 void print_event(const ShareOptions& options, const char* event, const std::string& text,
                  const std::vector<Counter>& counters = {}) {
-    const std::string time =
-        engine::json_time(std::chrono::nanoseconds(std::chrono::system_clock::now().time_since_epoch()).count());
+    const std::string time = engine::json_time(os::unix_time_ns());
     nlohmann::ordered_json json = {{"event", event}, {"time", time}, {"text", protocol::printable(text)}};
     std::string line = fmt::format("{} {}: {}", time, event, protocol::printable(text));
     for (const Counter& counter : counters) {

@@ -1,10 +1,10 @@
-#include <chrono>
 #include <string>
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
 #include "engine/config/address.hpp"
+#include "os/wall_clock.hpp"
 #include "protocol/printable.hpp"
 #include "tools/command.hpp"
 #include "tools/little_endian.hpp"
@@ -73,8 +73,7 @@ public:
         if (!(message.peer() == peer_)) {
             return;
         }
-        const auto now = std::chrono::system_clock::now().time_since_epoch();
-        writer_.write(std::chrono::duration_cast<std::chrono::nanoseconds>(now).count(), flow_, message.bytes());
+        writer_.write(os::unix_time_ns(), flow_, message.bytes());
         ++messages_;
         bytes_ += message.bytes().size();
         cut_ += message.bytes().size() > CaptureWriter::kPayloadMax ? 1U : 0U;
