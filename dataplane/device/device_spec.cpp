@@ -272,9 +272,9 @@ std::string DeviceSpec::driver_name(unsigned number) const {
         case DeviceKind::pci:
         case DeviceKind::vdev:
             return target;
-        case DeviceKind::host:
         case DeviceKind::null:
             return "net_null" + std::to_string(number);
+        case DeviceKind::host:
         case DeviceKind::ring:
         case DeviceKind::mac:
             return {};
@@ -323,7 +323,7 @@ std::string DeviceSpec::driver_args(const DriverNeeds& needs) const {
         }
     } else if (kind == DeviceKind::af_xdp && needs.queue_pairs > 1) {
         add_default(args, "queue_count", std::to_string(needs.queue_pairs));
-    } else if (kind == DeviceKind::host || (kind == DeviceKind::null && options.empty())) {
+    } else if (kind == DeviceKind::null && options.empty()) {
         add_default(args, "no-rx", "1");  // otherwise the driver generates zero-filled packets on every poll
     }
     std::string joined;

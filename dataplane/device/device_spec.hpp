@@ -36,8 +36,7 @@ struct DriverNeeds {
 ///   net_af_packet0,iface=eth0            0000:3b:00.0   aa:bb:cc:dd:ee:ff
 ///   udp[,gso=off][,gro=off]
 ///
-/// DPDK's may be followed by `,key=value` pairs, which go to the driver unchanged and override our defaults. To DPDK,
-/// `host` is a null device with a pool; dataplane/host/ moves its packets.
+/// DPDK's may be followed by `,key=value` pairs, which go to the driver unchanged and override our defaults.
 struct DeviceSpec {
     DeviceKind kind = DeviceKind::null;
     std::string text;    ///< as the user wrote it; for messages
@@ -56,12 +55,11 @@ struct DeviceSpec {
         return kind == DeviceKind::af_packet || kind == DeviceKind::af_xdp || kind == DeviceKind::pcap ||
                kind == DeviceKind::tap;
     }
-    /// True when the driver only copies packets, so that they can lie in any memory.
+    /// True when DPDK's driver only copies packets, so that they can lie in any memory.
     [[nodiscard]] bool copies_packets() const {
         const std::string* const zero_copy = option("zero-copy");
         return kind == DeviceKind::af_packet || kind == DeviceKind::pcap || kind == DeviceKind::tap ||
-               kind == DeviceKind::null || kind == DeviceKind::host ||
-               (kind == DeviceKind::memif && (zero_copy == nullptr || *zero_copy != "yes"));
+               kind == DeviceKind::null || (kind == DeviceKind::memif && (zero_copy == nullptr || *zero_copy != "yes"));
     }
     /// True when EAL must scan the PCI bus.
     [[nodiscard]] bool on_pci() const { return kind == DeviceKind::pci || kind == DeviceKind::mac; }

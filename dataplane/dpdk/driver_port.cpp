@@ -46,9 +46,7 @@ constexpr const char* kPortNumberTaken = "another device of this process has tak
 /// The largest frame plus headroom for any header, rounded up to whole cache lines.
 std::uint32_t buffer_bytes_for(const DeviceSpec& spec, std::uint32_t mtu) {
     const std::uint32_t frame = mtu + kEthernetBytes;
-    constexpr std::uint32_t kHostPacketBytes = 8400;  // between neighbours, whatever `mtu` says: 8 KiB with its headers
-    std::uint32_t bytes =
-        std::max(frame, spec.kind == DeviceKind::host ? kHostPacketBytes : 0) + static_cast<std::uint32_t>(kTxHeadroom);
+    std::uint32_t bytes = frame + static_cast<std::uint32_t>(kTxHeadroom);
     if (spec.kind == DeviceKind::af_packet) {
         bytes = std::max(bytes, std::min(af_packet_slot_bytes(spec, frame), kSlotMost));  // the driver insists
     } else if (spec.kind == DeviceKind::af_xdp) {

@@ -5,6 +5,7 @@
 #include <fstream>
 #include <numeric>
 #include <semaphore>
+#include <span>
 #include <thread>
 
 #include <gtest/gtest.h>
@@ -123,6 +124,22 @@ TEST_F(Card, IsResetOnceTheWorkerStandsAsideAndGetsItsFiltersBack) {
     EXPECT_EQ(vlan, 5);
     EXPECT_EQ(rules.size(), 1U);
     EXPECT_GT(device->link().epoch, epoch);
+}
+
+TEST_F(Card, KeepsItsTapWhenItIsResetOrReplaced) {
+    struct CountingTap final : FrameTap {
+        void on_frame(std::span<const std::byte> /*frame*/, bool outgoing) override { ++(outgoing ? out : in); }
+        int in = 0;
+        int out = 0;
+    } tap;
+    ASSERT_EQ(open(), "");
+    ASSERT_TRUE(device->set_tap(&tap));
+    raise(RTE_ETH_EVENT_INTR_RESET);
+    expect_return(1);
+    raise(RTE_ETH_EVENT_INTR_RMV);
+    expect_return(2);
+    EXPECT_EQ(tap.in, 2);
+    EXPECT_EQ(tap.out, 2);
 }
 
 TEST_F(Card, IsProbedAgainIfItsDriverCannotResetIt) {
