@@ -26,7 +26,7 @@ else
 endif
 
 if get_option('b_sanitize').contains('address')
-  add_project_arguments('-DBOWLINE_ADDRESS_SANITIZER', language: 'cpp')
+  add_project_arguments('-DBOWLINE_ASAN', language: 'cpp')
 endif
 
 if get_option('mutants')

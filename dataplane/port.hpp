@@ -7,6 +7,7 @@
 #include <span>
 #include <string_view>
 
+#include "dataplane/count.hpp"
 #include "protocol/packet.hpp"
 
 namespace bowline::dataplane {
@@ -35,15 +36,15 @@ inline constexpr std::size_t kTxHeadroom = 142;
 
 /// A port's failures, by cause. Written by the worker; any thread may read slightly stale values.
 struct PortCounters {
-    std::uint64_t rx_chained = 0;    ///< received packets that do not fit one buffer, dropped
-    std::uint64_t rx_short = 0;      ///< received packets shorter than an Ethernet header, dropped
-    std::uint64_t alloc_failed = 0;  ///< the pool was empty
+    Count rx_chained;    ///< received packets that do not fit one buffer, dropped
+    Count rx_short;      ///< received packets shorter than an Ethernet header, dropped
+    Count alloc_failed;  ///< the pool was empty
 };
 
 /// One counter with the name that metrics and tools show.
 struct NamedCounter {
     std::string_view name;
-    std::uint64_t PortCounters::*value;
+    Count PortCounters::*value;
 };
 inline constexpr NamedCounter kPortCounters[] = {
     {"port_rx_chained", &PortCounters::rx_chained},

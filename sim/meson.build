@@ -1,5 +1,3 @@
-# Lets the pools poison free buffers; clang defines no macro for AddressSanitizer.
-asan_args = get_option('b_sanitize').contains('address') ? ['-DBOWLINE_ASAN'] : []
 sim_deps = [protocol, dataplane_dep, host_dep, control_dep, fmt, tbb, threads]
 sim_lib = static_library('bowline-sim',
   files(
@@ -34,7 +32,7 @@ sim_lib = static_library('bowline-sim',
     'trace.cpp',
   ),
   dependencies: sim_deps,
-  cpp_args: sim_args + isa_args + asan_args,
+  cpp_args: sim_args + isa_args,
   override_options: batched,
   implicit_include_directories: false)
 # A library of its own: snapshot.cpp replaces operator new, which must stay out of sanitized tests.
@@ -48,7 +46,7 @@ exhaustive_lib = static_library('bowline-exhaustive',
     'exhaustive/world.cpp',
   ),
   dependencies: sim_deps,
-  cpp_args: sim_args + isa_args + asan_args,
+  cpp_args: sim_args + isa_args,
   override_options: batched,
   implicit_include_directories: false)
 sim_dep = declare_dependency(link_with: sim_lib, dependencies: sim_deps)

@@ -11,7 +11,7 @@ bool DpdkPort::join_or_refuse(rte_mbuf* m) {
     if (m->pkt_len >= RTE_ETHER_HDR_LEN && rte_pktmbuf_linearize(m) == 0) {
         return true;
     }
-    ++(m->nb_segs != 1 ? counters_.rx_chained : counters_.rx_short);
+    (m->nb_segs != 1 ? counters_.rx_chained : counters_.rx_short).add();
     rte_pktmbuf_free(m);
     return false;
 }

@@ -59,7 +59,7 @@ public:
     Packet* alloc() {
         rte_mbuf* m = rte_pktmbuf_alloc(pool_);
         if (m == nullptr) [[unlikely]] {
-            ++counters_.alloc_failed;
+            counters_.alloc_failed.add();
         }
         return packet(m);
     }

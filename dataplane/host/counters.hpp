@@ -1,19 +1,8 @@
 #pragma once
 
-#include <atomic>
-#include <cstdint>
+#include "dataplane/count.hpp"
 
 namespace bowline::dataplane::host {
-
-/// Written by one thread, read by any.
-class Count {
-public:
-    void add(std::uint64_t more = 1) { value_.store(get() + more, std::memory_order_relaxed); }
-    [[nodiscard]] std::uint64_t get() const { return value_.load(std::memory_order_relaxed); }
-
-private:
-    std::atomic<std::uint64_t> value_{0};
-};
 
 /// One worker's traffic with the machine's other processes. docs/COUNTERS.md explains each.
 struct HostCounters {

@@ -14,7 +14,7 @@ PoolCache::~PoolCache() {
     for (PoolPacket* packet = pool_.take_chain(); packet != nullptr; packet = packet->next_in_chain) {
         cached_[count_++] = packet;
     }
-    counters_.alloc_failed += count_ == 0 ? 1 : 0;
+    counters_.alloc_failed.add(count_ == 0 ? 1 : 0);
     return count_ != 0;
 }
 

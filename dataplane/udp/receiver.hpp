@@ -9,7 +9,7 @@
 #include <sys/socket.h>
 #include <sys/uio.h>
 
-#include "dataplane/host/counters.hpp"
+#include "dataplane/count.hpp"
 #include "dataplane/large_buffer.hpp"
 #include "dataplane/pool/pool_cache.hpp"
 #include "dataplane/port.hpp"
@@ -29,9 +29,9 @@ namespace bowline::dataplane::udp {
 class Receiver {
 public:
     struct Counters {
-        host::Count packets;
-        host::Count bytes;
-        host::Count errors;
+        Count packets;
+        Count bytes;
+        Count errors;
     };
 
     static constexpr std::size_t kReadsMax = 32;

@@ -9,7 +9,7 @@
 #include <sys/socket.h>
 #include <sys/uio.h>
 
-#include "dataplane/host/counters.hpp"
+#include "dataplane/count.hpp"
 #include "dataplane/port.hpp"
 #include "dataplane/spsc_ring.hpp"
 #include "dataplane/udp/address_set.hpp"
@@ -28,9 +28,9 @@ namespace bowline::dataplane::udp {
 class Sender {
 public:
     struct Counters {
-        host::Count packets;
-        host::Count bytes;
-        host::Count errors;
+        Count packets;
+        Count bytes;
+        Count errors;
     };
 
     /// Both outlive this object. `heard` has the addresses that datagrams have come from.

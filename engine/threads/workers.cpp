@@ -10,7 +10,7 @@ void add_port_counters(std::span<const dataplane::PortCounters* const> ports, st
     for (const dataplane::NamedCounter& counter : dataplane::kPortCounters) {
         std::uint64_t sum = 0;
         for (const dataplane::PortCounters* const port : ports) {
-            sum += port->*counter.value;
+            sum += (port->*counter.value).get();
         }
         counters.push_back({std::string(counter.name), sum});
     }

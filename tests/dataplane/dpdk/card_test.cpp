@@ -105,7 +105,7 @@ TEST_F(Card, PiecesAreJoinedWhenMemoryIsTooShortForLargerBuffers) {
     EXPECT_EQ(receive(), counting(9014));
     arrive(counting(12'000));
     EXPECT_EQ(receive(), Frame());
-    EXPECT_EQ(port->counters().rx_chained, 1U);
+    EXPECT_EQ(port->counters().rx_chained.get(), 1U);
     EXPECT_EQ(device->pool_available(), device->info().pool_packets);
 }
 

@@ -100,7 +100,7 @@ TEST_F(DpdkPortTest, ASentPacketIsExclusiveAgainWhenTheDeviceAndTheReceiverAreDo
     a.seal(packet, 4, 2);  // shorter than before, on the same bytes
     ASSERT_EQ(a.tx_burst(&packet, 1), 1);
     ASSERT_EQ(b.rx_burst(&received, 1), 0) << "a frame without a whole Ethernet header is refused";
-    EXPECT_EQ(b.counters().rx_short, 1U);
+    EXPECT_EQ(b.counters().rx_short.get(), 1U);
 }
 
 TEST_F(DpdkPortTest, TheLoopOfANetRingReturnsWhatWasSent) {
@@ -129,7 +129,7 @@ TEST_F(DpdkPortTest, AnEmptyPoolIsANullptrAndCountedAndRefills) {
         all.push_back(packet);
     }
     EXPECT_EQ(all.size(), device->info().pool_packets);
-    EXPECT_EQ(port.counters().alloc_failed, 1U);
+    EXPECT_EQ(port.counters().alloc_failed.get(), 1U);
     port.free_bulk(all.data(), static_cast<std::uint32_t>(all.size()));
     Packet* packet = port.alloc();
     EXPECT_NE(packet, nullptr);

@@ -46,7 +46,7 @@ TEST(PoolCache, GetsAllThePoolsPacketsWhileAnotherCacheIsFull) {
     all = take_everything(busy);
     EXPECT_GE(all.size(), kPoolPackets);
     EXPECT_EQ(std::set(all.begin(), all.end()).size(), all.size());
-    EXPECT_EQ(busy.counters().alloc_failed, 1U);
+    EXPECT_EQ(busy.counters().alloc_failed.get(), 1U);
 }
 
 TEST(PoolCache, KeepsAPacketUntilItsLastReferenceGoes) {
