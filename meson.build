@@ -85,7 +85,7 @@ ipsec_mb = cpp.find_library('IPSec_MB', has_headers: 'intel-ipsec-mb.h')
 prometheus = dependency('prometheus-cpp-pull', required: get_option('metrics'))
 foreach name, library : {'DPDK': dpdk, 'ETCD': curl, 'METRICS': prometheus}
   if library.found()
-    add_project_arguments('-DBOWLINE_' + name, language: 'cpp')
+    add_project_arguments('-DBOWLINE_' + name, language: ['c', 'cpp'])
   endif
 endforeach
 

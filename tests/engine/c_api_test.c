@@ -1,6 +1,7 @@
-/* Tests the C API from a C program. A process has one engine at a time, so two child processes exchange messages over
- * shared memory. A third engine, on a device that accepts everything, tests misuse; in a fourth, two threads share
- * the peers. */
+/* Tests the C API from a C program. Two engines exchange messages: as two threads on `host`, and as two processes on
+ * a memif if there is DPDK. A third engine, on a device where nobody answers, tests misuse; in a fourth, two threads
+ * share the peers. */
+#include <ftw.h>
 #include <poll.h>
 #include <pthread.h>
 #include <stdio.h>
@@ -41,6 +42,8 @@ struct node {
     bowline_held_message* held;
     int misused;
 };
+
+static const char* lonely_device;
 
 static time_t now_s(void) {
     struct timespec now;
@@ -148,7 +151,7 @@ static void exchange(const char* name, const char* other, const char* device, co
 
     CHECK_OK(bowline_engine_counters(node.engine, &counters));
     for (size_t i = 0; i < bowline_counters_count(counters); ++i) {
-        if (strcmp(bowline_counters_name(counters, i), "device_rx_packets") == 0) {
+        if (strcmp(bowline_counters_name(counters, i), strncmp(device, "host", 4) == 0 ? "host_rx_packets" : "device_rx_packets") == 0) {
             number = bowline_counters_value(counters, i);
         }
     }
@@ -300,7 +303,7 @@ static void reload(bowline_engine* engine, bowline_peer* b) {
     const char* addresses[2] = {"10.0.0.1/24", "10.0.0.2,02:00:00:00:00:02"};
     char changes[256] = "";
     bowline_peer* c = NULL;
-    bowline_config* config = config_of("a", "b", "null", addresses);
+    bowline_config* config = config_of("a", "b", lonely_device, addresses);
     CHECK_OK(bowline_config_set(config, "views", "external"));
     CHECK_OK(bowline_config_set(config, "mtu", "1400"));
     CHECK_OK(bowline_config_set(config, "peer", "c=10.0.0.3"));
@@ -312,7 +315,7 @@ static void reload(bowline_engine* engine, bowline_peer* b) {
     CHECK(strcmp(bowline_peer_name(c), "c") == 0);
     bowline_config_destroy(config);
 
-    config = config_of("a", "b", "null", addresses);
+    config = config_of("a", "b", lonely_device, addresses);
     CHECK_OK(bowline_config_set(config, "views", "external"));
     CHECK_OK(bowline_engine_reload(engine, config, NULL, NULL));
     CHECK(bowline_engine_peer_count(engine) == 1 && bowline_engine_peer_at(engine, 1) == NULL);
@@ -336,12 +339,12 @@ static void misuse(void) {
     const time_t deadline = now_s() + DEADLINE_S;
     misuse_config();
 
-    bowline_config* config = config_of("a", "b", "null", addresses);
+    bowline_config* config = config_of("a", "b", lonely_device, addresses);
     CHECK_OK(bowline_config_set(config, "views", "external"));
     CHECK_OK(bowline_engine_start(config, &node.engine));
     bowline_config_destroy(config);
     CHECK_REFUSED(bowline_engine_open_group(node.engine, view_names, 1, &group), BOWLINE_CONFIGURATION, "inline");
-    CHECK(strstr(bowline_engine_describe(node.engine), "null") != NULL);
+    CHECK(strstr(bowline_engine_describe(node.engine), lonely_device) != NULL);
     CHECK_OK(bowline_engine_peer(node.engine, "b", &node.peer));
     CHECK_OK(bowline_engine_peer(node.engine, "a", &self));
 
@@ -447,7 +450,7 @@ static void groups(void) {
     const bowline_handler handler = {sizeof handler, &undelivered, NULL, count_undelivered};
     struct talk the = {0};
     uint64_t number = 0;
-    bowline_config* config = config_of("a", "b", "null", addresses);
+    bowline_config* config = config_of("a", "b", lonely_device, addresses);
     CHECK_OK(bowline_config_set(config, "peer", "c=10.0.0.3"));
     CHECK_OK(bowline_config_set(config, "mode", "dedicated"));
     CHECK_OK(bowline_config_set(config, "workers", "2"));
@@ -503,9 +506,46 @@ static pid_t start(const char* program, const char* role, const char* device) {
     return child;
 }
 
+static const char* of_a[2] = {"10.0.0.1/24", "10.0.0.2"};
+static const char* of_b[2] = {"10.0.0.2/24", "10.0.0.1"};
+
+static void* be_b(void* device) {
+    exchange("b", "a", device, of_b);
+    return NULL;
+}
+
+/* Returns whether all went well with the two engines of this process, and with the lonely ones. */
+static int without_dpdk(const char* program, const char* folder) {
+    char device[80];
+    pthread_t b;
+    snprintf(device, sizeof device, "host:%s", folder);
+    int well = ended_well(start(program, "misuse", device));
+    well = ended_well(start(program, "groups", device)) && well;
+    CHECK(pthread_create(&b, NULL, be_b, device) == 0);
+    exchange("a", "b", device, of_a);
+    CHECK(pthread_join(b, NULL) == 0);
+    return well;
+}
+
+#ifdef BOWLINE_DPDK
+static int with_dpdk(const char* program, const char* folder) {
+    char device[80];
+    snprintf(device, sizeof device, "memif:%s/s", folder);
+    int well = ended_well(start(program, "misuse", "null"));
+    well = ended_well(start(program, "groups", "null")) && well;
+    const pid_t a = start(program, "a", device);
+    const pid_t b = start(program, "b", device);
+    well = ended_well(a) && well;
+    return ended_well(b) && well;
+}
+#endif
+
+static int remove_entry(const char* path, const struct stat* status, int kind, struct FTW* place) {
+    (void)status, (void)kind, (void)place;
+    return remove(path);
+}
+
 int main(int argc, char** argv) {
-    const char* of_a[2] = {"10.0.0.1/24", "10.0.0.2"};
-    const char* of_b[2] = {"10.0.0.2/24", "10.0.0.1"};
     if (argc == 3 && strcmp(argv[1], "a") == 0) {
         exchange("a", "b", argv[2], of_a);
         return 0;
@@ -515,35 +555,28 @@ int main(int argc, char** argv) {
         return 0;
     }
     if (argc == 3 && strcmp(argv[1], "misuse") == 0) {
+        lonely_device = argv[2];
         texts();
         misuse();
         misuse(); /* the previous engine has ended, so the process may start another */
         return 0;
     }
     if (argc == 3 && strcmp(argv[1], "groups") == 0) {
+        lonely_device = argv[2];
         groups();
         return 0;
     }
 
     char folder[] = "/tmp/bowline-c-api.XXXXXX";
-    char path[64];
-    char device[80];
     if (mkdtemp(folder) == NULL) {
         perror(folder);
         return 1;
     }
-    snprintf(path, sizeof path, "%s/s", folder);
-    snprintf(device, sizeof device, "memif:%s", path);
-    int well = ended_well(start(argv[0], "misuse", "null"));
-    well = ended_well(start(argv[0], "groups", "null")) && well;
-    const pid_t a = start(argv[0], "a", device);
-    const pid_t b = start(argv[0], "b", device);
-    well = ended_well(a) && well;
-    well = ended_well(b) && well;
-    unlink(path);
-    strcat(path, ".lock");
-    unlink(path);
-    if (rmdir(folder) != 0) {
+    int well = without_dpdk(argv[0], folder);
+#ifdef BOWLINE_DPDK
+    well = with_dpdk(argv[0], folder) && well;
+#endif
+    if (nftw(folder, remove_entry, 4, FTW_DEPTH | FTW_PHYS) != 0) {
         perror(folder);
         well = 0;
     }

@@ -12,7 +12,7 @@
 
 namespace bowline::tests {
 
-/// An engine in either mode, whose peer `b` is a Reflector over memif. It is also a handler that records.
+/// An engine in either mode, whose peer `b` is a Reflector. It is also a handler that records.
 class Embedded : public testing::TestWithParam<Config::Mode> {
 public:
     void on_message(const Message& message) { heard.emplace_back(message.text()); }
@@ -23,7 +23,7 @@ protected:
     static constexpr std::chrono::seconds kPatience{15};
 
     void SetUp() override {
-        config = config_of("a", "memif:" + folder.path() + "/m,role=server", "10.0.0.1/24");
+        config = config_of("a", paired_device(folder.path(), "server"), "10.0.0.1/24");
         config.peers = {{.name = "b", .address = "10.0.0.2"}};
         config.mode = GetParam();
         config.set_idle_sleep(std::chrono::microseconds(200));
@@ -40,7 +40,7 @@ protected:
         if (reflector) {
             reflector->kill();
         }
-        reflector.emplace("memif:" + folder.path() + "/m,role=client", 2);
+        reflector.emplace(paired_device(folder.path(), "client"), 2);
     }
 
     /// Polls only when wait() says so.

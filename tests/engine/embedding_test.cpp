@@ -144,7 +144,7 @@ TEST_P(Embedded, EnginesAndClaimsCanBeAssigned) {
     engine->stop(*this);
 
     std::vector<std::string> log;
-    config.device = "null";
+    config.device = lonely_device();
     config.log_level = "info";
     config.on_log = [&](Config::LogLevel /*level*/, std::string_view line) { log.emplace_back(line); };
     Result<Engine> next = Engine::start(config);
@@ -169,11 +169,3 @@ INSTANTIATE_TEST_SUITE_P(Mode, Embedded, testing::Values(Config::Mode::inline_, 
 
 }  // namespace
 }  // namespace bowline::tests
-
-int main(int argc, char** argv) {
-    if (bowline::tests::Reflector::is_asked(argc, argv)) {
-        return bowline::tests::Reflector::run(argv);
-    }
-    testing::InitGoogleTest(&argc, argv);
-    return RUN_ALL_TESTS();
-}

@@ -38,11 +38,10 @@ public:
 
 protected:
     void SetUp() override {
-        const std::string socket = testing::TempDir() + "bowline-fork-" + std::to_string(getpid());
-        config = tests::config_of("a", "memif:" + socket + ",role=server", "10.0.0.1/24");
+        config = tests::config_of("a", tests::paired_device(folder.path(), "server"), "10.0.0.1/24");
         config.peers = {{"b", "10.0.0.2", ""}};
         config.mode = GetParam();
-        reflector.emplace("memif:" + socket + ",role=client", 1);
+        reflector.emplace(tests::paired_device(folder.path(), "client"), 1);
         Result<Engine> started = Engine::start(config);
         ASSERT_TRUE(started) << started.error().message;
         engine.emplace(*std::move(started));
@@ -89,6 +88,7 @@ protected:
         EXPECT_EQ(status, 0);
     }
 
+    tools::ScratchFolder folder;
     Config config;
     std::optional<tests::Reflector> reflector;
     std::optional<Engine> engine;

@@ -18,7 +18,7 @@ using std::chrono::milliseconds;
 using std::chrono::steady_clock;
 
 Config config_with(std::int64_t idle_sleep_ns) {
-    Config config = tests::config_of("a", "null", "10.0.0.1/24");
+    Config config = tests::config_of("a", tests::lonely_device(), "10.0.0.1/24");
     config.mode = Config::Mode::dedicated;
     config.idle_sleep_ns = idle_sleep_ns;
     return config;

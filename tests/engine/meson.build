@@ -30,74 +30,77 @@ sender_queue_tests = executable('sender-queue-tests', 'api/sender_queue_test.cpp
 test('sender-queue', sender_queue_tests, suite: ['unit', 'tsan'], timeout: 120)
 
 # What stands in for calls that older systems lack. The test hides libcurl's newer options, and has its own resolver.
-old_system_tests = executable('old-system-tests',
-  files('../../engine/etcd/http.cpp', 'etcd_http_test.cpp'),
-  dependencies: [config, curl, dataplane_dep, gtest, os_dep, threads],
-  cpp_args: engine_args + isa_args,
-  link_args: ['-Wl,--wrap=curl_easy_setopt'],
-  override_options: unoptimized,
-  export_dynamic: true,
-  implicit_include_directories: false)
-test('old-systems', old_system_tests, timeout: 120)
-
-# An engine needs DPDK's EAL, which is incompatible with AddressSanitizer.
-if get_option('b_sanitize') == 'none'
-  engine_tests = executable('engine-tests',
-    files('api/engine_test.cpp', 'observe/snapshot_taker_test.cpp'),
-    dependencies: [engine_dep, gtest],
+if curl.found()
+  old_system_tests = executable('old-system-tests',
+    files('../../engine/etcd/http.cpp', 'etcd_http_test.cpp'),
+    dependencies: [config, curl, dataplane_dep, gtest, os_dep, threads],
     cpp_args: engine_args + isa_args,
+    link_args: ['-Wl,--wrap=curl_easy_setopt'],
     override_options: unoptimized,
+    export_dynamic: true,
     implicit_include_directories: false)
-  test('engine', engine_tests, suite: ['dpdk', 'devices'], timeout: 120)
-
-  # Starts engines in forked children, so the parent must not run any DPDK code.
-  memory_tests = executable('memory-tests',
-    files('memory_test.cpp'),
-    dependencies: [engine_dep, gtest],
-    cpp_args: engine_args + isa_args,
-    override_options: unoptimized,
-    implicit_include_directories: false)
-  test('memory', memory_tests, suite: 'dpdk', timeout: 120)
-
-  restart_tests = executable('restart-tests',
-    files('fork_test.cpp', 'idle_test.cpp', 'restart_test.cpp'),
-    dependencies: [engine_dep, gtest, threads],
-    include_directories: include_directories('../..'),
-    cpp_args: engine_args + isa_args,
-    override_options: unoptimized,
-    implicit_include_directories: false)
-  test('restart', restart_tests, suite: ['dpdk', 'devices'], timeout: 300)
-
-  embedding_tests = executable('embedding-tests',
-    files('embedding_test.cpp', 'waiting/waiter_test.cpp'),
-    link_with: shared_lib,
-    dependencies: [gtest, threads],
-    include_directories: [public_include, include_directories('../..')],
-    override_options: unoptimized,
-    implicit_include_directories: false)
-  test('embedding', embedding_tests, suite: ['dpdk', 'devices'], timeout: 300)
-
-  subdir('promise')
-
-  engine_threads_tests = executable('engine-threads-tests',
-    files('threads_test.cpp'),
-    dependencies: [engine_dep, gtest, threads],
-    include_directories: include_directories('../..'),
-    cpp_args: engine_args + isa_args,
-    override_options: unoptimized,
-    implicit_include_directories: false)
-  test('engine-threads', engine_threads_tests, suite: 'dpdk', timeout: 300)
+  test('old-systems', old_system_tests, timeout: 120)
 endif
 
+# What stands in for the libraries that a small build leaves out. Not built, but clang-tidy reads it.
+static_library('stand-ins',
+  files('../../engine/etcd/no_http.cpp', '../../engine/operate/no_metrics.cpp', '../../engine/transport/no_dpdk.cpp'),
+  override_options: batched,
+  build_by_default: false,
+  kwargs: engine_options)
+
+# The tests of running engines. DPDK's EAL excludes sanitizers, so the folders that have those are built without it.
+if is_sanitized and dpdk.found()
+  subdir_done()
+endif
+api_suites = is_sanitized ? ['unit', 'slow', 'tsan'] : ['dpdk', 'small']
+as_a_library = {
+  'dependencies': [engine_dep, gtest, threads],
+  'include_directories': include_directories('../..'),
+  'cpp_args': engine_args + isa_args,
+  'override_options': unoptimized,
+  'implicit_include_directories': false,
+}
+as_a_program = {
+  'link_with': shared_lib,
+  'dependencies': [gtest, threads],
+  'include_directories': [public_include, include_directories('../..')],
+  'override_options': unoptimized,
+  'implicit_include_directories': false,
+}
+
+engine_tests = executable('engine-tests', 'api/engine_test.cpp', 'observe/snapshot_taker_test.cpp', kwargs: as_a_library)
+# ThreadSanitizer would rightly report Reporter::peek(), which answers for an inline worker that a busy machine holds up.
+test('engine', engine_tests, suite: (is_sanitized ? ['unit', 'slow'] : api_suites) + 'devices', timeout: 120)
+test('engine-dedicated', engine_tests, env: 'BOWLINE_TEST_DEDICATED=1', suite: api_suites, timeout: 120)
+
+test('embedding',
+  executable('embedding-tests', 'embedding_test.cpp', 'reflector_main.cpp', 'waiting/waiter_test.cpp', kwargs: as_a_program),
+  suite: api_suites + 'devices', timeout: 300)
+test('engine-threads',
+  executable('engine-threads-tests', 'fork_test.cpp', 'idle_test.cpp', 'reflector_main.cpp', 'threads_test.cpp',
+    kwargs: as_a_library),
+  suite: api_suites + 'devices', timeout: 300)
+test('several-engines',
+  executable('several-engines-tests', 'built_without_test.cpp', 'several_engines_test.cpp', kwargs: as_a_program),
+  suite: api_suites, timeout: 300)
+subdir('promise')
+
 # Tests the shared library as a C program sees it: C11, with bowline.h only.
-if get_option('b_sanitize') == 'none'
-  c_api_test = executable('c-api-test', 'c_api_test.c',
-    link_with: shared_lib,
-    include_directories: public_include,
-    c_args: ['-D_POSIX_C_SOURCE=200809L', '-Wstrict-prototypes', '-Wmissing-prototypes', '-Wconversion'],
-    dependencies: threads,
-    implicit_include_directories: false)
-  test('c-api', c_api_test, suite: ['dpdk', 'devices'], timeout: 120)
+c_api_test = executable('c-api-test', 'c_api_test.c',
+  link_with: shared_lib,
+  link_language: is_sanitized ? 'cpp' : 'c',  # for the sanitizer's part that checks C++
+  include_directories: public_include,
+  c_args: ['-D_XOPEN_SOURCE=700', '-Wstrict-prototypes', '-Wmissing-prototypes', '-Wconversion'],
+  dependencies: threads,
+  implicit_include_directories: false)
+test('c-api', c_api_test, suite: api_suites + 'devices', timeout: 120)
+
+if dpdk.found()
+  # Starts engines in forked children, so the parent must not run any DPDK code.
+  test('memory', executable('memory-tests', 'memory_test.cpp', kwargs: as_a_library), suite: 'dpdk', timeout: 120)
+  test('restart', executable('restart-tests', 'reflector_main.cpp', 'restart_test.cpp', kwargs: as_a_library),
+    suite: ['dpdk', 'devices'], timeout: 300)
   test('python-processes', python, args: files('processes_test.py'),
     env: ['BOWLINE_LIBRARY=' + shared_lib.full_path()],
     depends: shared_lib,

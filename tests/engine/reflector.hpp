@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "bowline/bowline.hpp"
+#include "tests/engine/devices.hpp"
 
 namespace bowline::tests {
 

@@ -191,6 +191,23 @@ void talk_again_and_again(const std::string& role, const std::string& others_rol
 TEST(Restart, EnginesTalkWithAPeerThatStays) { talk_again_and_again("client", "server", kMemifClientResidue); }
 TEST(Restart, EnginesTalkWithAPeerThatConnectsAgain) { talk_again_and_again("server", "client", kMemifServerResidue); }
 
+TEST(Restart, ASecondEngineIsRefusedOnDpdkAndStartsBesideIt) {
+    Result<Engine> first = Engine::start(lonely_config());
+    ASSERT_TRUE(first) << first.error().message;
+    const Result<Engine> second = Engine::start(tests::config_of("second", "null", "10.0.0.9/24"));
+    ASSERT_FALSE(second);
+    EXPECT_EQ(second.error().kind, Error::Kind::misuse);
+    EXPECT_NE(second.error().message.find("this process has an engine already"), std::string::npos);
+
+    const tools::ScratchFolder folder;
+    Result<Engine> beside = Engine::start(tests::config_of("a", "host:" + folder.path(), "10.0.0.1/24"));
+    ASSERT_TRUE(beside) << beside.error().message;
+    EXPECT_TRUE(Talk{.peer = *beside->peer("a")}.run(*beside));
+    beside->stop();
+    EXPECT_NE(failure_of(lonely_config()), "") << "the first still has DPDK";
+    EXPECT_TRUE(Talk{.peer = *first->peer("a")}.run(*first));
+}
+
 TEST(Restart, OfTwoThatStartAtOnceOneIsTold) {
     for (int round = 0; round < 10; ++round) {
         std::array<std::string, 2> failures;
@@ -255,11 +272,3 @@ TEST(FreshEngine, DoesNotCallAClaimTooLargeBecauseThePeerIsNotUp) {
 
 }  // namespace
 }  // namespace bowline
-
-int main(int argc, char** argv) {
-    if (bowline::tests::Reflector::is_asked(argc, argv)) {
-        return bowline::tests::Reflector::run(argv);
-    }
-    testing::InitGoogleTest(&argc, argv);
-    return RUN_ALL_TESTS();
-}

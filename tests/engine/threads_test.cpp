@@ -67,7 +67,7 @@ protected:
         char folder[] = "/tmp/bowline-threads.XXXXXX";
         ASSERT_NE(mkdtemp(folder), nullptr);
         folder_ = folder;
-        const std::string device = "memif:" + folder_ + "/s";
+        const std::string device = tests::paired_device(folder_);
         other_ = std::make_unique<tests::Reflector>(device, 1);
         Config config = tests::config_of("a", device, "10.0.0.1/24");
         config.peers = {{"b", "10.0.0.2", ""}, {"c", "10.0.0.3", ""}, {"d", "10.0.0.4", ""}};
@@ -202,11 +202,3 @@ TEST_F(ThreadsTest, ZTheLastAThreadHearsOfItsPeersAfterTheEngineHasStopped) {
 
 }  // namespace
 }  // namespace bowline
-
-int main(int argc, char** argv) {
-    if (bowline::tests::Reflector::is_asked(argc, argv)) {
-        return bowline::tests::Reflector::run(argv);
-    }
-    testing::InitGoogleTest(&argc, argv);
-    return RUN_ALL_TESTS();
-}

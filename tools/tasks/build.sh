@@ -20,10 +20,10 @@ configure_release() {
     [[ -d build/tests ]] || meson setup --reconfigure build -Dtests=true
 }
 
-# configure_sanitized FOLDER SANITIZERS OPTIONS…: with line numbers and assertions, yet fast enough for simulations.
+# configure_quickly FOLDER OPTIONS…: for tests that do not measure, with assertions.
 # Prefers clang: it compiles instrumented code in a third of g++ 12's time, and a second compiler helps portability.
 # Warnings are not errors here: instrumentation causes false ones, and the release build catches the real ones.
-configure_sanitized() {
+configure_quickly() {
     local version cache=''
     version=$(clang_version)
     if command -v "clang++${version:+-$version}" >/dev/null; then
@@ -31,8 +31,12 @@ configure_sanitized() {
         local -x CC=${cache}clang${version:+-$version} CXX=${cache}clang++${version:+-$version}
         ! command -v mold >/dev/null || local -x CC_LD=mold CXX_LD=mold
     fi
-    configure "$1" --buildtype=debug -Doptimization=1 -Ddchecks=true -Dwerror=false "-Db_sanitize=$2" -Db_lundef=false \
-        -Dcpp_args=-g1 "${@:3}"
+    configure "$1" --buildtype=debug -Ddchecks=true -Dwerror=false -Dcpp_args=-g1 "${@:2}"
+}
+
+# configure_sanitized FOLDER SANITIZERS OPTIONS…: with line numbers, yet fast enough for simulations.
+configure_sanitized() {
+    configure_quickly "$1" -Doptimization=1 "-Db_sanitize=$2" -Db_lundef=false "${@:3}"
 }
 
 # build_release TARGET…: builds the given targets, by default the installed ones.

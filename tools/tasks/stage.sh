@@ -11,8 +11,9 @@ build() {
     local folder=$1 targets
     case $folder in
         build) configure_release ;;
-        build-asan) configure_sanitized "$folder" address,undefined ;;
-        build-tsan) configure_sanitized "$folder" thread ;;
+        build-asan) configure_sanitized "$folder" address,undefined -Ddpdk=disabled ;;
+        build-tsan) configure_sanitized "$folder" thread -Ddpdk=disabled ;;
+        build-small) configure_quickly "$folder" -Doptimization=0 -D{dpdk,etcd,metrics,bench_peers}=disabled ;;
         build-mutants) configure "$folder" --buildtype=release -Ddchecks=true -Dmutants=true ;;
     esac
     ninja -C "$folder" build.ninja # brings the list of tests up to date
@@ -39,7 +40,7 @@ run() {
         options+=('--wrapper=setarch -R')
     fi
     # Whole processes spend much of their time waiting.
-    [[ $3 != dpdk && $3 != e2e ]] || options+=("--wrapper=${PWD@Q}/tests/apart.sh" --num-processes "$(($(nproc) + 1))")
+    [[ $3 != dpdk && $3 != e2e && $3 != small ]] || options+=("--wrapper=${PWD@Q}/tests/apart.sh" --num-processes "$(($(nproc) + 1))")
     # The limits in meson.build are those of a quiet machine. Through a pipe, meson prints whole lines, which others
     # can share a terminal with.
     # shellcheck disable=SC2086 # a list of words

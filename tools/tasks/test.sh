@@ -10,9 +10,9 @@ source tools/tasks/build.sh
 source tools/tasks/hugepages.sh
 
 readonly hugepages_wanted=512 stage=tools/tasks/stage.sh other=tools/tasks/other_debian.sh
-readonly all_stages=(dpdk e2e cards debian unit fuzz tsan mutants) quick_stages=(dpdk e2e unit)
+readonly all_stages=(dpdk e2e cards debian unit fuzz tsan small mutants) quick_stages=(dpdk e2e unit)
 declare -rA folder_of=([dpdk]=build [e2e]=build [cards]=build [unit]=build-asan [fuzz]=build-asan [tsan]=build-tsan
-    [mutants]=build-mutants [debian]=build-debian)
+    [small]=build-small [mutants]=build-mutants [debian]=build-debian)
 
 declare -A wanted=()   # stage -> yes
 declare -A unbuilt=()  # folder -> yes
@@ -137,7 +137,7 @@ clean_up() {
     trap '' INT TERM
     end_jobs
     hugepages_restore
-    give_back build build-{asan,tsan,mutants,results}
+    give_back build build-{asan,tsan,small,mutants,results}
 }
 
 read_arguments "$@"
@@ -154,7 +154,7 @@ if [[ -n ${wanted[debian]:-} ]] && ! reason=$("$other" can); then
     unset 'wanted[debian]'
 fi
 start_building build-debian 10
-for folder in build-{asan,tsan,mutants}; do
+for folder in build-{asan,tsan,small,mutants}; do
     start_building "$folder" 19
 done
 
@@ -172,7 +172,7 @@ run_other_debian
 [[ -z ${wanted[dpdk]:-}${wanted[e2e]:-} ]] || say "all other tests, side by side"
 start_stage dpdk --cores shared
 start_stage e2e --cores shared
-for name in unit fuzz tsan mutants; do
+for name in unit fuzz tsan small mutants; do
     run_stage "$name" "${job_pids[dpdk]:+, beside dpdk}${job_pids[e2e]:+, beside e2e}"
 done
 await_stage dpdk

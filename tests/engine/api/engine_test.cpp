@@ -3,6 +3,7 @@
 #include "bowline/engine.hpp"
 
 #include <chrono>
+#include <cstdlib>
 #include <future>
 #include <memory>
 #include <optional>
@@ -12,6 +13,7 @@
 #include <gtest/gtest.h>
 
 #include "engine/observe/admin.hpp"
+#include "tests/engine/devices.hpp"
 
 namespace bowline {
 namespace {
@@ -35,10 +37,12 @@ struct Recorder {
 
 class EngineTest : public testing::Test {
 protected:
+    static bool is_dedicated() { return std::getenv("BOWLINE_TEST_DEDICATED") != nullptr; }
     static void SetUpTestSuite() {
         Config config;
         config.name = "a";
-        config.device = "null";
+        config.device = tests::lonely_device();
+        config.mode = is_dedicated() ? Config::Mode::dedicated : Config::Mode::inline_;
         config.address = "10.0.0.1/24";
         config.peers = {{"b", "10.0.0.2", "02:00:00:00:00:02"}, {"c", "10.0.0.3", "02:00:00:00:00:03"}};
         config.views = Config::Views::external;
@@ -54,14 +58,14 @@ protected:
     static void TearDownTestSuite() { engine_.reset(); }
 
     /// Polls until the condition holds, up to a limit.
-    template <typename Condition>
-    static bool poll_until(Recorder& recorder, Condition&& condition) {
+    template <typename Handler, typename Condition>
+    static bool poll_until(Handler& handler, Condition&& condition) {
         const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(20);
         while (!condition()) {
             if (std::chrono::steady_clock::now() > deadline) {
                 return false;
             }
-            engine_->poll(recorder);
+            engine_->poll(handler);
         }
         return true;
     }
@@ -150,7 +154,7 @@ TEST_F(EngineTest, ReportsConnectionsWhileTheApplicationPolls) {
 TEST_F(EngineTest, HasFiguresWhileTheApplicationDoesNotPoll) {
     const Result<engine::Report> report = std::async(std::launch::async, [] { return admin().peers(); }).get();
     ASSERT_TRUE(report) << report.error().message;
-    EXPECT_FALSE(report->worker_answers);
+    EXPECT_EQ(report->worker_answers, is_dedicated());
     EXPECT_EQ(report->peers.at(1).connection.receive.free_pkts, 64U);
     const Result<engine::Report> view = std::async(std::launch::async, [] { return admin().view(); }).get();
     ASSERT_TRUE(view) << "what control knows needs no poll: " << view.error().message;
@@ -194,18 +198,6 @@ TEST_F(EngineTest, ResetsCountersWithoutWritingToThem) {
     EXPECT_EQ(value(*second, "control_requests_refused"), 0U);
 }
 
-TEST_F(EngineTest, RefusesASecondEngineInItsProcess) {
-    Config config;
-    config.name = "second";
-    config.device = "null";
-    config.address = "10.0.0.9/24";
-    const Result<Engine> second = Engine::start(config);
-    ASSERT_FALSE(second);
-    EXPECT_EQ(second.error().kind, Error::Kind::misuse);
-    EXPECT_NE(second.error().message.find("this process has an engine already"), std::string::npos);
-    EXPECT_TRUE(while_polling([] { return admin().peers(); })) << "the first goes on";
-}
-
 struct Holder {
     std::optional<HeldMessage> held;
     void on_message(const Message& message) { held = message.hold(); }
@@ -218,10 +210,7 @@ TEST_F(EngineTest, ZAnswersAfterItsStopThatItHasStopped) {
     ASSERT_GT(self.claim_max(), 0U);
     ASSERT_EQ(self.send("to be held").status, SendStatus::accepted);
     Holder holder;
-    ASSERT_TRUE(poll_until(recorder, [&] {
-        engine_->poll(holder);
-        return holder.held.has_value();
-    }));
+    ASSERT_TRUE(poll_until(holder, [&] { return holder.held.has_value(); }));
     std::optional<Claim> claim = self.try_claim(8);
     ASSERT_TRUE(claim);
     engine_->stop(recorder, std::chrono::milliseconds(10));

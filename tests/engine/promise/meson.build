@@ -10,7 +10,7 @@ with_partner = {
   'cpp_args': '-DBOWLINE_PARTNER="' + partner.full_path() + '"',
   'implicit_include_directories': false,
 }
-runs = {'suite': 'dpdk', 'timeout': 300, 'depends': partner}
+runs = {'suite': api_suites, 'timeout': 300, 'depends': partner}
 
 test('promise', executable('promise-tests', files('c_test.cpp', 'handler_test.cpp', 'sending_test.cpp'),
   include_directories: [public_include, include_directories('../../..')],

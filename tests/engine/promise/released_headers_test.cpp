@@ -65,6 +65,22 @@ TEST_P(Promise, AnEngineThatAHandlerDestroysEndsWithThePoll) {
     EXPECT_EQ(partner->ask("settle"), "undelivered 101..1000");
 }
 
+TEST_P(Promise, AHandlerMayPollAnotherEngineAndDestroyItsOwn) {
+    start();
+    const tools::ScratchFolder elsewhere;
+    Result<Engine> other = Engine::start(promise_config(elsewhere.path(), "a"));
+    ASSERT_TRUE(other) << other.error().message;
+    ASSERT_TRUE(poll_until([&] { return engine->poll(story) == 0; }));
+    fill_ring(1000);
+    engine->poll(
+        [&](const Message& /*message*/) {
+            engine.reset();
+            other->poll([](const Message&) {});
+        },
+        100);
+    EXPECT_EQ(partner->ask("settle"), "undelivered 101..1000");
+}
+
 TEST_P(Promise, AStopAfterACaughtThrowHandsOutTheRest) {
     start();
     ASSERT_TRUE(poll_until([&] { return engine->poll(story) == 0; }));

@@ -39,13 +39,13 @@ TEST_P(Embedded, AnIdleEngineSleepsAndCountsNoStalls) {
 TEST_P(Embedded, ItSleepsWhileItsPeerIsDeadAndWakesForTheNext) {
     const auto has_link = [&] {
         const std::vector<Counter> counters = engine->counters();
-        return std::ranges::find(counters, "device_link_up", &Counter::name)->value != 0;
+        return std::ranges::find(counters, kHasDpdk ? "device_link_up" : "host_links", &Counter::name)->value != 0;
     };
     reflector->signal(SIGKILL);
     for (const Clock::time_point end = Clock::now() + kPatience; has_link(); engine->poll(*this)) {
         ASSERT_TRUE(engine->wait(10ms) && Clock::now() < end);
     }
-    ASSERT_TRUE(b.send("the device refuses this"));
+    ASSERT_TRUE(b.send("the device refuses this") || !kHasDpdk);  // on host the peer has left the view by now
     int wakes = 0;
     for (const Clock::time_point end = Clock::now() + 1s; Clock::now() < end; ++wakes) {
         ASSERT_TRUE(engine->wait(100ms));
