@@ -192,7 +192,7 @@ typedef struct bowline_handler {
 
 /**
  * Starts a node with `config`; the calling thread becomes its owner. A failure leaves nothing behind. A process has one
- * engine at a time, but may run any number in succession. `config` is copied and may be destroyed.
+ * engine at a time on DPDK, and any number on `host` and `udp`. `config` is copied and may be destroyed.
  */
 bowline_status bowline_engine_start(const bowline_config* config, bowline_engine** engine);
 

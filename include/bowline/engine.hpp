@@ -326,9 +326,10 @@ struct Callbacks {
 ///
 /// Thread: one thread, the owner, starts, polls, sends on and stops the engine. In `inline` mode poll() runs a worker
 /// turn. In `dedicated` mode workers run on other cores, poll() only collects what they have received, and other
-/// threads may take over some of the peers (open_group). A process has one engine at a time: start() refuses a second
-/// until the first has stopped or failed to start. Successive engines share one DPDK instance, whose memory lasts until
-/// the process exits; start() refuses a configuration that would need DPDK restarted, and names the key that differs.
+/// threads may take over some of the peers (open_group). A process may have any number of engines on `host` and `udp`.
+/// On a device of DPDK, or with `telemetry`, it has one at a time: start() refuses a second until the first has stopped
+/// or failed to start. Those share one DPDK instance, whose memory lasts until the process exits; start() refuses a
+/// configuration that would need DPDK restarted, and names the key that differs.
 ///
 /// Process: the one that started it. In a forked child every call is refused as on a wrong thread, with the status
 /// `wrong_process`; destructors do nothing there, and start() fails until the child has called exec.
