@@ -58,7 +58,6 @@ public:
         set_congestion();
         set_sharing();
         set_families();
-        set_stations();
         for (NodeId from = 0; from < size; ++from) {
             for (NodeId to = 0; to < size; ++to) {
                 if (from != to) {
@@ -74,6 +73,7 @@ public:
         share_a_machine();
         secure();
         trouble_applications();
+        set_stations();
         mend();
         return std::move(scenario_);
     }
@@ -153,14 +153,18 @@ private:
         if (!chance(random, 25)) {
             return;
         }
-        // Two nodes that each greet from an address that the other does not know would never meet.
+        // A node whose kernel prefers an unknown address meets only peers that greet it, and from a known one.
         bool has_second_address = false;
         for (NodeId node = 0; node < scenario_.nodes.size(); ++node) {
             if (chance(random, 50)) {
                 set(node, "port", 7700 + 10 * std::uint64_t{node});
             }
             const char* const udp = pick(random, {"off", "on", "shared", "shared", "two_addresses", "behind_nat"});
-            if (std::string_view(udp) != "two_addresses" || !std::exchange(has_second_address, true)) {
+            const bool is_forgotten = std::ranges::any_of(planned_, [node](const Action& action) {
+                return action.kind == Action::Kind::forget && action.peer == node;
+            });
+            if (std::string_view(udp) != "two_addresses" ||
+                (!is_forgotten && !std::exchange(has_second_address, true))) {
                 set(node, "udp", udp);
             }
             if (chance(random, 70)) {

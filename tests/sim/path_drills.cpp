@@ -149,8 +149,10 @@ std::string drill_pauses_on_a_long_path(Arena& arena) {
 }
 
 std::string drill_idle_millisecond(Arena& arena) {
-    return compare_with_fixed(arena, {.round_trip = Duration::ms(1), .rate_bps = 1'000'000'000},
-                              [](PathDrill& drill) { return run_after(drill, Duration::ms(6), Duration::ms(10)); });
+    return compare_with_fixed(arena, {.round_trip = Duration::ms(1), .rate_bps = 1'000'000'000}, [](PathDrill& drill) {
+        drill.sim.run_for(Duration::ms(6));
+        return run_with_pauses(drill, Duration::ms(10), 4);
+    });
 }
 
 std::string drill_long_pause(Arena& arena) {
@@ -182,11 +184,13 @@ std::string drill_deep_buffer(Arena& arena) {
 std::string drill_latecomer(Arena& arena) {
     PathDrill drill(arena, CongestionAlgorithm::swift,
                     {.round_trip = Duration::ms(1), .rate_bps = 50'000'000, .senders = 2});
+    drill.sim.node(1).crash();
     drill.start(0);
     drill.sim.run_for(Duration::ms(100));
+    drill.sim.node(1).start();  // so that even its handshake waits in the queue
     drill.start(1);
     drill.sim.run_for(Duration::ms(200));
-    return check_sharing(drill, 0.5);
+    return check_sharing(drill, 0.33);
 }
 
 }  // namespace bowline::sim

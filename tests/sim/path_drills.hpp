@@ -8,8 +8,8 @@
 // empty string, so that the tests of mutants can run it too.
 namespace bowline::sim {
 
-/// On an idle path it must be about as fast as a fixed window. The first two have pauses of both processes, and the
-/// first sends in bursts, as segmentation offload does.
+/// On an idle path it must be about as fast as a fixed window. Both processes have pauses, and over veth they
+/// send in bursts, as segmentation offload does.
 std::string drill_veth(Arena& arena);
 std::string drill_pauses_on_a_long_path(Arena& arena);
 std::string drill_idle_millisecond(Arena& arena);

@@ -11,7 +11,7 @@ protected:
 };
 
 TEST_F(SwiftOnUdp, RunsAtFullSpeedOverVethWithBurstsAndPauses) { EXPECT_EQ(drill_veth(arena_), ""); }
-TEST_F(SwiftOnUdp, RunsAtFullSpeedOverOneMillisecond) { EXPECT_EQ(drill_idle_millisecond(arena_), ""); }
+TEST_F(SwiftOnUdp, RunsAtFullSpeedOverOneMillisecondWithPauses) { EXPECT_EQ(drill_idle_millisecond(arena_), ""); }
 TEST_F(SwiftOnUdp, RunsAtFullSpeedOverThirtyMillisecondsWithPauses) {
     EXPECT_EQ(drill_pauses_on_a_long_path(arena_), "");
 }
