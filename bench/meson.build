@@ -1,9 +1,12 @@
 # Microbenchmarks and the helpers for `bowline bench`: raw device limits, workers without a device, and other messaging
 # transports.
 bench_include = include_directories('..')
-subdir('limit')
 subdir('scale')
-bench_helpers = [limit, scale] # run by `bowline bench`
+bench_helpers = [scale] # run by `bowline bench`
+if dpdk.found()
+  subdir('limit')
+  bench_helpers += limit
+endif
 subdir('peers')
 subdir('micro')
 subdir('wake')

@@ -32,12 +32,17 @@ _bowline() {
         cur=''
     elif ((COMP_CWORD > 3)) && [[ "$before" == = && "${COMP_WORDS[COMP_CWORD-3]}" == -o ]]; then
         context="-o ${COMP_WORDS[COMP_CWORD-2]}"
+    elif [[ "$before" == --device ]]; then
+        context=--device
     elif [[ "${_bowline_valued[$command]}" == *" $before "* ]]; then
         context=''
     fi
     COMPREPLY=()
     if [[ -n "$context" ]]; then
         COMPREPLY=($(compgen -W "${_bowline_words[$context]}" -- "$cur"))
+    fi
+    if [[ "${COMPREPLY[*]}" == *: ]]; then
+        compopt -o nospace 2>/dev/null
     fi
 }
 complete -o default -F _bowline bowline
@@ -94,6 +99,9 @@ std::string bash_completion(const Command& root) {
     Tables tables;
     add_command_words(root, "bowline", tables);
     add_key_words(tables);
+    for (const char* context : {"--device", "-o device"}) {
+        tables.words += fmt::format("    ['{}']='udp host pci: af_packet: af_xdp: tap: pcap: memif:'\n", context);
+    }
     // -g: bash-completion reads this file inside a function.
     return fmt::format(
         "# bash completion of bowline(1), as `bowline completion` prints it. shellcheck shell=bash disable=SC2207\n"

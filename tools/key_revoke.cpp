@@ -8,10 +8,10 @@
 
 #include "engine/config/etcd.hpp"
 #include "engine/config/keys.hpp"
-#include "engine/errors.hpp"
 #include "engine/etcd/credentials.hpp"
 #include "engine/etcd/gateway.hpp"
 #include "protocol/security/primitives.hpp"
+#include "tools/errors.hpp"
 #include "tools/options.hpp"
 
 namespace bowline::tools {
@@ -48,8 +48,8 @@ Result<void> revoke_through(engine::etcd::Gateway& gateway, const Config& config
     }
     const std::set<protocol::KeyBytes> keys = keys_meant_by(whom, config, *listing);
     if (keys.empty()) {
-        return engine::usage_error("no key is listed for '" + whom +
-                                   "'; give the public key instead, which `bowline ctl peers` shows on its peers");
+        return usage_error("no key is listed for '" + whom +
+                           "'; give the public key instead, which `bowline ctl peers` shows on its peers");
     }
     for (const protocol::KeyBytes& key : keys) {
         const control::MemberEntry revocation{
@@ -64,16 +64,19 @@ Result<void> revoke_through(engine::etcd::Gateway& gateway, const Config& config
 
 Result<void> run_revoke(const RevokeOptions& options) {
     if (!protocol::parse_public_key(options.whom) && !engine::is_legal_name(options.whom)) {
-        return engine::usage_error("MEMBER must be a node's name, or the 64 hexadecimal digits of its public key");
+        return usage_error("MEMBER must be a node's name, or the 64 hexadecimal digits of its public key");
     }
     const Result<Config> config = options.common.config();
     if (!config) {
         return config.error();
     }
     if (config->views != Config::Views::etcd || !config->public_keys_file.empty()) {
-        return engine::usage_error(
+        return usage_error(
             "this node takes no keys from etcd; remove the key from each node's configuration or 'public_keys_file', "
             "and reload them");
+    }
+    if (Result<void> built = engine::etcd::Http::check_built(); !built) {
+        return built;
     }
     if (Result<void> readable = engine::etcd::check_credentials(*config); !readable) {
         return readable;

@@ -32,6 +32,13 @@ Two nodes that share memory, in two terminals:
 bowline echo \-\-name b \-\-device host \-\-address 10.0.0.2/24 \-\-peer a=10.0.0.1
 bowline ping b \-\-name a \-\-device host \-\-address 10.0.0.1/24 \-\-peer b=10.0.0.2
 .fi
+.PP
+Two machines, through the kernel's sockets and without a privilege:
+.PP
+.nf
+bowline echo \-\-name b \-\-device udp \-\-address 0.0.0.0 \-\-peer a=host\-a
+bowline ping b \-\-name a \-\-device udp \-\-address 0.0.0.0 \-\-peer b=host\-b
+.fi
 .SH SEE ALSO
 .BR bowline.toml (5);
 .B hugepage\-setup \-\-help
@@ -53,8 +60,8 @@ Durations are text with a unit ("250ns", "10us", "1.5ms", "2s", "1min"); sizes a
 .SH EXAMPLE
 .nf
 name = "a"
-device = "af_packet:eth1"
-address = "10.0.0.1/24"
+device = "udp"
+address = "10.0.0.1"
 
 [[peer]]
 name = "b"

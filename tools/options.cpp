@@ -88,14 +88,16 @@ void bind_common(Command& command, CommonOptions& options) {
         .group(group);
     command.add_option("--name", options.name, "this node's name").type_name("NAME").group(group);
     command
-        .add_option("--device", options.device, "device to run on: host, af_packet:IFACE, ... (see `bowline devices`)")
+        .add_option("--device", options.device, "device to run on: udp, host, pci:ADDRESS, ... (see `bowline devices`)")
         .type_name("DEVICE")
         .group(group);
-    command.add_option("--address", options.address, "this node's address and prefix length: IPv4, IPv6 or both")
+    command
+        .add_option("--address", options.address,
+                    "this node's address and prefix length: IPv4, IPv6 or both; udp needs no /N")
         .type_name("IP/N[,IP/N]")
         .group(group);
-    command.add_option("--peer", options.peers, "a peer; may be repeated")
-        .type_name("NAME=ADDRESS[,MAC]")
+    command.add_option("--peer", options.peers, "a peer, on udp also by host name; may be repeated")
+        .type_name("NAME=ADDRESS[:PORT][,MAC]")
         .one_each_time()
         .group(group);
     command

@@ -20,7 +20,7 @@ struct CommonOptions {
     std::string name;
     std::string device;
     std::string address;
-    std::vector<std::string> peers;      ///< NAME=ADDRESS[,MAC]
+    std::vector<std::string> peers;      ///< NAME=ADDRESS[:PORT][,MAC]
     std::vector<std::string> overrides;  ///< KEY=VALUE
     std::optional<int> cpu;              ///< for the polling thread
     bool json = false;

@@ -12,6 +12,7 @@
 #include "os/memory_limit.hpp"
 #include "os/standard_descriptors.hpp"
 #include "protocol/printable.hpp"
+#include "tools/built_with.hpp"
 #include "tools/standard_error.hpp"
 #include "tools/stop_flag.hpp"
 
@@ -59,7 +60,9 @@ int run(std::initializer_list<AddCommand> subcommands, int argc, char** argv) {
     }
     catch_stop_signals();
     raise_descriptor_limit();
-    dataplane::dpdk::abandon_slow_starts_when(stop_requested);
+    if constexpr (kBuiltWithDpdk) {
+        dataplane::dpdk::abandon_slow_starts_when(stop_requested);
+    }
     const Result<void> done = chosen();
     if (done) {
         // Unwritten output (a full disk, a closed pipe) is a failure.

@@ -6,8 +6,8 @@
 
 #include <fmt/format.h>
 
+#include "engine/config/device.hpp"
 #include "engine/config/keys.hpp"
-#include "engine/lifecycle/sizing.hpp"
 #include "engine/observe/admin.hpp"
 #include "engine/observe/crash_dump.hpp"
 #include "engine/operate/serving.hpp"

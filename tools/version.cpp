@@ -1,8 +1,11 @@
+#include <string>
+
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
 #include "dataplane/dpdk/eal/eal.hpp"
 #include "tools/bench/machine.hpp"
+#include "tools/built_with.hpp"
 #include "tools/command.hpp"
 #include "tools/options.hpp"
 
@@ -16,8 +19,13 @@ struct VersionOptions {
 
 nlohmann::ordered_json facts() {
     nlohmann::ordered_json facts = build_facts();
-    facts["dpdk_built"] = dataplane::dpdk::dpdk_version_built();
-    facts["dpdk_found"] = dataplane::dpdk::dpdk_version_found();
+    if constexpr (kBuiltWithDpdk) {
+        facts["dpdk_built"] = dataplane::dpdk::dpdk_version_built();
+        facts["dpdk_found"] = dataplane::dpdk::dpdk_version_found();
+    }
+    facts["with_dpdk"] = kBuiltWithDpdk;
+    facts["with_etcd"] = kBuiltWithEtcd;
+    facts["with_metrics"] = kBuiltWithMetrics;
     return facts;
 }
 
@@ -25,12 +33,13 @@ nlohmann::ordered_json facts() {
 std::string version_text() {
     const nlohmann::ordered_json known = facts();
     const auto fact = [&](const char* name) { return known.at(name).get<std::string>(); };
-    return fmt::format(
-        "bowline {}\n"
-        "commit {}, {} build by {} for {}\n"
-        "DPDK {}, built with {}",
-        fact("version"), fact("commit"), fact("build_type"), fact("compiler"), fact("instruction_set"),
-        fact("dpdk_found"), fact("dpdk_built"));
+    std::string text = fmt::format("bowline {}\ncommit {}, {} build by {} for {}\n", fact("version"), fact("commit"),
+                                   fact("build_type"), fact("compiler"), fact("instruction_set"));
+    text += kBuiltWithDpdk ? fmt::format("DPDK {}, built with {}", fact("dpdk_found"), fact("dpdk_built"))
+                           : "without DPDK: the devices are udp and host";
+    text += kBuiltWithEtcd ? "" : "\nwithout etcd";
+    text += kBuiltWithMetrics ? "" : "\nwithout metrics";
+    return text;
 }
 
 Result<void> run(const VersionOptions& options) {

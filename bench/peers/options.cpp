@@ -35,6 +35,14 @@ void bind(CLI::App& command, PeerOptions& o) {
     command.add_option("--rate", o.rate, "pings per second, timed from when each was due");
     command.add_option("--wait", o.wait_seconds, "seconds to wait for the other end");
     tools::add_integer(command, "--cpu", o.cpu, "CPU for this process");
+    tools::add_integer(command, "--burst", o.burst, "messages of a flood between two flushes")
+        ->check(CLI::PositiveNumber);
+    command.add_option("--leave", o.leave, "afterwards tell the other end's `serve` to exit and print this number");
+    command.add_option("--own-address", o.own_addresses, "bare socket: this end's; --address is the other end's")
+        ->delimiter(',');
+    tools::add_integer(command, "--own-port", o.own_port, "and port");
+    tools::add_integer(command, "--datagram", o.datagram_bytes, "bare socket: bytes a datagram, at most")
+        ->check(CLI::Range(128U, 65'507U));
 }
 
 }  // namespace

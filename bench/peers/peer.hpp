@@ -36,10 +36,11 @@ public:
 
     int serve() {
         Tally tally;
-        std::vector<std::byte> answer(message_.size());
+        std::vector<std::byte> answer(std::max<std::size_t>(message_.size(), options_.datagram_bytes));
         std::uint32_t answer_bytes = 0;  // only one ping is in flight at a time
-        while (peer_stopped == 0) {
-            const std::uint64_t now = Clock::now();
+        std::uint64_t next = 0;
+        std::uint64_t leave_at = ~std::uint64_t{0};
+        for (std::uint64_t now = Clock::now(); peer_stopped == 0 && now < leave_at; now = Clock::now()) {
             transport_.receive([&](const std::byte* message, std::uint32_t bytes) {
                 std::uint64_t number = 0;
                 const MessageKind kind = kind_of(message, bytes);
@@ -54,6 +55,11 @@ public:
                 } else if (kind == MessageKind::finish) {
                     write_report(answer.data(), number, tally.count(clock_));
                     answer_bytes = kWordBytes;
+                } else if (kind == MessageKind::leave) {
+                    write_message(answer.data(), kWordBytes, MessageKind::left, number);
+                    answer_bytes = kWordBytes;
+                    next = number;
+                    leave_at = now + clock_.ticks(kLingerSeconds);
                 }
             });
             if (answer_bytes != 0 && transport_.send(answer.data(), answer_bytes)) {
@@ -61,6 +67,7 @@ public:
             }
             transport_.progress();
         }
+        std::printf("{\"next\":%" PRIu64 "}\n", next);
         return 0;
     }
 
@@ -96,7 +103,7 @@ public:
                     "\"setting\":\"%s\"}\n",
                     rtt->count(), options_.size, lost, ns(rtt->percentile(50)), ns(rtt->percentile(90)),
                     ns(rtt->percentile(99)), ns(rtt->percentile(99.9)), ns(rtt->max()), transport_.setting().c_str());
-        return 0;
+        return take_leave();
     }
 
     int flood() {
@@ -107,7 +114,7 @@ public:
         std::uint64_t sent = 0;
         bool written = false;  // a refused message is retried unchanged
         while (Clock::now() < end && peer_stopped == 0) {
-            for (unsigned i = 0; i < kSendsPerTurn; ++i) {
+            for (unsigned i = 0; i < options_.burst; ++i) {
                 if (!written) {
                     write_message(message_.data(), options_.size, MessageKind::flood, sent + 1);
                 }
@@ -134,15 +141,28 @@ public:
                     seen.messages, options_.size, sent - std::min(sent, seen.messages), seconds,
                     static_cast<double>(seen.messages) / seconds, static_cast<double>(seen.bytes) * 8 / seconds,
                     transport_.setting().c_str());
-        return 0;
+        return take_leave();
     }
 
 private:
-    static constexpr unsigned kSendsPerTurn = 64;
+    static constexpr double kLingerSeconds = 0.05;  // in case the reply is lost and `leave` is repeated
 
     static int complain(const char* what) {
         std::fprintf(stderr, "%s\n", what);
         return 1;
+    }
+
+    int take_leave() {
+        if (!options_.leave) {
+            return 0;
+        }
+        write_message(message_.data(), kWordBytes, MessageKind::leave, *options_.leave);
+        const auto has_left = [](const std::byte* message, std::uint32_t bytes) {
+            return kind_of(message, bytes) == MessageKind::left;
+        };
+        return ask(kWordBytes, options_.wait_seconds, kLingerSeconds / 5, has_left)
+                   ? 0
+                   : complain("the other end did not answer the request to exit: is it gone?");
     }
 
     bool round_trip(std::uint64_t number, double patience) {

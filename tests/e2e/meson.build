@@ -6,6 +6,7 @@ e2e_seconds = {
   'capture': 300,
   'clang': 600,
   'closed_descriptors': 120,
+  'commands_on_udp': 120,
   'ctl': 180,
   'doctor': 180,
   'embedded': 180,

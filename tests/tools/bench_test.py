@@ -38,7 +38,7 @@ class BenchTest(unittest.TestCase):
         self.assertEqual(done.returncode, 2)
         self.assertIn("/nowhere/limit", done.stderr)
         for wrong, named in [(["--cpus", "0,0"], "--cpus"), (["--pairs", "0"], "--pairs"),
-                             (["--responder"], "device"), (["--peer", "b=10.0.0.2"], "device"),
+                             (["--only", "tcp"], "udp"), (["--responder"], "device"), (["--peer", "b=10.0.0.2"], "device"),
                              (["--device", "null", "--address", "10.0.0.1/24"], "--peer"),
                              (["--device", "null", "--address", "10.0.0.1/24", "--peer", "b=10.0.0.2", "--peer",
                                "c=10.0.0.3"], "--peer"),
@@ -93,7 +93,7 @@ class BenchTest(unittest.TestCase):
         self.assertIn("fewer than 5 valid pairs", " ".join(report["warnings"]))
         self.assertGreater(report["scale"]["points"][-1]["active_ns"], 0)
         media = {result["medium"] for result in report["results"]}
-        self.assertLessEqual({"host", "memif"}, media)
+        self.assertLessEqual({"host", "memif", "udp"}, media)
         if os.geteuid() == 0 and MUST_HAVE_ALL:
             self.assertLessEqual({"veth", "bridge"}, media, report["warnings"])
         if "veth" not in media:
@@ -123,6 +123,21 @@ class BenchTest(unittest.TestCase):
         self.assertEqual(pair["raw"]["size"], result["raw_frame_bytes"])
 
 
+class UdpTest(unittest.TestCase):
+    def test_only_udp_and_without_privileges_over_loopback(self):
+        as_user = ["setpriv", "--bounding-set=-all,+dac_read_search", "--inh-caps=-all"] if os.geteuid() == 0 else []
+        with tempfile.TemporaryDirectory() as output:
+            done = bench("--only", "udp", "--pairs", "1", "--time", "50ms", "--output", output, prefix=as_user)
+            self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+            report, page = report_in(output)
+        self.assertEqual([result["name"] for result in report["results"]],
+                         ["udp round trip 64 B", "udp one way 64 B", "udp one way 1344 B"])
+        self.assertIn("udp was measured over loopback instead of veth", report["warnings"])
+        for result in report["results"]:
+            self.assertEqual(result["pairs"][0]["raw"]["size"], result["size"])
+            self.assertIn(result["name"], page)
+
+
 def ip(*args):
     subprocess.run(["ip", *args], check=True, timeout=30)
 
@@ -145,16 +160,16 @@ class TwoHostsTest(unittest.TestCase):
     def host(self, end):
         return ["ip", "netns", "exec", self.spaces[end]]
 
-    def respond(self):
+    def respond(self, device="af_packet:eth0"):
         responder = subprocess.Popen(
-            [*self.host(1), BOWLINE, "bench", "--responder", "--device", "af_packet:eth0", "--address", "10.0.0.2/24",
+            [*self.host(1), BOWLINE, "bench", "--responder", "--device", device, "--address", "10.0.0.2/24",
              "--peer", "a=10.0.0.1"], stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
         self.addCleanup(responder.communicate)
         self.addCleanup(responder.kill)
         return responder
 
-    def measure(self, output, *more):
-        return bench("--quick", "--pairs", "1", "--time", "50ms", "--output", output, "--device", "af_packet:eth0",
+    def measure(self, output, *more, device="af_packet:eth0"):
+        return bench("--quick", "--pairs", "1", "--time", "50ms", "--output", output, "--device", device,
                      "--address", "10.0.0.1/24", "--peer", "b=10.0.0.2", *more, prefix=self.host(0))
 
     def test_the_named_device_and_its_raw_limit(self):
@@ -171,6 +186,17 @@ class TwoHostsTest(unittest.TestCase):
         responder.send_signal(signal.SIGINT)
         out, err = responder.communicate(timeout=30)
         self.assertEqual((responder.returncode, err), (0, ""), out)
+
+    def test_udp_and_its_bare_socket(self):
+        for end, space in enumerate(self.spaces):
+            ip("-n", space, "address", "add", f"10.0.0.{end + 1}/24", "dev", "eth0")
+        self.respond("udp")
+        with tempfile.TemporaryDirectory() as output:
+            done = self.measure(output, device="udp")
+            self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+            report = report_in(output)[0]
+        self.assertEqual({(result["medium"], result["bare_socket"], result["valid_pairs"])
+                          for result in report["results"]}, {("device", True, 1)})
 
     def test_nobody_answers(self):
         with tempfile.TemporaryDirectory() as output:

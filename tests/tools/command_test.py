@@ -53,12 +53,29 @@ class CommandTest(unittest.TestCase):
         self.refused("ping", *NODE, *peers, "nobody", says="p14 and 84 more\n")
 
     def test_version(self):
+        built = json.loads(bowline("version", "--json").stdout)
+        parts = r"DPDK \d+\.\d+\.\d+, built with \d+\.\d+\.\d+\n" if built["with_dpdk"] else r"without DPDK: .*udp and host\n"
+        parts += "".join(f"without {part}\n" for part in ("etcd", "metrics") if not built[f"with_{part}"])
         for word in ("version", "--version"):
             done = bowline(word)
             self.assertEqual(done.returncode, 0)
             self.assertRegex(done.stdout, r"^bowline \d+\.\d+\.\d+\n"
                              r"commit \S+, \w+ build by g\+\+ \d.* for [\w-]+\n"
-                             r"DPDK \d+\.\d+\.\d+, built with \d+\.\d+\.\d+\n$")
+                             f"{parts}$")
+
+    def test_what_a_build_lacks_is_named(self):
+        built = json.loads(bowline("version", "--json").stdout)
+        usable = {entry["device"]: entry["usable"] for entry in json.loads(bowline("devices", "--json").stdout)}
+        self.assertEqual((usable["udp"], usable["null"]), (True, built["with_dpdk"]))
+        etcd = ["-o", "views=etcd", "-o", "etcd=http://127.0.0.1:1", "-o", "cluster=x"]
+        on_udp = ["--name", "a", "--device", "udp"]
+        for part, args in (("dpdk", ["node", *NODE]), ("dpdk", ["doctor", *NODE]), ("dpdk", ["bench", *NODE]),
+                           ("dpdk", ["share", "--device", "null"]), ("etcd", ["key", "revoke", "b", *on_udp, *etcd]),
+                           ("etcd", ["node", *on_udp, *etcd])):
+            if not built[f"with_{part}"]:
+                done = bowline(*args)
+                self.assertNotEqual(done.returncode, 0, args)
+                self.assertIn(f"-D{part}=disabled", done.stdout + done.stderr, args)
 
     def test_unknown_and_missing_subcommands(self):
         for args in ([], ["tie"]):
@@ -160,7 +177,7 @@ class CommandTest(unittest.TestCase):
         done = bowline("devices", "--json")
         self.assertEqual(done.returncode, 0, done.stderr)
         listed = {entry["device"].split(":")[0] for entry in json.loads(done.stdout)}
-        self.assertLessEqual({"memif", "null"}, listed)
+        self.assertLessEqual({"memif", "null", "udp"}, listed)
         for entry in json.loads(done.stdout):
             self.assertIn(entry["offloads"], ("none", "checksums", "probed"), entry)
             self.assertLessEqual({"driver", "link", "numa_node"}, entry.keys())

@@ -32,7 +32,7 @@ tools_tests = executable('tools-tests',
 test('tools', tools_tests, timeout: 120)
 
 # These tests start an engine and thus DPDK's EAL, which is incompatible with AddressSanitizer.
-if get_option('b_sanitize') == 'none'
+if dpdk.found() and get_option('b_sanitize') == 'none'
   empty_pool_tests = executable('empty-pool-tests',
     files('empty_pool_test.cpp'),
     link_with: traffic_lib,
@@ -60,18 +60,22 @@ bench_tests = executable('bench-tests',
   implicit_include_directories: false)
 test('bench-report', bench_tests, timeout: 120)
 
-test('command', python, args: [files('command_test.py'), bowline], suite: 'dpdk', timeout: 120)
+test('command', python, args: [files('command_test.py'), bowline], suite: ['dpdk', 'small'], timeout: 120)
 test('deps', python, args: [files('deps_test.py'), meson.project_build_root()], suite: ['dpdk', 'slow'], timeout: 120,
   workdir: meson.project_source_root())
 test('documents', python, args: [files('documents_test.py'), bowline], suite: 'dpdk', timeout: 120,
   workdir: meson.project_source_root())
-test('operating', python, args: [files('operating_test.py'), bowline], suite: 'dpdk', timeout: 240,
-  workdir: meson.project_source_root())
 test('pages', python, args: [files('pages_test.py'), bowline], suite: 'dpdk', timeout: 120)
-foreach name, part : {
-  'bench': {'class': 'TwoHostsTest', 'suite': 'dpdk'},
-  'bench-matrix': {'class': 'BenchTest', 'suite': ['dpdk', 'slow']},
-}
+bench_parts = {'bench-udp': {'class': 'UdpTest', 'suite': ['dpdk', 'small']}}
+if dpdk.found()
+  test('operating', python, args: [files('operating_test.py'), bowline], suite: 'dpdk', timeout: 240,
+    workdir: meson.project_source_root())
+  bench_parts += {
+    'bench': {'class': 'TwoHostsTest', 'suite': 'dpdk'},
+    'bench-matrix': {'class': 'BenchTest', 'suite': ['dpdk', 'slow']},
+  }
+endif
+foreach name, part : bench_parts
   test(name, python, args: [files('bench_test.py'), bowline, part['class']], depends: bench_helpers, suite: part['suite'],
     is_parallel: false, timeout: 180)
 endforeach

@@ -53,6 +53,7 @@ class PagesTest(unittest.TestCase):
         self.assertEqual(completed("node", "-o", "mo"), {"mode="})
         self.assertEqual(completed("node", "-o", "mode", "="), {"inline", "dedicated"})
         self.assertEqual(completed("node", "-o", "mode", "=", "in"), {"inline"})
+        self.assertEqual(completed("node", "--device", "u"), {"udp"})
         self.assertEqual(completed("node", "--config", ""), set(), "files are bash's own")
         self.assertIn("--json", completed("node", "--name", "cat", "--j"), "a value is no command")
 

@@ -1,6 +1,7 @@
 #include "tools/command.hpp"
 
 #include <algorithm>
+#include <array>
 #include <cstdio>
 #include <cstdlib>
 #include <ctime>
@@ -22,6 +23,7 @@
 #include "tools/bench/runner.hpp"
 #include "tools/bench/two_hosts.hpp"
 #include "tools/bench/wires.hpp"
+#include "tools/built_with.hpp"
 #include "tools/child_process.hpp"
 #include "tools/cpu.hpp"
 #include "tools/session.hpp"
@@ -32,6 +34,7 @@ namespace bowline::tools {
 namespace {
 
 using Json = nlohmann::ordered_json;
+using Medium = BenchCase::Medium;
 
 struct BenchOptions {
     bool quick = false;
@@ -40,6 +43,7 @@ struct BenchOptions {
     std::string output = "bench-report";
     std::string limit;  ///< empty: default location
     std::vector<int> cpus;
+    std::vector<std::string> only;  ///< names of media; empty: all
     bool memif_only = false;
     bool no_peers = false;
     bool responder = false;
@@ -49,6 +53,12 @@ struct BenchOptions {
     [[nodiscard]] bool between_hosts() const {
         return responder || !common.device.empty() || !common.config_file.empty() || !common.name.empty() ||
                !common.address.empty() || !common.peers.empty() || !common.overrides.empty() || common.cpu;
+    }
+    [[nodiscard]] bool wants(Medium medium) const {
+        return only.empty() || std::ranges::find(only, name_of(medium)) != only.end();
+    }
+    [[nodiscard]] bool wants_dpdk() const {
+        return wants(Medium::memif) || wants(Medium::veth) || wants(Medium::bridge);
     }
 };
 
@@ -77,34 +87,56 @@ struct Ground {
     std::optional<Wires> wires;
 };
 
+/// Adds the media that need wires, as far as they can be laid.
+void lay_wires(const BenchOptions& options, const BenchSetup& setup, Ground& ground,
+               std::vector<std::string>& warnings) {
+    const bool wants_veth = kBuiltWithDpdk && options.wants(Medium::veth);
+    const bool wants_bridge = kBuiltWithDpdk && options.wants(Medium::bridge);
+    if (options.memif_only || !(wants_veth || wants_bridge || ground.extent.with_udp)) {
+        return;
+    }
+    Result<Wires> made = geteuid() == 0 ? Wires::make(setup.folder)
+                                        : system_error("they need root for network namespaces and packet sockets");
+    if (!made) {
+        warnings.push_back("left out: veth and loss: " + made.error().message);
+        return;
+    }
+    ground.wires.emplace(std::move(*made));
+    ground.extent.with_veth = wants_veth;
+    if (wants_bridge) {
+        const Result<void> bridged = ground.wires->add_bridge();
+        ground.extent.with_bridge = static_cast<bool>(bridged);
+        if (!bridged) {
+            warnings.push_back("left out: loss: " + bridged.error().message);
+        }
+    }
+}
+
 Ground prepare_ground(const BenchOptions& options, const BenchSetup& setup, std::vector<std::string>& warnings) {
     Ground ground;
     ground.extent.quick = options.quick;
     if (options.between_hosts()) {
         ground.extent.with_memif = false;
         ground.extent.with_device = true;
+        ground.extent.device_is_udp = setup.device.is_udp;
         ground.extent.mtu = setup.device.mtu;
         return ground;
     }
-    ground.extent.with_host = !setup.ring.empty();
-    if (options.memif_only) {
-        return ground;
+    const auto can_compare = [&](Medium medium, const std::string& path, const char* program) {
+        if (options.wants(medium) && path.empty()) {
+            warnings.push_back(fmt::format("left out: {}: the program '{}' was not found", name_of(medium), program));
+        }
+        return options.wants(medium) && !path.empty();
+    };
+    ground.extent.with_host = can_compare(Medium::host, setup.ring, "peer-ring");
+    ground.extent.with_udp = can_compare(Medium::udp, setup.socket, "peer-socket");
+    ground.extent.with_memif = kBuiltWithDpdk && options.wants(Medium::memif);
+    if (!kBuiltWithDpdk && options.wants_dpdk()) {
+        warnings.emplace_back("left out: veth, loss and memif: this command was built without DPDK");
     }
-    if (geteuid() != 0) {
-        warnings.emplace_back("left out: veth and loss, which need root for network namespaces and packet sockets");
-        return ground;
-    }
-    Result<Wires> made = Wires::make(setup.folder);
-    if (!made) {
-        warnings.push_back("left out: veth and loss: " + made.error().message);
-        return ground;
-    }
-    ground.wires.emplace(std::move(*made));
-    ground.extent.with_veth = true;
-    const Result<void> bridged = ground.wires->add_bridge();
-    ground.extent.with_bridge = static_cast<bool>(bridged);
-    if (!bridged) {
-        warnings.push_back("left out: loss: " + bridged.error().message);
+    lay_wires(options, setup, ground, warnings);
+    if (ground.extent.with_udp && !ground.wires) {
+        warnings.emplace_back("udp was measured over loopback instead of veth");
     }
     return ground;
 }
@@ -146,7 +178,7 @@ Json measure_scale(const BenchPrograms& programs, const BenchSetup& setup, bool 
 
 /// Sets up the case's packet loss or extra peers.
 Result<void> prepare_case(const BenchCase& bench_case, Ground& ground, const BenchSetup& setup) {
-    if (bench_case.medium == BenchCase::Medium::bridge) {
+    if (bench_case.medium == Medium::bridge) {
         return ground.wires->set_loss(bench_case.loss_percent);
     }
     for (int end = 0; end < 2 && bench_case.peers > 1; ++end) {
@@ -188,8 +220,18 @@ Result<void> measure(const BenchOptions& options, const BenchPrograms& programs,
 
     Ground ground = prepare_ground(options, setup, context.warnings);
     setup.namespaces = ground.wires ? ground.wires->name() : "";
+    if (ground.extent.with_udp) {
+        const Result<std::uint16_t> port = free_udp_port();
+        if (!port) {
+            return port.error();
+        }
+        setup.udp_port = *port;
+    }
     std::vector<BenchSeries> series =
         series_of(ground.extent, options.no_peers ? std::vector<BenchPeer>() : programs.peers);
+    if (series.empty()) {
+        return system_error("nothing to measure; " + context.warnings.back());
+    }
     const BenchBudget budget = {options.pairs, options.quick ? 1U : 3U,
                                 options.quick ? std::chrono::seconds(100) : std::chrono::minutes(18)};
     const CpuWatch watch(cpus);
@@ -204,7 +246,9 @@ Result<void> measure(const BenchOptions& options, const BenchPrograms& programs,
     for (std::string& warning : watch.warnings()) {
         context.warnings.push_back(std::move(warning));
     }
-    context.scale = measure_scale(programs, setup, options.quick, context.warnings);
+    if (options.only.empty()) {
+        context.scale = measure_scale(programs, setup, options.quick, context.warnings);
+    }
     context.seconds = std::chrono::duration<double>(std::chrono::steady_clock::now() - begin).count();
 
     Json report = bench_report(series, context);
@@ -223,10 +267,24 @@ Result<void> measure(const BenchOptions& options, const BenchPrograms& programs,
                                           nothing->failure.empty() ? " in time" : ": ", nothing->failure));
 }
 
+Result<void> check_only(const BenchOptions& options) {
+    constexpr std::array kMedia = {Medium::host, Medium::udp, Medium::memif, Medium::veth, Medium::bridge};
+    for (const std::string& name : options.only) {
+        if (std::ranges::none_of(kMedia, [&](Medium medium) { return name == name_of(medium); })) {
+            return usage_error(fmt::format("--only '{}': must be host, udp, memif, veth or bridge", name));
+        }
+    }
+    if (!options.only.empty() && options.memif_only) {
+        return usage_error("--only and --memif-only both choose the media: give one of them");
+    }
+    return options.only.empty() || !options.between_hosts()
+               ? Result<void>()
+               : usage_error("--only chooses among the media of one machine; between two hosts there is only --device");
+}
+
 Result<void> run(const BenchOptions& options) {
-    const Result<BenchPrograms> programs = find_programs(options.limit);
-    if (!programs) {
-        return programs.error();
+    if (Result<void> checked = check_only(options); !checked) {
+        return checked;
     }
     const Result<std::pair<int, int>> cpus = choose_cpus(options);
     if (!cpus) {
@@ -237,9 +295,6 @@ Result<void> run(const BenchOptions& options) {
         return system_error("cannot create a temporary directory (check TMPDIR)");
     }
     BenchSetup setup;
-    setup.bowline = programs->bowline;
-    setup.limit = programs->limit;
-    setup.ring = programs->ring;
     setup.folder = folder.path();
     setup.cpus[0] = cpus->first;
     setup.cpus[1] = cpus->second;
@@ -257,6 +312,20 @@ Result<void> run(const BenchOptions& options) {
         setup.device = std::move(*device);
         setup.device.wait_ms = options.wait.ns() / 1'000'000;
     }
+    const bool needs_limit = options.between_hosts() ? !setup.device.is_udp : kBuiltWithDpdk && options.wants_dpdk();
+    const Result<BenchPrograms> programs = find_programs(options.limit, needs_limit);
+    if (!programs) {
+        return programs.error();
+    }
+    if (setup.device.is_udp && programs->socket.empty()) {
+        return usage_error(
+            "`udp` is compared with the program 'peer-socket', which is installed with this command "
+            "and was not found");
+    }
+    setup.bowline = programs->bowline;
+    setup.limit = programs->limit;
+    setup.ring = programs->ring;
+    setup.socket = programs->socket;
     return options.responder ? respond(setup.device, *programs, folder.path())
                              : measure(options, *programs, std::move(setup));
 }
@@ -275,6 +344,9 @@ void bind(Command& command, BenchOptions& options) {
         .delimiter(',')
         .type_name("N,N");
     command.add_option("--limit", options.limit, "the program that measures the raw device").type_name("FILE");
+    command.add_option("--only", options.only, "measure only these: host, udp, memif, veth, bridge")
+        .delimiter(',')
+        .type_name("MEDIUM,...");
     command.add_flag("--memif-only", options.memif_only, "skip the cases that need root");
     command.add_flag("--no-peers", options.no_peers, "skip the comparison with other transports");
     command.add_flag("--responder", options.responder,
@@ -282,7 +354,7 @@ void bind(Command& command, BenchOptions& options) {
     add_duration(command, "--wait", options.wait, "between two hosts: how long to wait for the other host");
     bind_common(command, options.common);
     command.footer(
-        "Measures the engine and the raw device alternately, over host, memif and, as root, over veth in\n"
+        "Measures the engine and the raw device alternately, over host, udp, memif and, as root, over veth in\n"
         "network namespaces of its own. Both CPUs should be otherwise idle.\n\n"
         "Between two hosts, each with its device, address and peer:\n"
         "  bowline bench --responder --device pci:0000:3b:00.0 --address 10.0.0.2/24 --peer a=10.0.0.1\n"

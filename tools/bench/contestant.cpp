@@ -22,7 +22,8 @@ std::string rate_of(const BenchCase& bench_case) { return fmt::format("{:.0f}", 
 /// Wraps `what` to run at this end (0: a, the client; 1: b, the server).
 CommandLine at_end(int end, const BenchCase& bench_case, const BenchSetup& setup, const CommandLine& what) {
     CommandLine command;
-    if (bench_case.medium == Medium::veth || bench_case.medium == Medium::bridge) {
+    if (bench_case.medium == Medium::veth || bench_case.medium == Medium::bridge ||
+        (bench_case.medium == Medium::udp && !setup.namespaces.empty())) {
         command = {"ip", "netns", "exec", setup.namespaces + (end == 0 ? "-a" : "-b")};
     }
     append(command, what);
@@ -35,6 +36,8 @@ std::string device_of(const BenchCase& bench_case, const BenchSetup& setup) {
             return fmt::format("memif:{}/memif.sock", setup.folder);
         case Medium::host:
             return "host:" + setup.folder;
+        case Medium::udp:
+            return "udp";
         case Medium::veth:
             return "af_packet:eth0";
         case Medium::bridge:
@@ -45,6 +48,10 @@ std::string device_of(const BenchCase& bench_case, const BenchSetup& setup) {
     return setup.device.device;
 }
 
+std::string udp_address(int end, const BenchSetup& setup) {
+    return setup.namespaces.empty() ? fmt::format("127.0.0.{}", end + 1) : Wires::kernel_address(end, false);
+}
+
 CommandLine node_options(int end, const BenchCase& bench_case, const BenchSetup& setup) {
     if (bench_case.medium == Medium::device) {
         return setup.device.node_options;
@@ -53,13 +60,39 @@ CommandLine node_options(int end, const BenchCase& bench_case, const BenchSetup&
     if (bench_case.mtu != 1500) {
         append(options, {"-o", fmt::format("mtu={}", bench_case.mtu)});
     }
-    if (bench_case.peers > 1) {
+    if (bench_case.medium == Medium::udp) {
+        append(options,
+               {"--name", end == 0 ? "a" : "b", "--address", udp_address(end, setup), "--peer",
+                (end == 0 ? "b=" : "a=") + udp_address(1 - end, setup), "-o", fmt::format("port={}", setup.udp_port)});
+    } else if (bench_case.peers > 1) {
         append(options, {"--config", crowded_config_path(setup.folder, end, bench_case.peers)});
     } else {
         append(options, end == 0 ? CommandLine{"--name", "a", "--address", "10.77.0.1/16", "--peer", "b=10.77.0.2"}
                                  : CommandLine{"--name", "b", "--address", "10.77.0.2/16", "--peer", "a=10.77.0.1"});
     }
     return options;
+}
+
+/// The raw limit at one end, with all that its roles have in common.
+CommandLine raw_end(int end, const char* role, const BenchCase& bench_case, const BenchSetup& setup) {
+    CommandLine line = at_end(end, bench_case, setup, {bench_case.on_sockets ? setup.socket : setup.limit, role});
+    if (bench_case.medium == Medium::device) {
+        append(line, setup.device.raw_options);
+        return line;
+    }
+    append(line, {"--cpu", cpu_of(end, setup)});
+    if (bench_case.on_sockets) {
+        const std::string port = std::to_string(setup.udp_port);
+        append(line, {"--own-address", udp_address(end, setup), "--own-port", port, "--address",
+                      udp_address(1 - end, setup), "--port", port});
+        append(line, {"--datagram", std::to_string(bench_case.datagram_bytes())});
+        return line;
+    }
+    append(line, {"--device", device_of(bench_case, setup)});
+    if (bench_case.mtu != 1500) {
+        append(line, {"--mtu", std::to_string(bench_case.mtu)});
+    }
+    return line;
 }
 
 }  // namespace
@@ -80,19 +113,11 @@ BenchCommands raw_commands(const BenchCase& bench_case, const BenchSetup& setup)
     }
     const bool one_way = bench_case.kind == Kind::one_way;
     const bool is_remote = bench_case.medium == Medium::device;
-    const auto command = [&](int end, const char* role) {
-        CommandLine line = at_end(end, bench_case, setup, {setup.limit, role});
-        append(line, is_remote ? setup.device.raw_options
-                               : CommandLine{"--device", device_of(bench_case, setup), "--cpu", cpu_of(end, setup)});
-        if (!is_remote && bench_case.mtu != 1500) {
-            append(line, {"--mtu", std::to_string(bench_case.mtu)});
-        }
-        return line;
-    };
-    CommandLine client = command(0, one_way ? "flood" : "ping");
+    CommandLine client = raw_end(0, one_way ? "flood" : "ping", bench_case, setup);
     append(client, {"--size", std::to_string(bench_case.raw_frame_bytes()), "--time", time_of(setup)});
     if (one_way) {
-        client.emplace_back("--counted");
+        // With long bursts nearly every call of the socket is a full one.
+        append(client, bench_case.on_sockets ? CommandLine{"--burst", "4096"} : CommandLine{"--counted"});
     }
     if (bench_case.kind == Kind::offered_rate) {
         append(client, {"--rate", rate_of(bench_case)});
@@ -103,7 +128,7 @@ BenchCommands raw_commands(const BenchCase& bench_case, const BenchSetup& setup)
                         fmt::format("{}", static_cast<double>(setup.device.wait_ms) / 1000)});
         return {{}, client};
     }
-    return {command(1, "serve"), client};
+    return {raw_end(1, "serve", bench_case, setup), client};
 }
 
 BenchCommands engine_commands(const BenchCase& bench_case, const BenchSetup& setup) {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <vector>
 
@@ -25,6 +26,7 @@ struct BenchPeer {
 struct BenchDevice {
     std::string device;
     std::string peer;  ///< the other host's name
+    bool is_udp = false;
     std::uint32_t mtu = 1500;
     int cpu = 0;
     std::int64_t wait_ms = 60'000;  ///< timeout for the other host
@@ -37,8 +39,10 @@ struct BenchSetup {
     std::string bowline;           ///< this program
     std::string limit;             ///< bench/limit
     std::string ring;              ///< bench/peers/ring.cpp
+    std::string socket;            ///< bench/peers/socket.cpp
     std::string folder;            ///< existing directory shared by both ends
-    std::string namespaces;        ///< virtual wires: name prefix; the ends add "-a" and "-b"
+    std::string namespaces;        ///< virtual wires: name prefix; the ends add "-a" and "-b". Empty: none
+    std::uint16_t udp_port = 0;    ///< free at both ends
     int cpus[2] = {0, 1};          ///< polling CPUs: client, server
     std::int64_t time_ms = 1'000;  ///< per sample
     BenchDevice device;

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "protocol/settings_text.hpp"
+#include "protocol/wire/ethernet.hpp"
 #include "protocol/wire/frame.hpp"
 #include "protocol/wire/header.hpp"
 #include "tools/progress.hpp"
@@ -99,7 +100,13 @@ Cases idle_peers(bool quick) {
 
 bool BenchCase::is_one_packet() const { return kHeaderBytes + size <= mtu; }
 
+std::uint32_t BenchCase::datagram_bytes() const { return mtu - protocol::wire::ip_udp_bytes(true); }
+
 std::uint32_t BenchCase::raw_frame_bytes() const {
+    if (on_sockets) {
+        constexpr std::uint32_t kLengthBytes = 2;  // before each message
+        return is_one_packet() ? static_cast<std::uint32_t>(size) : datagram_bytes() - kLengthBytes;
+    }
     if (medium == Medium::host) {
         return static_cast<std::uint32_t>(protocol::wire::kHeaderBytes + protocol::wire::kFrameHeaderBytes + size);
     }
@@ -130,6 +137,8 @@ const char* name_of(Medium medium) {
             return "device";
         case Medium::host:
             return "host";
+        case Medium::udp:
+            return "udp";
     }
     return "unknown";
 }
@@ -174,7 +183,12 @@ std::vector<BenchCase> bench_cases(const BenchExtent& extent) {
         add({make(Kind::round_trip, Medium::host, 1344), make(Kind::one_way, Medium::host, 1344),
              make(Kind::offered_rate, Medium::host, 64, 100'000)});
     }
+    if (extent.with_udp) {
+        add({make(Kind::round_trip, Medium::udp, 64), make(Kind::one_way, Medium::udp, 64),
+             make(Kind::one_way, Medium::udp, 1344)});
+    }
     for (BenchCase& one : cases) {
+        one.on_sockets = one.medium == Medium::udp || (one.medium == Medium::device && extent.device_is_udp);
         one.mtu = one.medium == Medium::device ? extent.mtu : one.mtu;
     }
     return cases;

@@ -20,6 +20,7 @@ struct BenchCase {
         bridge,  ///< veth through a bridge that may drop packets
         device,  ///< the user's device, to another host
         host,    ///< `device = "host"`
+        udp,     ///< `device = "udp"` on a pair of kernel interfaces, or else on loopback
     };
     Kind kind = Kind::round_trip;
     Medium medium = Medium::memif;
@@ -28,13 +29,17 @@ struct BenchCase {
     double loss_percent = 0;   ///< random packet loss, each way; bridge only
     std::uint32_t peers = 1;   ///< configured at each end; only one responds
     std::uint32_t mtu = 1500;  ///< bytes
+    bool on_sockets = false;   ///< the device is `udp`, whose raw limit is a bare socket that packs messages
 
     bool operator==(const BenchCase&) const = default;
 
     /// Whether the message fits in one packet and is thus comparable with a raw packet.
     [[nodiscard]] bool is_one_packet() const;
-    /// Size of the raw frame to compare with: enough for one message, or a full frame.
+    /// Size of the raw frame to compare with: enough for one message, or a full frame. For a bare socket, the size
+    /// of its messages.
     [[nodiscard]] std::uint32_t raw_frame_bytes() const;
+    /// What a bare socket's datagrams hold at most, in either family.
+    [[nodiscard]] std::uint32_t datagram_bytes() const;
     /// Such as "memif round trip 64 B".
     [[nodiscard]] std::string name() const;
     /// Returns this case without loss or extra peers, or nullopt if it has neither.
@@ -51,7 +56,9 @@ struct BenchExtent {
     bool with_host = false;
     bool with_veth = false;
     bool with_bridge = false;
+    bool with_udp = false;
     bool with_device = false;
+    bool device_is_udp = false;
     std::uint32_t mtu = 1500;  ///< device MTU
 };
 

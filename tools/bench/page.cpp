@@ -277,6 +277,8 @@ std::string cards(const Json& report) {
         {"memif", "one way", 64, "One way, 64 B, memif"},
         {"veth", "round trip", 64, "Round trip, 64 B, virtual wire"},
         {"veth", "one way", 64, "One way, 64 B, virtual wire"},
+        {"udp", "round trip", 64, "Round trip, 64 B, udp"},
+        {"udp", "one way", 64, "One way, 64 B, udp"},
     };
     std::string html;
     for (const Card& wanted : kCards) {
@@ -290,7 +292,9 @@ std::string cards(const Json& report) {
                              one_way ? human_count(*messages(*result, kEngine)) + "/s"
                                      : micro(*latency("p50")(*result, kEngine)),
                              fmt::format("{:.2f} × {}", ratio.at("median").get<double>(),
-                                         one_way ? "raw packets of one message" : "the raw device"));
+                                         result->value("bare_socket", false) ? "a bare socket"
+                                         : one_way                           ? "raw packets of one message"
+                                                                             : "the raw device"));
             }
         }
     }
@@ -340,6 +344,10 @@ std::string html_page(const Json& report) {
     html += medium_section(report, "veth", "Virtual wire",
                            "Two network namespaces, joined by a pair of kernel interfaces; Bowline and the raw device "
                            "use af_packet, the others the kernel's sockets on an identical pair.");
+    html += medium_section(report, "udp", "Kernel sockets",
+                           "Two processes on the device <code>udp</code>, over a virtual wire or, without root, over "
+                           "loopback. The raw limit is a bare socket that packs and segments too, and repeats nothing; "
+                           "its messages count as raw packets.");
     html += loss_section(report) + scale_section(report);
     return html + settings_section(report) + facts_section(report) + "</body></html>\n";
 }

@@ -20,6 +20,7 @@ struct Helper {
 };
 constexpr Helper kLimit = {"limit", "bench/limit/limit"};
 constexpr Helper kRing = {"peer-ring", "bench/peers/peer-ring"};
+constexpr Helper kSocket = {"peer-socket", "bench/peers/peer-socket"};
 constexpr Helper kScale = {"scale", "bench/scale/scale"};
 
 struct PeerProgram {
@@ -76,13 +77,13 @@ private:
 
 }  // namespace
 
-Result<BenchPrograms> find_programs(const std::string& limit) {
+Result<BenchPrograms> find_programs(const std::string& limit, bool needs_limit) {
     const fs::path bowline = fs::read_symlink("/proc/self/exe");
     const Places places(bowline);
     BenchPrograms programs;
     programs.bowline = bowline.string();
     programs.limit = limit.empty() ? places.find(kLimit) : fs::absolute(limit).string();
-    if (programs.limit.empty() || !is_program(programs.limit)) {
+    if (needs_limit && !is_program(programs.limit)) {
         return Error{Error::Kind::configuration,
                      fmt::format("the raw device is measured by the program 'limit', which is not {}: it is installed "
                                  "with this command, and `./run build` builds it as build/bench/limit/limit; give its "
@@ -90,6 +91,7 @@ Result<BenchPrograms> find_programs(const std::string& limit) {
                                  limit.empty() ? fmt::format("in {}", BOWLINE_HELPERS_DIR) : "at " + limit)};
     }
     programs.ring = places.find(kRing);
+    programs.socket = places.find(kSocket);
     programs.scale = places.find(kScale);
     for (const PeerProgram& peer : peer_programs()) {
         if (const std::string path = places.find(peer.helper); !path.empty()) {

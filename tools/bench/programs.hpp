@@ -11,13 +11,15 @@ namespace bowline::tools {
 /// Paths of the programs that `bowline bench` runs, in a build tree or an installation.
 struct BenchPrograms {
     std::string bowline;
-    std::string limit;             ///< measures the raw device
+    std::string limit;             ///< measures the raw device; empty: not found
     std::string ring;              ///< the same for `host`; empty: not found
+    std::string socket;            ///< and for `udp`
     std::string scale;             ///< workers without a device; empty: not found
     std::vector<BenchPeer> peers;  ///< the peer programs found
 };
 
-/// `limit` is the user's path to that helper, or empty for the default. An error lists the paths searched.
-Result<BenchPrograms> find_programs(const std::string& limit);
+/// `limit` is the user's path to that helper, or empty for the default. It is an error if that is missing and
+/// `needs_limit`; the error says where it was looked for.
+Result<BenchPrograms> find_programs(const std::string& limit, bool needs_limit);
 
 }  // namespace bowline::tools

@@ -200,8 +200,9 @@ std::string figures_text(const Json& report, const Json& figures) {
                            human_ns(median(raw.at("rtt_ns").at("p50"))), ratio_text(ratios.at("p50")));
     }
     if (ratios.contains("messages")) {
-        return fmt::format("{} msg/s against {} raw packets/s: {}", human_count(median(engine.at("msgs_per_s"))),
-                           human_count(median(raw.at("packets_per_s"))), ratio_text(ratios.at("messages")));
+        return fmt::format("{} msg/s against {} raw {}/s: {}", human_count(median(engine.at("msgs_per_s"))),
+                           human_count(median(raw.at("packets_per_s"))),
+                           report.value("bare_socket", false) ? "msg" : "packets", ratio_text(ratios.at("messages")));
     }
     return fmt::format("{} against {} raw: {}", human_bits_per_s(median(engine.at("payload_bits_per_s"))),
                        human_bits_per_s(median(raw.at("bits_per_s"))), ratio_text(ratios.at("bits")));
@@ -255,6 +256,7 @@ Json case_report(const BenchSeries& series, const BenchSeries* baseline) {
                    {"peers_configured", bench_case.peers},
                    {"raw_frame_bytes", bench_case.raw_frame_bytes()},
                    {"one_packet", bench_case.is_one_packet()},
+                   {"bare_socket", bench_case.on_sockets},
                    {"valid_pairs", series.valid()},
                    {"discarded_pairs", series.pairs.size() - series.valid()},
                    {"discarded_samples", series.discarded_samples()}};

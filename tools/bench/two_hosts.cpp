@@ -7,6 +7,9 @@
 #include <nlohmann/json.hpp>
 
 #include "dataplane/device/device_check.hpp"
+#include "engine/config/address.hpp"
+#include "engine/config/device.hpp"
+#include "tools/built_with.hpp"
 #include "tools/child_process.hpp"
 #include "tools/cpu.hpp"
 #include "tools/errors.hpp"
@@ -55,6 +58,20 @@ CommandLine words_of(const CommonOptions& options) {
     return words;
 }
 
+/// The bare socket takes the node's own address and port, which the way between the hosts is known to let through.
+CommandLine socket_options(const Config& config, std::uint32_t mtu) {
+    std::string own;
+    for (const control::Subnet& subnet : engine::own_address(config).subnets) {
+        own += (own.empty() ? "" : ",") + subnet.ip.to_string();
+    }
+    const engine::PeerAddress peer = *engine::parse_peer_address(config.peers.front().address);
+    return {"--own-address", own,
+            "--own-port",    std::to_string(config.port),
+            "--address",     peer.host.empty() ? peer.ip.to_string() : peer.host,
+            "--port",        std::to_string(peer.port != 0 ? peer.port : config.port),
+            "--datagram",    std::to_string(BenchCase{.mtu = mtu}.datagram_bytes())};
+}
+
 /// Runs `command` to completion, with no timeout. Returns an empty string on a stop request.
 Result<std::string> serve(const CommandLine& command, const std::string& folder) {
     const std::string out = folder + "/server.out";
@@ -94,6 +111,10 @@ Result<BenchDevice> bench_device(CommonOptions options, bool is_responder, int c
     if (!config) {
         return config.error();
     }
+    if (!kBuiltWithDpdk && !engine::has_udp_device(*config)) {
+        return usage_error(
+            "this Bowline was built without DPDK (-Ddpdk=disabled): between two hosts, use --device udp");
+    }
     if (config->peers.size() != 1) {
         return usage_error(fmt::format("to measure between two hosts: one --peer NAME=ADDRESS is needed, not {}",
                                        config->peers.size()));
@@ -104,15 +125,17 @@ Result<BenchDevice> bench_device(CommonOptions options, bool is_responder, int c
     device.mtu = dataplane::choose_mtu(config->device, config->mtu);
     device.cpu = *options.cpu;
     device.node_options = words_of(options);
-    device.raw_options = {"--device",    config->device,
-                          "--mtu",       std::to_string(device.mtu),
-                          "--hugepages", name_of(config->hugepages),
-                          "--cpu",       std::to_string(*options.cpu)};
+    device.is_udp = engine::has_udp_device(*config);
+    device.raw_options =
+        device.is_udp ? socket_options(*config, device.mtu) : CommandLine{"--device",    config->device,
+                                                                          "--mtu",       std::to_string(device.mtu),
+                                                                          "--hugepages", name_of(config->hugepages)};
+    device.raw_options.insert(device.raw_options.end(), {"--cpu", std::to_string(*options.cpu)});
     return device;
 }
 
 Result<void> respond(const BenchDevice& device, const BenchPrograms& programs, const std::string& folder) {
-    CommandLine raw = {programs.limit, "serve"};
+    CommandLine raw = {device.is_udp ? programs.socket : programs.limit, "serve"};
     raw.insert(raw.end(), device.raw_options.begin(), device.raw_options.end());
     fmt::print("responding to '{}' on {} until stopped\n", device.peer, device.device);
     std::fflush(stdout);

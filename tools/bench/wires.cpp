@@ -10,8 +10,11 @@
 #include <utility>
 
 #include <fmt/format.h>
+#include <netinet/in.h>
+#include <sys/socket.h>
 #include <unistd.h>
 
+#include "os/descriptor.hpp"
 #include "tools/child_process.hpp"
 
 namespace bowline::tools {
@@ -126,6 +129,18 @@ Result<void> Wires::set_loss(double percent) {
         "}}\n",
         std::lround(percent * 100));
     return run({{"ip", "netns", "exec", name_ + "-s", "nft", "-f", rules}});
+}
+
+Result<std::uint16_t> free_udp_port() {
+    const os::Descriptor trial(socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0));
+    sockaddr_in address{};
+    address.sin_family = AF_INET;
+    socklen_t length = sizeof(address);
+    auto* const any = reinterpret_cast<sockaddr*>(&address);
+    if (!trial || ::bind(trial.get(), any, length) != 0 || getsockname(trial.get(), any, &length) != 0) {
+        return Error{Error::Kind::system, "cannot find a free UDP port: " + os::explain_errno(errno)};
+    }
+    return std::uint16_t{ntohs(address.sin_port)};
 }
 
 Wires::~Wires() {

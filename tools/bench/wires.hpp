@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <vector>
 
@@ -40,5 +41,8 @@ private:
     std::string name_;  ///< empty: nothing to delete
     std::string folder_;
 };
+
+/// A UDP port that nobody uses on this machine, for two ends that have no namespaces of their own.
+Result<std::uint16_t> free_udp_port();
 
 }  // namespace bowline::tools

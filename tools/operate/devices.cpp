@@ -7,6 +7,7 @@
 #include <nlohmann/json.hpp>
 
 #include "dataplane/device/device_list.hpp"
+#include "tools/built_with.hpp"
 #include "tools/command.hpp"
 #include "tools/operate/host_checks.hpp"
 #include "tools/options.hpp"
@@ -75,6 +76,19 @@ void print_json(const std::vector<DeviceListing>& listings) {
 
 Result<void> run(const DevicesOptions& options) {
     std::vector<DeviceListing> listings = dataplane::list_devices();
+    if constexpr (!kBuiltWithDpdk) {
+        for (DeviceListing& listing : listings) {
+            listing.usable = false;
+            listing.note = "this command was built without DPDK: use udp or host";
+        }
+    }
+    listings.push_back({.device = "udp",
+                        .driver = "bowline",
+                        .link = "-",
+                        .mac = "",
+                        .offloads = "checksums",
+                        .usable = true,
+                        .note = "the kernel's sockets, to any machine; needs no privilege"});
     std::ranges::copy(list_host_groups(), std::back_inserter(listings));
     options.json ? print_json(listings) : print_table(listings);
     return {};

@@ -16,7 +16,6 @@ namespace bowline::tools {
 namespace {
 
 using protocol::printable;
-using Verdict = Finding::Verdict;
 
 constexpr std::string_view kLongestCheck = "privilege and driver";
 constexpr std::string_view kLongestPeerCheck = "peer : handshake";
@@ -32,6 +31,12 @@ Diagnosis::Diagnosis(bool json, const Config& config) : json_(json), width_(kLon
 void Diagnosis::add(Finding finding) {
     show(finding);
     findings_.push_back(std::move(finding));
+}
+
+void Diagnosis::add(const Findings& findings) {
+    for (const Finding& finding : findings) {
+        add(finding);
+    }
 }
 
 void Diagnosis::show(const Finding& finding) const {

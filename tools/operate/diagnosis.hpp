@@ -16,6 +16,7 @@ public:
 
     /// show() and keep() in one.
     void add(Finding finding);
+    void add(const Findings& findings);
     void show(const Finding& finding) const;
     void keep(const Findings& findings);
 

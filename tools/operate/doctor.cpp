@@ -16,26 +16,28 @@
 #include "dataplane/device/device_check.hpp"
 #include "dataplane/device/device_list.hpp"
 #include "dataplane/device/hugepage_info.hpp"
-#include "dataplane/dpdk/device.hpp"
-#include "dataplane/dpdk/eal/eal.hpp"
+#include "dataplane/transport.hpp"
 #include "engine/config/security.hpp"
 #include "engine/lifecycle/sizing.hpp"
 #include "engine/operate/ctl_call.hpp"
 #include "engine/operate/ctl_socket.hpp"
 #include "engine/security/key_files.hpp"
-#include "engine/transport/dpdk_options.hpp"
+#include "engine/transport/factory.hpp"
 #include "os/cpus.hpp"
 #include "os/wall_clock.hpp"
 #include "protocol/settings_text.hpp"
+#include "tools/built_with.hpp"
 #include "tools/command.hpp"
 #include "tools/operate/cloud_checks.hpp"
 #include "tools/operate/diagnosis.hpp"
+#include "tools/operate/driver_checks.hpp"
 #include "tools/operate/etcd_checks.hpp"
 #include "tools/operate/host_checks.hpp"
 #include "tools/operate/machine_checks.hpp"
 #include "tools/operate/node_client.hpp"
 #include "tools/operate/peer_probe.hpp"
 #include "tools/operate/stale_files.hpp"
+#include "tools/operate/udp_checks.hpp"
 #include "tools/options.hpp"
 #include "tools/session.hpp"
 #include "tools/standard_error.hpp"
@@ -47,7 +49,6 @@ namespace {
 using dataplane::DeviceKind;
 using dataplane::DeviceListing;
 using dataplane::DeviceSpec;
-using Verdict = Finding::Verdict;
 
 struct DoctorOptions {
     CommonOptions common;
@@ -58,6 +59,8 @@ struct DoctorOptions {
 bool on_interface(DeviceKind kind) {
     return kind == DeviceKind::af_packet || kind == DeviceKind::af_xdp || kind == DeviceKind::pcap;
 }
+
+bool uses_dpdk(DeviceKind kind) { return kind != DeviceKind::host && kind != DeviceKind::udp; }
 
 Result<engine::Sizing> size_for(Config config) {
     config.mtu = dataplane::choose_mtu(config.device, config.mtu);
@@ -104,21 +107,24 @@ void look_at_machine(const Config& config, const DoctorOptions& options, const D
         return;
     }
     const std::uint64_t needed = runs ? 0 : memory_mb(*sizing);
-    if (spec.kind != DeviceKind::host || config.hugepages == Config::Hugepages::on) {
+    if (uses_dpdk(spec.kind)) {
         diagnosis.add(check_hugepages(config.hugepages, needed, dataplane::hugepage_bytes_available("/sys") >> 20U,
                                       dataplane::hugepage_bytes_taken() >> 20U));
     }
     diagnosis.add(look_for_stale_files(options.reclaim));
-    rlimit limit{};
-    getrlimit(RLIMIT_MEMLOCK, &limit);
-    diagnosis.add(
-        check_memlock(limit.rlim_cur, needed, spec.on_pci() || spec.kind == DeviceKind::af_xdp, may_lock_memory("")));
+    if (rlimit limit{}; spec.kind != DeviceKind::udp && getrlimit(RLIMIT_MEMLOCK, &limit) == 0) {
+        const bool pins_memory = spec.on_pci() || spec.kind == DeviceKind::af_xdp;
+        diagnosis.add(check_memlock(limit.rlim_cur, needed, pins_memory, may_lock_memory("")));
+    }
+    if (spec.kind == DeviceKind::udp) {
+        diagnosis.add(check_sockets(config, sizing->shares.window_pkts));
+    }
     const std::optional<int> cpu = polling_cpu(config, options);
     diagnosis.add(check_cores("", cpu, os::allowed_cpus()));
     diagnosis.add(check_governor("", cpu));
     diagnosis.add(check_clock_source(""));
-    for (const Finding& finding : check_cloud("", spec.kind == DeviceKind::pci ? spec.target : "")) {
-        diagnosis.add(finding);
+    if (spec.kind != DeviceKind::udp) {  // the clouds' advice is about taking a card from the kernel
+        diagnosis.add(check_cloud("", spec.kind == DeviceKind::pci ? spec.target : ""));
     }
 }
 
@@ -191,51 +197,31 @@ void look_at_device(const Config& config, const DoctorOptions& options, const De
     diagnosis.add(check_numa("", listed != listings.end() ? listed->numa_node : -1, polling_cpu(config, options)));
 }
 
-/// Opens the device as an engine would. On failure, adds a finding and returns nullptr.
-std::unique_ptr<dataplane::dpdk::Device> open_device(const Config& config, const DeviceSpec& spec,
-                                                     Diagnosis& diagnosis) {
+/// Opens the device as an engine would, with the one queue that the probe polls.
+Result<engine::OpenedTransport> open_device(Config config, const DeviceSpec& spec, Diagnosis& diagnosis) {
     const Result<engine::Sizing> sizing = size_for(config);
-    dataplane::dpdk::EalOptions eal;
-    using Pages = dataplane::dpdk::EalOptions::Hugepages;
-    eal.hugepages = config.hugepages == Config::Hugepages::on    ? Pages::on
-                    : config.hugepages == Config::Hugepages::off ? Pages::off
-                                                                 : Pages::automatic;
-    eal.memory_mb = sizing->memory_mb;
-    eal.ordinary_memory_mb = sizing->ordinary_memory_mb;
-    eal.log_level = dataplane::dpdk::EalOptions::LogLevel::error;
-    const auto fails = [&diagnosis](const Error& error) {
-        diagnosis.add({"start", Verdict::stops, error.message, ""});
-        return std::unique_ptr<dataplane::dpdk::Device>();
-    };
-    if (const auto started = dataplane::dpdk::start_eal(eal, {&spec, 1}); !started) {
-        return fails(started.error());
+    config.workers = 1;
+    config.telemetry = Config::Telemetry::off;
+    config.log_level = "error";
+    Result<engine::OpenedTransport> opened =
+        engine::open_transport(config, *sizing, [](control::LogLevel, const std::string&) {});
+    if (!opened) {
+        diagnosis.add({"start", Verdict::stops, opened.error().message, ""});
+    } else if (spec.kind == DeviceKind::udp) {
+        diagnosis.add({"start", Verdict::good, fmt::format("UDP port {} is free", config.port), ""});
+        for (const std::string& warning : opened->transport->info().warnings) {
+            diagnosis.add({"offloads", Verdict::slows, warning, ""});
+        }
+    } else if constexpr (kBuiltWithDpdk) {
+        diagnosis.add(check_driver(config, *opened->transport));
     }
-    dataplane::dpdk::DeviceOptions options = engine::device_options(config, *sizing);
-    options.queue_pairs = 1;  // the probe polls only one
-    auto device = dataplane::dpdk::Device::open(spec, options);
-    if (!device) {
-        return fails(device.error());
-    }
-    const dataplane::dpdk::DeviceInfo& info = (*device)->info();
-    diagnosis.add({"start", Verdict::good, fmt::format("DPDK runs, and {} opens", info.driver), ""});
-    const bool both = info.tx_checksum_offload && info.rx_checksum_offload;
-    diagnosis.add({"offloads", both || !spec.on_pci() || !options.tx_checksum_offload ? Verdict::good : Verdict::slows,
-                   spec.shares_memory() ? "packets stay in memory: there are no checksums to compute"
-                   : both               ? "the device computes UDP checksums"
-                                        : "UDP checksums are computed in software",
-                   ""});
-    if (!info.shared_interface.empty()) {
-        diagnosis.add({"isolation", Verdict::good,
-                       fmt::format("only UDP port {} is taken from interface '{}'", config.port, info.shared_interface),
-                       ""});
-    }
-    return *std::move(device);
+    return opened;
 }
 
-bool wait_for_link(dataplane::dpdk::Device& device, Duration patience) {
+bool wait_for_link(const dataplane::Transport& device, Duration patience) {
     const engine::Clock clock;
     const protocol::Time end = clock.now() + patience;
-    while (!device.link_up()) {
+    while (!device.link().up) {
         if (clock.now() >= end || stop_requested()) {
             return false;
         }
@@ -245,7 +231,7 @@ bool wait_for_link(dataplane::dpdk::Device& device, Duration patience) {
 }
 
 /// A card negotiates anew whenever it is started, which takes up to nine seconds.
-bool wait_for_card(dataplane::dpdk::Device& device, const DoctorOptions& options, Diagnosis& diagnosis) {
+bool wait_for_card(const dataplane::Transport& device, const DoctorOptions& options, Diagnosis& diagnosis) {
     if (wait_for_link(device, Duration::s(1))) {
         return true;
     }
@@ -261,21 +247,24 @@ bool wait_for_card(dataplane::dpdk::Device& device, const DoctorOptions& options
 }
 
 void look_at_peers(const Config& config, const DoctorOptions& options, const DeviceSpec& spec, Diagnosis& diagnosis) {
-    const std::unique_ptr<dataplane::dpdk::Device> device = open_device(config, spec, diagnosis);
-    if (device == nullptr || (spec.on_pci() && !wait_for_card(*device, options, diagnosis))) {
+    const Result<engine::OpenedTransport> opened = open_device(config, spec, diagnosis);
+    if (!opened) {
         return;
     }
-    if (!wait_for_link(*device, options.wait)) {
-        if (!on_interface(spec.kind)) {
+    dataplane::Transport& device = *opened->transport;
+    if (spec.on_pci() && !wait_for_card(device, options, diagnosis)) {
+        return;
+    }
+    if (!wait_for_link(device, options.wait)) {
+        if (!on_interface(spec.kind) && spec.kind != DeviceKind::udp) {  // those have a finding already
             diagnosis.add({"link", Verdict::unreachable,
                            fmt::format("no process is connected to {}: start the peer's process", config.device), ""});
         }
         return;
     }
-    const dataplane::dpdk::WorkerThread known_to_dpdk;
     Config usable = config;
-    usable.mtu = device->info().mtu;
-    PeerProbe probe(usable, *device, options.wait, [&](const Finding& finding) { diagnosis.show(finding); });
+    usable.mtu = device.info().mtu;
+    PeerProbe probe(usable, device, options.wait, [&](const Finding& finding) { diagnosis.show(finding); });
     diagnosis.keep(probe.run());
 }
 
@@ -342,26 +331,34 @@ Finding look_at_keys(const Config& config) {
 
 void look_at_node(const Config& config, const DoctorOptions& options, const DeviceSpec& spec, Diagnosis& diagnosis) {
     const std::optional<engine::LiveSocket> running = find_running(config);
+    if (const Result<void> possible = engine::check_transport_is_free(config); !possible && !running) {
+        return diagnosis.add({"start", Verdict::stops, possible.error().message, ""});
+    }
     look_at_machine(config, options, spec, running.has_value(), diagnosis);
-    look_at_device(config, options, spec, running && has_lost_link(*running), diagnosis);
+    if (spec.kind != DeviceKind::udp) {
+        look_at_device(config, options, spec, running && has_lost_link(*running), diagnosis);
+    }
+    if (!kBuiltWithMetrics && config.metrics != "none" && !running) {
+        diagnosis.add({"metrics", Verdict::stops, "this Bowline was built without them (-Dmetrics=disabled)",
+                       "leave the key `metrics` out"});
+    }
     if (engine::security_of(config) != protocol::Security::none) {
         diagnosis.add(look_at_keys(config));
     }
     if (config.views == Config::Views::etcd) {
-        for (const Finding& finding : check_etcd(config, running.has_value())) {
-            diagnosis.add(finding);
-        }
+        diagnosis.add(check_etcd(config, running.has_value()));
     }
+    Findings names;
+    const Config resolved = resolve_peers(config, names);
+    diagnosis.add(names);
     const bool is_host = spec.kind == DeviceKind::host;
     if (!running && (is_host || !config.host.empty())) {
-        for (const Finding& finding : check_host_group(config, is_host ? spec.target : config.host)) {
-            diagnosis.add(finding);
-        }
+        diagnosis.add(check_host_group(resolved, is_host ? spec.target : config.host));
     }
     if (running) {
         ask_running_node(*running, diagnosis);
     } else if (!diagnosis.stops() && !is_host) {
-        look_at_peers(without_neighbours(config, config.host), options, spec, diagnosis);
+        look_at_peers(without_neighbours(resolved, config.host), options, spec, diagnosis);
     }
 }
 
@@ -378,8 +375,8 @@ bool describes_node(const CommonOptions& options) {
 /// A node with one peer, to estimate memory by. Its device is never opened.
 Result<Config> typical_config(CommonOptions options) {
     options.name = "a";
-    options.device = "null";
-    options.address = "192.0.2.1/24";
+    options.device = kBuiltWithDpdk ? "null" : "udp";
+    options.address = kBuiltWithDpdk ? "192.0.2.1/24" : "0.0.0.0";
     options.peers = {"b=192.0.2.2"};
     return options.config();
 }
@@ -399,7 +396,9 @@ Result<void> run(const DoctorOptions& options) {
         look_at_node(*config, options, *spec, diagnosis);
     } else {
         look_at_machine(*config, options, *spec, false, diagnosis);
-        diagnosis.add(check_forwarding("", ""));
+        if (uses_dpdk(spec->kind)) {
+            diagnosis.add(check_forwarding("", ""));
+        }
         if (!options.common.json) {
             fmt::print("Only the machine was checked. Add --config FILE to check a device and its peers.\n");
         }

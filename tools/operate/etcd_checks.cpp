@@ -22,7 +22,6 @@ namespace bowline::tools {
 namespace {
 
 using engine::etcd::Gateway;
-using Verdict = Finding::Verdict;
 
 constexpr std::int64_t kSkewMaxSeconds = 5;  // HTTP dates have whole seconds, and the request takes time
 constexpr std::int64_t kRenewDaysAhead = 14;
@@ -63,7 +62,8 @@ void check_members(const Config& config, bool runs, const std::vector<control::M
         if (entry.is_revocation) {
             continue;
         }
-        const bool has_our_address = own.has(entry.ip) || (entry.ip6 && own.has(*entry.ip6));
+        const bool has_our_address =
+            entry.port == config.port && (own.has(entry.ip) || (entry.ip6 && own.has(*entry.ip6)));
         if (!entry.readable) {
             findings.push_back(
                 {"etcd members", Verdict::unreachable, entry.name + " is unreadable", "delete that key"});
@@ -74,12 +74,7 @@ void check_members(const Config& config, bool runs, const std::vector<control::M
                                     fmt::format("'{}' has only an {} address", entry.name, entry.ip.family()),
                                     "add one of that family to `address`"});
             }
-            if (entry.port != config.port) {
-                findings.push_back({"etcd members", Verdict::unreachable,
-                                    fmt::format("'{}' uses port {}", entry.name, entry.port),
-                                    "give all nodes the same `port`"});
-            }
-        } else if (!runs || entry.name != config.name || !has_our_address) {
+        } else if (!runs || entry.name != config.name || !(has_our_address || own.has_wildcard())) {
             findings.push_back(
                 {"etcd members", Verdict::slows,
                  fmt::format("'{}' at {} has this node's name or address", entry.name, entry.ip.to_string()),
@@ -147,6 +142,9 @@ void check_access(const Config& config, bool runs, Gateway& gateway, Findings& f
 }  // namespace
 
 Findings check_etcd(const Config& config, bool runs) {
+    if (const Result<void> built = engine::etcd::Http::check_built(); !built) {
+        return {{"etcd", runs ? Verdict::unreachable : Verdict::stops, built.error().message, ""}};
+    }
     if (const Result<void> readable = engine::etcd::check_credentials(config); !readable) {
         return {{"etcd credentials", runs ? Verdict::unreachable : Verdict::stops, readable.error().message, ""}};
     }

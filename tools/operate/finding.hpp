@@ -21,6 +21,7 @@ struct Finding {
     std::string mend;    ///< command or setting that fixes it; empty: none needed or available
 };
 using Findings = std::vector<Finding>;
+using Verdict = Finding::Verdict;
 
 constexpr const char* to_string(Finding::Verdict verdict) {
     switch (verdict) {

@@ -9,7 +9,7 @@
 #include "dataplane/host/greeting.hpp"
 #include "dataplane/host/group_folder.hpp"
 #include "engine/config/address.hpp"
-#include "engine/lifecycle/sizing.hpp"
+#include "engine/config/device.hpp"
 #include "protocol/printable.hpp"
 
 namespace bowline::tools {
@@ -18,20 +18,20 @@ namespace {
 
 namespace host = dataplane::host;
 using Members = std::vector<host::GroupFolder::Member>;
-using Verdict = Finding::Verdict;
 
 bool has_member(const Members& members, const std::string& name) {
     return std::ranges::binary_search(members, name, {}, &host::GroupFolder::Member::name);
 }
 
 std::string socket_of(const PeerConfig& peer, const Config& config) {
-    return host::socket_name(*engine::IpAddress::parse(peer.address), config.port);
+    const engine::PeerAddress address = *engine::parse_peer_address(peer.address);
+    return host::socket_name(address.ip, address.port != 0 ? address.port : config.port);
 }
 
 /// Takes the node's names for a moment, which meets every obstacle that the engine would.
 Finding try_joining(const Config& config, const host::GroupFolder& folder) {
     const bool existed = access(folder.path().c_str(), F_OK) == 0;
-    for (const control::Subnet& subnet : engine::parse_subnets(config.address)) {
+    for (const control::Subnet& subnet : engine::own_address(config).subnets) {
         const Result<host::GroupFolder::Listener> trial = folder.listen(host::socket_name(subnet.ip, config.port));
         if (!trial) {
             return {"host group", Verdict::stops, protocol::printable(trial.error().message), ""};

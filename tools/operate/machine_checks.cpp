@@ -9,11 +9,11 @@
 #include <fmt/format.h>
 #include <linux/capability.h>
 
+#include "dataplane/udp/socket_buffer.hpp"
+
 namespace bowline::tools {
 
 namespace {
-
-using Verdict = Finding::Verdict;
 
 constexpr std::uint64_t kPageMb = 2;
 constexpr std::uint64_t kMb = std::uint64_t{1} << 20U;
@@ -116,6 +116,17 @@ Finding check_memlock(std::uint64_t limit, std::uint64_t needed_mb, bool pins_me
     }
     return {"memlock", Verdict::stops, fmt::format("{}, and the driver pins {} MB", value, needed_mb),
             "ulimit -l unlimited (LimitMEMLOCK=infinity in a systemd unit)"};
+}
+
+Finding check_socket_buffer(std::uint64_t rmem_bytes, std::uint32_t window_pkts, std::uint32_t mtu) {
+    const std::uint64_t fit = dataplane::udp::packets_that_fit(rmem_bytes, mtu);
+    if (fit >= window_pkts) {
+        return {"socket buffer", Verdict::good, fmt::format("holds a window of {} packets", window_pkts), ""};
+    }
+    return {"socket buffer", Verdict::slows,
+            fmt::format("net.core.rmem_max is {}, which limits the window to {} of {} packets", rmem_bytes, fit,
+                        window_pkts),
+            fmt::format("sysctl -w net.core.rmem_max={}", dataplane::udp::rmem_bytes_for(window_pkts, mtu))};
 }
 
 Finding check_clock_source(const std::string& root) {

@@ -24,6 +24,9 @@ Finding check_stale_files(const std::vector<std::string>& stale);
 /// `limit` is in bytes. `pins_memory`: whether the driver pins memory, which counts against the limit.
 Finding check_memlock(std::uint64_t limit, std::uint64_t needed_mb, bool pins_memory, bool privileged);
 
+/// Whether a socket that was granted `rmem_bytes` holds a window.
+Finding check_socket_buffer(std::uint64_t rmem_bytes, std::uint32_t window_pkts, std::uint32_t mtu);
+
 /// Checks whether reading the clock needs a system call.
 Finding check_clock_source(const std::string& root);
 

@@ -10,13 +10,13 @@
 #include "protocol/check.hpp"
 #include "protocol/handshake.hpp"
 #include "protocol/wire/header.hpp"
+#include "protocol/wire/kernel_mac.hpp"
 
 namespace bowline::tools {
 
 namespace wire = protocol::wire;
 using protocol::Duration;
 using protocol::Time;
-using Verdict = Finding::Verdict;
 
 namespace {
 
@@ -76,13 +76,18 @@ PeerCheck::PeerCheck(Context& context, const PeerConfig& peer, Time now)
       echo_id_(static_cast<std::uint16_t>(context.random.next())),
       echo_bytes_(kSmallEcho) {
     to_.src_mac = context.own.mac;
-    to_.dst_ip = *wire::IpAddress::parse(peer.address);
+    const engine::PeerAddress address = *engine::parse_peer_address(peer.address);
+    to_.dst_ip = address.ip;
     to_.src_ip = context.own.source_for(to_.dst_ip);
     passes_ = wire::least_mtu(to_.dst_ip.is_v6());
-    to_.src_port = to_.dst_port = config_.port;
+    to_.src_port = config_.port;
+    to_.dst_port = address.port != 0 ? address.port : config_.port;
     to_.vlan = context.vlan;
     next_hop_ = context.own.next_hop(to_.dst_ip, false).value_or(to_.dst_ip);
-    if (!peer.mac.empty() && next_hop_ == to_.dst_ip) {
+    if (context.kernel_routes) {
+        to_.dst_mac = wire::kKernelMac;
+        begin(Step::handshake, now);
+    } else if (!peer.mac.empty() && next_hop_ == to_.dst_ip) {
         to_.dst_mac = *wire::MacAddress::parse(peer.mac);
         report(resolution(), Verdict::good, fmt::format("not needed: mac = {}", peer.mac));
         begin(Step::echo, now);
@@ -185,12 +190,12 @@ PeerCheck::Step PeerCheck::finish_arp() {
 PeerCheck::Step PeerCheck::finish_echo() {
     answers_echoes_ = echoed_;
     if (echoed_) {
-        report("icmp", Verdict::good, fmt::format("{} answers echo requests", peer_.address));
+        report("icmp", Verdict::good, fmt::format("{} answers echo requests", to_.dst_ip.to_string()));
     } else {
         report("icmp", Verdict::slows,
                fmt::format("{} does not answer pings: a firewall may drop them, or all packets; the path "
                            "MTU cannot be measured",
-                           peer_.address));
+                           to_.dst_ip.to_string()));
     }
     return Step::handshake;
 }
@@ -208,7 +213,7 @@ void PeerCheck::judge_keys() {
                "on both nodes: bowline key show FILE");
     } else {
         report("handshake", Verdict::good,
-               fmt::format("'{}' answers on port {}, and the keys match", peer_.name, config_.port));
+               fmt::format("'{}' answers on port {}, and the keys match", peer_.name, to_.dst_port));
     }
 }
 
@@ -216,7 +221,7 @@ PeerCheck::Step PeerCheck::finish_handshake() {
     if (key_message_ || (hello_ && context_.keyring)) {
         judge_keys();
     } else if (!hello_) {
-        const std::string there = fmt::format("{} port {}", peer_.address, config_.port);
+        const std::string there = fmt::format("{} port {}", to_.dst_ip.to_string(), to_.dst_port);
         report("handshake", Verdict::unreachable,
                port_unreachable_
                    ? fmt::format("a kernel answers for {}: \"port unreachable\". An engine needs an address that "
@@ -224,7 +229,7 @@ PeerCheck::Step PeerCheck::finish_handshake() {
                                  there)
                    : fmt::format("no engine answers at {}: it is not running, a firewall drops UDP, it uses another "
                                  "port, or it has no peer '{}' at {}",
-                                 there, config_.name, to_.src_ip.to_string()),
+                                 there, config_.name, own_address_there()),
                command_there("doctor"));
     } else if (hello_->from.view() != peer_.name || hello_->to.view() != config_.name) {
         report("handshake", Verdict::unreachable,
@@ -232,7 +237,7 @@ PeerCheck::Step PeerCheck::finish_handshake() {
                            hello_->to.view(), peer_.address, peer_.name, config_.name),
                fmt::format("--name {} --peer {}={}", hello_->to.view(), hello_->from.view(), peer_.address));
     } else {
-        report("handshake", Verdict::good, fmt::format("'{}' answers on port {}", peer_.name, config_.port));
+        report("handshake", Verdict::good, fmt::format("'{}' answers on port {}", peer_.name, to_.dst_port));
     }
     echo_bytes_ = std::min(peer_mtu(), config_.mtu);
     return answers_echoes_ ? Step::packet_size : Step::done;
@@ -275,9 +280,21 @@ std::string PeerCheck::command_there(const char* subcommand) const {
     const std::string keys = level == protocol::Security::none
                                  ? ""
                                  : fmt::format(" -o security={} -o key=FILE -o public_keys_file=FILE", word_of(level));
-    return fmt::format("there: bowline {} --name {} --address {}/{} --peer {}={} --device {}{}", subcommand, peer_.name,
-                       peer_.address, context_.own.subnet_for(to_.dst_ip)->prefix_bits, config_.name,
-                       to_.src_ip.to_string(), device.starts_with("memif:") ? device : "af_packet:INTERFACE", keys);
+    const std::string prefix =
+        context_.kernel_routes ? "" : fmt::format("/{}", context_.own.subnet_for(to_.dst_ip)->prefix_bits);
+    const std::string port = to_.dst_port == Config().port ? "" : fmt::format(" -o port={}", to_.dst_port);
+    return fmt::format("there: bowline {} --name {} --address {}{} --peer {}={} --device {}{}{}", subcommand,
+                       peer_.name, to_.dst_ip.to_string(), prefix, config_.name, own_address_there(),
+                       context_.kernel_routes || device.starts_with("memif:") ? device : "af_packet:INTERFACE", port,
+                       keys);
+}
+
+// Behind a wildcard only the kernel knows which address the peer sees.
+std::string PeerCheck::own_address_there() const {
+    if (to_.src_ip.is_unspecified()) {
+        return to_.src_port == to_.dst_port ? "THIS_MACHINE" : fmt::format("THIS_MACHINE:{}", to_.src_port);
+    }
+    return wire::UdpAddress{to_.src_ip, to_.src_port}.to_string(to_.dst_port);
 }
 
 std::uint32_t PeerCheck::peer_mtu() const {
@@ -301,12 +318,13 @@ void PeerCheck::on_arp(const wire::Arp& arp) {
 }
 
 void PeerCheck::on_ip(const wire::ParsedFrame& frame) {
-    if (frame.src_ip != to_.dst_ip || frame.dst_ip != to_.src_ip) {
+    if (frame.src_ip != to_.dst_ip || !context_.own.takes(frame.dst_ip)) {
         return;
     }
     if (frame.kind == wire::FrameClass::stray && frame.stray == wire::Stray::other_protocol) {
         on_icmp(frame.payload);
-    } else if (frame.kind == wire::FrameClass::udp && frame.dst_port == config_.port) {
+    } else if (frame.kind == wire::FrameClass::udp && frame.dst_port == to_.src_port &&
+               frame.src_port == to_.dst_port) {
         if (!key_message_) {
             key_message_ = protocol::KeyMessage::decode(frame.payload);
         }

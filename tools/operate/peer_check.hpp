@@ -23,15 +23,16 @@ namespace bowline::tools {
 
 /// Finds out how far one peer can be reached, layer by layer: ARP, ICMP echo, the first half of a handshake, and the
 /// largest packet that passes. The peer's engine answers the greeting and forgets it when nothing follows, so its
-/// application notices nothing.
+/// application notices nothing. Where the kernel routes, only the handshake can be tried.
 ///
 /// Sans-IO, so that PeerProbe can run many side by side. One thread.
 class PeerCheck {
 public:
     /// What the checks of all peers share; it outlives them.
     struct Context {
-        const Config& config;  ///< valid
+        const Config& config;  ///< valid, and without host names
         control::OwnAddress own;
+        bool kernel_routes;
         std::uint16_t vlan;
         protocol::Duration patience;  ///< for each answer
         protocol::Random random;
@@ -52,7 +53,7 @@ public:
     void on_ip(const protocol::wire::ParsedFrame& frame);
 
     [[nodiscard]] bool done() const { return step_ == Step::done; }
-    /// Four in the end, fewer if a lower layer fails.
+    /// Four in the end, fewer if a lower layer fails or is the kernel's.
     [[nodiscard]] const Findings& findings() const { return findings_; }
 
 private:
@@ -75,6 +76,7 @@ private:
     void report(const char* layer, Finding::Verdict verdict, std::string reason, std::string mend = {});
     /// Returns the command to run on the peer's machine.
     [[nodiscard]] std::string command_there(const char* subcommand) const;
+    [[nodiscard]] std::string own_address_there() const;
     [[nodiscard]] std::uint32_t peer_mtu() const;
     [[nodiscard]] const char* resolution() const { return to_.dst_ip.is_v6() ? "ndp" : "arp"; }
 

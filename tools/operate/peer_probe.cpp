@@ -18,7 +18,6 @@ namespace wire = protocol::wire;
 using dataplane::Packet;
 using protocol::Duration;
 using protocol::Time;
-using Verdict = Finding::Verdict;
 
 namespace {
 
@@ -33,11 +32,13 @@ constexpr Duration kPauseMax = Duration::ms(20);
 
 }  // namespace
 
-PeerProbe::PeerProbe(const Config& config, dataplane::dpdk::Device& device, Duration patience,
+PeerProbe::PeerProbe(const Config& config, dataplane::Transport& transport, Duration patience,
                      std::function<void(const Finding&)> on_finding)
-    : port_(device),
+    : thread_(transport.enter_thread()),
+      port_(transport.make_port(0)),
       context_{.config = config,
-               .own = engine::own_address(config, wire::MacAddress{device.info().mac}),
+               .own = engine::own_address(config, transport.info().mac),
+               .kernel_routes = transport.info().routing == dataplane::TransportInfo::Routing::kernel,
                .vlan = config.vlan == 0 ? wire::kNoVlan : config.vlan,
                .patience = patience,
                .random = protocol::Random(std::random_device()()),
@@ -51,11 +52,15 @@ PeerProbe::PeerProbe(const Config& config, dataplane::dpdk::Device& device, Dura
 }
 
 Findings PeerProbe::run() {
+    Findings findings;
+    if (context_.kernel_routes) {
+        check_peers(findings);  // the port is ours, or the transport would not have opened
+        return findings;
+    }
     std::string address;
     for (const control::Subnet& subnet : context_.own.subnets) {
         address += (address.empty() ? "" : " or ") + subnet.ip.to_string();
     }
-    Findings findings;
     probe_own_address();
     if (may_go_on()) {
         findings.push_back({"address", Verdict::good, fmt::format("nobody else has {}", address), ""});
@@ -119,24 +124,24 @@ void PeerProbe::check_peers(Findings& findings) {
 }
 
 void PeerProbe::send(std::span<const std::byte> frame) {
-    Packet* packet = !holder_ && frame.size() <= port_.payload_capacity() ? port_.alloc() : nullptr;
+    Packet* packet = !holder_ && frame.size() <= port_->payload_capacity() ? port_->alloc() : nullptr;
     if (packet == nullptr) {
         return;  // treat as lost
     }
-    std::copy(frame.begin(), frame.end(), port_.payload(packet));
-    port_.seal(packet, 0, static_cast<std::uint32_t>(frame.size()));
-    if (port_.tx_burst(&packet, 1) == 0) {
-        port_.free(packet);
+    std::copy(frame.begin(), frame.end(), port_->payload(packet));
+    port_->seal(packet, 0, static_cast<std::uint32_t>(frame.size()));
+    if (port_->tx_burst(&packet, 1) == 0) {
+        port_->free(packet);
     }
 }
 
 void PeerProbe::receive() {
     std::array<Packet*, 32> packets{};
-    const std::uint16_t count = port_.rx_burst(packets.data(), packets.size());
+    const std::uint16_t count = port_->rx_burst(packets.data(), packets.size());
     for (std::uint16_t i = 0; i < count; ++i) {
-        const dataplane::RxFrame frame = port_.rx_frame(packets[i]);
+        const dataplane::RxFrame frame = port_->rx_frame(packets[i]);
         on_frame({frame.data, frame.length});
-        port_.free(packets[i]);
+        port_->free(packets[i]);
     }
 }
 

@@ -3,25 +3,26 @@
 #include <cstddef>
 #include <deque>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <span>
 
 #include "bowline/config.hpp"
-#include "dataplane/dpdk/device.hpp"
-#include "dataplane/dpdk/dpdk_port.hpp"
+#include "dataplane/any_port.hpp"
+#include "dataplane/transport.hpp"
 #include "engine/threads/clock.hpp"
 #include "tools/operate/finding.hpp"
 #include "tools/operate/peer_check.hpp"
 
 namespace bowline::tools {
 
-/// Runs the PeerChecks of all peers side by side on a device. One thread, which owns the device meanwhile; no engine
-/// runs on it.
+/// Runs the PeerChecks of all peers side by side on a transport. One thread, which owns the transport meanwhile; no
+/// engine runs on it.
 class PeerProbe {
 public:
-    /// `config` is valid; `device` is open; both outlive the probe. `patience`: for each answer. `on_finding` gets each
-    /// finding as soon as it is known.
-    PeerProbe(const Config& config, dataplane::dpdk::Device& device, protocol::Duration patience,
+    /// `config` is valid and has no host names; it and `transport` outlive the probe. `patience`: for each answer.
+    /// `on_finding` gets each finding as soon as it is known.
+    PeerProbe(const Config& config, dataplane::Transport& transport, protocol::Duration patience,
               std::function<void(const Finding&)> on_finding);
     PeerProbe(const PeerProbe&) = delete;
     PeerProbe& operator=(const PeerProbe&) = delete;
@@ -40,7 +41,8 @@ private:
     void on_frame(std::span<const std::byte> bytes);
     void on_arp(const protocol::wire::Arp& arp);
 
-    dataplane::dpdk::DpdkPort port_;
+    std::unique_ptr<dataplane::PortThread> thread_;
+    std::unique_ptr<dataplane::AnyPort> port_;
     engine::Clock clock_;
     PeerCheck::Context context_;
     std::deque<PeerCheck> checks_;                      ///< from the oldest that is under way

@@ -19,6 +19,7 @@
 #include "protocol/wire/envelope.hpp"
 #include "protocol/wire/ethernet.hpp"
 #include "tools/errors.hpp"
+#include "tools/udp_checksum.hpp"
 
 namespace bowline::tools {
 
@@ -72,11 +73,7 @@ bool Unsealer::unseal_frame(std::span<std::byte> frame) {
     std::ranges::copy(*plain, packet);
     wire::store_u8(packet, wire::kMagicUnsealed);
     if (parsed.udp_checksum != 0) {
-        std::byte* const checksum = frame.data() + (parsed.payload.data() - frame.data()) - 2;
-        wire::store_le16(checksum, 0);
-        const std::uint64_t pseudo = wire::pseudo_header_sum(parsed.ip.data(), parsed.datagram.size());
-        const auto sum = static_cast<std::uint16_t>(~wire::checksum_fold(wire::checksum_add(pseudo, parsed.datagram)));
-        wire::store_le16(checksum, sum == 0 ? std::uint16_t{0xFFFF} : sum);
+        fill_udp_checksum(frame.data(), parsed);
     }
     return true;
 }

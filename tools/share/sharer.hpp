@@ -1,61 +1,213 @@
 #pragma once
 
-#include <atomic>
+#include <cerrno>
 #include <cstdint>
 #include <functional>
-#include <map>
 #include <memory>
 #include <string>
+#include <thread>
+#include <utility>
 #include <vector>
 
+#include <sys/epoll.h>
+
 #include "bowline/engine.hpp"
-#include "dataplane/dpdk/dpdk_port.hpp"
 #include "dataplane/host/forwarder.hpp"
 #include "dataplane/host/mesh.hpp"
 #include "dataplane/host/patch_panel.hpp"
+#include "dataplane/transport.hpp"
 #include "engine/threads/alarm.hpp"
+#include "engine/threads/clock.hpp"
 #include "engine/threads/parker.hpp"
+#include "os/descriptor.hpp"
+#include "os/threads.hpp"
 #include "protocol/time.hpp"
+#include "protocol/wire/ethernet.hpp"
+#include "tools/cpu.hpp"
+#include "tools/errors.hpp"
+#include "tools/share/options.hpp"
+#include "tools/stop_flag.hpp"
 
 namespace bowline::tools {
 
-/// The two threads of `bowline share`: one forwards frames, the other follows the device and the group's members.
+/// The two threads of `bowline share`: one forwards frames, the other follows the uplink and the group's members.
+///
+/// An `Uplink` is the way to the network. It has:
+///
+///   Port, ports()             what the forwarder polls
+///   mtu(), link()             as in Transport, like the next
+///   enter_thread(), make_alarm(epoll)
+///   add(route), remove(link)  an address and port of a member, before its first frame and after its last
+///   tend()                    completes those changes, and returns warnings; called at least every 50 ms
+///   unsent()                  frames that it has taken and dropped
+template <typename Uplink>
 class Sharer {
 public:
-    /// `event`: "joined", "left" or "warning".
-    using Say = std::function<void(const char* event, const std::string& text)>;
-
-    static Result<std::unique_ptr<Sharer>> open(dataplane::dpdk::Device& device,
-                                                const dataplane::host::GroupFolder& folder, Say say);
-
-    /// Each runs until stop_requested(). `sleep_after`: how long to keep polling without a frame; 0: for ever.
-    void forward(protocol::Duration sleep_after);
-    void control();
-
-    [[nodiscard]] std::vector<Counter> counters() const;
+    /// Runs until stop_requested().
+    static Result<void> run(Uplink& uplink, const ShareOptions& options) {
+        Result<dataplane::host::SharedBells> bells = dataplane::host::SharedBells::make();
+        if (!bells) {
+            return bells.error();
+        }
+        const std::unique_ptr<Sharer> sharer(new Sharer(uplink, *std::move(bells), options));
+        if (Result<void> joined = sharer->join_group(); !joined) {
+            return joined;
+        }
+        std::thread control = os::start_thread([&] { sharer->control(); });
+        const Result<void> pinned = options.cpu ? pin_this_thread(*options.cpu) : Result<void>();
+        pinned ? sharer->forward() : request_stop();
+        control.join();
+        print_share_event(options, "stopped", "frames", sharer->counters());
+        return pinned;
+    }
 
 private:
-    using Forwarder = dataplane::host::Forwarder<dataplane::dpdk::DpdkPort>;
+    using Forwarder = dataplane::host::Forwarder<typename Uplink::Port>;
+    using Connection = dataplane::host::Connection;
 
-    Sharer(dataplane::dpdk::Device& device, dataplane::host::SharedBells bells, Say say);
-    void follow_device();
-    void follow_members();
-    dataplane::host::Switchboard& plug(std::uint32_t place, const dataplane::host::Connection& connection);
-    void unplug(std::uint32_t place, const dataplane::host::Connection& connection);
+    Sharer(Uplink& uplink, dataplane::host::SharedBells bells, const ShareOptions& options)
+        : uplink_(uplink),
+          options_(options),
+          folder_(options.group),
+          bells_(std::move(bells)),
+          wake_ups_(epoll_create1(EPOLL_CLOEXEC)),
+          sleep_(epoll_create1(EPOLL_CLOEXEC)),
+          link_(uplink.link()),
+          board_(Forwarder::kLinksMax, bells_.mapping.as<dataplane::host::BellWord>()),
+          forwarder_(uplink.ports(), board_) {}
 
-    dataplane::dpdk::Device& device_;
-    Say say_;
+    static bool listen_to(const os::Descriptor& epoll, int fd, std::uint32_t events, std::uint32_t id = 0) {
+        epoll_event event{.events = events, .data = {.u32 = id}};
+        return epoll_ctl(epoll.get(), EPOLL_CTL_ADD, fd, &event) == 0;
+    }
+
+    Result<void> join_group() {
+        if (!alarm_.open() || !listen_to(sleep_, alarm_.fd(), EPOLLIN) ||
+            !listen_to(sleep_, wake_ups_.get(), EPOLLIN)) {
+            return system_error(os::explain_errno(errno));
+        }
+        dataplane::host::Mesh::Options meshing;
+        meshing.own.mac = {link_.mac};
+        meshing.own.packet_bytes_max =
+            uplink_.mtu() + std::uint32_t{protocol::wire::kEthernetBytes + protocol::wire::kVlanBytes};
+        meshing.open_places = Forwarder::kLinksMax;
+        meshing.open_bells = &bells_;
+        meshing.on_change = [this] { parker_.wake(); };
+        Result<std::unique_ptr<dataplane::host::Mesh>> mesh = dataplane::host::Mesh::open(folder_, meshing);
+        if (!mesh) {
+            return mesh.error();
+        }
+        mesh_ = *std::move(mesh);
+        mesh_->start();
+        print_share_event(options_, "started",
+                          options_.device + " is shared with the processes in " + folder_.path() +
+                              (folder_.is_private() ? ", which only this user can join" : ""));
+        return {};
+    }
+
+    void forward() {
+        const std::unique_ptr<dataplane::PortThread> registration = uplink_.enter_thread();
+        while (options_.sleep_after.ns() == 0 && !stop_requested()) {
+            forwarder_.turn();
+        }
+        const engine::Clock clock;
+        const std::unique_ptr<dataplane::DeviceAlarm> uplink_alarm = uplink_.make_alarm(sleep_.get());
+        for (protocol::Time busy_at = clock.now(); !stop_requested();) {
+            bool moved = forwarder_.turn();
+            if (!moved && clock.now() - busy_at > options_.sleep_after) {
+                alarm_.arm();
+                board_.take_wake_ups(wake_ups_.get());
+                const bool links_wake = board_.prepare_to_sleep();
+                const bool uplink_wakes = uplink_.ports().size() == 1 && uplink_alarm->arm();
+                if (moved = forwarder_.turn(); !moved) {
+                    const bool all_wake = links_wake && uplink_wakes && !forwarder_.has_backlog();
+                    epoll_event event{};
+                    epoll_wait(sleep_.get(), &event, 1, all_wake ? 100 : 1);
+                }
+                uplink_alarm->disarm();
+            }
+            busy_at = moved ? clock.now() : busy_at;
+        }
+    }
+
+    void control() {
+        while (!stop_requested()) {
+            follow_members();
+            follow_uplink();
+            parker_.prepare();
+            parker_.park(protocol::Duration::ms(mesh_->has_changes() ? 0 : panel_.is_waiting() ? 1 : 50));
+        }
+        alarm_.ring();
+    }
+
+    void follow_uplink() {
+        for (const std::string& line : uplink_.tend()) {
+            print_share_event(options_, "warning", line);
+        }
+        // Members announce their addresses whenever they link, which the network needs after an outage.
+        if (const dataplane::LinkStatus link = uplink_.link(); link.epoch != link_.epoch) {
+            link_ = link;
+            mesh_->start_over({link.mac});
+        }
+    }
+
+    void follow_members() {
+        const dataplane::host::Mesh::Changes changes = mesh_->take_changes();
+        for (const std::string& line : changes.news) {
+            print_share_event(options_, "warning", line);
+        }
+        panel_.want(changes.places);
+        if (panel_.step(std::bind_front(&Sharer::plug, this), std::bind_front(&Sharer::unplug, this))) {
+            alarm_.ring();
+        }
+    }
+
+    dataplane::host::Switchboard& plug(std::uint32_t place, const Connection& connection) {
+        const dataplane::host::Greeting& member = connection.theirs;
+        listen_to(wake_ups_, connection.socket.get(), EPOLLIN | EPOLLET, place);
+        for (const protocol::wire::IpAddress& address : member.addresses()) {
+            const dataplane::host::Routes::Route route{address, member.port, member.lane, place};
+            if (member.lane == 0) {
+                uplink_.add(route);
+                print_share_event(options_, "joined", dataplane::host::socket_name(address, member.port));
+            }
+            forwarder_.add_route(route);
+        }
+        return board_;
+    }
+
+    bool unplug(std::uint32_t place, const Connection& connection) {
+        forwarder_.remove_routes(place);
+        if (connection.theirs.lane == 0) {
+            uplink_.remove(place);
+            for (const std::string& name : connection.theirs.names()) {
+                print_share_event(options_, "left", name);
+            }
+        }
+        return true;
+    }
+
+    [[nodiscard]] std::vector<Counter> counters() const {
+        const dataplane::host::HostCounters& links = board_.counters;
+        return {{"from_members", links.rx_packets.get()},
+                {"to_members", links.tx_packets.get()},
+                {"for_nobody", forwarder_.for_nobody.get()},
+                {"refused", links.rx_forged.get()},
+                {"dropped_for_members", links.tx_dropped.get()},
+                {"dropped_by_device", forwarder_.unsent.get() + uplink_.unsent()}};
+    }
+
+    Uplink& uplink_;
+    const ShareOptions& options_;
+    dataplane::host::GroupFolder folder_;
     dataplane::host::SharedBells bells_;
     os::Descriptor wake_ups_;  ///< an epoll instance with the links' sockets
     os::Descriptor sleep_;     ///< one with all that ends the forwarder's sleep
     engine::Alarm alarm_;
     engine::Parker parker_;
     dataplane::LinkStatus link_;
-    std::multimap<std::uint32_t, dataplane::dpdk::UdpEndpoint> endpoints_;  ///< by place
-    bool endpoints_changed_ = false;
-    dataplane::host::PatchPanel<dataplane::host::Connection> panel_;
+    dataplane::host::PatchPanel<Connection> panel_;
     dataplane::host::Switchboard board_;
-    std::vector<dataplane::dpdk::DpdkPort> queues_;
     Forwarder forwarder_;
     std::unique_ptr<dataplane::host::Mesh> mesh_;
 };

@@ -1,3 +1,5 @@
+#include <algorithm>
+#include <optional>
 #include <string>
 
 #include <fmt/format.h>
@@ -23,6 +25,14 @@ struct RecordOptions {
     Duration wait = Duration::s(5);
     std::uint16_t udp_port = 9;  // discard port: Wireshark does not dissect it
 };
+
+/// While the peer's IP address is unknown, the file has the unspecified one.
+void set_addresses(CaptureWriter::Flow& flow, const Config& config, const std::string& peer_address) {
+    const control::OwnAddress own = engine::own_address(config);
+    const std::optional<engine::PeerAddress> peer = engine::parse_peer_address(peer_address);
+    flow.src_ip = peer && peer->host.empty() ? peer->ip : own.subnets.front().ip.unspecified();
+    flow.dst_ip = own.source_for(flow.src_ip);
+}
 
 /// Records each message with its arrival time, and replies with its number.
 class Recorder {
@@ -55,12 +65,10 @@ public:
     void on_event(const Event& event) {
         watch_.on_event(event);
         if (event.kind == Event::Kind::peer_up && event.peer == peer_) {
-            // A peer from etcd has no address in the configuration.
+            // The configuration does not have the address of a peer from etcd, or of a host name.
             for (const ViewMember& member : session_.engine.view().members) {
-                if (const auto address = engine::IpAddress::parse(member.address);
-                    address && member.name == peer_.name()) {
-                    flow_.src_ip = *address;
-                    flow_.dst_ip = engine::own_address(session_.config).source_for(*address);
+                if (member.name == peer_.name()) {
+                    set_addresses(flow_, session_.config, member.address);
                 }
             }
         }
@@ -108,15 +116,9 @@ private:
 
 CaptureWriter::Flow flow_of(const Config& config, const RecordOptions& options) {
     CaptureWriter::Flow flow;
-    const control::OwnAddress own = engine::own_address(config);
-    flow.src_ip = own.subnets.front().ip.unspecified();
     flow.port = options.udp_port;
-    for (const PeerConfig& peer : config.peers) {
-        if (peer.name == options.peer) {
-            flow.src_ip = *engine::IpAddress::parse(peer.address);
-        }
-    }
-    flow.dst_ip = own.source_for(flow.src_ip);
+    const auto peer = std::ranges::find(config.peers, options.peer, &PeerConfig::name);
+    set_addresses(flow, config, peer != config.peers.end() ? peer->address : "");
     return flow;
 }
 

@@ -1,8 +1,9 @@
 """A group on a network: behind `bowline share`, or through a member's own device."""
 
+import socket
 import subprocess
 
-from cluster import NUMBERS, ip
+from cluster import BOWLINE, NUMBERS, ip
 from group import Group
 from servers import wait_for
 
@@ -71,3 +72,54 @@ class Network(Group):
         moved = self.member(2, [1], device=f"af_packet:{self.outside}", **SMALL)
         self.flows(both, moved)
         wait_for("no link", lambda: both.ask()["counters"]["host_links"] == 0)
+
+
+class Sockets(Group):
+    """`share` on udp, without a capability. The nodes outside the group are on udp, too."""
+
+    def setUp(self):
+        super().setUp()
+        addresses = [*(f"10.0.0.{number}/32" for number in (1, 2, 100)), "fd00::1/128", "fd00::101/128"]
+        ip("link set lo up", *(f"address add {address} dev lo" for address in addresses))
+        self.addCleanup(ip, *(f"address delete {address} dev lo" for address in addresses))
+
+    def share(self, *words):
+        return self.command("share", "--device", "udp", "--host", self.group, "--sleep-after", "20us", *words,
+                            program=("setpriv", "--bounding-set=-all,+dac_read_search", "--inh-caps=-all", BOWLINE))
+
+    def test_members_of_both_families_outlive_a_killed_share(self):
+        both = self.member(1, [], address="10.0.0.1/24,fd00::1/64", mode="dedicated", workers=2, idle_sleep="1ms",
+                           peers={"n2": "10.0.0.2", "n100": "10.0.0.100", "n101": "fd00::101"})
+        other, remote = self.member(2, [1, 100]), self.member(100, [1, 2], device="udp")
+        remote6 = self.member(101, [], device="udp", address="fd00::101", peers={"n1": "fd00::1"})
+        pairs = [(both, remote), (other, remote), (both, remote6), (both, other)]
+        for life in range(2):
+            share = self.share()
+            for pair in pairs:
+                self.flows(*pair)
+            if life == 0:
+                share.kill()
+        for pair in pairs:
+            self.is_untouched(*pair)
+        share.process.terminate()
+        self.ends(share, 0, "joined: 10.0.0.2@7727", "refused=0")
+
+    def test_a_port_is_taken_once_it_is_free_and_given_back_when_its_member_leaves(self):
+        def bound():
+            trial = self.enterContext(socket.socket(type=socket.SOCK_DGRAM))
+            try:
+                trial.bind(("10.0.0.1", 7727))
+                return trial
+            except OSError:
+                return trial.close()
+
+        holder = bound()
+        share, member, remote = self.share(), self.member(1, [100]), self.member(100, [1], device="udp")
+        share.says("10.0.0.1@7727: cannot open UDP port 7727 on 10.0.0.1: it is in use")
+        holder.close()
+        self.flows(member, remote)
+        member.kill()
+        wait_for("the port to be free", bound)
+
+    def test_what_does_not_apply_is_refused(self):
+        self.ends(self.share("--vlan", "5"), 2, "--vlan")

@@ -49,6 +49,26 @@ TEST(BenchContestant, BothSidesRunOnTheSameDeviceCpusAndTime) {
     }
 }
 
+TEST(BenchContestant, UdpAndItsBareSocketUseTheSameAddressesOnAWireOrOnLoopback) {
+    const std::vector<BenchCase> cases = bench_cases({.with_memif = false, .with_udp = true});
+    ASSERT_EQ(cases.size(), 3U);
+    for (const bool has_wires : {true, false}) {
+        BenchSetup ends = setup();
+        ends.namespaces = has_wires ? "ns" : "";
+        ends.udp_port = 40'000;
+        const std::string server = has_wires ? "10.78.0.2" : "127.0.0.2";
+        for (const BenchCase& one : cases) {
+            const BenchCommands raw = raw_commands(one, ends);
+            const BenchCommands engine = engine_commands(one, ends);
+            EXPECT_TRUE(has(raw.client, "--address", server) && has(raw.server, "--own-address", server));
+            EXPECT_TRUE(has(engine.client, "--peer", "b=" + server) && has(engine.server, "--address", server));
+            EXPECT_TRUE(has(raw.client, "--port", "40000") && has(engine.client, "-o", "port=40000"));
+            EXPECT_EQ(has(raw.client, "ip", "netns"), has_wires);
+            EXPECT_EQ(has(engine.client, "ip", "netns"), has_wires);
+        }
+    }
+}
+
 TEST(BenchContestant, BetweenHostsOnlyTheClientsRunHereAndTheyTellWhatComesNext) {
     BenchSetup two = setup();
     two.device.peer = "other";

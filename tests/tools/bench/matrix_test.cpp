@@ -14,7 +14,7 @@ using Medium = BenchCase::Medium;
 BenchExtent everything(bool quick) {
     BenchExtent extent;
     extent.quick = quick;
-    extent.with_veth = extent.with_bridge = extent.with_device = true;
+    extent.with_udp = extent.with_veth = extent.with_bridge = extent.with_device = true;
     return extent;
 }
 
@@ -34,6 +34,17 @@ TEST(BenchMatrix, ARawFrameIsAsLongAsThePacketOfOneMessageOrFull) {
     BenchCase jumbo = one_way(8 << 10);
     jumbo.mtu = 9000;
     EXPECT_TRUE(jumbo.is_one_packet());
+}
+
+TEST(BenchMatrix, ABareSocketCarriesTheSameMessagesOrFullDatagrams) {
+    const auto raw_bytes = [](std::uint64_t size) {
+        BenchCase bench_case = one_way(size);
+        bench_case.on_sockets = true;
+        return bench_case.raw_frame_bytes();
+    };
+    EXPECT_EQ(raw_bytes(64), 64U);
+    EXPECT_EQ(raw_bytes(1434), 1434U);
+    EXPECT_EQ(raw_bytes(1 << 20), 1450U);
 }
 
 TEST(BenchMatrix, NamesAreUniqueAndEveryBaselineIsInIt) {

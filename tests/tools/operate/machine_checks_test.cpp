@@ -12,8 +12,6 @@ namespace bowline::tools {
 
 namespace {
 
-using Verdict = Finding::Verdict;
-
 /// A fake machine with only the files that the test writes.
 class MadeUpMachine {
 public:
@@ -32,6 +30,15 @@ private:
 const std::vector<int> kAllowed = {0, 1, 2, 3};
 
 }  // namespace
+
+TEST(SocketBufferCheck, NamesTheLimitWithWhichTheWindowFits) {
+    const Finding small = check_socket_buffer(212'992, 1024, 1500);
+    EXPECT_EQ(small.verdict, Finding::Verdict::slows);
+    EXPECT_EQ(small.reason, "net.core.rmem_max is 212992, which limits the window to 138 of 1024 packets");
+    EXPECT_EQ(small.mend, "sysctl -w net.core.rmem_max=1572864");
+    EXPECT_EQ(check_socket_buffer(1'572'864, 1024, 1500).verdict, Finding::Verdict::good);
+    EXPECT_EQ(check_socket_buffer(1'572'863, 1024, 1500).verdict, Finding::Verdict::slows);
+}
 
 TEST(MachineChecks, ReadsCpuListsUntilTheyAreNonsense) {
     EXPECT_EQ(parse_cpu_list("0-2,5"), (std::vector<int>{0, 1, 2, 5}));

@@ -1,0 +1,29 @@
+#include "tools/operate/driver_checks.hpp"
+
+#include <fmt/format.h>
+
+#include "dataplane/dpdk/dpdk_transport.hpp"
+
+namespace bowline::tools {
+
+Findings check_driver(const Config& config, const dataplane::Transport& transport) {
+    const dataplane::dpdk::Device& device = dynamic_cast<const dataplane::dpdk::DpdkTransport&>(transport).device();
+    const dataplane::dpdk::DeviceInfo& info = device.info();
+    const bool both = info.tx_checksum_offload && info.rx_checksum_offload;
+    const bool is_missed =
+        !both && device.spec().on_pci() && config.tx_checksum_offload == Config::TxChecksumOffload::on;
+    Findings findings = {{"start", Verdict::good, fmt::format("DPDK runs, and {} opens", info.driver), ""},
+                         {"offloads", is_missed ? Verdict::slows : Verdict::good,
+                          device.spec().shares_memory() ? "packets stay in memory: there are no checksums to compute"
+                          : both                        ? "the device computes UDP checksums"
+                                                        : "UDP checksums are computed in software",
+                          ""}};
+    if (!info.shared_interface.empty()) {
+        findings.push_back(
+            {"isolation", Verdict::good,
+             fmt::format("only UDP port {} is taken from interface '{}'", config.port, info.shared_interface), ""});
+    }
+    return findings;
+}
+
+}  // namespace bowline::tools

@@ -1,0 +1,114 @@
+// `bowline share` on a device of DPDK.
+#include <algorithm>
+#include <bit>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <span>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "dataplane/dpdk/dpdk_port.hpp"
+#include "dataplane/dpdk/dpdk_transport.hpp"
+#include "dataplane/dpdk/eal/eal.hpp"
+#include "dataplane/host/routes.hpp"
+#include "dataplane/pool_shares.hpp"
+#include "engine/transport/dpdk_options.hpp"
+#include "tools/share/options.hpp"
+#include "tools/share/sharer.hpp"
+
+namespace bowline::tools {
+
+namespace {
+
+namespace dpdk = dataplane::dpdk;
+
+/// See Sharer.
+class DeviceUplink {
+public:
+    using Port = dpdk::DpdkPort;
+
+    explicit DeviceUplink(dpdk::DpdkTransport& transport) : transport_(transport) {
+        for (std::uint16_t queue = 0; queue < transport.device().info().queue_pairs; ++queue) {
+            ports_.emplace_back(transport.device(), queue);
+        }
+    }
+
+    [[nodiscard]] std::span<Port> ports() { return ports_; }
+    [[nodiscard]] std::uint32_t mtu() const { return transport_.info().mtu; }
+    [[nodiscard]] dataplane::LinkStatus link() const { return transport_.link(); }
+    [[nodiscard]] std::unique_ptr<dataplane::PortThread> enter_thread() { return transport_.enter_thread(); }
+    [[nodiscard]] std::unique_ptr<dataplane::DeviceAlarm> make_alarm(int epoll) { return transport_.make_alarm(epoll); }
+    [[nodiscard]] static std::uint64_t unsent() { return 0; }
+
+    void add(const dataplane::host::Routes::Route& route) {
+        dpdk::UdpEndpoint endpoint = engine::udp_endpoint(route.ip, route.port);
+        endpoint.queue = ports_.size() > 1 ? static_cast<std::uint16_t>(1 + route.link % (ports_.size() - 1)) : 0;
+        endpoints_.emplace(route.link, endpoint);
+        endpoints_changed_ = true;
+    }
+    void remove(std::uint32_t link) { endpoints_changed_ = endpoints_.erase(link) != 0 || endpoints_changed_; }
+
+    std::vector<std::string> tend() {
+        std::vector<std::string> warnings;
+        for (const std::string& line : transport_.take_news()) {
+            warnings.push_back("device '" + transport_.device().spec().text + "': " + line);
+        }
+        if (std::exchange(endpoints_changed_, false)) {
+            std::vector<dpdk::UdpEndpoint> all;
+            for (const auto& [link, endpoint] : endpoints_) {
+                all.push_back(endpoint);
+            }
+            if (const Result<void> taken = transport_.device().take_from_kernel(all); !taken) {
+                warnings.push_back(taken.error().message);
+            }
+        }
+        return warnings;
+    }
+
+private:
+    dpdk::DpdkTransport& transport_;
+    std::vector<Port> ports_;
+    std::multimap<std::uint32_t, dpdk::UdpEndpoint> endpoints_;  ///< by link
+    bool endpoints_changed_ = false;
+};
+
+}  // namespace
+
+Result<void> share_device(const ShareOptions& options, const dataplane::DeviceSpec& spec, const Config& config) {
+    dpdk::DeviceOptions wanted;
+    wanted.mtu = options.mtu;
+    wanted.vlan = static_cast<std::uint16_t>(options.vlan);
+    wanted.queue_pairs = static_cast<std::uint16_t>(options.queues);
+    wanted.pool_packets = dataplane::host::Forwarder<dpdk::DpdkPort>::kBacklogPackets + 2048;
+    wanted.checksum_offload = false;  // the members compute them, which spreads the work
+    wanted.all_multicast = true;
+    const auto memory_mb = [&](bool hugepages) {
+        // Drivers hold up to three rings a queue, and may round their buffers up to a power of two.
+        const std::uint64_t packets = wanted.pool_packets + 3 * options.queues * wanted.rx_descriptors;
+        const std::uint64_t bytes =
+            dataplane::packet_memory_bytes(packets, std::bit_ceil(std::max(options.mtu, 1500U) + 256), hugepages);
+        return static_cast<std::uint32_t>(bytes >> 20U) + 32;
+    };
+    dpdk::EalOptions eal;
+    using Pages = dpdk::EalOptions::Hugepages;
+    eal.hugepages = config.hugepages == Config::Hugepages::on    ? Pages::on
+                    : config.hugepages == Config::Hugepages::off ? Pages::off
+                                                                 : Pages::automatic;
+    eal.memory_mb = config.memory_mb != 0 ? config.memory_mb : memory_mb(true);
+    eal.ordinary_memory_mb = config.memory_mb != 0 ? config.memory_mb : memory_mb(false);
+    const Result<dpdk::EalInfo> started = dpdk::start_eal(eal, {&spec, 1});
+    const Result<std::unique_ptr<dpdk::DpdkTransport>> transport =
+        started ? dpdk::DpdkTransport::open(spec, wanted) : started.error();
+    if (!transport) {
+        return transport.error();
+    }
+    for (const std::vector<std::string>& warnings : {started->warnings, (*transport)->info().warnings}) {
+        std::ranges::for_each(warnings, [&](const std::string& line) { print_share_event(options, "warning", line); });
+    }
+    DeviceUplink uplink(**transport);
+    return Sharer<DeviceUplink>::run(uplink, options);
+}
+
+}  // namespace bowline::tools
