@@ -29,8 +29,8 @@ Error failed(const DeviceSpec& spec, const std::string& what) {
 }
 
 Error lacks(const DeviceSpec& spec, const std::string& privilege) {
-    return failed(spec, privilege + ": run as root, or once 'sudo " + setcap_command(spec.kind) +
-                            "'; host and memif: need no privilege");
+    return failed(spec,
+                  privilege + ": run as root, or once 'sudo " + setcap_command(spec.kind) + "'; " + kWithoutPrivilege);
 }
 
 std::string interfaces() {
@@ -84,7 +84,8 @@ Result<void> check_tap(const DeviceSpec& spec) {
     if (access("/dev/net/tun", R_OK | W_OK) != 0) {
         const char* const remedy = errno == ENOENT ? "run 'modprobe tun' as root, or pass the device to the container"
                                                    : "run as root, or let this user read and write it";
-        return failed(spec, std::string("cannot use /dev/net/tun (") + std::strerror(errno) + "): " + remedy);
+        return failed(spec, std::string("cannot use /dev/net/tun (") + std::strerror(errno) + "): " + remedy + "; " +
+                                kWithoutPrivilege);
     }
     if (!os::has_capability(CAP_NET_ADMIN)) {
         return lacks(spec, "creating an interface needs the privilege CAP_NET_ADMIN");
@@ -98,19 +99,20 @@ Result<void> check_pci(const DeviceSpec& spec) {
         return failed(spec, "there is no PCI device " + spec.target + "; 'bowline devices' lists the available ones");
     }
     if (!pci.usable()) {
-        return failed(
-            spec,
-            (pci.driver.empty() ? std::string("it is not bound to a driver")
-                                : "it is bound to the kernel's driver " + pci.driver) +
-                ": " + pci.warning() + "run '" + pci.bind_command() + "' (" + pci.prerequisites() + ")" +
-                (pci.interfaces.empty() ? ""
-                                        : ", which takes interface " + pci.interfaces.front() +
-                                              " away from the kernel, or use af_packet:" + pci.interfaces.front()));
+        return failed(spec, (pci.driver.empty() ? std::string("it is not bound to a driver")
+                                                : "it is bound to the kernel's driver " + pci.driver) +
+                                ": " + pci.warning() + "run '" + pci.bind_command() + "' (" + pci.prerequisites() +
+                                ")" +
+                                (pci.interfaces.empty()
+                                     ? ""
+                                     : ", which takes interface " + pci.interfaces.front() +
+                                           " away from the kernel, or use udp or af_packet:" + pci.interfaces.front()));
     }
     const std::string node = "/dev/vfio/" + pci.iommu_group;
     if (pci.driver == "vfio-pci" && !pci.iommu_group.empty() && access(node.c_str(), R_OK | W_OK) != 0 &&
         errno != ENOENT) {
-        return failed(spec, "no permission for " + node + ": run as root, or 'chown' it to this user");
+        return failed(spec,
+                      "no permission for " + node + ": run as root, or 'chown' it to this user; " + kWithoutPrivilege);
     }
     return {};
 }

@@ -9,6 +9,9 @@
 
 namespace bowline::dataplane {
 
+/// Ends every message about a missing privilege.
+inline constexpr const char* kWithoutPrivilege = "the devices udp and host need no privilege";
+
 /// Looks for what would make the driver fail, before it does and in words of our own: no such interface, no
 /// privilege, an interface whose MTU is too small, a PCI device that is absent or bound to a kernel driver.
 /// All of these can pass, as on a machine that is still booting, so none is an error of the configuration.

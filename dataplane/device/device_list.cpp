@@ -66,7 +66,7 @@ void list_interfaces(const fs::path& root, std::vector<DeviceListing>& out) {
         listing.mac = read_word(net / "address");
         listing.offloads = "none";  // net_af_packet exposes none of the interface's offloads
         listing.usable = privileged && listing.link != "down";
-        listing.note = !privileged              ? "needs CAP_NET_RAW: run as root"
+        listing.note = !privileged              ? "needs CAP_NET_RAW: run as root, or use udp or host"
                        : listing.link == "down" ? "is down: ip link set dev " + name + " up"
                                                 : "through the kernel";
         out.push_back(std::move(listing));
@@ -124,12 +124,12 @@ std::vector<DeviceListing> list_devices(const std::string& root) {
     list_pci(root, listings);
     listings.push_back(
         always("memif:PATH", "net_memif", true, "shared memory between two processes; needs no privilege"));
-    listings.push_back(
-        always("ring:NAME", "net_ring", true, "for tests: reaches no other process, and a process has one engine"));
+    listings.push_back(always("ring:NAME", "net_ring", true, "for tests: reaches no other process"));
     const bool tun = access("/dev/net/tun", R_OK | W_OK) == 0 && os::has_capability(CAP_NET_ADMIN);
-    listings.push_back(always("tap:IFACE", "net_tap", tun,
-                              tun ? "creates a kernel interface" : "needs /dev/net/tun and CAP_NET_ADMIN: run as root",
-                              "checksums"));
+    listings.push_back(always(
+        "tap:IFACE", "net_tap", tun,
+        tun ? "creates a kernel interface" : "needs /dev/net/tun and CAP_NET_ADMIN: run as root, or use udp or host",
+        "checksums"));
     listings.push_back(always("null", "net_null", true, "takes everything, receives nothing"));
     return listings;
 }

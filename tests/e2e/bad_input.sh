@@ -142,7 +142,7 @@ if ((EUID == 0)); then
     # Use copies: user nobody may have no access to this tree.
     install -m 755 "$BOWLINE" "$work/bowline"
     chmod 755 "$work"
-    expect 1 'af_packet|lo; root|CAP_NET_RAW' setpriv --reuid=65534 --regid=65534 --clear-groups \
+    expect 1 'af_packet|lo; root|CAP_NET_RAW; udp and host' setpriv --reuid=65534 --regid=65534 --clear-groups \
         "$work/bowline" node --name a --device af_packet:lo --address "$address_a/24"
 else
     expect 1 'af_packet|lo; root|CAP_NET_RAW' "$BOWLINE" node --name a --device af_packet:lo --address "$address_a/24"

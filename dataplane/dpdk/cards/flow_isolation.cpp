@@ -55,8 +55,9 @@ FlowIsolation::~FlowIsolation() {
 Result<void> FlowIsolation::start(const DeviceOptions& options, QueueHooks& hooks) {
     rules_.emplace(port_id_, options.queue_pairs);
     if (!socket_.listen() || !socket_.join(options)) {
-        return Error{Error::Kind::system, std::string("cannot listen for ARP on the kernel's interface (") +
-                                              std::strerror(errno) + "): run as root, or with CAP_NET_RAW"};
+        return Error{Error::Kind::system,
+                     std::string("cannot listen for ARP on the kernel's interface (") + std::strerror(errno) +
+                         "): run as root, or with CAP_NET_RAW; the devices udp and host need no privilege"};
     }
     hooks.after_receiving(append_copies, &copies_);
     return take(options.endpoints);

@@ -167,7 +167,8 @@ std::string mend(const std::string& log, int error, bool hugepages) {
         return std::string("not enough memory: lower memory, or ") + os::kRaiseMemoryLimit;
     }
     if (error == EACCES || error == EPERM || said("Permission denied")) {
-        return "a privilege is missing: run as root, or give this user access to what the log names";
+        return "a privilege is missing: run as root, or give this user access to what the log names; the devices udp "
+               "and host need no privilege";
     }
     return "see the preceding DPDK messages";
 }
