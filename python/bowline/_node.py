@@ -44,7 +44,7 @@ class Node:
     def start(self, config: c_void_p, user: object) -> None:
         """The engine ends with the last reference to `user`, with this thread or with the process."""
         if _running:
-            gc.collect()  # a process has one engine at a time, and the last one may be garbage in a cycle
+            gc.collect()  # an engine that is garbage in a cycle may still hold the address, or DPDK
         for node in list(_running):
             if node.user is None or node.user() is None:  # let go of on another thread, or while a handler raised
                 node.end_if_ours()

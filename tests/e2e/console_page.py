@@ -6,7 +6,7 @@
 In a block ```console, what follows `# ` or `$ ` is typed into a terminal, `^C` is Ctrl-C, and the other lines must appear
 in the output, in order; numbers, times and sizes may differ, and `…` matches anything. ```console terminal-2 selects
 a second terminal. A block ```toml FILE is saved as FILE. ```console build is skipped: the caller
-has already built. Every command must succeed.
+has already built. Every command must succeed. A terminal whose prompt is `$ ` has no privilege.
 """
 
 import atexit
@@ -23,13 +23,15 @@ import time
 PATIENCE_S = 30
 BLOCK = re.compile(r"^```(\w+)(?: (\S+))?\n(.*?)^```$", re.MULTILINE | re.DOTALL)
 PROMPT = re.compile(r"<(\d+) ready>$")
+# Root may still read the tree, which can be another user's.
+AS_USER = ["setpriv", "--bounding-set=-all,+dac_read_search", "--inh-caps=-all"] if os.geteuid() == 0 else []
 
 
 class Terminal:
     """A shell on a pseudo-terminal. `said` is the output since the last command was typed."""
 
-    def __init__(self, name):
-        self.name = name
+    def __init__(self, name, prompt):
+        self.name, self.prompt = name, prompt
         self.said = ""
         self.matched = 0  # length of `said` already compared with the page
         self.pid, self.fd = pty.fork()
@@ -37,7 +39,8 @@ class Terminal:
             settings = termios.tcgetattr(0)
             settings[3] &= ~termios.ECHO
             termios.tcsetattr(0, termios.TCSANOW, settings)
-            os.execvpe("bash", ["bash", "--norc", "--noprofile", "--noediting"], {**os.environ, "PS1": "<$? ready>"})
+            shell = [*(AS_USER if prompt == "$ " else []), "bash", "--norc", "--noprofile", "--noediting"]
+            os.execvpe(shell[0], shell, {**os.environ, "PS1": "<$? ready>"})
         atexit.register(self.close)
 
     def close(self):
@@ -111,10 +114,10 @@ def main(page):
                 file.write(text)
         if language != "console" or word == "build":
             continue
-        terminal = terminals.setdefault(word, None) or Terminal(word or "terminal-1")
+        terminal = terminals.setdefault(word, None) or Terminal(word or "terminal-1", text[:2])
         terminals[word] = terminal
         for line in text.splitlines():
-            if line[:2] in ("# ", "$ "):
+            if line[:2] == terminal.prompt:
                 terminal.type(line[2:])
             elif line == "^C":
                 terminal.interrupt()

@@ -82,3 +82,14 @@ for node in a b; do
     kill -TERM "${pids[loop_$node]}"
     finish_ok "loop_$node" 10
 done
+
+step "hello over udp, between C++ and C"
+apart=(unshare --net --pid --kill-child)
+((EUID == 0)) || apart+=(--map-root-user)
+"${apart[@]}" true || leave_out "needs network namespaces, which this kernel or container refuses"
+# shellcheck disable=SC2016 # expanded by the inner shell
+start both "${apart[@]}" sh -ec 'ip link set lo up; ip address add 10.0.0.1 dev lo; ip address add 10.0.0.2 dev lo
+    "$0/hello" a udp & "$0/hello-c" b udp; wait $!' "$examples"
+finish_ok both 20
+says both '^message 1: hello from a$' || fail "the program in C heard nothing"
+says both '^message 1: hello from b$' || fail "the program in C++ heard nothing"

@@ -73,6 +73,17 @@ start ping contained ping b --count 100 --name a --address 10.0.0.1/24 --peer b=
 finish_ok ping 30
 finish_ok echo 30
 
+step "the same user over udp, with host names for peers"
+in_machine ip link set lo up
+on_udp() {
+    in_machine setpriv "--reuid=$(recipe USER)" "--regid=$(recipe USER)" --clear-groups --bounding-set=-all \
+        --no-new-privs env "$(recipe ENV)" bowline "$@" --device udp --address 0.0.0.0
+}
+start echo on_udp echo --once --name b -o port=7728 --peer a=localhost:7727
+start ping on_udp ping b --count 100 --name a --peer b=localhost:7728
+finish_ok ping 30
+finish_ok echo 30
+
 step "the service: nothing in it that systemd does not know, and little that it may do"
 findings=$(in_machine systemd-analyze verify --man=yes bowline@a.service 2>&1) || true
 [[ -z $findings ]] || fail "systemd-analyze verify: $findings"
@@ -80,7 +91,6 @@ in_machine systemd-analyze security --threshold=25 --no-pager bowline@a.service 
     fail "the service may do too much: $(tail -n 1 "$work/security.out")"
 
 step "two nodes as services, on packet sockets"
-in_machine ip link set lo up
 in_machine ip link add eth1 type veth peer name eth2
 for i in 1 2; do
     in_machine ip link set "eth$i" up

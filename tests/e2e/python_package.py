@@ -6,6 +6,7 @@ import concurrent.futures
 import os
 import pathlib
 import re
+import socket
 import subprocess
 import sys
 import tempfile
@@ -14,7 +15,7 @@ import unittest
 import bowline
 
 PAGE = pathlib.Path(__file__).parents[2] / "docs" / "PYTHON.md"
-ECHO, CLIENT = re.findall(r"```python\n(.*?)```", PAGE.read_text(), re.DOTALL)[:2]
+ECHO, CLIENT, TWO_ON_UDP = re.findall(r"```python\n(.*?)```", PAGE.read_text(), re.DOTALL)[:3]
 
 
 def node(device, **keys):
@@ -42,6 +43,15 @@ class PackageTest(unittest.TestCase):
         self.assertEqual(self.start(CLIENT, stdout=subprocess.PIPE).communicate(timeout=30)[0], b"b'one'\nb'two'\n")
         subprocess.run([os.environ["BOWLINE"], "ctl", "--name", "b", "stop"], check=True, timeout=30)
         self.assertEqual(echo.wait(30), 0)
+
+    def test_two_engines_on_udp_in_one_process(self):
+        with socket.socket(type=socket.SOCK_DGRAM) as a, socket.socket(type=socket.SOCK_DGRAM) as b:
+            free = {}
+            for port, trial in (("7727", a), ("7728", b)):
+                trial.bind(("127.0.0.1", 0))
+                free[port] = str(trial.getsockname()[1])
+        program = re.sub("772[78]", lambda match: free[match[0]], TWO_ON_UDP)
+        self.assertEqual(self.start(program, stdout=subprocess.PIPE).communicate(timeout=30)[0], b"b'hello'\n")
 
     def test_public_keys_reach_the_engine(self):
         public = {name: subprocess.check_output([os.environ["BOWLINE"], "key", "new", f"{self.folder}/{name}"], text=True).strip()

@@ -3,13 +3,13 @@
 source "$(dirname "$0")/lib.sh"
 need_bowline
 need_root "network namespaces and packet sockets"
-need_command ip unshare python3 etcd
+need_command ip unshare setpriv python3 etcd
 unshare --mount --net true || leave_out "needs network namespaces, which this kernel or container refuses"
 
-# Provide the page's `build/tools/bowline`, and a private /run so that its node names cannot collide.
+# Provide the page's `build/tools/bowline`, and a private /run and network so that names and ports cannot collide.
 mkdir -p "$work/build/tools"
 ln -s "$(realpath "$BOWLINE")" "$work/build/tools/bowline"
 cd "$work"
 # shellcheck disable=SC2016 # expanded by the inner shell
-unshare --mount sh -c 'mount -t tmpfs tmpfs /run && exec python3 "$@"' sh \
+unshare --mount --net sh -c 'mount -t tmpfs tmpfs /run && ip link set lo up && exec python3 "$@"' sh \
     "$source_root/tests/e2e/console_page.py" "$source_root/docs/QUICKSTART.md"
