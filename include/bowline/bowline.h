@@ -439,7 +439,7 @@ bowline_status bowline_peer_reply(bowline_peer* peer, uint64_t id, const void* d
 typedef struct bowline_view_member {
     size_t size; /**< sizeof(bowline_view_member) */
     const char* name;
-    const char* address;  /**< IPv4 or IPv6 */
+    const char* address;  /**< IPv4, IPv6 or an unresolved host name; with its port unless that is ours */
     uint64_t incarnation; /**< last known incarnation; 0: never seen */
     uint64_t up;          /**< 1 if up as of the latest event, otherwise 0 */
 } bowline_view_member;
@@ -459,7 +459,7 @@ bowline_status bowline_view_member_at(const bowline_view* view, size_t index, bo
 typedef struct bowline_member_status {
     size_t size; /**< sizeof(bowline_member_status) */
     const char* name;
-    const char* address;  /**< IPv4 or IPv6; empty if its entry is unreadable */
+    const char* address;  /**< as a view shows it; empty if its entry is unreadable */
     const char* source;   /**< "config" or "etcd" */
     const char* refusal;  /**< why it cannot be a peer; empty if it is one */
     uint64_t incarnation; /**< 0: unknown */

@@ -283,7 +283,7 @@ const char* to_string(Certainty certainty);
 /// A member of the view, as seen by this node.
 struct ViewMember {
     std::string name = {};
-    std::string address = {};       ///< IPv4 or IPv6
+    std::string address = {};       ///< IPv4, IPv6 or an unresolved host name; with its port unless that is ours
     std::uint64_t incarnation = 0;  ///< last known incarnation; 0: never seen
     bool up = false;                ///< as of the latest event
 };
@@ -298,7 +298,7 @@ struct View {
 /// A node that this one knows of, whether it is in the view or not.
 struct MemberStatus {
     std::string name = {};
-    std::string address = {};       ///< IPv4 or IPv6; empty if its entry is unreadable
+    std::string address = {};       ///< as a view shows it; empty if its entry is unreadable
     std::string source = {};        ///< "config" or "etcd"
     std::string refusal = {};       ///< why it cannot be a peer; empty if it is one
     std::uint64_t incarnation = 0;  ///< 0: unknown

@@ -1,9 +1,12 @@
 // Peers with ports of their own, and several at one IP address.
+#include <cstdint>
 #include <set>
+#include <string>
 #include <vector>
 
 #include <gtest/gtest.h>
 
+#include "control/membership.hpp"
 #include "control_bench.hpp"
 #include "protocol/wire/host_mac.hpp"
 
@@ -91,6 +94,26 @@ TEST_F(PortsTest, AConfiguredMacIsAskedAboutOnceItsPeerHasGone) {
     bench_.notice(Notice::Kind::frame, bench_.arp_frame(bench_.arp_reply(1, 2)));
     bench_.run_for(Duration());
     EXPECT_EQ(bench_.said(Command::Kind::set_endpoints).back()->endpoints.dst_mac, mac(2));
+}
+
+TEST(MembersWithPorts, ShareAnIpAddressButNoPortAndMoveWithTheirPort) {
+    LocalNode local = kernel_node("m");
+    local.address.subnets = {{.ip = ip("127.0.0.1"), .prefix_bits = 0}};
+    Bench bench(local, {}, {}, 4);
+    const auto slot_of = [](const std::string& member) { return static_cast<PeerIndex>(member[0] - 'a'); };
+    Membership membership(bench.controller(), {}, Duration::s(1), slot_of, {});
+    const auto entry = [](const char* member, std::uint16_t port) {
+        return MemberEntry{.name = member, .incarnation = port, .ip = ip("127.0.0.1"), .port = port};
+    };
+    membership.set_entries({entry("a", 1), entry("b", 2), entry("c", 2), entry("d", 7727)});
+    bench.change(membership.decide(bench.now));
+    EXPECT_EQ(bench.controller().address_of(1).value().port, 2);
+    EXPECT_EQ(membership.refusals().at("c").reason, "its address 127.0.0.1:2 belongs to 'b'");
+    EXPECT_EQ(membership.refusals().at("d").reason, "its address 127.0.0.1 belongs to 'm'");
+    membership.set_entries({entry("a", 3), entry("b", 2)});
+    bench.change(membership.decide(bench.now));
+    EXPECT_EQ(bench.controller().address_of(kA).value().port, 3);
+    EXPECT_FALSE(entry("a", 1).shares_address(entry("b", 2))) << "or they would be rivals in the store";
 }
 
 }  // namespace

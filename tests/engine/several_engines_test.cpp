@@ -242,6 +242,37 @@ TEST_P(SeveralEngines, OthersAskAndAPeerIsAddedWhileMessagesFlow) {
     sender.stop(idle, 0s);
 }
 
+class SeveralOnOneAddress : public SeveralEngines {};
+
+TEST_F(SeveralOnOneAddress, FindEachOtherByHostNameAndPortAlsoAfterAReload) {
+    Config first = config_of("a", "udp", "");
+    Config second = config_of("b", "udp", "127.0.0.1");
+    first.port = free_port();
+    second.port = free_port();
+    while (second.port == first.port) {
+        second.port = free_port();
+    }
+    const std::string port = ':' + std::to_string(second.port);
+    first.peers = {{"b", "127.0.0.2" + port}};
+    second.peers = {{"a", "localhost:" + std::to_string(first.port)}};
+    Engine sender = started(first);
+    Engine receiver = started(second);
+    EXPECT_EQ(sender.view().members.back().address, "127.0.0.2" + port);
+    first.peers = {{"b", "localhost" + port}};
+    ASSERT_TRUE(sender.reload(first));
+    Tally idle;
+    Tally tally;
+    EXPECT_TRUE(repeat([&] {
+        send_some(*sender.peer("b"), 200);
+        sender.poll(idle);
+        receiver.poll(tally);
+        return tally.heard == 200;
+    }));
+    EXPECT_EQ(sender.view().members.back().address, "127.0.0.1" + port);
+    receiver.stop(tally, 0s);
+    sender.stop(idle, 0s);
+}
+
 TEST_P(SeveralEngines, TwoCannotHaveOneAddress) {
     const Engine first = started(node_config(0, 2));
     Config rival = node_config(0, 2);
