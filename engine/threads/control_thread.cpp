@@ -115,7 +115,7 @@ void ControlThread::follow_link(Time now) {
 bool ControlThread::follow(HostGroup& host) {
     host_ = &host;
     host.seat_peers(controller_);
-    return host.start([this] { parker_.wake(); });
+    return host.start([this] { alarm_.ring(); });
 }
 
 void ControlThread::follow_host(Time now) {
@@ -137,19 +137,19 @@ void ControlThread::follow_members(Time now) {
 }
 
 void ControlThread::sleep(Time now) {
-    parker_.prepare();
+    alarm_.arm();
     const bool awaits_farewell = stopping_ && controller_.stop_said() && !farewell_said();
     const bool asked = end_.load(std::memory_order_seq_cst) || inbox_.has_posted() ||
                        (host_ != nullptr && host_->has_news()) ||
                        (!stopping_ && stop_asked_.load(std::memory_order_seq_cst));
     if (has_command_ || awaits_farewell) {
-        parker_.park(kCommandWaits);
+        alarm_.sleep(kCommandWaits);
     } else if (asked || has_notices()) {
-        parker_.cancel();
+        alarm_.disarm();
     } else {
         const Duration idle = std::max(std::min({controller_.next_deadline(), tend_at_, members_at_}) - now, kSleepMin);
         const bool awaits_link = host_ != nullptr && host_->is_waiting(controller_);
-        parker_.park(snapshots_.awaited() ? std::min(idle, kSnapshot) : awaits_link ? kSleepMin : idle);
+        alarm_.sleep(snapshots_.awaited() ? std::min(idle, kSnapshot) : awaits_link ? kSleepMin : idle);
     }
 }
 

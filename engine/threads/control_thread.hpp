@@ -19,7 +19,7 @@
 #include "engine/threads/channels.hpp"
 #include "engine/threads/clock.hpp"
 #include "engine/threads/control_inbox.hpp"
-#include "engine/threads/parker.hpp"
+#include "engine/threads/futex_alarm.hpp"
 #include "engine/threads/worker_link.hpp"
 #include "os/threads.hpp"
 
@@ -76,22 +76,22 @@ public:
     }
     /// Worker: call after each turn with its own link. Wakes the control thread if notices are pending.
     void worker_turned(const WorkerLink& link) {
-        if (parker_.asleep() && !link.notices.empty()) [[unlikely]] {
-            parker_.wake();
+        if (alarm_.armed() && !link.notices.empty()) [[unlikely]] {
+            alarm_.ring();
         }
     }
     /// Owner: starts telling the peers that this node is stopping. farewell_said() is true once the workers have
     /// executed those commands.
     void begin_stop() {
         stop_asked_.store(true, std::memory_order_release);
-        parker_.wake();
+        alarm_.ring();
     }
     [[nodiscard]] bool farewell_said() const { return farewell_said_.load(std::memory_order_acquire); }
     /// Any thread: queues a request and wakes this thread.
     [[nodiscard]] ControlInbox::Posted post(ControlRequest request) {
         const ControlInbox::Posted posted = inbox_.post(std::move(request));
         if (posted == ControlInbox::Posted::yes) {
-            parker_.wake();
+            alarm_.ring();
         }
         return posted;
     }
@@ -110,7 +110,7 @@ public:
     void join() {
         if (thread_.joinable()) {
             end_.store(true, std::memory_order_release);
-            parker_.wake();
+            alarm_.ring();
             thread_.join();
         }
     }
@@ -140,7 +140,7 @@ private:
     const Links& links_;
     dataplane::Spread spread_;
     Clock clock_;
-    Parker parker_;
+    FutexAlarm alarm_;
     ControlInbox inbox_;
     dataplane::WorkerSnapshot snapshot_;  ///< owner: this thread and the workers in turn
     SnapshotTaker snapshots_;

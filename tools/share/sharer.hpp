@@ -18,7 +18,7 @@
 #include "dataplane/transport.hpp"
 #include "engine/threads/alarm.hpp"
 #include "engine/threads/clock.hpp"
-#include "engine/threads/parker.hpp"
+#include "engine/threads/futex_alarm.hpp"
 #include "os/descriptor.hpp"
 #include "os/threads.hpp"
 #include "protocol/time.hpp"
@@ -92,7 +92,7 @@ private:
             uplink_.mtu() + std::uint32_t{protocol::wire::kEthernetBytes + protocol::wire::kVlanBytes};
         meshing.open_places = Forwarder::kLinksMax;
         meshing.open_bells = &bells_;
-        meshing.on_change = [this] { parker_.wake(); };
+        meshing.on_change = [this] { control_alarm_.ring(); };
         Result<std::unique_ptr<dataplane::host::Mesh>> mesh = dataplane::host::Mesh::open(folder_, meshing);
         if (!mesh) {
             return mesh.error();
@@ -134,8 +134,8 @@ private:
         while (!stop_requested()) {
             follow_members();
             follow_uplink();
-            parker_.prepare();
-            parker_.park(protocol::Duration::ms(mesh_->has_changes() ? 0 : panel_.is_waiting() ? 1 : 50));
+            control_alarm_.arm();
+            control_alarm_.sleep(protocol::Duration::ms(mesh_->has_changes() ? 0 : panel_.is_waiting() ? 1 : 50));
         }
         alarm_.ring();
     }
@@ -204,7 +204,7 @@ private:
     os::Descriptor wake_ups_;  ///< an epoll instance with the links' sockets
     os::Descriptor sleep_;     ///< one with all that ends the forwarder's sleep
     engine::Alarm alarm_;
-    engine::Parker parker_;
+    engine::FutexAlarm control_alarm_;
     dataplane::LinkStatus link_;
     dataplane::host::PatchPanel<Connection> panel_;
     dataplane::host::Switchboard board_;
