@@ -7,8 +7,8 @@
 #include <utility>
 #include <vector>
 
-#include "dataplane/attention.hpp"
 #include "dataplane/copy_message.hpp"
+#include "dataplane/doorbell_listener.hpp"
 #include "dataplane/doorbells.hpp"
 #include "dataplane/offer.hpp"
 #include "dataplane/peer.hpp"
@@ -95,7 +95,7 @@ public:
     /// Releases peers that now belong to another application; our bells no longer ring for them.
     void release(std::span<const PeerIndex> peers) {
         tell_what_was_read();
-        attention_ = {};
+        listener_ = {};
         from_workers_.answer([this](PeerIndex index) { note_ready(index); });
         for (const PeerIndex index : peers) {
             in_ready_[index] = false;
@@ -116,7 +116,7 @@ public:
     template <typename OnMessage, typename OnEvent, typename OnFragment = NoFragments>
     std::size_t read(std::size_t limit, OnMessage&& on_message, OnEvent&& on_event, OnFragment&& on_fragment = {}) {
         tell_what_was_read();
-        attention_.turn(
+        listener_.turn(
             from_workers_,
             [this](PeerIndex index) {
                 // Skip the node itself (the last line): its events must follow those of peers whose bells have rung.
@@ -226,7 +226,7 @@ private:
     PeerList<PeerIndex> reading_;
     PeerList<PeerIndex> untold_;  ///< peers whose workers do not know yet that a packet has been read
     Doorbells& from_workers_;
-    Attention attention_;
+    DoorbellListener listener_;
     bool stopping_ = false;
 };
 

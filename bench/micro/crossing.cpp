@@ -8,13 +8,13 @@
 
 #include "bench/micro/other_cpu.hpp"
 #include "bench/micro/worker_pair.hpp"
-#include "dataplane/attention.hpp"
+#include "dataplane/doorbell_listener.hpp"
 #include "dataplane/remote_application.hpp"
 
 namespace bowline::bench {
 namespace {
 
-using dataplane::Attention;
+using dataplane::DoorbellListener;
 using dataplane::Doorbells;
 using dataplane::PeerIndex;
 using dataplane::RemoteApplication;
@@ -96,10 +96,10 @@ double dedicated_trip() {
     Doorbells to_worker(worker.peer_count());
     Doorbells to_application(worker.peer_count());
     RemoteApplication application({{&worker.peer(0), &to_worker}, {&worker.peer(1), &to_worker}}, to_application);
-    Attention attention;
+    DoorbellListener listener;
     const OtherCpu other([&, now = pair.tick()]() mutable {
         worker.receive(now);
-        attention.turn(
+        listener.turn(
             to_worker, [&](PeerIndex peer) { return worker.has_news(peer); },
             [&](PeerIndex peer) { worker.on_doorbell(peer); });
         worker.send(now);

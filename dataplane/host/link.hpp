@@ -28,7 +28,7 @@ struct Link {
         ring_bell = 2,
         wake = 4,
     };
-    enum class Attention : std::uint8_t {
+    enum class Polling : std::uint8_t {
         watched,  ///< polled on every turn
         cooling,  ///< polled, but the bell has been asked for
         belled,   ///< not polled
@@ -64,7 +64,7 @@ struct Link {
     int socket;  ///< carries wake-ups; -1 in a simulation
     /// On a link with checksums. Its `packet_bytes_max` is 0, which turns every packet off the usual way for free.
     std::uint32_t checked_bytes_max = 0;
-    Attention attention = Attention::none;
+    Polling polling = Polling::none;
     std::uint32_t taken_at_review = 0;
     std::uint32_t taken_at_detach = 0;
     std::atomic<bool> broken{false};    ///< the neighbour has written rubbish

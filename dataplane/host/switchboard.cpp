@@ -12,7 +12,7 @@
 
 namespace bowline::dataplane::host {
 
-using Attention = Link::Attention;
+using Polling = Link::Polling;
 
 namespace {
 
@@ -73,7 +73,7 @@ void Switchboard::take_post() {
         if (by_id_[link.id] == nullptr) {
             by_id_[link.id] = &link;
             attached_.push_back(&link);
-            link.attention = Attention::belled;
+            link.polling = Polling::belled;
         } else {
             by_id_[link.id] = nullptr;
             std::erase(attached_, &link);
@@ -94,11 +94,11 @@ Link* Switchboard::find_in_post(std::uint32_t id) {
 Link* Switchboard::take_finished() {
     for (Link* const link : detached_) {
         // A neighbour that writes on after hanging up is heard for one ring's worth.
-        if (mutated(protocol::Mutant::host_loss_overtakes) || link->attention == Attention::none ||
-            !link->has_packet() || link->in.taken() - link->taken_at_detach >= kSlots) {
+        if (mutated(protocol::Mutant::host_loss_overtakes) || link->polling == Polling::none || !link->has_packet() ||
+            link->in.taken() - link->taken_at_detach >= kSlots) {
             std::erase(watched_, link);
             std::erase(detached_, link);
-            link->attention = Attention::none;
+            link->polling = Polling::none;
             return link;
         }
         watch(*link);
@@ -109,7 +109,7 @@ Link* Switchboard::take_finished() {
 
 void Switchboard::break_off(Link& link) {
     std::erase(watched_, &link);
-    link.attention = Attention::none;
+    link.polling = Polling::none;
     link.broken = true;
     counters.links_broken.add();
     if (link.socket >= 0) {
@@ -117,14 +117,14 @@ void Switchboard::break_off(Link& link) {
     }
 }
 
-// — attention —
+// — which links are polled —
 
 void Switchboard::watch(Link& link) {
-    if (link.attention == Attention::belled) {
+    if (link.polling == Polling::belled) {
         watched_.insert(watched_.begin(), &link);
     }
-    if (link.attention != Attention::none) {
-        link.attention = Attention::watched;
+    if (link.polling != Polling::none) {
+        link.polling = Polling::watched;
     }
 }
 
@@ -159,29 +159,28 @@ void Switchboard::review() {
     for (Link* const link : watched_) {
         const bool was_quiet = std::exchange(link->taken_at_review, link->in.taken()) == link->in.taken();
         if (--behind < kAlwaysWatched || !was_quiet || link->has_packet()) {
-            link->attention = Attention::watched;
+            link->polling = Polling::watched;
             if (lasting == 0 && link->our_requests->load(std::memory_order_relaxed) != 0) {
                 link->our_requests->store(0, std::memory_order_relaxed);
             }
-        } else if (link->attention == Attention::watched) {
-            link->attention = Attention::cooling;
+        } else if (link->polling == Polling::watched) {
+            link->polling = Polling::cooling;
             link->our_requests->exchange(Link::ring_bell | lasting);
         } else {
-            link->attention = Attention::belled;
+            link->polling = Polling::belled;
             belled_cannot_wake_ = true;
         }
     }
-    std::erase_if(watched_, [](const Link* link) { return link->attention == Attention::belled; });
+    std::erase_if(watched_, [](const Link* link) { return link->polling == Polling::belled; });
     sweep(8);
 }
 
 void Switchboard::sweep(std::size_t count) {
     for (count = std::min(count, attached_.size()); count > 0; --count) {
         Link& link = *attached_[++swept_ % attached_.size()];
-        if (link.attention != Attention::none && !link.in.is_sound() &&
-            !mutated(protocol::Mutant::host_rubbish_stays)) {
+        if (link.polling != Polling::none && !link.in.is_sound() && !mutated(protocol::Mutant::host_rubbish_stays)) {
             break_off(link);
-        } else if (link.attention == Attention::belled && link.has_packet()) {
+        } else if (link.polling == Polling::belled && link.has_packet()) {
             watch(link);
         }
     }
@@ -212,9 +211,9 @@ bool Switchboard::prepare_to_sleep() {
     for (Link* const link : watched_) {
         // A writer that had no reason to fence may miss this request while its packet is still on the way.
         const bool writer_fences = link->our_requests->exchange(Link::fence | Link::ring_bell | Link::wake) != 0;
-        link->attention = writer_fences && !link->has_packet() ? Attention::belled : Attention::watched;
+        link->polling = writer_fences && !link->has_packet() ? Polling::belled : Polling::watched;
     }
-    std::erase_if(watched_, [](const Link* link) { return link->attention == Attention::belled; });
+    std::erase_if(watched_, [](const Link* link) { return link->polling == Polling::belled; });
     return watched_.empty() && detached_.empty();
 }
 

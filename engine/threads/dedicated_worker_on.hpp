@@ -5,7 +5,7 @@
 #include <functional>
 #include <utility>
 
-#include "dataplane/attention.hpp"
+#include "dataplane/doorbell_listener.hpp"
 #include "dataplane/host/host_port.hpp"
 #include "dataplane/questions.hpp"
 #include "dataplane/steering_port.hpp"
@@ -62,7 +62,7 @@ private:
             const protocol::Time now = clock().now();
             worker.on_gap(std::exchange(before, now), now);
             worker.receive(now);
-            attention_.turn(
+            listener_.turn(
                 bells(), [&](PeerIndex peer) { return worker.has_news(peer); },
                 [&](PeerIndex peer) { worker.on_doorbell(peer); });
             const bool has_work = worker.has_to_send();
@@ -95,7 +95,7 @@ private:
     }
 
     ControlThread& control_;
-    dataplane::Attention attention_;
+    dataplane::DoorbellListener listener_;
     std::uint64_t told_ = 0;
     SeatedWorker<Port> seated_;
     dataplane::Questions<dataplane::Worker<Port>> questions_;

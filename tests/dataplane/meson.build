@@ -4,8 +4,8 @@ endif
 
 dataplane_tests = executable('dataplane-tests',
   files(
-    'attention_test.cpp',
     'deadline_wheel_test.cpp',
+    'doorbell_listener_test.cpp',
     'doorbells_test.cpp',
     'event_log_test.cpp',
     'event_ring_test.cpp',

@@ -11,7 +11,7 @@ namespace bowline::dataplane {
 /// rings again. Polling a busy peer's data directly finds it one cache line sooner than its bell would.
 ///
 /// Thread: the one that answers the bells.
-class Attention {
+class DoorbellListener {
 public:
     /// Calls `look(peer)` for each peer that may have news. `has_news(peer)` checks a peer without its bell.
     template <typename HasNews, typename Look>

@@ -1,4 +1,4 @@
-#include "dataplane/attention.hpp"
+#include "dataplane/doorbell_listener.hpp"
 
 #include <set>
 #include <vector>
@@ -8,12 +8,12 @@
 namespace bowline::dataplane {
 namespace {
 
-class AttentionTest : public testing::Test {
+class DoorbellListenerTest : public testing::Test {
 protected:
     /// Runs a turn and returns the peers it checked, clearing their news.
     std::vector<PeerIndex> turn() {
         std::vector<PeerIndex> looked;
-        attention_.turn(
+        listener_.turn(
             bells_, [this](PeerIndex peer) { return news_.contains(peer); },
             [&](PeerIndex peer) {
                 looked.push_back(peer);
@@ -24,11 +24,11 @@ protected:
 
     using Peers = std::vector<PeerIndex>;
     Doorbells bells_{3};
-    Attention attention_;
+    DoorbellListener listener_;
     std::set<PeerIndex> news_;
 };
 
-TEST_F(AttentionTest, HearsThePeerThatRangLastBeforeItRingsAgain) {
+TEST_F(DoorbellListenerTest, HearsThePeerThatRangLastBeforeItRingsAgain) {
     news_ = {1};
     EXPECT_EQ(turn(), Peers()) << "nobody has rung yet";
     bells_.ring(1);
@@ -40,7 +40,7 @@ TEST_F(AttentionTest, HearsThePeerThatRangLastBeforeItRingsAgain) {
     EXPECT_EQ(turn(), Peers{2});
 }
 
-TEST_F(AttentionTest, ABusyPeerDoesNotKeepOthersWaitingForLong) {
+TEST_F(DoorbellListenerTest, ABusyPeerDoesNotKeepOthersWaitingForLong) {
     bells_.ring(0);
     EXPECT_EQ(turn(), Peers{0});
     bells_.ring(2);
@@ -51,7 +51,7 @@ TEST_F(AttentionTest, ABusyPeerDoesNotKeepOthersWaitingForLong) {
     } while (turn() != Peers{2});
 }
 
-TEST_F(AttentionTest, ABellForWhatHasBeenHeardAlreadyWaitsForAWhile) {
+TEST_F(DoorbellListenerTest, ABellForWhatHasBeenHeardAlreadyWaitsForAWhile) {
     bells_.ring(1);
     EXPECT_EQ(turn(), Peers{1});
     news_ = {1};
@@ -64,7 +64,7 @@ TEST_F(AttentionTest, ABellForWhatHasBeenHeardAlreadyWaitsForAWhile) {
     EXPECT_GT(turns, 1);
 }
 
-TEST_F(AttentionTest, AnotherPeersBellIsAnsweredAtOnce) {
+TEST_F(DoorbellListenerTest, AnotherPeersBellIsAnsweredAtOnce) {
     bells_.ring(1);
     EXPECT_EQ(turn(), Peers{1});
     news_ = {1};
