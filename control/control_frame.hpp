@@ -35,7 +35,7 @@ namespace bowline::control {
                                                           const protocol::wire::Endpoints& endpoints,
                                                           dataplane::PeerIndex peer);
 
-/// Builds an ARP or neighbour discovery frame addressed to `to`. In IPv6, broadcast means the proper group.
+/// Builds an ARP or neighbour discovery frame addressed to `to`. In IPv6, broadcast means the proper multicast group.
 [[nodiscard]] dataplane::ControlFrame make_arp_frame(const protocol::wire::Arp& arp, protocol::wire::MacAddress to,
                                                      std::uint16_t vlan);
 

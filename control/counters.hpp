@@ -88,14 +88,14 @@ public:
         return read(refusals_[static_cast<std::size_t>(refusal)]);
     }
 
-    /// Calls visit(group, name, value) for each counter. The groups are "control", "stray", "malformed" and
+    /// Calls visit(family, name, value) for each counter. The families are "control", "stray", "malformed" and
     /// "handshake_refused".
     template <typename Visit>
     void for_each(Visit&& visit) const {
         for (std::size_t i = 0; i < kCounters; ++i) {
             visit("control", name_of(static_cast<Counter>(i)), read(counters_[i]));
         }
-        // Index 0 of the other groups is "none".
+        // Index 0 of the other families is "none".
         for (std::size_t i = 1; i < strays_.size(); ++i) {
             visit("stray", name_of(static_cast<protocol::wire::Stray>(i)), read(strays_[i]));
         }

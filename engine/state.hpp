@@ -69,7 +69,7 @@ struct EngineState : std::enable_shared_from_this<EngineState> {
     const std::unique_ptr<PeerState[]> peer_storage;
     const std::span<PeerState> peers;  ///< by `roster` number, then this node
     Holds holds;
-    std::atomic<std::size_t> open_groups{0};  ///< peer groups, which keep `runtime` until the last has closed
+    std::atomic<std::size_t> open_peer_groups{0};  ///< they keep `runtime` until the last has closed
 
     // — what answers after a stop too; any thread —
     engine::Channels channels;

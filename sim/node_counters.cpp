@@ -37,7 +37,7 @@ auto find(const Names& names, std::string_view name) {
     return found == names.end() ? nullptr : &*found;
 }
 
-/// A controller counter's name, with and without its group prefix.
+/// A controller counter's name, with and without its family's prefix.
 struct ControlName {
     std::string full;
     std::string plain;
@@ -46,8 +46,8 @@ struct ControlName {
 const std::vector<ControlName>& control_names() {
     static const std::vector<ControlName> names = [] {
         std::vector<ControlName> all;
-        control::Counters().for_each([&](const char* group, const char* name, std::uint64_t /*value*/) {
-            all.push_back({.full = std::string(group) + "_" + name, .plain = name});
+        control::Counters().for_each([&](const char* family, const char* name, std::uint64_t /*value*/) {
+            all.push_back({.full = std::string(family) + "_" + name, .plain = name});
         });
         return all;
     }();
@@ -168,7 +168,7 @@ std::uint64_t counter_of(const Node& node, std::string_view name, std::optional<
     std::uint64_t value = 0;
     std::size_t at = 0;
     node.controller().counters().for_each(
-        [&](const char* /*group*/, const char* /*name*/, std::uint64_t v) { value = at++ == *place ? v : value; });
+        [&](const char* /*family*/, const char* /*name*/, std::uint64_t v) { value = at++ == *place ? v : value; });
     return value;
 }
 

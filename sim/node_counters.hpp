@@ -12,8 +12,8 @@ namespace bowline::sim {
 /// Whether a counter exists, and whether it is per node or per peer.
 enum class CounterScope : std::uint8_t { unknown, node, peer };
 
-/// Accepts the engine's counter names; control thread counters may omit the group prefix (`control_probes`, `probes`).
-/// Needs no node, so names can be checked before a run.
+/// Accepts the engine's counter names; control thread counters may omit the family's prefix (`control_probes`,
+/// `probes`). Needs no node, so names can be checked before a run.
 [[nodiscard]] CounterScope scope_of_counter(std::string_view name);
 /// Suggests counters for an unknown name: the one a typo away, and those that share a word with it. Returns all
 /// counters if none is close.

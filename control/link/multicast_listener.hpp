@@ -15,7 +15,7 @@ class MulticastListener {
 public:
     /// At start, and whenever the link returns.
     void join(protocol::Time now);
-    /// A query for all groups or for ours.
+    /// A query for all multicast groups or for ours.
     void on_query(protocol::Time now, const protocol::wire::ListenerQuery& query, protocol::Random& random);
 
     /// The report that is due, if any.

@@ -37,7 +37,7 @@ struct DeviceOptions {
     bool rx_timestamps = false;            ///< if the device has them
     bool mtu_may_shrink = false;           ///< a card that takes less than `mtu` runs at its own limit
     std::uint16_t vlan = 0;                ///< for a card's filter; 0: none
-    std::vector<MacBytes> multicast = {};  ///< groups to receive; a device that cannot list them receives all
+    std::vector<MacBytes> multicast = {};  ///< to receive; a device that cannot list multicast groups gets all
     bool all_multicast = false;
     std::vector<UdpEndpoint> endpoints = {};  ///< at first; see Device::take_from_kernel()
 };

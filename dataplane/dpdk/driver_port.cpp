@@ -21,7 +21,7 @@
 #include "dataplane/dpdk/cards/receive_filters.hpp"
 #include "dataplane/dpdk/eal/dpdk_log.hpp"
 #include "dataplane/dpdk/eal/interrupt_thread.hpp"
-#include "dataplane/dpdk/kernel/fanout_group.hpp"
+#include "dataplane/dpdk/kernel/fanout.hpp"
 #include "dataplane/dpdk/kernel/xdp_memory.hpp"
 #include "dataplane/dpdk/memif/memif_link.hpp"
 #include "dataplane/dpdk/memif/memif_socket.hpp"
@@ -174,7 +174,7 @@ Result<void> DriverPort::try_open() {
         }
     }
     if (done) {
-        join_groups();  // after attach(), which would take the socket for the driver's
+        join_multicast_groups();  // after attach(), which would take the socket for the driver's
     } else {
         // After such a failure the driver writes to the UMEM record that it has just freed, and DPDK relies on free
         // memory being zero. This takes the record's place, and is cleared when it is freed.
@@ -226,7 +226,7 @@ void DriverPort::close() {
     }
     memif.reset();
     interface.reset();
-    groups_.reset();
+    multicast_socket_.reset();
 }
 
 void DriverPort::hook_tap() {
@@ -241,7 +241,7 @@ Result<void> DriverPort::set_tap(FrameTap* tap) {
                : failed(std::string("cannot capture on its queues: ") + rte_strerror(rte_errno));
 }
 
-void DriverPort::join_groups() {
+void DriverPort::join_multicast_groups() {
     if (isolation_) {
         return;  // the filters are the kernel's
     }
@@ -251,7 +251,7 @@ void DriverPort::join_groups() {
             info.warnings.push_back(device + missing);
         }
     } else if (spec.on_interface() && (options.promiscuous || options.all_multicast || !options.multicast.empty()) &&
-               !groups_.emplace(spec.target).join(options)) {
+               !multicast_socket_.emplace(spec.target).join(options)) {
         info.warnings.push_back(device + "cannot join multicast groups (" + std::strerror(errno) +
                                 "): if IPv6 peers do not find this node, give them its 'mac'");
     }
@@ -318,7 +318,7 @@ Result<void> DriverPort::create_vdev() {
     const auto create = [&] { result = rte_vdev_init(name.c_str(), args.c_str()); };
     if (spec.kind != DeviceKind::af_packet) {
         create();
-    } else if (const Result<void> made = with_own_fanout_group(interface_state(spec.target), create); !made) {
+    } else if (const Result<void> made = with_own_fanout(interface_state(spec.target), create); !made) {
         return failed(made.error().message);
     }
     if (result < 0) {
@@ -445,7 +445,7 @@ Result<void> DriverPort::start() {
     // DPDK would set the interface's address anew and end its promiscuous mode, which takes CAP_NET_ADMIN.
     std::optional<os::InterfaceUntouched> untouched;
     if (spec.kind == DeviceKind::af_packet) {
-        untouched.emplace();  // join_groups() asks for promiscuous mode
+        untouched.emplace();  // join_multicast_groups() asks for promiscuous mode
     }
     if (const int result = rte_eth_dev_start(port_id); result != 0) {
         return failed_with_log("failed to start", result);

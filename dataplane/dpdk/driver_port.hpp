@@ -79,7 +79,7 @@ private:
     Result<void> identify();
     Result<void> start();
     void hook_tap();
-    void join_groups();
+    void join_multicast_groups();
 
     Result<void> prepare_card(const rte_eth_dev_info& dev);
     Result<void> isolate_from(const std::string& name);
@@ -100,9 +100,9 @@ private:
     std::optional<TapHooks> tap_hooks_;  ///< after `hooks_`, so that the tap sees what those have done
 
     RingEnd ring_;
-    std::optional<KernelSocket> groups_;  ///< keeps a kernel interface in our multicast groups
-    std::string vdev_name_;               ///< the vdev we created; empty: none
-    std::string mac_;                     ///< for a device that has none of its own
+    std::optional<KernelSocket> multicast_socket_;  ///< keeps a kernel interface in our multicast groups
+    std::string vdev_name_;                         ///< the vdev we created; empty: none
+    std::string mac_;                               ///< for a device that has none of its own
     std::uint32_t mtu_wanted_;
     bool started_ = false;
     bool xdp_refused_ = false;  ///< the last attempt could not set up an AF_XDP socket

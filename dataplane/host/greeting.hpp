@@ -14,7 +14,7 @@
 
 namespace bowline::dataplane::host {
 
-/// The socket of `bowline share` in a group's folder.
+/// The socket of `bowline share` in a host group's folder.
 inline constexpr const char* kShareSocket = "share";
 /// A member's, such as "10.0.0.1@7727".
 [[nodiscard]] std::string socket_name(const protocol::wire::IpAddress& address, std::uint16_t port);

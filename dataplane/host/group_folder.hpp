@@ -12,11 +12,11 @@
 
 namespace bowline::dataplane::host {
 
-/// Where the members of a group meet: a folder with a listening socket for each address. Its rights decide who may
+/// Where the members of a host group meet: a folder with a listening socket for each address. Its rights decide who may
 /// join. Any thread.
 class GroupFolder {
 public:
-    /// Where an administrator makes the groups that several users share.
+    /// Where an administrator makes the host groups that several users share.
     static constexpr const char* kCommonRoot = "/run/bowline-host";
 
     struct Listener {
@@ -32,7 +32,7 @@ public:
     /// `group`: a path, or a name. A name means that folder of kCommonRoot if there is one, and otherwise a folder for
     /// this user alone. Creates nothing.
     explicit GroupFolder(std::string_view group);
-    /// The names of the groups that have a folder.
+    /// The names of the host groups that have a folder.
     static std::vector<std::string> named_groups();
 
     [[nodiscard]] const std::string& path() const { return path_; }
@@ -47,7 +47,7 @@ public:
     /// Removes the socket, those of dead members, and a private folder that is then empty.
     void leave(const Listener& listener) const;
 
-    /// False if the group is private and the process at the other end is neither this user's nor root's.
+    /// False if the host group is private and the process at the other end is neither this user's nor root's.
     [[nodiscard]] bool admits(const os::Descriptor& socket) const;
     /// Never blocks. Empty, with errno, on failure: EPERM if a private group's folder or socket is another user's.
     [[nodiscard]] os::Descriptor connect(const std::string& name) const;

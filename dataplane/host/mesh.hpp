@@ -41,8 +41,8 @@ struct Connection {
     Link link;
 };
 
-/// Finds a process's neighbours in a group, sets up a link with each, and notices when one dies. Whoever starts later
-/// calls. It has a thread of its own, which never waits for a neighbour.
+/// Finds a process's neighbours in a host group, sets up a link with each, and notices when one dies. Whoever starts
+/// later calls. It has a thread of its own, which never waits for a neighbour.
 ///
 /// The caller numbers its neighbours by *place*. Thread: any.
 class Mesh {

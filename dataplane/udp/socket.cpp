@@ -81,7 +81,8 @@ bool set_ip_options(const os::Descriptor& fd, IpAddress address) {
                (!address.is_unspecified() || set_option(fd, SOL_IPV6, IPV6_RECVPKTINFO, 1));
     }
     set_option(fd, SOL_IP, IP_MTU_DISCOVER, IP_PMTUDISC_DO);
-    set_option(fd, SOL_IP, IP_MULTICAST_ALL, 0);  // or a wildcard would get the groups that other programs join
+    // Or a wildcard would get the multicast groups that other programs join.
+    set_option(fd, SOL_IP, IP_MULTICAST_ALL, 0);
     return !address.is_unspecified() || set_option(fd, SOL_IP, IP_PKTINFO, 1);
 }
 

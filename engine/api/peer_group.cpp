@@ -72,10 +72,10 @@ void close_group(std::unique_ptr<Group> group) {
     }
     engine::DedicatedWorkers& workers = *engine->runtime->workers->dedicated();
     workers.give(group->members, workers.owners_poller(), engine->owner.thread);
-    engine->owner.alarm->ring();  // for what the group has left unread
+    engine->owner.alarm->ring();  // for what the peer group has left unread
     group.reset();
     // After this the engine's memory may be freed, by the owner's stop or when this function drops its pointer.
-    engine->open_groups.fetch_sub(1, std::memory_order_release);
+    engine->open_peer_groups.fetch_sub(1, std::memory_order_release);
 }
 
 }  // namespace
@@ -122,7 +122,7 @@ Result<PeerGroup> Engine::open_group(std::span<const std::string_view> names) tr
     auto group = std::make_unique<Group>(state_, *workers, *std::move(members));
     workers->give(group->members, group->poller, nullptr);
     workers->owners_poller().release(group->members);
-    engine.open_groups.fetch_add(1, std::memory_order_relaxed);
+    engine.open_peer_groups.fetch_add(1, std::memory_order_relaxed);
     return PeerGroup(std::move(group));
 } catch (const std::bad_alloc&) {
     return os::no_memory();

@@ -18,7 +18,7 @@ struct Group {
 
     std::shared_ptr<EngineState> engine;
     const std::vector<dataplane::PeerIndex> members;
-    Batch batch;  ///< owner: the group's thread, like the next
+    Batch batch;  ///< owner: the peer group's thread, like the next
     engine::RemotePoller poller;
     std::atomic<const void*> thread{nullptr};  ///< owning thread; nullptr until the first poll
     std::atomic<bool> is_over{false};
@@ -26,7 +26,7 @@ struct Group {
     bool is_orphan = false;  ///< its handle was destroyed in its handler, so the end of the poll closes it
 };
 
-/// Whether the caller is the group's thread, which the first to ask becomes.
+/// Whether the caller is the peer group's thread, which the first to ask becomes.
 bool enter_group(Group& group);
 
 }  // namespace bowline::detail

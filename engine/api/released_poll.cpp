@@ -70,7 +70,7 @@ private:
 };
 
 thread_local OpenPolls open_polls;
-thread_local Group* orphaned_group = nullptr;
+thread_local Group* orphaned_peer_group = nullptr;
 
 Batch& batch_of(EngineState& engine) { return engine.owner.batch; }
 Batch& batch_of(Group& group) { return group.batch; }
@@ -161,7 +161,7 @@ bool end_released_poll(Batch& batch) {
 
 void recover_from_throw(EngineState& engine) { recover(engine); }
 void recover_from_throw(Group& group) { recover(group); }
-void note_orphan(Group& group) { orphaned_group = &group; }
+void note_orphan(Group& group) { orphaned_peer_group = &group; }
 
 }  // namespace bowline::detail
 
@@ -226,8 +226,9 @@ std::span<const Item> begin_group_poll(PeerGroup& self, std::size_t limit) {
 }
 
 void end_group_poll(PeerGroup& self) {
-    const bool is_gone = detail::orphaned_group != nullptr && detail::orphaned_group->batch.released.handle == &self;
-    detail::Group* const group = is_gone ? std::exchange(detail::orphaned_group, nullptr) : Access::pointer(self);
+    const bool is_gone =
+        detail::orphaned_peer_group != nullptr && detail::orphaned_peer_group->batch.released.handle == &self;
+    detail::Group* const group = is_gone ? std::exchange(detail::orphaned_peer_group, nullptr) : Access::pointer(self);
     if (group != nullptr && group->thread == detail::thread_token() && detail::end_released_poll(group->batch)) {
         detail::end_turn(group);
     }

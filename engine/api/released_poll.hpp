@@ -16,7 +16,7 @@ struct ReleasedPoll {
     [[nodiscard]] bool has_left(const void* call_frame, bool if_level) const;
 
     const void* frame = nullptr;        ///< of the call that began the open poll; nullptr if there is no such poll
-    const void* handle = nullptr;       ///< a group's, on which it was called
+    const void* handle = nullptr;       ///< a peer group's, on which it was called
     void* caller = nullptr;             ///< where that call returned to
     int exceptions = 0;                 ///< in flight at that time
     std::int64_t refused_since_ns = 0;  ///< 0: no poll has been refused during this one

@@ -58,7 +58,7 @@ void Senders::follow(std::span<const Item> items) {
                 line.queue->on_undelivered(item.event().first, item.event().last, item.event().certainty);
             }
         }
-        if (line.peer->on_its_thread()) {  // a sender that is finished does not keep its peer out of a group
+        if (line.peer->on_its_thread()) {  // a sender that is finished does not keep its peer out of a peer group
             const dataplane::SendProgress progress = progress_of(*line.peer);
             line.queue->on_progress(progress.acknowledged, progress.handled);
         }

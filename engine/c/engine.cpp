@@ -31,7 +31,7 @@ bowline_status check_may_end(const bowline_engine& engine) {
     if (const bowline_status status = check_outside_handler(engine.owner); status != BOWLINE_OK) {
         return status;
     }
-    if (const std::size_t groups = engine.groups.load(std::memory_order_acquire); groups != 0) {
+    if (const std::size_t groups = engine.peer_groups.load(std::memory_order_acquire); groups != 0) {
         return fail(BOWLINE_WRONG_STATE,
                     std::to_string(groups) + " groups are open: their threads must close them before the engine stops");
     }

@@ -17,7 +17,7 @@ using bowline::c_abi::store_int;
 
 namespace {
 
-/// Moves the handles of a group's peers to `poller`. Only the peers' current owner may call this.
+/// Moves the handles of a peer group's peers to `poller`. Only the peers' current owner may call this.
 void set_poller(const bowline_group& group, bowline_poller& poller) {
     for (const Peer& peer : group.group.peers()) {
         bowline_peer& handle = *handle_of(*poller.engine, peer);
@@ -53,7 +53,7 @@ bowline_status bowline_engine_open_group(bowline_engine* engine, const char* con
         }
         auto made = std::make_unique<bowline_group>(*engine, *std::move(opened));
         set_poller(*made, made->poller);
-        engine->groups.fetch_add(1, std::memory_order_relaxed);
+        engine->peer_groups.fetch_add(1, std::memory_order_relaxed);
         *group = made.release();
         return BOWLINE_OK;
     });
@@ -117,7 +117,7 @@ bowline_status bowline_group_close(bowline_group* group) {
         bowline_engine& engine = *group->poller.engine;
         set_poller(*group, engine.owner);
         delete group;
-        engine.groups.fetch_sub(1, std::memory_order_release);
+        engine.peer_groups.fetch_sub(1, std::memory_order_release);
         return BOWLINE_OK;
     });
 }

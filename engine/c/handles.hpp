@@ -24,7 +24,7 @@ struct bowline_config {
     bowline::Config config;
 };
 
-/// Private state of a polling thread: the engine's owner, or a group's thread.
+/// Private state of a polling thread: the engine's owner, or a peer group's thread.
 struct bowline_poller {
     bowline_engine* engine = nullptr;
     const bowline_group* group = nullptr;       ///< nullptr for the owner
@@ -51,7 +51,7 @@ struct bowline_engine {
     bowline::Engine engine;
     std::vector<bowline_peer> peers;  ///< by engine peer index; the last is this node
     bowline_poller owner;
-    std::atomic<std::size_t> groups{0};  ///< number of open groups
+    std::atomic<std::size_t> peer_groups{0};  ///< that are open
 };
 
 /// Thread: the first to poll it.
@@ -108,8 +108,8 @@ bowline_status guarded(Body&& body) {
     }
 }
 
-/// Returns BOWLINE_OK if the calling thread owns the engine, peer or poller, otherwise an error. A group that has not
-/// been polled yet counts as the caller's.
+/// Returns BOWLINE_OK if the calling thread owns the engine, peer or poller, otherwise an error. A peer group that has
+/// not been polled yet counts as the caller's.
 bowline_status check_owner(const bowline_engine& engine) noexcept;
 bowline_status check_owner(const bowline_peer& peer) noexcept;
 bowline_status check_owner(const bowline_poller& poller) noexcept;

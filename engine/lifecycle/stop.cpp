@@ -71,8 +71,8 @@ bool is_drained(EngineState& engine) {
 
 bool owner_has_unread(EngineState& engine) { return !engine.stop.is_unread && engine.owner.poller->has_unread(); }
 
-/// A group that nobody polls, or that this thread does, is not waited for.
-bool groups_have_unread(const EngineState& engine) {
+/// A peer group that nobody polls, or that this thread does, is not waited for.
+bool peer_groups_have_unread(const EngineState& engine) {
     return std::ranges::any_of(engine.peers, [&](const PeerState& peer) {
         const void* const thread = peer.thread.load(std::memory_order_acquire);
         const dataplane::ReceiveRing& ring = peer.stream->ring;
@@ -97,7 +97,7 @@ void advance(EngineState& engine) {
             break;
         case Stop::handing_out:
             // Nothing is admitted any more, so this ends, and what the peers are then told is final.
-            if (!owner_has_unread(engine) && (is_late || !groups_have_unread(engine))) {
+            if (!owner_has_unread(engine) && (is_late || !peer_groups_have_unread(engine))) {
                 if (engine.stop.is_unread && !engine.stop.is_in_doubt) {
                     workers.stop_reading();
                 }
@@ -183,7 +183,7 @@ bool step_stop(EngineState* state) {
     const std::shared_ptr<EngineState> last_owner = std::move(state->stop.orphan);
     end_threads(*state);
     // Otherwise other threads are still reading, and the destructor runs after the last one.
-    if (state->open_groups.load(std::memory_order_acquire) == 0) {
+    if (state->open_peer_groups.load(std::memory_order_acquire) == 0) {
         state->holds.close();
         state->runtime.reset();
     }

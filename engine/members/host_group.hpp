@@ -17,8 +17,8 @@
 
 namespace bowline::engine {
 
-/// An engine's part in a group of processes on this machine: a link for each peer that is there and, if the engine has
-/// no device of its own, one from each worker to `bowline share`.
+/// An engine's part in a host group of processes on this machine: a link for each peer that is there and, if the engine
+/// has no device of its own, one from each worker to `bowline share`.
 class HostGroup {
 public:
     struct Options {
@@ -27,7 +27,7 @@ public:
         std::uint32_t packet_bytes_max = 0;
         control::LogSink log;
     };
-    /// Takes the node's addresses in the group. `config` outlives the result.
+    /// Takes the node's addresses in the host group. `config` outlives the result.
     static Result<std::unique_ptr<HostGroup>> open(const Config& config, dataplane::Spread spread, Options options);
     /// Starts linking. `wake` tells the control thread of news. True if `bowline share` is there.
     bool start(std::function<void()> wake);

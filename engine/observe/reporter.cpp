@@ -46,8 +46,8 @@ std::vector<Counter> counters_of(const dataplane::WorkerSnapshot& figures) {
 
 std::vector<Counter> Reporter::counters_with(const dataplane::WorkerSnapshot& figures) const {
     std::vector<Counter> counters = counters_of(figures);
-    controller.counters().for_each([&](const char* group, const char* name, std::uint64_t value) {
-        counters.push_back({std::string(group) + "_" + name, value});
+    controller.counters().for_each([&](const char* family, const char* name, std::uint64_t value) {
+        counters.push_back({std::string(family) + "_" + name, value});
     });
     counters.push_back({"control_requests_refused", control.requests_refused()});
     counters.push_back({"turn_stalls", records.stalls()});

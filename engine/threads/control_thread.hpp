@@ -60,7 +60,7 @@ public:
     void follow(Discovery& discovery) { discovery_ = &discovery; }
     /// Before start().
     void follow(HostNames& names) { host_names_ = &names; }
-    /// Before start(). True if `bowline share` connects the group to a network.
+    /// Before start(). True if `bowline share` connects the host group to a network.
     bool follow(HostGroup& host);
     /// Before start(), in inline mode. `alarm` wakes the worker's thread.
     /// `worker_waits` is set with each wake-up, for a thread that is busy in a handler.

@@ -28,7 +28,7 @@ constexpr std::uint8_t kMldQuery = 130;
 constexpr std::uint8_t kMld1Report = 131;
 constexpr std::uint8_t kMld2Report = 143;
 constexpr std::size_t kMld1Bytes = 24;
-constexpr std::size_t kMld2Bytes = 28;  // a query, or a report of one group, without sources
+constexpr std::size_t kMld2Bytes = 28;  // a query, or a report of one multicast group, without sources
 constexpr IpAddress kMld2Routers = IpAddress::from_words({0xFF02'0000, 0, 0, 0x16});
 
 std::uint16_t icmpv6_checksum(const std::byte* ip, std::span<const std::byte> message) {

@@ -18,11 +18,11 @@ inline constexpr std::uint8_t kIcmpv6EchoReply = 129;
 /// The most that encode_neighbour_discovery() and encode_listener_report() write.
 inline constexpr std::size_t kDiscoveryFrameMax = 94;
 
-/// The group in which an address is asked for (RFC 4291 §2.7.1).
+/// The multicast group in which an address is asked for (RFC 4291 §2.7.1).
 [[nodiscard]] constexpr IpAddress solicited_node_group(IpAddress address) {
     return IpAddress::from_words({0xFF02'0000, 0, 1, 0xFF00'0000 | address.words()[3]});
 }
-/// The Ethernet address of a group (RFC 2464 §7).
+/// The Ethernet address of a multicast group (RFC 2464 §7).
 [[nodiscard]] MacAddress multicast_mac(IpAddress group);
 
 struct Ipv6Header {
@@ -42,10 +42,10 @@ std::size_t turn_into_icmpv6_echo_reply(std::span<std::byte> packet);
 
 /// Reads the solicitation or advertisement in a frame's payload. Returns nullopt if it is invalid (RFC 4861 §7.1).
 [[nodiscard]] std::optional<Arp> parse_neighbour_discovery(const ParsedFrame& frame);
-/// Writes a frame at `out` and returns its size. If `to` is not unicast, the frame goes to the proper group.
+/// Writes a frame at `out` and returns its size. If `to` is not unicast, the frame goes to the proper multicast group.
 std::size_t encode_neighbour_discovery(const Arp& arp, MacAddress to, std::uint16_t vlan, std::byte* out);
 
-/// A router or snooping switch asks who listens to a group.
+/// A router or snooping switch asks who listens to a multicast group.
 struct ListenerQuery {
     IpAddress group;                 ///< unspecified: any
     std::uint16_t max_delay_ms = 0;  ///< understated above 32 s, where version 2 has an exponent

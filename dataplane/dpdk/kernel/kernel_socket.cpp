@@ -22,11 +22,12 @@ bool KernelSocket::join(const DeviceOptions& options) const {
         std::ranges::copy(mac, request.mr_address);
         return setsockopt(socket_.get(), SOL_PACKET, PACKET_ADD_MEMBERSHIP, &request, sizeof request) == 0;
     };
-    const auto add_group = [&](const MacBytes& mac) { return add(PACKET_MR_MULTICAST, mac); };
+    const auto add_multicast = [&](const MacBytes& mac) { return add(PACKET_MR_MULTICAST, mac); };
     if (!socket_ || (options.promiscuous && !add(PACKET_MR_PROMISC, {}))) {
         return false;
     }
-    return (!options.all_multicast && std::ranges::all_of(options.multicast, add_group)) || add(PACKET_MR_ALLMULTI, {});
+    return (!options.all_multicast && std::ranges::all_of(options.multicast, add_multicast)) ||
+           add(PACKET_MR_ALLMULTI, {});
 }
 
 bool KernelSocket::listen() const {

@@ -1,4 +1,4 @@
-#include "dataplane/dpdk/kernel/fanout_group.hpp"
+#include "dataplane/dpdk/kernel/fanout.hpp"
 
 #include <cerrno>
 #include <string>
@@ -30,23 +30,23 @@ os::Descriptor open_probe(int ifindex) {
     return is_bound ? std::move(probe) : os::Descriptor();
 }
 
-/// The probe's protocol matches no real group's, so it can join only a group that does not exist yet.
-bool group_exists(int probe, int id) {
+/// The probe's protocol matches no real fanout's, so it can join only a fanout that does not exist yet.
+bool fanout_exists(int probe, int id) {
     return setsockopt(probe, SOL_PACKET, PACKET_FANOUT, &id, sizeof(id)) != 0 && errno == EINVAL;
 }
 
 }  // namespace
 
-Result<void> with_own_fanout_group(const InterfaceState& interface, const std::function<void()>& create) {
-    // Older kernels refuse every group on an interface that is down, so a probe there would tell nothing.
+Result<void> with_own_fanout(const InterfaceState& interface, const std::function<void()>& create) {
+    // Older kernels refuse every fanout on an interface that is down, so a probe there would tell nothing.
     os::Descriptor probe = interface.up ? open_probe(interface.index) : os::Descriptor();
     bool done = false;
     const auto try_this_pid = [&] {
         const int id = (getpid() ^ interface.index) & 0xFFFF;
-        // Keeps nodes that start together apart. Abstract names belong to the network namespace, as groups do.
+        // Keeps nodes that start together apart. Abstract names belong to the network namespace, as fanouts do.
         const os::Descriptor lock = os::claim_abstract_name("bowline-fanout-" + std::to_string(id));
         const bool contested = !lock && errno == EADDRINUSE;
-        if (!contested && !group_exists(probe.get(), id)) {
+        if (!contested && !fanout_exists(probe.get(), id)) {
             probe.reset();
             create();
             done = true;
