@@ -1,10 +1,9 @@
 // Round trips of single packets.
 #include <cinttypes>
 #include <cstdio>
-#include <memory>
 
 #include "bench/limit/exchange.hpp"
-#include "bench/limit/histogram.hpp"
+#include "dataplane/histogram.hpp"
 
 namespace bowline::bench {
 
@@ -70,22 +69,22 @@ int ping(const LimitOptions& options, Device& device, DpdkPort& port) {
     const std::uint64_t warm_up = clock.ticks(std::min(0.2, options.seconds / 10));
     const std::uint64_t begin = Clock::now();
     const Deadline deadline(clock, options.seconds);
-    auto rtt = std::make_unique<Histogram>();
+    dataplane::Histogram<10> rtt;
     Schedule schedule(clock, options.rate, begin);
     std::uint64_t lost = 0;
     std::uint64_t number = 0;
     // Waiting for one lost packet can use up a short run.
-    const auto needs_another = [&] { return rtt->count() == 0 && lost < 10 && stop_requested == 0; };
+    const auto needs_another = [&] { return rtt.count() == 0 && lost < 10 && stop_requested == 0; };
     for (std::uint64_t now = begin; !deadline.passed(now) || needs_another();) {
         const std::uint64_t start = schedule.next(now);
         if (!round_trip(port, options.size, ++number, lost_after, now)) {
             ++lost;
             schedule.restart(now);
         } else if (now - begin >= warm_up) {
-            rtt->record(now - start);
+            rtt.record(now - start);
         }
     }
-    if (rtt->count() == 0) {
+    if (rtt.count() == 0) {
         std::fprintf(stderr,
                      "limit: no round trip of %u bytes was measured: %" PRIu64 " of %" PRIu64 " packets were lost\n",
                      options.size, lost, number);
@@ -94,8 +93,8 @@ int ping(const LimitOptions& options, Device& device, DpdkPort& port) {
     const auto ns = [&](std::uint64_t ticks) { return clock.seconds(ticks) * 1e9; };
     std::printf("{\"count\":%" PRIu64 ",\"size\":%u,\"lost\":%" PRIu64
                 ",\"rtt_ns\":{\"p50\":%.0f,\"p90\":%.0f,\"p99\":%.0f,\"p99.9\":%.0f,\"max\":%.0f}%s}\n",
-                rtt->count(), options.size, lost, ns(rtt->percentile(50)), ns(rtt->percentile(90)),
-                ns(rtt->percentile(99)), ns(rtt->percentile(99.9)), ns(rtt->max()), device_json(device).c_str());
+                rtt.count(), options.size, lost, ns(rtt.percentile(50)), ns(rtt.percentile(90)), ns(rtt.percentile(99)),
+                ns(rtt.percentile(99.9)), ns(rtt.max()), device_json(device).c_str());
     return take_leave(options, clock, port) ? 0 : 1;
 }
 

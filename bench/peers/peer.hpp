@@ -4,15 +4,14 @@
 #include <cinttypes>
 #include <csignal>
 #include <cstdio>
-#include <memory>
 #include <optional>
 #include <vector>
 
 #include "bench/limit/clock.hpp"
-#include "bench/limit/histogram.hpp"
 #include "bench/limit/message.hpp"
 #include "bench/limit/tally.hpp"
 #include "bench/peers/options.hpp"
+#include "dataplane/histogram.hpp"
 
 // Logic common to all peer programs. Each supplies a transport:
 //
@@ -75,7 +74,7 @@ public:
         if (!round_trip(0, options_.wait_seconds)) {
             return complain("no answer");
         }
-        auto rtt = std::make_unique<Histogram>();
+        dataplane::Histogram<10> rtt;
         const std::uint64_t begin = Clock::now();
         const std::uint64_t end = begin + clock_.ticks(options_.seconds);
         const std::uint64_t warm_up = begin + clock_.ticks(std::min(0.2, options_.seconds / 10));
@@ -91,18 +90,18 @@ public:
                 ++lost;
                 start = Clock::now();
             } else if (const std::uint64_t now = Clock::now_after_reading(); now >= warm_up) {
-                rtt->record(now - start);
+                rtt.record(now - start);
             }
         }
-        if (rtt->count() == 0) {
+        if (rtt.count() == 0) {
             return complain("no round trip was measured");
         }
         const auto ns = [&](std::uint64_t ticks) { return clock_.seconds(ticks) * 1e9; };
         std::printf("{\"count\":%" PRIu64 ",\"size\":%u,\"lost\":%" PRIu64
                     ",\"rtt_ns\":{\"p50\":%.0f,\"p90\":%.0f,\"p99\":%.0f,\"p99.9\":%.0f,\"max\":%.0f},"
                     "\"setting\":\"%s\"}\n",
-                    rtt->count(), options_.size, lost, ns(rtt->percentile(50)), ns(rtt->percentile(90)),
-                    ns(rtt->percentile(99)), ns(rtt->percentile(99.9)), ns(rtt->max()), transport_.setting().c_str());
+                    rtt.count(), options_.size, lost, ns(rtt.percentile(50)), ns(rtt.percentile(90)),
+                    ns(rtt.percentile(99)), ns(rtt.percentile(99.9)), ns(rtt.max()), transport_.setting().c_str());
         return take_leave();
     }
 

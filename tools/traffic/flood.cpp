@@ -9,6 +9,7 @@
 
 #include "os/cycle_clock.hpp"
 #include "protocol/settings_text.hpp"
+#include "protocol/wire/bytes.hpp"
 #include "tools/command.hpp"
 #include "tools/progress.hpp"
 #include "tools/session.hpp"
@@ -149,7 +150,7 @@ private:
     void send_burst(std::uint64_t count) {
         for (; count != 0; --count) {
             const std::uint64_t word = flood_word(sent_);
-            store_u64(message_.data(), word);
+            protocol::wire::store_le64(message_.data(), word);
             const SendStatus status = peer_.send(message_).status;
             if (status != SendStatus::accepted) {
                 refused_ = status != SendStatus::back_pressured && status != SendStatus::excluded;

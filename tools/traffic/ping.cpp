@@ -10,8 +10,8 @@
 #include "engine/transport/transport_of.hpp"
 #include "os/cycle_clock.hpp"
 #include "protocol/settings_text.hpp"
+#include "protocol/wire/bytes.hpp"
 #include "tools/command.hpp"
-#include "tools/little_endian.hpp"
 #include "tools/progress.hpp"
 #include "tools/session.hpp"
 #include "tools/traffic/latency_report.hpp"
@@ -94,7 +94,7 @@ public:
             return;
         }
         const std::uint64_t now = clock_.ticks_after_reading();
-        const std::uint64_t sent = load_u64(bytes.data() + 8);
+        const std::uint64_t sent = protocol::wire::load_le64(bytes.data() + 8);
         histogram_.record(clock_.to_ns(os::CycleClock::elapsed(sent, now)));
         if (card_ != nullptr) [[unlikely]] {
             record_arrival(sent);
@@ -121,8 +121,8 @@ private:
 
     // Replies arrive in order, so every byte of the next one is predictable.
     [[nodiscard]] bool is_expected(std::span<const std::byte> bytes) const {
-        return bytes.size() == ping_.size() && load_u64(bytes.data()) == answered_ && answered_ < next_ &&
-               load_u64(bytes.data() + 8) == send_time(answered_) &&
+        return bytes.size() == ping_.size() && protocol::wire::load_le64(bytes.data()) == answered_ &&
+               answered_ < next_ && protocol::wire::load_le64(bytes.data() + 8) == send_time(answered_) &&
                std::memcmp(bytes.data() + kHeader, ping_.data() + kHeader, bytes.size() - kHeader) == 0;
     }
 
@@ -132,8 +132,8 @@ private:
     }
 
     bool send() {
-        store_u64(ping_.data(), next_);
-        store_u64(ping_.data() + 8, send_time(next_));
+        protocol::wire::store_le64(ping_.data(), next_);
+        protocol::wire::store_le64(ping_.data() + 8, send_time(next_));
         const SendResult sent = peer_.send(ping_);
         if (sent) [[likely]] {
             ++next_;

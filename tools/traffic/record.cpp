@@ -8,8 +8,8 @@
 #include "engine/config/address.hpp"
 #include "os/wall_clock.hpp"
 #include "protocol/printable.hpp"
+#include "protocol/wire/bytes.hpp"
 #include "tools/command.hpp"
-#include "tools/little_endian.hpp"
 #include "tools/progress.hpp"
 #include "tools/session.hpp"
 #include "tools/traffic/capture_file.hpp"
@@ -48,7 +48,7 @@ public:
             ended_ = ended_ || (messages_ != 0 && watch_.silent_for().count() > patience_.ns());
             while (answered_ < messages_ && !ended_) {
                 std::byte number[8];
-                store_u64(number, answered_ + 1);
+                protocol::wire::store_le64(number, answered_ + 1);
                 const Result<bool> taken = offer(peer_, number);
                 if (!taken) {
                     return taken.error();

@@ -6,6 +6,7 @@
 #include <nlohmann/json.hpp>
 
 #include "os/cycle_clock.hpp"
+#include "protocol/wire/bytes.hpp"
 #include "tools/command.hpp"
 #include "tools/progress.hpp"
 #include "tools/session.hpp"
@@ -62,7 +63,7 @@ public:
         ++source.messages;
         source.bytes += bytes.size();
         if (bytes.size() >= kFloodSizeMin && bytes[0] == static_cast<std::byte>(FloodKind::data)) [[likely]] {
-            on_data(source, {load_u64(bytes.data()), bytes.size(), fold(bytes.data(), bytes.size())});
+            on_data(source, {protocol::wire::load_le64(bytes.data()), bytes.size(), fold(bytes.data(), bytes.size())});
         } else if (const auto frame = decode_flood(bytes)) {
             on_frame(source, *frame);
         } else {

@@ -4,6 +4,8 @@
 
 #include <gtest/gtest.h>
 
+#include "protocol/wire/bytes.hpp"
+
 namespace bowline::tools {
 namespace {
 
@@ -42,9 +44,9 @@ TEST(FloodFrames, RefuseWhatIsNone) {
 
 TEST(FloodFrames, WordHoldsKindAndNumber) {
     std::array<std::byte, 8> message{};
-    store_u64(message.data(), flood_word(0x123456));
+    protocol::wire::store_le64(message.data(), flood_word(0x123456));
     EXPECT_EQ(message[0], static_cast<std::byte>(FloodKind::data));
-    EXPECT_EQ(load_u64(message.data()) >> 8U, 0x123456U);
+    EXPECT_EQ(protocol::wire::load_le64(message.data()) >> 8U, 0x123456U);
 }
 
 TEST(FloodFrames, FoldSeesEveryByte) {
