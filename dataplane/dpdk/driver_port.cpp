@@ -25,7 +25,7 @@
 #include "dataplane/dpdk/kernel/xdp_memory.hpp"
 #include "dataplane/dpdk/memif/memif_link.hpp"
 #include "dataplane/dpdk/memif/memif_socket.hpp"
-#include "dataplane/dpdk/packet_pool.hpp"
+#include "dataplane/dpdk/pool/mbuf_pool.hpp"
 #include "dataplane/dpdk/ring_pair.hpp"
 #include "dataplane/port.hpp"
 #include "os/library_calls.hpp"

@@ -7,7 +7,7 @@
 
 #include "dataplane/dpdk/driver_port.hpp"
 #include "dataplane/dpdk/kernel/xdp_memory.hpp"
-#include "dataplane/dpdk/packet_pool.hpp"
+#include "dataplane/dpdk/pool/mbuf_pool.hpp"
 #include "os/limits.hpp"
 
 namespace bowline::dataplane::dpdk {

@@ -4,9 +4,9 @@ if get_option('b_sanitize') == 'none'
     files(
       'dpdk_port_test.cpp',
       'eal/eal_test.cpp',
-      'lazy_pool_test.cpp',
       'memif/memif_link_test.cpp',
       'memif/memif_socket_test.cpp',
+      'pool/lazy_pool_test.cpp',
       'tap_hooks_test.cpp',
       'workers_test.cpp',
     ),
@@ -19,7 +19,7 @@ if get_option('b_sanitize') == 'none'
 
   # A process of its own, since DPDK cannot forget a mempool handler.
   pool_tests = executable('pool-handler-tests',
-    files('packet_pool_test.cpp'),
+    files('pool/mbuf_pool_test.cpp'),
     dependencies: [dpdk_port_dep, dataplane_dep, protocol, gtest],
     include_directories: include_directories('../../..'),
     cpp_args: dataplane_args + isa_args,

@@ -1,4 +1,4 @@
-#include "dataplane/dpdk/lazy_pool.hpp"
+#include "dataplane/dpdk/pool/lazy_pool.hpp"
 
 #include <algorithm>
 #include <atomic>

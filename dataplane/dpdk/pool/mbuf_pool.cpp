@@ -1,4 +1,4 @@
-#include "dataplane/dpdk/packet_pool.hpp"
+#include "dataplane/dpdk/pool/mbuf_pool.hpp"
 
 #include <algorithm>
 #include <mutex>
@@ -11,7 +11,7 @@
 #include <rte_mbuf.h>
 #include <rte_mempool.h>
 
-#include "dataplane/dpdk/lazy_pool.hpp"
+#include "dataplane/dpdk/pool/lazy_pool.hpp"
 #include "dataplane/pool_shares.hpp"
 
 namespace bowline::dataplane::dpdk {

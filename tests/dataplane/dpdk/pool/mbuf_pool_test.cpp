@@ -1,5 +1,5 @@
 // In a process whose application has taken every place for a mempool handler that DPDK has left.
-#include "dataplane/dpdk/packet_pool.hpp"
+#include "dataplane/dpdk/pool/mbuf_pool.hpp"
 
 #include <array>
 #include <cerrno>
