@@ -34,6 +34,16 @@ public:
 
     [[nodiscard]] std::uint32_t size() const { return is_v6_ ? kV6Bytes : kV4Bytes; }
 
+    [[nodiscard]] Way way() const {
+        namespace wire = protocol::wire;
+        const std::uint16_t port = wire::load_be16(&bytes_[size() - wire::kUdpBytes]);
+        if (is_v6_) {
+            return {wire::IpAddress::load_v6(&bytes_[kIpAt + 24]), wire::IpAddress::load_v6(&bytes_[kIpAt + 8]), port};
+        }
+        return {wire::Ipv4Address{wire::load_be32(&bytes_[kIpAt + 16])},
+                wire::Ipv4Address{wire::load_be32(&bytes_[kIpAt + 12])}, port};
+    }
+
     void set_source(const SocketAddress& source) {
         if (is_v6_) {
             std::memcpy(&bytes_[kIpAt + 8], &source.v6.sin6_addr, 16);

@@ -1,6 +1,7 @@
 # The transport of kernel sockets. It needs no DPDK, so the sanitizers run it too.
 udp_lib = static_library('bowline-udp',
   files(
+    'hotline.cpp',
     'queue.cpp',
     'receiver.cpp',
     'send_news.cpp',

@@ -10,21 +10,24 @@
 #include "dataplane/large_buffer.hpp"
 #include "dataplane/pool/pool_cache.hpp"
 #include "dataplane/port.hpp"
-#include "dataplane/udp/address_set.hpp"
+#include "dataplane/udp/families.hpp"
 #include "dataplane/udp/receiver.hpp"
 #include "dataplane/udp/sender.hpp"
 #include "dataplane/udp/socket.hpp"
 
 namespace bowline::dataplane::udp {
 
-/// One worker's sockets, one for each address family. It holds no packet between bursts.
+/// One worker's sockets: one for each address family, and perhaps a Hotline. It holds no packet between bursts.
 ///
 /// Thread: the worker's, unless noted.
 class Queue {
 public:
     /// `sidings`: see Receiver.
     Queue(std::vector<Socket> sockets, LargeBuffer sidings)
-        : sockets_(std::move(sockets)), receiver_(sockets_, std::move(sidings), heard_), sender_(sockets_, heard_) {}
+        : sockets_(std::move(sockets)),
+          families_(sockets_),
+          receiver_(families_, std::move(sidings)),
+          sender_(families_) {}
     Queue(const Queue&) = delete;
     Queue& operator=(const Queue&) = delete;
 
@@ -44,7 +47,7 @@ private:
 
     std::vector<Socket> sockets_;
     std::atomic<FrameTap*> tap_{nullptr};
-    AddressSet heard_;
+    Families families_;
     Receiver receiver_;
     Sender sender_;
 };

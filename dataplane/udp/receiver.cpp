@@ -16,10 +16,12 @@ namespace {
 
 /// A datagram lands this far before the packet's payload, on a cache line.
 constexpr std::uint32_t kLeadBytes = kTxHeadroom % kCacheLine;
-/// A family is idle if the other has been heard this much later: about a tenth of a second.
-constexpr std::uint64_t kIdleTicks = 1U << 28U;
-/// How often an idle family is polled: about every 20 microseconds.
-constexpr std::uint64_t kIdlePollTicks = 1U << 16U;
+/// A socket that has delivered this often in a row is busy, and the others are idle.
+constexpr std::size_t kBusyInARow = 8;
+/// How often an idle socket is polled: about every 3 microseconds. A hotline that has hung up gets an eighth of that.
+constexpr std::uint64_t kIdlePollTicks = 1U << 13U;
+/// Enough bursts for the largest window.
+constexpr std::size_t kDrainsMax = 1024;
 
 std::byte* landing_of(Packet* packet) { return PoolCache::payload(packet) - kLeadBytes; }
 
@@ -47,12 +49,11 @@ std::size_t read_control(msghdr& message, MadeUpHeaders& headers) {
 
 }  // namespace
 
-Receiver::Receiver(std::span<const Socket> sockets, LargeBuffer sidings, AddressSet& heard)
-    : has_two_(sockets.size() == 2), sidings_(std::move(sidings)), heard_(heard) {
-    for (std::size_t i = 0; i < sockets.size(); ++i) {
-        inlets_[i].socket = &sockets[i];
-        inlets_[i].headers = MadeUpHeaders(sockets[i].address, sockets[i].port);
-        inlets_[i].has_control = sockets[i].offloads.gro || sockets[i].address.is_unspecified();
+Receiver::Receiver(Families& families, LargeBuffer sidings) : sidings_(std::move(sidings)), families_(families) {
+    for (Families::Family& family : families.both) {
+        if (family.socket != nullptr) {
+            add_inlet(*family.socket, family.hotline, family.socket->address);
+        }
     }
     for (std::size_t i = 0; i < kReadsMax; ++i) {
         messages_[i].msg_hdr.msg_name = &reads_[i].source;
@@ -61,11 +62,19 @@ Receiver::Receiver(std::span<const Socket> sockets, LargeBuffer sidings, Address
     }
 }
 
+void Receiver::add_inlet(const Socket& socket, Hotline& hotline, protocol::wire::IpAddress address) {
+    inlets_[inlet_count_++] = {.socket = &socket,
+                               .hotline = &hotline,
+                               .headers = MadeUpHeaders(address, socket.port),
+                               .has_control = socket.offloads.gro || address.is_unspecified()};
+}
+
 std::size_t Receiver::receive(PoolCache& pool, std::span<Packet*> packets) {
     std::size_t count = has_parked() ? unpark(pool, packets) : 0;
     was_cut_short_ = has_parked() || count == packets.size();
     if (!was_cut_short_) {
-        count += has_two_ ? read_both(pool, packets.subspan(count)) : read(inlets_[0], pool, packets.subspan(count));
+        count +=
+            inlet_count_ > 1 ? read_any(pool, packets.subspan(count)) : read(inlets_[0], pool, packets.subspan(count));
     }
     if (has_parked()) {
         count += unpark(pool, packets.subspan(count));
@@ -74,19 +83,28 @@ std::size_t Receiver::receive(PoolCache& pool, std::span<Packet*> packets) {
     return count;
 }
 
-/// Each poll of an idle socket delays the busy one by a system call. Polls are spaced by time and not by count, since
-/// an application may poll seldom.
-std::size_t Receiver::read_both(PoolCache& pool, std::span<Packet*> packets) {
-    const std::uint64_t now = __rdtsc();
-    for (const std::size_t which : {first_inlet_, 1 - first_inlet_}) {
-        Inlet& inlet = inlets_[which];
-        if (inlet.heard_at + kIdleTicks < inlets_[1 - which].heard_at && now - inlet.polled_at < kIdlePollTicks) {
+/// The socket that has delivered last comes last, so that it starves no other.
+std::size_t Receiver::read_any(PoolCache& pool, std::span<Packet*> packets) {
+    now_ = __rdtsc();
+    if (Inlet* const old = draining_; old != nullptr) [[unlikely]] {
+        const std::size_t count = read(*old, pool, packets);
+        if (draining_ == old && (was_empty_ || --drains_left_ == 0)) {
+            draining_ = nullptr;
+        }
+        was_cut_short_ = true;
+        if (count != 0 || has_parked() || draining_ != nullptr) {
+            return count;
+        }
+    }
+    for (std::size_t left = inlet_count_, index = latest_; left != 0; --left) {
+        index = index + 1 < inlet_count_ ? index + 1 : 0;
+        if (!is_due(index, now_)) {
             continue;
         }
-        inlet.polled_at = now;
-        if (const std::size_t count = read(inlet, pool, packets); count != 0 || has_parked() || was_cut_short_) {
-            inlet.heard_at = now;
-            first_inlet_ = 1 - which;
+        inlets_[index].polled_at = now_;
+        if (const std::size_t count = read(inlets_[index], pool, packets);
+            count != 0 || has_parked() || was_cut_short_) {
+            latest_in_a_row_ = std::exchange(latest_, index) == index ? latest_in_a_row_ + 1 : 1;
             was_cut_short_ = true;
             return count;
         }
@@ -94,8 +112,19 @@ std::size_t Receiver::read_both(PoolCache& pool, std::span<Packet*> packets) {
     return 0;
 }
 
+/// Each poll of an idle socket delays the busy one by a system call. Polls are spaced by time and not by count, since
+/// an application may poll seldom.
+bool Receiver::is_due(std::size_t index, std::uint64_t now) const {
+    const Inlet& inlet = inlets_[index];
+    if (inlet.is_hotline() && !inlet.hotline->is_up()) {
+        return index == latest_ || now - inlet.polled_at >= 8 * kIdlePollTicks;
+    }
+    return index == latest_ || latest_in_a_row_ < kBusyInARow || now - inlet.polled_at >= kIdlePollTicks;
+}
+
 std::size_t Receiver::read(Inlet& inlet, PoolCache& pool, std::span<Packet*> packets) {
     const std::size_t asked = prepare(inlet, pool, packets.first(std::min(packets.size(), inlet.reads)));
+    was_empty_ = false;
     const std::size_t got = asked != 0 ? call_kernel(inlet, asked) : 0;
     for (std::size_t i = asked; i > got; --i) {
         pool.free(packets[i - 1]);
@@ -112,7 +141,30 @@ std::size_t Receiver::read(Inlet& inlet, PoolCache& pool, std::span<Packet*> pac
     // Asking for more than has come costs a second look into the socket before the first datagram is seen. Trains come
     // one at a time, so that each is still in the cache when it is taken apart.
     inlet.reads = got == 0 || has_parked() || !inlet.socket->offloads.batches ? 1 : std::min(4 * got, kReadsMax);
+    tend_hotline(inlet, got);
     return kept;
+}
+
+void Receiver::tend_hotline(Inlet& inlet, std::size_t got) {
+    Hotline& hotline = *inlet.hotline;
+    bool has_switched = false;
+    if (inlet.is_hotline()) {
+        has_switched = got != 0 && hotline.on_datagrams(now_, got);
+        if (was_empty_) {
+            hotline.on_empty(now_);
+        }
+    } else if (got > 1 || has_parked()) {
+        hotline.on_crowd();
+    } else if (got == 1 && hotline.on_lone_datagram(inlet.headers.way())) [[unlikely]] {
+        has_switched = true;
+        if (std::ranges::find(inlets_, hotline.socket(), &Inlet::socket) == inlets_.end()) {
+            add_inlet(*hotline.socket(), hotline, hotline.way().own);
+        }
+    }
+    if (has_switched) [[unlikely]] {
+        draining_ = &inlet;
+        drains_left_ = kDrainsMax;
+    }
 }
 
 /// Returns for how many reads there are packets.
@@ -142,20 +194,29 @@ std::size_t Receiver::call_kernel(const Inlet& inlet, std::size_t count) {
     if (count > 1) {
         if (const int got = recvmmsg(fd, messages_.data(), static_cast<unsigned>(count), MSG_TRUNC, nullptr);
             got >= 0) {
+            was_empty_ = static_cast<std::size_t>(got) < count;
             return static_cast<std::size_t>(got);
         }
     } else {
         msghdr& message = messages_[0].msg_hdr;
         const iovec& place = reads_[0].places[0];
-        const ssize_t bytes = inlet.has_control ? recvmsg(fd, &message, MSG_TRUNC)
-                                                : recvfrom(fd, place.iov_base, place.iov_len, MSG_TRUNC,
-                                                           &reads_[0].source.any, &message.msg_namelen);
+        ssize_t bytes = 0;
+        if (inlet.has_control) {
+            bytes = recvmsg(fd, &message, MSG_TRUNC);
+        } else if (inlet.is_hotline() && inlet.hotline->is_settled()) {
+            reads_[0].source = inlet.hotline->peer();
+            bytes = recv(fd, place.iov_base, place.iov_len, MSG_TRUNC);
+        } else {
+            bytes = recvfrom(fd, place.iov_base, place.iov_len, MSG_TRUNC, &reads_[0].source.any, &message.msg_namelen);
+        }
         if (bytes >= 0) {
             messages_[0].msg_len = static_cast<unsigned>(bytes);
             return 1;
         }
     }
-    if (errno != EAGAIN && errno != EINTR) [[unlikely]] {
+    was_empty_ = errno == EAGAIN;
+    // The errors of a connected socket are what ICMP has said about its own datagrams.
+    if (!was_empty_ && errno != EINTR && !inlet.is_hotline()) [[unlikely]] {
         counters_.errors.add();
     }
     return 0;
@@ -173,8 +234,7 @@ bool Receiver::accept(Inlet& inlet, std::size_t index, Packet* packet) {
         return false;
     }
     inlet.headers.set_source(got.source);
-    heard_.add(inlet.socket->address.is_v6() ? protocol::wire::IpAddress::load_v6(bytes_of(got.source.v6.sin6_addr))
-                                             : protocol::wire::Ipv4Address{ntohl(got.source.v4.sin_addr.s_addr)});
+    families_.heard.add(inlet.headers.way().peer);
     if (each_bytes == bytes && !has_parked()) [[likely]] {
         make_frame(inlet.headers, packet, bytes);
         return true;

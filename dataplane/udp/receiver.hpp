@@ -13,10 +13,12 @@
 #include "dataplane/large_buffer.hpp"
 #include "dataplane/pool/pool_cache.hpp"
 #include "dataplane/port.hpp"
-#include "dataplane/udp/address_set.hpp"
+#include "dataplane/udp/families.hpp"
+#include "dataplane/udp/hotline.hpp"
 #include "dataplane/udp/made_up_headers.hpp"
 #include "dataplane/udp/socket.hpp"
 #include "dataplane/udp/socket_address.hpp"
+#include "protocol/wire/address.hpp"
 
 namespace bowline::dataplane::udp {
 
@@ -38,9 +40,8 @@ public:
     /// Address space, of which only what trains reach costs memory. The odd line keeps sidings in different cache sets.
     static constexpr std::size_t kSidingBytes = (64U << 10U) + kCacheLine;
 
-    /// `sidings`: kReadsMax of them if a socket has UDP_GRO. Senders are added to `heard`. That and the sockets, two at
-    /// most, outlive this object.
-    Receiver(std::span<const Socket> sockets, LargeBuffer sidings, AddressSet& heard);
+    /// `families` outlives this object. `sidings`: kReadsMax of them.
+    Receiver(Families& families, LargeBuffer sidings);
 
     /// Fills `packets` from the front, and returns how many. While the pool is empty, datagrams wait.
     [[nodiscard]] std::size_t receive(PoolCache& pool, std::span<Packet*> packets);
@@ -52,12 +53,14 @@ public:
 
 private:
     struct Inlet {
+        [[nodiscard]] bool is_hotline() const { return socket->is_spare; }
+
         const Socket* socket = nullptr;
+        Hotline* hotline = nullptr;  ///< of its family
         MadeUpHeaders headers;
         bool has_control = false;     ///< the kernel says more about a datagram than who sent it
         std::size_t reads = 1;        ///< how many to try next
-        std::uint64_t heard_at = 0;   ///< in ticks of the time-stamp counter
-        std::uint64_t polled_at = 0;  ///< likewise
+        std::uint64_t polled_at = 0;  ///< in ticks of the time-stamp counter
     };
     /// One datagram or train, as the kernel gives it.
     struct Read {
@@ -72,23 +75,31 @@ private:
         std::size_t each_bytes = 0;
     };
 
-    std::size_t read_both(PoolCache& pool, std::span<Packet*> packets);
+    std::size_t read_any(PoolCache& pool, std::span<Packet*> packets);
+    [[nodiscard]] bool is_due(std::size_t index, std::uint64_t now) const;
     std::size_t read(Inlet& inlet, PoolCache& pool, std::span<Packet*> packets);
     std::size_t prepare(const Inlet& inlet, PoolCache& pool, std::span<Packet*> packets);
     std::size_t call_kernel(const Inlet& inlet, std::size_t count);
+    void tend_hotline(Inlet& inlet, std::size_t got);
+    void add_inlet(const Socket& socket, Hotline& hotline, protocol::wire::IpAddress address);
     bool accept(Inlet& inlet, std::size_t index, Packet* packet);
     std::size_t unpark(PoolCache& pool, std::span<Packet*> packets);
     void make_frame(const MadeUpHeaders& headers, Packet* packet, std::size_t bytes);
     [[nodiscard]] std::byte* siding(std::size_t index) const { return &sidings_.bytes()[index * kSidingBytes]; }
 
-    std::array<Inlet, 2> inlets_;
-    bool has_two_;
+    std::array<Inlet, 4> inlets_;  ///< the main sockets, then the hotlines that have been used
+    std::size_t inlet_count_ = 0;
+    std::size_t latest_ = 0;           ///< the inlet that has delivered last
+    std::size_t latest_in_a_row_ = 0;  ///< and how often
+    Inlet* draining_ = nullptr;        ///< has older datagrams of a peer that has moved to another
+    std::size_t drains_left_ = 0;
+    std::uint64_t now_ = 0;  ///< kept only with several inlets
     bool was_cut_short_ = false;
-    std::size_t first_inlet_ = 0;
+    bool was_empty_ = false;  ///< the socket, at the latest read
     std::size_t parked_ = 0;  ///< the oldest in `parking_`
     std::size_t parked_end_ = 0;
     LargeBuffer sidings_;
-    AddressSet& heard_;
+    Families& families_;
     Counters counters_;
     std::array<mmsghdr, kReadsMax> messages_{};
     std::array<Read, kReadsMax> reads_{};

@@ -37,10 +37,13 @@ bool may_be_about_trains(int error) {
 
 }  // namespace
 
-Sender::Sender(std::span<const Socket> sockets, AddressSet& heard) : heard_(heard) {
-    for (const Socket& socket : sockets) {
-        sockets_[socket.address.is_v6() ? 1 : 0] = &socket;
-    }
+/// All datagrams of a way take the same socket, since a card may give each socket another of its queues.
+const Socket* Sender::socket_for(const wire::ParsedFrame& frame) const {
+    const auto& [socket, hotline] = families_.of(frame.dst_ip);
+    const Way& way = hotline.way();
+    const bool is_its_way = hotline.is_up() && frame.dst_ip == way.peer && frame.dst_port == way.peer_port &&
+                            (frame.src_ip == way.own || socket->address == way.own);
+    return is_its_way ? hotline.socket() : socket;
 }
 
 std::size_t Sender::send(std::span<Packet* const> packets) {
@@ -60,12 +63,12 @@ std::size_t Sender::send(std::span<Packet* const> packets) {
             next += sent;
             if (sent == 0) [[unlikely]] {
                 const std::size_t length = trains[next].datagrams.size();
-                const std::size_t settled = on_failure(trains[next++], errno);
-                if (settled == 0) {
+                const std::optional<std::size_t> settled = on_failure(trains[next++], errno);
+                if (!settled) {
                     return done;
                 }
-                done += settled;
-                if (settled < length) {
+                done += *settled;
+                if (*settled < length) {
                     break;  // the rest is gathered anew
                 }
             }
@@ -88,10 +91,11 @@ std::span<Sender::Train> Sender::gather(std::span<Packet* const> packets) {
         const RxFrame bytes = PoolCache::rx_frame(packets[i]);
         const wire::ParsedFrame frame =
             wire::parse_frame({bytes.data, bytes.length}, {.ip_checksum = false, .udp_checksum = false});
-        const Socket* const socket = socket_for(frame.dst_ip);
-        if ((i != 0 && socket != socket_for(trains_[0].destination)) || !may_send(socket, frame, bytes, i == 0)) {
+        const Socket* const socket = socket_for(frame);
+        if ((i != 0 && socket != socket_) || !may_send(socket, frame, bytes, i == 0)) {
             break;
         }
+        socket_ = socket;
         datagrams_[i] = {bytes.data + (frame.payload.data() - bytes.data), frame.payload.size()};
         if (i == 0 || !socket->offloads.gso || !trains_[count - 1].takes(frame) || refuses_trains_.has(frame.dst_ip)) {
             Train& train = trains_[count++];
@@ -130,8 +134,8 @@ bool Sender::may_send(const Socket* socket, const wire::ParsedFrame& frame, cons
 /// limits that for each address, but handshakes with many such machines would fill the buffer and silence the node.
 /// So they get half of it. Beyond that, only an address that has been heard since its last handshake gets another.
 bool Sender::may_knock(const Socket& socket, wire::IpAddress destination) {
-    if (heard_.has(destination)) {
-        heard_.remove(destination);
+    if (families_.heard.has(destination)) {
+        families_.heard.remove(destination);
         return true;
     }
     int waiting_bytes = 0;
@@ -140,14 +144,17 @@ bool Sender::may_knock(const Socket& socket, wire::IpAddress destination) {
 }
 
 void Sender::address(Train& train, msghdr& message) const {
-    train.to = SocketAddress::of(train.destination, train.port);
-    message.msg_name = &train.to;
-    message.msg_namelen = train.to.size();
+    const bool is_connected = socket_->is_spare;
+    if (!is_connected) {
+        train.to = SocketAddress::of(train.destination, train.port);
+    }
+    message.msg_name = is_connected ? nullptr : &train.to;
+    message.msg_namelen = is_connected ? 0 : train.to.size();
     message.msg_iov = train.datagrams.data();
     message.msg_iovlen = train.datagrams.size();
     message.msg_control = train.control.data();
     message.msg_controllen = 0;
-    if (!train.source.is_unspecified() && socket_for(train.destination)->address.is_unspecified()) {
+    if (!is_connected && !train.source.is_unspecified() && socket_->address.is_unspecified()) {
         if (train.source.is_v6()) {
             in6_pktinfo from{};
             train.source.store(bytes_of(from.ipi6_addr));
@@ -164,21 +171,27 @@ void Sender::address(Train& train, msghdr& message) const {
 /// The cheapest call that will do. Returns how many trains have left; if none, errno says why the first has not.
 std::size_t Sender::call_kernel(std::size_t first, std::size_t count) {
     const Train& train = trains_[first];
-    const Socket& socket = *socket_for(train.destination);
+    const Socket& socket = *socket_;
     const msghdr& message = messages_[first].msg_hdr;
     if (count > 1 && socket.offloads.batches) {
         const int sent = sendmmsg(socket.fd.get(), &messages_[first], static_cast<unsigned>(count), 0);
         return static_cast<std::size_t>(std::max(sent, 0));
     }
-    const ssize_t sent = message.msg_controllen != 0 ? sendmsg(socket.fd.get(), &message, 0)
-                                                     : sendto(socket.fd.get(), train.datagrams.front().iov_base,
-                                                              train.bytes, 0, &train.to.any, message.msg_namelen);
+    const ssize_t sent = message.msg_controllen != 0
+                             ? sendmsg(socket.fd.get(), &message, 0)
+                             : sendto(socket.fd.get(), train.datagrams.front().iov_base, train.bytes, 0,
+                                      static_cast<const sockaddr*>(message.msg_name), message.msg_namelen);
     return sent >= 0 ? 1 : 0;
 }
 
-/// Returns how many of the train's datagrams have been sent or dropped: 0 if the socket is full.
-[[gnu::noinline]] std::size_t Sender::on_failure(Train& train, int error) {
+/// Returns how many of the train's datagrams have been sent or dropped, or nullopt if the socket is full.
+[[gnu::noinline]] std::optional<std::size_t> Sender::on_failure(Train& train, int error) {
     const std::size_t length = train.datagrams.size();
+    if (socket_->is_spare && !is_full(error)) {
+        // The error may be about an earlier datagram, of which a connected socket hears by ICMP. The main socket tells.
+        families_.of(train.destination).hotline.hang_up();
+        return 0;
+    }
     if (length > 1 && may_be_about_trains(error)) {
         // The same errors have other causes, which a single datagram meets too.
         const auto index = static_cast<std::size_t>(&train - trains_.data());
@@ -194,7 +207,7 @@ std::size_t Sender::call_kernel(std::size_t first, std::size_t count) {
         error = errno;
     }
     if (is_full(error)) {
-        return 0;
+        return std::nullopt;
     }
     report(train, error, false);
     // The last of a train may be short enough for a path that the others are too long for.

@@ -3,6 +3,7 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <span>
 
 #include <netinet/in.h>
@@ -13,6 +14,7 @@
 #include "dataplane/port.hpp"
 #include "dataplane/spsc_ring.hpp"
 #include "dataplane/udp/address_set.hpp"
+#include "dataplane/udp/families.hpp"
 #include "dataplane/udp/send_news.hpp"
 #include "dataplane/udp/socket.hpp"
 #include "dataplane/udp/socket_address.hpp"
@@ -33,8 +35,8 @@ public:
         Count errors;
     };
 
-    /// Both outlive this object. `heard` has the addresses that datagrams have come from.
-    Sender(std::span<const Socket> sockets, AddressSet& heard);
+    /// `families` outlives this object.
+    explicit Sender(Families& families) : families_(families) {}
 
     /// Returns how many packets, from the front, have been sent or dropped; their references stay with the caller. Only
     /// a full socket refuses any: what fails for one destination is dropped, so that it does not hold up the others.
@@ -65,15 +67,13 @@ private:
     bool may_knock(const Socket& socket, protocol::wire::IpAddress destination);
     void address(Train& train, msghdr& message) const;
     std::size_t call_kernel(std::size_t first, std::size_t count);
-    std::size_t on_failure(Train& train, int error);
+    std::optional<std::size_t> on_failure(Train& train, int error);
     void count_sent(const Train& train);
     void report(const Train& train, int error, bool only_as_train);
-    [[nodiscard]] const Socket* socket_for(protocol::wire::IpAddress address) const {
-        return sockets_[address.is_v6() ? 1 : 0];
-    }
+    [[nodiscard]] const Socket* socket_for(const protocol::wire::ParsedFrame& frame) const;
 
-    std::array<const Socket*, 2> sockets_{};  ///< IPv4 and IPv6, if there are such
-    AddressSet& heard_;
+    Families& families_;
+    const Socket* socket_ = nullptr;  ///< for the trains that have been gathered
     Counters counters_;
     AddressSet refuses_trains_;
     std::array<iovec, kPacketsMax> datagrams_{};

@@ -12,6 +12,7 @@
 #include <netinet/in.h>
 #include <netinet/udp.h>
 #include <sys/socket.h>
+#include <sys/utsname.h>
 
 #include "dataplane/udp/socket_address.hpp"
 
@@ -72,30 +73,63 @@ Offloads ask_for(const os::Descriptor& fd, Offloads wanted) {
 }
 
 /// False if an option is refused that the transport cannot do without. Sandboxes lack some of the others.
-bool set_ip_options(const os::Descriptor& fd, IpAddress address) {
+bool set_ip_options(const Socket& socket) {
+    const os::Descriptor& fd = socket.fd;
+    const bool is_wildcard = socket.address.is_unspecified() && !socket.is_spare;
     set_option(fd, SOL_IP, IP_FREEBIND, 1);  // holds for both families
-    if (address.is_v6()) {
+    if (socket.address.is_v6()) {
         set_option(fd, SOL_IPV6, IPV6_MTU_DISCOVER, IPV6_PMTUDISC_DO);
         set_option(fd, SOL_IPV6, IPV6_MULTICAST_ALL, 0);
         return set_option(fd, SOL_IPV6, IPV6_V6ONLY, 1) &&
-               (!address.is_unspecified() || set_option(fd, SOL_IPV6, IPV6_RECVPKTINFO, 1));
+               (!is_wildcard || set_option(fd, SOL_IPV6, IPV6_RECVPKTINFO, 1));
     }
     set_option(fd, SOL_IP, IP_MTU_DISCOVER, IP_PMTUDISC_DO);
     // Or a wildcard would get the multicast groups that other programs join.
     set_option(fd, SOL_IP, IP_MULTICAST_ALL, 0);
-    return !address.is_unspecified() || set_option(fd, SOL_IP, IP_PKTINFO, 1);
+    return !is_wildcard || set_option(fd, SOL_IP, IP_PKTINFO, 1);
+}
+
+/// False with errno.
+bool create(Socket& socket, const SocketOptions& options) {
+    socket.fd = new_socket(socket.address);
+    if (!socket.fd || !set_ip_options(socket)) {
+        return false;
+    }
+    Offloads wanted = options.offloads;
+    wanted.gro = wanted.gro && !socket.is_spare;
+    socket.offloads = ask_for(socket.fd, wanted);
+    socket.rmem_bytes = grow_buffer(socket.fd, SO_RCVBUF, options.buffer_bytes);
+    socket.wmem_bytes = grow_buffer(socket.fd, SO_SNDBUF, options.buffer_bytes);
+    return true;
+}
+
+/// Older kernels give a connected socket some of the datagrams of the others that share its port.
+bool keeps_connected_sockets_apart() {
+    utsname system{};
+    return uname(&system) == 0 && strverscmp(system.release, "5.10") >= 0;
+}
+
+/// With several queues, the one that hears a peer is seldom the one that answers it.
+void add_spares(std::vector<Socket>& sockets, const SocketOptions& options) {
+    const std::size_t count = options.queues == 1 && keeps_connected_sockets_apart() ? sockets.size() : 0;
+    for (std::size_t i = 0; i < count; ++i) {
+        Socket spare;
+        spare.address = sockets[i].address;
+        spare.port = sockets[i].port;
+        spare.is_spare = true;
+        if (create(spare, options) && set_option(spare.fd, SOL_SOCKET, SO_REUSEPORT, 1) &&
+            set_option(sockets[i].fd, SOL_SOCKET, SO_REUSEPORT, 1)) {
+            sockets.push_back(std::move(spare));
+        }
+    }
 }
 
 /// Returns errno, or 0. The first socket of an address binds before it allows sharing: so it fails if the port is
-/// taken, even by another node that shares it among its own queues.
+/// taken, even by another node that shares it among its own sockets.
 int open_socket(Socket& socket, const SocketOptions& options, bool is_first) {
-    socket.fd = new_socket(socket.address);
-    if (!socket.fd || !set_ip_options(socket.fd, socket.address)) {
+    if (!create(socket, options)) {
         return errno;
     }
-    socket.offloads = ask_for(socket.fd, options.offloads);
-    socket.rmem_bytes = grow_buffer(socket.fd, SO_RCVBUF, options.buffer_bytes);
-    socket.wmem_bytes = grow_buffer(socket.fd, SO_SNDBUF, options.buffer_bytes);
     SocketAddress own = own_address(socket.address, socket.port);
     socklen_t size = own.size();
     const auto share = [&] { return options.queues == 1 || set_option(socket.fd, SOL_SOCKET, SO_REUSEPORT, 1); };
@@ -154,6 +188,7 @@ Result<std::vector<std::vector<Socket>>> open_sockets(const SocketOptions& optio
             }
         }
         if (error == 0) {
+            add_spares(queues.front(), options);
             return queues;
         }
     }

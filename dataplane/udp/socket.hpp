@@ -17,7 +17,7 @@ struct Offloads {
     bool gro = true;      ///< UDP_GRO
 };
 
-/// A bound socket that never blocks or fragments.
+/// A socket that never blocks or fragments.
 struct Socket {
     os::Descriptor fd;
     protocol::wire::IpAddress address;  ///< unspecified: all of this family, and each datagram says which
@@ -25,6 +25,7 @@ struct Socket {
     Offloads offloads;             ///< those that were wanted and granted
     std::uint32_t rmem_bytes = 0;  ///< as granted, in the terms of socket_buffer.hpp
     std::uint32_t wmem_bytes = 0;
+    bool is_spare = false;  ///< not bound, but it may share the port: for a Hotline
 };
 
 struct SocketOptions {
@@ -36,7 +37,8 @@ struct SocketOptions {
 };
 
 /// For each queue, a socket for each address. All have one port, which no other program can then take. An address need
-/// not exist yet. `::` beside another address is left out if the kernel has no IPv6.
+/// not exist yet. `::` beside another address is left out if the kernel has no IPv6. An only queue also gets a spare
+/// for each, after them, if the kernel allows.
 [[nodiscard]] Result<std::vector<std::vector<Socket>>> open_sockets(const SocketOptions& options);
 
 /// Whether an interface has this address, ready for use. Nullopt if the kernel cannot be asked.

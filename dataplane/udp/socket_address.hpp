@@ -15,6 +15,15 @@ template <typename T>
     return static_cast<std::byte*>(static_cast<void*>(&object));
 }
 
+/// The two ends of a peer's datagrams, but for this node's port.
+struct Way {
+    protocol::wire::IpAddress own;
+    protocol::wire::IpAddress peer;
+    std::uint16_t peer_port = 0;
+
+    bool operator==(const Way&) const = default;
+};
+
 /// An address and a port of either family, as the kernel takes and gives them.
 union SocketAddress {
     [[nodiscard]] static SocketAddress of(protocol::wire::IpAddress ip, std::uint16_t port) {

@@ -104,7 +104,9 @@ Result<std::unique_ptr<UdpTransport>> UdpTransport::open(const DeviceSpec& spec,
         transport->queues_.push_back(std::make_unique<Queue>(std::move(of_queue), std::move(sidings)));
     }
     for (const Socket& socket : transport->queues_.front()->sockets()) {
-        transport->known_.addresses.push_back({.address = socket.address});
+        if (!socket.is_spare) {
+            transport->known_.addresses.push_back({.address = socket.address});
+        }
     }
     transport->describe(spec, options);
     return transport;

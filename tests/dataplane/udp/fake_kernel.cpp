@@ -24,7 +24,9 @@ int error_of_sending(const void* to, std::size_t datagrams) {
         return 0;
     }
     sockaddr_in address{};  // the port has the same place in both families
-    std::memcpy(&address, to, sizeof address);
+    if (to != nullptr) {
+        std::memcpy(&address, to, sizeof address);
+    }
     const int error = fake->send_error ? fake->send_error(ntohs(address.sin_port), datagrams) : 0;
     if (error == 0) {
         fake->trains.push_back(datagrams);
@@ -66,6 +68,7 @@ int __real_ioctl(int fd, unsigned long request, void* argument);
 ssize_t __real_sendto(int fd, const void* bytes, std::size_t size, int flags, const sockaddr* to, socklen_t to_size);
 ssize_t __real_sendmsg(int fd, const msghdr* message, int flags);
 int __real_sendmmsg(int fd, mmsghdr* messages, unsigned count, int flags);
+ssize_t __real_recv(int fd, void* bytes, std::size_t size, int flags);
 ssize_t __real_recvfrom(int fd, void* bytes, std::size_t size, int flags, sockaddr* from, socklen_t* from_size);
 ssize_t __real_recvmsg(int fd, msghdr* message, int flags);
 int __real_recvmmsg(int fd, mmsghdr* messages, unsigned count, int flags, timespec* timeout);
@@ -104,7 +107,8 @@ int __wrap_ioctl(int fd, unsigned long request, void* argument) {
 
 ssize_t __wrap_sendto(int fd, const void* bytes, std::size_t size, int flags, const sockaddr* to, socklen_t to_size) {
     const int error = error_of_sending(to, 1);
-    return error != 0 ? refuse(error) : noted("sendto", __real_sendto(fd, bytes, size, flags, to, to_size));
+    return error != 0 ? refuse(error)
+                      : noted(to != nullptr ? "sendto" : "send", __real_sendto(fd, bytes, size, flags, to, to_size));
 }
 
 ssize_t __wrap_sendmsg(int fd, const msghdr* message, int flags) {
@@ -123,6 +127,10 @@ int __wrap_sendmmsg(int fd, mmsghdr* messages, unsigned count, int flags) {
         }
     }
     return noted("sendmmsg", __real_sendmmsg(fd, messages, count, flags));
+}
+
+ssize_t __wrap_recv(int fd, void* bytes, std::size_t size, int flags) {
+    return receiving("recv", [&] { return __real_recv(fd, bytes, size, flags); });
 }
 
 ssize_t __wrap_recvfrom(int fd, void* bytes, std::size_t size, int flags, sockaddr* from, socklen_t* from_size) {

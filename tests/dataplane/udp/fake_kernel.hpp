@@ -19,7 +19,7 @@ struct FakeKernel {
     FakeKernel(const FakeKernel&) = delete;
     FakeKernel& operator=(const FakeKernel&) = delete;
 
-    /// The errno for a message to this port with this many datagrams, or 0.
+    /// The errno for a message to this port with this many datagrams, or 0. The port is 0 on a connected socket.
     std::function<int(std::uint16_t port, std::size_t datagrams)> send_error;
     int receive_error = 0;                          ///< for the next call
     std::set<std::pair<int, int>> unknown_options;  ///< level and name

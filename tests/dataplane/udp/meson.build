@@ -1,10 +1,12 @@
 # fake_kernel.cpp stands between the transport and these calls.
 faked = []
-foreach name : ['bind', 'ioctl', 'recvfrom', 'recvmmsg', 'recvmsg', 'sendmmsg', 'sendmsg', 'sendto', 'setsockopt', 'socket']
+foreach name : ['bind', 'ioctl', 'recv', 'recvfrom', 'recvmmsg', 'recvmsg', 'sendmmsg', 'sendmsg', 'sendto', 'setsockopt',
+  'socket']
   faked += '-Wl,--wrap=' + name
 endforeach
 udp_tests = executable('udp-tests',
-  files('fake_kernel.cpp', 'receiver_test.cpp', 'send_news_test.cpp', 'sender_test.cpp', 'udp_transport_test.cpp'),
+  files('fake_kernel.cpp', 'hotline_test.cpp', 'receiver_test.cpp', 'send_news_test.cpp', 'sender_test.cpp',
+    'udp_transport_test.cpp'),
   dependencies: [udp_dep, gmock, gtest, threads],
   include_directories: include_directories('../../..'),
   cpp_args: isa_args,
