@@ -16,10 +16,12 @@ namespace {
 
 /// A datagram lands this far before the packet's payload, on a cache line.
 constexpr std::uint32_t kLeadBytes = kTxHeadroom % kCacheLine;
-/// A socket that has delivered this often in a row is busy, and the others are idle.
+/// Beside a socket that has delivered this often in a row, the others are polled about every 3 microseconds.
 constexpr std::size_t kBusyInARow = 8;
-/// How often an idle socket is polled: about every 3 microseconds. A hotline that has hung up gets an eighth of that.
-constexpr std::uint64_t kIdlePollTicks = 1U << 13U;
+constexpr std::uint64_t kBesideBusyTicks = 1U << 13U;
+/// One that has been silent for a second or two has no living peer, and is polled about every 50 microseconds.
+constexpr std::uint64_t kSilentTicks = std::uint64_t{1} << 32U;
+constexpr std::uint64_t kWhileSilentTicks = 1U << 17U;
 /// Enough bursts for the largest window.
 constexpr std::size_t kDrainsMax = 1024;
 
@@ -116,10 +118,13 @@ std::size_t Receiver::read_any(PoolCache& pool, std::span<Packet*> packets) {
 /// an application may poll seldom.
 bool Receiver::is_due(std::size_t index, std::uint64_t now) const {
     const Inlet& inlet = inlets_[index];
-    if (inlet.is_hotline() && !inlet.hotline->is_up()) {
-        return index == latest_ || now - inlet.polled_at >= 8 * kIdlePollTicks;
+    if (index == latest_) {
+        return true;
     }
-    return index == latest_ || latest_in_a_row_ < kBusyInARow || now - inlet.polled_at >= kIdlePollTicks;
+    if (inlet.heard_at == 0 || now - inlet.heard_at >= kSilentTicks) {
+        return now - inlet.polled_at >= kWhileSilentTicks;
+    }
+    return latest_in_a_row_ < kBusyInARow || now - inlet.polled_at >= kBesideBusyTicks;
 }
 
 std::size_t Receiver::read(Inlet& inlet, PoolCache& pool, std::span<Packet*> packets) {
@@ -148,6 +153,7 @@ std::size_t Receiver::read(Inlet& inlet, PoolCache& pool, std::span<Packet*> pac
 void Receiver::tend_hotline(Inlet& inlet, std::size_t got) {
     Hotline& hotline = *inlet.hotline;
     bool has_switched = false;
+    inlet.heard_at = got != 0 ? now_ : inlet.heard_at;
     if (inlet.is_hotline()) {
         has_switched = got != 0 && hotline.on_datagrams(now_, got);
         if (was_empty_) {
@@ -162,6 +168,7 @@ void Receiver::tend_hotline(Inlet& inlet, std::size_t got) {
         }
     }
     if (has_switched) [[unlikely]] {
+        inlet.heard_at = 0;
         draining_ = &inlet;
         drains_left_ = kDrainsMax;
     }

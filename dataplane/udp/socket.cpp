@@ -8,7 +8,6 @@
 #include <system_error>
 #include <utility>
 
-#include <ifaddrs.h>
 #include <netinet/in.h>
 #include <netinet/udp.h>
 #include <sys/socket.h>
@@ -27,26 +26,6 @@ bool set_option(const os::Descriptor& fd, int level, int name, int value) {
 
 os::Descriptor new_socket(IpAddress address) {
     return os::Descriptor(socket(address.is_v6() ? AF_INET6 : AF_INET, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
-}
-
-/// A link-local address means nothing without its interface. The scope stays 0 if none has it.
-SocketAddress own_address(IpAddress address, std::uint16_t port) {
-    SocketAddress own = SocketAddress::of(address, port);
-    ifaddrs* all = nullptr;
-    if (!address.is_link_local() || getifaddrs(&all) != 0) {
-        return own;
-    }
-    for (const ifaddrs* each = all; each != nullptr; each = each->ifa_next) {
-        if (each->ifa_addr != nullptr && each->ifa_addr->sa_family == AF_INET6) {
-            sockaddr_in6 found{};
-            std::memcpy(&found, each->ifa_addr, sizeof found);
-            if (IpAddress::load_v6(bytes_of(found.sin6_addr)) == address) {
-                own.v6.sin6_scope_id = found.sin6_scope_id;
-            }
-        }
-    }
-    freeifaddrs(all);
-    return own;
 }
 
 /// Returns what was granted. The kernel reports twice that.
@@ -130,7 +109,7 @@ int open_socket(Socket& socket, const SocketOptions& options, bool is_first) {
     if (!create(socket, options)) {
         return errno;
     }
-    SocketAddress own = own_address(socket.address, socket.port);
+    SocketAddress own = SocketAddress::of(socket.address, socket.port);
     socklen_t size = own.size();
     const auto share = [&] { return options.queues == 1 || set_option(socket.fd, SOL_SOCKET, SO_REUSEPORT, 1); };
     if (!(is_first || share()) || bind(socket.fd.get(), &own.any, size) != 0 || !share() ||
@@ -155,9 +134,6 @@ Error cannot_open(const Socket& socket, int error) {
     if (error == EAFNOSUPPORT) {
         return {Error::Kind::system,
                 what + "this machine has no " + socket.address.family() + "; use the other family"};
-    }
-    if (socket.address.is_link_local() && (error == EINVAL || error == ENODEV)) {
-        return {Error::Kind::system, what + "no interface has this link-local address (ip address shows them)"};
     }
     const bool is_limit = error == EMFILE || error == ENFILE;
     return {Error::Kind::system,
@@ -200,11 +176,11 @@ std::optional<bool> machine_has(IpAddress address) {
         return std::nullopt;
     }
     set_option(probe, SOL_IP, IP_BIND_ADDRESS_NO_PORT, 1);
-    const SocketAddress own = own_address(address, 0);
+    const SocketAddress own = SocketAddress::of(address, 0);
     if (bind(probe.get(), &own.any, own.size()) == 0) {
         return true;
     }
-    return errno == EADDRNOTAVAIL || errno == EINVAL ? std::optional(false) : std::nullopt;
+    return errno == EADDRNOTAVAIL ? std::optional(false) : std::nullopt;
 }
 
 }  // namespace bowline::dataplane::udp

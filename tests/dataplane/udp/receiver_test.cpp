@@ -134,11 +134,8 @@ TEST_F(UdpReceiver, OnAWildcardAFrameHasTheAddressThatWasAsked) {
 
 TEST_F(UdpReceiver, AnIdleFamilyIsPolledLessOftenYetHeard) {
     UdpNode both("udp", options_on({kLoopback4, kLoopback6}));
-    for (int i = 0; i < 8; ++i) {
-        a.send(a.way_to(both), run_of(1, 100));
-        both.receive(1);
-    }
-    // Even under a sanitizer, polls that cost no system call follow each other closely now and then.
+    a.send(a.way_to(both), run_of(1, 100));
+    both.receive(1);
     EXPECT_TRUE(eventually([&] {
         kernel.empty_polls = 0;
         for (int i = 0; i < 100; ++i) {

@@ -115,11 +115,6 @@ TEST_F(UdpTransportTest, WithoutIpv6InTheKernelOnlyItsWildcardBesideIpv4IsNoErro
     EXPECT_THAT(refusal(options_on({kAny4, kLoopback6})), HasSubstr("on ::1: this machine has no IPv6"));
 }
 
-TEST_F(UdpTransportTest, ALinkLocalAddressNeedsItsInterface) {
-    EXPECT_THAT(refusal(options_on({*wire::IpAddress::parse("fe80::b0:11:e")})),
-                HasSubstr("no interface has this link-local address"));
-}
-
 TEST_F(UdpTransportTest, WorksOnAKernelThatHasNoneOfTheFastWaysAndSaysSo) {
     kernel.unknown_options = {{SOL_UDP, UDP_SEGMENT}, {SOL_UDP, UDP_GRO}};
     kernel.has_batches = false;
