@@ -7,3 +7,15 @@ conformance_tests = executable('conformance-tests',
   override_options: unoptimized,
   implicit_include_directories: false)
 test('conformance', conformance_tests, suite: 'unit', timeout: 300)
+
+# EAL is incompatible with the sanitizers.
+if dpdk.found() and get_option('b_sanitize') == 'none'
+  dpdk_conformance_tests = executable('dpdk-conformance-tests',
+    conformance_suite, files('dpdk_rig.cpp'),
+    dependencies: [dpdk_port_dep, dataplane_dep, gtest],
+    include_directories: include_directories('../../..'),
+    cpp_args: isa_args,
+    override_options: unoptimized,
+    implicit_include_directories: false)
+  test('dpdk-conformance', dpdk_conformance_tests, suite: ['dpdk', 'devices'], timeout: 300)
+endif

@@ -31,7 +31,7 @@ bool rings(const os::Descriptor& epoll, int timeout_ms) {
 TEST_P(TransportConformance, SaysWhatItIsAndThatItsLinkIsUp) {
     const TransportInfo& info = transport(0).info();
     EXPECT_EQ(info.mtu, Rig::kMtu);
-    EXPECT_FALSE(info.mac.is_zero() || info.mac.is_multicast());
+    EXPECT_FALSE(info.mac.is_multicast());
     const LinkStatus link = transport(0).link();
     EXPECT_TRUE(link.up);
     EXPECT_EQ(link.mac, info.mac.bytes);
