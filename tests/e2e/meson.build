@@ -39,6 +39,9 @@ e2e_seconds = {
   'security': 240,
   'seed_bugs': 180,
   'stop_signals': 120,
+  'udp': 120,
+  'udp_loopback': 300,
+  'udp_network': 400,
   'unready_machine': 60,
   'veth_cat_loss': 480,
   'vlan': 120,
@@ -46,7 +49,7 @@ e2e_seconds = {
 }
 e2e_alone = ['embedded', 'examples', 'goodput_under_loss', 'hugepage_setup', 'market_data', 'moody_card', 'peer_restart',
   'stop_signals', 'workers']
-e2e_slow = ['clang', 'goodput_under_loss', 'packages']
+e2e_slow = ['clang', 'goodput_under_loss', 'packages', 'udp_loopback', 'udp_network']
 e2e_devices = ['capture', 'embedded', 'interface_returns', 'kernel_devices', 'memif_cat', 'memif_faults', 'moody_card',
   'observe', 'unready_machine', 'veth_cat_loss', 'workers']
 embedded = executable('embedded', 'embedded.c',

@@ -40,6 +40,31 @@ on_veth() {
     exec ip netns exec "$net-$node" env --default-signal=INT "$BOWLINE" "$subcommand" "${node_options[@]}" "$@"
 }
 
+# For `unprivileged`: root hands $work to a user without capabilities, with a copy of the command, since that user may
+# be unable to enter the folder of the build.
+prepare_unprivileged() {
+    as_user=(env --default-signal=INT "$BOWLINE")
+    ((EUID == 0)) || return 0
+    need_command setpriv
+    install -m 755 "$BOWLINE" "$work/bowline"
+    chown 65534:65534 "$work"
+    as_user=(setpriv --reuid=65534 --regid=65534 --clear-groups --bounding-set=-all --no-new-privs
+        env --default-signal=INT "$work/bowline")
+}
+
+# unprivileged SUBCOMMAND ARGUMENTS…: becomes the command, without any capability.
+unprivileged() {
+    exec "${as_user[@]}" "$@"
+}
+
+# on_udp a|b SUBCOMMAND ARGUMENTS…: runs the node in its namespace, on the kernel's sockets and without any capability.
+on_udp() {
+    local node=$1 subcommand=$2 node_options
+    shift 2
+    "${node}_is" "${udp_device:-udp}"
+    exec ip netns exec "$net-$node" "${as_user[@]}" "$subcommand" "${node_options[@]}" "$@"
+}
+
 # transfer MEDIUM FILE SECONDS [OPTIONS…]: cat from a to b; both must succeed and the file must arrive intact. The
 # processes are named `sender` and `receiver`; read their statistics afterwards with `figure`.
 transfer() {
