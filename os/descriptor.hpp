@@ -37,7 +37,8 @@ private:
     std::uint32_t generation_ = 0;
 };
 
-/// InChild::closed for a descriptor that somebody else owns, until leave_to_children(), which must come before it is closed.
+/// InChild::closed for a descriptor that somebody else owns, until leave_to_children(), which must come before it is
+/// closed.
 void close_in_children(int fd);
 void leave_to_children(int fd);
 
