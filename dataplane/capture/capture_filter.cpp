@@ -18,8 +18,11 @@ bool CaptureFilter::passes(std::span<const std::byte> frame) const {
     const wire::ParsedFrame parsed = wire::parse_frame(frame, nothing);
     if (!peer_ip.is_unspecified()) {
         const std::optional<wire::Arp> arp = wire::parse_arp(parsed);
+        const auto is_peer = [&](wire::IpAddress ip, std::uint16_t port) {
+            return ip == peer_ip && (peer_port == 0 || parsed.kind != wire::FrameClass::udp || port == peer_port);
+        };
         const bool is_peers = arp ? arp->sender_ip == peer_ip || arp->target_ip == peer_ip
-                                  : parsed.src_ip == peer_ip || parsed.dst_ip == peer_ip;
+                                  : is_peer(parsed.src_ip, parsed.src_port) || is_peer(parsed.dst_ip, parsed.dst_port);
         if (!is_peers) {
             return false;
         }

@@ -12,6 +12,7 @@ namespace bowline::dataplane {
 struct CaptureFilter {
     protocol::wire::IpAddress peer_ip;  ///< unspecified: any peer
     std::uint32_t types = 0;            ///< one bit per wire::Type; 0: all types and non-Bowline packets (ARP, ICMP)
+    std::uint16_t peer_port = 0;        ///< of its datagrams; 0: any
 
     [[nodiscard]] bool passes(std::span<const std::byte> frame) const;
 };

@@ -91,6 +91,13 @@ protocol::wire::IpAddress Roster::ip(std::size_t peer) const {
     return host_names_.contains(peer) && resolved_.contains(peer) ? resolved_.at(peer) : places_[peer].ip;
 }
 
+std::uint16_t Roster::telling_port(std::size_t peer) const {
+    const std::lock_guard lock(mutex_);
+    const bool ports_differ =
+        std::ranges::any_of(ports_, [&](std::uint16_t port) { return port != 0 && port != own_port_; });
+    return ports_differ ? ports_[peer] : std::uint16_t{0};
+}
+
 std::string Roster::address(std::size_t peer) const {
     const protocol::wire::IpAddress known = ip(peer);
     const std::lock_guard lock(mutex_);

@@ -48,6 +48,8 @@ public:
     [[nodiscard]] const std::string& name(std::size_t peer) const { return places_[peer].name; }
     /// Unspecified while a host name is unresolved.
     [[nodiscard]] protocol::wire::IpAddress ip(std::size_t peer) const;
+    /// The peer's port if its IP address may not be enough to tell it from other nodes; otherwise 0.
+    [[nodiscard]] std::uint16_t telling_port(std::size_t peer) const;
     /// For a person: the IP address, or else the host name; with the port unless that is this node's too.
     [[nodiscard]] std::string address(std::size_t peer) const;
     [[nodiscard]] bool is_configured(std::size_t peer) const {

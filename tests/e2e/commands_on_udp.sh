@@ -49,10 +49,13 @@ diagnose 1 -o port=7728 --address 0.0.0.0
 finds start stops "it is in use"
 
 step "stat and capture tell two peers of one address apart"
-start a on_udp a node --peer c=127.0.0.1:7729
+start a on_udp a node --peer c=127.0.0.1:7729 --peer d=nowhere.invalid
 wait_for 20 "the nodes to meet" says a "peer 'b' is up"
 "$BOWLINE" stat --socket "$work/a.sock" --once >"$work/stat.out"
 says stat '^b ' || fail "stat does not show b"
+start capture "$BOWLINE" capture "$work/d.pcapng" --socket "$work/a.sock" --peer d
+finish capture 20
+says capture "has no address yet" || fail "a peer without an address is captured"
 "$BOWLINE" capture "$work/b.pcapng" --socket "$work/a.sock" --peer b --count 6 >"$work/capture.out"
 kill -TERM "${pids[a]}" "${pids[b]}"
 finish_ok a 10
@@ -69,6 +72,7 @@ python3 - "$work/b.pcapng" "$work/record.pcapng" <<'END' || fail "a capture has 
 import pathlib, socket, struct, sys
 captured, recorded = (pathlib.Path(path).read_bytes() for path in sys.argv[1:])
 here = socket.inet_aton("127.0.0.1")
-assert here + struct.pack(">HH", 7727, 7728) in captured and here + struct.pack(">HH", 7727, 7729) not in captured
+assert struct.pack(">HH", 7727, 7728) in captured or struct.pack(">HH", 7728, 7727) in captured
+assert here + struct.pack(">HH", 7727, 7729) not in captured
 assert here + bytes(4) + struct.pack(">HH", 9, 9) in recorded
 END

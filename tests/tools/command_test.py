@@ -68,7 +68,7 @@ class CommandTest(unittest.TestCase):
         usable = {entry["device"]: entry["usable"] for entry in json.loads(bowline("devices", "--json").stdout)}
         self.assertEqual((usable["udp"], usable["null"]), (True, built["with_dpdk"]))
         etcd = ["-o", "views=etcd", "-o", "etcd=http://127.0.0.1:1", "-o", "cluster=x"]
-        on_udp = ["--name", "a", "--device", "udp"]
+        on_udp = ["--name", "a", "--device", "udp", "--address", "127.0.0.1"]
         for part, args in (("dpdk", ["node", *NODE]), ("dpdk", ["doctor", *NODE]), ("dpdk", ["bench", *NODE]),
                            ("dpdk", ["share", "--device", "null"]), ("etcd", ["key", "revoke", "b", *on_udp, *etcd]),
                            ("etcd", ["node", *on_udp, *etcd])):
