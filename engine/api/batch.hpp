@@ -18,11 +18,6 @@
 #include "engine/api/released_poll.hpp"
 #include "protocol/time.hpp"
 
-namespace bowline::dataplane {
-class MessageAges;
-struct Peer;
-}  // namespace bowline::dataplane
-
 namespace bowline::engine {
 class Poller;
 }
@@ -35,18 +30,13 @@ struct alignas(64) PeerState {
 
     EngineState* engine = nullptr;
     std::atomic<const void*> thread{nullptr};  ///< owning thread; nullptr: none yet
-    engine::Poller* poller = nullptr;          ///< that thread's. These pointers are valid until the engine has stopped
-    dataplane::Peer* inline_stream = nullptr;  ///< `stream`, if that thread is its worker
+    engine::Poller* poller = nullptr;          ///< that thread's, until the engine has stopped
     std::uint64_t accepted = 0;                ///< number of the last message
     std::uint64_t delivered = 0;
-    std::atomic<std::uint64_t> back_pressured{0};  ///< sends refused for lack of space; read by any thread
     dataplane::PeerIndex index = 0;
-    std::atomic<bool> up{false};  ///< as last reported to the application
-
-    // What a plain message does not need.
-    alignas(64) dataplane::Peer* stream = nullptr;  ///< while its worker has a thread, only for what the two share
-    dataplane::MessageAges* ages = nullptr;         ///< with `expire_after`
-    std::atomic<std::uint64_t> incarnation{0};      ///< as last reported to the application
+    std::atomic<bool> up{false};                   ///< as last reported to the application
+    std::atomic<std::uint64_t> incarnation{0};     ///< as last reported to the application
+    std::atomic<std::uint64_t> back_pressured{0};  ///< sends refused for lack of space; read by any thread
 };
 
 /// The messages and events that one poll delivers, in order, and the state of that poll. Allocates only in the

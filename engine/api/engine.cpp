@@ -61,14 +61,14 @@ SendResult detail::offer_message(PeerState& peer, std::span<const std::byte> byt
 }
 
 void detail::stamp(const PeerState& peer, protocol::Time time) {
-    if (peer.ages != nullptr) {
-        peer.ages->stamp(time, peer.accepted + 1, protocol::Duration::ns(peer.engine->config.expire_after_ns));
+    if (dataplane::MessageAges* const ages = peer.engine->owner.expires ? peer.poller->ages[peer.index] : nullptr) {
+        ages->stamp(time, peer.accepted + 1, protocol::Duration::ns(peer.engine->config.expire_after_ns));
     }
 }
 
 dataplane::SendProgress detail::progress_of(const PeerState& peer) {
     dataplane::SendProgress progress = peer.poller->progress_of(peer);
-    peer.stream->show(progress, peer.poller->batch.phase == Batch::Phase::collected);
+    peer.poller->stream_of(peer.index).show(progress, peer.poller->batch.phase == Batch::Phase::collected);
     if (peer.index == peer.engine->roster.capacity()) {
         progress.handled = std::min(progress.handled, peer.delivered);
     }
@@ -90,7 +90,8 @@ dataplane::SendProgress detail::progress_of(const PeerState& peer) {
         return send_by_detour(peer, bytes);
     }
     if (std::uint64_t number = 0;
-        peer.inline_stream != nullptr && peer.inline_stream->try_append(bytes.data(), bytes.size(), number)) {
+        engine.owner.inline_streams != nullptr &&
+        engine.owner.inline_streams[peer.index].try_append(bytes.data(), bytes.size(), number)) {
         peer.accepted = number;
         return {.status = SendStatus::accepted, .number = number};
     }
@@ -181,7 +182,7 @@ Result<void> Peer::deliver_fragments(bool on) {
     if (engine.stop.has_begun()) {
         return Error{Error::Kind::misuse, "the engine is stopping or has stopped"};
     }
-    state_->stream->reader.deliver_fragments(on);
+    state_->poller->stream_of(state_->index).reader.deliver_fragments(on);
     return {};
 }
 

@@ -19,7 +19,8 @@ SendStatus admission_of(const PeerState& peer) {
     if (peer.engine->stop.has_begun()) {
         return SendStatus::closed;
     }
-    const bool in_view = peer.stream->shared.in_view.load(std::memory_order_relaxed);
+    const bool in_view =
+        peer.engine->owner.poller->stream_of(peer.index).shared.in_view.load(std::memory_order_relaxed);
     return in_view ? SendStatus::accepted : SendStatus::excluded;
 }
 
@@ -38,7 +39,7 @@ void Senders::feed() {
         const std::uint64_t before = peer.accepted;
         line.blocked =
             !line.queue->feed(kFedPerPoll, [&](std::span<const std::byte> bytes, std::chrono::nanoseconds age) {
-                if (peer.ages != nullptr) {
+                if (peer.engine->owner.expires) {
                     stamp(peer, peer.engine->clock.now() - protocol::Duration::ns(age.count()));
                 }
                 return offer_message(peer, bytes);

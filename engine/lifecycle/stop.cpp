@@ -75,7 +75,7 @@ bool owner_has_unread(EngineState& engine) { return !engine.stop.is_unread && en
 bool peer_groups_have_unread(const EngineState& engine) {
     return std::ranges::any_of(engine.peers, [&](const PeerState& peer) {
         const void* const thread = peer.thread.load(std::memory_order_acquire);
-        const dataplane::ReceiveRing& ring = peer.stream->ring;
+        const dataplane::ReceiveRing& ring = engine.owner.poller->stream_of(peer.index).ring;
         return thread != nullptr && thread != engine.owner.thread && ring.consumed() != ring.readable();
     });
 }

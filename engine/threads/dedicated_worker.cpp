@@ -25,11 +25,10 @@ constexpr unsigned long kTimerSlackNs = 1000;  // the kernel default, 50 us, can
 DedicatedWorker::DedicatedWorker(const WorkerSetup& setup)
     : clock_(setup.clock),
       transport_(setup.transport),
-      peers_(setup.peers),
-      bells_(peers_.size()),
-      room_wanted_(peers_.size()),
+      bells_(setup.peers.size()),
+      room_wanted_(setup.peers.size()),
       idle_sleep_(Duration::ns(setup.config.idle_sleep_ns)) {
-    sleepers_.reserve(peers_.size());  // every peer group has a peer, so the worker never allocates
+    sleepers_.reserve(setup.peers.size());  // every peer group has a peer, so the worker never allocates
 }
 
 void DedicatedWorker::start(int cpu) {
@@ -89,9 +88,8 @@ Alarm* DedicatedWorker::alarm_of(const dataplane::Peer& peer) const {
     return found != sleepers_.end() ? found->alarm.get() : nullptr;
 }
 
-void DedicatedWorker::wake_application(PeerIndex index) {
-    const dataplane::Peer& peer = *peers_[index].stream;
-    peer.application->ring(index);
+void DedicatedWorker::wake_application(const dataplane::Peer& peer) {
+    peer.application->ring(peer.index);
     if (Alarm* const alarm = alarm_of(peer); alarm != nullptr) {
         alarm->ring();
     }
@@ -99,7 +97,7 @@ void DedicatedWorker::wake_application(PeerIndex index) {
 
 void DedicatedWorker::wake_those_with_room() {
     room_wanted_.answer([this](PeerIndex index) {
-        const dataplane::Peer& peer = *peers_[index].stream;
+        const dataplane::Peer& peer = stream_of(index);
         if (!peer.inbox->ring().empty() || peer.large.active()) {
             room_wanted_.ring(index);
         } else if (Alarm* const alarm = alarm_of(peer); alarm != nullptr) {

@@ -4,7 +4,6 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
-#include <span>
 #include <thread>
 #include <vector>
 
@@ -55,6 +54,8 @@ public:
 
     // — at any time —
 
+    [[nodiscard]] virtual dataplane::Peer& stream_of(dataplane::PeerIndex peer) = 0;
+    [[nodiscard]] virtual dataplane::MessageAges* ages_of(dataplane::PeerIndex peer) = 0;
     [[nodiscard]] virtual const dataplane::PortCounters& port_counters() const = 0;
     [[nodiscard]] virtual const dataplane::SteeringCounters& steering() const = 0;
 
@@ -67,7 +68,7 @@ protected:
     [[nodiscard]] bool is_ending() const { return end_.load(std::memory_order_acquire); }
     [[nodiscard]] bool has_sleepers() const { return !sleepers_.empty(); }
     /// Rings the doorbell of the peer's application, and its alarm if it has one.
-    void wake_application(dataplane::PeerIndex index);
+    void wake_application(const dataplane::Peer& peer);
     void wake_those_with_room();
     /// With `idle_sleep`, after each turn. True if it has slept.
     bool sleep_when_idle(protocol::Time now, bool has_work, std::uint64_t packets, protocol::Time deadline);
@@ -86,7 +87,6 @@ private:
 
     Clock clock_;
     dataplane::Transport& transport_;
-    std::span<const detail::PeerState> peers_;
     dataplane::Doorbells bells_;
     std::vector<Sleeper> sleepers_;
     dataplane::Doorbells room_wanted_;

@@ -47,6 +47,8 @@ public:
         seated_.worker.report_all();
     }
     [[nodiscard]] bool has_backlog() const override { return seated_.port.has_backlog(); }
+    dataplane::Peer& stream_of(dataplane::PeerIndex peer) override { return seated_.worker.peer(peer); }
+    dataplane::MessageAges* ages_of(dataplane::PeerIndex peer) override { return seated_.worker.ages_of(peer); }
     [[nodiscard]] const dataplane::PortCounters& port_counters() const override { return seated_.port.counters(); }
     [[nodiscard]] const dataplane::SteeringCounters& steering() const override { return seated_.port.steering(); }
 
@@ -90,7 +92,7 @@ private:
         }
     }
     [[gnu::noinline]] void wake_applications() {
-        seated_.worker.take_ready([this](PeerIndex peer) { wake_application(peer); });
+        seated_.worker.take_ready([this](PeerIndex peer) { wake_application(seated_.worker.peer(peer)); });
         wake_those_with_room();
     }
 

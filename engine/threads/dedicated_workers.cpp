@@ -37,7 +37,11 @@ std::vector<int> worker_cpus(const Config& config) {
 }
 
 DedicatedWorkers::DedicatedWorkers(const WorkerSetup& setup)
-    : spread_(setup.channels.spread), peers_(setup.peers), cpus_(worker_cpus(setup.config)), ways_(spread_) {}
+    : spread_(setup.channels.spread),
+      peers_(setup.peers),
+      expires_(setup.config.expire_after_ns > 0),
+      cpus_(worker_cpus(setup.config)),
+      ways_(spread_) {}
 
 Result<std::unique_ptr<Workers>> DedicatedWorkers::make(const WorkerSetup& setup, const MakeWorker& make_worker) {
     std::unique_ptr<DedicatedWorkers> all(new DedicatedWorkers(setup));
@@ -50,7 +54,7 @@ Result<std::unique_ptr<Workers>> DedicatedWorkers::make(const WorkerSetup& setup
     all->owner_ = std::make_unique<RemotePoller>(*all, setup.owners_batch);
     for (detail::PeerState& peer : setup.peers) {
         peer.poller = all->owner_.get();
-        peer.stream->application = &all->owner_->bells();
+        all->stream_of(peer.index).application = &all->owner_->bells();
     }
     return std::unique_ptr<Workers>(std::move(all));
 }
@@ -89,7 +93,7 @@ void DedicatedWorkers::give(std::span<const dataplane::PeerIndex> members, Remot
     ask_all([&](const DedicatedWorker& asked) {
         for (const dataplane::PeerIndex index : members) {
             if (&worker_of(index) == &asked) {
-                peers_[index].stream->application = &to.bells();
+                stream_of(index).application = &to.bells();
             }
         }
     });

@@ -26,6 +26,10 @@ public:
 
     [[nodiscard]] DedicatedWorker& worker_of(dataplane::PeerIndex peer) const { return *workers_[spread_.owner(peer)]; }
     [[nodiscard]] std::span<detail::PeerState> peers() const { return peers_; }
+    [[nodiscard]] dataplane::Peer& stream_of(dataplane::PeerIndex peer) const {
+        return worker_of(peer).stream_of(peer);
+    }
+    [[nodiscard]] bool expires() const { return expires_; }
     [[nodiscard]] bool have_ended() const { return have_ended_.load(std::memory_order_acquire); }
     /// See DedicatedWorker::set_alarm().
     void set_alarm(const dataplane::Doorbells& bells, const std::shared_ptr<Alarm>& alarm);
@@ -33,6 +37,7 @@ public:
     void give(std::span<const dataplane::PeerIndex> members, RemotePoller& to, const void* thread);
 
     RemotePoller& owners_poller() override { return *owner_; }
+    dataplane::Peer* inline_streams() override { return nullptr; }
     DedicatedWorkers* dedicated() override { return this; }
     void start() override;
     void turn_unread() override {}
@@ -52,6 +57,7 @@ private:
 
     dataplane::Spread spread_;
     std::span<detail::PeerState> peers_;
+    bool expires_;
     std::vector<int> cpus_;
     dataplane::HandOver ways_;
     std::vector<std::unique_ptr<DedicatedWorker>> workers_;

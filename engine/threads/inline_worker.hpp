@@ -31,7 +31,9 @@ public:
         now = batch.began = clock_.now();
         for (detail::PeerState& peer : peers_) {
             peer.poller = this;
-            peer.inline_stream = peer.stream;
+            if (setup.config.expire_after_ns > 0) {
+                ages.push_back(seated_.worker.ages_of(peer.index));
+            }
         }
         control_.serve_inline(setup.owners_alarm, batch.worker_waits);
     }
@@ -112,9 +114,10 @@ public:
         seated_.worker.finish_batch();
         batch.phase = detail::Batch::Phase::idle;
     }
+    dataplane::Peer& stream_of(dataplane::PeerIndex peer) override { return seated_.worker.peer(peer); }
     bool has_unread() override { return seated_.worker.readable(); }
-    [[nodiscard]] dataplane::SendProgress progress_of(const detail::PeerState& peer) const override {
-        return dataplane::SendProgress(peer.stream->send);
+    [[nodiscard]] dataplane::SendProgress progress_of(const detail::PeerState& peer) override {
+        return dataplane::SendProgress(stream_of(peer.index).send);
     }
     void begin_stop() override {}  // report_all() comes before the next send could
     void read_leftovers() override {
@@ -135,6 +138,7 @@ public:
     // — Workers —
 
     Poller& owners_poller() override { return *this; }
+    dataplane::Peer* inline_streams() override { return &stream_of(0); }
     DedicatedWorkers* dedicated() override { return nullptr; }
     void start() override { thread_ = transport_.enter_thread(); }
     void turn_unread() override {

@@ -4,8 +4,10 @@
 #include <cstdint>
 #include <memory>
 #include <span>
+#include <vector>
 
 #include "bowline/engine.hpp"
+#include "dataplane/message_ages.hpp"
 #include "dataplane/offer.hpp"
 #include "dataplane/peer.hpp"
 #include "dataplane/send_progress.hpp"
@@ -43,9 +45,11 @@ public:
     /// The program has had the items before `batch.next`.
     virtual void finish_collected() = 0;
 
+    /// While the peer's worker has a thread of its own, only for what the two share.
+    [[nodiscard]] virtual dataplane::Peer& stream_of(dataplane::PeerIndex peer) = 0;
     [[nodiscard]] virtual bool has_unread() = 0;
     /// How sending to the peer stands.
-    [[nodiscard]] virtual dataplane::SendProgress progress_of(const detail::PeerState& peer) const = 0;
+    [[nodiscard]] virtual dataplane::SendProgress progress_of(const detail::PeerState& peer) = 0;
     /// Refuses further messages.
     virtual void begin_stop() = 0;
     /// Once the workers have ended: fills the batch with what is left, at least its events, and takes it for handled.
@@ -54,8 +58,9 @@ public:
     [[nodiscard]] virtual std::unique_ptr<Waiter> make_waiter(Waiter::Setup setup) = 0;
 
     detail::Batch& batch;
-    protocol::Time now;        ///< what an inline worker takes for the time of a send
-    Waiter* waiter = nullptr;  ///< once the thread has waited
+    protocol::Time now;                         ///< what an inline worker takes for the time of a send
+    Waiter* waiter = nullptr;                   ///< once the thread has waited
+    std::vector<dataplane::MessageAges*> ages;  ///< with `expire_after`: Worker::ages_of(), by peer
 
 private:
     const Kind kind_;

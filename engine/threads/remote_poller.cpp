@@ -21,7 +21,7 @@ std::vector<dataplane::RemoteApplication::Line> lines_to(const DedicatedWorkers&
     std::vector<dataplane::RemoteApplication::Line> lines;
     lines.reserve(workers.peers().size());
     for (const detail::PeerState& peer : workers.peers()) {
-        lines.push_back({peer.stream, &workers.worker_of(peer.index).bells()});
+        lines.push_back({&workers.stream_of(peer.index), &workers.worker_of(peer.index).bells()});
     }
     return lines;
 }
@@ -54,7 +54,13 @@ RemotePoller::RemotePoller(DedicatedWorkers& workers, detail::Batch& to_fill)
       workers_(workers),
       peers_(workers.peers()),
       bells_(peers_.size()),
-      application_(lines_to(workers), bells_) {}
+      application_(lines_to(workers), bells_) {
+    for (std::size_t i = 0; workers.expires() && i < peers_.size(); ++i) {
+        ages.push_back(workers.worker_of(peers_[i].index).ages_of(peers_[i].index));
+    }
+}
+
+dataplane::Peer& RemotePoller::stream_of(dataplane::PeerIndex peer) { return workers_.stream_of(peer); }
 
 bool RemotePoller::report_unseen(std::span<const dataplane::PeerIndex> members) {
     bool any = false;
@@ -66,8 +72,8 @@ bool RemotePoller::report_unseen(std::span<const dataplane::PeerIndex> members) 
 
 void RemotePoller::collect(std::size_t limit) { PollPath<Kind::remote>::begin_poll(*this, limit); }
 
-dataplane::SendProgress RemotePoller::progress_of(const detail::PeerState& peer) const {
-    const dataplane::Peer& stream = *peer.stream;
+dataplane::SendProgress RemotePoller::progress_of(const detail::PeerState& peer) {
+    const dataplane::Peer& stream = stream_of(peer.index);
     // Whoever has seen an answer expects the question to be acknowledged. The worker is then in mid-turn.
     while (!stream.inbox->progress().covers(stream.reader.position()) && !workers_.have_ended()) {
         std::this_thread::yield();

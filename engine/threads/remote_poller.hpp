@@ -68,8 +68,9 @@ public:
     void collect(std::size_t limit) override;
     void after_collecting() override {}
     void finish_collected() override { end_poll(); }
+    dataplane::Peer& stream_of(dataplane::PeerIndex peer) override;
     bool has_unread() override { return application_.has_unread(); }
-    [[nodiscard]] dataplane::SendProgress progress_of(const detail::PeerState& peer) const override;
+    [[nodiscard]] dataplane::SendProgress progress_of(const detail::PeerState& peer) override;
     void begin_stop() override { application_.begin_stop(); }
     void read_leftovers() override;
     std::unique_ptr<Waiter> make_waiter(Waiter::Setup setup) override;

@@ -24,12 +24,6 @@ struct SeatedWorker {
         if (setup.host != nullptr) {
             port.join(setup.host->board(config.number), setup.host->uplink(), setup.sizing.backlog_pkts);
         }
-        for (detail::PeerState& peer : setup.peers) {
-            if (setup.channels.spread.owner(peer.index) == config.number) {
-                peer.stream = &worker.peer(peer.index);
-                peer.ages = worker.ages_of(peer.index);
-            }
-        }
     }
     /// Reclaims the frames that the control thread, which has ended, left in the notice ring.
     ~SeatedWorker() {

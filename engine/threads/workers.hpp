@@ -37,7 +37,7 @@ struct WorkerSetup {
     ControlThread& control;
     const Records::Recorders& recorders;
     const Clock& clock;
-    std::span<detail::PeerState> peers;  ///< the workers fill in their part
+    std::span<detail::PeerState> peers;  ///< each is given its poller
     detail::Batch& owners_batch;
     Alarm& owners_alarm;
 };
@@ -53,6 +53,8 @@ public:
     Workers& operator=(const Workers&) = delete;
 
     [[nodiscard]] virtual Poller& owners_poller() = 0;
+    /// The worker's peers, side by side, if the owner's thread is the worker; otherwise nullptr.
+    [[nodiscard]] virtual dataplane::Peer* inline_streams() = 0;
     /// nullptr in inline mode.
     [[nodiscard]] virtual DedicatedWorkers* dedicated() = 0;
 

@@ -151,7 +151,8 @@ static void exchange(const char* name, const char* other, const char* device, co
 
     CHECK_OK(bowline_engine_counters(node.engine, &counters));
     for (size_t i = 0; i < bowline_counters_count(counters); ++i) {
-        if (strcmp(bowline_counters_name(counters, i), strncmp(device, "host", 4) == 0 ? "host_rx_packets" : "device_rx_packets") == 0) {
+        if (strcmp(bowline_counters_name(counters, i),
+                   strncmp(device, "host", 4) == 0 ? "host_rx_packets" : "device_rx_packets") == 0) {
             number = bowline_counters_value(counters, i);
         }
     }
