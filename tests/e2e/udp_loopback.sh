@@ -39,6 +39,11 @@ without() {
     transfer on_loopback "$work/file" 60 -o "device=udp,$1"
 }
 
+# No usual net.core.rmem_max has room for this one.
+the_largest_window() {
+    transfer on_loopback "$work/file" 60 -o window=16384 -o congestion=fixed
+}
+
 ten_nodes() {
     local i j peers
     for i in {0..9}; do
@@ -209,7 +214,7 @@ a_killed_handler_is_replaced() {
     stop_node b
 }
 
-cases=(ipv6 'without gso=off' 'without gro=off' ten_nodes replies_come_from_the_address_that_was_asked keys host_beside_it
-    a_waiting_program_sleeps_and_is_woken several_workers capture a_stopped_handler_loses_nothing a_killed_handler_is_replaced
-    a_peer_by_name_that_moves)
+cases=(ipv6 'without gso=off' 'without gro=off' the_largest_window ten_nodes replies_come_from_the_address_that_was_asked
+    keys host_beside_it a_waiting_program_sleeps_and_is_woken several_workers capture a_stopped_handler_loses_nothing
+    a_killed_handler_is_replaced a_peer_by_name_that_moves)
 run_cases "$@"

@@ -7,7 +7,7 @@ source "$(dirname "$0")/nodes.sh"
 source "$(dirname "$0")/device_cases.sh"
 need_bowline
 need_root "network namespaces"
-need_command ethtool
+need_command ethtool ss
 prepare_unprivileged
 net_make
 random_file "$work/file" 3000000
@@ -96,6 +96,25 @@ an_address_goes_and_returns() {
     end_stream 200
 }
 
+# has_hotline a|b ADDRESS
+has_hotline() {
+    [[ -n $(in_ns "$1" ss -Hun dst "$2") ]]
+}
+
+# Both are on wildcards, and each has a socket that is connected from the address that goes.
+a_conversation_outlives_its_address() {
+    start echo on_udp b echo -o address=:7727 -o suspect_after=5min
+    start ping on_udp a ping b --rate 1000 --time 1h -o address=:7727 -o suspect_after=5min
+    wait_for 30 "a's connected socket" has_hotline a "$address_b"
+    wait_for 30 "b's connected socket" has_hotline b "$address_a"
+    address delete a
+    await_text ping "cannot send to $address_b"
+    address add a
+    wait_for 60 "the conversation to go on" has_hotline a "$address_b"
+    kill_hard ping
+    stop_node echo
+}
+
 a_firewall_forbids_it_for_a_while() {
     start_stream
     seq 1 100 >&3
@@ -164,7 +183,7 @@ needs_finished_checksums() {
 }
 
 cases=('ipv4 on' 'ipv4 off' 'loss on' 'loss off' an_address_comes_late an_address_goes_and_returns
-    a_firewall_forbids_it_for_a_while the_route_is_narrower_than_mtu unreachable_peers_hold_up_nobody
-    'against af_packet a' 'against af_packet b' 'needs_finished_checksums af_packet' ipv6
-    'against af_xdp b')
+    a_conversation_outlives_its_address a_firewall_forbids_it_for_a_while the_route_is_narrower_than_mtu
+    unreachable_peers_hold_up_nobody 'against af_packet a' 'against af_packet b' 'needs_finished_checksums af_packet'
+    ipv6 'against af_xdp b')
 run_cases "$@"
