@@ -6,7 +6,6 @@
 #include <rte_ethdev.h>
 
 #include "dataplane/dpdk/eal/dpdk_log.hpp"
-#include "dataplane/dpdk/eal/telemetry_socket.hpp"
 
 namespace bowline::dataplane::dpdk {
 namespace {
@@ -52,7 +51,6 @@ milliseconds DeviceKeeper::step() {
         port_->tend();
     }
     publish();
-    keep_telemetry_socket();
     if (!port_->info.shared_interface.empty()) {
         return kPauseShared;
     }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cctype>
 #include <charconv>
+#include <chrono>
 #include <exception>
 #include <mutex>
 #include <set>
@@ -11,6 +12,7 @@
 #include <rte_telemetry.h>
 
 #include "dataplane/dpdk/dpdk_version.hpp"
+#include "dataplane/dpdk/eal/telemetry_socket.hpp"
 
 namespace bowline::dataplane::dpdk {
 namespace {
@@ -163,9 +165,15 @@ Telemetry::Telemetry(std::vector<TelemetryCommand> list) {
             rte_telemetry_register_cmd(command.name.c_str(), answer, command.help.c_str());
         }
     }
+    socket_keeper_.repeat([] {
+        keep_telemetry_socket();
+        return std::chrono::seconds(1);
+    });
 }
 
 Telemetry::~Telemetry() {
+    socket_keeper_.repeat({});
+    socket_keeper_.call([] {}, std::chrono::seconds(2));  // so that it is idle, and can be joined
     Commands& all = commands();
     const std::lock_guard lock(all.mutex);
     all.list.clear();

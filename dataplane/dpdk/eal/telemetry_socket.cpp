@@ -1,7 +1,6 @@
 #include "dataplane/dpdk/eal/telemetry_socket.hpp"
 
 #include <atomic>
-#include <chrono>
 #include <cstdlib>
 #include <filesystem>
 #include <mutex>
@@ -30,7 +29,6 @@ struct KeptSocket {
     os::KeptFolder folder;
     os::Descriptor file;  ///< reaches the socket even when its name is gone
     std::optional<os::Rights> rights;
-    std::chrono::steady_clock::time_point look_at;
     std::mutex mutex;
 };
 
@@ -79,7 +77,6 @@ void link_socket() {
                                   os::KeptFolder(name.parent_path()),
                                   {},
                                   {},
-                                  {},
                                   {}};
             note_file();
             std::atexit([] { is_exiting = true; });  // runs before DPDK's, which removes the socket for good
@@ -99,12 +96,7 @@ void keep_telemetry_socket() {
         return;
     }
     const std::lock_guard lock(kept->mutex);
-    const std::chrono::steady_clock::time_point now = std::chrono::steady_clock::now();
-    if (is_exiting || now < kept->look_at) {
-        return;
-    }
-    kept->look_at = now + std::chrono::seconds(1);
-    if (!kept->folder.keep()) {
+    if (is_exiting || !kept->folder.keep()) {
         return;
     }
     if (std::optional<os::Rights> seen = os::Rights::of(kept->name)) {

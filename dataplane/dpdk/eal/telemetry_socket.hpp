@@ -14,7 +14,7 @@ public:
     TelemetrySocketKeeper& operator=(const TelemetrySocketKeeper&) = delete;
 };
 
-/// Makes the socket and its folder again if they have been removed. It looks at most once a second. Any thread.
+/// Makes the socket and its folder again if they have been removed. Any thread.
 void keep_telemetry_socket();
 
 }  // namespace bowline::dataplane::dpdk
