@@ -10,20 +10,46 @@ std::size_t sent_capacity(const protocol::Settings& settings) {
     return std::bit_ceil(std::size_t{settings.window_pkts} + settings.send_queue_pkts);
 }
 
+/// Up to what was reserved, which is a power of two.
+template <typename T>
+void fill(std::vector<T>& elements) {
+    elements.resize(std::bit_floor(elements.capacity()));
+}
+
 }  // namespace
 
-SendingWindow::SendingWindow(const protocol::Settings& settings)
-    : sent(sent_capacity(settings)), resent(2 * sent_capacity(settings)), lost(2 * sent_capacity(settings)) {}
+SendingWindow::SendingWindow(const protocol::Settings& settings) {
+    sent.reserve(sent_capacity(settings));
+    resent.reserve(2 * sent_capacity(settings));
+    lost.reserve(2 * sent_capacity(settings));
+}
 
-ReceivingWindow::ReceivingWindow(const protocol::Settings& settings)
-    : slots(settings.window_pkts), bits((settings.window_pkts + 63) / 64) {}
+void SendingWindow::prepare() {
+    fill(sent);
+    fill(resent);
+    fill(lost);
+    is_prepared = true;
+}
 
-WindowPool::WindowPool(const protocol::Settings& settings, std::size_t count) {
+ReceivingWindow::ReceivingWindow(const protocol::Settings& settings) : bits((settings.window_pkts + 63) / 64) {
+    slots.reserve(settings.window_pkts);
+}
+
+void ReceivingWindow::prepare() {
+    fill(slots);
+    is_prepared = true;
+}
+
+WindowPool::WindowPool(const protocol::Settings& settings, std::size_t count, std::size_t ready) {
     sending_.reserve(count);
     receiving_.reserve(count);
     for (std::size_t i = 0; i < count; ++i) {
         free_sending_.push_back(&sending_.emplace_back(settings));
         free_receiving_.push_back(&receiving_.emplace_back(settings));
+        if (count - i <= ready) {  // the last are lent first
+            sending_.back().prepare();
+            receiving_.back().prepare();
+        }
     }
 }
 

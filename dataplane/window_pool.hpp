@@ -12,20 +12,26 @@ namespace bowline::dataplane {
 
 /// Storage for a peer's send window and queue when its few built-in entries are not enough.
 struct SendingWindow {
+    /// Allocates, but touches nothing: see prepare().
     explicit SendingWindow(const protocol::Settings& settings);
+    /// Before the first use. Allocates nothing.
+    void prepare();
     [[nodiscard]] protocol::SendStream::Storage storage() { return {.window = sent, .resent = resent, .lost = lost}; }
 
     std::vector<protocol::SentPacket> sent;
     std::vector<protocol::LossDetector::Resent> resent;
     std::vector<protocol::Seqno> lost;
+    bool is_prepared = false;
 };
 
 /// The receive counterpart of SendingWindow. Its bits are clear whenever it is not lent.
 struct ReceivingWindow {
     explicit ReceivingWindow(const protocol::Settings& settings);
+    void prepare();
 
     std::vector<ReceiveRing::Slot> slots;
     std::vector<std::uint64_t> bits;
+    bool is_prepared = false;
 };
 
 /// A fixed number of full windows per direction, allocated at start and lent on demand: among thousands of peers, few
@@ -34,7 +40,9 @@ struct ReceivingWindow {
 /// LIFO, since the last window returned is still in cache. Owner: the worker.
 class WindowPool {
 public:
-    WindowPool(const protocol::Settings& settings, std::size_t count);
+    /// `ready` of the `count` cost memory from the start, so that their first use is as quick as any. The others do
+    /// once they have been lent.
+    WindowPool(const protocol::Settings& settings, std::size_t count, std::size_t ready);
 
     /// nullptr: all are lent.
     [[nodiscard]] SendingWindow* take_sending() { return take(free_sending_); }
@@ -51,6 +59,9 @@ private:
         }
         Window* const window = free.back();
         free.pop_back();
+        if (!window->is_prepared) [[unlikely]] {
+            window->prepare();
+        }
         return window;
     }
 

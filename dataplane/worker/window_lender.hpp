@@ -15,9 +15,9 @@ public:
     /// How long an idle peer keeps a full window: a burst seldom comes alone.
     static constexpr protocol::Duration kLentFor = protocol::Duration::us(250);
 
-    /// Has `count` windows for each direction.
-    WindowLender(const protocol::Settings& settings, std::size_t count, WorkerCounters& counters)
-        : pool_(settings, count), settings_(settings), counters_(counters) {}
+    /// Has `count` windows for each direction; see WindowPool for `ready`.
+    WindowLender(const protocol::Settings& settings, std::size_t count, std::size_t ready, WorkerCounters& counters)
+        : pool_(settings, count, ready), settings_(settings), counters_(counters) {}
 
     /// False if the peer has one already, or none is left.
     bool lend_sending(Peer& peer);

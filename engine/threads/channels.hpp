@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <bit>
 #include <cstddef>
 #include <cstdint>
@@ -15,11 +16,12 @@ namespace bowline::engine {
 /// All that the control thread shares with the workers.
 struct Channels {
     Channels(std::uint16_t workers, std::uint16_t peers) : spread(workers, peers), activity(peers) {
-        constexpr std::size_t kCommands = 1024;
+        // A command is large, and control waits if it must, so few peers get a short ring.
+        const std::size_t commands = std::clamp<std::size_t>(std::bit_ceil(std::size_t{8} * peers), 256, 1024);
         constexpr std::size_t kFrameNotices = 1024;  // maximum frames queued for the control thread
         for (std::uint16_t i = 0; i < workers; ++i) {
             links.push_back(std::make_unique<WorkerLink>(
-                kCommands, std::bit_ceil(kFrameNotices + dataplane::kNoticesPerPeer * peers)));
+                commands, std::bit_ceil(kFrameNotices + dataplane::kNoticesPerPeer * peers)));
         }
     }
 

@@ -96,6 +96,14 @@ c_api_test = executable('c-api-test', 'c_api_test.c',
   implicit_include_directories: false)
 test('c-api', c_api_test, suite: api_suites + 'devices', timeout: 120)
 
+if not is_sanitized
+  test('footprint', executable('footprint-test', 'footprint_test.c',
+    link_with: shared_lib,
+    include_directories: public_include,
+    c_args: '-D_XOPEN_SOURCE=700',
+    implicit_include_directories: false), suite: api_suites)
+endif
+
 if dpdk.found()
   # Starts engines in forked children, so the parent must not run any DPDK code.
   test('memory', executable('memory-tests', 'memory_test.cpp', kwargs: as_a_library), suite: 'dpdk', timeout: 120)
