@@ -124,12 +124,11 @@ Error cannot_open(const Socket& socket, int error) {
     const std::string port = "UDP port " + std::to_string(socket.port);
     const std::string what = "cannot open " + port + " on " + socket.address.to_string() + ": ";
     if (error == EADDRINUSE) {
-        return {
-            Error::Kind::system,
-            what + "it is in use, perhaps by another node (ss -ulpn shows by whom); give this one another udp_port"};
+        return {Error::Kind::system,
+                what + "it is in use, perhaps by another node (ss -ulpn shows by whom); give this one another `port`"};
     }
     if (error == EACCES && socket.port != 0 && socket.port < 1024) {
-        return {Error::Kind::system, what + "it needs a privilege; choose a udp_port from 1024 on"};
+        return {Error::Kind::system, what + "it needs a privilege; choose a `port` from 1024 on"};
     }
     if (error == EAFNOSUPPORT) {
         return {Error::Kind::system,

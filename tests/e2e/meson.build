@@ -42,6 +42,7 @@ e2e_seconds = {
   'udp': 120,
   'udp_loopback': 300,
   'udp_network': 400,
+  'udp_released': 900,
   'unready_machine': 60,
   'veth_cat_loss': 480,
   'vlan': 120,
@@ -49,9 +50,11 @@ e2e_seconds = {
 }
 e2e_alone = ['embedded', 'examples', 'goodput_under_loss', 'hugepage_setup', 'market_data', 'moody_card', 'peer_restart',
   'stop_signals', 'workers']
-e2e_slow = ['clang', 'goodput_under_loss', 'packages', 'udp_loopback', 'udp_network']
+e2e_slow = ['clang', 'goodput_under_loss', 'packages', 'udp_loopback', 'udp_network', 'udp_released']
 e2e_devices = ['capture', 'embedded', 'interface_returns', 'kernel_devices', 'memif_cat', 'memif_faults', 'moody_card',
   'observe', 'unready_machine', 'veth_cat_loss', 'workers']
+# These need neither DPDK, etcd nor metrics.
+e2e_small = ['commands_on_udp', 'udp', 'udp_loopback']
 embedded = executable('embedded', 'embedded.c',
   link_with: shared_lib,
   include_directories: public_include,
@@ -68,8 +71,12 @@ installed = [static_lib] + bench_helpers + pages
 e2e_needs = {'embedded': embedded, 'examples': examples, 'guest': landlord, 'install': installed, 'market_data': examples,
   'packages': installed}
 foreach scenario, seconds : e2e_seconds
+  if not is_complete and scenario not in e2e_small
+    continue
+  endif
   test(scenario, files(scenario + '.sh'),
-    suite: ['e2e'] + (scenario in e2e_slow ? ['slow'] : []) + (scenario in e2e_devices ? ['devices'] : []),
+    suite: ['e2e'] + (scenario in e2e_slow ? ['slow'] : []) + (scenario in e2e_devices ? ['devices'] : [])
+      + (scenario in e2e_small ? ['small'] : []),
     is_parallel: scenario not in e2e_alone,
     priority: scenario in e2e_alone ? 0 : seconds,  # the longest start first
     timeout: seconds,
@@ -80,4 +87,6 @@ foreach scenario, seconds : e2e_seconds
     ],
     depends: [bowline, shared_lib] + e2e_needs.get(scenario, []))
 endforeach
-test('demo', files('../../run'), args: 'demo', depends: bowline_demo, suite: 'e2e', is_parallel: false, timeout: 900)
+if is_complete
+  test('demo', files('../../run'), args: 'demo', depends: bowline_demo, suite: 'e2e', is_parallel: false, timeout: 900)
+endif

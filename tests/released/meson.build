@@ -5,7 +5,7 @@ test('released-packets', executable('packets-tests', 'packets_test.cpp',
   override_options: quick_to_compile,
   implicit_include_directories: false))
 
-if get_option('b_sanitize') != 'none'
+if is_sanitized or not is_complete
   subdir_done()
 endif
 

@@ -13,4 +13,4 @@ udp_tests = executable('udp-tests',
   link_args: faked,
   override_options: unoptimized,
   implicit_include_directories: false)
-test('udp', udp_tests, suite: ['unit', 'tsan'], timeout: 300)
+test('udp-sockets', udp_tests, suite: ['unit', 'tsan'], timeout: 300)
