@@ -16,7 +16,7 @@ Result<std::unique_ptr<Capture>> Capture::start(CaptureTap& tap, SetTap set_tap,
     LargeBuffer memory(options.queue_bytes);
     if (memory.bytes().empty()) {
         return Error{Error::Kind::system, "no memory for packet copies (" + std::to_string(options.queue_bytes >> 20U) +
-                                              " MiB): raise the node's limit (ulimit -v)"};
+                                              " MiB): for the node, " + os::kRaiseMemoryLimit};
     }
     std::unique_ptr<Capture> capture(new Capture(tap, std::move(set_tap), options.lease));
     capture->file_.emplace(*std::move(file));

@@ -6,6 +6,7 @@
 #include <sys/mman.h>
 
 #include "dataplane/pool/poison.hpp"
+#include "os/memory_limit.hpp"
 
 namespace bowline::dataplane {
 namespace {
@@ -28,8 +29,8 @@ Result<std::unique_ptr<PacketPool>> PacketPool::make(std::uint32_t packets, std:
         mmap(nullptr, bytes, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
     if (memory == MAP_FAILED) {
         return Error{Error::Kind::system, "cannot reserve " + std::to_string(bytes >> 20U) +
-                                              " MB of address space for packets: raise the limit (ulimit -v), or "
-                                              "lower packet_pool"};
+                                              " MB of address space for packets: lower packet_pool, or " +
+                                              os::kRaiseMemoryLimit};
     }
     // With a transparent huge page the first packet would cost 2 MiB, and its fault would stall the worker.
     madvise(memory, bytes, MADV_NOHUGEPAGE);

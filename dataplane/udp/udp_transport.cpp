@@ -16,6 +16,7 @@
 #include "dataplane/udp/socket.hpp"
 #include "dataplane/udp/socket_buffer.hpp"
 #include "dataplane/udp/udp_port.hpp"
+#include "os/memory_limit.hpp"
 #include "protocol/check.hpp"
 #include "protocol/wire/kernel_mac.hpp"
 
@@ -98,7 +99,7 @@ Result<std::unique_ptr<UdpTransport>> UdpTransport::open(const DeviceSpec& spec,
         LargeBuffer sidings(Receiver::kReadsMax * Receiver::kSidingBytes);
         if (sidings.bytes().empty()) {
             return Error{Error::Kind::system,
-                         "cannot reserve address space for received packets: raise the limit (ulimit -v)"};
+                         std::string("cannot reserve address space for received packets: ") + os::kRaiseMemoryLimit};
         }
         madvise(sidings.bytes().data(), sidings.bytes().size(), MADV_NOHUGEPAGE);
         transport->queues_.push_back(std::make_unique<Queue>(std::move(of_queue), std::move(sidings)));

@@ -106,8 +106,9 @@ Result<Sender> Engine::open_sender(Peer peer, std::size_t queue_bytes) try {
     auto queue = std::make_shared<detail::SenderQueue>(queue_bytes, state_->config.message_max, state_->owner.alarm,
                                                        state_->config.expire_after());
     if (!queue->is_usable()) {
-        return Error{Error::Kind::system,
-                     "no address space for the sender's queue: lower queue_bytes or raise the limit (ulimit -v)"};
+        return Error{
+            Error::Kind::system,
+            std::string("no address space for the sender's queue: lower queue_bytes or ") + os::kRaiseMemoryLimit};
     }
     state_->owner.senders.add(*peer.state_, queue);
     state_->owner.end_plain_polls();

@@ -183,7 +183,7 @@ Result<void> Start::make_records() {
         if (!state_.recorders.back()->has_memory()) {
             return Error{Error::Kind::system, "no address space for the statistics of " +
                                                   std::to_string(state_.roster.capacity()) +
-                                                  " peers: raise the limit (ulimit -v)"};
+                                                  " peers: " + os::kRaiseMemoryLimit};
         }
     }
     state_.records = std::make_unique<Records>(state_.roster, state_.recorders, state_.clock);

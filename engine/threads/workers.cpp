@@ -3,6 +3,7 @@
 #include <string>
 
 #include "engine/members/roster.hpp"
+#include "os/memory_limit.hpp"
 
 namespace bowline::engine {
 
@@ -19,7 +20,7 @@ void add_port_counters(std::span<const dataplane::PortCounters* const> ports, st
 Error no_address_space(const Config& config) {
     return {Error::Kind::system,
             "no address space for messages of message_max = " + std::to_string(config.message_max) + " bytes from " +
-                std::to_string(places_for_peers(config)) + " peers: lower message_max or raise the limit (ulimit -v)"};
+                std::to_string(places_for_peers(config)) + " peers: lower message_max or " + os::kRaiseMemoryLimit};
 }
 
 }  // namespace bowline::engine

@@ -13,6 +13,7 @@
 
 #include "dataplane/dpdk/pool/lazy_pool.hpp"
 #include "dataplane/pool_shares.hpp"
+#include "os/memory_limit.hpp"
 
 namespace bowline::dataplane::dpdk {
 namespace {
@@ -87,7 +88,7 @@ Result<rte_mempool*> make_copying_pool(const std::string& name, std::uint32_t pa
         return Error{Error::Kind::system, "cannot reserve " +
                                               std::to_string(packet_memory_bytes(packets, buffer_bytes, true) >> 20U) +
                                               " MB of address space for packets (" + rte_strerror(rte_errno) +
-                                              "): raise the limit (ulimit -v), or lower packet_pool"};
+                                              "): lower packet_pool, or " + os::kRaiseMemoryLimit};
     }
     return pool;
 }
