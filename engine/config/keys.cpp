@@ -276,7 +276,7 @@ const std::array kKeys = {
     or_auto(shared(
         keys::kSwiftQueueDelay, &Config::swift_queue_delay_ns,
         "For paths of unknown length: the target is at least this much above the least round-trip time seen, and "
-        "only a delay that lasts counts. `auto`: 1ms on `udp`; elsewhere `swift_base_target` holds alone.")),
+        "only a delay that lasts counts. `auto`: 25ms on `udp`; elsewhere `swift_base_target` holds alone.")),
     shared(keys::kSwiftFsRange, &Config::swift_fs_range_ns,
            "The maximum added to the target for small windows, so that many flows leave each other room. 0: nothing."),
     shared(keys::kSwiftFsMinCwnd, &Config::swift_fs_min_cwnd_milli,

@@ -170,7 +170,7 @@ struct [[gnu::abi_tag("v3")]] Config {
     CoreDumps core_dumps = CoreDumps::auto_;
 
     std::int64_t expire_after_ns = 0;  ///< a message that has not left by this age is withdrawn; 0: never
-    /// What Swift allows above the least round trip of a path; 0: "auto", 1 ms on `udp` and no such rule elsewhere.
+    /// What Swift allows above the least round trip of a path; 0: "auto", 25 ms on `udp`, no such rule elsewhere.
     std::int64_t swift_queue_delay_ns = 0;
 
     // The `_ns` fields as std::chrono durations.

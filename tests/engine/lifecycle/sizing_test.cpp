@@ -75,7 +75,7 @@ TEST(ProtocolSettings, OnUdpSwiftFollowsThePathUnlessTheUserChoosesOtherwise) {
     config.device = "udp,gso=off";
     EXPECT_EQ(shown(), "swift");
     EXPECT_EQ(settings().congestion, protocol::CongestionAlgorithm::swift);
-    EXPECT_EQ(settings().swift.queue_delay, protocol::Duration::ms(1));
+    EXPECT_EQ(settings().swift.queue_delay, protocol::Duration::ms(25));
     ASSERT_TRUE(config.set("swift_queue_delay", "5ms"));
     EXPECT_EQ(settings().swift.queue_delay, protocol::Duration::ms(5));
     config.congestion = Config::Congestion::fixed;
