@@ -46,7 +46,7 @@ Taken taken_by_engine(std::uint32_t peers, Config::Mode mode, std::uint32_t pack
     if (child == 0) {
         Config config;
         config.name = "a";
-        config.device = "null";
+        config.device = "ring:memory";  // its packets are resident from the start, however many the handshakes take
         config.address = "10.0.0.1/8";
         config.hugepages = Config::Hugepages::off;
         config.packet_pool = packet_pool;

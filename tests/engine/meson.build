@@ -101,7 +101,9 @@ if not is_sanitized
     link_with: shared_lib,
     include_directories: public_include,
     c_args: '-D_XOPEN_SOURCE=700',
-    implicit_include_directories: false), suite: api_suites)
+    implicit_include_directories: false),
+    env: 'MALLOC_PERTURB_=0',  # it would touch all that is allocated
+    suite: api_suites)
 endif
 
 if dpdk.found()
