@@ -17,7 +17,7 @@
 namespace bowline::engine {
 
 /// A worker on its own thread (`mode = dedicated`), with a queue of the transport, its share of the peers, and the
-/// doorbells that application threads ring. This is the part that does not depend on the port: see DedicatedWorkerOn.
+/// doorbells that application threads ring. This is the part that does not depend on the port: see DedicatedLoop.
 ///
 /// Thread: any, unless noted. Whatever needs the worker waits for the end of its turn, and does nothing unless it runs.
 class DedicatedWorker {

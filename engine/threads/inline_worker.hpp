@@ -16,11 +16,11 @@ namespace bowline::engine {
 
 /// `mode = inline`: the owner's thread is the worker, and a poll is one turn of it.
 template <dataplane::Port P>
-class InlineWorkerOn final : public Poller, public Workers, private InlineWaiter::Worker {
+class InlineWorker final : public Poller, public Workers, private InlineWaiter::Worker {
 public:
     /// The remaining arguments go to the port.
     template <typename... Args>
-    InlineWorkerOn(const WorkerSetup& setup, Kind kind, Args&&... args)
+    InlineWorker(const WorkerSetup& setup, Kind kind, Args&&... args)
         : Poller(kind, setup.owners_batch),
           peers_(setup.peers),
           clock_(setup.clock),

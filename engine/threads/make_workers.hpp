@@ -2,7 +2,7 @@
 
 #include <memory>
 
-#include "engine/threads/dedicated_worker_on.hpp"
+#include "engine/threads/dedicated_loop.hpp"
 #include "engine/threads/dedicated_workers.hpp"
 #include "engine/threads/inline_worker.hpp"
 #include "engine/threads/poll_path.hpp"
@@ -15,10 +15,10 @@ Result<std::unique_ptr<Workers>> make_workers(const WorkerSetup& setup, Poller::
                                               OfQueue of_queue) {
     if (setup.config.mode == Config::Mode::inline_) {
         return std::unique_ptr<Workers>(
-            std::make_unique<InlineWorkerOn<P>>(setup, inline_kind, source, of_queue(std::uint16_t{0})));
+            std::make_unique<InlineWorker<P>>(setup, inline_kind, source, of_queue(std::uint16_t{0})));
     }
     return DedicatedWorkers::make(setup, [&](const dataplane::WorkerConfig& config, dataplane::HandOver& ways) {
-        return std::make_unique<DedicatedWorkerOn<P>>(setup, config, ways, source, of_queue(config.number));
+        return std::make_unique<DedicatedLoop<P>>(setup, config, ways, source, of_queue(config.number));
     });
 }
 

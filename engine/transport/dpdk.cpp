@@ -20,7 +20,7 @@ namespace bowline::engine {
 
 template <>
 struct PollerOf<Poller::Kind::inline_on_driver> {
-    using Type = InlineWorkerOn<dataplane::dpdk::DpdkPort>;
+    using Type = InlineWorker<dataplane::dpdk::DpdkPort>;
 };
 template struct PollPath<Poller::Kind::inline_on_driver>;
 

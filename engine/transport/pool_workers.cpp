@@ -9,7 +9,7 @@ namespace bowline::engine {
 
 template <>
 struct PollerOf<Poller::Kind::inline_on_pool> {
-    using Type = InlineWorkerOn<dataplane::udp::UdpPort>;
+    using Type = InlineWorker<dataplane::udp::UdpPort>;
 };
 template struct PollPath<Poller::Kind::inline_on_pool>;
 

@@ -16,16 +16,16 @@ namespace bowline::engine {
 
 /// The loop of a dedicated worker on a port of type P.
 template <dataplane::Port P>
-class DedicatedWorkerOn final : public DedicatedWorker {
+class DedicatedLoop final : public DedicatedWorker {
 public:
     /// The remaining arguments go to P.
     template <typename... Args>
-    DedicatedWorkerOn(const WorkerSetup& setup, const dataplane::WorkerConfig& config, dataplane::HandOver& ways,
-                      Args&&... args)
+    DedicatedLoop(const WorkerSetup& setup, const dataplane::WorkerConfig& config, dataplane::HandOver& ways,
+                  Args&&... args)
         : DedicatedWorker(setup),
           control_(setup.control),
           seated_(setup, config, ways, config.number, std::forward<Args>(args)...) {}
-    ~DedicatedWorkerOn() override { end(); }
+    ~DedicatedLoop() override { end(); }
 
     void between_turns(const std::function<void()>& job) override {
         questions_.ask([&](auto& /*worker*/) { job(); });
