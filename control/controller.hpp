@@ -241,6 +241,7 @@ private:
     // — frames —
     [[nodiscard]] ReplyBytes on_frame(protocol::Time now, const dataplane::Notice& notice);
     void on_greeting(protocol::Time now, const Frame& frame);
+    void warn_of_stranger(protocol::Time now, std::string_view name, const protocol::wire::UdpAddress& from);
     void on_hello(protocol::Time now, dataplane::PeerIndex index, const Frame& frame,
                   const protocol::wire::Hello& hello);
     void on_hello_ack(protocol::Time now, dataplane::PeerIndex index, const Frame& frame,

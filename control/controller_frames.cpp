@@ -1,5 +1,7 @@
 // Untrusted input from the network: each frame is parsed, then either dispatched or rejected and counted.
 
+#include <algorithm>
+
 #include <fmt/format.h>
 
 #include "control/control_frame.hpp"
@@ -113,16 +115,24 @@ void Controller::on_greeting(Time now, const Frame& frame) {
     if (index == dataplane::kNoPeer) {
         counters_.add(Counter::hello_unknown_address);
         if (is_expected(now, hello->from.view(), frame.src_ip) || discovers_) return;
-        return warn(now, fmt::format("'{}' greets from {}, which is the address of no configured peer; it is not "
-                                     "answered. To accept it, add a peer with that name and address",
-                                     hello->from.view(),
-                                     wire::UdpAddress{frame.src_ip, frame.src_port}.to_string(local_.udp_port)));
+        return warn_of_stranger(now, hello->from.view(), {frame.src_ip, frame.src_port});
     }
     if (type == wire::Type::hello) {
         on_hello(now, index, frame, *hello);
     } else {
         on_hello_ack(now, index, frame, *hello);
     }
+}
+
+void Controller::warn_of_stranger(Time now, std::string_view name, const wire::UdpAddress& from) {
+    const auto namesake =
+        std::ranges::find_if(peers_, [&](const Peer& peer) { return peer.configured && peer.name() == name; });
+    const std::string advice = namesake == peers_.end()
+                                   ? "To accept it, add a peer with that name and address"
+                                   : fmt::format("The configuration has that peer at {}: correct its address or port",
+                                                 where(static_cast<PeerIndex>(namesake - peers_.begin())));
+    warn(now, fmt::format("'{}' greets from {}, which is the address of no configured peer; it is not answered. {}",
+                          name, from.to_string(local_.udp_port), advice));
 }
 
 void Controller::on_hello(Time now, PeerIndex index, const Frame& frame, const wire::Hello& hello) {

@@ -85,7 +85,7 @@ void NamedPeers::on_deadline(Time now) {
 
 void NamedPeers::look_after(Time now, Peer& peer) {
     if (peer.is_looked_up) {
-        if (!is_up(now, peer)) warn_of_outage(peer, "the resolver does not answer");
+        if (!is_up(now, peer)) warn_of_outage(peer, "the resolver does not answer", "resolve");
         peer.due_at = Time::never();
     } else if (is_up(now, peer) && !peer.greeted_from) {
         peer.rounds = 0;
@@ -124,7 +124,7 @@ void NamedPeers::settle(Time now, Peer& peer, const Resolution& resolution) {
         }
     }
     if (usable.empty()) {
-        if (!is_up(now, peer)) warn_of_outage(peer, why);
+        if (!is_up(now, peer)) warn_of_outage(peer, why, resolution.addresses.empty() ? "resolve" : "use");
         return;
     }
     // In one order, although DNS rotates its answers.
@@ -153,7 +153,8 @@ std::string NamedPeers::objection_to(Time now, const Peer& peer, wire::IpAddress
     if (ip.is_unspecified() || ip.is_multicast() || (has_kernel ? ip.is_link_local() : ip.is_loopback())) {
         return "is not one that this device can reach";
     }
-    if (local.address.is_at(ip) && peer.port == local.udp_port) return "is this node's own, with the same port";
+    if (local.address.is_at(ip) && peer.port == local.udp_port)
+        return "is this node's own, with the same port; write HOST:PORT";
     if (!local.address.next_hop(ip, false)) return "is outside this node's network, and there is no `gateway`";
     const PeerIndex holder = controller_.holder_of({ip, peer.port});
     if (holder == dataplane::kNoPeer || holder == peer.index) return {};
@@ -186,12 +187,11 @@ void NamedPeers::move(Time now, Peer& peer, wire::IpAddress ip) {
     hooks_.on_moved(peer.index, ip);
 }
 
-void NamedPeers::warn_of_outage(Peer& peer, const std::string& why) const {
+void NamedPeers::warn_of_outage(Peer& peer, const std::string& why, std::string_view verb) const {
     if (std::exchange(peer.is_warned_of, true)) return;
-    hooks_.log(LogLevel::warning,
-               fmt::format("peer '{}': cannot resolve the host name '{}': {}. This node keeps trying; "
-                           "check the name with `getent ahosts {}`",
-                           name_of(peer), peer.host_name, why, peer.host_name));
+    hooks_.log(LogLevel::warning, fmt::format("peer '{}': cannot {} the host name '{}': {}. This node keeps trying; "
+                                              "check the name with `getent ahosts {}`",
+                                              name_of(peer), verb, peer.host_name, why, peer.host_name));
 }
 
 std::string_view NamedPeers::name_of(const Peer& peer) const {

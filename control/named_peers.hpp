@@ -74,7 +74,7 @@ private:
     [[nodiscard]] std::string objection_to(protocol::Time now, const Peer& peer, protocol::wire::IpAddress ip);
     [[nodiscard]] protocol::wire::IpAddress choose(protocol::Time now, Peer& peer, const Addresses& usable) const;
     void move(protocol::Time now, Peer& peer, protocol::wire::IpAddress ip);
-    void warn_of_outage(Peer& peer, const std::string& why) const;
+    void warn_of_outage(Peer& peer, const std::string& why, std::string_view verb) const;
     [[nodiscard]] std::string_view name_of(const Peer& peer) const;
 
     Controller& controller_;

@@ -86,6 +86,13 @@ std::string attempts(const Session& session) {
 
 }  // namespace
 
+std::string own_address_text(const Config& config) {
+    if (!engine::has_udp_device(config)) {
+        return config.address;
+    }
+    return fmt::format("{} port {}", config.address.empty() ? "any address," : config.address, config.port);
+}
+
 Error interrupted_error(std::string_view what) { return system_error(fmt::format("interrupted {}", what)); }
 
 Error absent_error(Session& session, Peer peer, Duration waited) {
@@ -122,8 +129,8 @@ Error absent_error(Session& session, Peer peer, Duration waited) {
     return system_error(fmt::format(
         "peer '{}' ({}) did not come up within {} on {}; is its process running, on the same network, with this node "
         "('{}', {}) among its peers?{}",
-        peer.name(), address, text(waited), session.config.device, session.config.name, session.config.address,
-        seen.empty() ? "" : " Local counters: " + seen));
+        peer.name(), address, text(waited), session.config.device, session.config.name,
+        own_address_text(session.config), seen.empty() ? "" : " Local counters: " + seen));
 }
 
 Error silent_error(Peer peer, Duration waited) {

@@ -48,6 +48,9 @@ Error absent_error(Session& session, Peer peer, Duration waited);
 /// Error for a peer that stays silent too long mid-run.
 Error silent_error(Peer peer, Duration waited);
 
+/// Where the node is, for a person.
+std::string own_address_text(const Config& config);
+
 /// Tries to send. Returns true if accepted, false to retry after a poll (back-pressure or an absent peer), or an error
 /// if it can never succeed.
 Result<bool> offer(Peer peer, std::span<const std::byte> bytes);

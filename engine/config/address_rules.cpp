@@ -43,7 +43,10 @@ Problem objection_on_udp(IpAddress ip) {
     if (ip.is_link_local()) {
         return "is link-local, which udp cannot use: take another address of that interface";
     }
-    return is_unicast(ip) || ip.is_loopback() ? Problem() : "is not one that a node can have";
+    if (is_unicast(ip) || ip.is_loopback()) {
+        return std::nullopt;
+    }
+    return std::string("is not one that a node can have") + (ip.is_v6() ? "; with a port, write [ADDRESS]:PORT" : "");
 }
 
 Problem check_udp_keys(const Config& config, const control::OwnAddress& own) {
@@ -68,8 +71,7 @@ Problem check_udp_keys(const Config& config, const control::OwnAddress& own) {
     }
     if (own.has_wildcard() && !config.host.empty()) {
         return "key 'address': the processes of a 'host' group find each other by it, so it cannot be a wildcard or "
-               "left "
-               "out: give the address that they have for this node";
+               "left out: give the address that they have for this node";
     }
     return std::nullopt;
 }

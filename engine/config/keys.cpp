@@ -100,7 +100,7 @@ bool is_host_group(std::string_view text) { return text.empty() || dataplane::ho
 const std::array kKeys = {
     text("name", &Config::name, is_legal_name, "1 to 63 printable ASCII characters without space",
          "This node's name, by which its peers know it."),
-    text("device", &Config::device, is_device, "a device such as 'af_packet:eth1' or 'memif:/run/a.sock'",
+    text("device", &Config::device, is_device, "a device such as 'udp', 'host' or 'af_packet:eth1'",
          "The device to run on: `udp` for the kernel's sockets, `host[:GROUP]` for the processes of this machine, "
          "`memif:PATH[,role=server]`, `af_packet:IFACE`, `af_xdp:IFACE`, `tap:IFACE`, "
          "`pcap:IFACE`, `ring:NAME`, `null`, `pci:0000:3b:00.0`, or any DPDK device string. `bowline devices` "
@@ -110,12 +110,10 @@ const std::array kKeys = {
          "memory, and all others through the device."),
     text("address", &Config::address, is_network,
          "an address with the length of its network's prefix such as '10.0.0.1/24' or 'fd00::1/64', or one of each; on "
-         "udp "
-         "also '127.0.0.1' or '127.0.0.1:7728'",
+         "udp also '127.0.0.1' or '127.0.0.1:7728'",
          "This node's address and network: IPv4, [IPv6](IPV6.md), or both with a comma between. On "
          "[`udp`](UDP.md) it needs no prefix length, and may be a loopback address, a wildcard (`0.0.0.0`, `::`) or "
-         "left out, "
-         "which means both wildcards. There `ADDRESS:PORT` or `:PORT` also sets `port`."),
+         "left out, which means both wildcards. There `ADDRESS:PORT` or `:PORT` also sets `port`."),
     text("gateway", &Config::gateway, is_gateway,
          "empty or an address such as '10.0.0.254' or 'fe80::1', or one of each",
          "The router through which peers outside this node's network are reached. It lies in that network, or anywhere "

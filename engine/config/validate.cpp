@@ -2,6 +2,8 @@
 #include <string>
 
 #include "bowline/config.hpp"
+#include "dataplane/device/device_spec.hpp"
+#include "engine/config/address.hpp"
 #include "engine/config/address_rules.hpp"
 #include "engine/config/cpu_list.hpp"
 #include "engine/config/device.hpp"
@@ -88,7 +90,19 @@ Problem check_workers(const Config& config) {
     return std::nullopt;
 }
 
+/// The start says what is wrong with a device. But `address` is judged by it, and must not take the blame for it.
+Problem check_device_behind_address(const Config& config) {
+    if (config.device.empty() || !engine::parse_subnets(config.address).empty()) {
+        return std::nullopt;
+    }
+    const Result<dataplane::DeviceSpec> spec = dataplane::parse_device_spec(config.device);
+    return spec ? Problem() : spec.error().message;
+}
+
 Problem check_config(const Config& config) {
+    if (Problem wrong = check_device_behind_address(config)) {
+        return wrong;
+    }
     if (Problem wrong = check_keys(config)) {
         return wrong;
     }

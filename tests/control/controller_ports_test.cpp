@@ -54,6 +54,7 @@ TEST_F(PortsTest, ThePortTellsPeersAtOneAddressApart) {
     EXPECT_EQ(bench_.logged(LogLevel::info).back(), "peer 'b' at 10.0.0.2:2 is up");
     hello_from(kA, 9);
     EXPECT_EQ(bench_.warnings_with("'a' greets from 10.0.0.2:9, which is the address of no configured peer"), 1U);
+    EXPECT_EQ(bench_.warnings_with("The configuration has that peer at 10.0.0.2"), 1U);
 }
 
 TEST_F(PortsTest, APeerAloneAtItsAddressMayGreetFromAnyPortAndIsAnsweredAtItsOwn) {

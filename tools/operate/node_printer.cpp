@@ -99,7 +99,7 @@ void NodePrinter::started() const {
     const Config& config = session_.config;
     const std::string socket = engine::control_socket_of(session_.engine);
     const std::string device = session_.engine.describe();
-    print("started", "info", fmt::format("{} has started: {}", config.address, device),
+    print("started", "info", fmt::format("{} has started: {}", own_address_text(config), device),
           {{"name", config.name}, {"address", config.address}, {"device", device}, {"control_socket", socket}});
     if (!json() && !socket.empty()) {
         print_text({fmt::format("`bowline ctl --socket {}` reaches this node", socket)});

@@ -74,7 +74,8 @@ void bind(Command& command, CatOptions& options) {
         .check([](const std::string& text) {
             return protocol::parse_size(text) == 0U ? "must be at least 1 byte" : std::string();
         });
-    add_duration(command, "--wait", options.wait, "how long to wait for an absent peer");
+    add_duration(command, "--wait", options.wait,
+                 "how long to wait for an absent peer; --from: once it has been there");
     add_duration(command, "--timeout", options.timeout, "time limit for the whole transfer; 0: none");
     bind_json(command, options.common.json);
     command.footer("Exits with 0 only when everything was delivered, written out and acknowledged.");

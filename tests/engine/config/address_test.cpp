@@ -189,6 +189,9 @@ TEST(UdpConfig, RefusesWhatTheKernelDecidesAndWhatNeedsAnAddress) {
     is_refused({{"peer", "b=0.0.0.0:1"}}, "peer 'b': address 0.0.0.0:1 is not one");
     is_refused({{"peer", "b=127.0.0.1"}}, "peer 'b': address 127.0.0.1 is this node's own: give each node a port");
     is_refused({{"address", "127.0.0.1"}, {"peer", "b=[::1]:1"}}, "peer 'b': address ::1 is IPv6");
+    is_refused({{"address", "::1:7727"}}, "key 'address': ::0.1.119.39 is not one that a node can have; with a port");
+    is_refused({{"device", "upd"}}, "device 'upd': no such kind of device");
+    is_refused({{"device", "udp,gso=no"}, {"address", "127.0.0.1"}}, "device 'udp,gso=no': gso is");
     is_refused({{"device", "null"}, {"address", "10.0.0.1"}}, "key 'address': must be an address with the length");
 }
 
