@@ -56,7 +56,7 @@ advice() {
     mkdir -p /sys/bus/pci/devices/0000:81:00.0
     echo 0x020000 >/sys/bus/pci/devices/0000:81:00.0/class
     ends_with 0 'dpdk-devbind.py.*package dpdk' "$BOWLINE" devices
-    ends_with 0 '^ring:.*a process has one engine' "$BOWLINE" devices
+    ends_with 0 '^ring:.*reaches no other process' "$BOWLINE" devices
     umount /sys/bus
 }
 

@@ -79,6 +79,9 @@ protected:
         to_self_ = std::make_unique<Talk>(*engine_->peer("a"));
     }
     static void TearDownTestSuite() {
+        if (engine_ == nullptr) {
+            return other_->kill();  // it would wait for ever
+        }
         engine_.reset();
         EXPECT_TRUE(other_->wait()) << "the other process failed";
         std::filesystem::remove_all(folder_);
