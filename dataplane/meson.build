@@ -20,7 +20,7 @@ dataplane_lib = static_library('bowline-dataplane',
   override_options: batched,
   implicit_include_directories: false,
   dependencies: protocol)
-dataplane_dep = declare_dependency(link_with: dataplane_lib, include_directories: public_include, dependencies: protocol)
+dataplane_dep = declare_dependency(link_with: dataplane_lib, dependencies: [os_dep, protocol])
 
 subdir('capture')
 subdir('device')

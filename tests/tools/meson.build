@@ -1,6 +1,5 @@
 tools_tests = executable('tools-tests',
   files(
-    '../../dataplane/device/pci_device.cpp',
     '../../tools/operate/cloud_checks.cpp',
     '../engine/operate/ctl_call_test.cpp',
     '../engine/operate/ctl_server_test.cpp',
