@@ -66,6 +66,8 @@ TEST(CommonOptions, ErrorsNameTheOption) {
     EXPECT_EQ(error_of(options), "--peer: key 'peer': must be NAME=ADDRESS or NAME=ADDRESS,MAC, not 'b'");
     options = good();
     options.address = "10.0.0.1";
+    EXPECT_TRUE(error_of(options).starts_with("key 'address': must be an address with the length of its network's"));
+    options.address = "10.0.0/24";
     EXPECT_EQ(error_of(options).substr(0, 25), "--address: key 'address':");
     options = good();
     options.name.clear();

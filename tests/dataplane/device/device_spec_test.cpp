@@ -81,7 +81,7 @@ TEST(DeviceSpec, NullReceivesNothingUnlessToldTo) {
 }
 
 TEST(DeviceSpec, BadNamesAreToldWhatWasExpected) {
-    EXPECT_NE(refusal("").find("expected host[:GROUP], pci:ADDRESS"), std::string::npos);
+    EXPECT_NE(refusal("").find("expected udp, host[:GROUP], pci:ADDRESS"), std::string::npos);
     EXPECT_NE(refusal("eth0").find("'af_packet:eth0'"), std::string::npos);
     EXPECT_NE(refusal("af_packet").find("expected af_packet:, then the name of a kernel interface"), std::string::npos);
     EXPECT_NE(refusal("af_packet:").find("expected the name of a kernel interface"), std::string::npos);
@@ -95,7 +95,7 @@ TEST(DeviceSpec, BadNamesAreToldWhatWasExpected) {
     EXPECT_NE(refusal("null,size").find("key=value after a comma, not 'size'"), std::string::npos);
     EXPECT_NE(refusal("null,=3").find("key=value"), std::string::npos);
     EXPECT_NE(refusal("net_ring").find("'net_ring0'"), std::string::npos);
-    EXPECT_NE(refusal("foo:bar").find("expected host[:GROUP], pci:ADDRESS"), std::string::npos);
+    EXPECT_NE(refusal("foo:bar").find("expected udp, host[:GROUP], pci:ADDRESS"), std::string::npos);
 }
 
 }  // namespace
