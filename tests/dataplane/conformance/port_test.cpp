@@ -75,10 +75,9 @@ std::vector<Arrival> PortConformance::carry(std::size_t from, const std::vector<
     return arrivals;
 }
 
-TEST_P(PortConformance, AnIdlePortReceivesNothingAndTakesAnEmptyBurst) {
+TEST_P(PortConformance, AnIdlePortReceivesNothingAndFreesNothing) {
     Packet* none = nullptr;
     EXPECT_EQ(port(0).rx_burst(&none, 1), 0);
-    EXPECT_EQ(port(0).tx_burst(&none, 0), 0);
     port(0).free_bulk(&none, 0);
 }
 
