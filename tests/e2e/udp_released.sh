@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # A node on `udp` talks with one of release 0.2.0 on af_packet, which is built from the history. Both send in turn.
 source "$(dirname "$0")/lib.sh"
-source "$source_root/tools/tasks/build.sh"
+cd "$source_root"
+source tools/tasks/build.sh
 need_bowline
 need_root "network namespaces"
 need_command git meson ninja

@@ -50,7 +50,7 @@ def owners(path):
 
 def is_slow(script):
     """Whether only `./run test --all` runs it, whose packages may be absent."""
-    return script.name == "packages.sh" or "debootstrap" in script.read_text()
+    return script.name in ("packages.sh", "udp_released.sh") or "debootstrap" in script.read_text()
 
 
 class DepsTest(unittest.TestCase):
