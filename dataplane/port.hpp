@@ -86,8 +86,8 @@ concept Port = requires(P& port, const P& cport, Packet* packet, Packet** packet
     // Takes up to `count` received packets; the caller owns them and must free each.
     { port.rx_burst(packets, count) } -> std::same_as<std::uint16_t>;
     // Passes packets to the device, which drops one reference to each accepted packet on completion. Returns the number
-    // accepted, from the front; the caller keeps its references to the rest. `count` is never 0: the memif driver of DPDK
-    // 24.11 reads the first packet unasked.
+    // accepted, from the front; the caller keeps its references to the rest. `count` is never 0: the memif driver of
+    // DPDK 24.11 reads the first packet unasked.
     { port.tx_burst(packets, count) } -> std::same_as<std::uint16_t>;
     // A packet with one reference and empty payload, or nullptr when the pool is empty.
     { port.alloc() } -> std::same_as<Packet*>;

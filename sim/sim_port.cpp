@@ -21,6 +21,7 @@ std::uint16_t SimPort::rx_burst(Packet** packets, std::uint16_t count) {
 }
 
 std::uint16_t SimPort::tx_burst(Packet** packets, std::uint16_t count) {
+    BOWLINE_CHECK(count > 0);
     std::uint16_t taken = 0;
     while (taken < count && tx_stored_ - tx_done_ < tx_.size()) {
         Packet* const packet = packets[taken++];

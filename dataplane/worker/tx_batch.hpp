@@ -57,7 +57,7 @@ public:
         }
     }
 
-    /// Offers the batch to the device. What it refuses stays for the next time.
+    /// Offers the batch, which must not be empty, to the device. What it refuses stays for the next time.
     [[gnu::noinline]] void flush() {
         const std::uint16_t taken = port_.tx_burst(packets_.data(), static_cast<std::uint16_t>(count_));
         counters_.tx_packets += taken;

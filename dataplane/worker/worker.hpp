@@ -299,8 +299,12 @@ private:
     // envelopes.hpp
     [[gnu::flatten, gnu::noinline]] void send_protected(Peer& peer, Packet* packet, std::span<std::byte> plain,
                                                         bool is_kept);
-    /// Out of line, or the plain way would prepare the call too.
-    [[gnu::noinline]] void flush_envelope() { tx_.flush(); }
+    /// Out of line, or the plain way would prepare the call too. There is no envelope if a buffer or a key was lacking.
+    [[gnu::noinline]] void flush_envelope() {
+        if (!tx_.empty()) [[likely]] {
+            tx_.flush();
+        }
+    }
     bool protect_frame(const ControlFrame& frame, std::byte* bytes);
     bool protect(PeerIndex peer, std::span<const std::byte> plain, std::byte* out);
     [[gnu::flatten, gnu::noinline]] void receive_protected(protocol::Time now, Packet* packet);
