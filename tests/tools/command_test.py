@@ -60,7 +60,7 @@ class CommandTest(unittest.TestCase):
             done = bowline(word)
             self.assertEqual(done.returncode, 0)
             self.assertRegex(done.stdout, r"^bowline \d+\.\d+\.\d+\n"
-                             r"commit \S+, \w+ build by g\+\+ \d.* for [\w-]+\n"
+                             r"commit \S+, \w+ build by (g|clang)\+\+ \d.* for [\w-]+\n"
                              f"{parts}$")
 
     def test_what_a_build_lacks_is_named(self):

@@ -18,6 +18,12 @@ namespace bowline::tools {
 
 namespace {
 
+#ifdef __clang__
+constexpr const char* kCompiler = "clang++ " __clang_version__;
+#else
+constexpr const char* kCompiler = "g++ " __VERSION__;
+#endif
+
 /// Returns a file's first line without the newline, or an empty string.
 std::string first_line(const std::string& path) {
     const std::string text = read_file(path);
@@ -104,7 +110,7 @@ nlohmann::ordered_json machine_facts(const std::vector<int>& cpus) {
 }
 
 nlohmann::ordered_json build_facts() {
-    return {{"version", BOWLINE_VERSION},     {"commit", kBuildCommit},           {"compiler", "g++ " __VERSION__},
+    return {{"version", BOWLINE_VERSION},     {"commit", kBuildCommit},           {"compiler", kCompiler},
             {"instruction_set", BOWLINE_ISA}, {"build_type", BOWLINE_BUILD_TYPE}, {"flags", BOWLINE_BUILD_FLAGS}};
 }
 
