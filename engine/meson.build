@@ -50,7 +50,7 @@ report_lib = static_library('bowline-report',
 
 engine_deps = [
   dataplane_dep, capture_dep, device_dep, dpdk_port_dep, host_dep, udp_dep, control_dep, config, crypto, curl, prometheus,
-  spdlog, tbb, threads,
+  spdlog, threads,
 ]
 engine_options = {
   'include_directories': public_include,
@@ -141,7 +141,7 @@ soversion = '1'
 library_map = meson.current_source_dir() / 'bowline.map'
 library_parts = [engine_lib, keeping_lib, workers_lib, report_lib, config_lib, control_lib, bowline_dpdk_lib, udp_lib, device_lib, host_lib,
   os_lib, dataplane_lib, protocol_lib]
-library_deps = [dpdk, dpdk_drivers, fmt, crypto, curl, ipsec_mb, prometheus, spdlog, tbb, threads]
+library_deps = [dpdk, dpdk_drivers, fmt, crypto, curl, ipsec_mb, prometheus, spdlog, threads]
 shared_lib = shared_library('bowline', 'api/abi_v1.cpp', 'api/abi_v2.cpp',
   include_directories: public_include,
   cpp_args: engine_args + isa_args,

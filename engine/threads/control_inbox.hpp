@@ -3,10 +3,10 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <memory>
+#include <mutex>
 #include <vector>
-
-#include <tbb/concurrent_queue.h>
 
 #include "control/keyring.hpp"
 #include "control/peer_change.hpp"
@@ -53,12 +53,14 @@ public:
         if (closed_.load(std::memory_order_seq_cst)) {
             return Posted::closed;
         }
-        if (size_.fetch_add(1, std::memory_order_relaxed) >= kCapacity) {
-            size_.fetch_sub(1, std::memory_order_relaxed);
-            refused_.fetch_add(1, std::memory_order_relaxed);
-            return Posted::full;
+        {
+            const std::lock_guard lock(mutex_);
+            if (queue_.size() >= kCapacity) {
+                refused_.fetch_add(1, std::memory_order_relaxed);
+                return Posted::full;
+            }
+            queue_.push_back(std::move(request));
         }
-        queue_.push(std::move(request));
         posted_.store(true, std::memory_order_seq_cst);
         // If the inbox closed meanwhile, the control thread's final drain may have missed this request.
         return closed_.load(std::memory_order_seq_cst) ? Posted::closed : Posted::yes;
@@ -76,18 +78,20 @@ public:
     /// Like check(), but leaves the flag set. Called before sleeping.
     [[nodiscard]] bool has_posted() const { return posted_.load(std::memory_order_seq_cst); }
     bool take(ControlRequest& request) {
-        if (!queue_.try_pop(request)) {
+        const std::lock_guard lock(mutex_);
+        if (queue_.empty()) {
             return false;
         }
-        size_.fetch_sub(1, std::memory_order_relaxed);
+        request = std::move(queue_.front());
+        queue_.pop_front();
         return true;
     }
     /// Refuses further requests; drain the rest with take().
     void close() { closed_.store(true, std::memory_order_seq_cst); }
 
 private:
-    tbb::concurrent_queue<ControlRequest> queue_;
-    std::atomic<std::size_t> size_{0};
+    std::mutex mutex_;  ///< no message waits for it: requests are rare, and check() does not take it
+    std::deque<ControlRequest> queue_;
     std::atomic<std::uint64_t> refused_{0};
     std::atomic<bool> posted_{false};
     std::atomic<bool> closed_{false};

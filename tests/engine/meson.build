@@ -15,7 +15,7 @@ config_tests = executable('config-tests',
     'threads/control_inbox_test.cpp',
   ),
   link_with: report_lib,
-  dependencies: [config, gtest, tbb, threads],
+  dependencies: [config, gtest, threads],
   cpp_args: engine_args + isa_args + ['-DBOWLINE_SOURCE_DIR="' + meson.project_source_root() + '"'],
   override_options: quick_to_compile,
   implicit_include_directories: false)
