@@ -39,6 +39,7 @@ TEST(BuiltWithout, DpdkItsDevicesAndTelemetrySaySo) {
 TEST(BuiltWithout, EtcdAStartWithItFails) {
     Config config = plain_config();
     config.views = Config::Views::etcd;
+    config.cluster = "test";
     ASSERT_TRUE(config.set("etcd", "http://127.0.0.1:1"));
     EXPECT_NE(said_by_start(config).find("built without etcd (-Detcd=disabled)"), std::string::npos)
         << said_by_start(config);

@@ -19,7 +19,7 @@ note = find_program('note.sh')
 foreach name, suites : {
   'plain': [], 'threads': ['unit', 'tsan'], 'seeds': ['unit', 'slow'], 'device': ['dpdk', 'devices'],
   'promises': ['dpdk', 'slow'], 'nodes': ['e2e'], 'packages': ['e2e', 'slow'], 'guest': ['cards'],
-  'mutant': ['mutants'], 'parser': ['fuzz'],
+  'mutant': ['mutants'], 'parser': ['fuzz'], 'lean': ['small'],
 }
   test(name, note, args: name, suite: suites, depends: program, is_parallel: name not in ['device', 'guest'])
 endforeach
@@ -39,7 +39,7 @@ STAND_INS = {
     "other_debian.sh": "#!/bin/sh\necho needs a mirror; exit 1",
 }
 QUICK = ["device", "nodes", "plain", "threads"]
-SLOW = ["guest", "mutant", "packages", "parser", "promises", "seeds", "threads"]
+SLOW = ["guest", "lean", "mutant", "packages", "parser", "promises", "seeds", "threads"]
 
 
 class Stages(unittest.TestCase):

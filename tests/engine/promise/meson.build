@@ -17,11 +17,13 @@ test('promise', executable('promise-tests', files('c_test.cpp', 'handler_test.cp
   override_options: unoptimized,
   kwargs: with_partner), kwargs: runs)
 
+# The released Config has another ABI tag, so the sanitizer would take its log callback for a function of another type.
+released_args = is_sanitized ? cpp.get_supported_arguments('-fno-sanitize=function') : []
 # The library tells a handler's calls from later ones by their stack frames, and inlining changes those.
 foreach optimization : ['0', '1']
   name = 'promise-released-O' + optimization
   test(name, executable(name, 'released_headers_test.cpp',
     include_directories: include_directories('../../released/0.2.0/include', '../../..'),
     override_options: ['optimization=' + optimization],
-    kwargs: with_partner), kwargs: runs)
+    kwargs: with_partner + {'cpp_args': [with_partner['cpp_args'], released_args]}), kwargs: runs)
 endforeach
