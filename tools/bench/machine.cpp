@@ -18,11 +18,13 @@ namespace bowline::tools {
 
 namespace {
 
+std::string compiler() {
 #ifdef __clang__
-constexpr const char* kCompiler = "clang++ " __clang_version__;
+    return fmt::format("clang++ {}.{}.{}", __clang_major__, __clang_minor__, __clang_patchlevel__);
 #else
-constexpr const char* kCompiler = "g++ " __VERSION__;
+    return "g++ " __VERSION__;
 #endif
+}
 
 /// Returns a file's first line without the newline, or an empty string.
 std::string first_line(const std::string& path) {
@@ -110,7 +112,7 @@ nlohmann::ordered_json machine_facts(const std::vector<int>& cpus) {
 }
 
 nlohmann::ordered_json build_facts() {
-    return {{"version", BOWLINE_VERSION},     {"commit", kBuildCommit},           {"compiler", kCompiler},
+    return {{"version", BOWLINE_VERSION},     {"commit", kBuildCommit},           {"compiler", compiler()},
             {"instruction_set", BOWLINE_ISA}, {"build_type", BOWLINE_BUILD_TYPE}, {"flags", BOWLINE_BUILD_FLAGS}};
 }
 
