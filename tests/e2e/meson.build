@@ -42,14 +42,14 @@ e2e_seconds = {
   'udp': 120,
   'udp_loopback': 300,
   'udp_network': 400,
-  'udp_released': 900,
+  'udp_released': 1800,
   'unready_machine': 60,
   'veth_cat_loss': 480,
   'vlan': 120,
   'workers': 240,
 }
 e2e_alone = ['embedded', 'examples', 'goodput_under_loss', 'hugepage_setup', 'market_data', 'moody_card', 'peer_restart',
-  'stop_signals', 'workers']
+  'quick_start', 'stop_signals', 'workers']
 e2e_slow = ['clang', 'goodput_under_loss', 'packages', 'udp_loopback', 'udp_network', 'udp_released']
 e2e_devices = ['capture', 'embedded', 'interface_returns', 'kernel_devices', 'memif_cat', 'memif_faults', 'moody_card',
   'observe', 'unready_machine', 'veth_cat_loss', 'workers']

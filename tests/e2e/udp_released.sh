@@ -10,14 +10,14 @@ readonly release=abc68a3
 history() { git -c safe.directory="$source_root" -C "$source_root" "$@"; }
 history cat-file -e "$release^{commit}" 2>/dev/null || leave_out "needs commit $release in the history (git fetch --unshallow)"
 
-step "building the release's cat"
+step "building the release"
 mkdir "$work/source"
 history archive "$release" | tar -x -C "$work/source"
 {
     (cd "$work/source" && configure_quickly ../build -Doptimization=0 -Dcpp_args=-g0 -Dtests=false -Dbench_peers=disabled) &&
-        ninja -C "$work/build" -j "$cores" tools/bowline-demo
+        ninja -C "$work/build" -j "$cores" tools/bowline
 } >"$work/build.err" 2>&1 || fail "it does not build"
 
 for node in a b; do
-    OLD_BOWLINE=$work/build/tools/bowline-demo "$source_root/tests/e2e/udp_network.sh" against af_packet "$node"
+    OLD_BOWLINE=$work/build/tools/bowline "$source_root/tests/e2e/udp_network.sh" against af_packet "$node"
 done
