@@ -45,6 +45,15 @@ std::vector<Packet*> PortConformance::take_all(std::size_t end) {
     return all;
 }
 
+/// Leaves in `packets` what the port has refused.
+template <typename P>
+void offer(P& port, std::vector<Packet*>& packets) {
+    if (!packets.empty()) {
+        const std::uint16_t taken = port.tx_burst(packets.data(), static_cast<std::uint16_t>(packets.size()));
+        packets.erase(packets.begin(), packets.begin() + taken);
+    }
+}
+
 std::size_t PortConformance::count_free(std::size_t end) {
     std::vector<Packet*> all = take_all(end);
     port(end).free_bulk(all.data(), static_cast<std::uint32_t>(all.size()));
@@ -65,8 +74,7 @@ std::vector<Arrival> PortConformance::carry(std::size_t from, const std::vector<
             burst.push_back(packet(from, datagrams[made++]));
         }
         EXPECT_TRUE(eventually([&] {
-            const std::uint16_t taken = port(from).tx_burst(burst.data(), static_cast<std::uint16_t>(burst.size()));
-            burst.erase(burst.begin(), burst.begin() + taken);
+            offer(port(from), burst);
             turn(from);
             EXPECT_LE(take_burst(port(1 - from), arrivals, most), most);
             return arrivals.size() >= made;
@@ -213,8 +221,7 @@ TEST_P(PortConformance, WhatIsRefusedStaysTheCallersAndArrivesOnceWhenOfferedAga
     }
     std::vector<Arrival> arrivals;
     ASSERT_TRUE(eventually([&] {
-        const std::uint16_t taken = port(0).tx_burst(waiting.data(), static_cast<std::uint16_t>(waiting.size()));
-        waiting.erase(waiting.begin(), waiting.begin() + taken);
+        offer(port(0), waiting);
         EXPECT_TRUE(std::ranges::all_of(waiting, [&](Packet* refused) { return port(0).exclusive(refused); }));
         turn(0);
         take_burst(port(1), arrivals);
