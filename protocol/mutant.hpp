@@ -101,13 +101,13 @@ enum class Mutant : std::uint8_t {
     swift_path_never_grows,  ///< the least delay is kept although the path has become longer
     swift_timeout_lasts,     ///< the window does not come back quickly after a timeout
     swift_latecomer_stays,   ///< a new flow takes the queue that it has found for the path's own delay
-    // Shared memory (docs/HOST.md)
+    // Shared memory (docs/operate/HOST.md)
     host_loss_waits,        ///< a dead neighbour stays in view until it has been silent for long enough
     host_loss_forgets,      ///< a lost link is taken for proof that the neighbour's stream has ended
     host_loss_overtakes,    ///< a link is dropped before the neighbour's last packets are read
     host_rubbish_stays,     ///< a ring with rubbish in it is kept
     host_heartbeats_apart,  ///< each neighbour gets its heartbeat at a time of its own
-    // Membership (docs/MEMBERSHIP.md)
+    // Membership (docs/operate/MEMBERSHIP.md)
     members_obey_source,       ///< a peer that answers is moved or removed on the source's word
     members_oldest_wins,       ///< the entry of a dead incarnation hides that of its successor
     members_move_in_use,       ///< a silent peer keeps its association when it is given another address

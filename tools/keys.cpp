@@ -42,7 +42,7 @@ void bind(Command& command, KeysOptions& options) {
     const Option toml =
         command.add_flag("--toml", options.toml, "as a configuration file in which each key is explained");
     const Option markdown =
-        command.add_flag("--markdown", options.markdown, "as the page docs/CONFIGURATION.md").excludes(toml);
+        command.add_flag("--markdown", options.markdown, "as the page docs/reference/CONFIGURATION.md").excludes(toml);
     const Option man = command.add_flag("--man", options.man, "as the manual page bowline.toml(5), for man(1)")
                            .excludes(toml)
                            .excludes(markdown);

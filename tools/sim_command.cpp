@@ -254,7 +254,7 @@ Result<void> run(const SimOptions& options) {
 
 void bind(Command& command, SimOptions& options) {
     const Option files =
-        command.add_option("FILE", options.files, "scenarios to run; docs/SCENARIOS.md describes the syntax");
+        command.add_option("FILE", options.files, "scenarios to run; docs/reference/SCENARIOS.md describes the syntax");
     const Option seeds = command.add_option("--seeds", options.seeds, "seeds to explore, one random run each")
                              .type_name("FIRST..LAST")
                              .excludes(files);
@@ -275,7 +275,8 @@ void bind(Command& command, SimOptions& options) {
                                   .excludes(files)
                                   .excludes(seeds);
     command
-        .add_option("--budget", options.budget, "budget for --exhaustive; docs/SIMULATION.md lists the names and keys")
+        .add_option("--budget", options.budget,
+                    "budget for --exhaustive; docs/internals/SIMULATION.md lists the names and keys")
         .type_name("NAME|KEY=N,...")
         .needs(exhaustive)
         .capture_default_str();

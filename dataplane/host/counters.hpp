@@ -4,7 +4,7 @@
 
 namespace bowline::dataplane::host {
 
-/// One worker's traffic with the machine's other processes. docs/COUNTERS.md explains each.
+/// One worker's traffic with the machine's other processes. docs/reference/COUNTERS.md explains each.
 struct HostCounters {
     Count rx_packets;
     Count tx_packets;

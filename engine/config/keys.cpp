@@ -111,8 +111,9 @@ const std::array kKeys = {
     text("address", &Config::address, is_network,
          "an address with the length of its network's prefix such as '10.0.0.1/24' or 'fd00::1/64', or one of each; on "
          "udp also '127.0.0.1' or '127.0.0.1:7728'",
-         "This node's address and network: IPv4, [IPv6](IPV6.md), or both with a comma between. On "
-         "[`udp`](UDP.md) it needs no prefix length, and may be a loopback address, a wildcard (`0.0.0.0`, `::`) or "
+         "This node's address and network: IPv4, [IPv6](../operate/IPV6.md), or both with a comma between. On "
+         "[`udp`](../operate/UDP.md) it needs no prefix length, and may be a loopback address, a wildcard (`0.0.0.0`, "
+         "`::`) or "
          "left out, which means both wildcards. There `ADDRESS:PORT` or `:PORT` also sets `port`."),
     text("gateway", &Config::gateway, is_gateway,
          "empty or an address such as '10.0.0.254' or 'fe80::1', or one of each",
@@ -541,7 +542,8 @@ std::string configuration_reference() {
         "is no "
         "wildcard.\n"
         "On the command line a peer is `--peer NAME=ADDRESS[,MAC]` or `-o peer=NAME=ADDRESS[,MAC]`.\n"
-        "With [security](SECURITY.md) a peer also has a `public_key`; on the command line, `-o public_key=NAME=KEY`.\n";
+        "With [security](../operate/SECURITY.md) a peer also has a `public_key`; on the command line, `-o "
+        "public_key=NAME=KEY`.\n";
     return page;
 }
 

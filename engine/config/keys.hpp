@@ -63,7 +63,7 @@ std::string value_text(const Config& config, const Key& key);
 /// Describes the valid values of `key`: `500us to 10s`, `a power of two, 2 to 16384`, `auto, on or off`.
 std::string allowed_text(const Key& key);
 
-/// Generates the Markdown key reference, docs/CONFIGURATION.md.
+/// Generates the Markdown key reference, docs/reference/CONFIGURATION.md.
 std::string configuration_reference();
 
 }  // namespace bowline::engine

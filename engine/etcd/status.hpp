@@ -5,7 +5,7 @@
 
 namespace bowline::engine::etcd {
 
-/// How a node stands with etcd. docs/COUNTERS.md explains the numbers.
+/// How a node stands with etcd. docs/reference/COUNTERS.md explains the numbers.
 struct Status {
     std::string cluster;
     std::string endpoint;  ///< in use, or tried last

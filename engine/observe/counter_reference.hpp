@@ -16,7 +16,7 @@ constexpr bool is_gauge(std::string_view name) {
            name == "etcd_revision" || name.starts_with("members_");
 }
 
-/// The page docs/COUNTERS.md.
+/// The page docs/reference/COUNTERS.md.
 std::string counter_reference();
 
 }  // namespace bowline::engine

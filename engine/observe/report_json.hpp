@@ -7,8 +7,8 @@
 
 #include "engine/observe/report.hpp"
 
-// Operator reports as JSON, for `bowline ctl` and DPDK telemetry; see docs/OPERATING.md. Incarnations are strings
-// because they do not fit the number type of most JSON parsers.
+// Operator reports as JSON, for `bowline ctl` and DPDK telemetry; see docs/operate/OPERATING.md. Incarnations are
+// strings because they do not fit the number type of most JSON parsers.
 
 namespace bowline::engine {
 

@@ -19,7 +19,7 @@ struct PeerConfig {
     std::string mac = {};      ///< aa:bb:cc:dd:ee:ff, or empty to resolve by ARP
 };
 
-/// An engine's configuration. A plain value; `docs/CONFIGURATION.md` explains every key.
+/// An engine's configuration. A plain value; `docs/reference/CONFIGURATION.md` explains every key.
 ///
 /// Thread: any. Errors give the file, line, key and expected value.
 ///
@@ -72,7 +72,7 @@ struct [[gnu::abi_tag("v3")]] Config {
         swift,  ///< adapts to keep the delay at a target: for shared networks
         auto_,  ///< "auto": `swift` on the device `udp`, else `fixed`
     };
-    /// What protects packets. It must be the same on all nodes; see `docs/SECURITY.md`.
+    /// What protects packets. It must be the same on all nodes; see `docs/operate/SECURITY.md`.
     enum class Security {
         auto_,  ///< "auto": `sealed` if `key` is set, else `none`
         none,
@@ -140,7 +140,7 @@ struct [[gnu::abi_tag("v3")]] Config {
     std::uint32_t swift_max_mdf_milli = 500;          ///< thousandths
     std::uint32_t swift_min_cwnd_milli = 10;          ///< thousandths of a packet
 
-    // With `views = "etcd"`; see `docs/MEMBERSHIP.md`.
+    // With `views = "etcd"`; see `docs/operate/MEMBERSHIP.md`.
     std::vector<std::string> etcd = {};   ///< endpoints, such as `https://10.0.0.9:2379`
     std::string cluster = {};             ///< nodes with the same value find each other
     std::string etcd_user = {};           ///< empty: no login

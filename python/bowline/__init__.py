@@ -1,4 +1,4 @@
-"""Reliable, ordered, exactly-once messages between nodes. See docs/PYTHON.md."""
+"""Reliable, ordered, exactly-once messages between nodes. See docs/learn/PYTHON.md."""
 
 from ._engine import Down, Engine, Event, EventKind, Message, Peer, PeerStatus
 from ._errors import BackPressured, Closed, ConfigurationError, Error, Excluded, TooLarge

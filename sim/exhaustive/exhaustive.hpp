@@ -66,7 +66,8 @@ struct ExhaustiveResult {
 };
 
 /// Explores every state that two associated nodes can reach within the budget, running the production worker and
-/// control code on a network that the explorer controls. docs/SIMULATION.md defines a step and lists what is omitted.
+/// control code on a network that the explorer controls. docs/internals/SIMULATION.md defines a step and lists what is
+/// omitted.
 [[nodiscard]] ExhaustiveResult explore_exhaustively(const ExhaustiveOptions& options);
 
 /// Replays one path and continues to an end state, passing each step and packet to `line`. Returns an empty string if

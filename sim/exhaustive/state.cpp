@@ -12,7 +12,7 @@ namespace bowline {
 
 namespace wire = protocol::wire;
 
-/// Walks a node's internal state. docs/SIMULATION.md lists what it omits.
+/// Walks a node's internal state. docs/internals/SIMULATION.md lists what it omits.
 struct Inspector {
     using StateHash = sim::StateHash;
     using SentPacket = protocol::SentPacket;

@@ -66,7 +66,7 @@ public:
     [[nodiscard]] bool possible(Choice choice) const;
     void take(Choice choice);
     /// One bit per possible choice, ignoring the budget. `reduced` omits choices covered by an equivalent order
-    /// (docs/SIMULATION.md).
+    /// (docs/internals/SIMULATION.md).
     [[nodiscard]] std::uint32_t choices(bool reduced) const;
     /// True if the world is quiescent. Further waiting eventually reaches a fixed point.
     [[nodiscard]] bool at_end() const;

@@ -71,7 +71,7 @@ void set_own(NodeSettings& settings, std::int64_t value) {
     settings.*Field = static_cast<std::uint32_t>(value);
 }
 
-// docs/SCENARIOS.md explains them.
+// docs/reference/SCENARIOS.md explains them.
 constexpr std::array kKeys = {
     shared(keys::kWindow, set_pkts<&Settings::window_pkts>),
     shared(keys::kSendQueue, set_pkts<&Settings::send_queue_pkts>),

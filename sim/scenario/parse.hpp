@@ -20,7 +20,7 @@ struct ParsedScenario {
     std::optional<ScenarioError> error;  ///< the first error; if set, the scenario is unusable
 };
 
-/// Parses the text of a scenario file (docs/SCENARIOS.md). Pure.
+/// Parses the text of a scenario file (docs/reference/SCENARIOS.md). Pure.
 [[nodiscard]] ParsedScenario parse_scenario(std::string_view text);
 
 }  // namespace bowline::sim

@@ -12,8 +12,8 @@
 #include "sim/network.hpp"
 #include "sim/ranges.hpp"
 
-/// A scenario as plain data: the contents of a scenario file (docs/SCENARIOS.md), and the form that an exploration
-/// generates, runs, shrinks and saves. parse_scenario(format(scenario)) round-trips.
+/// A scenario as plain data: the contents of a scenario file (docs/reference/SCENARIOS.md), and the form that an
+/// exploration generates, runs, shrinks and saves. parse_scenario(format(scenario)) round-trips.
 namespace bowline::sim {
 
 /// A line number in a file; 0: none. Ignored when statements are compared.

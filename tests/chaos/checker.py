@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""Holds the records of a run (records.py) against the contract (docs/CHAOS.md). It knows nothing of the engine's
-insides, and nothing of the driver but its record."""
+"""Holds the records of a run (records.py) against the contract (docs/internals/CHAOS.md). It knows nothing of
+the engine's insides, and nothing of the driver but its record."""
 
 import argparse
 import collections

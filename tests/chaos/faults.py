@@ -95,7 +95,7 @@ def remove_peer(blow: Blow) -> None:
 
 
 def new_key(blow: Blow) -> None:
-    """As docs/SECURITY.md says: first the node itself, then its peers."""
+    """As docs/operate/SECURITY.md says: first the node itself, then its peers."""
     assert blow.node.keys
     blow.note()
     blow.node.keys.renew(blow.node.name)

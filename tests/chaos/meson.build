@@ -1,4 +1,4 @@
-# Whole processes under random faults: docs/CHAOS.md.
+# Whole processes under random faults: docs/internals/CHAOS.md.
 test('chaos-checker', python, args: files('checker_test.py'))
 
 chaos_node = executable('chaos-node', 'node.cpp',

@@ -16,9 +16,9 @@ pkgconfig=$(dirname "$(find "$installed" -name bowline.pc)")
 libraries=$(dirname "$pkgconfig")
 export PKG_CONFIG_PATH=$pkgconfig
 
-# snippet LANGUAGE: prints that code block of docs/INSTALL.md.
+# snippet LANGUAGE: prints that code block of docs/operate/INSTALL.md.
 snippet() {
-    awk -v language="$1" 'substr($0, 4) == language { inside = 1; next } /^...$/ { inside = 0 } inside' "$source_root/docs/INSTALL.md"
+    awk -v language="$1" 'substr($0, 4) == language { inside = 1; next } /^...$/ { inside = 0 } inside' "$source_root/docs/operate/INSTALL.md"
 }
 
 # greet PROGRAM-OF-A PROGRAM-OF-B: each hears the other.
@@ -52,7 +52,7 @@ greet ./hello-rack ./hello
 ! "$installed/bin/bowline-static-libs" memfi 2>"$work/typo.err" || fail "an unknown driver is accepted"
 grep -q 'no driver memfi' "$work/typo.err" || fail "an unknown driver is not named"
 
-step "CMake, as docs/INSTALL.md has it"
+step "CMake, as docs/operate/INSTALL.md has it"
 mkdir "$work/cmake"
 cp hello.cpp "$work/cmake/program.cpp"
 {
@@ -78,7 +78,7 @@ grep -q '^ *retain_time = ' "$work/bowline.toml.txt" || fail "bowline.toml(5) la
     grep -q "^ *$option\b" "$work/hugepage-setup.txt" || fail "hugepage-setup(8) lacks $option"
 done
 
-step "the tree as a Meson subproject, as docs/INSTALL.md has it"
+step "the tree as a Meson subproject, as docs/operate/INSTALL.md has it"
 project=$work/project
 mkdir -p "$project/subprojects"
 ln -s "$source_root" "$project/subprojects/bowline"

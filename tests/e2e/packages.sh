@@ -41,7 +41,7 @@ contains() {
 contains bowline usr/bin/bowline usr/libexec/bowline/limit usr/sbin/hugepage-setup '\(usr/\)\?lib/systemd/system/bowline@.service' \
     etc/bowline/ usr/share/man/man1/bowline.1.gz usr/share/man/man5/bowline.toml.5.gz usr/share/man/man8/hugepage-setup.8.gz \
     usr/share/bash-completion/completions/bowline.bash 'usr/lib/.*/wireshark/plugins/bowline.lua'
-contains bowline usr/share/doc/bowline/CHANGELOG.md usr/share/doc/bowline/docs/INSTALL.md
+contains bowline usr/share/doc/bowline/CHANGELOG.md usr/share/doc/bowline/docs/operate/INSTALL.md
 contains libbowline1 'usr/lib/.*/libbowline.so.1'
 contains libbowline-dev usr/include/bowline/bowline.hpp usr/include/bowline/bowline.h 'usr/lib/.*/libbowline.a' \
     'usr/lib/.*/pkgconfig/bowline.pc' usr/share/doc/libbowline-dev/examples/hello.cpp
@@ -60,7 +60,7 @@ step "the container recipe's user and folder: shared memory without capabilities
 recipe() {
     sed -n "s/^$1 //p" "$source_root/packaging/Containerfile" | grep -v apt-get
 }
-# contained ARGUMENTS…: runs the command with the restrictions that docs/INSTALL.md gives to podman.
+# contained ARGUMENTS…: runs the command with the restrictions that docs/operate/INSTALL.md gives to podman.
 contained() {
     in_machine unshare --net --ipc --pid --fork --mount-proc --propagation unchanged sh -c \
         'mount -o remount,bind,ro / && mount -o remount,bind,ro /tmp && exec "$@"' sh \

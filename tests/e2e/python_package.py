@@ -14,7 +14,7 @@ import unittest
 
 import bowline
 
-PAGE = pathlib.Path(__file__).parents[2] / "docs" / "PYTHON.md"
+PAGE = pathlib.Path(__file__).parents[2] / "docs/learn/PYTHON.md"
 ECHO, CLIENT, TWO_ON_UDP = re.findall(r"```python\n(.*?)```", PAGE.read_text(), re.DOTALL)[:3]
 
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Follows docs/QUICKSTART.md: saves its files, runs its commands and checks their output.
+# Follows docs/learn/QUICKSTART.md: saves its files, runs its commands and checks their output.
 source "$(dirname "$0")/lib.sh"
 need_bowline
 need_root "network namespaces and packet sockets"
@@ -12,4 +12,4 @@ ln -s "$(realpath "$BOWLINE")" "$work/build/tools/bowline"
 cd "$work"
 # shellcheck disable=SC2016 # expanded by the inner shell
 unshare --mount --net sh -c 'mount -t tmpfs tmpfs /run && ip link set lo up && exec python3 "$@"' sh \
-    "$source_root/tests/e2e/console_page.py" "$source_root/docs/QUICKSTART.md"
+    "$source_root/tests/e2e/console_page.py" "$source_root/docs/learn/QUICKSTART.md"

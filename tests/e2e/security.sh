@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Security as an operator meets it: the commands of docs/SECURITY.md, then security_test.py, to which arguments go.
+# Security as an operator meets it: the commands of docs/operate/SECURITY.md, then security_test.py, to which arguments go.
 source "$(dirname "$0")/lib.sh"
 need_bowline
 need_command python3 tshark
@@ -7,5 +7,5 @@ need_command python3 tshark
 BOWLINE=$(realpath "$BOWLINE")
 export BOWLINE TMPDIR=$work PATH=${BOWLINE%/*}:$PATH
 cd "$work"
-python3 "$source_root/tests/e2e/console_page.py" "$source_root/docs/SECURITY.md"
+python3 "$source_root/tests/e2e/console_page.py" "$source_root/docs/operate/SECURITY.md"
 python3 -B "$source_root/tests/e2e/security_test.py" -v --buffer "$@"

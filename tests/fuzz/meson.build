@@ -1,4 +1,4 @@
-# libFuzzer targets (docs/FUZZING.md). run.py knows their seeds and how long they run.
+# libFuzzer targets (docs/internals/FUZZING.md). run.py knows their seeds and how long they run.
 fuzzable = cpp.get_id() == 'clang' and get_option('b_sanitize').contains('address')
 coverage_args = (get_option('fuzz_search') ? [] : [fuzz_counters]) + ['-fsanitize-coverage=trace-cmp']
 fuzz_options = {

@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
-"""Runs one fuzz target (docs/FUZZING.md): as a test, the same inputs every time, or for a while, as `./run fuzz` does.
+"""Runs one fuzz target (docs/internals/FUZZING.md): as a test, the same inputs every time, or for a while,
+as `./run fuzz` does.
 
 Everything is written to PROGRAM.work/, beside the program."""
 

@@ -222,8 +222,8 @@ class Output(NodeTest):
 
 class Monitoring(NodeTest):
     def test_every_counter_is_documented(self):
-        page = pathlib.Path("docs/COUNTERS.md").read_text()
-        self.assertEqual(page, bowline("keys", "--counters").stdout, "bowline keys --counters > docs/COUNTERS.md")
+        page = pathlib.Path("docs/reference/COUNTERS.md").read_text()
+        self.assertEqual(page, bowline("keys", "--counters").stdout, "bowline keys --counters > docs/reference/COUNTERS.md")
         listed = {name for cell in re.findall(r"^\| (`.*?) \|", page, re.MULTILINE) for name in re.findall(r"\w+", cell)}
         counters = self.node(mode="dedicated").ask("counters")["counters"]
         self.assertEqual({name.replace("queue_0", "queue_N") for name in counters}, listed)

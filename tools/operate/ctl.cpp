@@ -119,7 +119,7 @@ void bind(Command& command, CtlOptions& options) {
         "The node is a `bowline node` or a program on this machine, or any other command with `-o "
         "control_socket=PATH`. If only "
         "one\n"
-        "listens in the default directories, it is used. docs/OPERATING.md shows every command's output.");
+        "listens in the default directories, it is used. docs/operate/OPERATING.md shows every command's output.");
 }
 
 }  // namespace

@@ -50,7 +50,7 @@ def message_faults():
                for path in pathlib.Path(folder).rglob("*.cpp")]
     # Join adjacent string literals, as the compiler does.
     said = "\n".join(text for source in sources for text in LITERAL.findall(re.sub(r'"\s*\n\s*"', "", source)))
-    page = pathlib.Path("docs/TROUBLESHOOTING.md")
+    page = pathlib.Path("docs/operate/TROUBLESHOOTING.md")
     for message in QUOTED.findall(page.read_text()):
         for part in message.split("…"):
             if len(part) > 3 and part not in said:

@@ -59,7 +59,7 @@ def programs(page):
 
 def main():
     failed = False
-    for page in [pathlib.Path("README.md"), *sorted(pathlib.Path("docs").glob("*.md"))]:
+    for page in [pathlib.Path("README.md"), *sorted(pathlib.Path("docs").rglob("*.md"))]:
         for language, code in programs(page):
             command = [*COMPILERS[language], *WARNINGS, "-fsyntax-only", "-Iinclude", "-"]
             failed |= subprocess.run(command, input=code, text=True, check=False).returncode != 0

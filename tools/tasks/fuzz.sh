@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # `./run fuzz [--time DURATION] [TARGET…]`: searches with each fuzz target in turn, by default with all, for a minute
-# each (docs/FUZZING.md).
+# each (docs/internals/FUZZING.md).
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 source tools/tasks/build.sh

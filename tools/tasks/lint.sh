@@ -81,8 +81,8 @@ lint_headers() {
 
 lint_docs() {
     python3 tools/tasks/check_docs.py
-    tools/tasks/rules_page.py | diff docs/RULES.md - || {
-        printf 'docs/RULES.md is out of date: tools/tasks/rules_page.py > docs/RULES.md\n'
+    tools/tasks/rules_page.py | diff docs/internals/RULES.md - || {
+        printf 'docs/internals/RULES.md is out of date: tools/tasks/rules_page.py > docs/internals/RULES.md\n'
         return 1
     }
     python3 tools/tasks/check_snippets.py

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Prints docs/RULES.md: the code, mutants, scenarios and tests of each protocol rule. Run in the project's folder.
+"""Prints docs/internals/RULES.md: the code, mutants, scenarios and tests of each protocol rule. Run in the project's folder.
 
 A test or scenario joins a rule with the comment "Guards R4, R7.", a mutant by its name, and code by citing "(R4)".
 """
@@ -34,7 +34,7 @@ def page():
     for rule, column, name in tagged():
         found[rule, column].add(name)
     lines = ["# What guards each rule", "",
-             "The rules are in [PROTOCOL.md](PROTOCOL.md#9-the-rules). `tools/tasks/rules_page.py` generates this page."]
+             "The rules are in [PROTOCOL.md](../PROTOCOL.md#9-the-rules). `tools/tasks/rules_page.py` generates this page."]
     for rule, title in re.findall(r"^\*\*(R\d+) (.*?)\.\*\*", pathlib.Path("docs/PROTOCOL.md").read_text(), re.MULTILINE):
         lines += ["", f"## {rule} {title}", "", "| | |", "|---|---|"]
         for column in COLUMNS:

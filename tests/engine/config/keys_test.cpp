@@ -68,11 +68,11 @@ TEST(ConfigKeys, GuessesOnlyWhatIsNear) {
 }
 
 TEST(ConfigKeys, ReferencePageIsTheOneInDocs) {
-    std::ifstream file(BOWLINE_SOURCE_DIR "/docs/CONFIGURATION.md");
+    std::ifstream file(BOWLINE_SOURCE_DIR "/docs/reference/CONFIGURATION.md");
     std::stringstream text;
     text << file.rdbuf();
     EXPECT_EQ(text.str(), configuration_reference())
-        << "write it anew: bowline keys --markdown > docs/CONFIGURATION.md";
+        << "write it anew: bowline keys --markdown > docs/reference/CONFIGURATION.md";
 }
 
 }  // namespace
