@@ -32,6 +32,8 @@ constexpr std::array kViews = {"static"sv, "external"sv, "etcd"sv};
 constexpr std::array kSecurities = {"auto"sv, "none"sv, "authenticated"sv, "sealed"sv};
 constexpr std::array kCongestions = {"fixed"sv, "swift"sv, "auto"sv};
 constexpr std::array kAutoOn = {"auto"sv, "on"sv};
+constexpr std::array kHostReads = {"auto"sv, "in_place"sv, "copy"sv};
+constexpr std::array kHostSecurities = {"auto"sv, "none"sv};
 constexpr std::array kLogFormats = {"plain"sv, "json"sv};
 constexpr std::array kLogLevels = {"error"sv, "warning"sv, "info"sv, "debug"sv};
 
@@ -108,6 +110,13 @@ const std::array kKeys = {
     text("host", &Config::host, is_host_group, "empty, a name such as 'default', or a folder's path",
          "A group of this machine's processes to join beside `device`. Peers that are in it are reached through shared "
          "memory, and all others through the device."),
+    choice("host_reads", &Config::host_reads, kHostReads,
+           "Where a handler reads a message from a process on this machine. `in_place`: in the sender's memory, which "
+           "is fastest, but the sender could change the message meanwhile; `copy`: in a copy; `auto`: in place if both "
+           "have the same user."),
+    choice("host_security", &Config::host_security, kHostSecurities,
+           "What protects messages between processes on this machine. `auto`: `security`, as with every peer; `none`: "
+           "the rights of the group's folder, with each neighbour that says so too."),
     text("address", &Config::address, is_network,
          "an address with the length of its network's prefix such as '10.0.0.1/24' or 'fd00::1/64', or one of each; on "
          "udp also '127.0.0.1' or '127.0.0.1:7728'",

@@ -83,6 +83,17 @@ struct [[gnu::abi_tag("v3")]] Config {
         auto_,  ///< "auto": with security on, the engine turns them off for the whole process, since they hold keys
         on,     ///< the engine leaves them alone
     };
+    /// Where a handler reads a message from a process on this machine.
+    enum class HostReads {
+        auto_,     ///< "auto": `in_place` if the sender has the same user, else `copy`
+        in_place,  ///< in the sender's memory, which the sender could change meanwhile
+        copy,      ///< in a copy
+    };
+    /// What protects messages between processes on this machine, if `security` is on.
+    enum class HostSecurity {
+        auto_,  ///< "auto": `security`, as with every peer
+        none,   ///< the rights of the group's folder, if the neighbour says so too
+    };
 
     std::string name = {};
     std::string device = {};
@@ -172,6 +183,9 @@ struct [[gnu::abi_tag("v3")]] Config {
     std::int64_t expire_after_ns = 0;  ///< a message that has not left by this age is withdrawn; 0: never
     /// What Swift allows above the least round trip of a path; 0: "auto", 25 ms on `udp`, no such rule elsewhere.
     std::int64_t swift_queue_delay_ns = 0;
+
+    HostReads host_reads = HostReads::auto_;
+    HostSecurity host_security = HostSecurity::auto_;
 
     // The `_ns` fields as std::chrono durations.
     [[nodiscard]] std::chrono::nanoseconds idle_sleep() const { return std::chrono::nanoseconds(idle_sleep_ns); }
