@@ -232,8 +232,10 @@ Result<void> measure(const BenchOptions& options, const BenchPrograms& programs,
     if (series.empty()) {
         return system_error("nothing to measure; " + context.warnings.back());
     }
-    const BenchBudget budget = {options.pairs, options.quick ? 1U : 3U,
-                                options.quick ? std::chrono::seconds(100) : std::chrono::minutes(18)};
+    // A quick run that asks for more pairs gets the time for them, and more samples of the other transports.
+    const std::size_t pairs = std::max<std::size_t>(options.pairs, 5);
+    const BenchBudget budget = {options.pairs, options.quick ? pairs / 3 : 3,
+                                options.quick ? std::chrono::seconds(20 * pairs) : std::chrono::minutes(18)};
     const CpuWatch watch(cpus);
     const auto begin = std::chrono::steady_clock::now();
     const Result<void> measured = run_bench(
@@ -332,7 +334,7 @@ Result<void> run(const BenchOptions& options) {
 
 void bind(Command& command, BenchOptions& options) {
     command.add_flag("--quick", options.quick, "run only the main cases: under 2 minutes instead of under 20");
-    command.add_option("--pairs", options.pairs, "valid raw/engine sample pairs per case")
+    command.add_option("--pairs", options.pairs, "valid raw/engine sample pairs per case; --quick allows 20 s for each")
         .range(1, 1'000)
         .type_name("N")
         .capture_default_str();

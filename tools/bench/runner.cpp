@@ -63,7 +63,7 @@ Result<void> run_bench(std::vector<BenchSeries>& series, const BenchSetup& setup
                        const Prepare& prepare) {
     const auto begin = Clock::now();
     const auto end = begin + budget.time;
-    const auto peers_end = begin + budget.time / 2;
+    const auto peers_end = begin + budget.time * 3 / 4;
     const auto is_done = [&](const BenchSeries& one) {
         return one.comparable() >= budget.pairs || one.failures >= kFailuresMax;
     };
