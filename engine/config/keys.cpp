@@ -103,10 +103,8 @@ const std::array kKeys = {
     text("name", &Config::name, is_legal_name, "1 to 63 printable ASCII characters without space",
          "This node's name, by which its peers know it."),
     text("device", &Config::device, is_device, "a device such as 'udp', 'host' or 'af_packet:eth1'",
-         "The device to run on: `udp` for the kernel's sockets, `host[:GROUP]` for the processes of this machine, "
-         "`memif:PATH[,role=server]`, `af_packet:IFACE`, `af_xdp:IFACE`, `tap:IFACE`, "
-         "`pcap:IFACE`, `ring:NAME`, `null`, `pci:0000:3b:00.0`, or any DPDK device string. `bowline devices` "
-         "lists what this machine has."),
+         "The [device](../operate/DEVICES.md) to run on, such as `udp` for the kernel's sockets, `host` for the "
+         "processes of this machine, or `pci:0000:3b:00.0`. `bowline devices` lists what this machine has."),
     text("host", &Config::host, is_host_group, "empty, a name such as 'default', or a folder's path",
          "A group of this machine's processes to join beside `device`. Peers that are in it are reached through shared "
          "memory, and all others through the device."),
@@ -140,8 +138,8 @@ const std::array kKeys = {
            "while the engine runs. A removed peer keeps its slot. 0: the initial peers plus 16, which "
            "share the initial peers' packets; with `views = etcd`, plus 128."),
     choice("security", &Config::security, kSecurities,
-           "What protects packets, the same on all nodes. `authenticated`: peers, headers and content are proved; "
-           "`sealed`: the content is also encrypted. `auto`: sealed if `key` is set, else none."),
+           "What protects packets, the same on all nodes. `authenticated`: peers, headers and content are "
+           "authenticated; `sealed`: the content is also encrypted. `auto`: sealed if `key` is set, else none."),
     text("key", &Config::key, protocol::is_printable, "empty or a path",
          "The file with this node's secret key, from `bowline key new`. A reload reads it again."),
     text("public_keys_file", &Config::public_keys_file, protocol::is_printable, "empty or a path",
@@ -188,9 +186,8 @@ const std::array kKeys = {
         "`mode = inline` a turn is the time between two polls."),
     text("control_socket", &Config::control_socket, is_control_socket,
          "auto, none or the path of a Unix socket, with a '/', 107 bytes at most",
-         "Where `bowline ctl` reaches this process. `auto`: `bowline node` and programs listen at NAME.sock in "
-         "/run/bowline, or, if "
-         "that cannot be written, in $XDG_RUNTIME_DIR/bowline or /tmp/bowline-UID; other commands do not listen. A "
+         "Where `bowline ctl` reaches this process. `auto`: `bowline node` and programs listen in the "
+         "[default folder](../operate/OPERATING.md#reaching-a-node); other commands do not listen. A "
          "path: every engine listens there. `none`: none does."),
     choice("rx_interrupts", &Config::rx_interrupts, kOffOn,
            "Whether a network card wakes a program that waits in inline mode. Otherwise it is polled every "
@@ -225,7 +222,9 @@ const std::array kKeys = {
     shared(keys::kAckDelay, &Config::ack_delay_ns,
            "The longest that an acknowledgement waits for more packets or for data to ride on."),
     shared(keys::kRtoMin, &Config::rto_min_ns, "The shortest retransmission timeout."),
-    shared(keys::kRtoMax, &Config::rto_max_ns, "The longest retransmission timeout: backoff ends there."),
+    shared(keys::kRtoMax, &Config::rto_max_ns,
+           "Where backoff of the retransmission timeout ends. If the measured round trip asks for a longer timeout, "
+           "that one holds."),
     shared(keys::kGiveUp, &Config::give_up_ns,
            "How long a message stays unacknowledged before it is given up and reported."),
     shared(keys::kExpireAfter, &Config::expire_after_ns,

@@ -2,6 +2,7 @@
 #define BOWLINE_BATCH_H
 
 /**
+ * @file
  * Many messages in one call, for bindings to languages in which each call or callback across the border is expensive.
  * The rules of bowline.h apply. A batch may be used by any one thread at a time.
  */

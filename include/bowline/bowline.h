@@ -2,6 +2,7 @@
 #define BOWLINE_BOWLINE_H
 
 /**
+ * @file
  * Bowline's C API: reliable, ordered, exactly-once messaging between nodes, at device speed. See README.md.
  *
  * Mirrors the C++ API (bowline.hpp) for C and for language bindings: opaque handles, status codes, no exceptions and

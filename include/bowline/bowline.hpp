@@ -1,5 +1,6 @@
 #pragma once
 
+/// @file
 /// Bowline: reliable, ordered, exactly-once messaging between nodes, at device speed. See README.md.
 #include "bowline/config.hpp"      // IWYU pragma: export
 #include "bowline/engine.hpp"      // IWYU pragma: export

@@ -76,7 +76,7 @@ struct [[gnu::abi_tag("v3")]] Config {
     enum class Security {
         auto_,  ///< "auto": `sealed` if `key` is set, else `none`
         none,
-        authenticated,  ///< peers, headers and content are proved
+        authenticated,  ///< peers, headers and content are authenticated
         sealed,         ///< and the content is encrypted
     };
     enum class CoreDumps {

@@ -18,11 +18,12 @@
 
 #include "bowline/engine.hpp"
 
-// Request and reply on top of Peer::send(); the engine knows nothing of them.
-//
-// Both are ordinary messages with a header of 12 bytes: FF 'B' 'L', then 'Q' for a request or 'R' for a reply, then the
-// request's id in 8 bytes, little-endian. Other messages can share the stream if they begin differently. Do not use
-// Peer::deliver_fragments() on such a peer.
+/// @file
+/// Request and reply on top of Peer::send(); the engine knows nothing of them.
+///
+/// Both are ordinary messages with a header of 12 bytes: FF 'B' 'L', then 'Q' for a request or 'R' for a reply, then
+/// the request's id in 8 bytes, little-endian. Other messages can share the stream if they begin differently. Do not
+/// use Peer::deliver_fragments() on such a peer.
 
 namespace bowline {
 

@@ -83,13 +83,11 @@ project=$work/project
 mkdir -p "$project/subprojects"
 ln -s "$source_root" "$project/subprojects/bowline"
 cp "$source_root/examples/hello.cpp" "$project/program.cpp"
-{
-    echo "project('desk', 'cpp', default_options: ['cpp_std=c++20', 'buildtype=release'])"
-    snippet meson
-} >"$project/meson.build"
+snippet meson >"$project/meson.build"
 unset PKG_CONFIG_PATH
 meson setup "$project/build" "$project" >"$work/subproject.err" || fail "meson setup failed"
 ! grep -Ei 'dependency (ncurses|cli11|libpcap|gtest)' "$work/subproject.err" || fail "the library alone asks for the above"
+! grep -q -- ' -O0 ' "$project/build/compile_commands.json" || fail "the engine would be unoptimized"
 ! grep -q -- -Werror "$project/build/compile_commands.json" || fail "a warning would break the user's build"
 ! meson introspect --installed "$project/build" | grep -Eo '"[^"]*/(bin/bowline|sbin|share|libexec|systemd)[/"]' ||
     fail "the library alone installs the above"

@@ -3,3 +3,4 @@ test('tasks-packages', python, args: files('packages_test.py'), suite: 'slow', t
 test('tasks-check', python, args: files('check_test.py'), suite: 'slow', timeout: 300)
 test('tasks-stages', python, args: files('stages_test.py'), suite: 'slow', timeout: 300)
 test('tasks-lint', python, args: files('lint_test.py'), suite: 'slow', timeout: 300)
+test('tasks-bench-page', python, args: files('bench_page_test.py'))

@@ -9,7 +9,7 @@ import tempfile
 import unittest
 
 DEPS = pathlib.Path(__file__).resolve().parents[2] / "tools/tasks/deps.sh"
-GROUPS = "build demo test all check fuzz lint bench"
+GROUPS = "build demo test all check fuzz lint docs bench"
 DEBIAN_12 = 'ID=debian\nVERSION_ID="12"\n'
 DEBIAN_13 = 'ID=debian\nVERSION_ID="13"\n'
 UBUNTU = 'ID=ubuntu\nID_LIKE=debian\nVERSION_ID="24.04"\n'

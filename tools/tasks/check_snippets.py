@@ -60,6 +60,8 @@ def programs(page):
 def main():
     failed = False
     for page in [pathlib.Path("README.md"), *sorted(pathlib.Path("docs").rglob("*.md"))]:
+        if page.parent.name == "api":  # declarations, quoted from the headers
+            continue
         for language, code in programs(page):
             command = [*COMPILERS[language], *WARNINGS, "-fsyntax-only", "-Iinclude", "-"]
             failed |= subprocess.run(command, input=code, text=True, check=False).returncode != 0

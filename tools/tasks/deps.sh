@@ -22,6 +22,7 @@ declare -gA deps=(
     [fuzz]="$deps_to_compile_tests clang-N libclang-rt-N-dev llvm-N mold"
     [lint]="$deps_to_compile_tests git shellcheck flake8 mypy
             clang-14 clang-format-14 clang-tidy-14 libclang-14-dev llvm-14-dev"
+    [docs]="python3 doxygen"
     [bench]="libacl1-dev libenet-dev libfabric-dev libiceoryx-posh-dev libucx-dev libzmq3-dev"
 )
 

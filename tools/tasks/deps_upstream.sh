@@ -68,6 +68,7 @@ declare -gA upstream=(
     [git]="command git - Git"
     [shellcheck]="command shellcheck - ShellCheck"
     [flake8]="command flake8 - Flake8"
+    [doxygen]="command doxygen 1.9.1 Doxygen"
 
     [libacl1-dev]="pkg-config libacl - libacl"
     [libenet-dev]="pkg-config libenet - ENet"

@@ -1,0 +1,90 @@
+"""What the manual shows of a report of `bowline bench`, and what it leaves out."""
+
+import pathlib
+import sys
+import unittest
+from xml.etree import ElementTree
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "tools/tasks"))
+import bench_figures  # noqa: E402
+import bench_page  # noqa: E402
+
+
+def around(median, spread=0.1):
+    return {"median": median, "min": median * (1 - spread), "max": median * (1 + spread)}
+
+
+def other(name, ns, samples=3):
+    return {"name": name, "samples": samples, "rtt_ns": {"p50": around(ns)}}
+
+
+def trips(engine=around(400), ratio=around(1.3), pairs=5, cores="near", peers=()):
+    return {"cores": cores, "class_pairs": pairs, "engine": {"rtt_ns": {"p50": engine}},
+            "raw": {"rtt_ns": {"p50": around(300)}}, "ratios": {"p50": ratio}, "peers": list(peers)}
+
+
+def flood(**more):
+    return {"cores": "near", "class_pairs": 5, "engine": {"msgs_per_s": around(52e6)},
+            "raw": {"packets_per_s": around(26e6)}, "ratios": {"messages": around(2)}, "peers": [], **more}
+
+
+def case(*classes, medium="host", kind="round trip", loss=0):
+    return {"name": f"{medium} {kind} 64 B", "medium": medium, "kind": kind, "loss_percent": loss,
+            "classes": list(classes)}
+
+
+def report(*cases):
+    return {"when": "2026-01-02 03:04:05 UTC", "results": list(cases),
+            "machine": {"cpu": "Z80", "cpus": 2, "virtual_machine": True, "kernel": "Linux 6"},
+            "build": {"commit": "1234567", "compiler": "g++ 12", "flags": "-O3"}}
+
+
+def lines(*cases):
+    return bench_page.table(report(*cases)).splitlines()[4:]
+
+
+class BenchPage(unittest.TestCase):
+    def test_a_row_has_the_engine_the_raw_device_and_any_others_best_first(self):
+        self.assertEqual(lines(case(trips(peers=[other("slow", 6400), other("new", 280)]))),
+                         ["| host round trip 64 B | near, 5 | 400 ns | 300 ns | 1.3 (1.2 to 1.4) | "
+                          "new 280 ns, slow 6.4 µs |"])
+
+    def test_a_figure_that_its_spread_swallows_is_left_out(self):
+        self.assertEqual(lines(case(trips(engine=around(400, 0.5)))), ["", "Too noisy to show: host round trip 64 B."])
+
+    def test_so_is_one_of_too_few_samples_or_none(self):
+        self.assertEqual(lines(case(trips(pairs=2)), case(medium="udp"))[1],
+                         "Too noisy to show: host round trip 64 B; udp round trip 64 B.")
+        failed = {"name": "failed", "samples": 0}
+        self.assertTrue(lines(case(trips(peers=[other("rare", 1, samples=2), failed])))[0].endswith("|  |"))
+
+    def test_loss_is_not_said_to_make_traffic_faster(self):
+        lossy = flood(baseline={"ratio": {"median": 1.24, "min": 0.88, "max": 1.4}})
+        self.assertEqual(lines(case(lossy, medium="bridge", kind="one way", loss=5)),
+                         ["| bridge one way 64 B | near, 5 | 52 M/s | – | no clear difference |  |"])
+
+    def test_a_row_is_of_one_distance_the_one_with_most_figures(self):
+        row = lines(case(trips(pairs=9), trips(engine=around(900), cores="far", peers=[other("x", 1000)])))[0]
+        self.assertIn("| far, 5 | 900 ns |", row)
+
+    def test_figures_have_two_digits_in_the_fitting_unit(self):
+        self.assertEqual([bench_figures.scaled(ns, ("ns", "µs")) for ns in (9.94, 9.96, 994, 996, 12_345, 2e6)],
+                         ["9.9 ns", "10 ns", "990 ns", "1.0 µs", "12 µs", "2000 µs"])
+
+    def test_the_headline_is_of_host_wherever_the_report_has_it(self):
+        text = bench_page.headline(report(case(trips(), medium="veth"), case(trips()), case(flood(), kind="one way")))
+        self.assertEqual(text.splitlines()[0], "Over shared memory (host), a 64-byte round trip takes 400 ns (the raw "
+                         "device: 300 ns), and one core sends 52 million such messages a second.")
+
+    def test_a_report_without_a_headline_is_refused(self):
+        with self.assertRaisesRegex(SystemExit, "measure again"):
+            bench_page.headline(report(case(trips(pairs=1))))
+
+    def test_bars_are_as_long_as_their_times(self):
+        svg = ElementTree.fromstring(bench_page.plot(report(case(trips(peers=[other("a<b", 1000)]), medium="new"))))
+        self.assertEqual([shape.get("width") for shape in svg if shape.tag.endswith("rect")][1:], ["111", "148", "370"])
+        self.assertEqual([shape.text for shape in svg if shape.get("text-anchor")], ["raw device", "Bowline", "a<b"])
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,90 @@
+"""Makes BENCHMARKING.md's table, and the README's figures and plot, of one report of `bowline bench`."""
+
+import html
+from typing import Optional
+
+from bench_figures import Figure, Json, Row, plain, rows, two_digits
+
+NONE = "–"
+MEDIA = {
+    "host": "shared memory (host)",
+    "memif": "shared memory (DPDK's memif)",
+    "udp": "kernel sockets (udp)",
+    "veth": "a virtual cable (af_packet)",
+    "device": "the link between two hosts",
+}
+
+
+def machine(report: Json) -> str:
+    facts = report["machine"]
+    return f"a {'virtual ' if facts['virtual_machine'] else ''}machine with {facts['cpus']} CPUs ({facts['cpu']})"
+
+
+def ratio_text(row: Row) -> str:
+    if not row.ratio:
+        return NONE
+    if row.ratio.least <= 1 <= row.ratio.most:
+        return "no clear difference"
+    return f"{two_digits(row.ratio.median)} ({two_digits(row.ratio.least)} to {two_digits(row.ratio.most)})"
+
+
+def table(report: Json) -> str:
+    build, found = report["build"], rows(report)
+    lines = [f"Measured on {report['when'].split()[0]} on {machine(report)} and {report['machine']['kernel']}, with "
+             f"commit {build['commit']}, {build['compiler']} and `{build['flags']}`.", "",
+             "| case | cores, pairs | Bowline | raw device | ratio | others |", "|---|---|---|---|---|---|"]
+    for row in found:
+        own, raw = (row.text(figure) if figure else NONE for figure in (row.engine, row.raw))
+        others = ", ".join(f"{name} {row.text(figure)}" for name, figure in row.others)
+        name = row.case["name"] + (", p99" if row.metric == "p99" else "")
+        lines.append(f"| {name} | {row.cores}, {row.pairs} | {own} | {raw} | {ratio_text(row)} | {others} |")
+    shown = {row.case["name"] for row in found}
+    if left_out := [case["name"] for case in report["results"] if case["name"] not in shown]:
+        lines += ["", f"Too noisy to show: {'; '.join(left_out)}."]
+    return "\n".join(lines) + "\n"
+
+
+def headline(report: Json) -> str:
+    found = rows(report)
+    trips = plain(found, "round trip")
+    if not trips or not trips[0].engine:
+        raise SystemExit("the report has no steady round trip of 64 bytes: measure again, on a quiet machine")
+    trip, medium = trips[0], trips[0].case["medium"]
+    text = f"Over {MEDIA.get(medium, medium)}, a 64-byte round trip takes {trip.text(trips[0].engine)}"
+    text += f" (the raw device: {trip.text(trip.raw)})" if trip.raw else ""
+    for flood in plain(found, "one way"):
+        if flood.case["medium"] == medium and flood.engine:
+            text += f", and one core sends {two_digits(flood.engine.median / 1e6)} million such messages a second"
+    return f"{text}.\nThat is on {machine(report)}.\n"
+
+
+def plot(report: Json) -> str:
+    """SVG. It has a background of its own, since it cannot know the page's."""
+    width, left, longest, line = 640, 190, 370, 20
+    shapes: list[str] = []
+
+    def text(x: float, y: int, words: str, more: str = "") -> None:
+        shapes.append(f'<text x="{x:.0f}" y="{y}"{more}>{html.escape(words, quote=False)}</text>')
+
+    y = 28
+    text(16, y, "Round trip of 64 bytes, median. Shorter is better; each group has its own scale.")
+    for row in plain(rows(report), "round trip"):
+        named: list[tuple[str, Optional[Figure], str]] = [
+            ("Bowline", row.engine, "#0969da"), ("raw device", row.raw, "#57606a"),
+            *((name, figure, "#afb8c1") for name, figure in row.others)]
+        bars = sorted((figure.median, name, row.text(figure), colour) for name, figure, colour in named if figure)
+        y += line + 12
+        medium = row.case["medium"]
+        text(16, y, f"Over {MEDIA.get(medium, medium)}, {row.cores} cores", ' font-weight="bold"')
+        for median, name, label, colour in bars:
+            y += line
+            length = max(1.0, longest * median / bars[-1][0])
+            text(left - 8, y, name, ' text-anchor="end"')
+            shapes.append(f'<rect x="{left}" y="{y - 12}" width="{length:.0f}" height="14" fill="{colour}"/>')
+            text(left + length + 6, y, label)
+    height = y + 18
+    return "\n".join([
+        f'<svg xmlns="http://www.w3.org/2000/svg" width="{width}" height="{height}" viewBox="0 0 {width} {height}" '
+        'font-family="sans-serif" font-size="13" fill="#1f2328">',
+        f'<rect x="0.5" y="0.5" width="{width - 1}" height="{height - 1}" rx="6" fill="#ffffff" stroke="#d0d7de"/>',
+        *shapes, "</svg>", ""])

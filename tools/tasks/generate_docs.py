@@ -1,0 +1,57 @@
+#!/usr/bin/env python3
+"""`./run docs`: writes the parts of the manual that are made of something else. Run in the project's folder."""
+
+import argparse
+import json
+import pathlib
+import sys
+
+import bench_page
+
+REPORT = pathlib.Path("bench/report.json")
+
+Files = dict[pathlib.Path, str]
+
+
+def with_part(page: pathlib.Path, part: str) -> str:
+    begin, end = f"<!-- Generated from {REPORT} by `./run docs`. -->\n", "<!-- End of the generated part. -->\n"
+    before, _, rest = page.read_text().partition(begin)
+    if end not in rest:
+        sys.exit(f"{page}: the generated part needs these lines around it:\n{begin}{end}")
+    return f"{before}{begin}\n{part}\n{end}{rest.partition(end)[2]}"
+
+
+def figures(source: pathlib.Path) -> Files:
+    try:
+        report = json.loads(source.read_text())
+        readme, page = pathlib.Path("README.md"), pathlib.Path("docs/reference/BENCHMARKING.md")
+        return {
+            REPORT: json.dumps(report, separators=(",", ":")).replace('{"name":', '\n{"name":') + "\n",
+            readme: with_part(readme, bench_page.headline(report)),
+            page: with_part(page, bench_page.table(report)),
+            pathlib.Path("docs/reference/latency.svg"): bench_page.plot(report),
+        }
+    except (OSError, ValueError, KeyError, TypeError) as error:
+        sys.exit(f"{source}: expected the report.json that `bowline bench` writes: {error!r}")
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(prog="./run docs", description="Writes the generated parts of the manual.")
+    parser.add_argument("--report", type=pathlib.Path, default=REPORT, metavar="FILE",
+                        help=f"a report.json of `bowline bench`, which replaces {REPORT}")
+    parser.add_argument("--check", action="store_true", help="change no page, and fail if one is out of date")
+    options = parser.parse_args()
+    wanted = figures(options.report)
+    stale = [path for path, text in wanted.items() if not path.exists() or path.read_text() != text]
+    for path in stale:
+        if options.check:
+            print(f"{path} is out of date: ./run docs")
+        else:
+            path.parent.mkdir(exist_ok=True)
+            path.write_text(wanted[path])
+            print(f"wrote {path}")
+    return 1 if stale and options.check else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())
