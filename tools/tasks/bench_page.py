@@ -10,7 +10,7 @@ MEDIA = {
     "host": "shared memory (host)",
     "memif": "shared memory (DPDK's memif)",
     "udp": "kernel sockets (udp)",
-    "veth": "a virtual cable (af_packet)",
+    "veth": "veth (Bowline on af_packet)",
     "device": "the link between two hosts",
 }
 
