@@ -73,7 +73,7 @@ Controller::Controller(const protocol::Settings& settings, const LocalNode& loca
     for (const PeerSpec& spec : peers) {
         const auto index = static_cast<PeerIndex>(peers_.size());
         reserve_peer(spec.name);
-        addresses_.set(index, spec.address(local_.udp_port));
+        set_address(index, spec);
         peers_.back().static_mac = spec.static_mac;
         peers_.back().configured = true;
         peers_.back().in_view = peers_.back().worker_has_in_view = is_static();
@@ -263,7 +263,7 @@ void Controller::on_associated(Time now, PeerIndex index) {
         change_view(index);
     }
     liveness_.watch(now, index);
-    log(was_up ? LogLevel::debug : LogLevel::info, fmt::format("peer '{}' at {} is {}", peer.name(), where(index),
+    log(was_up ? LogLevel::debug : LogLevel::info, fmt::format("{} is {}", who(index),
                                                                was_up          ? "reassociated"
                                                                : has_restarted ? "up; it has restarted"
                                                                                : "up"));
@@ -295,7 +295,7 @@ void Controller::dissociate(Time now, PeerIndex index, DownReason reason, Durati
         peer.close_due = false;
         --closes_left_;
     }
-    log(LogLevel::info, fmt::format("peer '{}' at {} is down: {}", peer.name(), where(index), words_of(reason)));
+    log(LogLevel::info, fmt::format("{} is down: {}", who(index), words_of(reason)));
     if (is_static() || peer.in_view) peer.handshake.greet_after(now, greet_after);
     service(now, index);
 }
@@ -475,6 +475,11 @@ void Controller::log(LogLevel level, const std::string& text) const {
 std::string Controller::where(PeerIndex index) const {
     const wire::UdpAddress& address = addresses_.of(index);
     return address.ip.is_unspecified() ? "an unknown address" : address.to_string(local_.udp_port);
+}
+
+std::string Controller::who(PeerIndex index) const {
+    const std::string named = fmt::format("peer '{}'", peers_[index].name());
+    return local_.is_found_by_name ? named : named + " at " + where(index);
 }
 
 void Controller::check_invariants() const {

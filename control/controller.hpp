@@ -287,6 +287,7 @@ private:
     void put_peer(protocol::Time now, const PeerChange& change);
     void remove_peer(protocol::Time now, dataplane::PeerIndex index);
     void say_configuration(dataplane::PeerIndex index);
+    void set_address(dataplane::PeerIndex index, const PeerSpec& spec);
     void index_addresses();
     [[nodiscard]] bool is_expected(protocol::Time now, std::string_view name, protocol::wire::IpAddress from) const {
         return on_stranger_ && on_stranger_(now, name, from);
@@ -332,6 +333,8 @@ private:
     void log(LogLevel level, const std::string& text) const override;
     /// The peer's address, for the log.
     [[nodiscard]] std::string where(dataplane::PeerIndex index) const;
+    /// Its name and, if it has one, its address.
+    [[nodiscard]] std::string who(dataplane::PeerIndex index) const;
 
     protocol::Settings settings_;
     LocalNode local_;

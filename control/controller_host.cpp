@@ -47,7 +47,7 @@ void Controller::on_host_link_lost(Time now, PeerIndex index) {
     choose_way(index);
     due_.hasten(index, now);
     if (!peer.handshake.in_use() || stopping_ || mutated(protocol::Mutant::host_loss_waits)) return;
-    log(LogLevel::info, fmt::format("peer '{}' at {} has died or hung up", peer.name(), where(index)));
+    log(LogLevel::info, fmt::format("{} has died or hung up", who(index)));
     counters_.add(Counter::peers_silent);
     // The process may live, and link again. So this counts as silence, which forgets nothing.
     leave(now, index, dataplane::DownReason::silent);
@@ -56,7 +56,7 @@ void Controller::on_host_link_lost(Time now, PeerIndex index) {
 
 void Controller::choose_way(PeerIndex index) {
     Peer& peer = peers_[index];
-    if (is_on_host(index) || !address_of(index)) {
+    if (is_on_host(index) || !address_of(index) || local_.is_found_by_name) {
         link_->remove_peer(index);
     } else {
         link_->put_peer(index, addresses_.of(index).ip, peer.static_mac);

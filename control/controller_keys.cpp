@@ -262,7 +262,7 @@ void Controller::log_refusal(Time now, PeerIndex index, KeyExchange::Verdict ver
             protocol::to_hex(exchange_of(index).peer_key()->bytes), local_.name.view(),
             protocol::to_hex(keys_->terms.key.public_key().bytes));
     }
-    warn(now, fmt::format("peer '{}' at {} is refused: {}", peer.name(), where(index), why));
+    warn(now, fmt::format("{} is refused: {}", who(index), why));
 }
 
 }  // namespace bowline::control

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "control/controller.hpp"
+#include "control/made_up_address.hpp"
 #include "protocol/check.hpp"
 
 namespace bowline::control {
@@ -26,6 +27,11 @@ void Controller::reserve_peer(const protocol::wire::NodeName& name) {
     peers_.push_back(Peer{.handshake = protocol::Handshake(own_terms_, name, slot_base, random_),
                           .resets = TokenBucket(kResetInterval, kResetBurst)});
     list_key(Time(), static_cast<PeerIndex>(peers_.size() - 1), std::nullopt);
+}
+
+void Controller::set_address(PeerIndex index, const PeerSpec& spec) {
+    addresses_.set(index, local_.is_found_by_name ? protocol::wire::UdpAddress{made_up_address(index), local_.udp_port}
+                                                  : spec.address(local_.udp_port));
 }
 
 void Controller::index_addresses() {
@@ -71,7 +77,7 @@ void Controller::put_peer(Time now, const PeerChange& change) {
     if (index == peers_.size()) reserve_peer(change.spec->name);
     BOWLINE_CHECK(index < peers_.size() && peers_[index].handshake.peer_name() == change.spec->name);
     Peer& peer = peers_[index];
-    addresses_.set(index, change.spec->address(local_.udp_port));
+    set_address(index, *change.spec);
     peer.static_mac = change.spec->static_mac;
     const bool was_configured = peer.configured;
     peer.configured = true;
@@ -120,7 +126,7 @@ void Controller::remove_peer(Time now, PeerIndex index) {
     link_->remove_peer(index);
     idle_.remove(index);
     due_.hasten(index, now);
-    log(LogLevel::info, fmt::format("peer '{}' at {} is no longer configured", peer.name(), where(index)));
+    log(LogLevel::info, fmt::format("{} is no longer configured", who(index)));
 }
 
 /// `part` precedes `adopt`, so that a peer removed and immediately re-added starts afresh.

@@ -59,8 +59,7 @@ void Controller::set_in_view(Time now, PeerIndex index, bool in_view, DownReason
     peer.changed_at = now;
     count_membership(peer);
     view_changes_.note(peer.name(), in_view);
-    log(LogLevel::debug,
-        fmt::format("peer '{}' at {} is {} the view", peer.name(), where(index), in_view ? "in" : "out of"));
+    log(LogLevel::debug, fmt::format("{} is {} the view", who(index), in_view ? "in" : "out of"));
     // Start the handshake with a new member now, so that the first message finds an association.
     if (in_view && !peer.handshake.in_use()) peer.handshake.greet(now);
     due_.hasten(static_cast<DeadlineQueue::Index>(index), now);
@@ -112,7 +111,7 @@ void Controller::leave(Time now, PeerIndex index, DownReason reason) {
         const bool is_repeat =
             reason == DownReason::silent && std::exchange(peer.silence_said_ns, heard_ns) == heard_ns;
         log(is_repeat ? LogLevel::debug : LogLevel::info,
-            fmt::format("peer '{}' at {} stays in view, though {}", peer.name(), where(index),
+            fmt::format("{} stays in view, though {}", who(index),
                         reason == DownReason::silent ? "it is silent" : "it acknowledges nothing"));
     }
     if (peer.handshake.in_use() && !stopping_) {
@@ -199,7 +198,7 @@ void Controller::say_operators_word(Time now, PeerIndex index) {
         say(Command::Kind::forget, index);
         liveness_.unwatch(index);
         counters_.add(Counter::peers_forgotten);
-        log(LogLevel::info, fmt::format("peer '{}' at {} is forgotten", peer.name(), where(index)));
+        log(LogLevel::info, fmt::format("{} is forgotten", who(index)));
         if (greets) peer.handshake.greet(now);
     }
 }

@@ -18,6 +18,7 @@ struct LocalNode {
     std::uint16_t vlan = protocol::wire::kNoVlan;
     std::uint16_t max_packet = 0;                               ///< largest UDP payload we accept, bytes
     dataplane::Routing routing = dataplane::Routing::ethernet;  ///< chooses the LinkLayer
+    bool is_found_by_name = false;  ///< all addresses are made up, and only host links lead to peers
 };
 
 }  // namespace bowline::control

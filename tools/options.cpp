@@ -93,7 +93,7 @@ void bind_common(Command& command, CommonOptions& options) {
         .group(group);
     command
         .add_option("--address", options.address,
-                    "this node's address and prefix length: IPv4, IPv6 or both; udp needs no /N")
+                    "this node's address and prefix length: IPv4, IPv6 or both; udp needs no /N, host no address")
         .type_name("IP/N[,IP/N]")
         .group(group);
     command.add_option("--peer", options.peers, "a peer, on udp also by host name; may be repeated")

@@ -11,6 +11,7 @@
 #include "engine/observe/admin.hpp"
 #include "engine/observe/crash_dump.hpp"
 #include "engine/operate/serving.hpp"
+#include "protocol/printable.hpp"
 #include "protocol/settings_text.hpp"
 #include "tools/cpu.hpp"
 
@@ -21,8 +22,15 @@ namespace {
 std::string text(Duration duration) { return protocol::format_duration(duration); }
 
 Result<void> require_peer(const Config& config, const std::string& name) {
-    if (config.views == Config::Views::etcd && engine::is_legal_name(name) && name != config.name) {
-        return {};  // it may register later
+    const Config::Views views = engine::views_of(config);
+    if ((views == Config::Views::etcd || views == Config::Views::host) && name == config.name) {
+        return usage_error(fmt::format("'{}' is this node's own name: name another node", name));
+    }
+    if (views == Config::Views::etcd || views == Config::Views::host) {
+        return engine::is_legal_name(name)  // it may appear later
+                   ? Result<void>()
+                   : usage_error(fmt::format("peer '{}': a name has 1 to 63 printable ASCII characters without space",
+                                             protocol::excerpt(name)));
     }
     std::vector<std::string_view> known;
     constexpr std::size_t kListedMax = 16;
@@ -43,7 +51,9 @@ Result<void> require_peer(const Config& config, const std::string& name) {
     if (const auto meant = engine::closest(name, known)) {
         message += fmt::format("did you mean '{}'? ", *meant);
     }
-    message += known.empty() ? "there are no peers: name one with --peer NAME=ADDRESS" : "configured peers: " + list;
+    message += known.empty() ? fmt::format("there are no peers: name one with --peer NAME{}",
+                                           engine::is_found_by_name(config) ? "" : "=ADDRESS")
+                             : "configured peers: " + list;
     return usage_error(std::move(message));
 }
 
@@ -84,6 +94,22 @@ std::string attempts(const Session& session) {
     return list;
 }
 
+/// For a peer that is looked for by name. Those who are there show a misspelt name or the wrong group.
+Error not_in_group_error(Session& session, Peer peer, Duration waited) {
+    constexpr std::size_t kListedMax = 16;
+    std::vector<std::string> others;
+    for (const ViewMember& member : session.engine.view().members) {
+        if (member.up && others.size() < kListedMax) {
+            others.push_back(member.name);
+        }
+    }
+    return system_error(fmt::format(
+        "peer '{}' did not come up within {}: {}. Unless a warning above says why: is its process running, in the same "
+        "folder, and like this one without an `address`?{}{}",
+        peer.name(), text(waited), session.engine.describe(),
+        others.empty() ? "" : " These are up: ", fmt::join(others, ", ")));
+}
+
 }  // namespace
 
 std::string own_address_text(const Config& config) {
@@ -96,6 +122,9 @@ std::string own_address_text(const Config& config) {
 Error interrupted_error(std::string_view what) { return system_error(fmt::format("interrupted {}", what)); }
 
 Error absent_error(Session& session, Peer peer, Duration waited) {
+    if (engine::is_found_by_name(session.config)) {
+        return not_in_group_error(session, peer, waited);
+    }
     std::string address = "?";
     for (const PeerConfig& known : session.config.peers) {
         address = known.name == peer.name() ? known.address : address;

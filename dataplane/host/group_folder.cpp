@@ -50,8 +50,9 @@ std::vector<std::string> entries_of(const std::string& folder, std::error_code& 
 /// The folder may be the user's, with other files in it.
 bool is_socket_name(const std::string& name) {
     const std::size_t at = name.find('@');
-    return name == kShareSocket || (at != std::string::npos && protocol::wire::IpAddress::parse(name.substr(0, at)) &&
-                                    name.find_first_not_of("0123456789", at + 1) == std::string::npos);
+    return name == kShareSocket || node_of_socket(name) ||
+           (at != std::string::npos && protocol::wire::IpAddress::parse(name.substr(0, at)) &&
+            name.find_first_not_of("0123456789", at + 1) == std::string::npos);
 }
 
 }  // namespace
@@ -124,10 +125,13 @@ Result<GroupFolder::Listener> GroupFolder::listen(const std::string& name, bool 
     const std::string file = path_ + "/" + name;
     if (const std::optional<Member> holder = holder_of(name)) {
         const std::string who = holder->pid != 0 ? "process " + std::to_string(holder->pid) : "another process";
-        return Error{Error::Kind::system, name == kShareSocket
-                                              ? who + " already shares a device with '" + path_ + "': a group has one"
-                                              : who + " already has the address " + name.substr(0, name.find('@')) +
-                                                    " in '" + path_ + "': give each process its own"};
+        if (name == kShareSocket) {
+            return Error{Error::Kind::system, who + " already shares a device with '" + path_ + "': a group has one"};
+        }
+        const std::string what =
+            node_of_socket(name) ? "name " + describe_socket(name) : "address " + name.substr(0, name.find('@'));
+        return Error{Error::Kind::system,
+                     who + " already has the " + what + " in '" + path_ + "': give each process its own"};
     }
     // A process that died before it could open its socket to other users refuses them with EACCES.
     if ((errno == ECONNREFUSED || errno == EACCES) && socket_inode(file) != 0 && ::unlink(file.c_str()) != 0) {
@@ -162,6 +166,14 @@ void GroupFolder::leave(const Listener& listener) const {
     }
     if (is_private_) {
         ::rmdir(path_.c_str());
+    }
+}
+
+void GroupFolder::remove_if_dead(const std::string& name) const {
+    const os::Descriptor folder = open_folder(path_, is_private_ ? O_NOFOLLOW : 0);
+    if (::flock(folder.get(), LOCK_EX | LOCK_NB) == 0 && !connect(name) && errno == ECONNREFUSED &&
+        socket_inode(path_ + "/" + name) != 0) {
+        ::unlinkat(folder.get(), name.c_str(), 0);
     }
 }
 

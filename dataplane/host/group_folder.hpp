@@ -12,8 +12,8 @@
 
 namespace bowline::dataplane::host {
 
-/// Where the members of a host group meet: a folder with a listening socket for each address. Its rights decide who may
-/// join. Any thread.
+/// Where the members of a host group meet: a folder with a listening socket for each address or name. Its rights decide
+/// who may join. Any thread.
 class GroupFolder {
 public:
     /// Where an administrator makes the host groups that several users share.
@@ -46,6 +46,8 @@ public:
     [[nodiscard]] bool has(const Listener& listener) const;
     /// Removes the socket, those of dead members, and a private folder that is then empty.
     void leave(const Listener& listener) const;
+    /// Removes a dead member's socket, unless somebody else is at work in the folder. Never blocks.
+    void remove_if_dead(const std::string& name) const;
 
     /// False if the host group is private and the process at the other end is neither this user's nor root's.
     [[nodiscard]] bool admits(const os::Descriptor& socket) const;

@@ -56,7 +56,8 @@ Result<std::unique_ptr<Mesh>> Mesh::open(const GroupFolder& folder, Options opti
     if (!mesh->epoll_ || !mesh->nudge_ || !mesh->watch(mesh->nudge_, Source::nudge, 0, EPOLLIN | EPOLLET)) {
         return Error{Error::Kind::system, os::explain_errno(errno)};
     }
-    for (const std::string& name : mesh->options_.own.names()) {
+    mesh->options_.own.set_node_bytes(mesh->options_.node.size());
+    for (const std::string& name : mesh->options_.own.names(mesh->options_.node)) {
         Result<GroupFolder::Listener> listener = folder.listen(name);
         if (!listener) {
             return listener.error();
@@ -177,11 +178,13 @@ void Mesh::look_around() {
         return report("cannot read '" + folder_.path() + "': " + os::explain_errno(errno));
     }
     for (const std::string& name : *names) {
-        if (options_.open_places == 0) {
+        if (options_.seat_for) {
+            meet(name);
+        } else if (options_.open_places == 0) {
             const auto [first, last] = by_name_.equal_range(name);
             std::for_each(first, last, [this](const auto& entry) { call(entry.second); });
-        } else if (is_first && name != kShareSocket) {
-            send_greeting(folder_.connect(name), greeting(Kind::knock, {}));
+        } else if (is_first && name != kShareSocket && !node_of_socket(name)) {
+            greet(folder_.connect(name), Kind::knock, {});
         }
     }
 }
@@ -209,25 +212,61 @@ bool Mesh::keep_names() {
     return kept.has_value();
 }
 
-Greeting Mesh::greeting(Kind kind, const Seat& seat) const {
+bool Mesh::greet(const os::Descriptor& socket, Kind kind, const Seat& seat, std::initializer_list<int> memories) const {
     Greeting ours = options_.own;
     ours.kind = kind;
     ours.bell_class = seat.link_id % kBellClasses;
     ours.lane = seat.lane;
-    return ours;
+    return send_greeting(socket, ours, memories, options_.node);
+}
+
+/// Calls whoever has a socket under a node's name. Only the living get a place, and the dead are cleared away: a name,
+/// unlike an address, may never be used again.
+void Mesh::meet(const std::string& name) {
+    const std::optional<std::string> node = node_of_socket(name);
+    const auto known = by_name_.find(name);
+    const Place* const place = known != by_name_.end() ? &places_.at(known->second) : nullptr;
+    if (!node || *node == options_.node || (place != nullptr && (place->call || place->connection != nullptr))) {
+        return;
+    }
+    os::Descriptor socket = folder_.connect(name);
+    if (!socket && errno == ECONNREFUSED) {
+        folder_.remove_if_dead(name);
+    } else if (!socket && errno != ENOENT) {
+        report("cannot call " + describe_socket(name) + ": " + os::explain_errno(errno));
+    } else if (socket) {
+        if (const std::optional<std::uint32_t> number = place != nullptr ? known->second : seat_newcomer(*node)) {
+            call(*number, std::move(socket));
+        }
+    }
+}
+
+std::optional<std::uint32_t> Mesh::seat_newcomer(const std::string& node) {
+    const std::optional<Seat> seat = options_.seat_for(node);
+    if (!seat) {
+        report("no room for peer '" + node +
+               "', since each name that has been here keeps its slot: raise `peers_max` "
+               "and restart, or let new processes take the names of those that have ended");
+        return std::nullopt;
+    }
+    places_[seat->link_id].seat = *seat;
+    return by_name_.emplace(seat->name, seat->link_id)->second;
 }
 
 void Mesh::call(std::uint32_t number) {
-    Place& place = places_.at(number);
-    if (place.call || place.connection != nullptr) {
-        return;
+    if (const Place& place = places_.at(number); !place.call && place.connection == nullptr) {
+        call(number, folder_.connect(place.seat.name));
     }
-    os::Descriptor socket = folder_.connect(place.seat.name);
-    if (socket && send_greeting(socket, greeting(Kind::call, place.seat), {place.seat.bells->memory.get()}) &&
+}
+
+/// `socket` is empty, with errno, if it could not connect.
+void Mesh::call(std::uint32_t number, os::Descriptor socket) {
+    Place& place = places_.at(number);
+    if (socket && greet(socket, Kind::call, place.seat, {place.seat.bells->memory.get()}) &&
         watch(socket, Source::place, number, EPOLLIN)) {
         place.call = std::move(socket);
     } else if (errno != ECONNREFUSED && errno != ENOENT && errno != EPIPE && errno != ECONNRESET) {
-        report("cannot call " + place.seat.name + ": " + os::explain_errno(errno));
+        report("cannot call " + describe_socket(place.seat.name) + ": " + os::explain_errno(errno));
     }
 }
 
@@ -274,7 +313,7 @@ void Mesh::on_caller(int fd) {
     os::Descriptor socket = std::move(*caller);
     callers_.erase(caller);
     if (received.outcome == ReceivedGreeting::Outcome::other_version) {
-        send_greeting(socket, greeting(Kind::other_version, {}));
+        greet(socket, Kind::other_version, {});
     }
     if (!is_usable(received, "process " + std::to_string(pid_behind(socket)))) {
         return;
@@ -286,13 +325,18 @@ void Mesh::on_caller(int fd) {
     }
 }
 
-std::optional<std::uint32_t> Mesh::place_for(const Greeting& caller) {
-    for (const std::string& name : caller.names()) {
+std::optional<std::uint32_t> Mesh::place_for(const ReceivedGreeting& received) {
+    const Greeting& caller = received.greeting;
+    for (const std::string& name : caller.names(received.node)) {
         for (auto [at, last] = by_name_.equal_range(name); at != last; ++at) {
             if (places_.at(at->second).seat.lane == caller.lane) {
                 return at->second;
             }
         }
+    }
+    if (!received.node.empty()) {
+        const bool is_welcome = options_.seat_for && received.node != options_.node && caller.lane == 0;
+        return is_welcome ? seat_newcomer(received.node) : std::nullopt;
     }
     for (std::uint32_t number = 0; number < options_.open_places; ++number) {
         if (places_[number].connection == nullptr) {
@@ -304,30 +348,35 @@ std::optional<std::uint32_t> Mesh::place_for(const Greeting& caller) {
     return std::nullopt;
 }
 
-void Mesh::answer(os::Descriptor socket, const ReceivedGreeting& received) {
+void Mesh::refuse(const os::Descriptor& socket, const ReceivedGreeting& received) {
+    greet(socket, options_.seat_for && !received.node.empty() ? Kind::no_room : Kind::not_a_peer, {});
+    if (!received.node.empty()) {
+        return;  // it may call everybody, so it is no sign of a mistake
+    }
     const std::string name = received.greeting.names().front();
-    const std::optional<std::uint32_t> number = place_for(received.greeting);
+    if (options_.open_places != 0) {
+        report("no room for " + name + ": at most " + std::to_string(options_.open_places) + " workers share a device");
+    } else if (!options_.expects_strangers) {
+        report(name + " calls, which is the address of no configured peer. To accept it, add a peer with that address");
+    }
+}
+
+void Mesh::answer(os::Descriptor socket, const ReceivedGreeting& received) {
+    const std::string name = received.greeting.names(received.node).front();
+    const std::optional<std::uint32_t> number = place_for(received);
     if (!number) {
-        send_greeting(socket, greeting(Kind::not_a_peer, {}));
-        if (options_.open_places != 0) {
-            report("no room for " + name + ": at most " + std::to_string(options_.open_places) +
-                   " workers share a device");
-        } else if (!options_.expects_strangers) {
-            report(name +
-                   " calls, which is the address of no configured peer. To accept it, add a peer with that address");
-        }
-        return;
+        return refuse(socket, received);
     }
     on_place(*number);  // the caller's predecessor may have died a moment ago
     Place& place = places_.at(*number);
     // Of two calls that cross, the one from the lower name counts.
     if (place.connection != nullptr || (place.call && listeners_.front().name < name)) {
-        send_greeting(socket, greeting(Kind::linked_already, {}));
+        greet(socket, Kind::linked_already, {});
         return;
     }
     const Result<os::Descriptor> pair = make_shared_memory(sizeof(PairMemory));
     if (!pair) {
-        return report("cannot link with " + name + ": " + pair.error().message);
+        return report("cannot link with " + describe_socket(name) + ": " + pair.error().message);
     }
     establish(*number, std::move(socket), received, *pair);
 }
@@ -345,7 +394,7 @@ void Mesh::on_place(std::uint32_t number) {
         return;
     }
     os::Descriptor socket = std::move(place.call);
-    if (!is_usable(received, place.seat.name)) {
+    if (!is_usable(received, describe_socket(place.seat.name))) {
         return;
     }
     if (received.greeting.kind == Kind::accept) {
@@ -353,7 +402,12 @@ void Mesh::on_place(std::uint32_t number) {
     } else if (received.greeting.kind == Kind::not_a_peer && place.seat.name == kShareSocket) {
         report("`bowline share` has no room for another process");
     } else if (received.greeting.kind == Kind::not_a_peer && !options_.expects_strangers) {
-        report(place.seat.name + " does not have this node's address among its peers: add it there");
+        report(describe_socket(place.seat.name) + " does not have this node's " +
+               (options_.node.empty() ? "address" : "name") + " among its peers: add it there");
+    } else if (received.greeting.kind == Kind::no_room) {
+        report(describe_socket(place.seat.name) +
+               " has no room for another name: raise `peers_max` there and restart it, "
+               "or give this node the name of one that has ended");
     }
 }
 
@@ -363,11 +417,11 @@ void Mesh::establish(std::uint32_t number, os::Descriptor socket, const Received
     Result<Mapping> rings = Mapping::map(pair, sizeof(PairMemory));
     Result<Mapping> bells = rings ? Mapping::map(received.memories.front(), sizeof(BellWord)) : rings.error();
     if (!bells) {
-        return report("cannot link with " + place.seat.name + ": " + bells.error().message);
+        return report("cannot link with " + describe_socket(place.seat.name) + ": " + bells.error().message);
     }
     if (received.greeting.kind == Kind::call) {
         std::ranges::for_each(rings->as<PairMemory>().towards, &RingMemory::format);
-        if (!send_greeting(socket, greeting(Kind::accept, place.seat), {place.seat.bells->memory.get(), pair.get()})) {
+        if (!greet(socket, Kind::accept, place.seat, {place.seat.bells->memory.get(), pair.get()})) {
             return;
         }
     }
@@ -397,7 +451,7 @@ void Mesh::hang_up(std::uint32_t number) {
     place.call = {};
     if (const std::shared_ptr<Connection> ended = std::move(place.connection); ended != nullptr) {
         if (ended->link.broken) {
-            report(place.seat.name +
+            report(describe_socket(place.seat.name) +
                    " has written rubbish into the memory that it shares with this process: linking anew");
         }
         ::shutdown(ended->socket.get(), SHUT_RDWR);  // it stays open until the worker lets go

@@ -6,9 +6,11 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <initializer_list>
 #include <map>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <thread>
 #include <vector>
@@ -58,6 +60,10 @@ public:
     };
     struct Options {
         Greeting own;
+        std::string node;  ///< this member's name, if it is found by that and not by its addresses
+        /// If set, every member without an address is a neighbour. Gives the seat of one that has none yet, whose place
+        /// is its link's id; nullopt: there is no room. Called with a lock held.
+        std::function<std::optional<Seat>(const std::string& node)> seat_for;
         /// For `share`: any caller gets one of this many places, which is also its link's id.
         std::uint32_t open_places = 0;
         const SharedBells* open_bells = nullptr;
@@ -101,14 +107,19 @@ private:
     void look_around();
     void look_soon(Clock::duration delay);
     [[nodiscard]] bool keep_names();
+    void meet(const std::string& name);
+    [[nodiscard]] std::optional<std::uint32_t> seat_newcomer(const std::string& node);
     void call(std::uint32_t number);
+    void call(std::uint32_t number, os::Descriptor socket);
     void accept_callers();
     void on_caller(int fd);
     void answer(os::Descriptor socket, const ReceivedGreeting& received);
-    [[nodiscard]] std::optional<std::uint32_t> place_for(const Greeting& caller);
+    [[nodiscard]] std::optional<std::uint32_t> place_for(const ReceivedGreeting& received);
+    void refuse(const os::Descriptor& socket, const ReceivedGreeting& received);
     void on_place(std::uint32_t number);
     [[nodiscard]] bool is_usable(const ReceivedGreeting& received, const std::string& who);
-    [[nodiscard]] Greeting greeting(Greeting::Kind kind, const Seat& seat) const;
+    bool greet(const os::Descriptor& socket, Greeting::Kind kind, const Seat& seat,
+               std::initializer_list<int> memories = {}) const;
     void establish(std::uint32_t number, os::Descriptor socket, const ReceivedGreeting& received,
                    const os::Descriptor& pair);
     void hang_up(std::uint32_t number);

@@ -17,12 +17,13 @@ inline constexpr std::uint32_t kOwnPackets = 2 * kOwnWindow + 2;
 /// A worker's start-up configuration.
 struct WorkerConfig {
     protocol::Settings settings;
-    std::uint16_t peers = 0;                         ///< the node's total, over all workers
-    std::uint16_t spare_peers = 0;                   ///< unassigned indices at the end of `peers` (Command::adopt)
-    std::uint16_t workers = 1;                       ///< workers sharing the device; see Spread
-    std::uint16_t number = 0;                        ///< this worker's index, from 0
-    std::uint64_t incarnation = 0;                   ///< identifies this process
-    protocol::wire::Ipv4Address ip;                  ///< local address; 0.0.0.0: none, unless `takes_any_ip`
+    std::uint16_t peers = 0;          ///< the node's total, over all workers
+    std::uint16_t spare_peers = 0;    ///< unassigned indices at the end of `peers` (Command::adopt)
+    bool awaits_spare_peers = false;  ///< they take messages from the start, as the peers of a static view do
+    std::uint16_t workers = 1;        ///< workers sharing the device; see Spread
+    std::uint16_t number = 0;         ///< this worker's index, from 0
+    std::uint64_t incarnation = 0;    ///< identifies this process
+    protocol::wire::Ipv4Address ip;   ///< local address; 0.0.0.0: none, unless `takes_any_ip`
     std::optional<protocol::wire::IpAddress> ip6{};  ///< `::` takes any
     std::uint16_t udp_port = 0;
     std::uint16_t vlan = protocol::wire::kNoVlan;  ///< the only VLAN accepted

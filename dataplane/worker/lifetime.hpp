@@ -64,7 +64,8 @@ Worker<P>::Worker(P& port, const WorkerConfig& config, SpscRing<Command>& comman
         peer.message_max = config.settings.message_max;
         // Until the handshake, use the size that every peer accepts.
         peer.frames_bytes_max = protocol::Handshake::kPacketBytesMin - kPacketOverhead;
-        peer.set_membership(in_view && i < config.peers - config.spare_peers ? Membership::in : Membership::out);
+        const int awaited = config.peers - (config.awaits_spare_peers ? 0 : config.spare_peers);
+        peer.set_membership(in_view && i < awaited ? Membership::in : Membership::out);
         peer.shared.message_max.store(peer.message_max, std::memory_order_relaxed);
     }
     if (peers_.back() == nullptr) {

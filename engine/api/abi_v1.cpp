@@ -121,6 +121,7 @@ Result<OldConfig> narrow(const Result<Config>& config) {
     OldConfig old{};
     common_fields(old) = common_fields(*config);
     old.congestion = engine::congestion_of(*config);
+    old.views = engine::views_of(*config);
     return old;
 }
 

@@ -209,6 +209,7 @@ Result<OldConfig> narrow(Result<Config> config) {
                      "'host_security': compile it again"};
     }
     config->congestion = engine::congestion_of(*config);
+    config->views = engine::views_of(*config);
     OldConfig old{};
     each_common_field(old, *config, [](auto& to, auto& from) { to = std::move(from); });
     return old;
@@ -242,6 +243,7 @@ Result<void> set(OldConfig& self, std::string_view key, std::string_view value) 
     each_common_field(config, self, swap);
     const Result<void> done = config.set(key, value);
     config.congestion = engine::congestion_of(config);
+    config.views = engine::views_of(config);
     each_common_field(config, self, swap);
     const Result<OldConfig> fits = narrow(std::move(config));
     return fits ? done : fits.error();

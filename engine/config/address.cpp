@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <charconv>
 
+#include "control/made_up_address.hpp"
 #include "engine/config/device.hpp"
 #include "protocol/settings_text.hpp"
 #include "protocol/wire/ethernet.hpp"
@@ -150,6 +151,9 @@ std::optional<PeerAddress> parse_peer_address(std::string_view text) {
 control::OwnAddress own_address(const Config& config, protocol::wire::MacAddress mac) {
     if (has_udp_device(config)) {
         return {.mac = mac, .subnets = udp_subnets(config)};
+    }
+    if (is_found_by_name(config)) {
+        return {.mac = mac, .subnets = {control::kMadeUpSubnet}};
     }
     control::OwnAddress own{.mac = mac, .subnets = parse_subnets(config.address)};
     for (const IpAddress gateway : parse_gateways(config.gateway)) {

@@ -44,6 +44,7 @@ struct PeerAddress {
 std::optional<PeerAddress> parse_peer_address(std::string_view text);
 
 /// Combines `address` and `gateway`, which must be well-formed. On `udp`, no address means the wildcard of each family.
+/// On `host` it means a made-up one.
 control::OwnAddress own_address(const Config& config, protocol::wire::MacAddress mac = {});
 /// The multicast MACs that a node's device must receive: those of neighbour discovery, if it has IPv6.
 std::vector<std::array<std::uint8_t, 6>> multicast_groups(const Config& config);

@@ -155,12 +155,15 @@ Problem check_peer_ip(const Here& here, const PeerConfig& peer, const PeerAddres
 Problem check_peer(const Here& here, const PeerConfig& peer) {
     for (const PeerField& field : peer_fields()) {
         const std::string& text = peer.*field.field;
-        if ((field.required || !text.empty()) && !field.legal(text)) {
+        if ((is_required(field, here.config) || !text.empty()) && !field.legal(text)) {
             return std::string(field.name) + ' ' + must_be(field, text);
         }
     }
     if (peer.name == here.config.name) {
         return "this is this node's own name; names are unique in a cluster";
+    }
+    if (is_found_by_name(here.config)) {
+        return peer.mac.empty() ? std::nullopt : Problem("it is found by its name: leave 'mac' out");
     }
     if (here.is_udp && !peer.mac.empty()) {
         return "on udp the kernel finds its MAC address: leave 'mac' out";
@@ -191,9 +194,36 @@ Problem check_peers(const Here& here) {
     return std::nullopt;
 }
 
+/// What a node without an address cannot do.
+Problem check_without_address(const Config& config) {
+    const std::string missing = "key 'address' is missing: ";
+    const std::string example = "give this node one, such as '10.0.0.1/24'";
+    for (const PeerConfig& peer : config.peers) {
+        if (!peer.address.empty()) {
+            return missing + "peer '" + protocol::excerpt(peer.name) + "' has an address, so " + example +
+                   "; or give neither one, and they find each other by name";
+        }
+    }
+    if (config.views == Config::Views::etcd) {
+        return missing + "views = 'etcd' publishes it, so " + example;
+    }
+    if (!config.gateway.empty()) {
+        return missing + "only a node with an address has a 'gateway', so " + example;
+    }
+    return std::nullopt;
+}
+
 }  // namespace
 
 std::optional<std::string> check_addresses(const Config& config) {
+    if (is_found_by_name(config)) {
+        const Problem wrong = check_without_address(config);
+        return wrong ? wrong : check_peers({config, own_address(config)});
+    }
+    if (config.views == Config::Views::host) {
+        return "key 'views': 'host' is for nodes that find each other by name: set device = 'host', and leave "
+               "'address' out";
+    }
     const bool is_udp = has_udp_device(config);
     if (Problem wrong = check_form(config, is_udp)) {
         return wrong;

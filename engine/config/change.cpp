@@ -68,7 +68,8 @@ std::vector<ConfigChange> compare_configs(const Config& running, const Config& w
     }
     for (const PeerConfig& peer : wanted.peers) {
         if (unmatched.contains(peer.name)) {
-            changes.push_back({"peer '" + peer.name + "' at " + peer.address + " is new"});
+            changes.push_back(
+                {"peer '" + peer.name + (peer.address.empty() ? "'" : "' at " + peer.address) + " is new"});
         }
     }
     for (std::size_t i = keys; i < changes.size(); ++i) {

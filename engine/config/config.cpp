@@ -8,6 +8,7 @@
 #include <toml++/toml.h>
 
 #include "engine/config/address.hpp"
+#include "engine/config/device.hpp"
 #include "engine/config/keys.hpp"
 #include "engine/config/peer.hpp"
 #include "engine/config/security.hpp"
@@ -161,8 +162,9 @@ private:
                 return done;
             }
         }
+        // A table is read in the order of its keys, so `address` and `device` are known.
         for (const PeerField& field : engine::peer_fields()) {
-            if (field.required && (peer.*field.field).empty()) {
+            if ((peer.*field.field).empty() && engine::is_required(field, config_)) {
                 return error(table.source(), "[[peer]] has no '" + std::string(field.name) + '\'');
             }
         }
@@ -232,7 +234,7 @@ Result<Config> Config::parse(std::string_view text, const std::string& source) {
 
 Result<void> Config::set(std::string_view setting, std::string_view value) {
     if (setting == "peer") {
-        Result<PeerConfig> peer = engine::parse_peer(value);
+        Result<PeerConfig> peer = engine::parse_peer(value, engine::is_found_by_name(*this));
         if (!peer) {
             return configuration_error(about_key(setting, peer.error().message));
         }

@@ -22,6 +22,15 @@ bool has_wire(const Config& config) {
     return spec && spec->has_wire();
 }
 
+bool is_found_by_name(const Config& config) { return config.address.empty() && has_host_device(config); }
+
+Config::Views views_of(const Config& config) {
+    if (config.views != Config::Views::auto_) {
+        return config.views;
+    }
+    return is_found_by_name(config) ? Config::Views::host : Config::Views::static_;
+}
+
 Config::Congestion congestion_of(const Config& config) {
     if (config.congestion != Config::Congestion::auto_) {
         return config.congestion;

@@ -12,6 +12,10 @@ bool has_host_device(const Config& config);
 bool has_udp_device(const Config& config);
 /// Whether the device's packets may cross a wire.
 bool has_wire(const Config& config);
+/// Whether the node is on `host` and has no address, so that it and its peers find each other by their names.
+bool is_found_by_name(const Config& config);
+/// `views`, with `auto` decided.
+Config::Views views_of(const Config& config);
 /// `congestion`, with `auto` decided.
 Config::Congestion congestion_of(const Config& config);
 

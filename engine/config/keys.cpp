@@ -28,7 +28,7 @@ constexpr std::array kModes = {"inline"sv, "dedicated"sv};
 constexpr std::array kIntegrities = {"auto"sv, "always"sv, "never"sv};
 constexpr std::array kAutoOnOff = {"auto"sv, "on"sv, "off"sv};
 constexpr std::array kOffOn = {"off"sv, "on"sv};
-constexpr std::array kViews = {"static"sv, "external"sv, "etcd"sv};
+constexpr std::array kViews = {"static"sv, "external"sv, "etcd"sv, "host"sv, "auto"sv};
 constexpr std::array kSecurities = {"auto"sv, "none"sv, "authenticated"sv, "sealed"sv};
 constexpr std::array kCongestions = {"fixed"sv, "swift"sv, "auto"sv};
 constexpr std::array kAutoOn = {"auto"sv, "on"sv};
@@ -121,7 +121,8 @@ const std::array kKeys = {
          "This node's address and network: IPv4, [IPv6](../operate/IPV6.md), or both with a comma between. On "
          "[`udp`](../operate/UDP.md) it needs no prefix length, and may be a loopback address, a wildcard (`0.0.0.0`, "
          "`::`) or "
-         "left out, which means both wildcards. There `ADDRESS:PORT` or `:PORT` also sets `port`."),
+         "left out, which means both wildcards. There `ADDRESS:PORT` or `:PORT` also sets `port`. "
+         "On `host` it may be left out: the node is then found by its name, by the others that have no address."),
     text("gateway", &Config::gateway, is_gateway,
          "empty or an address such as '10.0.0.254' or 'fe80::1', or one of each",
          "The router through which peers outside this node's network are reached. It lies in that network, or anywhere "
@@ -136,7 +137,7 @@ const std::array kKeys = {
     number("peers_max", &Config::peers_max, {0, 32767},
            "Peer capacity, with packets reserved for each, including peers that a reload adds "
            "while the engine runs. A removed peer keeps its slot. 0: the initial peers plus 16, which "
-           "share the initial peers' packets; with `views = etcd`, plus 128."),
+           "share the initial peers' packets; with `views = etcd`, plus 128; with `views = host`, plus 256."),
     choice("security", &Config::security, kSecurities,
            "What protects packets, the same on all nodes. `authenticated`: peers, headers and content are "
            "authenticated; `sealed`: the content is also encrypted. `auto`: sealed if `key` is set, else none."),
@@ -238,7 +239,8 @@ const std::array kKeys = {
     choice("views", &Config::views, kViews,
            "Who decides which peers are in view. `static`: the configured peers are, while they answer; `external`: "
            "those of the view that the application has installed; `etcd`: as `static`, plus the nodes registered in "
-           "etcd."),
+           "etcd; `host`: every process of the `host` group that has no `address`, while it answers; `auto`, which is "
+           "what holds unless the key is set: `host` on that device without an `address`, else `static`."),
     text("etcd", &Config::etcd, is_endpoint, "a list of up to 16 endpoints such as 'https://10.0.0.9:2379'",
          "With `views = etcd`: its client URLs, tried in order. An array in a file; separated by commas with `-o`."),
     text("cluster", &Config::cluster, is_cluster_name, "up to 63 printable ASCII characters without space or '/'",
@@ -474,9 +476,10 @@ std::string value_text(const Config& config, const Key& key) {
         }
         return list;
     }
-    // Released programs that ask for `congestion` know only the two algorithms.
-    const std::int64_t number =
-        key.name == keys::kCongestion.name ? static_cast<std::int64_t>(congestion_of(config)) : number_of(config, key);
+    // Released programs that ask for `congestion` or `views` do not know `auto`.
+    const std::int64_t number = key.name == keys::kCongestion.name ? static_cast<std::int64_t>(congestion_of(config))
+                                : key.name == "views"              ? static_cast<std::int64_t>(views_of(config))
+                                                                   : number_of(config, key);
     if (key.zero_is_auto && number == 0) {
         return "auto";
     }
@@ -550,6 +553,7 @@ std::string configuration_reference() {
         "is no "
         "wildcard.\n"
         "On the command line a peer is `--peer NAME=ADDRESS[,MAC]` or `-o peer=NAME=ADDRESS[,MAC]`.\n"
+        "On `host` without an `address`, a peer has only a name (`--peer NAME`), and need not be listed at all.\n"
         "With [security](../operate/SECURITY.md) a peer also has a `public_key`; on the command line, `-o "
         "public_key=NAME=KEY`.\n";
     return page;

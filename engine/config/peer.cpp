@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "engine/config/address.hpp"
+#include "engine/config/device.hpp"
 #include "engine/config/keys.hpp"
 #include "protocol/printable.hpp"
 
@@ -33,7 +34,7 @@ std::optional<std::string> clash(std::span<const PeerConfig> peers, const PeerCo
         if (peer.name == added.name) {
             return "peer '" + added.name + "' is configured twice";
         }
-        if (canonical_address(peer.address, own_port) == address) {
+        if (!address.empty() && canonical_address(peer.address, own_port) == address) {
             return "peers '" + peer.name + "' and '" + added.name + "' have the same address " + added.address;
         }
     }
@@ -51,12 +52,22 @@ std::size_t address_hash(const PeerConfig& peer, std::uint16_t own_port) {
 
 std::span<const PeerField> peer_fields() { return kPeerFields; }
 
+bool is_required(const PeerField& field, const Config& config) {
+    return field.required && (field.field != &PeerConfig::address || !is_found_by_name(config));
+}
+
 std::string must_be(const PeerField& field, std::string_view text) {
     return "must be " + std::string(field.shape) + ", not '" + protocol::excerpt(text) + '\'';
 }
 
-Result<PeerConfig> parse_peer(std::string_view text) {
+Result<PeerConfig> parse_peer(std::string_view text, bool by_name) {
     const std::size_t equals = text.find('=');
+    if (equals == std::string_view::npos && by_name) {
+        if (!is_legal_name(text)) {
+            return Error{Error::Kind::configuration, "name " + must_be(kPeerFields.front(), text)};
+        }
+        return PeerConfig{.name = std::string(text)};
+    }
     if (equals == std::string_view::npos) {
         return Error{Error::Kind::configuration,
                      "must be NAME=ADDRESS or NAME=ADDRESS,MAC, not '" + protocol::excerpt(text) + '\''};
@@ -83,7 +94,7 @@ Result<PeerConfig> parse_peer(std::string_view text) {
 }
 
 control::PeerSpec peer_spec(const PeerConfig& peer) {
-    PeerAddress address = *parse_peer_address(peer.address);
+    PeerAddress address = parse_peer_address(peer.address).value_or(PeerAddress());
     return {.name = *protocol::wire::NodeName::make(peer.name),
             .ip = address.ip,
             .static_mac = protocol::wire::MacAddress::parse(peer.mac),
@@ -111,7 +122,8 @@ std::optional<std::string> PeerListCheck::refusal(std::span<const PeerConfig> pe
     for (; hashed_ < peers.size(); ++hashed_) {
         hashes_.insert({name_hash(peers[hashed_]), address_hash(peers[hashed_], own_port_)});
     }
-    const bool seen = hashes_.contains(name_hash(added)) || hashes_.contains(address_hash(added, own_port_));
+    const bool seen = hashes_.contains(name_hash(added)) ||
+                      (!added.address.empty() && hashes_.contains(address_hash(added, own_port_)));
     return seen ? clash(peers, added, own_port_) : std::nullopt;
 }
 

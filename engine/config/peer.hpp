@@ -28,11 +28,14 @@ struct PeerField {
 /// name, address, mac: in the same order as `NAME=ADDRESS,MAC`.
 std::span<const PeerField> peer_fields();
 
+/// Whether a peer of this node must have the field. Where nodes are found by name, that is all a peer has.
+bool is_required(const PeerField& field, const Config& config);
+
 /// `must be an address such as '10.0.0.2', not 'x'`.
 std::string must_be(const PeerField& field, std::string_view text);
 
-/// Parses `NAME=ADDRESS[,MAC]`. The caller adds the location to an error.
-Result<PeerConfig> parse_peer(std::string_view text);
+/// Parses `NAME=ADDRESS[,MAC]`, and with `by_name` also `NAME`. The caller adds the location to an error.
+Result<PeerConfig> parse_peer(std::string_view text, bool by_name = false);
 
 /// For the controller. The configuration must be valid.
 control::PeerSpec peer_spec(const PeerConfig& peer);

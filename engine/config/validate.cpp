@@ -27,7 +27,7 @@ std::string duration_text(std::int64_t ns) { return protocol::format_duration(pr
 
 // Validates each key by round-tripping its value through text.
 Problem check_keys(const Config& config) {
-    const bool needs_address = !engine::has_udp_device(config);
+    const bool needs_address = !engine::has_udp_device(config) && !engine::has_host_device(config);
     for (const engine::Key& key : engine::config_keys()) {
         const std::string text = engine::value_text(config, key);
         Config scratch;

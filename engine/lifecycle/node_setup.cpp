@@ -9,6 +9,7 @@
 #include <fmt/format.h>
 
 #include "engine/config/address.hpp"
+#include "engine/config/device.hpp"
 #include "engine/config/peer.hpp"
 #include "engine/members/roster.hpp"
 #include "engine/security/key_files.hpp"
@@ -27,6 +28,7 @@ dataplane::WorkerConfig worker_config(const Config& config, const Sizing& sizing
     out.settings = protocol_settings(config, sizing);
     out.peers = static_cast<std::uint16_t>(places);
     out.spare_peers = static_cast<std::uint16_t>(places - config.peers.size());
+    out.awaits_spare_peers = views_of(config) == Config::Views::host;
     out.workers = config.workers;
     out.incarnation = os::entropy() | 1U;  // never 0, which means "none"
     for (const control::Subnet& subnet : own_address(config).subnets) {
@@ -60,8 +62,12 @@ std::unique_ptr<control::Controller> make_controller(const Config& config, const
     local.udp_port = config.port;
     local.vlan = config.vlan == 0 ? wire::kNoVlan : config.vlan;
     local.max_packet = worker.packet_bytes_max;
+    local.is_found_by_name = is_found_by_name(config);
     auto controller = std::make_unique<control::Controller>(worker.settings, local, peer_specs(config),
                                                             protocol::Random(os::entropy()), activity, std::move(log));
+    if (views_of(config) == Config::Views::host) {
+        controller->expect_discovery();
+    }
     if (secrets != nullptr) {
         controller->secure(secrets->keyring, system_entropy, static_cast<std::uint64_t>(os::unix_time_ns()),
                            secrets->key_log);

@@ -78,6 +78,16 @@ Result<std::vector<control::PeerChange>> changes_of(const EngineState& engine, c
     return changes;
 }
 
+/// With `views = "host"` the folder says who the peers are, and one in the configuration is only waited for.
+Result<std::vector<control::PeerChange>> expect_all(engine::Roster& roster, const std::vector<PeerConfig>& wanted) {
+    for (const PeerConfig& peer : wanted) {
+        if (const Result<PeerIndex> number = roster.find_or_expect(peer.name); !number) {
+            return number.error();
+        }
+    }
+    return std::vector<control::PeerChange>();
+}
+
 /// Checks that the existing packet pool is large enough for this many peers.
 Result<void> check_packets(const EngineState& engine, Config merged) {
     merged.packet_pool = engine.sizing.shares.pool_pkts;
@@ -106,7 +116,8 @@ Result<std::vector<ConfigChange>> Engine::reload(const Config& wanted) try {
         // For example, peers in a subnet that this node can only move to by restarting.
         return configuration_error(valid.error().message + ", given that keys which need a restart keep their values");
     }
-    Result<std::vector<control::PeerChange>> changes = changes_of(engine, merged.peers);
+    Result<std::vector<control::PeerChange>> changes =
+        engine.roster.follows_folder() ? expect_all(engine.roster, merged.peers) : changes_of(engine, merged.peers);
     if (!changes) {
         return changes.error();
     }

@@ -162,7 +162,7 @@ Result<void> Start::join_host_group() {
         return {};
     }
     Result<std::unique_ptr<HostGroup>> group = HostGroup::open(
-        config_, state_.channels.spread,
+        config_, state_.roster, state_.channels.spread,
         {.group = has_device ? config_.host : dataplane::parse_device_spec(config_.device)->target,
          .has_device = has_device,
          .packet_bytes_max = has_device
@@ -228,6 +228,7 @@ Result<void> Start::make_observers() {
     runtime_.host_names = std::make_unique<HostNames>(
         peer_specs(config_), HostNames::Parts{state_.roster, *runtime_.controller, resolve_by_system, wake, log_});
     state_.control->follow(*runtime_.host_names);
+    state_.control->follow(state_.roster);
     if (config_.views == Config::Views::etcd) {
         runtime_.discovery =
             std::make_unique<Discovery>(Discovery::Parts{config_, state_.roster, *runtime_.controller, *state_.control,

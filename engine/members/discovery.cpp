@@ -5,6 +5,7 @@
 
 #include "engine/config/paths.hpp"
 #include "engine/config/peer.hpp"
+#include "engine/members/reserved_names.hpp"
 
 namespace bowline::engine {
 
@@ -62,10 +63,7 @@ Result<void> Discovery::join(const std::optional<protocol::PublicKey>& key) {
 
 PeerIndex Discovery::slot_of(const std::string& name) {
     const PeerIndex slot = roster_.reserve(name).value_or(dataplane::kNoPeer);
-    // The application reserves names, too.
-    for (std::size_t i = controller_.peer_count(); i < roster_.size(); ++i) {
-        controller_.reserve_peer(*protocol::wire::NodeName::make(roster_.name(i)));
-    }
+    learn_reserved_names(roster_, controller_);
     return slot;
 }
 
@@ -127,8 +125,8 @@ std::vector<MemberStatus> members_of(const Roster& roster, const control::Contro
         MemberStatus& member = members.emplace_back();
         member.name = roster.name(peer);
         member.address = roster.address(peer);
-        member.source = "config";
-        member.listed = true;
+        member.source = roster.follows_folder() ? "host" : "config";
+        member.listed = !roster.follows_folder() || controller.is_on_host(peer);
         member.answers = controller.answers(now, peer);
         member.since_ns = controller.changed_at(peer).ns() + wall_offset_ns;
         if (found != nullptr && found->members().contains(member.name)) {

@@ -6,6 +6,7 @@
 #include <sys/epoll.h>
 
 #include "engine/config/address.hpp"
+#include "engine/config/device.hpp"
 #include "protocol/printable.hpp"
 
 namespace bowline::engine {
@@ -13,15 +14,17 @@ namespace bowline::engine {
 namespace host = dataplane::host;
 using dataplane::PeerIndex;
 
-HostGroup::HostGroup(const Config& config, dataplane::Spread spread, Options options)
+HostGroup::HostGroup(const Config& config, Roster& roster, dataplane::Spread spread, Options options)
     : config_(config),
+      roster_(roster),
       spread_(spread),
       options_(std::move(options)),
       folder_(options_.group),
       seated_(spread.peers()) {}
 
-Result<std::unique_ptr<HostGroup>> HostGroup::open(const Config& config, dataplane::Spread spread, Options options) {
-    std::unique_ptr<HostGroup> group(new HostGroup(config, spread, std::move(options)));
+Result<std::unique_ptr<HostGroup>> HostGroup::open(const Config& config, Roster& roster, dataplane::Spread spread,
+                                                   Options options) {
+    std::unique_ptr<HostGroup> group(new HostGroup(config, roster, spread, std::move(options)));
     const auto failure = [&](const std::string& why) {
         return Error{Error::Kind::system,
                      protocol::printable(fmt::format("host group '{}': {}", group->options_.group, why))};
@@ -46,7 +49,12 @@ Result<std::unique_ptr<HostGroup>> HostGroup::open(const Config& config, datapla
     meshing.own.packet_bytes_max = group->options_.packet_bytes_max;
     using Checksums = host::Greeting::Checksums;
     meshing.own.set_checksums(config.integrity == Config::Integrity::always ? Checksums::wanted : Checksums::known);
-    meshing.expects_strangers = config.views == Config::Views::etcd;
+    meshing.node = is_found_by_name(config) ? config.name : "";
+    meshing.expects_strangers = config.views == Config::Views::etcd || roster.follows_folder();
+    if (roster.follows_folder()) {
+        group->members_.emplace(roster, protocol::Duration::ns(config.retain_time_ns));
+        meshing.seat_for = std::bind_front(&HostGroup::seat_for, group.get());
+    }
     meshing.on_change = [raw = group.get()] { raw->wake_(); };
     Result<std::unique_ptr<host::Mesh>> mesh = host::Mesh::open(group->folder_, meshing);
     if (!mesh) {
@@ -58,11 +66,19 @@ Result<std::unique_ptr<HostGroup>> HostGroup::open(const Config& config, datapla
 
 bool HostGroup::start(std::function<void()> wake) {
     wake_ = std::move(wake);
-    for (std::uint16_t worker = 0; worker < spread_.workers() && uplink(); ++worker) {
+    const bool wants_share = uplink() && !is_found_by_name(config_);
+    for (std::uint16_t worker = 0; worker < spread_.workers() && wants_share; ++worker) {
         mesh_->seat(*uplink() + worker, {host::kShareSocket, &bells_[worker], *uplink(), worker});
     }
     mesh_->start();
-    return uplink() && mesh_->await(*uplink(), std::chrono::milliseconds(500));
+    return wants_share && mesh_->await(*uplink(), std::chrono::milliseconds(500));
+}
+
+/// The mesh's thread.
+std::optional<host::Mesh::Seat> HostGroup::seat_for(const std::string& node) {
+    const std::optional<PeerIndex> peer = roster_.reserve(node);
+    return peer ? std::optional(host::Mesh::Seat{host::socket_name(node), &bells_[spread_.owner(*peer)], *peer})
+                : std::nullopt;
 }
 
 std::optional<std::uint32_t> HostGroup::uplink() const {
@@ -88,16 +104,18 @@ void HostGroup::add_counters(const HostGroup* group, std::vector<Counter>& count
 }
 
 void HostGroup::seat_peers(const control::Controller& controller) {
-    if (std::exchange(peers_version_, controller.peers_version()) == controller.peers_version()) {
-        return;
+    if (std::exchange(peers_version_, controller.peers_version()) == controller.peers_version() || members_) {
+        return;  // with `members_`, the mesh seats whom it finds
     }
     for (PeerIndex peer = 0; peer < controller.peer_count(); ++peer) {
         const protocol::wire::UdpAddress address = controller.address_of(peer).value_or(protocol::wire::UdpAddress());
         if (std::exchange(seated_[peer], address) != address) {
             const bool is_reachable =
                 !address.ip.is_unspecified() && controller.local().address.subnet_for(address.ip) != nullptr;
-            mesh_->seat(peer, {is_reachable ? host::socket_name(address.ip, address.port) : "",
-                               &bells_[spread_.owner(peer)], peer});
+            const std::string name = controller.local().is_found_by_name
+                                         ? host::socket_name(controller.handshake(peer).peer_name().view())
+                                         : host::socket_name(address.ip, address.port);
+            mesh_->seat(peer, {is_reachable ? name : "", &bells_[spread_.owner(peer)], peer});
         }
     }
 }
@@ -119,6 +137,10 @@ bool HostGroup::tend(protocol::Time now, control::Controller& controller, const 
             return plug_uplink(static_cast<std::uint16_t>(place - spread_.peers()), connection);
         }
         const auto peer = static_cast<PeerIndex>(place);
+        if (members_) {
+            members_->on_link(now, controller, peer);
+            seated_[peer] = *controller.address_of(peer);
+        }
         const control::HostLink link{seated_[peer], static_cast<std::uint16_t>(connection.link.bytes_max())};
         connection.link.headers = protocol::wire::HeaderTemplate(controller.on_host_link(now, peer, link));
         ++links_;
@@ -131,13 +153,20 @@ bool HostGroup::tend(protocol::Time now, control::Controller& controller, const 
             }
             controller.on_host_link_lost(now, static_cast<PeerIndex>(place));
             --links_;
+            if (members_) {
+                members_->on_link_lost(static_cast<PeerIndex>(place));
+            }
         } else if (place == spread_.peers()) {
             share_up_ = false;
             warn("`bowline share` has hung up: other machines are out of reach until it is back");
         }
         return true;
     };
-    return panel_.step(plug, unplug);
+    const bool has_posted = panel_.step(plug, unplug);
+    if (members_) {
+        members_->tend(now, controller);
+    }
+    return has_posted;
 }
 
 host::Switchboard& HostGroup::plug_uplink(std::uint16_t worker, const host::Connection& connection) {

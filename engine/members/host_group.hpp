@@ -14,6 +14,8 @@
 #include "dataplane/host/patch_panel.hpp"
 #include "dataplane/spread.hpp"
 #include "dataplane/transport.hpp"
+#include "engine/members/folder_members.hpp"
+#include "engine/members/roster.hpp"
 
 namespace bowline::engine {
 
@@ -27,8 +29,9 @@ public:
         std::uint32_t packet_bytes_max = 0;
         control::LogSink log;
     };
-    /// Takes the node's addresses in the host group. `config` outlives the result.
-    static Result<std::unique_ptr<HostGroup>> open(const Config& config, dataplane::Spread spread, Options options);
+    /// Takes the node's addresses, or else its name, in the host group. `config` and `roster` outlive the result.
+    static Result<std::unique_ptr<HostGroup>> open(const Config& config, Roster& roster, dataplane::Spread spread,
+                                                   Options options);
     /// Starts linking. `wake` tells the control thread of news. True if `bowline share` is there.
     bool start(std::function<void()> wake);
 
@@ -59,11 +62,14 @@ public:
     void amend(dataplane::LinkStatus& link) const;
 
 private:
-    HostGroup(const Config& config, dataplane::Spread spread, Options options);
+    HostGroup(const Config& config, Roster& roster, dataplane::Spread spread, Options options);
     dataplane::host::Switchboard& plug_uplink(std::uint16_t worker, const dataplane::host::Connection& connection);
+    [[nodiscard]] std::optional<dataplane::host::Mesh::Seat> seat_for(const std::string& node);
     void warn(const std::string& text) const;
 
     const Config& config_;
+    Roster& roster_;
+    std::optional<FolderMembers> members_;  ///< with `views = "host"`
     dataplane::Spread spread_;
     Options options_;
     dataplane::host::GroupFolder folder_;

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "control/made_up_address.hpp"
+#include "engine/config/device.hpp"
 #include "engine/config/keys.hpp"
 #include "engine/config/peer.hpp"
 #include "protocol/printable.hpp"
@@ -15,6 +17,9 @@ namespace {
 /// Slots added to the initial peer count when `peers_max = 0`.
 constexpr std::size_t kSparePeers = 16;
 constexpr std::size_t kSparePeersWithEtcd = 128;
+constexpr std::size_t kSparePeersOnHost = 256;
+
+bool discovers(Config::Views views) { return views == Config::Views::etcd || views == Config::Views::host; }
 
 Error error(std::string message) { return {Error::Kind::configuration, std::move(message)}; }
 
@@ -22,27 +27,33 @@ Error error(std::string message) { return {Error::Kind::configuration, std::move
 
 std::size_t places_for_peers(const Config& config) {
     const std::size_t at_start = config.peers.size();
-    const std::size_t spare = config.views == Config::Views::etcd ? kSparePeersWithEtcd : kSparePeers;
+    const Config::Views views = views_of(config);
+    const std::size_t spare = views == Config::Views::etcd   ? kSparePeersWithEtcd
+                              : views == Config::Views::host ? kSparePeersOnHost
+                                                             : kSparePeers;
     return config.peers_max != 0 ? std::max<std::size_t>(config.peers_max, at_start)
                                  : std::max(at_start, std::min(at_start + spare, kPeersMax));
 }
 
 std::size_t expected_peers(const Config& config) {
-    return config.views == Config::Views::etcd ? places_for_peers(config) : config.peers.size();
+    return discovers(views_of(config)) ? places_for_peers(config) : config.peers.size();
 }
 
 Roster::Roster(const Config& config)
     : own_name_(config.name),
       own_port_(config.port),
-      views_(config.views),
+      views_(views_of(config)),
+      is_found_by_name_(is_found_by_name(config)),
       places_(places_for_peers(config)),
       ports_(places_.size()),
       configured_(places_.size()),
-      index_(2 * places_.size() + 1) {
+      index_(2 * places_.size() + 1),
+      expected_(places_.size()) {
     std::size_t count = 0;
     for (const PeerConfig& peer : config.peers) {
         places_[count].name = peer.name;
         configure(static_cast<PeerIndex>(count), peer_spec(peer));
+        expected_[count] = true;
         add_to_index(count++);
     }
     size_ = count;
@@ -86,7 +97,18 @@ std::optional<PeerIndex> Roster::put(const control::PeerSpec& spec) {
     return number;
 }
 
+bool Roster::remove_unless_expected(PeerIndex peer) {
+    const std::lock_guard lock(mutex_);
+    if (!expected_[peer]) {
+        remove(peer);
+    }
+    return !expected_[peer];
+}
+
 protocol::wire::IpAddress Roster::ip(std::size_t peer) const {
+    if (is_found_by_name_) {
+        return control::made_up_address(static_cast<PeerIndex>(peer));
+    }
     const std::lock_guard lock(mutex_);
     return host_names_.contains(peer) && resolved_.contains(peer) ? resolved_.at(peer) : places_[peer].ip;
 }
@@ -99,6 +121,9 @@ std::uint16_t Roster::telling_port(std::size_t peer) const {
 }
 
 std::string Roster::address(std::size_t peer) const {
+    if (is_found_by_name_) {
+        return {};
+    }
     const protocol::wire::IpAddress known = ip(peer);
     const std::lock_guard lock(mutex_);
     const std::uint16_t port = ports_[peer] != 0 ? ports_[peer] : own_port_;  // 0: reserved only
@@ -140,8 +165,10 @@ std::string Roster::known_names(std::string_view name) const {
         }
     }
     if (names.empty()) {
-        return views_ == Config::Views::etcd ? "; none has been found in etcd"
-                                             : "; there are none: add --peer NAME=ADDRESS or a [[peer]] table";
+        return views_ == Config::Views::etcd   ? "; none has been found in etcd"
+               : views_ == Config::Views::host ? "; no other process without an address is in the host group"
+               : is_found_by_name_ ? "; there are none: add --peer NAME or a [[peer]] table, or set views = \"host\""
+                                   : "; there are none: add --peer NAME=ADDRESS or a [[peer]] table";
     }
     const auto meant = closest(name, names);
     return std::string(meant ? " (did you mean '" + std::string(*meant) + "'?)" : "") + "; known peers: " + list +
@@ -157,10 +184,16 @@ Result<PeerIndex> Roster::find(std::string_view name) const {
 }
 
 Result<PeerIndex> Roster::find_or_expect(std::string_view name) {
-    if (views_ != Config::Views::etcd || name == own_name_ || !is_legal_name(name)) {
+    if (!discovers(views_) || name == own_name_ || !is_legal_name(name)) {
         return find(name);
     }
     if (const std::optional<PeerIndex> number = reserve(name)) {
+        const std::lock_guard lock(mutex_);
+        if (views_ == Config::Views::host && !expected_[*number]) {
+            expected_[*number] = true;
+            configured_[*number].store(true, std::memory_order_release);
+            expectations_.fetch_add(1, std::memory_order_release);
+        }
         return *number;
     }
     return error("no room for peer '" + std::string(name) + "': this engine has " + std::to_string(capacity()) +
@@ -169,7 +202,9 @@ Result<PeerIndex> Roster::find_or_expect(std::string_view name) {
 
 Result<std::vector<PeerIndex>> Roster::find_view(std::span<const std::string_view> names) const {
     if (views_ != Config::Views::external) {
-        return error(std::string(views_ == Config::Views::etcd ? "views = etcd" : "views = static") +
+        return error(std::string(views_ == Config::Views::etcd   ? "views = etcd"
+                                 : views_ == Config::Views::host ? "views = host"
+                                                                 : "views = static") +
                      ": the view consists of the peers that respond and cannot be replaced; set "
                      "views = \"external\" to install views");
     }

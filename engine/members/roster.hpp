@@ -20,14 +20,16 @@ namespace bowline::engine {
 
 /// The engine's peer capacity: `peers_max`, or the initial peer count plus a few.
 std::size_t places_for_peers(const Config& config);
-/// The peers that packets and workers are planned for: the configured ones or, with etcd, all that there is room for.
+/// The peers that packets and workers are planned for: the configured ones or, if peers are discovered, all that there
+/// is room for.
 std::size_t expected_peers(const Config& config);
 
 /// An engine's peers by number, shared by all its threads. A number stays bound to its name while the engine runs, even
 /// if the peer is removed, so a stored number (in a handle, event or packet in flight) never refers to a different
 /// peer.
 ///
-/// Thread: any. Each peer is configured and removed by one: control if it comes from etcd, otherwise the owner.
+/// Thread: any. Each peer is configured and removed by one: control if it is discovered, otherwise the owner. With
+/// `views = "host"`, any thread may also expect a peer.
 class Roster {
 public:
     explicit Roster(const Config& config);
@@ -40,6 +42,12 @@ public:
     /// reserve() and configure().
     std::optional<dataplane::PeerIndex> put(const control::PeerSpec& spec);
     void remove(dataplane::PeerIndex peer) { configured_[peer].store(false, std::memory_order_relaxed); }
+    /// With `views = "host"`: remove(), unless the peer is in the configuration or the program has asked for it.
+    [[nodiscard]] bool remove_unless_expected(dataplane::PeerIndex peer);
+    /// Whether `views = "host"`.
+    [[nodiscard]] bool follows_folder() const { return views_ == Config::Views::host; }
+    /// Grows whenever find_or_expect() has configured a peer.
+    [[nodiscard]] std::uint64_t expectations() const { return expectations_.load(std::memory_order_acquire); }
 
     /// How many peer numbers exist, and how many are assigned.
     [[nodiscard]] std::size_t capacity() const { return places_.size(); }
@@ -51,6 +59,7 @@ public:
     /// The peer's port if its IP address may not be enough to tell it from other nodes; otherwise 0.
     [[nodiscard]] std::uint16_t telling_port(std::size_t peer) const;
     /// For a person: the IP address, or else the host name; with the port unless that is this node's too.
+    /// Empty if the peer is found by its name.
     [[nodiscard]] std::string address(std::size_t peer) const;
     [[nodiscard]] bool is_configured(std::size_t peer) const {
         return peer < size() && configured_[peer].load(std::memory_order_acquire);
@@ -60,7 +69,8 @@ public:
     [[nodiscard]] std::optional<dataplane::PeerIndex> number_of(std::string_view name) const;
     /// The number of the named peer. Error: no such peer is configured.
     [[nodiscard]] Result<dataplane::PeerIndex> find(std::string_view name) const;
-    /// Like find(), but with etcd it reserves a number for a peer that has yet to appear.
+    /// Like find(), but with etcd it reserves a number for a peer that has yet to appear. With `views = "host"` that
+    /// peer is also configured from then on.
     [[nodiscard]] Result<dataplane::PeerIndex> find_or_expect(std::string_view name);
     /// Converts a view's member names to peer numbers, in order. Skips the node's own name, since a node is always in
     /// its own view. Errors: an unknown or duplicate name, or views are not external.
@@ -78,6 +88,7 @@ private:
     std::string own_name_;
     std::uint16_t own_port_;
     Config::Views views_;
+    bool is_found_by_name_;
     mutable std::mutex mutex_;  ///< for reserving, and for the addresses
     std::vector<Place> places_;
     std::vector<std::uint16_t> ports_;               ///< apart, like `configured_`
@@ -88,6 +99,8 @@ private:
     /// ever added, so readers need no lock.
     std::vector<std::atomic<std::uint16_t>> index_;
     std::atomic<std::size_t> size_{0};
+    std::vector<bool> expected_;  ///< under the lock
+    std::atomic<std::uint64_t> expectations_{0};
 };
 
 }  // namespace bowline::engine

@@ -41,6 +41,7 @@ struct Report {
     std::string address;
     std::uint64_t incarnation = 0;
     bool external_views = false;
+    bool host_views = false;
     protocol::Security security = protocol::Security::none;
     bool worker_answers = true;  ///< false: its statistics were read without its help
     std::uint64_t view_id = 0;

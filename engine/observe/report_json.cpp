@@ -174,13 +174,16 @@ Json view_answer(const Report& report) {
                         {"address", peer.address},
                         {"associated", peer.associated},
                         {"incarnation", incarnation_of(peer.incarnation)},
-                        {"source", peer.from_etcd ? "etcd" : "config"}});
+                        {"source", peer.from_etcd      ? "etcd"
+                                   : report.host_views ? "host"
+                                                       : "config"}});
     }
     Json answer = answer_of(report);
     answer["view"] = {
         {"id", report.view_id},
         {"views", report.external_views ? "external"
                   : report.etcd         ? "etcd"
+                  : report.host_views   ? "host"
                                         : "static"},
         {"self",
          {{"name", report.name}, {"address", report.address}, {"incarnation", incarnation_of(report.incarnation)}}},

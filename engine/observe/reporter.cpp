@@ -90,6 +90,7 @@ Report Reporter::report(const dataplane::WorkerSnapshot* figures) const {
     report.address = config.address;
     report.incarnation = controller.local().incarnation;
     report.external_views = config.views == Config::Views::external;
+    report.host_views = roster.follows_folder();
     report.view_id = controller.view().id;
     report.security = controller.security();
     report.members = members_of(roster, controller, discovery, clock.now(), records.wall_offset_ns());
@@ -127,7 +128,7 @@ Report Reporter::report(const dataplane::WorkerSnapshot* figures) const {
             const Reachability reachability{
                 .in_view = peer.in_view,
                 .external_views = report.external_views,
-                .neighbour_known = controller.reaches(peer.number),
+                .neighbour_known = controller.reaches(peer.number) || controller.local().is_found_by_name,
                 .associated = peer.associated,
                 .on_host = peer.on_host,
                 .congestion_controlled = congestion_of(config) != Config::Congestion::fixed};

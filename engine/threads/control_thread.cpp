@@ -8,6 +8,7 @@
 #include "engine/members/discovery.hpp"
 #include "engine/members/host_group.hpp"
 #include "engine/members/host_names.hpp"
+#include "engine/members/reserved_names.hpp"
 #include "engine/threads/alarm.hpp"
 #include "protocol/wire/host_mac.hpp"
 
@@ -160,6 +161,7 @@ void ControlThread::take_notices(Time now, bool& worked) {
             if (notice == nullptr) {
                 break;
             }
+            learn_reserved_names(*roster_, controller_);  // it may be about a peer that the program has just named
             controller_.on_notice(now, *notice);
             link->notices.pop();
             worked = true;
@@ -222,6 +224,7 @@ void ControlThread::do_requests(Time now) {
         if (!inbox_.take(request)) {
             return;
         }
+        learn_reserved_names(*roster_, controller_);
         obey(now, request);
         request = {};
     }

@@ -29,6 +29,7 @@ class Alarm;
 class Discovery;
 class HostGroup;
 class HostNames;
+class Roster;
 
 /// The thread that drives the Controller: notices of the workers in, commands out, deadlines; follows the link; and
 /// does what the application and operators ask (post()). It sleeps when there is nothing to do, and whoever has
@@ -60,6 +61,8 @@ public:
     void follow(Discovery& discovery) { discovery_ = &discovery; }
     /// Before start().
     void follow(HostNames& names) { host_names_ = &names; }
+    /// Before start().
+    void follow(const Roster& roster) { roster_ = &roster; }
     /// Before start(). True if `bowline share` connects the host group to a network.
     bool follow(HostGroup& host);
     /// Before start(), in inline mode. `alarm` wakes the worker's thread.
@@ -164,6 +167,7 @@ private:
     HostGroup* host_ = nullptr;
     Discovery* discovery_ = nullptr;
     HostNames* host_names_ = nullptr;
+    const Roster* roster_ = nullptr;
     protocol::Time members_at_ = protocol::Time::never();
     std::atomic<bool> stop_asked_{false};
     std::atomic<bool> farewell_said_{false};

@@ -14,9 +14,11 @@ namespace bowline {
 
 /// A manually configured peer.
 struct PeerConfig {
-    std::string name = {};     ///< 1..63 printable characters, no spaces
-    std::string address = {};  ///< IPv4, IPv6 or a host name, with or without a port: [fd00::2]:7728, web:7728
-    std::string mac = {};      ///< aa:bb:cc:dd:ee:ff, or empty to resolve by ARP
+    std::string name = {};  ///< 1..63 printable characters, no spaces
+    /// IPv4, IPv6 or a host name, with or without a port: [fd00::2]:7728, web:7728. Empty on `host` if this node has
+    /// none.
+    std::string address = {};
+    std::string mac = {};  ///< aa:bb:cc:dd:ee:ff, or empty to resolve by ARP
 };
 
 /// An engine's configuration. A plain value; `docs/reference/CONFIGURATION.md` explains every key.
@@ -56,6 +58,8 @@ struct [[gnu::abi_tag("v3")]] Config {
         static_,   ///< "static": the configured peers, while they respond
         external,  ///< "external": the application calls Engine::install_view()
         etcd,      ///< "etcd": the configured peers and those registered in etcd, while they respond
+        host,      ///< "host": every process of the host group that has no address, while it responds
+        auto_,     ///< "auto": `host` on the device `host` without an `address`, else `static`
     };
     /// Whether a node's entry in etcd has its MAC address, which peers then use instead of ARP.
     enum class PublishMac { off, on };
@@ -97,7 +101,7 @@ struct [[gnu::abi_tag("v3")]] Config {
 
     std::string name = {};
     std::string device = {};
-    std::string address = {};   ///< 10.0.0.1/24, fd00::1/64, or both with a comma between; optional on udp
+    std::string address = {};   ///< 10.0.0.1/24, fd00::1/64, or both with a comma between; optional on udp and host
     std::string gateway = {};   ///< at most one address of each family, likewise
     std::uint16_t port = 7727;  ///< UDP
     std::uint32_t mtu = 1500;   ///< maximum IP packet size in bytes; 0: "auto", what the device takes
@@ -136,7 +140,7 @@ struct [[gnu::abi_tag("v3")]] Config {
     std::int64_t give_up_ns = 60'000'000'000;
     std::int64_t heartbeat_ns = 200'000'000;
     std::int64_t suspect_after_ns = 1'000'000'000;
-    Views views = Views::static_;
+    Views views = Views::auto_;
     Exclusion exclusion = Exclusion::retain;
     std::int64_t retain_time_ns = 10'000'000'000;
     OnUncertain on_uncertain = OnUncertain::report;

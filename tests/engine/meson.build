@@ -85,6 +85,9 @@ test('fork-and-idle', threads_tests, args: '--gtest_filter=-ThreadsTest.*', suit
 test('several-engines',
   executable('several-engines-tests', 'built_without_test.cpp', 'several_engines_test.cpp', kwargs: as_a_program),
   suite: api_suites, timeout: 300)
+test('without-addresses',
+  executable('without-addresses-tests', 'members/folder_members_test.cpp', kwargs: as_a_program),
+  suite: api_suites, timeout: 300)
 subdir('promise')
 
 # Tests the shared library as a C program sees it: C11, with bowline.h only.

@@ -75,7 +75,7 @@ void check_valid(const ReceivedGreeting& received, ByteView message, const Socke
     BOWLINE_CHECK(greeting.checksums() <= Greeting::Checksums::wanted);
     BOWLINE_CHECK(greeting.kind != Greeting::Kind::call || received.memories.size() == 1);
     BOWLINE_CHECK(greeting.kind != Greeting::Kind::accept || received.memories.size() == 2);
-    const std::vector<std::string> names = greeting.names();
+    const std::vector<std::string> names = greeting.names(received.node);
     BOWLINE_CHECK(!names.empty() && names.size() <= greeting.address.size());
     for (const std::string& name : names) {
         // They go into the log, and name files in the group's folder.
@@ -83,11 +83,11 @@ void check_valid(const ReceivedGreeting& received, ByteView message, const Socke
     }
 
     const int any = sockets.theirs.get();
-    BOWLINE_CHECK(received.memories.empty()       ? send_greeting(sockets.theirs, greeting)
-                  : received.memories.size() == 1 ? send_greeting(sockets.theirs, greeting, {any})
-                                                  : send_greeting(sockets.theirs, greeting, {any, any}));
+    BOWLINE_CHECK(received.memories.empty()       ? send_greeting(sockets.theirs, greeting, {}, received.node)
+                  : received.memories.size() == 1 ? send_greeting(sockets.theirs, greeting, {any}, received.node)
+                                                  : send_greeting(sockets.theirs, greeting, {any, any}, received.node));
     const ReceivedGreeting again = dataplane::host::receive_greeting(sockets.ours);
-    BOWLINE_CHECK(again.outcome == ReceivedGreeting::Outcome::valid);
+    BOWLINE_CHECK(again.outcome == ReceivedGreeting::Outcome::valid && again.node == received.node);
     BOWLINE_CHECK(std::memcmp(&again.greeting, &greeting, sizeof greeting) == 0);
 }
 

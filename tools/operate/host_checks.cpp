@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <iterator>
+#include <optional>
 
 #include <fmt/format.h>
 #include <unistd.h>
@@ -19,11 +21,17 @@ namespace {
 namespace host = dataplane::host;
 using Members = std::vector<host::GroupFolder::Member>;
 
+constexpr const char* kIsInGroup =
+    "is in the group; run doctor again once this node runs, to see whether the two agree";
+
 bool has_member(const Members& members, const std::string& name) {
     return std::ranges::binary_search(members, name, {}, &host::GroupFolder::Member::name);
 }
 
 std::string socket_of(const PeerConfig& peer, const Config& config) {
+    if (engine::is_found_by_name(config)) {
+        return host::socket_name(peer.name);
+    }
     const engine::PeerAddress address = *engine::parse_peer_address(peer.address);
     return host::socket_name(address.ip, address.port != 0 ? address.port : config.port);
 }
@@ -32,7 +40,9 @@ std::string socket_of(const PeerConfig& peer, const Config& config) {
 Finding try_joining(const Config& config, const host::GroupFolder& folder) {
     const bool existed = access(folder.path().c_str(), F_OK) == 0;
     for (const control::Subnet& subnet : engine::own_address(config).subnets) {
-        const Result<host::GroupFolder::Listener> trial = folder.listen(host::socket_name(subnet.ip, config.port));
+        const Result<host::GroupFolder::Listener> trial =
+            folder.listen(engine::is_found_by_name(config) ? host::socket_name(config.name)
+                                                           : host::socket_name(subnet.ip, config.port));
         if (!trial) {
             return {"host group", Verdict::stops, protocol::printable(trial.error().message), ""};
         }
@@ -45,6 +55,26 @@ Finding try_joining(const Config& config, const host::GroupFolder& folder) {
             "meets in " + protocol::printable(folder.path()) + (folder.is_private() ? ", for this user only" : ""), ""};
 }
 
+/// Who a node without an address would meet.
+Findings look_for_names(const Config& config, const Members& members) {
+    Findings findings;
+    for (const PeerConfig& peer : config.peers) {
+        if (!has_member(members, socket_of(peer, config))) {
+            findings.push_back({"peer " + peer.name, Verdict::unreachable,
+                                "no process in the group is found by that name",
+                                "start it in the same group, without an `address`"});
+        }
+    }
+    const bool takes_all = engine::views_of(config) == Config::Views::host;
+    for (const host::GroupFolder::Member& member : members) {
+        const std::optional<std::string> node = host::node_of_socket(member.name);
+        if (node && (takes_all || std::ranges::count(config.peers, *node, &PeerConfig::name) != 0)) {
+            findings.push_back({"peer " + *node, Verdict::good, kIsInGroup, ""});
+        }
+    }
+    return findings;
+}
+
 }  // namespace
 
 Findings check_host_group(const Config& config, const std::string& group) {
@@ -54,12 +84,14 @@ Findings check_host_group(const Config& config, const std::string& group) {
         return findings;
     }
     const Members members = folder.members();
+    if (engine::is_found_by_name(config)) {
+        std::ranges::copy(look_for_names(config, members), std::back_inserter(findings));
+        return findings;
+    }
     for (const PeerConfig& peer : config.peers) {
         const std::string check = "peer " + peer.name;
         if (has_member(members, socket_of(peer, config))) {
-            findings.push_back({check, Verdict::good,
-                                "is in the group; run doctor again once this node runs, to see whether the two agree",
-                                ""});
+            findings.push_back({check, Verdict::good, kIsInGroup, ""});
         } else if (engine::has_host_device(config) && has_member(members, host::kShareSocket)) {
             findings.push_back({check, Verdict::good,
                                 "is left to `bowline share`, and not probed; run doctor again once this node runs",
@@ -94,12 +126,16 @@ std::vector<dataplane::DeviceListing> list_host_groups() {
         const host::GroupFolder folder(group);
         const Members members = folder.members();
         const bool is_shared = has_member(members, host::kShareSocket);
+        const auto named = std::ranges::count_if(
+            members, [](const auto& member) { return host::node_of_socket(member.name).has_value(); });
         const bool usable = access(folder.path().c_str(), R_OK | W_OK | X_OK) == 0;
-        listings.push_back(listing(
-            "host:" + group, usable,
-            !usable ? "needs write access to " + folder.path()
-                    : fmt::format("{}; addresses in use: {}{}", folder.path(), members.size() - (is_shared ? 1 : 0),
-                                  is_shared ? "; `bowline share` is there" : "")));
+        listings.push_back(listing("host:" + group, usable,
+                                   !usable
+                                       ? "needs write access to " + folder.path()
+                                       : fmt::format("{}; addresses in use: {}{}{}", folder.path(),
+                                                     std::ssize(members) - named - (is_shared ? 1 : 0),
+                                                     named != 0 ? fmt::format("; nodes without one: {}", named) : "",
+                                                     is_shared ? "; `bowline share` is there" : "")));
     }
     return listings;
 }

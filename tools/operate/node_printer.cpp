@@ -11,6 +11,7 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
+#include "engine/config/device.hpp"
 #include "engine/observe/json_line.hpp"
 #include "engine/operate/serving.hpp"
 #include "os/wall_clock.hpp"
@@ -99,7 +100,9 @@ void NodePrinter::started() const {
     const Config& config = session_.config;
     const std::string socket = engine::control_socket_of(session_.engine);
     const std::string device = session_.engine.describe();
-    print("started", "info", fmt::format("{} has started: {}", own_address_text(config), device),
+    print("started", "info",
+          fmt::format("{} has started: {}", engine::is_found_by_name(config) ? config.name : own_address_text(config),
+                      device),
           {{"name", config.name}, {"address", config.address}, {"device", device}, {"control_socket", socket}});
     if (!json() && !socket.empty()) {
         print_text({fmt::format("`bowline ctl --socket {}` reaches this node", socket)});

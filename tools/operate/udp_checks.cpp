@@ -69,7 +69,7 @@ Config resolve_peers(Config config, Findings& findings) {
     const control::OwnAddress own = engine::own_address(config);
     std::vector<PeerConfig> reachable;
     for (PeerConfig& peer : config.peers) {
-        if (const engine::PeerAddress named = *engine::parse_peer_address(peer.address);
+        if (const engine::PeerAddress named = engine::parse_peer_address(peer.address).value_or(engine::PeerAddress());
             !named.host.empty() && !stop_requested()) {
             const std::string check = fmt::format("peer {}: name", peer.name);
             const Result<engine::IpAddress> ip = look_up(named.host, own);
