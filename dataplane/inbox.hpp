@@ -6,7 +6,7 @@
 #include <span>
 
 #include "dataplane/flight_recorder.hpp"
-#include "dataplane/large_buffer.hpp"
+#include "dataplane/message_buffer.hpp"
 #include "dataplane/send_progress.hpp"
 #include "dataplane/send_ring.hpp"
 #include "protocol/packet.hpp"
@@ -22,9 +22,11 @@ class Inbox {
 public:
     /// `blank_bytes`: the longest message that a blank packet holds.
     Inbox(std::size_t ring_bytes, std::size_t message_max, std::size_t blank_bytes)
-        : ring_(ring_bytes), large_(message_max), blank_bytes_(blank_bytes) {}
+        : ring_(ring_bytes), large_(static_cast<std::uint32_t>(message_max)), blank_bytes_(blank_bytes) {}
     /// False if the address space was refused.
-    [[nodiscard]] bool is_usable() const { return ring_.is_usable() && !large_.bytes().empty(); }
+    [[nodiscard]] bool is_usable() const { return ring_.is_usable() && large_.size() != 0; }
+    /// Any one thread: see MessageBuffer::trim().
+    void trim() { large_.trim(); }
 
     /// What has become of the messages.
     [[nodiscard]] SharedSendProgress& progress() { return progress_; }
@@ -47,7 +49,7 @@ public:
             return ring_.try_claim(size);
         }
         const bool is_free = !large_busy_.load(std::memory_order_acquire) && ring_.try_claim(0) != nullptr;
-        return is_free ? large_.bytes().data() : nullptr;
+        return is_free ? large_.take() : nullptr;
     }
     void commit(std::size_t size) {
         if (size <= ring_.message_max()) [[likely]] {
@@ -63,8 +65,11 @@ public:
 
     [[nodiscard]] SendRing& ring() { return ring_; }
     /// The message of a `large` record, until release_large().
-    [[nodiscard]] std::span<const std::byte> large_message() const { return large_.bytes().first(large_bytes_); }
-    void release_large() { large_busy_.store(false, std::memory_order_release); }
+    [[nodiscard]] std::span<const std::byte> large_message() { return {large_.take(), large_bytes_}; }
+    void release_large() {
+        large_.put_back();
+        large_busy_.store(false, std::memory_order_release);
+    }
 
     /// nullptr until the first is lent.
     [[nodiscard]] protocol::Packet* blank() const { return blank_; }
@@ -109,7 +114,7 @@ private:
     SharedSendProgress progress_;
 
     // — shared —
-    LargeBuffer large_;
+    MessageBuffer large_;
     std::size_t blank_bytes_;
     std::atomic<std::byte*> blank_room_{nullptr};  ///< nullptr: the worker has the packet
     std::uint32_t large_bytes_ = 0;

@@ -5,8 +5,7 @@
 
 namespace bowline::dataplane {
 
-/// Address space for one large message, reserved at setup. Memory is committed on first write and kept, so only peers
-/// that exchange large messages pay for it.
+/// Address space that is reserved at setup. Memory is committed on first write and kept, so only what is used costs.
 ///
 /// Owning and movable. Thread: create and destroy on any; the bytes belong to the buffer's user.
 class LargeBuffer {

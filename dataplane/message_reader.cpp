@@ -68,6 +68,9 @@ void MessageReader::rewind(std::size_t count) {
 
 void MessageReader::finish_unusual_batch() {
     assembly_handed_out_ = batch_is_unusual_ = false;
+    if (!at_.assembling) {
+        assembly_->put_back();
+    }
     events_->pop_before(at_.events);
     if (ledger_ != nullptr) {
         ledger_->finish_batch();

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "dataplane/event_ring.hpp"
+#include "dataplane/message_buffer.hpp"
 #include "dataplane/receive_ring.hpp"
 #include "dataplane/report_ledger.hpp"
 #include "protocol/inspector.hpp"
@@ -38,11 +39,11 @@ struct NoFragments {
 class MessageReader {
 public:
     /// `assembly`: a reassembly buffer for the longest message.
-    void attach(ReceiveRing& ring, EventRing& events, std::span<std::byte> assembly) {
+    void attach(ReceiveRing& ring, EventRing& events, MessageBuffer& assembly) {
         ring_ = &ring;
         events_ = &events;
-        assembly_ = assembly.data();
-        assembly_bytes_ = static_cast<std::uint32_t>(assembly.size());
+        assembly_ = &assembly;
+        assembly_bytes_ = assembly.size();
     }
 
     /// From the next message on, passes fragments to `on_fragment` instead of copying them together.
@@ -147,7 +148,7 @@ private:
     // These share a cache line with the ring's read position, which is written once in a batch too.
     Cursor begun_;  ///< where the batch began
     std::unique_ptr<ReportLedger> ledger_;
-    std::byte* assembly_ = nullptr;
+    MessageBuffer* assembly_ = nullptr;
 
     Cursor at_;
     ReceiveRing* ring_ = nullptr;
@@ -201,10 +202,11 @@ bool MessageReader::take(const protocol::wire::Frame& frame, protocol::Packet* p
                              .is_first = at_.assembled == 0});
         ++count;
     } else {
-        std::memcpy(assembly_ + at_.assembled, frame.bytes, frame.length);
+        std::byte* const assembly = assembly_->take();
+        std::memcpy(assembly + at_.assembled, frame.bytes, frame.length);
         if (is_last) {
             assembly_handed_out_ = batch_is_unusual_ = true;
-            on_message(assembly_, at_.total, at_.next_message, nullptr);
+            on_message(assembly, at_.total, at_.next_message, nullptr);
             ++count;
         }
     }

@@ -13,7 +13,7 @@
 #include "dataplane/copy_message.hpp"
 #include "dataplane/event_ring.hpp"
 #include "dataplane/inbox.hpp"
-#include "dataplane/large_buffer.hpp"
+#include "dataplane/message_buffer.hpp"
 #include "dataplane/message_reader.hpp"
 #include "dataplane/receive_ring.hpp"
 #include "dataplane/window_pool.hpp"
@@ -50,10 +50,10 @@ struct SmallWindows {
 
 /// Address space for one peer's large messages.
 struct LargeBuffers {
-    explicit LargeBuffers(std::size_t message_max) : assembly(message_max), outgoing(message_max) {}
+    explicit LargeBuffers(std::uint32_t message_max) : assembly(message_max), outgoing(message_max) {}
 
-    LargeBuffer assembly;  ///< reassembles a received message
-    LargeBuffer outgoing;  ///< holds a message larger than the send queue
+    MessageBuffer assembly;  ///< reassembles a received message
+    MessageBuffer outgoing;  ///< holds a message larger than the send queue
 };
 
 /// The packet that is being filled with messages.
@@ -161,7 +161,7 @@ struct Peer {
           receive(settings, windows.bits, static_cast<std::uint32_t>(windows.receiving(settings).size())) {
         BOWLINE_CHECK(settings.window_pkts < EventRing::kReachPkts);
         ring.attach(windows.receiving(settings));
-        reader.attach(ring, events, buffers.assembly.bytes());
+        reader.attach(ring, events, buffers.assembly);
     }
 
     [[nodiscard]] bool in_view() const { return membership == Membership::in; }

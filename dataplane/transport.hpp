@@ -115,6 +115,8 @@ public:
     virtual Result<void> set_tap(FrameTap* tap) = 0;
     /// Returns how many of the rules, from the front, hold. Other packets arrive on any queue.
     virtual std::size_t steer(std::uint16_t /*udp_port*/, std::span<const Steering> /*rules*/) { return 0; }
+    /// Gives back the memory of packets that have been idle since the previous call, if it can. One thread at a time.
+    virtual void trim() {}
     /// Nullopt unless a card stamps the packets.
     [[nodiscard]] virtual std::optional<CardTime> card_time() const { return std::nullopt; }
 };

@@ -1,9 +1,14 @@
 #include "dataplane/pool/packet_pool.hpp"
 
+#include <bit>
+#include <chrono>
 #include <new>
 #include <string>
+#include <thread>
+#include <utility>
 
 #include <sys/mman.h>
+#include <unistd.h>
 
 #include "dataplane/pool/poison.hpp"
 #include "os/memory_limit.hpp"
@@ -45,14 +50,56 @@ PacketPool::~PacketPool() {
     }
 }
 
+std::uint32_t PacketPool::index_of(const PoolPacket* packet) const {
+    const auto* const at = static_cast<const std::byte*>(static_cast<const void*>(packet));
+    return static_cast<std::uint32_t>(static_cast<std::size_t>(at - memory_) / stride_);
+}
+
 PoolPacket* PacketPool::take_chain() {
-    for (std::uint64_t top = top_.load(std::memory_order_acquire); static_cast<std::uint32_t>(top) != 0;) {
+    for (;; std::this_thread::sleep_for(std::chrono::microseconds(20))) {
+        const std::uint32_t trims = trims_.load();
+        PoolPacket* packet = pop_chain();
+        packet = packet != nullptr ? packet : take_cold();
+        packet = packet != nullptr ? packet : take_fresh();
+        // The worker's budgets count on every packet of the pool.
+        if (packet != nullptr || (trims % 2 == 0 && trims == trims_.load())) {
+            return packet;
+        }
+    }
+}
+
+PoolPacket* PacketPool::pop_chain() {
+    for (std::uint64_t top = top_.load(); static_cast<std::uint32_t>(top) != 0;) {
         auto* const first = static_cast<PoolPacket*>(place_of(static_cast<std::uint32_t>(top) - 1));
-        if (top_.compare_exchange_weak(top, with_top(top, first->next_chain.load(std::memory_order_relaxed)),
-                                       std::memory_order_acquire)) {
+        if (top_.compare_exchange_weak(top, with_top(top, first->next_chain.load(std::memory_order_relaxed)))) {
             return first;
         }
     }
+    return nullptr;
+}
+
+PoolPacket* PacketPool::take_cold() {
+    const auto words = static_cast<std::uint32_t>(cold_.size());
+    const std::uint32_t start = cold_word_.load(std::memory_order_relaxed);
+    for (std::uint32_t step = 0; step < words && cold_most_.load() != 0; ++step) {
+        const std::uint32_t word = (start + step) % words;
+        for (std::uint64_t bits = cold_[word].load(); bits != 0;) {
+            if (cold_[word].compare_exchange_weak(bits, bits & (bits - 1))) {
+                --cold_most_;
+                cold_word_.store(word, std::memory_order_relaxed);
+                // Not constructed anew, since a thread that has lost a race in pop_chain() may still read it.
+                auto* const packet = static_cast<PoolPacket*>(
+                    place_of(word * kWordBits + static_cast<std::uint32_t>(std::countr_zero(bits))));
+                packet->references.store(1, std::memory_order_relaxed);
+                packet->next_in_chain = nullptr;
+                return packet;
+            }
+        }
+    }
+    return nullptr;
+}
+
+PoolPacket* PacketPool::take_fresh() {
     for (std::uint32_t fresh = touched(); fresh < packets_;) {
         if (touched_.compare_exchange_weak(fresh, fresh + 1, std::memory_order_relaxed)) {
             return new (place_of(fresh)) PoolPacket;
@@ -70,13 +117,67 @@ void PacketPool::release(Packet* packet) {
 }
 
 void PacketPool::put_chain(PoolPacket* first) {
-    const auto offset = static_cast<std::size_t>(static_cast<std::byte*>(static_cast<void*>(first)) - memory_);
-    const auto index = static_cast<std::uint32_t>(offset / stride_);
+    const std::uint32_t index = index_of(first);
     std::uint64_t top = top_.load(std::memory_order_relaxed);
     do {
         first->next_chain.store(static_cast<std::uint32_t>(top), std::memory_order_relaxed);
     } while (!top_.compare_exchange_weak(top, with_top(top, index + 1), std::memory_order_release,
                                          std::memory_order_relaxed));
+}
+
+void PacketPool::trim() {
+    const std::uint64_t top = top_.load(std::memory_order_relaxed);
+    if (std::exchange(top_at_trim_, top) != top || static_cast<std::uint32_t>(top) == 0) {
+        return;
+    }
+    std::vector<bool> taken;
+    try {
+        taken.resize(packets_ + std::size_t{1});
+    } catch (const std::bad_alloc&) {
+        return;  // until the next call
+    }
+    ++trims_;
+    take_all_free(taken);
+    for (std::uint32_t first = 0, end = 0; first < packets_; first = end + 1) {
+        for (end = first; taken[end];) {
+            ++end;
+        }
+        make_cold(first, end);
+    }
+    cold_word_.store(0, std::memory_order_relaxed);
+    ++trims_;
+}
+
+/// The cold ones too, since a page can only go back if all the packets on it are free.
+void PacketPool::take_all_free(std::vector<bool>& taken) {
+    std::uint64_t top = top_.load();
+    while (!top_.compare_exchange_weak(top, with_top(top, 0))) {
+    }
+    for (auto chain = static_cast<std::uint32_t>(top); chain != 0;) {
+        const auto* packet = static_cast<const PoolPacket*>(place_of(chain - 1));
+        for (chain = packet->next_chain.load(std::memory_order_relaxed); packet != nullptr;
+             packet = packet->next_in_chain) {
+            taken[index_of(packet)] = true;
+        }
+    }
+    for (std::size_t word = 0; word < cold_.size(); ++word) {
+        for (std::uint64_t bits = cold_[word].exchange(0); bits != 0; bits &= bits - 1) {
+            taken[word * kWordBits + static_cast<std::size_t>(std::countr_zero(bits))] = true;
+            --cold_most_;
+        }
+    }
+}
+
+void PacketPool::make_cold(std::uint32_t first, std::uint32_t end) {
+    const auto page = static_cast<std::size_t>(getpagesize());
+    const std::size_t from = (first * stride_ + page - 1) / page * page;
+    if (const std::size_t to = end * stride_ / page * page; from < to) {
+        madvise(memory_ + from, to - from, MADV_DONTNEED);  // refused for locked pages, whose owner wants to keep them
+    }
+    for (std::uint32_t index = first; index < end; ++index) {
+        ++cold_most_;
+        cold_[index / kWordBits] |= std::uint64_t{1} << index % kWordBits;
+    }
 }
 
 }  // namespace bowline::dataplane

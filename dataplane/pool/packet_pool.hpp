@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <vector>
 
 #include "bowline/result.hpp"
 #include "dataplane/port.hpp"
@@ -39,9 +40,10 @@ struct alignas(kCacheLine) PoolPacket {
 
 /// Packets in ordinary memory, for transports without DPDK. The pool is only address space until its packets are
 /// needed, and reuses old ones before it touches new ones. So a quiet process stays small, whatever its windows could
-/// hold. Workers use it through a PoolCache.
+/// hold, and trim() makes it small again after a burst. Workers use it through a PoolCache.
 ///
-/// Thread: any. Nothing locks: free packets lie on a stack, in chains that move with one atomic operation.
+/// Thread: any. Nothing locks: free packets lie on a stack, in chains that move with one atomic operation. Those
+/// whose pages have been given back cannot hold a link, and are bits in a map.
 class PacketPool {
 public:
     /// `buffer_bytes` includes kTxHeadroom. `packets` does not include what waits in caches.
@@ -59,17 +61,28 @@ public:
     /// How many packets have ever been handed out, and so may cost memory.
     [[nodiscard]] std::uint32_t touched() const { return touched_.load(std::memory_order_relaxed); }
 
-    /// Up to kChainPackets packets, linked by `next_in_chain`; nullptr if there is none.
+    /// Up to kChainPackets packets, linked by `next_in_chain`; nullptr if there is none. It waits only if trim() has
+    /// all that are left at this very moment.
     [[nodiscard]] PoolPacket* take_chain();
     void put_chain(PoolPacket* first);
     /// Drops a reference, for a thread without a cache.
     void release(Packet* packet);
+    /// Gives back the pages of the free packets, if no chain has moved since the previous call. One thread at a time.
+    void trim();
 
 private:
+    static constexpr std::uint32_t kWordBits = 64;
+
     PacketPool(std::byte* memory, std::uint32_t packets, std::uint32_t buffer_bytes)
-        : memory_(memory), packets_(packets), buffer_bytes_(buffer_bytes) {}
+        : memory_(memory), packets_(packets), buffer_bytes_(buffer_bytes), cold_(packets / kWordBits + 1) {}
     [[nodiscard]] static std::size_t stride_of(std::uint32_t buffer_bytes);
     [[nodiscard]] void* place_of(std::uint32_t index) const { return memory_ + index * stride_; }
+    [[nodiscard]] std::uint32_t index_of(const PoolPacket* packet) const;
+    [[nodiscard]] PoolPacket* pop_chain();
+    [[nodiscard]] PoolPacket* take_cold();
+    [[nodiscard]] PoolPacket* take_fresh();
+    void take_all_free(std::vector<bool>& taken);
+    void make_cold(std::uint32_t first, std::uint32_t end);
 
     std::byte* memory_;
     std::uint32_t packets_;
@@ -79,6 +92,11 @@ private:
     /// meanwhile is not mistaken for an unchanged stack.
     alignas(kCacheLine) std::atomic<std::uint64_t> top_{0};
     std::atomic<std::uint32_t> touched_{0};
+    std::atomic<std::uint32_t> trims_{0};           ///< odd while trim() holds packets
+    std::atomic<std::uint32_t> cold_most_{0};       ///< no fewer than the bits of `cold_`
+    std::atomic<std::uint32_t> cold_word_{0};       ///< where the latest cold packet was found
+    std::vector<std::atomic<std::uint64_t>> cold_;  ///< a bit for each free packet that trim() has had
+    std::uint64_t top_at_trim_ = 0;                 ///< owner: the caller of trim()
 };
 
 }  // namespace bowline::dataplane

@@ -42,6 +42,7 @@ public:
     /// Up while the machine has one of the node's addresses.
     [[nodiscard]] LinkStatus link() const override;
     [[nodiscard]] std::vector<std::string> take_news() override;
+    void trim() override { pool_->trim(); }
     [[nodiscard]] DeviceStats stats() const override;
     [[nodiscard]] std::unique_ptr<AnyPort> make_port(std::uint16_t queue) override;
     [[nodiscard]] std::unique_ptr<DeviceAlarm> make_alarm(int epoll) override;

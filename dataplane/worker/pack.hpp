@@ -232,9 +232,9 @@ Offer Worker<P>::offer_fragments(Peer& peer, protocol::Time now, const std::byte
             return Offer::accepted;
         }
     }
-    const std::span<std::byte> buffer = peer.buffers.outgoing.bytes();
-    std::memcpy(buffer.data() + done, bytes + done, size - done);
-    peer.large = {.bytes = buffer.data(),
+    std::byte* const buffer = peer.buffers.outgoing.take();
+    std::memcpy(buffer + done, bytes + done, size - done);
+    peer.large = {.bytes = buffer,
                   .total = static_cast<std::uint32_t>(size),
                   .cut = static_cast<std::uint32_t>(done),
                   .from_application = false};
@@ -307,6 +307,7 @@ void Worker<P>::end_large(Peer& peer) {
     if (peer.large.from_application) {
         peer.inbox->release_large();
     }
+    peer.buffers.outgoing.put_back();
     peer.large = {};
     ++peer.next_message;
 }

@@ -18,6 +18,7 @@
 #include "engine/etcd/http.hpp"
 #include "engine/lifecycle/address_check.hpp"
 #include "engine/lifecycle/node_setup.hpp"
+#include "engine/lifecycle/trim.hpp"
 #include "engine/observe/log.hpp"
 #include "engine/observe/telemetry.hpp"
 #include "engine/state.hpp"
@@ -216,8 +217,7 @@ Result<void> Start::make_workers() {
     state_.owner.inline_streams = runtime_.workers->inline_streams();
     const bool has_buffers = std::ranges::all_of(state_.peers, [this](const detail::PeerState& peer) {
         const dataplane::LargeBuffers& buffers = state_.owner.poller->stream_of(peer.index).buffers;
-        return buffers.assembly.bytes().size() == config_.message_max &&
-               buffers.outgoing.bytes().size() == config_.message_max;
+        return buffers.assembly.size() == config_.message_max && buffers.outgoing.size() == config_.message_max;
     });
     return has_buffers ? Result<void>() : no_address_space(config_);
 }
@@ -229,6 +229,8 @@ Result<void> Start::make_observers() {
         peer_specs(config_), HostNames::Parts{state_.roster, *runtime_.controller, resolve_by_system, wake, log_});
     state_.control->follow(*runtime_.host_names);
     state_.control->follow(state_.roster);
+    state_.control->trim_with([&roster = state_.roster, &poller = *state_.owner.poller,
+                               &transport = runtime_.transport()] { trim_memory(roster, poller, transport); });
     if (config_.views == Config::Views::etcd) {
         runtime_.discovery =
             std::make_unique<Discovery>(Discovery::Parts{config_, state_.roster, *runtime_.controller, *state_.control,

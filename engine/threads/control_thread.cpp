@@ -22,6 +22,8 @@ namespace {
 // Poll the device often while it comes up, and rarely once it is up, when nothing is waiting on it.
 constexpr Duration kTendDown = Duration::ms(1);
 constexpr Duration kTendUp = Duration::ms(100);
+// Memory goes back after one to two of these without use. Sooner, and a burst every second would pay for it each time.
+constexpr Duration kTrimEvery = Duration::s(2);
 // Coalesces peer deadlines. With thousands of idle peers a heartbeat is due every few microseconds, and waking for each
 // would take CPU time from busy threads.
 constexpr Duration kSleepMin = Duration::us(500);
@@ -66,6 +68,10 @@ bool ControlThread::step(Time now) {
     if (tend_at_ <= now) {
         follow_link(now);
         watchdog_.look(now);
+    }
+    if (trim_at_ <= now) {
+        trim_at_ = now + kTrimEvery;
+        trim_();
     }
     if (!stopping_ && stop_asked_.load(std::memory_order_acquire)) {
         stopping_ = true;

@@ -63,6 +63,8 @@ public:
     void follow(HostNames& names) { host_names_ = &names; }
     /// Before start().
     void follow(const Roster& roster) { roster_ = &roster; }
+    /// Before start(). `trim` is called every few seconds, to give back memory that has been idle meanwhile.
+    void trim_with(std::function<void()> trim) { trim_ = std::move(trim); }
     /// Before start(). True if `bowline share` connects the host group to a network.
     bool follow(HostGroup& host);
     /// Before start(), in inline mode. `alarm` wakes the worker's thread.
@@ -164,6 +166,8 @@ private:
     std::uint64_t link_epoch_ = 0;  ///< that the controller knows; 0: it has not begun, since the link was never up
     bool stopping_ = false;
     protocol::Time tend_at_;
+    std::function<void()> trim_;
+    protocol::Time trim_at_;
     HostGroup* host_ = nullptr;
     Discovery* discovery_ = nullptr;
     HostNames* host_names_ = nullptr;

@@ -23,6 +23,7 @@ public:
     [[nodiscard]] const dataplane::TransportInfo& info() const override { return info_; }
     [[nodiscard]] dataplane::LinkStatus link() const override;
     [[nodiscard]] std::vector<std::string> take_news() override { return {}; }
+    void trim() override { pool_->trim(); }
     [[nodiscard]] dataplane::DeviceStats stats() const override { return {}; }
     [[nodiscard]] std::unique_ptr<dataplane::AnyPort> make_port(std::uint16_t queue) override;
     [[nodiscard]] std::unique_ptr<dataplane::DeviceAlarm> make_alarm(int epoll) override;

@@ -44,6 +44,7 @@ dataplane_thread_tests = executable('dataplane-thread-tests',
   files(
     'dedicated_test.cpp',
     'event_log_threads_test.cpp',
+    'message_buffer_test.cpp',
     'pool/pool_cache_test.cpp',
     'ring_threads_test.cpp',
     'steering_threads_test.cpp',

@@ -100,7 +100,7 @@ protected:
     using Out = std::vector<std::string>;
 
     std::array<ReceiveRing::Slot, 64> slots;
-    std::array<std::byte, 32> assembly{};
+    MessageBuffer assembly{32};
     ReceiveRing ring;
     EventRing events;
     MessageReader reader;
@@ -127,7 +127,26 @@ TEST_F(MessageReaderTest, DeliversFragmentsWithoutCopyingThem) {
     arrives(Packing().last("i").whole("j"));
     EXPECT_EQ(read(3), (Out{"1:a", "2:bc+4", "2:...def+1"}));
     EXPECT_EQ(read(), (Out{"2:...g+0", "3:h+1", "3:...i+0", "4:j"}));
-    EXPECT_EQ(assembly, decltype(assembly){});
+    EXPECT_EQ(*assembly.take(), std::byte{0});
+}
+
+TEST_F(MessageReaderTest, KeepsTheAssemblyOnlyWhileAMessageNeedsIt) {
+    const auto trim_twice = [&] {
+        assembly.trim();
+        assembly.trim();
+    };
+    arrives(Packing().first("ab", 3));
+    EXPECT_EQ(read(), Out{});
+    trim_twice();
+    arrives(Packing().last("c"));
+    const NoFragments ignore;
+    EXPECT_EQ(reader.read(1, ignore, ignore), 1U);
+    reader.rewind(0);
+    reader.finish_batch();
+    trim_twice();
+    EXPECT_EQ(read(), Out{"1:abc"});
+    trim_twice();
+    EXPECT_EQ(*assembly.take(), std::byte{0});
 }
 
 TEST_F(MessageReaderTest, AMessageEndsInTheFormInWhichItBegan) {

@@ -101,6 +101,9 @@ c_api_test = executable('c-api-test', 'c_api_test.c',
 test('c-api', c_api_test, suite: api_suites + 'devices', timeout: 120)
 
 if not is_sanitized
+  # MALLOC_PERTURB_ would touch all that is allocated.
+  test('trim', executable('trim-tests', 'lifecycle/trim_test.cpp', kwargs: as_a_program),
+    env: 'MALLOC_PERTURB_=0', suite: ['dpdk', 'slow'], timeout: 300)
   test('footprint', executable('footprint-test', 'footprint_test.c',
     link_with: shared_lib,
     include_directories: public_include,

@@ -5,6 +5,7 @@
 #include <cstring>
 #include <memory>
 #include <set>
+#include <stop_token>
 #include <thread>
 #include <vector>
 
@@ -35,6 +36,57 @@ TEST(PoolCache, TouchesOnlyAsManyPacketsAsWereEverOutAtOnce) {
         cache.free_bulk(out.data(), 300);
     }
     EXPECT_EQ(pool->touched(), 300U);
+}
+
+/// Fills the packets, and returns how many of them had lost what an earlier call wrote.
+std::size_t count_wiped_and_fill(const std::vector<Packet*>& packets) {
+    std::size_t wiped = 0;
+    for (Packet* const packet : packets) {
+        wiped += PoolCache::payload(packet)[1000] == std::byte{0} ? 1U : 0U;
+        std::memset(PoolCache::payload(packet), 1, 1024);
+    }
+    return wiped;
+}
+
+TEST(PoolCache, TheFreePacketsOfAnIdlePoolGiveBackTheirPagesAndAreUsedAgain) {
+    const auto pool = plain_pool(1);
+    PoolCache cache(*pool);
+    const std::vector<Packet*> held = {cache.alloc(), cache.alloc(), cache.alloc()};
+    count_wiped_and_fill(held);
+    std::vector<Packet*> all = take_everything(cache);
+    const std::set<Packet*> before(all.begin(), all.end());
+    count_wiped_and_fill(all);
+    for (const int trims : {1, 1, 2, 2}) {
+        cache.free_bulk(all.data(), static_cast<std::uint32_t>(all.size()));
+        for (int i = 0; i < trims; ++i) {
+            pool->trim();
+        }
+        all = take_everything(cache);
+        ASSERT_EQ(all.size(), before.size());
+        EXPECT_EQ(std::set<Packet*>(all.begin(), all.end()), before);
+        EXPECT_TRUE(std::ranges::all_of(all, PoolCache::exclusive));
+        const std::size_t wiped = count_wiped_and_fill(all);
+        // The cache keeps some, and their neighbours share pages with them.
+        EXPECT_TRUE(trims == 1 ? wiped == 0 : wiped > 2 * all.size() / 3) << wiped << " after " << trims;
+    }
+    EXPECT_EQ(count_wiped_and_fill(held), 0U);
+}
+
+TEST(PoolCache, LacksNoPacketAndLosesNoContentWhileAnotherThreadTrims) {
+    const auto pool = plain_pool(1);
+    const std::jthread trimmer([&](const std::stop_token& stop) {
+        while (!stop.stop_requested()) {
+            pool->trim();
+        }
+    });
+    PoolCache cache(*pool);
+    for (int round = 0; round < 100; ++round) {
+        std::vector<Packet*> all = take_everything(cache);
+        ASSERT_EQ(all.size(), kPoolPackets + PacketPool::kCachePackets);
+        count_wiped_and_fill(all);
+        ASSERT_EQ(count_wiped_and_fill(all), 0U);
+        cache.free_bulk(all.data(), static_cast<std::uint32_t>(all.size()));
+    }
 }
 
 TEST(PoolCache, GetsAllThePoolsPacketsWhileAnotherCacheIsFull) {

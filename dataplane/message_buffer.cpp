@@ -1,0 +1,46 @@
+#include "dataplane/message_buffer.hpp"
+
+#include <chrono>
+#include <thread>
+
+#include <sys/mman.h>
+
+namespace bowline::dataplane {
+
+MessageBuffer::MessageBuffer(std::uint32_t bytes) {
+    void* const at = mmap(nullptr, bytes, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
+    if (at != MAP_FAILED) {
+        bytes_ = static_cast<std::byte*>(at);
+        size_ = bytes;
+    }
+}
+
+MessageBuffer::~MessageBuffer() {
+    if (bytes_ != nullptr) {
+        munmap(bytes_, size_);
+    }
+}
+
+[[gnu::noinline]] void MessageBuffer::pin() {
+    for (;;) {
+        State seen = state_.load(std::memory_order_relaxed);
+        if (seen == State::trimming) {
+            std::this_thread::sleep_for(std::chrono::microseconds(20));  // to spin might keep the CPU from that thread
+        } else if (state_.compare_exchange_weak(seen, State::taken, std::memory_order_acquire)) {
+            return;
+        }
+    }
+}
+
+void MessageBuffer::trim() {
+    State seen = state_.load(std::memory_order_relaxed);
+    if (seen == State::used) {
+        state_.compare_exchange_strong(seen, State::idle, std::memory_order_relaxed);
+    } else if (seen == State::idle &&
+               state_.compare_exchange_strong(seen, State::trimming, std::memory_order_acquire)) {
+        madvise(bytes_, size_, MADV_DONTNEED);  // refused for locked pages, whose owner wants to keep them
+        state_.store(State::empty, std::memory_order_release);
+    }
+}
+
+}  // namespace bowline::dataplane
