@@ -7,6 +7,7 @@ config_sources = files(
   'config/device.cpp',
   'config/etcd.cpp',
   'config/keys.cpp',
+  'config/origin.cpp',
   'config/paths.cpp',
   'config/peer.cpp',
   'config/security.cpp',
@@ -104,6 +105,7 @@ workers_lib = static_library('bowline-workers',
 
 engine_lib = static_library('bowline-engine',
   files(
+    'api/answers.cpp',
     'api/batch.cpp',
     'api/engine.cpp',
     'api/names.cpp',

@@ -10,9 +10,11 @@
 
 #include "bowline/engine.hpp"
 #include "bowline/peer_group.hpp"
+#include "engine/api/answers.hpp"
 #include "engine/api/holds.hpp"
 #include "engine/api/owner.hpp"
 #include "engine/api/peer_group.hpp"
+#include "engine/lifecycle/reload.hpp"
 #include "engine/lifecycle/runtime.hpp"
 #include "engine/lifecycle/sizing.hpp"
 #include "engine/lifecycle/stop_state.hpp"
@@ -54,9 +56,9 @@ struct EngineState : std::enable_shared_from_this<EngineState> {
 
     // — what the node is —
     EngineCount counted;
-    Config config;          ///< active configuration; after start, `peers` and the log keys are owner-only
-    engine::Roster roster;  ///< any thread
-    std::optional<engine::Secrets> secrets;  ///< with security on; owner-only, like the keys about it in `config`
+    Config config;                           ///< active configuration; for what a reload changes, see `reloading`
+    engine::Roster roster;                   ///< any thread
+    std::optional<engine::Secrets> secrets;  ///< with security on
     std::shared_ptr<spdlog::logger> logger;
     engine::Sizing sizing;
     std::string description;
@@ -77,6 +79,8 @@ struct EngineState : std::enable_shared_from_this<EngineState> {
     std::unique_ptr<engine::Records> records;
     engine::CaptureSwitch capture;
     engine::StopRequest stop_request;
+    Reloading reloading{config};
+    Answers answers;
     std::unique_ptr<engine::ControlThread> control;
     std::unique_ptr<engine::Admin> admin;
 

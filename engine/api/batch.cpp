@@ -35,7 +35,8 @@ void Batch::add_event(PeerState& peer, const PeerEvent& event) {
         case PeerEvent::Kind::up:
             out.kind = Event::Kind::peer_up;
             peer.up.store(true, std::memory_order_relaxed);
-            peer.incarnation.store(event.first, std::memory_order_relaxed);
+            out.last = peer.incarnation.exchange(event.first, std::memory_order_relaxed);
+            out.last = out.last != event.first ? out.last : 0;
             break;
         case PeerEvent::Kind::down:
             out.kind = Event::Kind::peer_down;
@@ -76,6 +77,9 @@ void Batch::forget_rest() {
         } else if (const Event::Kind kind = item->event().kind;
                    kind == Event::Kind::peer_up || kind == Event::Kind::peer_down) {
             item->peer->up.store(kind == Event::Kind::peer_down, std::memory_order_relaxed);
+            if (item->event().restarted()) {
+                item->peer->incarnation.store(item->event().last, std::memory_order_relaxed);
+            }
         }
     }
 }

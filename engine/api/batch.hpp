@@ -7,6 +7,7 @@
 #include <memory>
 #include <span>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "bowline/engine.hpp"
@@ -24,6 +25,20 @@ class Poller;
 
 namespace bowline::detail {
 
+/// A number that one thread writes, at the cost of a plain store, and any may look at.
+class Watched {
+public:
+    Watched& operator=(std::uint64_t value) {
+        value_.store(value, std::memory_order_relaxed);
+        return *this;
+    }
+    // NOLINTNEXTLINE(google-explicit-constructor): reads as the number
+    operator std::uint64_t() const { return value_.load(std::memory_order_relaxed); }
+
+private:
+    std::atomic<std::uint64_t> value_{0};
+};
+
 /// The state behind a Peer handle. Non-atomic members belong to the thread that owns the peer.
 struct alignas(64) PeerState {
     [[nodiscard]] bool on_its_thread() const { return thread.load(std::memory_order_acquire) == thread_token(); }
@@ -32,7 +47,7 @@ struct alignas(64) PeerState {
     std::atomic<const void*> thread{nullptr};  ///< owning thread; nullptr: none yet
     engine::Poller* poller = nullptr;          ///< that thread's, until the engine has stopped
     std::uint64_t accepted = 0;                ///< number of the last message
-    std::uint64_t delivered = 0;
+    Watched delivered;
     dataplane::PeerIndex index = 0;
     std::atomic<bool> up{false};                   ///< as last reported to the application
     std::atomic<std::uint64_t> incarnation{0};     ///< as last reported to the application
@@ -67,6 +82,21 @@ public:
         return this;
     }
     [[nodiscard]] bool is_in_handler() const { return phase == Phase::handing_out; }
+    /// Has is_overdue() end the poll after the handler's item. False outside a handler.
+    bool break_off() {
+        if (is_in_handler()) {
+            is_broken_off_ = true;
+            worker_waits.store(true, std::memory_order_relaxed);
+        }
+        return is_in_handler();
+    }
+    /// Whether break_off() has been called since the last time.
+    bool take_break() {
+        if (is_broken_off_) {
+            worker_waits.store(false, std::memory_order_relaxed);
+        }
+        return std::exchange(is_broken_off_, false);
+    }
     [[nodiscard]] std::span<const Item> handed_out() const { return {items_.get(), next}; }
     /// Undoes the reading of the items from `next` on. Calls `rewind(peer, count)` for each peer that has some, with
     /// the number of its items before them.
@@ -108,6 +138,7 @@ public:
     const EngineState* engine = nullptr;             ///< if the polling thread is its owner
     protocol::Time began = protocol::Time::never();  ///< its latest poll, if the thread is a worker
     ReleasedPoll released;
+    Group* group = nullptr;  ///< unless the polling thread is the owner
 
 private:
     void forget_rest();
@@ -120,6 +151,7 @@ private:
     Item* end_ = nullptr;
     std::size_t most_;
     std::vector<Event> events_;
+    bool is_broken_off_ = false;
 };
 
 }  // namespace bowline::detail

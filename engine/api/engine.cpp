@@ -70,7 +70,7 @@ dataplane::SendProgress detail::progress_of(const PeerState& peer) {
     dataplane::SendProgress progress = peer.poller->progress_of(peer);
     peer.poller->stream_of(peer.index).show(progress, peer.poller->batch.phase == Batch::Phase::collected);
     if (peer.index == peer.engine->roster.capacity()) {
-        progress.handled = std::min(progress.handled, peer.delivered);
+        progress.handled = std::min<std::uint64_t>(progress.handled, peer.delivered);
     }
     return progress;
 }
@@ -400,8 +400,21 @@ Result<bool> Engine::wait(std::chrono::nanoseconds timeout) {
         return detail::moved_from_error();
     }
     const Result<void> made = make_waiter(*state_);
-    return made ? state_->owner.waiter->wait(timeout, __builtin_frame_address(0)) : made.error();
+    return made ? engine::readiness_of(state_->owner.waiter->wait(timeout, __builtin_frame_address(0))) : made.error();
 }
+
+WaitResult Engine::wait_for(std::chrono::nanoseconds timeout) {
+    if (state_ == nullptr) {
+        return {WaitStatus::failed, detail::moved_from_error()};
+    }
+    if (const Result<void> made = make_waiter(*state_); !made) {
+        const bool is_closed = state_->owner.is_caller() && state_->stop.has_begun();
+        return {is_closed ? WaitStatus::closed : WaitStatus::failed, made.error()};
+    }
+    return state_->owner.waiter->wait(timeout, __builtin_frame_address(0));
+}
+
+bool Engine::break_poll() { return state_ != nullptr && state_->owner.is_caller() && state_->owner.batch.break_off(); }
 
 bool Engine::stop_requested() const {
     if (state_ == nullptr) {

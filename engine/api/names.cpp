@@ -24,6 +24,22 @@ const char* to_string(SendStatus status) {
     return "unknown";
 }
 
+const char* to_string(WaitStatus status) {
+    switch (status) {
+        case WaitStatus::ready:
+            return "ready";
+        case WaitStatus::timed_out:
+            return "timed out";
+        case WaitStatus::interrupted:
+            return "interrupted";
+        case WaitStatus::closed:
+            return "closed";
+        case WaitStatus::failed:
+            return "failed";
+    }
+    return "unknown";
+}
+
 const char* to_string(Event::Kind kind) {
     switch (kind) {
         case Event::Kind::peer_up:

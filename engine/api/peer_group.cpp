@@ -65,6 +65,17 @@ Result<void> make_group_waiter(Group* state) try {
     return os::no_memory();
 }
 
+/// False if the caller may not poll.
+[[gnu::noinline]] bool prepare_group_turn(Group& group) {
+    if (!detail::enter_group(group) || group.batch.is_in_handler()) {
+        return false;
+    }
+    if (group.engine->stop.stage > detail::StopState::Stage::draining || !group.engine->answers.feed(group.poller)) {
+        group.plain_thread.store(detail::thread_token(), std::memory_order_relaxed);
+    }
+    return true;
+}
+
 void close_group(std::unique_ptr<Group> group) {
     const std::shared_ptr<EngineState> engine = group->engine;
     if (group->waiter != nullptr) {
@@ -72,6 +83,10 @@ void close_group(std::unique_ptr<Group> group) {
     }
     engine::DedicatedWorkers& workers = *engine->runtime->workers->dedicated();
     workers.give(group->members, workers.owners_poller(), engine->owner.thread);
+    if (engine->answers.are_kept()) {
+        engine->owner.end_plain_polls();
+        engine->owner.alarm->note_room();
+    }
     engine->owner.alarm->ring();  // for what the peer group has left unread
     group.reset();
     // After this the engine's memory may be freed, by the owner's stop or when this function drops its pointer.
@@ -163,8 +178,14 @@ PeerGroup::~PeerGroup() {
 }
 
 detail::Turn* detail::begin_turn(Group* state, std::size_t limit) {
-    if (state == nullptr || !enter_group(*state) || state->batch.is_in_handler()) [[unlikely]] {
+    if (state == nullptr) [[unlikely]] {
         return nullptr;
+    }
+    if (state->plain_thread.load(std::memory_order_relaxed) != thread_token() || state->batch.is_in_handler())
+        [[unlikely]] {
+        if (!prepare_group_turn(*state)) {
+            return nullptr;
+        }
     }
     // Once the engine has ended, what can be read is all that is left.
     if (state->engine->stop.threads_have_ended.load(std::memory_order_acquire) && !state->is_over) [[unlikely]] {
@@ -186,7 +207,14 @@ bool detail::end_turn(Group* state) {
     return false;
 }
 
-void detail::break_turn(Group* state) noexcept { end_turn(state); }
+void detail::break_turn(Group* state) noexcept {
+    state->batch.take_break();
+    end_turn(state);
+}
+
+bool PeerGroup::break_poll() {
+    return group_ != nullptr && group_->thread == detail::thread_token() && group_->batch.break_off();
+}
 
 Result<int> PeerGroup::descriptor() {
     const Result<void> made = make_group_waiter(group_.get());
@@ -195,7 +223,15 @@ Result<int> PeerGroup::descriptor() {
 
 Result<bool> PeerGroup::wait(std::chrono::nanoseconds timeout) {
     const Result<void> made = make_group_waiter(group_.get());
-    return made ? group_->waiter->wait(timeout, __builtin_frame_address(0)) : made.error();
+    return made ? engine::readiness_of(group_->waiter->wait(timeout, __builtin_frame_address(0))) : made.error();
+}
+
+WaitResult PeerGroup::wait_for(std::chrono::nanoseconds timeout) {
+    if (const Result<void> made = make_group_waiter(group_.get()); !made) {
+        return {WaitStatus::failed, made.error()};
+    }
+    return is_over() ? WaitResult{WaitStatus::closed, misuse("the engine has stopped")}
+                     : group_->waiter->wait(timeout, __builtin_frame_address(0));
 }
 
 bool PeerGroup::is_over() const { return group_ == nullptr || group_->is_over || detail::is_inherited(); }

@@ -14,13 +14,17 @@ namespace bowline::detail {
 /// The state behind a PeerGroup.
 struct Group {
     Group(std::shared_ptr<EngineState> of, engine::DedicatedWorkers& workers, std::vector<dataplane::PeerIndex> peers)
-        : engine(std::move(of)), members(std::move(peers)), poller(workers, batch) {}
+        : engine(std::move(of)), members(std::move(peers)), poller(workers, batch) {
+        batch.group = this;
+    }
 
     std::shared_ptr<EngineState> engine;
     const std::vector<dataplane::PeerIndex> members;
     Batch batch;  ///< owner: the peer group's thread, like the next
     engine::RemotePoller poller;
     std::atomic<const void*> thread{nullptr};  ///< owning thread; nullptr until the first poll
+    /// `thread`, or nullptr while answers are kept, so that a poll's thread check also tests for those.
+    std::atomic<const void*> plain_thread{nullptr};
     std::atomic<bool> is_over{false};
     std::unique_ptr<engine::Waiter> waiter;
     bool is_orphan = false;  ///< its handle was destroyed in its handler, so the end of the poll closes it

@@ -129,6 +129,10 @@ Sender::~Sender() {
     }
 }
 
+SendResult Sender::send_within(Piece message, std::chrono::nanoseconds timeout) {
+    return queue_ != nullptr && !detail::is_inherited() ? queue_->push_within(message.bytes, timeout) : send(message);
+}
+
 SendResult Sender::send(Piece message) {
     if (detail::is_inherited()) {
         return {.status = SendStatus::wrong_process};

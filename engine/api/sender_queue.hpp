@@ -10,11 +10,13 @@
 #include <mutex>
 #include <optional>
 #include <span>
+#include <thread>
 #include <utility>
 
 #include "bowline/sender.hpp"
 #include "dataplane/send_ring.hpp"
 #include "engine/threads/alarm.hpp"
+#include "engine/threads/futex_alarm.hpp"
 
 namespace bowline::detail {
 
@@ -39,7 +41,7 @@ public:
     // — sender —
 
     SendResult push(std::span<const std::byte> bytes) {
-        if (const SendStatus status = status_.load(std::memory_order_relaxed); status != SendStatus::accepted) {
+        if (const SendStatus status = status_.load(); status != SendStatus::accepted) {
             return {.status = status};
         }
         if (bytes.size() > message_max_) {
@@ -57,6 +59,21 @@ public:
         ring_.commit(stamp_bytes_ + bytes.size());
         alarm_->ring();
         return {.status = SendStatus::accepted, .number = ++pushed_};
+    }
+    /// Sleeps while there is no room. A negative timeout never expires.
+    SendResult push_within(std::span<const std::byte> bytes, std::chrono::nanoseconds timeout) {
+        SendResult sent = push(bytes);
+        if (sent.status != SendStatus::back_pressured || timeout.count() == 0 || std::this_thread::get_id() == owner_) {
+            return sent;
+        }
+        const Stamp began = stamp_now();
+        for (std::int64_t left_ns = 1; sent.status == SendStatus::back_pressured && left_ns > 0;) {
+            room_.arm();
+            sent = push(bytes);
+            left_ns = timeout.count() < 0 ? INT64_MAX : timeout.count() - (stamp_now() - began);
+            room_.sleep(protocol::Duration::ns(sent.status == SendStatus::back_pressured ? left_ns : 0));
+        }
+        return sent;
     }
     std::optional<Sender::Report> take_report() {
         if (ended_.load(std::memory_order_acquire) && taken_ < pushed_) {
@@ -81,13 +98,16 @@ public:
     /// Passes up to `limit` messages to `offer(bytes, age)`, which returns a SendResult. False on back-pressure.
     template <typename Offer>
     bool feed(std::size_t limit, Offer&& offer) {
+        const std::uint64_t before = ring_.taken();
+        bool has_room = true;
         for (dataplane::SendRing::Record record; limit > 0 && ring_.front(record); --limit) {
             const std::chrono::nanoseconds age = age_of(record);
             const bool has_expired = stamp_bytes_ != 0 && age >= expire_after_;
             const SendResult sent =
                 has_expired ? SendResult() : offer(std::span(record.bytes, record.size).subspan(stamp_bytes_), age);
             if (sent.status == SendStatus::back_pressured) {
-                return false;
+                has_room = false;
+                break;
             }
             ring_.pop(record);
             const std::uint64_t shift = sent.number - ++taken_;
@@ -99,7 +119,10 @@ public:
                 runs_.push_back({.first = sent.number, .last = sent.number, .shift = shift});
             }
         }
-        return true;
+        if (ring_.taken() != before) {
+            room_.ring();
+        }
+        return has_room;
     }
     /// The stream's messages first..last were given up.
     void on_undelivered(std::uint64_t first, std::uint64_t last, Certainty certainty) {
@@ -120,7 +143,8 @@ public:
     /// Anything but `accepted` makes push() refuse with it.
     void set_status(SendStatus status) {
         if (status_.load(std::memory_order_relaxed) != status) {
-            status_.store(status, std::memory_order_relaxed);
+            status_.store(status);
+            room_.ring();
         }
     }
     /// The owner's last call.
@@ -190,12 +214,15 @@ private:
     const std::size_t stamp_bytes_;
     const std::size_t message_max_;
     const std::shared_ptr<engine::Alarm> alarm_;
+    const std::thread::id owner_ = std::this_thread::get_id();
     std::atomic<SendStatus> status_{SendStatus::accepted};
     std::atomic<bool> abandoned_{false};
     std::atomic<bool> ended_{false};
     std::atomic<bool> has_reports_{false};
     std::mutex mutex_;  ///< guards reports_
     std::deque<Sender::Report> reports_;
+
+    engine::FutexAlarm room_;  ///< wakes push_within()
 
     // The sender's.
     alignas(dataplane::kCacheLine) std::uint64_t pushed_ = 0;

@@ -22,6 +22,7 @@ namespace {
         owner.waiter->before_poll();
     }
     if (engine.stop.stage <= StopState::Stage::draining) {
+        engine.answers.feed(*owner.poller);
         owner.senders.feed();
     }
     return true;
@@ -68,8 +69,8 @@ Turn* begin_turn(EngineState* state, std::size_t limit) {
 /// Control asks the worker for a heartbeat when a peer has not heard from it for that long, so the peer still does well
 /// before it would suspect this node.
 bool is_overdue(const Turn* turn) {
-    const Batch& batch = *static_cast<const Batch*>(turn);  // NOLINT(*-static-cast-downcast): all are
-    return (batch.engine->clock.now() - batch.began).ns() > batch.engine->config.heartbeat_ns / 4;
+    Batch& batch = *static_cast<Batch*>(const_cast<Turn*>(turn));  // NOLINT(*-static-cast-downcast): all are
+    return batch.take_break() || (batch.engine->clock.now() - batch.began).ns() > batch.engine->config.heartbeat_ns / 4;
 }
 
 bool end_turn(EngineState* state) {
@@ -81,6 +82,7 @@ bool end_turn(EngineState* state) {
 }
 
 void break_turn(EngineState* state) noexcept {
+    state->owner.batch.take_break();
     if (end_turn(state) && state->stop.orphan != nullptr) {
         stop_unread(state);
     }

@@ -1,6 +1,7 @@
 #include <chrono>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "engine/c/handler.hpp"
 #include "engine/c/handles.hpp"
@@ -36,6 +37,19 @@ bowline_status check_may_end(const bowline_engine& engine) {
                     std::to_string(groups) + " groups are open: their threads must close them before the engine stops");
     }
     return check_nothing_held(engine.owner, "the engine");
+}
+
+bowline_status tell_changes(const Result<std::vector<bowline::ConfigChange>>& changes, bowline_on_change on_change,
+                            void* context) {
+    if (!changes) {
+        return fail(changes.error());
+    }
+    for (const bowline::ConfigChange& change : *changes) {
+        if (on_change != nullptr) {
+            on_change(context, change.what.c_str(), change.needs_restart ? 1 : 0);
+        }
+    }
+    return BOWLINE_OK;
 }
 
 }  // namespace
@@ -79,6 +93,17 @@ bowline_status bowline_engine_poll(bowline_engine* engine, const bowline_handler
         return status == BOWLINE_OK ? bowline::c_abi::poll_into(*handler, engine->engine, engine->owner, limit, count)
                                     : status;
     });
+}
+
+bowline_status bowline_engine_break_poll(bowline_engine* engine) {
+    if (engine == nullptr) {
+        return fail_null("engine");
+    }
+    return bowline::c_abi::break_poll(engine->engine, engine->owner);
+}
+
+int bowline_event_restarted(const bowline_event* event) {
+    return event != nullptr && event->kind == BOWLINE_EVENT_PEER_UP && event->last != 0 ? 1 : 0;
 }
 
 bowline_status bowline_engine_descriptor(bowline_engine* engine, int* fd) {
@@ -205,20 +230,22 @@ bowline_status bowline_engine_reload(bowline_engine* engine, const bowline_confi
         return fail_null(engine == nullptr ? "engine" : "config");
     }
     return guarded([&] {
-        if (const bowline_status status = check_running(*engine); status != BOWLINE_OK) {
-            return status;
-        }
-        const Result<std::vector<bowline::ConfigChange>> changes = engine->engine.reload(config->config);
-        if (!changes) {
-            return fail(changes.error());
-        }
-        for (const bowline::ConfigChange& change : *changes) {
-            if (on_change != nullptr) {
-                on_change(context, change.what.c_str(), change.needs_restart ? 1 : 0);
-            }
-        }
-        return BOWLINE_OK;
+        const bowline_status status = check_running(*engine);
+        return status == BOWLINE_OK ? tell_changes(engine->engine.reload(config->config), on_change, context) : status;
     });
+}
+
+bowline_status bowline_engine_reload_file(bowline_engine* engine, bowline_on_change on_change, void* context) {
+    if (engine == nullptr) {
+        return fail_null("engine");
+    }
+    if (bowline::detail::is_inherited()) {
+        return check_owner(*engine);
+    }
+    if (Access::state(engine->engine).stop.has_begun()) {
+        return fail(BOWLINE_CLOSED);
+    }
+    return guarded([&] { return tell_changes(engine->engine.reload_file(), on_change, context); });
 }
 
 bowline_status bowline_engine_install_view(bowline_engine* engine, const char* const* names, size_t count) {

@@ -74,6 +74,10 @@ bowline_status bowline_group_poll(bowline_group* group, const bowline_handler* h
     });
 }
 
+bowline_status bowline_group_break_poll(bowline_group* group) {
+    return group != nullptr ? bowline::c_abi::break_poll(group->group, group->poller) : fail_null("group");
+}
+
 bowline_status bowline_group_descriptor(bowline_group* group, int* fd) {
     if (fd == nullptr) {
         return fail_null("fd");

@@ -115,6 +115,14 @@ bowline_status poll_into(const bowline_handler& handler, Source& source, bowline
     return adapter.result();
 }
 
+template <typename Source>
+bowline_status break_poll(Source& source, const bowline_poller& poller) {
+    const bowline_status status = check_owner(poller);
+    return status != BOWLINE_OK || source.break_poll()
+               ? status
+               : fail(BOWLINE_WRONG_STATE, "there is no poll to end: call this from its callback");
+}
+
 /// Checks that no messages are held before `what` ends.
 inline bowline_status check_nothing_held(const bowline_poller& poller, const char* what) {
     return poller.held == 0

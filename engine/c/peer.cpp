@@ -1,5 +1,6 @@
 #include <algorithm>
 #include <array>
+#include <chrono>
 #include <cstddef>
 #include <functional>
 #include <memory_resource>
@@ -101,11 +102,16 @@ bowline_status bowline_peer_open_sender(bowline_peer* peer, size_t queue_bytes, 
 }
 
 bowline_status bowline_sender_send(bowline_sender* sender, const void* data, size_t length, uint64_t* number) {
+    return bowline_sender_send_within(sender, data, length, 0, number);
+}
+
+bowline_status bowline_sender_send_within(bowline_sender* sender, const void* data, size_t length, int64_t timeout_ns,
+                                          uint64_t* number) {
     set_number(number, 0);
     if (sender == nullptr || (data == nullptr && length > 0)) {
         return fail_null(sender == nullptr ? "sender" : "data");
     }
-    const SendResult sent = sender->sender.send({data, length});
+    const SendResult sent = sender->sender.send_within({data, length}, std::chrono::nanoseconds(timeout_ns));
     set_number(number, sent.number);
     return status_of(sent.status);
 }

@@ -138,6 +138,14 @@ bowline_status bowline_message_request(const bowline_message* message, uint64_t*
     });
 }
 
+bowline_status bowline_peer_answer(bowline_peer* peer, uint64_t id, const void* data, size_t length) {
+    if (peer == nullptr || (data == nullptr && length > 0)) {
+        return fail_null(peer == nullptr ? "peer" : "data");
+    }
+    const bowline::Request request{.peer = peer->peer, .id = id};
+    return send_through(*peer, nullptr, [&] { return request.answer({data, length}); });
+}
+
 bowline_status bowline_peer_reply(bowline_peer* peer, uint64_t id, const void* data, size_t length) {
     if (peer == nullptr || (data == nullptr && length > 0)) {
         return fail_null(peer == nullptr ? "peer" : "data");

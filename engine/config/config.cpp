@@ -10,6 +10,7 @@
 #include "engine/config/address.hpp"
 #include "engine/config/device.hpp"
 #include "engine/config/keys.hpp"
+#include "engine/config/origin.hpp"
 #include "engine/config/peer.hpp"
 #include "engine/config/security.hpp"
 #include "engine/config/source.hpp"
@@ -217,7 +218,11 @@ private:
 
 Result<Config> Config::load(const std::string& path) {
     const Result<std::string> text = engine::read_config_text(path);
-    return text ? parse(*text, path) : configuration_error(text.error().message);
+    Result<Config> config = text ? parse(*text, path) : configuration_error(text.error().message);
+    if (config) {
+        engine::note_origin(*config, path);
+    }
+    return config;
 }
 
 Result<Config> Config::parse(std::string_view text, const std::string& source) {
@@ -254,6 +259,7 @@ Result<void> Config::set(std::string_view setting, std::string_view value) {
     if (const auto wrong = engine::assign(*this, *known, std::string(value), false)) {
         return configuration_error(about_key(setting, *wrong));
     }
+    engine::note_setting(*this, known->name);
     return {};
 }
 

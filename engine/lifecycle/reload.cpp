@@ -1,5 +1,6 @@
-// Engine::reload: reconfigures a running engine. The owner thread works out which changes can be applied and queues
+// Engine::reload: reconfigures a running engine. The calling thread works out which changes can be applied and queues
 // them as one request; the control thread applies them.
+#include "engine/lifecycle/reload.hpp"
 
 #include <algorithm>
 #include <cstdint>
@@ -9,16 +10,21 @@
 #include <utility>
 #include <vector>
 
+#include <spdlog/logger.h>
+
 #include "bowline/engine.hpp"
 #include "engine/config/address.hpp"
 #include "engine/config/change.hpp"
+#include "engine/config/origin.hpp"
 #include "engine/config/paths.hpp"
 #include "engine/config/peer.hpp"
 #include "engine/observe/log.hpp"
+#include "engine/operate/serving.hpp"
 #include "engine/security/key_files.hpp"
 #include "engine/state.hpp"
 #include "os/memory_limit.hpp"
 #include "protocol/check.hpp"
+#include "protocol/printable.hpp"
 
 namespace bowline {
 
@@ -95,16 +101,8 @@ Result<void> check_packets(const EngineState& engine, Config merged) {
     return sizing ? Result<void>() : Result<void>(sizing.error());
 }
 
-}  // namespace
-
-Result<std::vector<ConfigChange>> Engine::reload(const Config& wanted) try {
-    if (state_ == nullptr) {
-        return detail::moved_from_error();
-    }
-    EngineState& engine = *state_;
-    if (!engine.owner.is_caller()) {
-        return detail::not_owner_error("engine");
-    }
+/// Requires the lock of `engine.reloading`.
+Result<std::vector<ConfigChange>> apply_config(EngineState& engine, const Config& wanted) {
     if (Result<void> valid = wanted.validate(); !valid) {
         return valid.error();
     }
@@ -171,8 +169,97 @@ Result<std::vector<ConfigChange>> Engine::reload(const Config& wanted) try {
     }
     engine.records->format_dump(engine.config);
     return differences;
+}
+
+Result<engine::Reloaded> reload_origin(EngineState& engine) try {
+    std::unique_lock lock(engine.reloading.mutex);
+    if (engine.reloading.given == nullptr) {
+        return Error{Error::Kind::misuse,
+                     "this program has no file to read again: its configuration did not come from Config::load(), or "
+                     "it is C++ that was compiled against Bowline 0.2.0 or older; restart it to apply changes"};
+    }
+    const std::shared_ptr<const detail::ConfigOrigin> origin = engine.reloading.given->origin;
+    lock.unlock();  // a slow disk must not hold up the owner
+    Result<Config> wanted = engine::read_origin(*origin);
+    if (!wanted) {
+        return wanted.error();
+    }
+    lock.lock();
+    if (engine.stop.has_begun()) {
+        return Error{Error::Kind::misuse, "the engine is stopping or has stopped"};
+    }
+    if (engine.reloading.given->origin != origin) {
+        return Error{Error::Kind::system, "the program has loaded a configuration meanwhile: try again"};
+    }
+    std::vector<std::string> overruled = engine::keep_settings(*engine.reloading.given, *wanted);
+    Result<std::vector<ConfigChange>> changes = apply_config(engine, *wanted);
+    if (!changes) {
+        return Error{changes.error().kind, protocol::printable(origin->path) + ": " + changes.error().message};
+    }
+    return engine::Reloaded{*std::move(changes), std::move(overruled), engine.config.log_format};
 } catch (const std::bad_alloc&) {
     return os::no_memory();
+}
+
+}  // namespace
+
+Result<std::vector<ConfigChange>> Engine::reload(const Config& wanted) try {
+    if (state_ == nullptr) {
+        return detail::moved_from_error();
+    }
+    if (!state_->owner.is_caller()) {
+        return detail::not_owner_error("engine");
+    }
+    detail::Reloading& reloading = state_->reloading;
+    const std::lock_guard lock(reloading.mutex);
+    std::unique_ptr<Config> given;
+    if (wanted.origin != nullptr || reloading.given != nullptr) {
+        given = std::make_unique<Config>(wanted);
+        given->origin = wanted.origin != nullptr ? wanted.origin : reloading.given->origin;
+    }
+    Result<std::vector<ConfigChange>> changes = apply_config(*state_, wanted);
+    if (changes) {
+        reloading.given = std::move(given);
+    }
+    return changes;
+} catch (const std::bad_alloc&) {
+    return os::no_memory();
+}
+
+Result<std::vector<ConfigChange>> Engine::reload_file() {
+    if (state_ == nullptr) {
+        return detail::moved_from_error();
+    }
+    if (detail::is_inherited()) {
+        return detail::not_owner_error("engine");
+    }
+    Result<engine::Reloaded> reloaded = reload_origin(*state_);
+    return reloaded ? Result<std::vector<ConfigChange>>(std::move(reloaded->changes)) : reloaded.error();
+}
+
+Result<engine::Reloaded> detail::reload_for_operator(EngineState& engine) {
+    Result<engine::Reloaded> reloaded = reload_origin(engine);
+    if (reloaded) {
+        for (const ConfigChange& change : reloaded->changes) {
+            engine.logger->info("ctl reload: {}{}", change.what, change.needs_restart ? ": needs a restart" : "");
+        }
+    } else {
+        engine.logger->info("ctl reload: the configuration stays as it is: {}", reloaded.error().message);
+    }
+    const std::lock_guard lock(engine.reloading.mutex);
+    engine.reloading.news = reloaded;
+    engine.reloading.has_news = true;
+    return reloaded;
+}
+
+std::optional<Result<engine::Reloaded>> engine::take_ctl_reload(const Engine& engine) {
+    detail::Reloading& reloading = detail::Access::pointer(engine)->reloading;
+    if (!reloading.has_news.load(std::memory_order_relaxed)) {
+        return std::nullopt;
+    }
+    const std::lock_guard lock(reloading.mutex);
+    reloading.has_news = false;
+    return std::exchange(reloading.news, std::nullopt);
 }
 
 }  // namespace bowline

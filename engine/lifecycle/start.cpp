@@ -294,7 +294,7 @@ Result<void> Start::serve() {
         // A round trip through the control thread, so that Engine::peers() has the first listing.
         static_cast<void>(state_.admin->view());
     }
-    return state_.services->serve(*state_.admin);
+    return state_.services->serve(*state_.admin, [&state = state_] { return detail::reload_for_operator(state); });
 }
 
 /// A forked child leaves its copy alone: the threads do not exist there, and device and packets are the parent's.

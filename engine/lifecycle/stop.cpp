@@ -66,7 +66,8 @@ private:
 bool is_drained(EngineState& engine) {
     // Without a handler only Senders would hear how the peers' applications have fared.
     const bool awaits_handling = !engine.stop.is_unread || !engine.owner.senders.empty();
-    return engine.owner.senders.drained() && engine.runtime->workers->drained(awaits_handling);
+    return engine.answers.drained() && engine.owner.senders.drained() &&
+           engine.runtime->workers->drained(awaits_handling);
 }
 
 bool owner_has_unread(EngineState& engine) { return !engine.stop.is_unread && engine.owner.poller->has_unread(); }
@@ -219,6 +220,7 @@ void end_threads(EngineState& engine) {
     if (engine.stop.threads_have_ended) {
         return;
     }
+    { const std::lock_guard after_any_reload(engine.reloading.mutex); }
     if (engine.stop.was_deferred) {
         DeferredStops::of_process().remove(engine);
     }
@@ -234,6 +236,7 @@ void end_threads(EngineState& engine) {
     engine.services.reset();
     engine.capture.detach();
     drain_reports(engine);
+    engine.answers.end();
     engine.owner.senders.end();
     if (engine.owner.waiter != nullptr) {
         engine.owner.waiter->close();

@@ -28,7 +28,7 @@ std::size_t expected_peers(const Config& config);
 /// if the peer is removed, so a stored number (in a handle, event or packet in flight) never refers to a different
 /// peer.
 ///
-/// Thread: any. Each peer is configured and removed by one: control if it is discovered, otherwise the owner. With
+/// Thread: any. Each peer is configured and removed by one: control if it is discovered, otherwise a reload. With
 /// `views = "host"`, any thread may also expect a peer.
 class Roster {
 public:

@@ -35,6 +35,7 @@ constexpr std::array kCommands = {
     CtlCommand{"timings", CtlArgument::none, "timings: round trips, send queue waits, turns of the worker's loop"},
     CtlCommand{"events", CtlArgument::after,
                "the latest decisions of the protocol: opened, rotated, lost, timeout, excluded, stale, ..."},
+    CtlCommand{"reload", CtlArgument::none, "read the configuration file and the key files again, and apply them"},
     CtlCommand{"stop", CtlArgument::none, "stop the node gracefully, as SIGTERM does; a program may refuse"},
 };
 

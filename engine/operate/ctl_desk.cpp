@@ -30,6 +30,18 @@ Result<Json> counters(Admin& admin, bool reset) {
     return counters ? Result<Json>(counters_answer(*counters)) : Result<Json>(counters.error());
 }
 
+Result<Json> changes(const Result<Reloaded>& reloaded) {
+    if (!reloaded) {
+        return reloaded.error();
+    }
+    Json answer = {{"ok", true}, {"changed", Json::array()}, {"refused", Json::array()}};
+    for (const ConfigChange& change : reloaded->changes) {
+        answer[change.needs_restart ? "refused" : "changed"].push_back(change.what);
+    }
+    answer["overruled"] = reloaded->overruled;
+    return answer;
+}
+
 Result<Json> perform(Admin& admin, const RequestStop& request_stop, const CtlCall& call) {
     if (call.command == "peers") {
         return written(admin.peers(), peers_answer);
@@ -79,7 +91,7 @@ Result<Json> perform(Admin& admin, const RequestStop& request_stop, const CtlCal
 
 }  // namespace
 
-std::string answer_call(Admin& admin, const RequestStop& request_stop, std::string_view line) {
+std::string answer_call(Admin& admin, const RequestStop& request_stop, const Reload& reload, std::string_view line) {
     if (std::optional<std::string> answer = answer_capture(admin.capture(), line)) {
         return *std::move(answer);
     }
@@ -87,7 +99,7 @@ std::string answer_call(Admin& admin, const RequestStop& request_stop, std::stri
     if (!call) {
         return write_refusal(call.error());
     }
-    const Result<Json> answer = perform(admin, request_stop, *call);
+    const Result<Json> answer = call->command == "reload" ? changes(reload()) : perform(admin, request_stop, *call);
     return answer ? answer->dump(-1, ' ', false, Json::error_handler_t::replace) : write_refusal(answer.error());
 }
 

@@ -6,6 +6,7 @@
 
 #include "bowline/result.hpp"
 #include "engine/observe/admin.hpp"
+#include "engine/operate/reloaded.hpp"
 
 namespace bowline::engine {
 
@@ -13,6 +14,6 @@ namespace bowline::engine {
 using RequestStop = std::function<Result<void>()>;
 
 /// Returns the reply to one request; neither has a newline. Any thread.
-std::string answer_call(Admin& admin, const RequestStop& request_stop, std::string_view line);
+std::string answer_call(Admin& admin, const RequestStop& request_stop, const Reload& reload, std::string_view line);
 
 }  // namespace bowline::engine

@@ -35,14 +35,15 @@ Result<void> Services::listen() {
     return {};
 }
 
-Result<void> Services::serve(Admin& admin) {
+Result<void> Services::serve(Admin& admin, const Reload& reload) {
     if (control_ != nullptr) {
         const RequestStop stop = [this] { return request_stop(); };
-        control_->serve([&admin, stop](std::string_view line) { return answer_call(admin, stop, line); },
-                        [](std::string_view reason) {
-                            return write_refusal({Error::Kind::system, std::string(reason)});
-                        },
-                        [log = log_](const std::string& line) { log(control::LogLevel::warning, line); });
+        control_->serve(
+            [&admin, stop, reload](std::string_view line) { return answer_call(admin, stop, reload, line); },
+            [](std::string_view reason) {
+                return write_refusal({Error::Kind::system, std::string(reason)});
+            },
+            [log = log_](const std::string& line) { log(control::LogLevel::warning, line); });
     }
     if (config_.metrics == "none") {
         return {};

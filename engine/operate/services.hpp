@@ -7,6 +7,7 @@
 #include "control/log.hpp"
 #include "engine/operate/ctl_server.hpp"
 #include "engine/operate/metrics.hpp"
+#include "engine/operate/reloaded.hpp"
 #include "engine/operate/serving.hpp"
 #include "engine/operate/stop_request.hpp"
 #include "engine/threads/alarm.hpp"
@@ -30,7 +31,7 @@ public:
     /// Opens the control socket. Comes before the device, to fail fast if this node is already running.
     Result<void> listen();
     /// Starts answering, once the engine runs.
-    Result<void> serve(Admin& admin);
+    Result<void> serve(Admin& admin, const Reload& reload);
     [[nodiscard]] std::string socket_path() const { return control_ != nullptr ? control_->path() : ""; }
 
 private:

@@ -41,22 +41,22 @@ int Waiter::descriptor() {
     return exported_descriptor(epoll_.get());
 }
 
-Result<bool> Waiter::wait(std::chrono::nanoseconds timeout, const void* frame) {
+WaitResult Waiter::wait(std::chrono::nanoseconds timeout, const void* frame) {
     if (setup_.batch.is_in_handler()) {
         if (setup_.batch.released.has_left(frame, true)) {
-            return true;  // a handler has thrown, and the next poll ends that one
+            return {WaitStatus::ready};  // a handler has thrown, and the next poll ends that one
         }
-        return Error{Error::Kind::misuse, "called from within a handler: return from it first"};
+        return {WaitStatus::failed, {Error::Kind::misuse, "called from within a handler: return from it first"}};
     }
     if (!exported_ && !arm()) {
-        return true;
+        return {WaitStatus::ready};
     }
     const timespec limit = os::timespec_of(timeout.count());
     const int ready = os::wait_in_epoll(epoll_.get(), timeout.count() < 0 ? nullptr : &limit);
     if (ready < 0 && errno != EINTR) {
-        return Error{Error::Kind::system, "cannot wait: " + std::generic_category().message(errno)};
+        return {WaitStatus::failed, {Error::Kind::system, "cannot wait: " + std::generic_category().message(errno)}};
     }
-    return ready > 0;
+    return {ready > 0 ? WaitStatus::ready : ready == 0 ? WaitStatus::timed_out : WaitStatus::interrupted};
 }
 
 bool Waiter::has_work() {

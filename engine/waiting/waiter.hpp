@@ -6,6 +6,7 @@
 #include <span>
 #include <utility>
 
+#include "bowline/engine.hpp"
 #include "bowline/result.hpp"
 #include "dataplane/control_messages.hpp"
 #include "engine/api/batch.hpp"
@@ -41,7 +42,7 @@ public:
     /// From now on, every poll leaves the descriptor up to date.
     int descriptor();
     /// `frame`: on the stack, of the program's call; see ReleasedPoll.
-    Result<bool> wait(std::chrono::nanoseconds timeout, const void* frame);
+    WaitResult wait(std::chrono::nanoseconds timeout, const void* frame);
 
     virtual void before_poll() {}
     void after_poll();
@@ -76,5 +77,10 @@ private:
     bool exported_ = false;
     bool has_room_ = false;  ///< seen, and not followed by a poll yet
 };
+
+/// What Engine::wait() makes of a wait.
+inline Result<bool> readiness_of(const WaitResult& waited) {
+    return waited.status == WaitStatus::failed ? Result<bool>(waited.error) : Result<bool>(waited.ready());
+}
 
 }  // namespace bowline::engine

@@ -175,6 +175,11 @@ const char* bowline_certainty_text(uint32_t certainty);
 /** The same in the spelling of logs, scenarios and documents, such as "peer_up" and "gave_up". Prefer these. */
 const char* bowline_event_kind_name(uint32_t kind);
 const char* bowline_down_name(uint32_t down);
+/**
+ * 1 for the BOWLINE_EVENT_PEER_UP of another process than the peer's previous one, however that has ended; `last` is
+ * then the previous incarnation. Otherwise 0.
+ */
+int bowline_event_restarted(const bowline_event* event);
 
 /**
  * Callbacks for bowline_engine_poll(). If a callback is NULL, its items are discarded. Callbacks may send, claim and
@@ -202,6 +207,11 @@ bowline_status bowline_engine_start(const bowline_config* config, bowline_engine
  * NULL, receives the number delivered.
  */
 bowline_status bowline_engine_poll(bowline_engine* engine, const bowline_handler* handler, size_t limit, size_t* count);
+/**
+ * In a callback: makes its item the last of this poll. The rest is kept for the next poll, and does not count as
+ * handled until then. It does not shorten a stop. BOWLINE_WRONG_STATE outside a callback.
+ */
+bowline_status bowline_engine_break_poll(bowline_engine* engine);
 
 /**
  * A level-triggered descriptor for an event loop: whenever it is readable, poll. It is valid until the engine is
@@ -255,6 +265,11 @@ typedef void (*bowline_on_change)(void* context, const char* what, int needs_res
  */
 bowline_status bowline_engine_reload(bowline_engine* engine, const bowline_config* config, bowline_on_change on_change,
                                      void* context);
+/**
+ * Reads the file of bowline_config_load() again and applies it like bowline_engine_reload(), as `bowline ctl reload`
+ * does. What bowline_config_set() has put on top of the file stays. Any thread.
+ */
+bowline_status bowline_engine_reload_file(bowline_engine* engine, bowline_on_change on_change, void* context);
 
 /* ---- several threads ---- */
 
@@ -268,6 +283,8 @@ bowline_status bowline_engine_open_group(bowline_engine* engine, const char* con
                                          bowline_group** group);
 /** Like bowline_engine_poll(), for the group's peers. */
 bowline_status bowline_group_poll(bowline_group* group, const bowline_handler* handler, size_t limit, size_t* count);
+/** Like bowline_engine_break_poll(), in the group's callback. */
+bowline_status bowline_group_break_poll(bowline_group* group);
 /** Like bowline_engine_descriptor() and bowline_engine_wait(). */
 bowline_status bowline_group_descriptor(bowline_group* group, int* fd);
 bowline_status bowline_group_wait(bowline_group* group, int64_t timeout_ns, int* ready);
@@ -285,6 +302,12 @@ bowline_status bowline_group_close(bowline_group* group);
 bowline_status bowline_peer_open_sender(bowline_peer* peer, size_t queue_bytes, bowline_sender** sender);
 /** Like bowline_peer_send(). The numbers are this sender's own. */
 bowline_status bowline_sender_send(bowline_sender* sender, const void* data, size_t length, uint64_t* number);
+/**
+ * The same, but sleeps while the queue is full: BOWLINE_BACK_PRESSURED after the timeout. A negative timeout never
+ * expires, and signals do not end the wait. On the engine's owner it does not sleep.
+ */
+bowline_status bowline_sender_send_within(bowline_sender* sender, const void* data, size_t length, int64_t timeout_ns,
+                                          uint64_t* number);
 /** Takes the next range of this sender's messages that were given up. `*first` is 0 if there is none. */
 bowline_status bowline_sender_take_report(bowline_sender* sender, uint64_t* first, uint64_t* last,
                                           bowline_certainty* certainty);
@@ -431,7 +454,12 @@ int64_t bowline_requests_time_left(const bowline_requests* requests);
 
 /** In a server's handler: reads a request. `*id` is 0 if the message is none. */
 bowline_status bowline_message_request(const bowline_message* message, uint64_t* id, bowline_piece* body);
-/** Answers the peer's request `id`, at once or later. May be refused like any send. */
+/**
+ * Answers the peer's request `id`, in the handler or later. If there is no room, the engine keeps a copy and later
+ * polls send it. See Request::answer in request.hpp.
+ */
+bowline_status bowline_peer_answer(bowline_peer* peer, uint64_t id, const void* data, size_t length);
+/** Like bowline_peer_answer(), but keeps nothing: it may be refused like any send. */
 bowline_status bowline_peer_reply(bowline_peer* peer, uint64_t id, const void* data, size_t length);
 
 /* ---- views ---- */

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -11,6 +12,10 @@
 #include "bowline/result.hpp"
 
 namespace bowline {
+
+namespace detail {
+struct ConfigOrigin;
+}
 
 /// A manually configured peer.
 struct PeerConfig {
@@ -190,6 +195,9 @@ struct [[gnu::abi_tag("v3")]] Config {
 
     HostReads host_reads = HostReads::auto_;
     HostSecurity host_security = HostSecurity::auto_;
+
+    /// The file that load() has read, for Engine::reload_file() and `bowline ctl reload`. Reset it to forbid those.
+    std::shared_ptr<const detail::ConfigOrigin> origin = {};
 
     // The `_ns` fields as std::chrono durations.
     [[nodiscard]] std::chrono::nanoseconds idle_sleep() const { return std::chrono::nanoseconds(idle_sleep_ns); }

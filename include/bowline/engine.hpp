@@ -2,15 +2,18 @@
 
 #include <atomic>
 #include <chrono>
+#include <compare>
 #include <concepts>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <initializer_list>
 #include <memory>
 #include <optional>
 #include <span>
 #include <string>
 #include <string_view>
+#include <type_traits>
 #include <utility>
 #include <vector>
 
@@ -37,6 +40,7 @@ struct PeerState;
 struct Group;
 class Batch;
 struct Item;
+struct PeerHash;
 struct Access;  // gives the C API access to handle internals
 struct Opaque;  // a packet buffer
 inline constexpr std::uint32_t kLaterFragment = 1U << 31U;
@@ -60,6 +64,28 @@ struct SendResult {
 
     [[nodiscard]] bool accepted() const { return status == SendStatus::accepted; }
     explicit operator bool() const { return accepted(); }
+};
+
+/// Why Engine::wait_for() has returned.
+enum class WaitStatus : std::uint8_t {
+    ready,        ///< a poll has work
+    timed_out,    ///< the timeout has passed
+    interrupted,  ///< a signal handler has run
+    closed,       ///< the engine is stopping or has stopped
+    failed,       ///< wrong thread, called from a handler, or out of descriptors
+};
+/// The status in words, such as "timed out".
+const char* to_string(WaitStatus status);
+
+/// The result of Engine::wait_for(). It is true only if there is something to poll.
+struct WaitResult {
+    WaitStatus status = WaitStatus::closed;  ///< why the wait has ended
+    Error error = {};                        ///< the reason for `closed` and `failed`
+
+    /// Whether the status is `ready`.
+    [[nodiscard]] bool ready() const { return status == WaitStatus::ready; }
+    /// The same as ready().
+    explicit operator bool() const { return ready(); }
 };
 
 /// Part of a message for Peer::send_pieces(): a view of bytes or text.
@@ -171,9 +197,15 @@ public:
     [[nodiscard]] std::string_view name() const;
     [[nodiscard]] PeerStatus status() const;
 
+    /// False for a default-constructed handle. It does not say whether the peer is up: see status().
+    explicit operator bool() const { return state_ != nullptr; }
+    /// Handles are equal if they name the same peer of the same engine.
     bool operator==(const Peer&) const = default;
+    /// A fixed order, for sorted containers. `std::hash<Peer>` serves the unordered ones.
+    std::strong_ordering operator<=>(const Peer& other) const { return std::compare_three_way()(state_, other.state_); }
 
 private:
+    friend struct detail::PeerHash;
     friend class Engine;
     friend class PeerGroup;
     friend class Message;
@@ -270,6 +302,10 @@ struct Event {
     Certainty certainty = Certainty::undelivered;
     Down down = Down::none;
 
+    /// Whether this is the `peer_up` of another process than the peer's previous one, however that has ended: killed,
+    /// stopped or replaced. The new process has had none of your messages, and its own are numbered from 1.
+    [[nodiscard]] bool restarted() const { return kind == Kind::peer_up && last != 0; }
+
     /// The enumerator's name, such as "peer_up" or "gave_up": the spelling of logs, scenarios and documents.
     static const char* name_of(Kind value);
     static const char* name_of(Down value);
@@ -314,11 +350,19 @@ struct Counter {
 };
 
 namespace detail {
+/// Tells a second function from the argument that may stand in its place.
+template <typename Type, typename Other>
+concept AnythingBut = !std::convertible_to<Type, Other>;
+
 /// Two functions as a handler.
 template <typename OnMessage, typename OnEvent>
 struct Callbacks {
     OnMessage& on_message;
     OnEvent& on_event;
+};
+
+struct PeerHash {
+    std::size_t operator()(const Peer& peer) const noexcept { return std::hash<const void*>()(peer.state_); }
 };
 }  // namespace detail
 
@@ -373,6 +417,10 @@ public:
     /// which change nothing: `wanted` is invalid, alone or combined with the settings that cannot change; more peers
     /// than `peers_max`; wrong thread; engine stopping; too many pending requests.
     Result<std::vector<ConfigChange>> reload(const Config& wanted);
+    /// Reads the file of Config::load() again and applies it like reload(), as `bowline ctl reload` does. What the
+    /// program has set on top of the file stays: keys, peers and public keys. Any thread. Errors, which change nothing:
+    /// as for reload(); the configuration did not come from a regular file; the file is unreadable or invalid.
+    Result<std::vector<ConfigChange>> reload_file();
     /// The current view, which may be newer than the latest Event::view_changed. For diagnostics and tests; briefly
     /// takes a lock. On any thread but the owner, the member list is empty.
     [[nodiscard]] View view() const;
@@ -382,17 +430,20 @@ public:
 
     /// Runs one turn and passes up to `limit` items to `handler`, in order: `handler.on_message(const Message&)` and
     /// `handler.on_event(const Event&)`. Returns the number of items; 0 on any thread but the owner, and inside a
-    /// handler. A function as `handler` gets the messages, and events are discarded.
+    /// handler. A function as `handler` gets the messages only: events are discarded, reports of loss included.
     ///
     /// The handler may send, withdraw and stop. If it throws, its item counts as handed over, and the next poll goes on
     /// behind it. In inline mode a poll whose handler is slow ends early, so that the node keeps answering its peers.
     template <typename Handler>
     std::size_t poll(Handler&& handler, std::size_t limit = 256);
     /// The same with one function for messages and one for events.
-    template <std::invocable<const Message&> OnMessage, std::invocable<const Event&> OnEvent>
+    template <typename OnMessage, detail::AnythingBut<std::size_t> OnEvent>
     std::size_t poll(OnMessage&& on_message, OnEvent&& on_event, std::size_t limit = 256) {
         return poll(detail::Callbacks<OnMessage, OnEvent>{on_message, on_event}, limit);
     }
+    /// In a handler: makes its item the last of this poll. The rest is kept for the next poll, and does not count as
+    /// handled until then. It does not shorten a stop. Returns false, and does nothing, outside a handler.
+    bool break_poll();
 
     /// A descriptor for poll(2), epoll, Asio or libuv: whenever it is readable, call poll(). It is level-triggered, and
     /// readable while there is something to take, once there is room after `back_pressured`, and when the engine has
@@ -400,8 +451,11 @@ public:
     /// It is valid until the engine is destroyed; do not read or close it. Errors: wrong thread; engine stopping; out
     /// of descriptors.
     Result<int> descriptor();
-    /// Sleeps until descriptor() would be readable, and returns true; false after `timeout` or on a signal. A negative
-    /// timeout never expires. Not for use in a handler. Errors: as for descriptor().
+    /// Sleeps until descriptor() would be readable, `timeout` has passed or a signal has come, and says which. A
+    /// negative timeout never expires. Not for use in a handler.
+    WaitResult wait_for(std::chrono::nanoseconds timeout);
+    /// Like wait_for(), for `while (engine.wait())`. The Result holds whether a poll has work, and is itself true
+    /// unless there is an error, so also after a timeout. Errors: as for descriptor().
     Result<bool> wait(std::chrono::nanoseconds timeout = std::chrono::nanoseconds(-1));
 
     /// Whether `bowline ctl stop` has asked the program to stop, which also ends a wait. The request is refused until
@@ -417,6 +471,11 @@ public:
     /// with its own handler. If a handler throws during a stop, the next poll() or stop() resumes it.
     template <typename Handler>
     void stop(Handler&& handler, std::chrono::nanoseconds linger = std::chrono::seconds(1));
+    /// The same with one function for messages and one for events.
+    template <typename OnMessage, detail::AnythingBut<std::chrono::nanoseconds> OnEvent>
+    void stop(OnMessage&& on_message, OnEvent&& on_event, std::chrono::nanoseconds linger = std::chrono::seconds(1)) {
+        stop(detail::Callbacks<OnMessage, OnEvent>{on_message, on_event}, linger);
+    }
     /// The same with one second for the peers to acknowledge, and nothing more is read: the peers report what they had
     /// sent as undelivered. This node's own reports go to its Senders and to the log.
     void stop();
@@ -454,7 +513,7 @@ struct Item {
 struct Turn {
     const Item* next = nullptr;  ///< the first that the handler has not been called for
     const Item* end = nullptr;
-    std::atomic<bool> worker_waits{false};  ///< the inline worker has something to do besides
+    std::atomic<bool> worker_waits{false};  ///< the inline worker has other work, or after break_poll()
 };
 
 // The steps of a poll, for an engine and for a group. Programs are compiled against them, so they never change.
@@ -462,7 +521,7 @@ struct Turn {
 /// nullptr if the caller may not poll. Otherwise end_turn() or break_turn() must follow.
 Turn* begin_turn(EngineState* state, std::size_t limit);
 Turn* begin_turn(Group* state, std::size_t limit);
-/// Whether the turn has lasted so long that the rest should wait for the next.
+/// Whether the rest should wait for the next turn: this one has lasted too long, or its handler has asked.
 bool is_overdue(const Turn* turn);
 /// Returns whether a stop has begun, which the caller goes on with.
 bool end_turn(EngineState* state);
@@ -476,15 +535,36 @@ bool begin_stop(EngineState* state, std::chrono::nanoseconds linger);
 bool step_stop(EngineState* state);
 /// Expires with the peer's engine.
 std::weak_ptr<const void> lifetime_of(Peer peer);
+/// See Request::answer().
+SendResult send_or_keep(Peer peer, std::span<const Piece> pieces);
+
+template <typename Handler, typename Argument>
+concept HasOnMessage = requires(Handler& handler) {
+    handler.on_message(std::declval<Argument>());
+};
+template <typename Handler>
+concept HasOnEvent = requires(Handler& handler, const Event& event) {
+    handler.on_event(event);
+};
+template <typename Handler, typename Argument>
+concept TakesMessages = HasOnMessage<Handler, Argument> || std::invocable<Handler&, Argument>;
 
 template <typename Handler>
 void hand_over(const Item& item, Handler& handler) {
-    if constexpr (!requires { handler.on_message(item.message()); }) {
+    // `Message&&` binds only to a temporary, and `auto&` to anything else.
+    using Argument = std::conditional_t<TakesMessages<Handler, Message>, Message, const Message&>;
+    if constexpr (!TakesMessages<Handler, Argument>) {
+        static_assert(sizeof(Handler*) == 0,
+                      "a handler must take `const bowline::Message&`, as a function or in its member on_message()");
+    } else if constexpr (!HasOnMessage<Handler, Argument>) {
         if (item.number != 0) [[likely]] {
-            handler(item.message());
+            handler(static_cast<Argument>(item.message()));
         }
+    } else if constexpr (!HasOnEvent<Handler>) {
+        static_assert(sizeof(Handler*) == 0,
+                      "a handler's second function, or its member on_event(), must take `const bowline::Event&`");
     } else if (item.number != 0) [[likely]] {
-        handler.on_message(item.message());
+        handler.on_message(static_cast<Argument>(item.message()));
     } else {
         handler.on_event(item.event());
     }
@@ -549,3 +629,9 @@ void Engine::stop(Handler&& handler, std::chrono::nanoseconds linger) {
 }
 
 }  // namespace bowline
+
+/// @cond
+// Partial, so that a program that has a specialization of its own still compiles.
+template <std::same_as<bowline::Peer> Peer>
+struct std::hash<Peer> : bowline::detail::PeerHash {};
+/// @endcond

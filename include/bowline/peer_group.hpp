@@ -1,6 +1,7 @@
 #pragma once
 
 #include <array>
+#include <chrono>
 #include <cstddef>
 #include <memory>
 #include <span>
@@ -33,13 +34,18 @@ public:
         return detail::take_turn(group, handler, limit).count;
     }
     /// The same with one function for messages and one for events.
-    template <std::invocable<const Message&> OnMessage, std::invocable<const Event&> OnEvent>
+    template <typename OnMessage, detail::AnythingBut<std::size_t> OnEvent>
     std::size_t poll(OnMessage&& on_message, OnEvent&& on_event, std::size_t limit = 256) {
         return poll(detail::Callbacks<OnMessage, OnEvent>{on_message, on_event}, limit);
     }
-    /// Like Engine::descriptor() and Engine::wait(), and always ready once the engine has stopped. Like poll(), they
-    /// make the first caller the group's thread.
+    /// Like Engine::break_poll(), in this group's handler.
+    bool break_poll();
+    /// Like Engine::descriptor(), and always readable once the engine has stopped. Like poll(), this and the waits make
+    /// the first caller the group's thread.
     Result<int> descriptor();
+    /// Like Engine::wait_for(). Once the engine has stopped it is `ready` until is_over(), and then `closed`.
+    WaitResult wait_for(std::chrono::nanoseconds timeout);
+    /// Like Engine::wait(), and always ready once the engine has stopped.
     Result<bool> wait(std::chrono::nanoseconds timeout = std::chrono::nanoseconds(-1));
     /// The engine has stopped and everything has been handed out, reports of what was not delivered included: nothing
     /// will come any more. Until then a thread that wants to know polls on. Always true in a forked child.

@@ -33,12 +33,16 @@ inline constexpr std::size_t kCallHeaderBytes = 12;
 inline constexpr std::string_view kRequestMark = "\377BLQ";
 inline constexpr std::string_view kReplyMark = "\377BLR";
 
-inline SendResult send_call(Peer peer, std::string_view mark, std::uint64_t id, Piece body) {
+inline std::array<std::byte, 8> digits_of(std::uint64_t id) {
     std::array<std::byte, 8> digits{};
     for (std::size_t i = 0; i < digits.size(); ++i) {
         digits[i] = static_cast<std::byte>(id >> (8 * i));
     }
-    return peer.send_pieces({mark, digits, body});
+    return digits;
+}
+
+inline SendResult send_call(Peer peer, std::string_view mark, std::uint64_t id, Piece body) {
+    return peer.send_pieces({mark, digits_of(id), body});
 }
 
 inline std::optional<std::uint64_t> call_id(const Message& message, std::string_view mark) {
@@ -69,7 +73,16 @@ struct Request {
         }
         return Request{message.peer(), *found, message.bytes().subspan(detail::kCallHeaderBytes)};
     }
-    /// May be refused like any send.
+    /// Sends the reply. If there is no room, the engine keeps a copy, and later polls and the stop send it; the result
+    /// is then `accepted` with the number 0. Kept answers stay in order, but other messages may overtake them. They are
+    /// dropped, with a line in the log, at `expire_after`, when the stop has lingered in vain, and when their client
+    /// has restarted or has been down for `retain_time`. Only beyond 64 MiB for one peer is the result
+    /// `back_pressured`.
+    SendResult answer(Piece body) const {
+        const std::array<std::byte, 8> digits = detail::digits_of(id);
+        return detail::send_or_keep(peer, std::array<Piece, 3>{detail::kReplyMark, digits, body});
+    }
+    /// Like answer(), but keeps nothing: it may be refused like any send.
     SendResult reply(Piece body) const { return detail::send_call(peer, detail::kReplyMark, id, body); }
 };
 

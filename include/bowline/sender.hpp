@@ -1,5 +1,6 @@
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -33,6 +34,10 @@ public:
 
     /// Like Peer::send(). The numbers are this sender's own, consecutive from 1.
     SendResult send(Piece message);
+    /// Like send(), but sleeps while the queue is full. Returns `back_pressured` after `timeout`, and `excluded` or
+    /// `closed` as soon as that holds. A negative timeout never expires, and signals do not end the wait. On the
+    /// engine's owner it does not sleep, since only that thread's polls make room.
+    SendResult send_within(Piece message, std::chrono::nanoseconds timeout);
     /// The next report, if any; only then does it take a lock. Beyond 1,024 unread reports, the last grows into one
     /// uncertain range.
     std::optional<Report> take_report();

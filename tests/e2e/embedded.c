@@ -1,6 +1,6 @@
-/* A C program with an engine, for embedded.sh: `embedded KEY VALUE...`. It tries the calls for embedding on itself,
- * then echoes messages from an epoll loop. Signals: USR1 stops and resumes polling, USR2 forks, HUP makes it heed `ctl
- * stop`. */
+/* A C program with an engine, for embedded.sh: `embedded [FILE] KEY VALUE...`. It tries the calls for embedding on
+ * itself, then echoes messages from an epoll loop. Signals: USR1 stops and resumes polling, USR2 forks, HUP makes it
+ * heed `ctl stop`. */
 #include <pthread.h>
 #include <signal.h>
 #include <stdio.h>
@@ -142,14 +142,17 @@ int main(int argc, char** argv) {
 
     bowline_config* config = NULL;
     char name[64];
-    CHECK_OK(bowline_config_create(&config));
+    const int has_file = argc % 2 == 0;
+    CHECK_OK(has_file ? bowline_config_load(argv[1], &config) : bowline_config_create(&config));
     CHECK_OK(bowline_config_set_log(config, on_log, stdout));
-    for (int i = 1; i + 1 < argc; i += 2) {
+    for (int i = 1 + has_file; i + 1 < argc; i += 2) {
         CHECK_OK(bowline_config_set(config, argv[i], argv[i + 1]));
     }
     CHECK_OK(bowline_config_get(config, "name", name, sizeof name, NULL));
     CHECK_OK(bowline_engine_start(config, &engine));
     bowline_config_destroy(config);
+    CHECK(chdir("/") == 0);
+    CHECK(bowline_engine_reload_file(engine, NULL, NULL) == (has_file ? BOWLINE_OK : BOWLINE_MISUSE));
     CHECK_OK(bowline_engine_peer(engine, name, &self));
     talk_to_itself();
     serve(signalfd(-1, &signals, 0));

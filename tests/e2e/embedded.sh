@@ -59,11 +59,54 @@ for mode in inline dedicated; do
     kill -USR1 "${pids[child]}"
     unset 'pids[child]'
 
+    step "$mode: ctl reload needs a file"
+    prints 'no file to read again' "$BOWLINE" ctl --name "$node" reload
+
     step "$mode: ctl stop is refused until the program heeds it"
     prints 'does not check' "$BOWLINE" ctl --name "$node" stop
     tell HUP heeding
     "$BOWLINE" ctl --name "$node" stop >/dev/null
     finish_ok b 10
+done
+
+# configure LINE…: b's file, with paths from $work.
+configure() {
+    printf '%s\n' "name = 'b'" "device = 'host:$work/group'" "address = '$address_b/24'" "key = 'b.key'" \
+        "public_keys_file = 'b.keys'" "$@" >"$work/b.toml"
+}
+reload() {
+    "$BOWLINE" ctl --socket "$work/b.sock" "$@" reload
+}
+for name in a b; do
+    "$BOWLINE" key new "$work/$name.key" --name "$name" >>"$work/all.keys"
+done
+for mode in inline dedicated; do
+    step "$mode: ctl reload gives a peer and its key to a program that has changed its directory and does not poll"
+    configure
+    grep '^b ' "$work/all.keys" >"$work/b.keys"
+    rm -f "$work/b.out"
+    start b env -C "$work" "$embedded" b.toml mode "$mode" idle_sleep 1ms log_level warning control_socket "$work/b.sock"
+    wait_for 20 "b to serve" says b '^serving'
+    prints '^nothing has changed$' reload
+    configure "log_level = 'debug'" "window = 64" "[[peer]]" "name = 'a'" "address = '$address_a'"
+    prints "b.toml: .*'a'" reload
+    cp "$work/all.keys" "$work/b.keys"
+    tell USR1 busy
+    diff - <(reload) <<END || fail "ctl reload says something else"
+changed: peer 'a' at $address_a is new
+changed: 'a' has the public key $(sed -n 's/^a //p' "$work/all.keys")
+refused: window: 1024 -> 64: cannot change while running; restart to apply
+overruled: log_level: the program or its command line sets this
+END
+    kill -USR1 "${pids[b]}"
+    start a on_host a ping b --count 3 --rate 100 -o "key=$work/a.key" -o "public_keys_file=$work/all.keys"
+    finish_ok a 20
+    prints '"delivered_message":[1-9]' "$BOWLINE" ctl --socket "$work/b.sock" --json peers
+
+    step "$mode: and takes them from one that sleeps"
+    configure
+    prints "^\\{\"ok\":true,\"changed\":\\[\"peer 'a' is gone\"\\],\"refused\":\\[\\]" reload --json
+    kill_hard b
 done
 
 step "with log_format = json, even a crash is reported in JSON"

@@ -104,6 +104,15 @@ reload '' "log_level = 'loud'"
 answers '"reload_failed".*a.toml:6:.*log_level.*loud'
 knows 'b c'
 
+step "ctl reload does the same, and the node says so"
+"$BOWLINE" ctl --socket "$work/a.sock" reload >"$work/ctl" 2>&1 && fail "the mistake was accepted"
+grep -q 'a.toml:6:.*log_level.*loud' "$work/ctl" || fail "ctl does not say where: $(<"$work/ctl")"
+wait_for 10 "the node's word" said 2 '"reload_failed".*loud'
+configure "b=$address_b"
+"$BOWLINE" ctl --socket "$work/a.sock" reload >"$work/ctl"
+wait_for 10 "the node's word" said 1 "\"reloaded\".*peer 'c' is gone"
+knows b
+
 step "plain text says what to do"
 kill -TERM "${pids[a]}"
 finish_ok a 10

@@ -21,13 +21,17 @@ config_tests = executable('config-tests',
   implicit_include_directories: false)
 test('config', config_tests, timeout: 120)
 
-sender_queue_tests = executable('sender-queue-tests', 'api/sender_queue_test.cpp',
+sender_queue_tests = executable('sender-queue-tests',
+  files('../../engine/threads/futex_alarm.cpp', 'api/sender_queue_test.cpp'),
   dependencies: [dataplane_dep, gtest, threads],
   include_directories: public_include,
   cpp_args: engine_args + isa_args,
   override_options: racing,
   implicit_include_directories: false)
 test('sender-queue', sender_queue_tests, suite: ['unit', 'tsan'], timeout: 120)
+
+test('handler-errors', python, args: [files('api/handler_errors_test.py'), meson.project_source_root() / 'include', cpp.cmd_array()],
+  timeout: 60)
 
 # What stands in for calls that older systems lack. The test hides libcurl's newer options, and has its own resolver.
 if curl.found()

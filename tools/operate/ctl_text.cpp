@@ -160,6 +160,20 @@ std::string counters_text(const Json& answer) {
     return table.text();
 }
 
+std::string reload_text(const Json& answer) {
+    std::string text;
+    const auto add = [&](const char* field, const char* advice) {
+        for (const Json& what : list(answer, field)) {
+            text += fmt::format("{}: {}{}\n", field,
+                                protocol::printable(what.is_string() ? what.get<std::string>() : what.dump()), advice);
+        }
+    };
+    add("changed", "");
+    add("refused", ": cannot change while running; restart to apply");
+    add("overruled", ": the program or its command line sets this");
+    return text.empty() ? "nothing has changed\n" : text;
+}
+
 }  // namespace
 
 std::string time_text(std::int64_t ns) { return ns == 0 ? "-" : engine::duration_text(ns); }
@@ -185,6 +199,9 @@ std::string answer_text(std::string_view command, const Json& answer) {
     }
     if (command == "events") {
         return events_text(answer);
+    }
+    if (command == "reload") {
+        return reload_text(answer);
     }
     return "done\n";
 }

@@ -1,6 +1,7 @@
 #include <optional>
 #include <vector>
 
+#include "engine/operate/serving.hpp"
 #include "tools/command.hpp"
 #include "tools/operate/config_reader.hpp"
 #include "tools/operate/node_printer.hpp"
@@ -57,6 +58,9 @@ Result<void> run(const NodeOptions& options) {
         }
         if (const std::optional<Result<Config>> wanted = reader.take()) {
             reload(*wanted, session->engine, printer);
+        }
+        if (const std::optional<Result<engine::Reloaded>> news = engine::take_ctl_reload(session->engine)) {
+            *news ? printer.reloaded((*news)->changes, (*news)->log_format) : printer.not_reloaded(news->error());
         }
     }
     session->engine.stop(printer);

@@ -161,6 +161,75 @@ TEST_P(CGroupPromise, AHandlerMayEndItsThread) {
     EXPECT_EQ(partner->ask("settle"), "undelivered 2..100");
 }
 
+TEST_P(CPromise, ACallbackEndsThePollAndKeepsTheRest) {
+    start_with_backlog(100);
+    EXPECT_EQ(bowline_engine_break_poll(nullptr), BOWLINE_INVALID_ARGUMENT);
+    EXPECT_EQ(bowline_engine_break_poll(node), BOWLINE_WRONG_STATE);
+    const auto on_message = [](void* context, const bowline_message* message) {
+        if (message->number % 3 == 0) {
+            EXPECT_EQ(bowline_engine_break_poll(static_cast<bowline_engine*>(context)), BOWLINE_OK);
+        }
+    };
+    const bowline_handler handler = {sizeof handler, node, on_message, nullptr};
+    bowline_peer_status status{};
+    for (status.size = sizeof status; status.delivered < 6; bowline_peer_get_status(peer, &status)) {
+        ASSERT_EQ(bowline_engine_poll(node, &handler, 256, nullptr), BOWLINE_OK);
+    }
+    EXPECT_EQ(bowline_engine_stop(node, nullptr, 0), BOWLINE_OK);
+    EXPECT_EQ(partner->ask("settle"), "undelivered 7..100");
+}
+
+TEST_P(CGroupPromise, ACallbackEndsThePollAndKeepsTheRest) {
+    start_with_backlog(100);
+    const char* const name = "b";
+    bowline_group* group = nullptr;
+    ASSERT_EQ(bowline_engine_open_group(node, &name, 1, &group), BOWLINE_OK);
+    EXPECT_EQ(bowline_group_break_poll(group), BOWLINE_WRONG_STATE);
+    const auto on_message = [](void* context, const bowline_message* /*message*/) {
+        EXPECT_EQ(bowline_group_break_poll(static_cast<bowline_group*>(context)), BOWLINE_OK);
+    };
+    const bowline_handler handler = {sizeof handler, group, on_message, nullptr};
+    EXPECT_EQ(bowline_group_poll(group, &handler, 256, nullptr), BOWLINE_OK);
+    EXPECT_EQ(bowline_group_close(group), BOWLINE_OK);
+    EXPECT_EQ(bowline_engine_stop(node, nullptr, 0), BOWLINE_OK);
+    EXPECT_EQ(partner->ask("settle"), "undelivered 2..100");
+}
+
+TEST_P(CPromise, ARestartIsTold) {
+    start_with_backlog(1);
+    partner.reset();
+    partner.emplace(folder.path());
+    bool has_restarted = false;
+    const auto on_event = [](void* context, const bowline_event* event) {
+        EXPECT_EQ(bowline_event_restarted(event), event->kind == BOWLINE_EVENT_PEER_UP);
+        *static_cast<bool*>(context) |= event->kind == BOWLINE_EVENT_PEER_UP;
+    };
+    const bowline_handler handler = {sizeof handler, &has_restarted, nullptr, on_event};
+    while (!has_restarted) {
+        bowline_engine_wait(node, -1, nullptr);
+        bowline_engine_poll(node, &handler, 256, nullptr);
+    }
+}
+
+TEST_P(CPromise, AnswersAreKeptAndASenderWaits) {
+    start_with_backlog(1);
+    const std::string body(50'000, 'x');
+    for (std::uint64_t id = 1; id <= 100; ++id) {
+        ASSERT_EQ(bowline_peer_answer(peer, id, body.data(), body.size()), BOWLINE_OK);
+    }
+    EXPECT_EQ(ask_unread("read", 100), "1..100");
+
+    bowline_sender* sender = nullptr;
+    ASSERT_EQ(bowline_peer_open_sender(peer, 4096, &sender), BOWLINE_OK);
+    const std::jthread sending([&] {
+        for (int i = 0; i < 100; ++i) {
+            EXPECT_EQ(bowline_sender_send_within(sender, body.data(), 1000, -1, nullptr), BOWLINE_OK);
+        }
+        bowline_sender_close(sender);
+    });
+    EXPECT_EQ(ask_unread("read", 100), "101..200");
+}
+
 INSTANTIATE_TEST_SUITE_P(Modes, CPromise, testing::Values(Config::Mode::inline_, Config::Mode::dedicated),
                          name_of_mode);
 INSTANTIATE_TEST_SUITE_P(Modes, CGroupPromise, testing::Values(Config::Mode::dedicated), name_of_mode);

@@ -113,6 +113,17 @@ protected:
         }
         return true;
     }
+    /// Polls until `handler` has been called for a message.
+    template <typename Handler>
+    void poll_message(Handler&& handler) {
+        bool is_called = false;
+        while (!is_called) {
+            engine->poll([&](const Message& message) {
+                is_called = true;
+                handler(message);
+            });
+        }
+    }
     /// Has the partner carry out a command, and reads nothing meanwhile.
     std::string ask(const std::string& command, std::uint64_t count = 0) {
         partner->tell(command, count);
