@@ -146,7 +146,8 @@ Json peers_answer(const Report& report) {
                          {"security", word_of(report.security)},
                          {"proved", peer.proved},
                          {"public_key", peer.public_key.empty() ? Json(nullptr) : Json(peer.public_key)},
-                         {"sessions", peer.sessions}});
+                         {"sessions", peer.sessions},
+                         {"delivered_message", peer.delivered}});
     }
     answer["peers"] = std::move(peers);
     return answer;

@@ -138,12 +138,12 @@ in_file "$work/stat" '^b +yes +[1-9][0-9]+ ' || fail "stat --once: $(cat "$work/
 python3 - "$work/stat" <<'PY' || fail "stat --json: $(cat "$work/stat")"
 import json, sys
 b = json.load(open(sys.argv[1]))["peers"][0]
-assert b["name"] == "b" and b["sent_per_s"] > 100 and b["srtt_ns"] > 0, b
+assert b["name"] == "b" and b["sent_per_s"] > 100 and b["received_per_s"] > 100 and b["srtt_ns"] > 0, b
 PY
 status=0
 "$BOWLINE" stat --socket "$work/a.sock" </dev/null >"$work/stat" 2>&1 || status=$?
 { ((status == 2)) && in_file "$work/stat" 'no terminal: add --once'; } || fail "stat without a terminal: $(cat "$work/stat")"
-on_terminal 'see neighbour' 'see [n name]' 'press s' 'see [s sent]' 'press \x1bOB' 'see neighbour' \
+on_terminal 'size 24 80' 'see neighbour' 'see [n name]' 'press s' 'see [s sent]' 'press \x1bOB' 'see neighbour' \
     'size 3 20' 'see PEER' 'size 1 1' 'see q' 'size 24 200' 'see [s sent]' 'press q' -- stat --socket "$work/a.sock" --interval 100ms ||
     fail "stat on a terminal ended with status $?"
 status=0

@@ -151,7 +151,7 @@ Result<void> show(Watch& watch, const StatOptions& options, StatOrder order) {
                 ? fmt::format("{}   view {}   {} peers   {:%H:%M:%S}   every {}ms", watch.node(), watch.view(),
                               rows.size(), fmt::localtime(std::time(nullptr)), ms_of(options.interval).count())
                 : trouble;
-        (*screen)->draw(head, stat_text(rows), view.first, keys_line(view.order));
+        (*screen)->draw(head, stat_text(rows, (*screen)->width()), view.first, keys_line(view.order));
         const auto left = std::chrono::ceil<std::chrono::milliseconds>(next - Clock::now());
         const int key = (*screen)->wait_key(std::max(left, std::chrono::milliseconds(0)));
         view.press(key, (*screen)->page(), rows.size());

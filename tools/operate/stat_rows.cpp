@@ -1,10 +1,14 @@
 #include "tools/operate/stat_rows.hpp"
 
 #include <algorithm>
+#include <array>
+#include <span>
+#include <utility>
 
 #include <fmt/format.h>
 
 #include "engine/observe/report_json.hpp"
+#include "engine/observe/stall.hpp"
 #include "tools/operate/ctl_text.hpp"
 #include "tools/table.hpp"
 
@@ -45,7 +49,7 @@ double key_of(const StatRow& row, StatOrder order) {
         case StatOrder::sent:
             return row.sent;
         case StatOrder::received:
-            return row.packets_in;
+            return row.received;
         case StatOrder::rtt:
             return static_cast<double>(row.srtt_ns);
         case StatOrder::loss:
@@ -58,6 +62,53 @@ double key_of(const StatRow& row, StatOrder order) {
             return row.stalled.empty() ? 0 : 1;
     }
     return 0;
+}
+
+struct Column {
+    const char* title;
+    int rank;  ///< on a narrow screen the highest goes first; 0: never
+    std::string (*cell)(const StatRow& row);
+};
+
+constexpr std::array kColumns = {
+    Column{"PEER", 0, [](const StatRow& row) { return row.peer; }},
+    Column{"UP", 0, [](const StatRow& row) { return std::string(row.up ? "yes" : "no"); }},
+    Column{"SENT/S", 1, [](const StatRow& row) { return rate_text(row.sent); }},
+    Column{"ACKED/S", 9, [](const StatRow& row) { return rate_text(row.settled); }},
+    Column{"RECV/S", 2, [](const StatRow& row) { return rate_text(row.received); }},
+    Column{"PKT-OUT/S", 11, [](const StatRow& row) { return rate_text(row.packets_out); }},
+    Column{"PKT-IN/S", 12, [](const StatRow& row) { return rate_text(row.packets_in); }},
+    Column{"RTT", 3, [](const StatRow& row) { return time_text(row.srtt_ns); }},
+    Column{"LOSS%", 4, [](const StatRow& row) { return fmt::format("{:.2f}", row.loss * 100); }},
+    Column{"IN-FLIGHT", 8, [](const StatRow& row) { return std::to_string(row.in_flight); }},
+    Column{"WINDOW", 10, [](const StatRow& row) { return std::to_string(row.window); }},
+    Column{"QUEUED", 5, [](const StatRow& row) { return std::to_string(row.queued); }},
+    Column{"UNREAD", 6, [](const StatRow& row) { return std::to_string(row.unread); }},
+    Column{"REFUSED/S", 7, [](const StatRow& row) { return rate_text(row.refused); }},
+    Column{"STALLED", 0, [](const StatRow& row) { return row.stalled; }},
+    Column{"LATEST EVENT", 0, [](const StatRow& row) { return row.latest; }},
+};
+
+std::string table_of(std::span<const Column> columns, const std::vector<StatRow>& rows) {
+    std::vector<std::string> titles;
+    for (const Column& column : columns) {
+        titles.emplace_back(column.title);
+    }
+    Table table(std::move(titles));
+    for (const StatRow& row : rows) {
+        std::vector<std::string> cells;
+        for (const Column& column : columns) {
+            cells.push_back(column.cell(row));
+        }
+        table.add(std::move(cells));
+    }
+    return table.text();
+}
+
+// Leaves room for the longest reason, so that columns do not come and go with a stall.
+std::size_t width_before_latest(std::span<const Column> columns, const std::vector<StatRow>& rows) {
+    const std::string text = table_of(columns, rows);
+    return text.find("STALLED") + std::string_view(engine::name_of(engine::Stall::peer_not_reading)).size();
 }
 
 }  // namespace
@@ -105,6 +156,7 @@ std::vector<StatRow> stat_rows(const Json& before, const Json& after, double sec
         };
         row.sent = grown("accepted_message") / seconds;
         row.settled = grown("acknowledged_message") / seconds;
+        row.received = grown("delivered_message") / seconds;
         row.packets_out = grown("packets_sent") / seconds;
         row.packets_in = grown("packets_received") / seconds;
         row.refused = grown("back_pressured") / seconds;
@@ -121,17 +173,15 @@ void sort_rows(std::vector<StatRow>& rows, StatOrder order) {
     }
 }
 
-std::string stat_text(const std::vector<StatRow>& rows) {
-    Table table({"PEER", "UP", "SENT/S", "ACKED/S", "PKT-OUT/S", "PKT-IN/S", "RTT", "LOSS%", "IN-FLIGHT", "WINDOW",
-                 "QUEUED", "UNREAD", "REFUSED/S", "STALLED", "LATEST EVENT"});
-    for (const StatRow& row : rows) {
-        table.add({row.peer, row.up ? "yes" : "no", rate_text(row.sent), rate_text(row.settled),
-                   rate_text(row.packets_out), rate_text(row.packets_in), time_text(row.srtt_ns),
-                   fmt::format("{:.2f}", row.loss * 100), std::to_string(row.in_flight), std::to_string(row.window),
-                   std::to_string(row.queued), std::to_string(row.unread), rate_text(row.refused), row.stalled,
-                   row.latest});
+std::string stat_text(const std::vector<StatRow>& rows, std::size_t width) {
+    std::vector<Column> columns(kColumns.begin(), kColumns.end());
+    for (;;) {
+        const auto least = std::ranges::max_element(columns, {}, &Column::rank);
+        if (least->rank == 0 || width_before_latest(columns, rows) <= width) {
+            return table_of(columns, rows);
+        }
+        columns.erase(least);
     }
-    return table.text();
 }
 
 Json stat_json(const std::vector<StatRow>& rows) {
@@ -151,7 +201,8 @@ Json stat_json(const std::vector<StatRow>& rows) {
                          {"unread", row.unread},
                          {"refused_per_s", row.refused},
                          {"stalled", row.stalled.empty() ? Json(nullptr) : Json(row.stalled)},
-                         {"latest_event", row.latest.empty() ? Json(nullptr) : Json(row.latest)}});
+                         {"latest_event", row.latest.empty() ? Json(nullptr) : Json(row.latest)},
+                         {"received_per_s", row.received}});
     }
     return peers;
 }

@@ -15,8 +15,9 @@ namespace bowline::tools {
 struct StatRow {
     std::string peer;
     bool up = false;
-    double sent = 0;     ///< messages sent by the application
-    double settled = 0;  ///< messages acknowledged or abandoned
+    double sent = 0;      ///< messages sent by the application
+    double settled = 0;   ///< messages acknowledged or abandoned
+    double received = 0;  ///< messages handed to the application
     double packets_out = 0;
     double packets_in = 0;
     double refused = 0;  ///< back-pressured sends
@@ -47,7 +48,9 @@ std::vector<StatRow> stat_rows(const nlohmann::ordered_json& before, const nlohm
 /// Stable sort: numbers descending, names ascending.
 void sort_rows(std::vector<StatRow>& rows, StatOrder order);
 
-std::string stat_text(const std::vector<StatRow>& rows);
+/// The table. If it is wider than `width`, the columns that matter least are left out; the latest event, which comes
+/// last, may be cut off.
+std::string stat_text(const std::vector<StatRow>& rows, std::size_t width = SIZE_MAX);
 nlohmann::ordered_json stat_json(const std::vector<StatRow>& rows);
 
 }  // namespace bowline::tools

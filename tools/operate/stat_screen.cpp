@@ -31,6 +31,8 @@ StatScreen::~StatScreen() { endwin(); }
 
 std::size_t StatScreen::page() const { return static_cast<std::size_t>(std::max(getmaxy(stdscr) - 3, 1)); }
 
+std::size_t StatScreen::width() const { return static_cast<std::size_t>(std::max(getmaxx(stdscr), 1)); }
+
 void StatScreen::draw(const std::string& head, const std::string& text, std::size_t first, const std::string& foot) {
     const int lines = getmaxy(stdscr);
     const int columns = getmaxx(stdscr);

@@ -25,6 +25,8 @@ public:
     void draw(const std::string& head, const std::string& text, std::size_t first, const std::string& foot);
     /// Number of text lines that draw() can show, excluding the titles.
     [[nodiscard]] std::size_t page() const;
+    /// Number of characters in a line.
+    [[nodiscard]] std::size_t width() const;
 
     enum Key : int { none = -1, up = 0x1000, down, page_up, page_down, resized };
     /// Returns a character or a Key; none after `patience` or on a signal.

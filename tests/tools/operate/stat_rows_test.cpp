@@ -14,6 +14,7 @@ Json peer(const char* name, std::uint64_t messages, std::uint64_t packets, std::
             {"up", true},
             {"accepted_message", messages},
             {"acknowledged_message", messages},
+            {"delivered_message", 3 * messages},
             {"packets_sent", packets},
             {"lost", lost},
             {"srtt_ns", 21'300},
@@ -26,6 +27,7 @@ TEST(StatRows, AreRatesBetweenTwoAnswers) {
     const auto rows = stat_rows(answer({peer("b", 100, 50, 0)}), answer({peer("b", 300, 150, 5)}), 0.5);
     ASSERT_EQ(rows.size(), 1U);
     EXPECT_EQ(rows[0].sent, 400);
+    EXPECT_EQ(rows[0].received, 1200);
     EXPECT_EQ(rows[0].packets_out, 200);
     EXPECT_EQ(rows[0].loss, 0.05);
     EXPECT_EQ(rows[0].window, 64U);
@@ -59,6 +61,23 @@ TEST(StatRows, SortTheLargestFirstAndNamesInTheirOrder) {
     EXPECT_EQ(names(StatOrder::name), "bcd");
     rows[2].stalled = "window";
     EXPECT_EQ(names(StatOrder::stalled), "dbc");
+}
+
+TEST(StatText, LeavesOutOtherColumnsBeforeItCutsTheReasonForAStall) {
+    const std::vector<StatRow> rows = {{.peer = "gateway",
+                                        .up = true,
+                                        .sent = 12e6,
+                                        .received = 400,
+                                        .stalled = "peer_not_reading",
+                                        .latest = "lost"}};
+    EXPECT_EQ(stat_text(rows, 80),
+              "PEER     UP   SENT/S  RECV/S  RTT  LOSS%  QUEUED  UNREAD  STALLED           LATEST EVENT\n"
+              "gateway  yes  12.0M      400    -  0.00        0       0  peer_not_reading  lost\n");
+    for (std::size_t width = 30; width < 160; ++width) {
+        const std::string text = stat_text(rows, width);
+        EXPECT_NE(text.substr(text.find('\n') + 1, width).find("peer_not_reading"), std::string::npos) << width;
+    }
+    EXPECT_EQ(stat_text(rows, 160), stat_text(rows));
 }
 
 TEST(StatOrders, HaveWordsAndKeysOfTheirOwn) {
