@@ -39,21 +39,21 @@
 extern "C" {
 #endif
 
-typedef struct bowline_config bowline_config;
-typedef struct bowline_engine bowline_engine;
-typedef struct bowline_peer bowline_peer;
-typedef struct bowline_group bowline_group;
-typedef struct bowline_sender bowline_sender;
-typedef struct bowline_requests bowline_requests;
-typedef struct bowline_held_message bowline_held_message;
-typedef struct bowline_view bowline_view;
-typedef struct bowline_counters bowline_counters;
+typedef struct bowline_config bowline_config;             /**< the settings of a node */
+typedef struct bowline_engine bowline_engine;             /**< a running node */
+typedef struct bowline_peer bowline_peer;                 /**< another node, or this one; it belongs to its engine */
+typedef struct bowline_group bowline_group;               /**< peers that another thread polls */
+typedef struct bowline_sender bowline_sender;             /**< a queue through which another thread sends */
+typedef struct bowline_requests bowline_requests;         /**< a client's open requests */
+typedef struct bowline_held_message bowline_held_message; /**< a message that outlives its handler */
+typedef struct bowline_view bowline_view;                 /**< a copy of the view */
+typedef struct bowline_counters bowline_counters;         /**< a copy of the counters */
 
 /* ---- status ---- */
 
 /** The result of a call. More values may be added: treat an unknown one as a failure. */
 typedef enum bowline_status {
-    BOWLINE_OK = 0,
+    BOWLINE_OK = 0,               /**< success */
     BOWLINE_BACK_PRESSURED = 1,   /**< queue, window or packet pool full: poll and retry */
     BOWLINE_EXCLUDED = 2,         /**< the peer is not in the view */
     BOWLINE_CLOSED = 3,           /**< the engine is stopping or has stopped */
@@ -65,8 +65,8 @@ typedef enum bowline_status {
     BOWLINE_INVALID_ARGUMENT = 9, /**< a required argument is NULL, or a struct's size is unknown */
     BOWLINE_WRONG_STATE = 10,     /**< not allowed inside a handler, without a claim, or with messages held */
     BOWLINE_LIMIT_REACHED = 11,   /**< held_max messages are already held */
-    BOWLINE_NO_MEMORY = 12,
-    BOWLINE_INTERNAL = 13, /**< an exception reached the C API; bowline_last_error() has its text */
+    BOWLINE_NO_MEMORY = 12,       /**< an allocation has failed */
+    BOWLINE_INTERNAL = 13,        /**< an exception reached the C API; bowline_last_error() has its text */
     /* 14 stays unassigned: programs use it as a status that does not exist. */
     BOWLINE_WRONG_PROCESS = 15 /**< called on the parent's engine in a forked child */
 } bowline_status;
@@ -92,6 +92,7 @@ bowline_status bowline_config_create(bowline_config** config);
 bowline_status bowline_config_load(const char* path, bowline_config** config);
 /** Creates one from TOML text. Errors use `source` as the file name. */
 bowline_status bowline_config_parse(const char* text, const char* source, bowline_config** config);
+/** Frees the configuration. An engine that was started with it has a copy. */
 void bowline_config_destroy(bowline_config* config);
 
 /**
@@ -109,12 +110,14 @@ bowline_status bowline_config_get(const bowline_config* config, const char* key,
 /** Checks the configuration as a whole. bowline_engine_start() also does this. */
 bowline_status bowline_config_validate(const bowline_config* config);
 
+/** How severe a line of the log is. */
 typedef enum bowline_log_level {
-    BOWLINE_LOG_ERROR = 0,
-    BOWLINE_LOG_WARNING = 1,
-    BOWLINE_LOG_INFO = 2,
-    BOWLINE_LOG_DEBUG = 3
+    BOWLINE_LOG_ERROR = 0,   /**< something has failed */
+    BOWLINE_LOG_WARNING = 1, /**< something needs attention */
+    BOWLINE_LOG_INFO = 2,    /**< peers and views that come and go */
+    BOWLINE_LOG_DEBUG = 3    /**< details */
 } bowline_log_level;
+/** Takes one line of the log, without a newline. `line` is valid until it returns. */
 typedef void (*bowline_on_log)(void* context, bowline_log_level level, const char* line);
 /**
  * Sends the log to `on_log`, or to standard error if that is NULL. It is called from several threads, one call at a
@@ -134,6 +137,7 @@ typedef struct bowline_message {
     const void* internal; /**< private to the library */
 } bowline_message;
 
+/** What an event tells. */
 typedef enum bowline_event_kind {
     BOWLINE_EVENT_PEER_UP = 0,     /**< associated: messages flow; `first` is the incarnation of the peer's process */
     BOWLINE_EVENT_PEER_DOWN = 1,   /**< `down` gives the reason */
@@ -142,13 +146,15 @@ typedef enum bowline_event_kind {
     BOWLINE_EVENT_VIEW_CHANGED = 4 /**< a view takes effect; `first` is its id, `peer` is this node */
 } bowline_event_kind;
 
+/** What the sender knows about a reported message. */
 typedef enum bowline_certainty {
     BOWLINE_UNDELIVERED = 0, /**< the peer's application has not had it, and never will */
     BOWLINE_UNCERTAIN = 1    /**< it has left, and the peer has not said whether it was handled */
 } bowline_certainty;
 
+/** Why a peer is down. */
 typedef enum bowline_down {
-    BOWLINE_DOWN_NONE = 0,
+    BOWLINE_DOWN_NONE = 0,      /**< the event is of another kind */
     BOWLINE_DOWN_STOPPED = 1,   /**< the peer shut down cleanly */
     BOWLINE_DOWN_SILENT = 2,    /**< nothing received from the peer for suspect_after */
     BOWLINE_DOWN_RESTARTED = 3, /**< a new process has replaced the peer */
@@ -160,20 +166,23 @@ typedef enum bowline_down {
 typedef struct bowline_event {
     size_t size;        /**< the library's sizeof(bowline_event) */
     bowline_peer* peer; /**< the peer concerned */
-    uint64_t first;
-    uint64_t last;
+    uint64_t first;     /**< see bowline_event_kind */
+    uint64_t last;      /**< the end of a range of messages, inclusive; see also bowline_event_restarted() */
     uint32_t kind;      /**< a bowline_event_kind; more may be added */
     uint32_t certainty; /**< a bowline_certainty, for BOWLINE_EVENT_UNDELIVERED */
     uint32_t down;      /**< a bowline_down, for BOWLINE_EVENT_PEER_DOWN */
-    uint32_t reserved;
+    uint32_t reserved;  /**< 0 */
 } bowline_event;
 
 /** The value's name, such as "PeerUp", "silent", "uncertain"; "unknown" for an undefined value. Static storage. */
 const char* bowline_event_kind_text(uint32_t kind);
+/** Like bowline_event_kind_text(), for a bowline_down. */
 const char* bowline_down_text(uint32_t down);
+/** Like bowline_event_kind_text(), for a bowline_certainty. */
 const char* bowline_certainty_text(uint32_t certainty);
 /** The same in the spelling of logs, scenarios and documents, such as "peer_up" and "gave_up". Prefer these. */
 const char* bowline_event_kind_name(uint32_t kind);
+/** Like bowline_event_kind_name(), for a bowline_down. */
 const char* bowline_down_name(uint32_t down);
 /**
  * 1 for the BOWLINE_EVENT_PEER_UP of another process than the peer's previous one, however that has ended; `last` is
@@ -190,7 +199,9 @@ int bowline_event_restarted(const bowline_event* event);
 typedef struct bowline_handler {
     size_t size;   /**< sizeof(bowline_handler) */
     void* context; /**< passed unchanged to the callbacks */
+    /** Called for each message. */
     void (*on_message)(void* context, const bowline_message* message);
+    /** Called for each event. Without it, reports of loss are discarded too. */
     void (*on_event)(void* context, const bowline_event* event);
 } bowline_handler;
 
@@ -285,8 +296,9 @@ bowline_status bowline_engine_open_group(bowline_engine* engine, const char* con
 bowline_status bowline_group_poll(bowline_group* group, const bowline_handler* handler, size_t limit, size_t* count);
 /** Like bowline_engine_break_poll(), in the group's callback. */
 bowline_status bowline_group_break_poll(bowline_group* group);
-/** Like bowline_engine_descriptor() and bowline_engine_wait(). */
+/** Like bowline_engine_descriptor(), for the group's peers. */
 bowline_status bowline_group_descriptor(bowline_group* group, int* fd);
+/** Like bowline_engine_wait(), for the group's peers. */
 bowline_status bowline_group_wait(bowline_group* group, int64_t timeout_ns, int* ready);
 /**
  * Returns the peers to the owner, with any items not yet polled, and frees the group. Call it on the polling thread.
@@ -313,6 +325,7 @@ bowline_status bowline_sender_take_report(bowline_sender* sender, uint64_t* firs
                                           bowline_certainty* certainty);
 /** The watermarks of bowline_peer_status in this sender's numbers. Neither passes a report that has not been taken. */
 uint64_t bowline_sender_acknowledged(const bowline_sender* sender);
+/** Like bowline_sender_acknowledged(), for what the peer's application has had. */
 uint64_t bowline_sender_handled(const bowline_sender* sender);
 /** Frees the sender. Queued messages are still sent. */
 void bowline_sender_close(bowline_sender* sender);
@@ -332,8 +345,8 @@ bowline_status bowline_peer_send(bowline_peer* peer, const void* data, size_t le
 
 /** Part of a message. It never grows, so it has no `size`. */
 typedef struct bowline_piece {
-    const void* data;
-    size_t length;
+    const void* data; /**< may be NULL if `length` is 0 */
+    size_t length;    /**< in bytes */
 } bowline_piece;
 /** Like bowline_peer_send(), with the `count` pieces as one message. */
 bowline_status bowline_peer_send_pieces(bowline_peer* peer, const bowline_piece* pieces, size_t count,
@@ -390,11 +403,11 @@ typedef struct bowline_peer_status {
     uint64_t queued_packets;    /**< not yet sent */
     uint64_t in_flight_packets; /**< sent and not yet acknowledged */
     uint64_t packets_sent;      /**< data packets, including retransmissions */
-    uint64_t retransmits;
-    uint64_t acks_received;
-    int64_t srtt_ns;   /**< smoothed round-trip time (RFC 6298); 0: not measured yet */
-    uint64_t handled;  /**< all up to this one were handed to the peer's application, or reported */
-    uint64_t reserved; /**< 0 */
+    uint64_t retransmits;       /**< data packets sent again */
+    uint64_t acks_received;     /**< acknowledgements from the peer */
+    int64_t srtt_ns;            /**< smoothed round-trip time (RFC 6298); 0: not measured yet */
+    uint64_t handled;           /**< all up to this one were handed to the peer's application, or reported */
+    uint64_t reserved;          /**< 0 */
 } bowline_peer_status;
 
 /** Returns BOWLINE_CLOSED after a stop. */
@@ -411,21 +424,24 @@ bowline_status bowline_message_hold(const bowline_message* message, bowline_held
 /** Releases the message. On any thread but the owner, returns BOWLINE_WRONG_THREAD and leaves it held. */
 bowline_status bowline_held_message_release(bowline_held_message* held);
 
-/* Any thread may read these as long as the message is held. */
+/** The payload. Any thread may call this and the next three as long as the message is held. */
 const void* bowline_held_message_data(const bowline_held_message* held);
+/** The size of the payload in bytes. */
 size_t bowline_held_message_length(const bowline_held_message* held);
+/** Its position in the sender's stream. */
 uint64_t bowline_held_message_number(const bowline_held_message* held);
+/** Its sender. */
 bowline_peer* bowline_held_message_peer(const bowline_held_message* held);
 
 /* ---- request and reply; see request.hpp ---- */
 
 /** How a request has ended. bowline_requests_certainty() tells whether the peer may have acted on it. */
 typedef enum bowline_outcome {
-    BOWLINE_REQUEST_ANSWERED = 0,
-    BOWLINE_REQUEST_TIMED_OUT = 1,
-    BOWLINE_REQUEST_CANCELLED = 2,
-    BOWLINE_REQUEST_PEER_DOWN = 3,
-    BOWLINE_REQUEST_UNDELIVERED = 4
+    BOWLINE_REQUEST_ANSWERED = 0,   /**< the reply has come */
+    BOWLINE_REQUEST_TIMED_OUT = 1,  /**< its deadline has passed */
+    BOWLINE_REQUEST_CANCELLED = 2,  /**< by bowline_requests_cancel() */
+    BOWLINE_REQUEST_PEER_DOWN = 3,  /**< the peer has stopped, restarted or left, or delivery is uncertain */
+    BOWLINE_REQUEST_UNDELIVERED = 4 /**< the request was reported as undelivered */
 } bowline_outcome;
 /** Called once for each accepted request. `data` is valid until it returns. It may send and cancel, but not destroy. */
 typedef void (*bowline_on_reply)(void* context, bowline_outcome outcome, const void* data, size_t length);
@@ -444,8 +460,9 @@ bowline_status bowline_requests_send(bowline_requests* requests, bowline_peer* p
 bowline_certainty bowline_requests_certainty(const bowline_requests* requests);
 /** BOWLINE_WRONG_STATE if the request has ended already. */
 bowline_status bowline_requests_cancel(bowline_requests* requests, uint64_t id);
-/** Call these two from your handler. `is_reply`, unless NULL, receives 1 or 0. */
+/** Call it from your handler with each message. `is_reply`, unless NULL, receives 1 or 0. */
 bowline_status bowline_requests_on_message(bowline_requests* requests, const bowline_message* message, int* is_reply);
+/** Call it from your handler with each event: it ends the requests that will get no reply. */
 bowline_status bowline_requests_on_event(bowline_requests* requests, const bowline_event* event);
 /** Call after each poll: ends the requests whose deadline has passed. */
 bowline_status bowline_requests_expire(bowline_requests* requests);
@@ -466,8 +483,8 @@ bowline_status bowline_peer_reply(bowline_peer* peer, uint64_t id, const void* d
 
 /** A member of the view, as seen by this node. Strings are valid for the view's lifetime. */
 typedef struct bowline_view_member {
-    size_t size; /**< sizeof(bowline_view_member) */
-    const char* name;
+    size_t size;          /**< sizeof(bowline_view_member) */
+    const char* name;     /**< the member's name */
     const char* address;  /**< IPv4, IPv6 or an unresolved host name; with its port unless that is ours */
     uint64_t incarnation; /**< last known incarnation; 0: never seen */
     uint64_t up;          /**< 1 if up as of the latest event, otherwise 0 */
@@ -475,19 +492,21 @@ typedef struct bowline_view_member {
 
 /** Copies the current view; the caller must free it. For diagnostics and tests; briefly takes a lock. */
 bowline_status bowline_engine_view(const bowline_engine* engine, bowline_view** view);
+/** Frees the copy. */
 void bowline_view_free(bowline_view* view);
 /** Increases with each view on this node. */
 uint64_t bowline_view_id(const bowline_view* view);
 /** The name of this node, which is always a member. */
 const char* bowline_view_self(const bowline_view* view);
-/** The other members. An index out of range returns BOWLINE_INVALID_ARGUMENT. */
+/** The number of the other members. */
 size_t bowline_view_member_count(const bowline_view* view);
+/** Fills `member`, whose `size` the caller sets. An index out of range returns BOWLINE_INVALID_ARGUMENT. */
 bowline_status bowline_view_member_at(const bowline_view* view, size_t index, bowline_view_member* member);
 
 /** A node that this one knows of, whether it is in the view or not. Valid until the callback returns. */
 typedef struct bowline_member_status {
-    size_t size; /**< sizeof(bowline_member_status) */
-    const char* name;
+    size_t size;          /**< sizeof(bowline_member_status) */
+    const char* name;     /**< the node's name */
     const char* address;  /**< as a view shows it; empty if its entry is unreadable */
     const char* source;   /**< "config" or "etcd" */
     const char* refusal;  /**< why it cannot be a peer; empty if it is one */
@@ -496,6 +515,7 @@ typedef struct bowline_member_status {
     uint32_t listed;      /**< 1 if its source names it at present */
     uint32_t answers;     /**< 1 or 0 */
 } bowline_member_status;
+/** Called by bowline_engine_members() for each node. */
 typedef void (*bowline_member_callback)(void* context, const bowline_member_status* member);
 
 /** Calls `on_member` for each node that is configured or found in etcd. Waits for the control thread. */
@@ -506,10 +526,13 @@ bowline_status bowline_engine_members(const bowline_engine* engine, bowline_memb
 /** Copies the named counters; the caller frees them. Costly: for diagnostics and tests. BOWLINE_CLOSED after a stop.
  */
 bowline_status bowline_engine_counters(const bowline_engine* engine, bowline_counters** counters);
+/** Frees the copy. */
 void bowline_counters_free(bowline_counters* counters);
+/** The number of counters. */
 size_t bowline_counters_count(const bowline_counters* counters);
-/** These return NULL and 0 for an index out of range. The name is valid until the counters are freed. */
+/** A counter's name, valid until the counters are freed; NULL for an index out of range. */
 const char* bowline_counters_name(const bowline_counters* counters, size_t index);
+/** A counter's value; 0 for an index out of range. */
 uint64_t bowline_counters_value(const bowline_counters* counters, size_t index);
 
 #ifdef __cplusplus

@@ -48,7 +48,7 @@ inline constexpr std::uint32_t kLaterFragment = 1U << 31U;
 
 /// The result of a send. Only `accepted` has any effect; a refused message gets no number.
 enum class SendStatus : std::uint8_t {
-    accepted,
+    accepted,        ///< the message has its number, and will be handled or reported
     back_pressured,  ///< queue, window or packet pool full: poll and retry
     excluded,        ///< the peer is not in the view
     closed,          ///< the engine is stopping or has stopped
@@ -56,13 +56,17 @@ enum class SendStatus : std::uint8_t {
     wrong_thread,    ///< called from a thread that does not own this engine
     wrong_process,   ///< called in a forked child, on the engine of its parent
 };
+/// The status in words, such as "back-pressured".
 const char* to_string(SendStatus status);
 
+/// What a send returns. It is true if the message was accepted.
 struct SendResult {
-    SendStatus status = SendStatus::closed;
-    std::uint64_t number = 0;  ///< the accepted message's number; consecutive from 1
+    SendStatus status = SendStatus::closed;  ///< accepted, or why not
+    std::uint64_t number = 0;                ///< the accepted message's number; consecutive from 1
 
+    /// Whether the status is `accepted`.
     [[nodiscard]] bool accepted() const { return status == SendStatus::accepted; }
+    /// The same as accepted().
     explicit operator bool() const { return accepted(); }
 };
 
@@ -90,14 +94,17 @@ struct WaitResult {
 
 /// Part of a message for Peer::send_pieces(): a view of bytes or text.
 struct Piece {
+    /// From whatever converts to a span of bytes.
     template <std::convertible_to<std::span<const std::byte>> Bytes>
     Piece(const Bytes& from) : bytes(from) {}  // NOLINT(google-explicit-constructor): reads as the bytes
+    /// From whatever converts to a string view.
     template <std::convertible_to<std::string_view> Text>
     Piece(const Text& from)  // NOLINT(google-explicit-constructor): reads as the text
         : bytes(std::as_bytes(std::span<const char>(std::string_view(from)))) {}
+    /// From `size` bytes at `data`.
     Piece(const void* data, std::size_t size) : bytes(static_cast<const std::byte*>(data), size) {}
 
-    std::span<const std::byte> bytes;
+    std::span<const std::byte> bytes;  ///< not owned: they must last until the send returns
 };
 
 /// Space for one message in its outgoing packet, to be filled in place. Discarded unless committed.
@@ -105,6 +112,7 @@ struct Piece {
 /// Thread: owner. One claim per peer at a time; end it before the next send to that peer and before the next poll.
 class Claim {
 public:
+    /// Takes over the claim.
     Claim(Claim&& other) noexcept : peer_(std::exchange(other.peer_, nullptr)), bytes_(other.bytes_) {}
     /// Discards this claim.
     Claim& operator=(Claim&& other) noexcept {
@@ -112,8 +120,10 @@ public:
         bytes_ = other.bytes_;
         return *this;
     }
+    /// Discards the claim unless it was committed.
     ~Claim();
 
+    /// Where to write the message.
     [[nodiscard]] std::span<std::byte> bytes() const { return bytes_; }
     /// Sends the message. Returns `closed` once the engine is stopping.
     SendResult commit();
@@ -138,9 +148,9 @@ struct [[gnu::abi_tag("v2")]] PeerStatus {
     std::uint64_t queued_packets = 0;     ///< not yet sent
     std::uint64_t in_flight_packets = 0;  ///< sent and not yet acknowledged
     std::uint64_t packets_sent = 0;       ///< data packets, including retransmissions
-    std::uint64_t retransmits = 0;
-    std::uint64_t acks_received = 0;
-    std::int64_t srtt_ns = 0;  ///< smoothed round-trip time (RFC 6298); 0: not measured yet
+    std::uint64_t retransmits = 0;        ///< data packets sent again
+    std::uint64_t acks_received = 0;      ///< acknowledgements from the peer
+    std::int64_t srtt_ns = 0;             ///< smoothed round-trip time (RFC 6298); 0: not measured yet
     /// All up to this one were handed to the peer's application, or reported. A peer of version 0.2.0 or older does not
     /// tell, and for it this equals `acknowledged`.
     std::uint64_t handled = 0;
@@ -152,13 +162,16 @@ struct [[gnu::abi_tag("v2")]] PeerStatus {
 /// `wrong_thread`. A default-constructed handle behaves like one of an engine that has stopped.
 class Peer {
 public:
+    /// A handle that names no peer.
     Peer() = default;
 
     /// Accepts a message for exactly-once, in-order delivery, or refuses it. Never blocks; copies `bytes` once.
     SendResult send(std::span<const std::byte> bytes);
+    /// The same for text.
     SendResult send(std::string_view text) { return send(std::as_bytes(std::span(text.data(), text.size()))); }
     /// Sends the pieces as one message. Above claim_max() they are first copied together on the heap.
     SendResult send_pieces(std::span<const Piece> pieces);
+    /// The same for a list in braces.
     SendResult send_pieces(std::initializer_list<Piece> pieces) {
         return send_pieces(std::span(pieces.begin(), pieces.size()));
     }
@@ -194,7 +207,9 @@ public:
     /// its sent but unacknowledged messages as uncertain.
     Result<void> forget();
 
+    /// The peer's name, valid for the engine's lifetime. Any thread.
     [[nodiscard]] std::string_view name() const;
+    /// How the streams to and from the peer stand. All zeros on another thread and after the stop.
     [[nodiscard]] PeerStatus status() const;
 
     /// False for a default-constructed handle. It does not say whether the peer is up: see status().
@@ -221,12 +236,18 @@ private:
 /// the buffer; it must run on the owner thread, before the engine is destroyed.
 class HeldMessage {
 public:
+    /// Takes over the bytes.
     HeldMessage(HeldMessage&& other) noexcept;
+    /// Exchanges the two messages.
     HeldMessage& operator=(HeldMessage&& other) noexcept;
+    /// Releases the bytes.
     ~HeldMessage();
 
+    /// The payload.
     [[nodiscard]] std::span<const std::byte> bytes() const { return bytes_; }
+    /// The message's number in the sender's stream.
     [[nodiscard]] std::uint64_t number() const { return number_; }
+    /// The sender.
     [[nodiscard]] Peer peer() const { return peer_; }
 
 private:
@@ -243,10 +264,13 @@ private:
 /// A message as the handler sees it: valid until the handler returns.
 class Message {
 public:
+    /// The sender.
     [[nodiscard]] Peer peer() const { return peer_; }
     /// The message's number in the sender's stream, starting at 1.
     [[nodiscard]] std::uint64_t number() const { return number_; }
+    /// The payload. It may be unaligned: copy a struct out instead of casting.
     [[nodiscard]] std::span<const std::byte> bytes() const { return {data_, size_}; }
+    /// The payload as text.
     [[nodiscard]] std::string_view text() const {
         return {static_cast<const char*>(static_cast<const void*>(data_)), size_};
     }
@@ -254,6 +278,7 @@ public:
     /// has arrived only once remaining() is 0. If its sender dies or gives up before that, the next is_first() begins
     /// another. Without fragments, always true and 0.
     [[nodiscard]] bool is_first() const { return (fragment_ & detail::kLaterFragment) == 0; }
+    /// How many more bytes of the message follow these; see is_first().
     [[nodiscard]] std::size_t remaining() const { return fragment_ & ~detail::kLaterFragment; }
     /// Keeps the bytes after the handler returns, without a copy unless the message was reassembled from fragments.
     /// Returns nullopt if `held_max` messages are already held: they tie up buffers of the receive pool.
@@ -278,7 +303,9 @@ enum class Certainty : std::uint8_t {
     uncertain,    ///< it has left, and the peer has not said whether its application has had it
 };
 
+/// News of a peer or of the view, delivered in order with the peer's messages.
 struct Event {
+    /// What an event tells.
     enum class Kind : std::uint8_t {
         peer_up,       ///< associated: messages flow; `first` is the incarnation of the peer's process
         peer_down,     ///< `down` gives the reason
@@ -286,8 +313,9 @@ struct Event {
         gap,           ///< the peer gave up or withdrew its messages first..last
         view_changed,  ///< a view takes effect; `first` is its id, `peer` is this node; see Engine::view()
     };
+    /// Why a peer is down.
     enum class Down : std::uint8_t {
-        none,
+        none,       ///< the event is of another kind
         stopped,    ///< the peer shut down cleanly
         silent,     ///< nothing received from the peer for suspect_after
         restarted,  ///< a new process has replaced the peer
@@ -295,12 +323,12 @@ struct Event {
         excluded,   ///< the peer is not in the installed view
     };
 
-    Kind kind = Kind::peer_up;
-    Peer peer = {};
-    std::uint64_t first = 0;
-    std::uint64_t last = 0;
-    Certainty certainty = Certainty::undelivered;
-    Down down = Down::none;
+    Kind kind = Kind::peer_up;  ///< what it tells
+    Peer peer = {};             ///< the peer concerned
+    std::uint64_t first = 0;    ///< see Kind
+    std::uint64_t last = 0;     ///< the end of a range of messages, inclusive; if restarted(), the previous incarnation
+    Certainty certainty = Certainty::undelivered;  ///< for `undelivered`
+    Down down = Down::none;                        ///< for `peer_down`
 
     /// Whether this is the `peer_up` of another process than the peer's previous one, however that has ended: killed,
     /// stopped or replaced. The new process has had none of your messages, and its own are numbered from 1.
@@ -308,17 +336,21 @@ struct Event {
 
     /// The enumerator's name, such as "peer_up" or "gave_up": the spelling of logs, scenarios and documents.
     static const char* name_of(Kind value);
+    /// The same for a reason.
     static const char* name_of(Down value);
+    /// The name of this event's kind.
     [[nodiscard]] const char* name() const { return name_of(kind); }
 };
 /// The spelling of version 0.1.0, such as "PeerUp". Prefer Event::name().
 const char* to_string(Event::Kind kind);
+/// The spelling of version 0.1.0, such as "gave up". Prefer Event::name_of().
 const char* to_string(Event::Down down);
+/// "undelivered" or "uncertain".
 const char* to_string(Certainty certainty);
 
 /// A member of the view, as seen by this node.
 struct ViewMember {
-    std::string name = {};
+    std::string name = {};          ///< the member's name
     std::string address = {};       ///< IPv4, IPv6 or an unresolved host name; with its port unless that is ours
     std::uint64_t incarnation = 0;  ///< last known incarnation; 0: never seen
     bool up = false;                ///< as of the latest event
@@ -333,20 +365,20 @@ struct View {
 
 /// A node that this one knows of, whether it is in the view or not.
 struct MemberStatus {
-    std::string name = {};
+    std::string name = {};          ///< the node's name
     std::string address = {};       ///< as a view shows it; empty if its entry is unreadable
     std::string source = {};        ///< "config" or "etcd"
     std::string refusal = {};       ///< why it cannot be a peer; empty if it is one
     std::uint64_t incarnation = 0;  ///< 0: unknown
     std::int64_t since_ns = 0;      ///< when it appeared, came up or went down; since the Unix epoch
     bool listed = false;            ///< its source names it at present
-    bool answers = false;
+    bool answers = false;           ///< whether it responds at present
 };
 
 /// A named engine statistic.
 struct Counter {
-    std::string name = {};
-    std::uint64_t value = 0;
+    std::string name = {};    ///< as in `docs/reference/COUNTERS.md`
+    std::uint64_t value = 0;  ///< since the start, or the present value of a gauge
 };
 
 namespace detail {
@@ -385,6 +417,7 @@ public:
     /// down.
     static Result<Engine> start(const Config& config);
 
+    /// Takes over the engine. Its peers, groups and senders stay valid, and its owner stays the same.
     Engine(Engine&& other) noexcept;
     /// Stops this engine first, as the destructor does.
     Engine& operator=(Engine&& other) noexcept;
@@ -394,6 +427,7 @@ public:
     /// Looks up a configured peer by name. With `views = "etcd"` any name will do while `peers_max` has room for it:
     /// sends are `excluded` until that node has registered and answers.
     Result<Peer> peer(std::string_view name) const;
+    /// The peers that are configured or have been discovered, without this node.
     [[nodiscard]] std::vector<Peer> peers() const;
 
     /// Transfers these peers to another thread: the first to poll the group. Dedicated mode only. Waits for one turn of

@@ -20,7 +20,9 @@ namespace bowline {
 /// messages to itself still go to the owner.
 class PeerGroup {
 public:
+    /// Takes over the group, for example into the thread that will poll it.
     PeerGroup(PeerGroup&& other) noexcept;
+    /// Closes this group first, as the destructor does.
     PeerGroup& operator=(PeerGroup&& other) noexcept;
     /// Returns the peers to the owner, along with any items not yet polled. Release their held messages first. May run
     /// on any thread while no other thread uses the group. Waits for one turn of each worker. Inside the group's
@@ -50,6 +52,7 @@ public:
     /// The engine has stopped and everything has been handed out, reports of what was not delivered included: nothing
     /// will come any more. Until then a thread that wants to know polls on. Always true in a forked child.
     [[nodiscard]] bool is_over() const;
+    /// The handles of the group's peers.
     [[nodiscard]] std::vector<Peer> peers() const;
 
 private:

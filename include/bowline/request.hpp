@@ -19,7 +19,7 @@
 #include "bowline/engine.hpp"
 
 /// @file
-/// Request and reply on top of Peer::send(); the engine knows nothing of them.
+/// Request and reply on top of Peer::send(); the protocol knows nothing of them.
 ///
 /// Both are ordinary messages with a header of 12 bytes: FF 'B' 'L', then 'Q' for a request or 'R' for a reply, then
 /// the request's id in 8 bytes, little-endian. Other messages can share the stream if they begin differently. Do not
@@ -61,9 +61,9 @@ inline std::optional<std::uint64_t> call_id(const Message& message, std::string_
 
 /// A request as the server sees it. Keep a copy to reply later; only `bytes` ends with the handler.
 struct Request {
-    Peer peer = {};
-    std::uint64_t id = 0;
-    std::span<const std::byte> bytes = {};
+    Peer peer = {};                         ///< the client
+    std::uint64_t id = 0;                   ///< chosen by the client
+    std::span<const std::byte> bytes = {};  ///< the body, valid until the handler returns
 
     /// Nothing if the message is not a request.
     static std::optional<Request> from(const Message& message) {
@@ -88,19 +88,21 @@ struct Request {
 
 /// How a request has ended.
 struct Reply {
+    /// The ways in which a request ends.
     enum class Outcome : std::uint8_t {
-        answered,
-        timed_out,
-        cancelled,
+        answered,     ///< the reply has come
+        timed_out,    ///< its deadline has passed
+        cancelled,    ///< by Requests::cancel()
         peer_down,    ///< the peer has stopped, restarted or left, or the request's delivery is uncertain
         undelivered,  ///< the request was reported as undelivered
     };
-    Outcome outcome = Outcome::answered;
-    std::uint64_t id = 0;
+    Outcome outcome = Outcome::answered;    ///< how this one has ended
+    std::uint64_t id = 0;                   ///< as Requests::send() has returned it
     std::span<const std::byte> bytes = {};  ///< if answered; valid until the callback returns
     /// Unless answered. `undelivered`: the peer has not acted on the request and never will, so it is safe to repeat.
     Certainty certainty = Certainty::uncertain;
 
+    /// Whether the request was answered.
     explicit operator bool() const { return outcome == Outcome::answered; }
 };
 
@@ -112,12 +114,16 @@ struct Reply {
 /// Thread: the peers'. Use one for each polling thread.
 class Requests {
 public:
+    /// The clock of the deadlines.
     using Clock = std::chrono::steady_clock;
+    /// Called once for each accepted request.
     using Callback = std::function<void(const Reply&)>;
 
     /// Beyond `open_max` open requests, send() is `back_pressured`.
     explicit Requests(std::size_t open_max = 65'536) : open_max_(open_max) {}
+    /// Takes over the open requests.
     Requests(Requests&&) = default;
+    /// Drops this object's open requests without a callback, and takes over the other's.
     Requests& operator=(Requests&&) = default;
 
     /// Like Peer::send(), but the result's `number` is the request's id. A negative timeout never expires.
@@ -150,6 +156,7 @@ public:
         }
         return id.has_value();
     }
+    /// Ends the requests that the event shows will get no reply.
     void on_event(const Event& event) {
         const bool is_down = event.kind == Event::Kind::peer_down;
         if (!is_down && event.kind != Event::Kind::undelivered) {
@@ -182,6 +189,7 @@ public:
         return deadlines_.empty() ? Clock::duration(-1)
                                   : std::max(deadlines_.begin()->first - Clock::now(), Clock::duration(0));
     }
+    /// The number of open requests.
     [[nodiscard]] std::size_t open() const { return open_.size(); }
 
 private:

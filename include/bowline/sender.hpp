@@ -23,13 +23,16 @@ class Sender {
 public:
     /// Messages first..last of this sender were given up.
     struct Report {
-        std::uint64_t first = 0;
-        std::uint64_t last = 0;
-        Certainty certainty = Certainty::undelivered;
+        std::uint64_t first = 0;                       ///< in this sender's numbers
+        std::uint64_t last = 0;                        ///< inclusive
+        Certainty certainty = Certainty::undelivered;  ///< whether the peer's application may have had them
     };
 
+    /// Takes over the queue, for example into the thread that will send.
     Sender(Sender&& other) noexcept = default;
+    /// Closes this sender first, as the destructor does.
     Sender& operator=(Sender&& other) noexcept;
+    /// Closes the sender. Queued messages are still sent.
     ~Sender();
 
     /// Like Peer::send(). The numbers are this sender's own, consecutive from 1.
@@ -44,6 +47,7 @@ public:
     /// The watermarks of PeerStatus in this sender's numbers, as of the owner's last poll. Neither passes a message
     /// before its report has been taken.
     [[nodiscard]] std::uint64_t acknowledged() const;
+    /// Like acknowledged(), for what the peer's application has had.
     [[nodiscard]] std::uint64_t handled() const;
 
 private:
