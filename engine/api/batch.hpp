@@ -98,6 +98,12 @@ public:
         return std::exchange(is_broken_off_, false);
     }
     [[nodiscard]] std::span<const Item> handed_out() const { return {items_.get(), next}; }
+    /// Of a batch that was collected, the program has had `count` items at most. Returns how many it has not had.
+    std::size_t hand_out_first(std::size_t count) {
+        const std::size_t had = std::min(count, items().size());
+        next = items_.get() + had;
+        return items().size() - had;
+    }
     /// Undoes the reading of the items from `next` on. Calls `rewind(peer, count)` for each peer that has some, with
     /// the number of its items before them.
     template <typename Rewind>

@@ -70,6 +70,7 @@ Result<void> make_group_waiter(Group* state) try {
     if (!detail::enter_group(group) || group.batch.is_in_handler()) {
         return false;
     }
+    detail::confirm(group);
     if (group.engine->stop.stage > detail::StopState::Stage::draining || !group.engine->answers.feed(group.poller)) {
         group.plain_thread.store(detail::thread_token(), std::memory_order_relaxed);
     }
@@ -78,6 +79,7 @@ Result<void> make_group_waiter(Group* state) try {
 
 void close_group(std::unique_ptr<Group> group) {
     const std::shared_ptr<EngineState> engine = group->engine;
+    detail::confirm(*group);
     if (group->waiter != nullptr) {
         group->waiter->close();
     }
@@ -181,8 +183,8 @@ detail::Turn* detail::begin_turn(Group* state, std::size_t limit) {
     if (state == nullptr) [[unlikely]] {
         return nullptr;
     }
-    if (state->plain_thread.load(std::memory_order_relaxed) != thread_token() || state->batch.is_in_handler())
-        [[unlikely]] {
+    if (state->plain_thread.load(std::memory_order_relaxed) != thread_token() ||
+        state->batch.phase != Batch::Phase::idle) [[unlikely]] {
         if (!prepare_group_turn(*state)) {
             return nullptr;
         }
@@ -214,6 +216,32 @@ void detail::break_turn(Group* state) noexcept {
 
 bool PeerGroup::break_poll() {
     return group_ != nullptr && group_->thread == detail::thread_token() && group_->batch.break_off();
+}
+
+const detail::Batch* detail::collect(Group& group, std::size_t limit) {
+    if (begin_turn(&group, limit) == nullptr) {
+        return nullptr;
+    }
+    if (group.batch.items().empty()) {
+        end_turn(&group);
+        return &group.batch;
+    }
+    group.batch.phase = Batch::Phase::collected;
+    if (group.waiter != nullptr) {
+        group.waiter->after_poll();
+    }
+    return &group.batch;
+}
+
+void detail::confirm(Group& group) { put_back_collected(group, group.batch.most()); }
+
+std::size_t detail::put_back_collected(Group& group, std::size_t had) {
+    if (group.batch.phase != Batch::Phase::collected) {
+        return 0;
+    }
+    const std::size_t rest = group.batch.hand_out_first(had);
+    group.poller.finish_collected();
+    return rest;
 }
 
 Result<int> PeerGroup::descriptor() {

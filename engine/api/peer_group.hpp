@@ -33,4 +33,9 @@ struct Group {
 /// Whether the caller is the peer group's thread, which the first to ask becomes.
 bool enter_group(Group& group);
 
+/// As for an engine (state.hpp).
+const Batch* collect(Group& group, std::size_t limit);
+void confirm(Group& group);
+std::size_t put_back_collected(Group& group, std::size_t had = 0);
+
 }  // namespace bowline::detail

@@ -114,10 +114,13 @@ void confirm(EngineState& engine) {
     }
 }
 
-void put_back_collected(EngineState& engine) {
-    if (engine.owner.batch.phase == Batch::Phase::collected) {
-        finish_collected(engine.owner);
+std::size_t put_back_collected(EngineState& engine, std::size_t had) {
+    if (engine.owner.batch.phase != Batch::Phase::collected) {
+        return 0;
     }
+    const std::size_t rest = engine.owner.batch.hand_out_first(had);
+    finish_collected(engine.owner);
+    return rest;
 }
 
 void pace_after_batch(EngineState& engine) {

@@ -1,13 +1,18 @@
 #include "bowline/batch.h"
 
+#include <cstddef>
+#include <span>
 #include <utility>
 #include <vector>
 
+#include "engine/api/peer_group.hpp"
 #include "engine/c/handler.hpp"
 #include "engine/c/handles.hpp"
 
 using bowline::c_abi::check_may_poll;
+using bowline::c_abi::check_outside_handler;
 using bowline::c_abi::fail_null;
+using bowline::detail::Access;
 
 struct bowline_batch {  // NOLINT(readability-identifier-naming): named by the C API
     /// Forgets what has been taken, and keeps the memory.
@@ -23,7 +28,10 @@ struct bowline_batch {  // NOLINT(readability-identifier-naming): named by the C
         bowline_batch& batch = ready(context);
         const auto* const bytes = static_cast<const std::byte*>(message->data);
         batch.payloads.insert(batch.payloads.end(), bytes, bytes + message->length);
-        batch.items.push_back({message->peer, message->number, 0, static_cast<uint32_t>(message->length), -1, 0, 0});
+        const bowline::Message& part = *bowline::c_abi::poller_of(*message).current;
+        const int32_t kind = !part.is_first() ? -3 : part.remaining() != 0 ? -2 : -1;
+        batch.items.push_back(
+            {message->peer, message->number, part.remaining(), static_cast<uint32_t>(message->length), kind, 0, 0});
     }
     static void on_event(void* context, const bowline_event* event) {
         ready(context).items.push_back({event->peer, event->first, event->last, 0, static_cast<int32_t>(event->kind),
@@ -35,6 +43,36 @@ struct bowline_batch {  // NOLINT(readability-identifier-naming): named by the C
     std::vector<std::byte> payloads;
     bool is_taken = false;
 };
+
+namespace {
+
+/// `source` is the state of an engine or a group, which the caller may poll.
+template <typename Source>
+bowline_status collect_into(bowline_batch& batch, Source& source, bowline_poller& poller, size_t limit, size_t* count) {
+    const bowline::detail::Batch* const collected = bowline::detail::collect(source, limit);
+    if (collected == nullptr) {  // another thread has been the first to poll the group
+        return bowline::c_abi::fail(BOWLINE_WRONG_THREAD);
+    }
+    bowline::c_abi::Adapter adapter(poller, &batch.handler);
+    const std::span<const bowline::detail::Item> items = collected->items();
+    const std::size_t items_before = bowline_batch::ready(&batch).items.size();
+    const std::size_t bytes_before = batch.payloads.size();
+    for (const bowline::detail::Item& item : items) {
+        bowline::detail::hand_over(item, adapter);
+    }
+    if (batch.items.size() != items_before + items.size()) {  // no memory for the copy
+        batch.items.resize(items_before);
+        batch.payloads.resize(bytes_before);
+        bowline::detail::put_back_collected(source);
+        return bowline::c_abi::fail(BOWLINE_NO_MEMORY);
+    }
+    if (count != nullptr) {
+        *count = items.size();
+    }
+    return BOWLINE_OK;
+}
+
+}  // namespace
 
 bowline_status bowline_batch_create(bowline_batch** batch) {
     if (batch == nullptr) {
@@ -74,24 +112,7 @@ bowline_status bowline_engine_collect(bowline_engine* engine, bowline_batch* bat
         if (const bowline_status status = check_may_poll(*engine); status != BOWLINE_OK) {
             return status;
         }
-        bowline::detail::EngineState& state = *bowline::detail::Access::pointer(engine->engine);
-        bowline::c_abi::Adapter adapter(engine->owner, &batch->handler);
-        const std::span<const bowline::detail::Item> items = bowline::detail::collect(state, limit)->items();
-        const std::size_t items_before = bowline_batch::ready(batch).items.size();
-        const std::size_t bytes_before = batch->payloads.size();
-        for (const bowline::detail::Item& item : items) {
-            bowline::detail::hand_over(item, adapter);
-        }
-        if (batch->items.size() != items_before + items.size()) {  // no memory for the copy
-            batch->items.resize(items_before);
-            batch->payloads.resize(bytes_before);
-            bowline::detail::put_back_collected(state);
-            return bowline::c_abi::fail(BOWLINE_NO_MEMORY);
-        }
-        if (count != nullptr) {
-            *count = items.size();
-        }
-        return BOWLINE_OK;
+        return collect_into(*batch, *Access::pointer(engine->engine), engine->owner, limit, count);
     });
 }
 
@@ -102,10 +123,47 @@ bowline_status bowline_engine_confirm(bowline_engine* engine) {
     return bowline::c_abi::guarded([&] {
         const bowline_status status = check_may_poll(*engine);
         if (status == BOWLINE_OK) {
-            bowline::detail::confirm(*bowline::detail::Access::pointer(engine->engine));
+            bowline::detail::confirm(*Access::pointer(engine->engine));
         }
         return status;
     });
+}
+
+size_t bowline_engine_put_back(bowline_engine* engine, size_t count) {
+    return engine != nullptr && check_may_poll(*engine) == BOWLINE_OK
+               ? bowline::detail::put_back_collected(*Access::pointer(engine->engine), count)
+               : 0;
+}
+
+bowline_status bowline_group_collect(bowline_group* group, bowline_batch* batch, size_t limit, size_t* count) {
+    if (count != nullptr) {
+        *count = 0;
+    }
+    if (group == nullptr || batch == nullptr) {
+        return fail_null(group == nullptr ? "group" : "batch");
+    }
+    return bowline::c_abi::guarded([&] {
+        const bowline_status status = check_outside_handler(group->poller);
+        return status == BOWLINE_OK ? collect_into(*batch, *Access::pointer(group->group), group->poller, limit, count)
+                                    : status;
+    });
+}
+
+bowline_status bowline_group_confirm(bowline_group* group) {
+    if (group == nullptr) {
+        return fail_null("group");
+    }
+    const bowline_status status = check_outside_handler(group->poller);
+    if (status == BOWLINE_OK) {
+        bowline::detail::confirm(*Access::pointer(group->group));
+    }
+    return status;
+}
+
+size_t bowline_group_put_back(bowline_group* group, size_t count) {
+    return group != nullptr && check_outside_handler(group->poller) == BOWLINE_OK
+               ? bowline::detail::put_back_collected(*Access::pointer(group->group), count)
+               : 0;
 }
 
 bowline_status bowline_peer_send_batch(bowline_peer* peer, const void* data, const size_t* lengths, size_t count,

@@ -20,9 +20,9 @@ typedef struct bowline_batch bowline_batch;
 typedef struct bowline_batch_item {
     bowline_peer* peer;
     uint64_t first;     /**< a message's number, or as in bowline_event */
-    uint64_t last;      /**< as in bowline_event */
+    uint64_t last;      /**< as in bowline_event; for a fragment, the bytes of its message that follow */
     uint32_t length;    /**< a message's size in bytes */
-    int32_t kind;       /**< -1 for a message, otherwise a bowline_event_kind */
+    int32_t kind;       /**< -1 for a message, -2 for its first fragment, -3 for a later one, or a bowline_event_kind */
     uint32_t certainty; /**< as in bowline_event */
     uint32_t down;      /**< as in bowline_event */
 } bowline_batch_item;
@@ -38,7 +38,7 @@ typedef struct bowline_batch_content {
 
 bowline_status bowline_batch_create(bowline_batch** batch);
 void bowline_batch_destroy(bowline_batch* batch);
-/** A handler for any poll or stop that copies everything into the batch. Not for peers that deliver fragments. */
+/** A handler for any poll or stop that copies everything into the batch. */
 const bowline_handler* bowline_batch_handler(bowline_batch* batch);
 /** Gives what has been collected since the last call. */
 bowline_status bowline_batch_take(bowline_batch* batch, bowline_batch_content* content);
@@ -51,6 +51,19 @@ bowline_status bowline_batch_take(bowline_batch* batch, bowline_batch_content* c
 bowline_status bowline_engine_collect(bowline_engine* engine, bowline_batch* batch, size_t limit, size_t* count);
 /** The program has had all that was collected. */
 bowline_status bowline_engine_confirm(bowline_engine* engine);
+/**
+ * The program has had only the first `count` items of the last collect: the others will be read again. Returns how many
+ * those are, which is 0 if they have been confirmed already, or if the caller may not poll. A collect with a `limit` of
+ * 0 then keeps an inline engine going without reading.
+ */
+size_t bowline_engine_put_back(bowline_engine* engine, size_t count);
+
+/** Like bowline_engine_collect(), for the group's peers. Closing the group confirms. */
+bowline_status bowline_group_collect(bowline_group* group, bowline_batch* batch, size_t limit, size_t* count);
+/** Like bowline_engine_confirm(). */
+bowline_status bowline_group_confirm(bowline_group* group);
+/** Like bowline_engine_put_back(). */
+size_t bowline_group_put_back(bowline_group* group, size_t count);
 
 /**
  * Sends `count` messages that lie one after the other in `data`, until one is refused, and returns that refusal or
@@ -58,6 +71,20 @@ bowline_status bowline_engine_confirm(bowline_engine* engine);
  */
 bowline_status bowline_peer_send_batch(bowline_peer* peer, const void* data, const size_t* lengths, size_t count,
                                        size_t* accepted, uint64_t* last_number);
+
+/** Holds the log's lines for one thread of the binding, so that the engine's threads never wait for an interpreter. */
+typedef struct bowline_log_queue bowline_log_queue;
+
+/** Creates a queue for 4,096 lines. If more come, a warning in their place says how many were dropped. */
+bowline_status bowline_log_queue_create(bowline_log_queue** queue);
+/** No thread may be in bowline_log_queue_take(). An engine that uses the queue may go on. */
+void bowline_log_queue_destroy(bowline_log_queue* queue);
+/** Like bowline_config_set_log(), into `queue`. */
+bowline_status bowline_config_set_log_queue(bowline_config* config, bowline_log_queue* queue);
+/** Sleeps until there is a line, which is valid until the next call. BOWLINE_CLOSED after the last one. */
+bowline_status bowline_log_queue_take(bowline_log_queue* queue, bowline_log_level* level, const char** line);
+/** Ends the queue after the lines that it has. Any thread. */
+void bowline_log_queue_close(bowline_log_queue* queue);
 
 #ifdef __cplusplus
 }
