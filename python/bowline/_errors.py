@@ -25,4 +25,16 @@ class ConfigurationError(Error):
     """A file, key, value or name is wrong."""
 
 
+class RequestFailed(Error):
+    """A request has ended without a reply. Unless it is `uncertain`, the peer never gets it: asking again is safe."""
+
+    def __init__(self, text: str, uncertain: bool = True) -> None:
+        super().__init__(text)
+        self.uncertain = uncertain
+
+
+class RequestTimedOut(RequestFailed, TimeoutError):
+    """No reply has come in time."""
+
+
 BY_STATUS: dict[int, type[Error]] = {1: BackPressured, 2: Excluded, 3: Closed, 4: TooLarge, 6: ConfigurationError}

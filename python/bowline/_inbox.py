@@ -8,17 +8,45 @@ from __future__ import annotations
 
 import copy
 import ctypes
-from collections.abc import Iterator
+from collections import OrderedDict
+from collections.abc import Callable, Iterator
 from ctypes import byref, c_size_t, c_void_p
-from itertools import islice, repeat
-from operator import attrgetter, itemgetter, length_hint, mul
+from itertools import chain, compress, islice, repeat, tee
+from operator import attrgetter, itemgetter, length_hint, mul, neg, not_
+from typing import Any
 
-from ._library import BATCH_ITEM, BatchContent, bytes_at, check, library, new_handle
+from ._calls import HEADER_BYTES, REPLY_MARK, Calls
+from ._library import (BATCH_ITEM, MESSAGE, PEER_DOWN, UNDELIVERED, BatchContent, bytes_at, check, library,
+                       new_handle)
 
-# The positions of a parcel's unread items. Drawing one marks that item as read.
+# Runs over a parcel's positions. Drawing one marks that item as read.
 Cursor = Iterator[int]
-# Items and their payloads. Nothing in it refers to a Peer, which would keep the engine from ending.
-Parcel = tuple[bytes, bytes]
+# Items, their payloads, and the positions of those that are for the program. Nothing in it refers to a Peer, which
+# would keep the engine from ending.
+Parcel = tuple[bytes, bytes, list[int]]
+Found = tuple[Cursor, Parcel]
+
+_map: Callable[..., Iterator[Any]] = map  # mypy cannot follow generic functions through it
+
+_KIND_AT = 28  # in an item, of the low byte of its kind
+_ITEM_WEIGHT = 256  # bytes that an item is taken to cost beside its payload
+
+
+def has_only_messages(packed: bytes) -> bool:
+    return not packed[_KIND_AT::BATCH_ITEM.size].strip(b"\xff")
+
+
+def may_hold(parcel: Parcel, mark: bytes) -> bool:
+    """Whether it is worth looking for messages that begin so. With long ones, that is quicker than a search."""
+    return len(parcel[1]) > 8 * len(parcel[0]) or mark in parcel[1]
+
+
+def item_at(parcel: Parcel, position: int) -> tuple[Any, ...]:
+    return BATCH_ITEM.unpack_from(parcel[0], position * BATCH_ITEM.size)
+
+
+def _weight_of(parcel: Parcel) -> int:
+    return len(parcel[1]) + len(parcel[0]) // BATCH_ITEM.size * _ITEM_WEIGHT
 
 
 class Inbox:
@@ -27,7 +55,14 @@ class Inbox:
         self.batch = new_handle("batch_destroy")
         check(lib.bowline_batch_create(byref(self.batch)))
         self.in_batch = c_size_t()  # not 0 while the batch may hold something
-        self.parcels: dict[Cursor, Parcel] = {}  # until the program has read them and come back
+        self.fresh: dict[Cursor, Parcel] = {}  # until they are sorted
+        self.parcels: OrderedDict[Cursor, Parcel] = OrderedDict()  # until the program has read them and come back
+        self.newest: Found | None = None  # the only one that the library may not have confirmed
+        self.weight = 0  # of the parcels, in bytes
+        self.calls = Calls()
+        self.reported: dict[int, int] = {}  # by peer, the highest number in an UNDELIVERED
+        self._with_messages: set[Cursor] = set()
+        self._with_events: set[Cursor] = set()
 
         # Each step of `_arrivals` takes the batch, copies it, and notes that it is empty.
         counts = map(attrgetter("count"), repeat(content))
@@ -36,32 +71,101 @@ class Inbox:
         length = c_size_t.from_buffer(content, BatchContent.length.offset)
 
         taken = map(lib.bowline_batch_take, repeat(self.batch), repeat(byref(content)))
-        cursors = map(range.__iter__, map(range, counts))
+        positions, for_cursors = tee(_map(list, map(range, counts)))
         copies = zip(map(bytes_at, repeat(items), map(c_size_t, map(mul, counts, repeat(BATCH_ITEM.size)))),
-                     map(bytes_at, repeat(payloads), repeat(length)))
+                     map(bytes_at, repeat(payloads), repeat(length)), positions)
         noted = map(setattr, repeat(self.in_batch), repeat("value"), repeat(0))
-        self._arrivals = map(itemgetter(1, 2), zip(taken, cursors, copies, noted))
+        self._arrivals = map(itemgetter(1, 2), zip(taken, _map(list.__iter__, for_cursors), copies, noted))
 
-    def oldest(self) -> tuple[Cursor, Parcel] | None:
+    def oldest(self) -> Found | None:
         """The first parcel that has unread items."""
         if self.in_batch:
-            self.parcels.update(islice(self._arrivals, 1))
-        for found in [*self.parcels.items()]:
-            if length_hint(found[0]):
-                return found
-        return None
+            self.fresh.update(islice(self._arrivals, 1))
+        if self.fresh:
+            for found in [*self.fresh.items()]:
+                self._sort(found)
+        # chain() puts off iter(), so that nothing changes the parcels between that and next().
+        return next(compress(chain(self.parcels.items()), map(length_hint, chain(self.parcels))), None)
+
+    def drop_read(self) -> None:
+        while (front := next(chain(self.parcels), None)) is not None and not length_hint(front):
+            self._drop(front)
+
+    def has_unread_messages(self) -> bool:
+        return any(map(length_hint, chain(self._with_messages)))
+
+    def has_unread_events(self) -> bool:
+        return any(map(length_hint, chain(self._with_events)))
+
+    def put_back(self, function: Callable[[int], int]) -> int:
+        """Gives the newest parcel's unread items back to the library, if `function` takes them. Returns how many."""
+        self.oldest()
+        if self.newest is None:
+            return 0
+        cursor, (_, _, positions) = self.newest
+        unread = length_hint(cursor)
+        first_unread = _map(positions.__getitem__, _map(neg, filter(None, map(length_hint, [cursor]))))
+        if not [*map(positions.__imul__, map(not_, filter(None, map(function, first_unread))))]:
+            return 0
+        self._drop(cursor)
+        return unread
 
     def count(self) -> int:
-        """Of the items that are not confirmed, read or not."""
-        return sum(len(packed) for packed, _ in [*self.parcels.values()]) // BATCH_ITEM.size
+        """Of the items that the program has not come back from, read or not."""
+        return sum(len(positions) for _, _, positions in [*chain(self.parcels.values())])
 
-    def unread(self) -> list[tuple[Cursor, Parcel]]:
+    def unread(self) -> list[Found]:
         """All parcels, if any of them has unread items."""
-        return [*self.parcels.items()] if self.oldest() else []
+        return [*chain(self.parcels.items())] if self.oldest() else []
 
     def unread_items(self) -> Iterator[tuple[int, int, int]]:
         """The peer, the first number and the kind of each."""
-        for cursor, (packed, _) in self.unread():
+        for cursor, parcel in self.unread():
             for position in copy.copy(cursor):
-                peer, first, _, _, kind, _, _ = BATCH_ITEM.unpack_from(packed, position * BATCH_ITEM.size)
+                peer, first, _, _, kind, _, _ = item_at(parcel, position)
                 yield peer, first, kind
+
+    def forget(self) -> None:
+        """Also ends the loops that are drawing items."""
+        self.in_batch.value = 0
+        for _, _, positions in [*self.fresh.values(), *self.parcels.values()]:
+            positions.clear()
+        self.fresh.clear()
+        self.parcels.clear()
+
+    def _drop(self, cursor: Cursor) -> None:
+        self._with_messages.discard(cursor)
+        self._with_events.discard(cursor)
+        if parcel := self.parcels.pop(cursor, None):
+            self.weight = self.weight - _weight_of(parcel) if self.parcels else 0
+
+    def _sort(self, found: Found) -> None:
+        cursor, parcel = self.newest = found
+        if has_only_messages(parcel[0]) and not (self.calls.is_used and may_hold(parcel, REPLY_MARK)):
+            self._with_messages.add(cursor)
+        else:
+            parcel[2][:] = self._pass_to_calls(cursor, parcel)
+        if parcel[2]:
+            self.parcels[cursor] = parcel
+            self.weight += _weight_of(parcel)
+        else:
+            self._drop(cursor)
+        self.fresh.pop(cursor, None)
+
+    def _pass_to_calls(self, cursor: Cursor, parcel: Parcel) -> list[int]:
+        """Returns the positions of all but the replies."""
+        packed, payloads, _ = parcel
+        calls, positions, end = self.calls, [], 0
+        for position, (peer, first, last, length, kind, certainty, _) in enumerate(BATCH_ITEM.iter_unpack(packed)):
+            at, end = end, end + length
+            if kind == MESSAGE and calls.is_used and calls.on_message(
+                    peer, payloads[at:min(at + HEADER_BYTES, end)], lambda: payloads[at + HEADER_BYTES:end]):
+                continue
+            positions.append(position)
+            (self._with_messages if kind < 0 else self._with_events).add(cursor)
+            if kind == UNDELIVERED:
+                self.reported[peer] = max(last, self.reported.get(peer, 0))
+                calls.on_undelivered(peer, first, last, bool(certainty))
+            elif kind == PEER_DOWN:
+                calls.fail("the peer is down", peer)
+        return positions

@@ -1,42 +1,75 @@
 """Loads libbowline and declares the parts of bowline.h and batch.h that the package uses."""
 
+from __future__ import annotations
+
 import ctypes
 import functools
 import os
 import struct
+from collections.abc import Iterable
 from ctypes import c_char_p, c_int, c_int64, c_size_t, c_uint64, c_void_p
 from typing import Any
 
 from ._errors import BY_STATUS, Error
 
 BATCH_ITEM = struct.Struct("PQQIiII")
+MESSAGE, FIRST_FRAGMENT, PEER_DOWN, UNDELIVERED = -1, -2, 1, 2  # kinds of such items
 PEER_STATUS = struct.Struct("N9QqQ8x")
+
+BACK_PRESSURED, CLOSED, WRONG_THREAD = 1, 3, 5  # statuses
+
+_CARRIED = os.path.join(os.path.dirname(__file__), "lib", "libbowline.so.1")  # by a wheel
+
+Data = bytes | bytearray | memoryview
 
 # ctypes.string_at() ends at 2 GiB. Takes a c_void_p and a c_size_t.
 bytes_at = ctypes.PYFUNCTYPE(ctypes.py_object)(("PyBytes_FromStringAndSize", ctypes.pythonapi))
 
 
 class BatchContent(ctypes.Structure):
-    _fields_ = [("size", c_size_t), ("items", c_void_p), ("count", c_size_t), ("payloads", c_void_p), ("length", c_size_t)]
+    _fields_ = [("size", c_size_t), ("items", c_void_p), ("count", c_size_t), ("payloads", c_void_p),
+                ("length", c_size_t)]
 
 
 # The result, then the arguments.
 SIGNATURES: dict[str, list[Any]] = {
     "last_error": [c_char_p],
+    "version": [c_char_p],
     "config_create": [c_int, c_void_p],
     "config_load": [c_int, c_char_p, c_void_p],
+    "config_parse": [c_int, c_char_p, c_char_p, c_void_p],
+    "config_validate": [c_int, c_void_p],
+    "config_set_log_queue": [c_int, c_void_p, c_void_p],
     "config_set": [c_int, c_void_p, c_char_p, c_char_p],
     "config_get": [c_int, c_void_p, c_char_p, c_char_p, c_size_t, c_void_p],
     "config_destroy": [None, c_void_p],
     "engine_start": [c_int, c_void_p, c_void_p],
     "engine_collect": [c_int, c_void_p, c_void_p, c_size_t, c_void_p],
     "engine_confirm": [c_int, c_void_p],
+    "engine_put_back": [c_size_t, c_void_p, c_size_t],
     "engine_wait": [c_int, c_void_p, c_int64, c_void_p],
     "engine_descriptor": [c_int, c_void_p, c_void_p],
     "engine_stop": [c_int, c_void_p, c_void_p, c_int64],
     "engine_stop_requested": [c_int, c_void_p],
     "engine_destroy": [c_int, c_void_p],
     "engine_peer": [c_int, c_void_p, c_char_p, c_void_p],
+    "engine_peer_at": [c_void_p, c_void_p, c_size_t],
+    "engine_describe": [c_char_p, c_void_p],
+    "engine_reload": [c_int, c_void_p, c_void_p, c_void_p, ctypes.py_object],
+    "engine_members": [c_int, c_void_p, c_void_p, ctypes.py_object],
+    "engine_view": [c_int, c_void_p, c_void_p],
+    "view_id": [c_uint64, c_void_p],
+    "view_self": [c_char_p, c_void_p],
+    "view_member_count": [c_size_t, c_void_p],
+    "view_member_at": [c_int, c_void_p, c_size_t, c_void_p],
+    "view_free": [None, c_void_p],
+    "engine_open_group": [c_int, c_void_p, c_void_p, c_size_t, c_void_p],
+    "group_collect": [c_int, c_void_p, c_void_p, c_size_t, c_void_p],
+    "group_confirm": [c_int, c_void_p],
+    "group_put_back": [c_size_t, c_void_p, c_size_t],
+    "group_wait": [c_int, c_void_p, c_int64, c_void_p],
+    "group_descriptor": [c_int, c_void_p, c_void_p],
+    "group_close": [c_int, c_void_p],
     "engine_install_view": [c_int, c_void_p, c_void_p, c_size_t],
     "engine_counters": [c_int, c_void_p, c_void_p],
     "counters_count": [c_size_t, c_void_p],
@@ -48,29 +81,67 @@ SIGNATURES: dict[str, list[Any]] = {
     "peer_send_batch": [c_int, c_void_p, c_char_p, c_void_p, c_size_t, c_void_p, c_void_p],
     "peer_withdraw": [c_int, c_void_p, c_uint64, c_void_p],
     "peer_get_status": [c_int, c_void_p, c_void_p],
+    "peer_answer": [c_int, c_void_p, c_uint64, c_char_p, c_size_t],
+    "peer_try_claim": [c_int, c_void_p, c_size_t, c_void_p],
+    "peer_commit": [c_int, c_void_p, c_void_p],
+    "peer_abandon": [c_int, c_void_p],
+    "peer_claim_max": [c_size_t, c_void_p],
+    "peer_close": [c_int, c_void_p],
+    "peer_rotate": [c_int, c_void_p],
+    "peer_forget": [c_int, c_void_p],
+    "peer_deliver_fragments": [c_int, c_void_p, c_int],
+    "peer_open_sender": [c_int, c_void_p, c_size_t, c_void_p],
+    "sender_send_within": [c_int, c_void_p, c_char_p, c_size_t, c_int64, c_void_p],
+    "sender_take_report": [c_int, c_void_p, c_void_p, c_void_p, c_void_p],
+    "sender_acknowledged": [c_uint64, c_void_p],
+    "sender_handled": [c_uint64, c_void_p],
+    "sender_close": [None, c_void_p],
+    "log_queue_create": [c_int, c_void_p],
+    "log_queue_take": [c_int, c_void_p, c_void_p, c_void_p],
+    "log_queue_close": [None, c_void_p],
+    "log_queue_destroy": [None, c_void_p],
     "batch_create": [c_int, c_void_p],
     "batch_destroy": [None, c_void_p],
     "batch_handler": [c_void_p, c_void_p],
     "batch_take": [c_int, c_void_p, c_void_p],
 }
 # Each poll calls these, and passes nothing but objects of ctypes. Checking them would take as long as the call.
-UNCHECKED = {"engine_collect", "engine_confirm", "batch_take"}
+UNCHECKED = {"engine_collect", "engine_confirm", "group_collect", "group_confirm", "batch_take"}
+
+
+def _load(path: str) -> ctypes.CDLL:
+    loaded = ctypes.CDLL(path)
+    for name, (result, *arguments) in SIGNATURES.items():
+        function = getattr(loaded, "bowline_" + name)
+        function.restype = result
+        if name not in UNCHECKED:
+            function.argtypes = arguments
+    return loaded
 
 
 @functools.cache
 def library() -> ctypes.CDLL:
-    path = os.environ.get("BOWLINE_LIBRARY", "libbowline.so.1")
-    try:
-        loaded = ctypes.CDLL(path)
-        for name, (result, *arguments) in SIGNATURES.items():
-            function = getattr(loaded, "bowline_" + name)
-            function.restype = result
-            if name not in UNCHECKED:
-                function.argtypes = arguments
-    except (OSError, AttributeError) as error:
-        raise Error(f"cannot use {path} ({error}): install a libbowline1 as new as this package, or set "
-                    "BOWLINE_LIBRARY to the library's path") from None
-    return loaded
+    """An installed library goes before the wheel's own, which has no DPDK, unless it is too old for this package."""
+    paths = ([os.environ["BOWLINE_LIBRARY"]] if os.environ.get("BOWLINE_LIBRARY")
+             else ["libbowline.so.1", *filter(os.path.exists, [_CARRIED])])
+    failures = []
+    for path in paths:
+        try:
+            return _load(path)
+        except (OSError, AttributeError) as error:
+            failures.append(f"{path} ({error})")
+    raise Error(f"cannot use {' or '.join(failures)}: install a libbowline1 as new as this package, or set "
+                "BOWLINE_LIBRARY to the library's path")
+
+
+def library_path() -> str:
+    """The library in use: BOWLINE_LIBRARY, else the name of an installed one, else the path of the wheel's own."""
+    return str(library()._name)
+
+
+def version() -> str:
+    """Of the library, such as "0.2.0"."""
+    return str(library().bowline_version().decode())
 
 
 @functools.cache
@@ -87,7 +158,20 @@ def new_handle(free: str) -> c_void_p:
 
 def check(status: int) -> None:
     if status != 0:
-        raise BY_STATUS.get(status, Error)(library().bowline_last_error().decode(errors="replace"))
+        text = library().bowline_last_error().decode(errors="replace")
+        if status == WRONG_THREAD:
+            text += ": it belongs to another thread, or to a group that this one has not entered"
+        elif "built without" in text and library_path() == _CARRIED:
+            text += ". This is the wheel's own library: install libbowline1, or set BOWLINE_LIBRARY"
+        raise BY_STATUS.get(status, Error)(text)
+
+
+def as_bytes(data: Data) -> bytes:
+    return data if isinstance(data, bytes) else memoryview(data).tobytes()
+
+
+def as_ns(seconds: float) -> int:
+    return int(min(max(seconds, 0), 1e9) * 1e9)
 
 
 def c_string(text: str | os.PathLike[str]) -> bytes:
@@ -95,3 +179,10 @@ def c_string(text: str | os.PathLike[str]) -> bytes:
     if b"\0" in encoded:
         raise ValueError(f"{text!r} contains a NUL character")
     return encoded
+
+
+def c_strings(texts: Iterable[str]) -> ctypes.Array[c_char_p]:
+    if isinstance(texts, str):
+        raise TypeError(f"give a list of names, such as [{texts!r}]")
+    encoded = list(map(c_string, texts))
+    return (c_char_p * len(encoded))(*encoded)

@@ -1,4 +1,4 @@
-"""The library's engine, and the ways in which it ends without stop()."""
+"""The library's engine and its groups, and the ways in which they end without stop()."""
 
 from __future__ import annotations
 
@@ -8,40 +8,44 @@ import os
 import sys
 import threading
 import weakref
+from collections.abc import Iterable
 from ctypes import byref, c_void_p
 from functools import partial
-from operator import length_hint
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
+from ._deadline import Deadline
 from ._errors import Closed, Error
-from ._inbox import Cursor, Inbox, Parcel
-from ._library import check, library, new_handle
+from ._inbox import Found
+from ._lane import Lane
+from ._library import as_ns, c_string, c_strings, check, new_handle
+from ._log import LogForwarder
 
-_LINGER_NS = 1_000_000_000
-_STOPPED = "the engine has stopped"
-_OTHER_THREAD = "this engine belongs to another thread: use it on the one that started it"
+if TYPE_CHECKING:
+    import logging
+
+LINGER = 1.0  # seconds
+_GROUP_PATIENCE = 10.0  # seconds for which a stop waits until a group's thread comes back for more
 
 
 class _PeerHandle(c_void_p):
     engine: c_void_p | None
 
 
-class Node:
-    """Holds no Engine, Peer or Message, so that it outlives them and can end the engine afterwards."""
+class Node(Lane):
+    """The owner's lane."""
 
     def __init__(self) -> None:
-        self.library = library()
-        self.inbox = Inbox()
+        super().__init__("engine", {})
         self.owner = threading.get_ident()
-        # The library frees the engine with the last reference to any of these handles. So a signal handler that stops
-        # the engine cannot free what an interrupted call is about to use.
-        self.engine: c_void_p | None = None
+        # The library frees the engine with the last reference to `handle` or to any of these. So a signal handler that
+        # stops the engine cannot free what an interrupted call is about to use.
         self._peers: dict[int, _PeerHandle] = {}
+        self.groups: dict[int, GroupLane] = {}  # by peer
         self.user: weakref.ref[object] | None = None
-        self._names: dict[int, str] = {}
+        self.log: LogForwarder | None = None
         self._stops: list[Any] = []  # what the steps of stop() have returned: a 0 once the library has stopped
 
-    def start(self, config: c_void_p, user: object) -> None:
+    def start(self, config: c_void_p, user: object, logger: logging.Logger | None) -> None:
         """The engine ends with the last reference to `user`, with this thread or with the process."""
         if _running:
             gc.collect()  # an engine that is garbage in a cycle may still hold the address, or DPDK
@@ -52,84 +56,166 @@ class Node:
         _watch_this_worker()
         self.user = weakref.ref(user, lambda _: self.end_if_ours())
         _running.add(self)
-        engine = self.engine = new_handle("engine_destroy")
+        if logger is not None:
+            self.logger, self.log = logger, LogForwarder(logger)
+            self.log.attach(config)
+            self.log.start()
+        engine = self.handle = new_handle("engine_destroy")
         check(self.library.bowline_engine_start(config, byref(engine)))
-
-    def enter(self) -> c_void_p:
-        engine = self.engine
-        if engine is None:
-            raise Closed(_STOPPED)
-        if threading.get_ident() != self.owner:
-            raise Error(_OTHER_THREAD)
-        return engine
 
     def enter_peer(self, peer: int) -> c_void_p:
         handle = self._peers.get(peer)
-        if handle is None or self.engine is None:
-            raise Closed(_STOPPED)
-        if threading.get_ident() != self.owner:
-            raise Error(_OTHER_THREAD)
+        if handle is None or self.handle is None:
+            raise Closed(self.has_ended_text)
+        lane = self.groups.get(peer, self)
+        if threading.get_ident() != lane.owner or peer in lane.claims:
+            lane.check_may_turn()
         return handle
 
-    def come_back(self) -> tuple[Cursor, Parcel] | None:
-        """Returns what the program has yet to read. Only if that is nothing may the library confirm or collect."""
-        inbox = self.inbox
-        read = [*inbox.parcels]  # first: a signal handler's poll may add another
-        if inbox.in_batch or any(map(length_hint, read)):
-            self.check_thread()
-            if found := inbox.oldest():
-                return found
-        for cursor in read:
-            inbox.parcels.pop(cursor, None)
-        return None
+    def find_peer(self, name: str) -> int:
+        handle = c_void_p()
+        check(self.library.bowline_engine_peer(self.enter(), c_string(name), byref(handle)))
+        return handle.value or 0
 
     def name_of(self, peer: int) -> str:
         """Also prepares for enter_peer()."""
-        engine = self.engine
-        if peer not in self._names:
+        engine = self.handle  # which keeps the name alive
+        if engine is None and peer not in self.names:
+            raise Closed(self.has_ended_text)
+        if peer not in self._peers and engine is not None:
             handle = _PeerHandle(peer)
             handle.engine = engine
             self._peers[peer] = handle
-            self._names[peer] = self.library.bowline_peer_name(handle).decode()
-        return self._names[peer]
+        return super().name_of(peer)
 
-    def stop(self, handler: c_void_p | None, linger_ns: int, is_finished: bool = False) -> None:
+    def stop(self, handler: c_void_p | None, linger: float, is_finished: bool = False) -> None:
         """Without a handler, what is unread is not handed out any more. May be interrupted, and called again."""
-        if engine := self.engine:
-            self.check_thread()
+        inbox = self.inbox
+        if engine := self.handle:
+            self.check_may_turn()
             if 0 not in self._stops:
+                self._close_groups()
+                self.end_driver()
                 if handler is None:
                     self._settle(engine, is_finished)
-                prepare = (partial(self.inbox.parcels.clear) if handler is None
-                           else partial(setattr, self.inbox.in_batch, "value", 1))
-                stop = partial(self.library.bowline_engine_stop, engine, handler, linger_ns)
-                self._stops += map(partial.__call__, (prepare, stop))  # in one bytecode
+                unread = [] if handler else [positions for _, (_, _, positions) in inbox.unread()]
+                steps = [*(partial(positions.clear) for positions in unread),
+                         partial(setattr, inbox.in_batch, "value", 1 if handler else 0),
+                         partial(self.library.bowline_engine_stop, engine, handler, as_ns(linger))]
+                self._stops += map(partial.__call__, steps)  # in one bytecode
                 check(self._stops[-1])
-            for peer, _, _ in self.inbox.unread_items():  # their names go with the engine
+            for peer, _, _ in inbox.unread_items():  # their names go with the engine
                 self.name_of(peer)
-        self.engine = self.user = None
+        self.handle = self.user = None
         self._peers.clear()
+        inbox.calls.fail(self.has_ended_text)
+        if self.log is not None and self in _running:
+            self.log.finish()
         _running.discard(self)
+
+    def _close_groups(self) -> None:
+        groups, deadline = {*self.groups.copy().values()}, Deadline(_GROUP_PATIENCE)
+        for group in groups:
+            group.is_asked_to_close = True
+            if group.adopt():
+                group.end(False)
+        if not all(group.has_closed.wait(deadline.left()) for group in groups):
+            raise Error("a group is open, and its thread does not poll it: close it there before the engine stops")
 
     def _settle(self, engine: c_void_p, is_finished: bool) -> None:
         """A program may have left its loop over the last list at any item. Unconfirmed, the list is uncertain."""
-        if not self.inbox.oldest() and (is_finished or self.inbox.count() <= 1):
-            self.library.bowline_engine_confirm(engine)
+        if not self.is_listing:
+            self.put_back()
+        is_done = not self.is_listing or (not self.inbox.oldest() and (is_finished or self.inbox.count() <= 1))
+        if is_done:
+            self.confirm(engine)
+        self.warn_of_lists(is_finished)
+        self.warn_of_unread(is_done)
 
-    def end(self, is_finished: bool = False) -> None:
+    def end(self, is_finished: bool = False, linger: float = LINGER) -> None:
         """Sends what was accepted, which otherwise leaves only with a poll. Senders learn what is unread.
 
         `is_finished`: the program is known to be done with the last list.
         """
-        self.stop(None, _LINGER_NS, is_finished)
+        self.stop(None, linger, is_finished)
 
     def end_if_ours(self) -> None:
         if self in _running and threading.get_ident() == self.owner:
             self.end()
 
-    def check_thread(self) -> None:
-        if self.engine is not None and threading.get_ident() != self.owner:
-            raise Error(_OTHER_THREAD)
+
+class GroupLane(Lane):
+    """Belongs to the first thread that uses it."""
+
+    has_ended_text = "the group is closed"
+    other_thread_text = "this group and its peers belong to another thread: the first that has used them"
+    longest_sleep = 0.05  # nothing wakes it when the engine is about to stop
+
+    def __init__(self, node: Node, names: Iterable[str]) -> None:
+        super().__init__("group", node.names)
+        encoded, handle = c_strings(names), c_void_p()
+        self.members = [node.find_peer(os.fsdecode(name or b"")) for name in encoded]
+        if any(call.peer in self.members for call in node.inbox.calls.open.values()):
+            raise Error("a request to a peer of this group is open: wait for its end first")
+        node.turn()  # opening a group confirms, so this puts back what is unread
+        node.put_back()
+        self.logger = node.logger
+        self.is_asked_to_close = False
+        self.has_closed = threading.Event()
+        self._node = node
+        self._first: dict[None, int] = {}
+        check(self.library.bowline_engine_open_group(node.enter(), encoded, len(encoded), byref(handle)))
+        self.handle = handle
+        node.groups.update(dict.fromkeys(self.members, self))
+
+    def adopt(self) -> bool:
+        """Whether the group is this thread's, which it becomes if it is nobody's."""
+        thread = threading.get_ident()
+        if self.owner is None and self._first.setdefault(None, thread) == thread:
+            self.owner = thread
+            _watch_this_thread()
+            self.sleep(0)  # tells the library
+        return self.owner == thread
+
+    def check_may_turn(self) -> None:
+        self.adopt()
+        super().check_may_turn()
+
+    def come_back(self) -> Found | None:
+        if self.is_asked_to_close:
+            self.close()
+        return super().come_back()
+
+    def turn(self, catches_up: bool = False) -> bool:
+        if self.is_asked_to_close and self.driver is None:  # it ends a call that waits
+            self.end(False)
+        return super().turn(catches_up)
+
+    def close(self) -> None:
+        """Puts back what it can. The rest stays in the inbox."""
+        if (handle := self.handle) is not None:
+            self.check_may_turn()
+            self.end_driver()
+            self.put_back()
+            for peer, _, _ in self.inbox.unread_items():
+                self._node.name_of(peer)
+            # In one bytecode. A call that a signal handler has interrupted then passes NULL, which is refused.
+            steps = [partial(self.library.bowline_group_close, handle), partial(setattr, handle, "value", None)]
+            _ = [*map(partial.__call__, steps)]
+            self.handle = None
+        for peer in self.members:
+            if self._node.groups.get(peer) is self:
+                del self._node.groups[peer]
+        self.inbox.calls.fail(self.has_ended_text)
+        self.has_closed.set()
+
+    def end(self, is_finished: bool) -> None:
+        if self.handle is not None:
+            self.check_may_turn()
+            self.warn_of_lists(is_finished, with_last=True)
+        self.close()
+        self.warn_of_unread(True)
+        self.inbox.forget()
 
 
 _running: set[Node] = set()
@@ -138,6 +224,9 @@ _of_thread = threading.local()
 
 def _end_ours() -> None:
     for node in list(_running):
+        for group in {*node.groups.copy().values()}:
+            if group.owner == threading.get_ident():
+                group.end(False)
         node.end_if_ours()
 
 
@@ -151,8 +240,10 @@ def _end_all() -> None:
 def _disown() -> None:
     """In a forked child. The library refuses its calls, and the parent's messages are not for it."""
     for node in _running:
-        node.inbox.in_batch.value = 0
-        node.inbox.parcels.clear()
+        for lane in (node, *node.groups.values()):
+            lane.inbox.forget()
+            lane.driver = None  # its loop shares the parent's epoll, so it must not be touched
+        node.groups.clear()
     _running.clear()
 
 

@@ -8,9 +8,7 @@ from ctypes import byref, c_uint64, c_void_p
 from itertools import chain
 
 from ._errors import TooLarge
-from ._library import check, library
-
-Data = bytes | bytearray | memoryview
+from ._library import Data, check, library
 
 
 class _Source:

@@ -14,8 +14,35 @@ import unittest
 
 import bowline
 
-PAGE = pathlib.Path(__file__).parents[2] / "docs/learn/PYTHON.md"
-ECHO, CLIENT, TWO_ON_UDP = re.findall(r"```python\n(.*?)```", PAGE.read_text(), re.DOTALL)[:3]
+ECHO = '''import bowline
+
+with bowline.Engine(name="b", device="host:echo", address="10.0.0.2/24", peers={"a": "10.0.0.1"}) as engine:
+    while not engine.stop_requested():  # by `bowline ctl stop`
+        for item in engine.poll(timeout=None):
+            if isinstance(item, bowline.Message):
+                item.peer.send(item.data)
+'''
+CLIENT = '''import bowline
+
+with bowline.Engine(name="a", device="host:echo", address="10.0.0.1/24", peers={"b": "10.0.0.2"}) as engine:
+    b = engine.peer("b")
+    b.send_many([b"one", b"two"])
+    while b.status().delivered < 2:
+        for item in engine.poll(timeout=1):
+            if isinstance(item, bowline.Message):
+                print(item.data)
+'''
+TWO_ON_UDP = '''import bowline
+
+keys = {"device": "udp", "address": "127.0.0.1"}
+with (bowline.Engine(name="a", port=7727, peers={"b": "localhost:7728"}, **keys) as a,
+      bowline.Engine(name="b", port=7728, peers={"a": "localhost:7727"}, **keys) as b):
+    a.peer("b").send(b"hello")
+    while a.peer("b").status().handled < 1:
+        for item in a.poll() + b.poll(timeout=0.001):
+            if isinstance(item, bowline.Message):
+                print(item.data)
+'''
 
 
 def node(device, **keys):
@@ -38,7 +65,7 @@ class PackageTest(unittest.TestCase):
         self.folder = self.enterContext(tempfile.TemporaryDirectory())
         self.device = f"host:{self.folder}/s"
 
-    def test_the_programs_of_the_manual(self):
+    def test_an_echo_is_stopped_by_ctl(self):
         echo = self.start(ECHO)
         self.assertEqual(self.start(CLIENT, stdout=subprocess.PIPE).communicate(timeout=30)[0], b"b'one'\nb'two'\n")
         subprocess.run([os.environ["BOWLINE"], "ctl", "--name", "b", "stop"], check=True, timeout=30)

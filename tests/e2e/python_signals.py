@@ -101,6 +101,18 @@ class Signals(unittest.TestCase):
                         self.assertLessEqual(len(heard), 2)
                     self.assertEqual(read_up_to(engine, sent[-1], heard), list(sent))
 
+    def test_an_interrupted_loop_or_wait_loses_nothing(self):
+        def loop_and_wait(heard):
+            heard += numbers_in([next(iter(engine))])
+            engine._node.pause(0)  # as a send that waits does: it puts the rest back
+
+        with node() as engine:
+            me = engine.peer("a")
+            for moment in moments(interrupt):
+                sent, heard = me.send_many([b"one", b"two", b"three"]), []
+                moment.run(loop_and_wait, heard)
+                self.assertEqual(read_up_to(engine, sent[-1], heard), list(sent))
+
     def test_a_handler_may_poll(self):
         heard = []
         with node() as engine:

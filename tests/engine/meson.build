@@ -126,8 +126,4 @@ if dpdk.found()
     env: ['BOWLINE_LIBRARY=' + shared_lib.full_path()],
     depends: shared_lib,
     suite: 'dpdk', timeout: 120)
-  test('python-example', python, args: [files('../../examples/python/hello.py'), '--self-test'],
-    env: ['BOWLINE_LIBRARY=' + shared_lib.full_path()],
-    depends: shared_lib,
-    suite: 'dpdk', timeout: 60)
 endif

@@ -1,0 +1,16 @@
+# The package from the tree, on this build's library. tests/e2e/python.sh has its older tests, on an installed package.
+environment = [
+  'BOWLINE=' + bowline.full_path(),
+  'BOWLINE_LIBRARY=' + shared_lib.full_path(),
+  'PYTHONPATH=' + meson.project_source_root() / 'python',
+  'PYTHONDONTWRITEBYTECODE=1',
+]
+if is_complete
+  foreach part : ['asyncio', 'engine', 'programs', 'requests', 'surface', 'threads']
+    test('python-' + part, python, args: files(part + '_test.py'), env: environment, depends: [bowline, shared_lib],
+      suite: 'dpdk', timeout: 180)
+  endforeach
+elif not (dpdk.found() or curl.found() or prometheus.found() or is_sanitized)
+  test('python-wheel', files('wheel.sh'), args: shared_lib, env: environment[0], depends: bowline, suite: 'small',
+    timeout: 180)
+endif

@@ -1,0 +1,68 @@
+"""The programs of the manual, the examples and the benchmark, as processes."""
+
+import os
+import pathlib
+import re
+import signal
+import subprocess
+import sys
+import unittest
+
+from nodes import PATIENCE, Case
+
+ROOT = pathlib.Path(__file__).parents[2]
+
+
+class Programs(Case):
+    def start(self, *arguments, python=sys.executable):
+        process = self.enterContext(subprocess.Popen([python, *map(str, arguments)], stdout=subprocess.PIPE, text=True,
+                                                     env=dict(os.environ, XDG_RUNTIME_DIR=self.folder)))
+        self.addCleanup(process.kill)
+        return process
+
+    def output_of(self, process):
+        output = process.communicate(timeout=PATIENCE)[0]
+        self.assertEqual(process.returncode, 0)
+        return output
+
+
+class Manual(Programs):
+    def start_block(self, number):
+        blocks = re.findall(r"```python\n(.*?)```", (ROOT / "docs/learn/PYTHON.md").read_text(), re.DOTALL)
+        self.assertEqual(len(blocks), 3, "each needs a test")
+        return self.start("-c", blocks[number].replace(
+            'device="host"', f'device="host:{self.folder}/g", suspect_after="60s", control_socket="none"'))
+
+    def test_both_clients_talk_to_the_server(self):
+        self.start_block(0)
+        self.assertEqual(self.output_of(self.start_block(1)), "b'HELLO'\n")
+        self.assertEqual(self.output_of(self.start_block(2)), "[b'ONE', b'TWO']\nb'three'\n")
+
+
+class Examples(Programs):
+    def test_hello(self):
+        a, b = (self.start(ROOT / "examples/python/hello.py", name, f"host:{self.folder}/g") for name in "ab")
+        self.assertEqual([*map(self.output_of, (a, b))], ["message 1: hello from b\n", "message 1: hello from a\n"])
+
+    def test_prices(self):
+        command = ROOT / "examples/python/prices.py", "--device", f"host:{self.folder}/g"
+        # A test that is started in the background ignores SIGINT, and so would the server.
+        self.addCleanup(signal.signal, signal.SIGINT, signal.signal(signal.SIGINT, signal.default_int_handler))
+        server = self.start(*command)
+        for _ in range(5):  # with the default `suspect_after`, a second without a core fails a request
+            if "has failed" not in (output := self.output_of(self.start(*command, "ACME", "X"))):
+                break
+        self.assertEqual(output, "ACME 101.25\nX unknown\n")
+        server.send_signal(signal.SIGINT)
+        self.assertEqual(self.output_of(server), "")
+
+
+class Benchmark(Programs):
+    def test_it_compares_every_way(self):
+        output = self.output_of(self.start(ROOT / "bench/python/against_pyzmq.py", "--rounds", 1, "--batches", 4,
+                                           python="/usr/bin/python3"))  # the one that Debian's pyzmq belongs to
+        self.assertEqual(re.findall(r"(?m)^(\w+), .*?\s[\d,]+ +\d+\.\d\d ", output), ["pyzmq"] * 2 + ["bowline"] * 3)
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,80 @@
+"""Python has everything that C has: each function of the headers is called by the package, or has its twin there."""
+
+import functools
+import pathlib
+import re
+import unittest
+
+import bowline
+from bowline._library import SIGNATURES
+
+ROOT = pathlib.Path(__file__).parents[2]
+
+# The functions that the package does not call, by the name that does their job.
+TWINS = {
+    "Error": "status_text",
+    "Engine.__init__": "config_set_log",
+    "EventKind": "event_kind_text event_kind_name",
+    "Down": "down_text down_name",
+    "Event.uncertain": "certainty_text",
+    "Event.restarted": "event_restarted",
+    "Engine.poll": "engine_poll",
+    "Group.poll": "group_poll",
+    "Engine.__iter__": "engine_break_poll",  # `break`
+    "Group.__iter__": "group_break_poll",
+    "Engine.peers": "engine_peer_count",
+    "Engine.reload": "engine_reload_file",
+    "Peer.send_pieces": "peer_send_pieces",
+    "Sender.send": "sender_send",
+    "Fragment.remaining": "message_fragment",
+    # A Message owns its bytes.
+    "Message.data": "message_hold held_message_release held_message_data held_message_length",
+    "Message.number": "held_message_number",
+    "Message.peer": "held_message_peer",
+    # Cancelling the task cancels the request.
+    "Peer.request": "requests_create requests_destroy requests_send requests_cancel requests_on_message "
+                    "requests_on_event requests_expire requests_time_left",
+    "RequestFailed": "requests_certainty",
+    "Request.of": "message_request",
+    "Request.reply": "peer_reply",
+}
+
+
+def header(name):
+    return re.sub(r"/\*.*?\*/", "", (ROOT / "include/bowline" / name).read_text(), flags=re.DOTALL)
+
+
+def enumerators(prefix):
+    return {name: int(value) for name, value in re.findall(rf"\b{prefix}(\w+) = (\d+)", header("bowline.h"))}
+
+
+class Surface(unittest.TestCase):
+    def test_every_function_is_called_or_has_a_twin(self):
+        declared = set(re.findall(r"\bbowline_(\w+)\(", header("bowline.h") + header("batch.h")))
+        self.assertGreater(len(declared), 90)
+        self.assertEqual(declared, {*SIGNATURES, *" ".join(TWINS.values()).split()},
+                         "give a new function its Python in python/bowline/, or name its twin in this file")
+        for twin in TWINS:
+            functools.reduce(getattr, twin.split("."), bowline)
+
+    def test_what_is_declared_is_called(self):
+        code = "".join(path.read_text() for path in (ROOT / "python/bowline").glob("*.py"))
+        of_lanes = [f"{kind}_{name}" for kind in ("engine", "group")
+                    for name in ("collect", "confirm", "put_back", "wait", "descriptor")]
+        self.assertEqual([name for name in SIGNATURES if name not in of_lanes
+                          and not re.search(rf'\.bowline_{name}\b|new_handle\("{name}"\)', code)], [])
+
+    def test_the_declarations_have_as_many_arguments_as_the_headers(self):
+        for name, arguments in re.findall(r"\bbowline_(\w+)\((.*?)\);", header("bowline.h") + header("batch.h"), re.S):
+            if name in SIGNATURES:
+                count = 0 if arguments == "void" else arguments.count(",") + 1
+                self.assertEqual(len(SIGNATURES[name]) - 1, count, name)
+
+    def test_the_enumerations_agree(self):
+        self.assertEqual({kind.name: kind.value for kind in bowline.EventKind},
+                         {**enumerators("BOWLINE_EVENT_"), "UNKNOWN": -1})
+        self.assertEqual({down.name: down.value for down in bowline.Down}, enumerators("BOWLINE_DOWN_"))
+
+
+if __name__ == "__main__":
+    unittest.main()
