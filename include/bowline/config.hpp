@@ -317,7 +317,7 @@ struct [[gnu::abi_tag("v3")]] Config {
 
 /// A difference between the running configuration and a new one.
 struct ConfigChange {
-    std::string what = {};       ///< `log_level: warning -> debug`, `peer 'c' at 10.0.0.3 is new`
+    std::string what = {};       ///< `log_level: warning -> debug`, ``peer 'c' at 10.0.0.3 is new``
     bool needs_restart = false;  ///< cannot be applied to a running engine
 };
 

@@ -5,8 +5,9 @@
 
 In a block ```console, what follows `# ` or `$ ` is typed into a terminal, `^C` is Ctrl-C, and the other lines must appear
 in the output, in order; numbers, times and sizes may differ, and `…` matches anything. ```console terminal-2 selects
-a second terminal. A block ```toml FILE is saved as FILE. ```console build is skipped: the caller
-has already built. Every command must succeed. A terminal whose prompt is `$ ` has no privilege.
+a second terminal. A block ```toml FILE is saved as FILE, and so are C++ and Python.
+```console build is skipped: the caller has already built. Every command must succeed.
+A terminal whose prompt is `$ ` has no privilege.
 """
 
 import atexit
@@ -20,9 +21,9 @@ import sys
 import termios
 import time
 
-PATIENCE_S = 30
+PATIENCE_S = 120  # some pages compile
 BLOCK = re.compile(r"^```(\w+)(?: (\S+))?\n(.*?)^```$", re.MULTILINE | re.DOTALL)
-PROMPT = re.compile(r"<(\d+) ready>$")
+PROMPT = re.compile(r"<(\d+) ready>")  # a job in the background may write behind it
 # Root may still read the tree, which can be another user's.
 AS_USER = ["setpriv", "--bounding-set=-all,+dac_read_search", "--inh-caps=-all"] if os.geteuid() == 0 else []
 
@@ -109,7 +110,7 @@ def pattern_of(line):
 def main(page):
     terminals = {}
     for language, word, text in BLOCK.findall(open(page).read()):
-        if language == "toml" and word:
+        if language in ("toml", "cpp", "python") and word:
             with open(word, "w") as file:
                 file.write(text)
         if language != "console" or word == "build":

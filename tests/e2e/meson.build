@@ -39,6 +39,7 @@ e2e_seconds = {
   'security': 240,
   'seed_bugs': 180,
   'stop_signals': 120,
+  'tutorial': 400,
   'udp': 120,
   'udp_loopback': 300,
   'udp_network': 400,
@@ -50,7 +51,7 @@ e2e_seconds = {
 }
 e2e_alone = ['embedded', 'examples', 'goodput_under_loss', 'hugepage_setup', 'market_data', 'moody_card', 'peer_restart',
   'quick_start', 'stop_signals', 'workers']
-e2e_slow = ['clang', 'goodput_under_loss', 'packages', 'udp_loopback', 'udp_network', 'udp_released']
+e2e_slow = ['clang', 'goodput_under_loss', 'packages', 'tutorial', 'udp_loopback', 'udp_network', 'udp_released']
 e2e_devices = ['capture', 'embedded', 'interface_returns', 'kernel_devices', 'memif_cat', 'memif_faults', 'moody_card',
   'observe', 'unready_machine', 'veth_cat_loss', 'workers']
 # These need neither DPDK, etcd nor metrics.

@@ -2,7 +2,8 @@
 """Compiles the documents' C++ and C snippets against the public headers, without linking. Run in the project root.
 
 A page's snippets form one program, in order: types at file scope, statements in functions that can use what
-`BEFORE` declares. A snippet with a `main` is a program of its own. Errors name the page's line.
+`BEFORE` declares. A snippet with a `main` is a program of its own, and one that names its file is
+left to the test that follows its page. Errors name the page's line.
 """
 
 import pathlib

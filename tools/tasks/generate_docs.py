@@ -4,11 +4,18 @@
 import argparse
 import json
 import pathlib
+import re
+import shutil
+import subprocess
 import sys
 
+import api_pages
 import bench_page
 
 REPORT = pathlib.Path("bench/report.json")
+API = pathlib.Path("docs/reference/api")
+TUTORIAL = pathlib.Path("docs/learn/TUTORIAL.md")
+LISTING = re.compile(r"^(```(?:cpp|python) (\S+)\n).*?^```$", re.MULTILINE | re.DOTALL)
 
 Files = dict[pathlib.Path, str]
 
@@ -35,21 +42,40 @@ def figures(source: pathlib.Path) -> Files:
         sys.exit(f"{source}: expected the report.json that `bowline bench` writes: {error!r}")
 
 
+def reference() -> Files:
+    xml = pathlib.Path("build-docs/xml")
+    shutil.rmtree(xml.parent, ignore_errors=True)
+    if subprocess.run(["doxygen", "tools/tasks/Doxyfile"], check=False).returncode != 0:
+        sys.exit("Doxygen's warnings are errors: mend the comments that it names above")
+    return {API / name: text for name, text in api_pages.pages(xml, pathlib.Path("include")).items()}
+
+
+def tutorial() -> Files:
+    """A block that names a file gets that file's text."""
+    def listing(block: re.Match[str]) -> str:
+        return block.group(1) + (pathlib.Path("examples/tutorial") / block.group(2)).read_text() + "```"
+    return {TUTORIAL: LISTING.sub(listing, TUTORIAL.read_text())}
+
+
 def main() -> int:
     parser = argparse.ArgumentParser(prog="./run docs", description="Writes the generated parts of the manual.")
     parser.add_argument("--report", type=pathlib.Path, default=REPORT, metavar="FILE",
                         help=f"a report.json of `bowline bench`, which replaces {REPORT}")
     parser.add_argument("--check", action="store_true", help="change no page, and fail if one is out of date")
     options = parser.parse_args()
-    wanted = figures(options.report)
+    wanted = {**figures(options.report), **reference(), **tutorial()}
     stale = [path for path, text in wanted.items() if not path.exists() or path.read_text() != text]
+    stale += sorted(set(API.glob("*.md")) - set(wanted))
     for path in stale:
         if options.check:
             print(f"{path} is out of date: ./run docs")
-        else:
+        elif path in wanted:
             path.parent.mkdir(exist_ok=True)
             path.write_text(wanted[path])
             print(f"wrote {path}")
+        else:
+            path.unlink()
+            print(f"removed {path}")
     return 1 if stale and options.check else 0
 
 

@@ -1,0 +1,125 @@
+"""`./run docs` and its check, with the real Doxygen, on a tiny project."""
+
+import pathlib
+import shutil
+import subprocess
+import sys
+import tempfile
+import unittest
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+HEADER = """\
+namespace bowline {
+namespace detail {
+struct Hidden {};
+}
+/// Holds a<b.
+class Box {
+public:
+    /// How full.
+    enum class Fill {
+        empty,  ///< nothing | little
+        full,
+    };
+    int size = 4;  ///< in `bytes`
+    /// Puts one in.
+    ///
+    /// Thread: any.
+    template <typename T>
+    [[nodiscard]] bool put(T thing, T more = {}) const { return thing == more; }
+
+private:
+    friend struct detail::Hidden;
+    int secret_;
+};
+}
+"""
+PAGE = """\
+# bowline/box.hpp
+
+<!-- Generated from the headers by `./run docs`. -->
+
+## `Box`
+
+Holds a\\<b.
+
+| field | meaning |
+|---|---|
+| `int size = 4` | in `bytes` |
+
+### `Box::Fill`
+
+How full.
+
+| value | meaning |
+|---|---|
+| `empty` | nothing \\| little |
+| `full` |  |
+
+### `Box::put`
+
+```cpp
+template <typename T>
+bool put(T thing, T more = {}) const;
+```
+
+Puts one in.
+
+Thread: any.
+"""
+
+
+class GenerateDocs(unittest.TestCase):
+    def setUp(self):
+        self.root = pathlib.Path(tempfile.mkdtemp())
+        self.addCleanup(shutil.rmtree, self.root)
+        for name in ("README.md", "bench/report.json", "docs/reference/BENCHMARKING.md", "tools/tasks/Doxyfile"):
+            self.write(name, (ROOT / name).read_text())
+        self.write("include/bowline/box.hpp", HEADER)
+        self.write("examples/tutorial/a.cpp", "int a;\n")
+        self.write("docs/learn/TUTORIAL.md", "```cpp a.cpp\n```\n")
+        self.generate(0)
+
+    def write(self, name, text):
+        (self.root / name).parent.mkdir(parents=True, exist_ok=True)
+        (self.root / name).write_text(text)
+
+    def read(self, name):
+        return (self.root / name).read_text()
+
+    def generate(self, status, *arguments):
+        done = subprocess.run([sys.executable, ROOT / "tools/tasks/generate_docs.py", *arguments], cwd=self.root,
+                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
+        self.assertEqual(done.returncode, status, done.stdout)
+        return done.stdout
+
+    def test_pages_quote_what_is_public_and_the_listings(self):
+        self.assertEqual(self.read("docs/reference/api/box_hpp.md"), PAGE)
+        self.assertEqual(self.read("docs/learn/TUTORIAL.md"), "```cpp a.cpp\nint a;\n```\n")
+        self.assertEqual(self.generate(0, "--check"), "")
+
+    def test_the_check_names_each_page_that_differs_and_changes_none(self):
+        self.write("README.md", self.read("README.md").replace("round trip takes", "round trip takes only"))
+        self.write("docs/reference/latency.svg", "<svg/>")
+        self.write("include/bowline/box.hpp", HEADER.replace("= 4", "= 5"))
+        self.write("examples/tutorial/a.cpp", "int b;\n")
+        self.write("docs/reference/api/gone.md", "")
+        self.assertEqual([line.split()[0] for line in self.generate(1, "--check").splitlines()],
+                         ["README.md", "docs/reference/latency.svg", "docs/reference/api/box_hpp.md",
+                          "docs/learn/TUTORIAL.md", "docs/reference/api/gone.md"])
+        self.assertEqual(self.read("docs/reference/api/box_hpp.md"), PAGE)
+
+    def test_a_warning_of_doxygens_fails(self):
+        self.write("include/bowline/box.hpp", HEADER.replace("Thread: any.", "@param absent no such"))
+        self.assertIn("warnings are errors", self.generate(1, "--check"))
+
+    def test_a_type_without_a_comment_fails(self):
+        self.write("include/bowline/box.hpp", HEADER.replace("/// Holds a<b.\n", ""))
+        self.assertIn("include/bowline/box.hpp:5: Box has no comment", self.generate(1, "--check"))
+
+    def test_a_file_that_is_no_report_is_refused(self):
+        self.assertIn("README.md: expected the report.json", self.generate(1, "--report", "README.md"))
+
+
+if __name__ == "__main__":
+    unittest.main()
