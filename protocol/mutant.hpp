@@ -59,7 +59,7 @@ enum class Mutant : std::uint8_t {
     r9_own_pause_counts,         ///< a node gives up after a pause of its own
     // R10: bounds
     r10_no_window_bound,  ///< both sender and receiver ignore the receive window
-    // R11: only what is proved counts
+    // R11: only what is authenticated counts
     r11_nonce_reused,         ///< a retransmission does not get a fresh counter
     r11_header_left_out,      ///< the authentication tag does not cover the header
     r11_no_replay_window,     ///< a copy of a packet is accepted again

@@ -382,7 +382,7 @@ bowline_status bowline_peer_rotate(bowline_peer* peer);
 /** Drops the association with the peer and all state of its stream. See Peer::forget in engine.hpp. */
 bowline_status bowline_peer_forget(bowline_peer* peer);
 
-/** If `on`, the handler gets this peer's long messages packet by packet, without the copy that puts them together. */
+/** If `on`, the handler gets this peer's long messages packet by packet, without reassembling them. */
 bowline_status bowline_peer_deliver_fragments(bowline_peer* peer, int on);
 /**
  * In a handler: whether these bytes begin their message, and how many more of it follow. A message has arrived only

@@ -169,7 +169,7 @@ public:
     SendResult send(std::span<const std::byte> bytes);
     /// The same for text.
     SendResult send(std::string_view text) { return send(std::as_bytes(std::span(text.data(), text.size()))); }
-    /// Sends the pieces as one message. Above claim_max() they are first copied together on the heap.
+    /// Sends the pieces as one message. Above claim_max() they are first concatenated on the heap.
     SendResult send_pieces(std::span<const Piece> pieces);
     /// The same for a list in braces.
     SendResult send_pieces(std::initializer_list<Piece> pieces) {
@@ -190,7 +190,7 @@ public:
     /// it waits for one turn of the worker. See also the key `expire_after`.
     bool withdraw(std::uint64_t number);
 
-    /// Delivers this peer's long messages packet by packet, where they arrived, instead of copying them together first.
+    /// Delivers this peer's long messages packet by packet, where they arrived, instead of reassembling them first.
     /// The handler gets one Message for each fragment: see Message::remaining(). Applies from the next message that
     /// poll() has not begun to read. Errors: wrong thread, engine stopping.
     Result<void> deliver_fragments(bool on = true);
