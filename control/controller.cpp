@@ -1,6 +1,7 @@
 #include "control/controller.hpp"
 
 #include <algorithm>
+#include <type_traits>
 #include <utility>
 
 #include <fmt/format.h>
@@ -63,12 +64,13 @@ Controller::Controller(const protocol::Settings& settings, const LocalNode& loca
       link_(make_link(activity.size())),
       liveness_(settings, activity, counters_),
       due_(activity.size()),
-      command_storage_(kCommandsMax),
+      command_storage_(std::make_unique_for_overwrite<std::byte[]>(kCommandsMax * sizeof(Command))),
       idle_(activity.size()),
       activity_(activity) {
     constexpr std::size_t peers_max = 0x7FFF;  // 16-bit slot numbers, two per peer
     BOWLINE_CHECK(peers.size() <= activity.size() && activity.size() <= peers_max);
-    commands_.attach(command_storage_);
+    static_assert(std::is_trivially_copyable_v<Command> && alignof(Command) <= __STDCPP_DEFAULT_NEW_ALIGNMENT__);
+    commands_.attach({static_cast<Command*>(static_cast<void*>(command_storage_.get())), kCommandsMax});
     peers_.reserve(activity.size());
     for (const PeerSpec& spec : peers) {
         const auto index = static_cast<PeerIndex>(peers_.size());
@@ -445,6 +447,7 @@ bool Controller::poll_command(Command& command) {
     command = commands_.front();
     if (command.kind == Command::Kind::put_keys) protocol::wipe(commands_.front().keys);
     commands_.pop();
+    if (commands_.empty()) commands_.clear();
     return true;
 }
 

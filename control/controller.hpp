@@ -352,7 +352,8 @@ private:
     std::uint64_t peers_version_ = 0;
     DeadlineQueue due_;  ///< peers that need service()
 
-    std::vector<dataplane::Command> command_storage_;
+    /// Not initialized, and used from its start whenever the queue is empty: only the longest burst costs memory.
+    std::unique_ptr<std::byte[]> command_storage_;
     protocol::RingQueue<dataplane::Command> commands_;
 
     WarningFilter warnings_;

@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <memory_resource>
 #include <vector>
 
 #include "dataplane/receive_ring.hpp"
@@ -13,23 +14,23 @@ namespace bowline::dataplane {
 /// Storage for a peer's send window and queue when its few built-in entries are not enough.
 struct SendingWindow {
     /// Allocates, but touches nothing: see prepare().
-    explicit SendingWindow(const protocol::Settings& settings);
+    SendingWindow(const protocol::Settings& settings, std::pmr::memory_resource& memory);
     /// Before the first use. Allocates nothing.
     void prepare();
     [[nodiscard]] protocol::SendStream::Storage storage() { return {.window = sent, .resent = resent, .lost = lost}; }
 
-    std::vector<protocol::SentPacket> sent;
-    std::vector<protocol::LossDetector::Resent> resent;
-    std::vector<protocol::Seqno> lost;
+    std::pmr::vector<protocol::SentPacket> sent;
+    std::pmr::vector<protocol::LossDetector::Resent> resent;
+    std::pmr::vector<protocol::Seqno> lost;
     bool is_prepared = false;
 };
 
 /// The receive counterpart of SendingWindow. Its bits are clear whenever it is not lent.
 struct ReceivingWindow {
-    explicit ReceivingWindow(const protocol::Settings& settings);
+    ReceivingWindow(const protocol::Settings& settings, std::pmr::memory_resource& memory);
     void prepare();
 
-    std::vector<ReceiveRing::Slot> slots;
+    std::pmr::vector<ReceiveRing::Slot> slots;
     std::vector<std::uint64_t> bits;
     bool is_prepared = false;
 };
@@ -65,6 +66,8 @@ private:
         return window;
     }
 
+    /// One block, since the heap would write a header before each array, and so touch a page of each.
+    std::pmr::monotonic_buffer_resource memory_;
     std::vector<SendingWindow> sending_;
     std::vector<ReceivingWindow> receiving_;
     std::vector<SendingWindow*> free_sending_;  ///< never exceeds its initial size, so returns do not allocate

@@ -3,6 +3,8 @@
 #include <cstdint>
 #include <utility>
 
+#include "engine/config/device.hpp"
+
 namespace bowline::detail {
 
 EngineState::EngineState(const Config& c)
@@ -12,7 +14,7 @@ EngineState::EngineState(const Config& c)
       peer_storage(std::make_unique<PeerState[]>(roster.capacity() + 1)),
       peers(peer_storage.get(), roster.capacity() + 1),
       holds(c.held_max, c.mode == Config::Mode::dedicated),
-      channels(c.workers, static_cast<std::uint16_t>(roster.capacity())) {
+      channels(c.workers, static_cast<std::uint16_t>(roster.capacity()), engine::has_host_device(c)) {
     owner.batch.engine = this;
     dataplane::PeerIndex index = 0;
     for (PeerState& peer : peers) {

@@ -29,7 +29,7 @@ Worker<P>::Worker(P& port, const WorkerConfig& config, SpscRing<Command>& comman
       activity_(activity),
       own_count_(count_own(config, config.peers - config.spare_peers)),
       windows_(config.settings, std::min<std::size_t>(count_own(config, config.peers), config.full_windows),
-               std::max<std::size_t>(own_count_, 1), counters_),
+               config.readies_windows ? std::max<std::size_t>(own_count_, 1) : 0, counters_),
       own_windows_(settings_to_itself(config.settings), 1, 1, counters_),
       peer_memory_(count_own(config, config.peers) + std::size_t{1}),
       tags_(config.peers),

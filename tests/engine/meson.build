@@ -106,6 +106,8 @@ test('c-api', c_api_test, suite: api_suites + 'devices', timeout: 120)
 
 if not is_sanitized
   # MALLOC_PERTURB_ would touch all that is allocated.
+  test('crowd', executable('crowd-test', 'crowd_test.cpp', kwargs: as_a_program), args: '6',
+    env: 'MALLOC_PERTURB_=0', suite: ['dpdk', 'slow'], timeout: 300)
   test('trim', executable('trim-tests', 'lifecycle/trim_test.cpp', kwargs: as_a_program),
     env: 'MALLOC_PERTURB_=0', suite: ['dpdk', 'slow'], timeout: 300)
   test('footprint', executable('footprint-test', 'footprint_test.c',
