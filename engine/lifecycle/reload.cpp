@@ -85,13 +85,13 @@ Result<std::vector<control::PeerChange>> changes_of(const EngineState& engine, c
 }
 
 /// With `views = "host"` the folder says who the peers are, and one in the configuration is only waited for.
-Result<std::vector<control::PeerChange>> expect_all(engine::Roster& roster, const std::vector<PeerConfig>& wanted) {
+Result<void> expect_all(engine::Roster& roster, const std::vector<PeerConfig>& wanted) {
     for (const PeerConfig& peer : wanted) {
         if (const Result<PeerIndex> number = roster.find_or_expect(peer.name); !number) {
             return number.error();
         }
     }
-    return std::vector<control::PeerChange>();
+    return {};
 }
 
 /// Checks that the existing packet pool is large enough for this many peers.
@@ -115,7 +115,7 @@ Result<std::vector<ConfigChange>> apply_config(EngineState& engine, const Config
         return configuration_error(valid.error().message + ", given that keys which need a restart keep their values");
     }
     Result<std::vector<control::PeerChange>> changes =
-        engine.roster.follows_folder() ? expect_all(engine.roster, merged.peers) : changes_of(engine, merged.peers);
+        engine.roster.follows_folder() ? std::vector<control::PeerChange>() : changes_of(engine, merged.peers);
     if (!changes) {
         return changes.error();
     }
@@ -127,6 +127,11 @@ Result<std::vector<ConfigChange>> apply_config(EngineState& engine, const Config
             return loaded.error();
         }
         keyring = *std::move(loaded);
+    }
+    if (engine.roster.follows_folder()) {
+        if (Result<void> expected = expect_all(engine.roster, merged.peers); !expected) {
+            return expected.error();
+        }
     }
     if (!changes->empty() || keyring) {
         if (Result<void> enough = check_packets(engine, merged); !enough) {

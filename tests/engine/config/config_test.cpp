@@ -4,9 +4,13 @@
 #include <filesystem>
 #include <fstream>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include <gtest/gtest.h>
 #include <unistd.h>
+
+#include "engine/config/keys.hpp"
 
 namespace bowline {
 namespace {
@@ -335,6 +339,39 @@ TEST(ConfigValidate, WantsRoomForFlowBasedScaling) {
                   c.swift_fs_max_cwnd_milli = 100'000;
               }),
               "key 'swift_fs_max_cwnd': 100 is less than twice 'swift_fs_min_cwnd' (50.5)");
+}
+
+Config without_address(const std::string& more = "") {
+    const Result<Config> config = Config::parse("name = 'a'\ndevice = 'host'\n" + more, "a.toml");
+    EXPECT_TRUE(config) << config.error().message;
+    return config ? *config : Config();
+}
+
+TEST(ConfigOnHost, ANameIsEnoughAndThenEverybodyIsAPeer) {
+    Config config = without_address("[[peer]]\nname = 'b'\n[[peer]]\nname = 'c'");
+    EXPECT_TRUE(config.set("peer", "d"));
+    EXPECT_EQ(message_of(config.set("peer", "b")), "key 'peer': peer 'b' is configured twice");
+    EXPECT_TRUE(config.validate());
+    EXPECT_EQ(config.peers.size(), 3U);
+    const engine::Key& views = *engine::find_key("views");
+    EXPECT_EQ(engine::value_text(config, views), "host");
+    EXPECT_EQ(engine::value_text(without_address("address = '10.0.0.1/24'"), views), "static");
+    EXPECT_EQ(engine::value_text(without_address("views = 'static'"), views), "static");
+}
+
+TEST(ConfigOnHost, SaysWhatNeedsAnAddressAndWhatCannotHaveOne) {
+    for (const auto& [more, expected] : std::vector<std::pair<std::string, std::string>>{
+             {"[[peer]]\nname = 'b'\naddress = '10.0.0.2'", "key 'address' is missing: peer 'b' has an address"},
+             {"gateway = '10.0.0.254'", "key 'address' is missing: only a node with an address has a 'gateway'"},
+             {"views = 'etcd'", "key 'address' is missing: views = 'etcd' publishes it"},
+             {"[[peer]]\nname = 'b'\nmac = '02:00:00:00:00:02'", "peer 'b': it is found by its name"},
+             {"[[peer]]\nname = 'a'", "peer 'a': this is this node's own name"},
+             {"views = 'host'\naddress = '10.0.0.1/24'", "key 'views': 'host' is for nodes that find each other"}}) {
+        EXPECT_EQ(message_of(without_address(more).validate()).substr(0, expected.size()), expected);
+    }
+    Config late = without_address("[[peer]]\nname = 'b'");
+    late.address = "10.0.0.1/24";
+    EXPECT_TRUE(message_of(late.validate()).starts_with("peer 'b': address must be"));
 }
 
 }  // namespace
