@@ -29,8 +29,8 @@ Where a running node listens for \fBbowline ctl\fR, unless another path is confi
 Two nodes that share memory, in two terminals:
 .PP
 .nf
-bowline echo \-\-name b \-\-device host \-\-address 10.0.0.2/24 \-\-peer a=10.0.0.1
-bowline ping b \-\-name a \-\-device host \-\-address 10.0.0.1/24 \-\-peer b=10.0.0.2
+bowline echo \-\-device host \-\-name b
+bowline ping b \-\-device host \-\-name a
 .fi
 .PP
 Two machines, through the kernel's sockets and without a privilege:

@@ -143,7 +143,7 @@ struct [[gnu::abi_tag("v3")]] Config {
     std::uint32_t mtu = 1500;   ///< maximum IP packet size in bytes; 0: "auto", what the device takes
     std::uint16_t vlan = 0;     ///< 802.1Q id, 0: none
     std::vector<PeerConfig> peers = {};  ///< not needed on `host` or with etcd
-    std::uint16_t peers_max = 0;         ///< peer capacity, including peers added later; 0: initial count + 16
+    std::uint16_t peers_max = 0;         ///< peer capacity, later ones included; 0: `peers` and 16 to 256 more
 
     Mode mode = Mode::inline_;                ///< which thread runs the worker
     std::uint16_t workers = 1;                ///< dedicated mode; each has a device queue pair and a share of the peers

@@ -68,8 +68,8 @@ contained() {
         env "$(recipe ENV)" bowline "$@" --device host:/run/shared
 }
 in_machine sh -c "$(recipe RUN)"
-start echo contained echo --once --name b --address 10.0.0.2/24 --peer a=10.0.0.1
-start ping contained ping b --count 100 --name a --address 10.0.0.1/24 --peer b=10.0.0.2
+start echo contained echo --once --name b
+start ping contained ping b --count 100 --name a
 finish_ok ping 30
 finish_ok echo 30
 

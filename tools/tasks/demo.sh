@@ -23,15 +23,19 @@ use_hugepages() {
     hugepages_borrow 512 || printf 'Continuing with the available pages.\n'
 }
 
+# by_name NAME SUBCOMMAND ARGUMENTS…: runs a node that needs no address.
+by_name() {
+    exec env --default-signal=INT "$BOWLINE" "${@:2}" --device "host:$work/group" --name "$1"
+}
+
 # first → second | a → b, where b is outside.
 pass_along() {
-    local group=(--device "host:$work/group")
     start share ip netns exec "$net-a" "$BOWLINE" share --device af_packet:eth0 --host "$work/group" --sleep-after 50us
     start receiver on_veth b cat --from a --json
     mkfifo "$work/second.out"
     input=$work/second.out start sender on_host a cat --to b --json
-    start second "$BOWLINE" cat --from first "${group[@]}" --name second --address 10.77.0.12/24 --peer first=10.77.0.11
-    input=$1 start first "$BOWLINE" cat --to second "${group[@]}" --name first --address 10.77.0.11/24 --peer second=10.77.0.12
+    start second by_name second cat --from first
+    input=$1 start first by_name first cat --to second
     local name
     for name in first second sender receiver; do
         finish_ok "$name" 60
@@ -69,13 +73,13 @@ show_lossy_network() {
 # row SIZE: prints one table row, from a ping run and a flood run between two processes.
 row() {
     local size=$1
-    start echo on_host b echo
-    start ping on_host a ping b --size "$size" --time 1s --json
+    start echo by_name b echo
+    start ping by_name a ping b --size "$size" --time 1s --json
     finish_ok ping 30
     kill -TERM "${pids[echo]}"
     finish_ok echo 10
-    start sink on_host b sink
-    start flood on_host a flood b --size "$size" --time 1s --json
+    start sink by_name b sink
+    start flood by_name a flood b --size "$size" --time 1s --json
     finish_ok flood 30
     kill -TERM "${pids[sink]}"
     finish_ok sink 10
