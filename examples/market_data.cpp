@@ -1,10 +1,9 @@
-// Market data to 8 subscribers: `market_data publisher DEVICE` on one node, `market_data 1 DEVICE` to `market_data 8
-// DEVICE` on the others, all on one network (as root: `af_packet:eth1`).
+// Market data to any number of subscribers: run `market_data publish 2` in one terminal, which begins once two are
+// there, and `market_data subscribe NAME` in others.
 //
 // Each subscriber has its own stream, so a slow one delays no others. It also skips stale prices: under back-pressure
 // the publisher only records which instruments changed, and sends their latest prices once there is room (conflation).
 // Memory use is bounded however slow the subscriber is.
-#include <algorithm>
 #include <array>
 #include <bitset>
 #include <chrono>
@@ -16,162 +15,142 @@
 #include <numeric>
 #include <span>
 #include <string>
-#include <vector>
+#include <unordered_map>
 
 #include "bowline/bowline.hpp"
 
 namespace {
 
-constexpr std::size_t kInstruments = 200;
-constexpr int kSubscribers = 8;
-constexpr int kTicks = 200'000;
+constexpr std::uint32_t kInstruments = 200;
+constexpr std::uint32_t kTicks = 50'000;
 
+using Prices = std::array<std::uint32_t, kInstruments>;
+
+// An empty message ends the day.
 struct Tick {
-    std::uint32_t instrument;  // kInstruments: end of day
+    std::uint32_t instrument;
     std::uint32_t price;
 };
 
-class Publisher {
+unsigned long long sum_of(const Prices& prices) { return std::accumulate(prices.begin(), prices.end(), 0ULL); }
+
+// What a subscriber has yet to be told.
+class Backlog {
 public:
-    explicit Publisher(const std::vector<bowline::Peer>& peers) {
-        for (const bowline::Peer peer : peers) {
-            subscribers_.push_back({peer, {}, {}});
+    void mark(std::uint32_t instrument) {
+        if (!is_marked_.test(instrument)) {
+            is_marked_.set(instrument);
+            changed_.push_back(instrument);
         }
     }
-
-    void change(std::uint32_t instrument, std::uint32_t price) {
-        prices_.at(instrument) = price;
-        for (Subscriber& subscriber : subscribers_) {
-            subscriber.mark(instrument);
-        }
-    }
-
-    // Sends each subscriber as many pending updates as fit. Returns true if none remain.
-    bool publish() {
-        bool all = true;
-        for (Subscriber& subscriber : subscribers_) {
-            while (!subscriber.changed.empty()) {
-                const std::uint32_t instrument = subscriber.changed.front();
-                const Tick tick{.instrument = instrument, .price = prices_.at(instrument)};
-                if (!subscriber.peer.send(std::as_bytes(std::span(&tick, 1)))) {
-                    all = false;
-                    break;
-                }
-                subscriber.changed.pop_front();
-                subscriber.is_marked.reset(instrument);
-                ++sent_;
+    // Sends as many updates as fit. Returns true if none remain.
+    bool send(bowline::Peer to, const Prices& prices) {
+        for (; !changed_.empty(); changed_.pop_front()) {
+            const Tick tick{.instrument = changed_.front(), .price = prices.at(changed_.front())};
+            if (!to.send(std::as_bytes(std::span(&tick, 1)))) {
+                return false;
             }
+            is_marked_.reset(tick.instrument);
         }
-        return all;
+        return true;
+    }
+
+private:
+    std::deque<std::uint32_t> changed_;  // in order of first change, no duplicates
+    std::bitset<kInstruments> is_marked_;
+};
+
+struct Publisher {
+    void change(std::uint32_t instrument, std::uint32_t price) {
+        prices.at(instrument) = price;
+        for (auto& [peer, backlog] : subscribers) {
+            backlog.mark(instrument);
+            backlog.send(peer, prices);
+        }
+    }
+    // Returns true once every subscriber has been sent its last prices and the end.
+    bool end_day() {
+        for (auto next = subscribers.begin(); next != subscribers.end();) {
+            bowline::Peer peer = next->first;
+            next = next->second.send(peer, prices) && peer.send("") ? subscribers.erase(next) : ++next;
+        }
+        return subscribers.empty();
     }
 
     void on_message(const bowline::Message&) {}
     void on_event(const bowline::Event& event) {
-        for (Subscriber& subscriber : subscribers_) {
-            if (subscriber.peer == event.peer && event.kind == bowline::Event::Kind::peer_up) {
-                std::printf("%s is there\n", std::string(event.peer.name()).c_str());
-                subscriber.mark_all();
-                ++present_;
+        if (event.kind == bowline::Event::Kind::peer_up) {
+            std::printf("%s is there\n", std::string(event.peer.name()).c_str());
+            // Whether it is new, back or restarted, it may have missed any price.
+            for (std::uint32_t instrument = 0; instrument < kInstruments; ++instrument) {
+                subscribers[event.peer].mark(instrument);
             }
+        } else if (event.kind == bowline::Event::Kind::peer_down && event.down != bowline::Event::Down::silent) {
+            subscribers.erase(event.peer);  // a silent one may only be slow
         }
     }
-    [[nodiscard]] int present() const { return present_; }
-    [[nodiscard]] std::uint64_t sent() const { return sent_; }
 
-private:
-    struct Subscriber {
-        bowline::Peer peer;
-        std::deque<std::uint32_t> changed;  // instruments in order of first change, no duplicates
-        std::bitset<kInstruments + 1> is_marked;
-
-        void mark(std::uint32_t instrument) {
-            if (!is_marked.test(instrument)) {
-                is_marked.set(instrument);
-                changed.push_back(instrument);
-            }
-        }
-        // A subscriber that returns or restarts may have missed any price, so it gets them all. They go to the front of
-        // the queue, so that the end-of-day marker stays last.
-        void mark_all() {
-            for (std::uint32_t instrument = kInstruments + 1; instrument-- > 0;) {
-                if (!is_marked.test(instrument)) {
-                    is_marked.set(instrument);
-                    changed.push_front(instrument);
-                }
-            }
-        }
-    };
-    std::vector<Subscriber> subscribers_;
-    std::array<std::uint32_t, kInstruments + 1> prices_{};
-    int present_ = 0;
-    std::uint64_t sent_ = 0;
+    Prices prices{};
+    std::unordered_map<bowline::Peer, Backlog> subscribers;
 };
 
-void publish(bowline::Engine& engine) {
-    Publisher publisher(engine.peers());
-    while (publisher.present() < kSubscribers && engine.wait()) {
+void publish(bowline::Engine& engine, std::size_t subscribers) {
+    Publisher publisher;
+    while (publisher.subscribers.size() < subscribers && engine.wait()) {
         engine.poll(publisher);
     }
-    std::uint64_t sum = 0;
-    std::array<std::uint32_t, kInstruments> last{};
     for (std::uint32_t tick = 1; tick <= kTicks; ++tick) {
-        const std::uint32_t instrument = tick * 7919 % kInstruments;
-        sum += tick - last.at(instrument);
-        last.at(instrument) = tick;
-        publisher.change(instrument, tick);
-        publisher.publish();
+        publisher.change(tick * 7919 % kInstruments, tick);
         engine.poll(publisher);
     }
-    publisher.change(kInstruments, 1);
-    while (!publisher.publish() && engine.wait()) {  // wakes when there is room again
-        engine.poll(publisher);
+    const auto closing_time = std::chrono::steady_clock::now() + std::chrono::minutes(1);
+    while (!publisher.end_day() && std::chrono::steady_clock::now() < closing_time) {
+        if (engine.wait_for(std::chrono::seconds(1))) {  // wakes when there is room again
+            engine.poll(publisher);
+        }
     }
     engine.stop(publisher, std::chrono::seconds(10));
-    std::printf("%d changes of price, %llu messages to %d subscribers, sum of the last prices %llu\n", kTicks,
-                static_cast<unsigned long long>(publisher.sent()), kSubscribers, static_cast<unsigned long long>(sum));
+    std::printf("%u changes of price, sum of the last prices %llu\n", kTicks, sum_of(publisher.prices));
 }
 
 void subscribe(bowline::Engine& engine) {
-    std::array<std::uint32_t, kInstruments + 1> prices{};
-    unsigned long long ticks = 0;
-    while (prices.back() == 0 && engine.wait()) {
-        engine.poll([&](const bowline::Message& message) {
-            Tick tick{};
-            std::memcpy(&tick, message.bytes().data(), std::min(sizeof tick, message.bytes().size()));
-            if (message.bytes().size() == sizeof tick && tick.instrument < prices.size()) {
+    Prices prices{};
+    unsigned ticks = 0;
+    bool has_ended = false;
+    const auto on_tick = [&](const bowline::Message& message) {
+        has_ended = message.bytes().empty();
+        if (Tick tick{}; message.bytes().size() == sizeof tick) {
+            std::memcpy(&tick, message.bytes().data(), sizeof tick);
+            if (tick.instrument < kInstruments) {
                 prices[tick.instrument] = tick.price;  // delivery is in order, so this is the latest
                 ++ticks;
             }
-        });
+        }
+    };
+    while (!has_ended && engine.wait()) {
+        engine.poll(on_tick);
     }
-    std::printf("%llu messages, sum of the last prices %llu\n", ticks,
-                std::accumulate(prices.begin(), prices.end() - 1, 0ULL));
+    std::printf("%u messages, sum of the last prices %llu\n", ticks, sum_of(prices));
 }
 
 }  // namespace
 
 int main(int argc, char** argv) {
-    const std::string role = argc == 3 ? argv[1] : "";
-    const int number = std::atoi(role.c_str());
-    if (role != "publisher" && (number < 1 || number > kSubscribers)) {
-        std::fprintf(stderr, "usage: market_data publisher|1..%d DEVICE\n", kSubscribers);
+    const std::string role = argc > 2 ? argv[1] : "";
+    if (role != "publish" && role != "subscribe") {
+        std::fprintf(stderr,
+                     "usage: market_data publish SUBSCRIBERS [host:GROUP]\n"
+                     "       market_data subscribe NAME [host:GROUP]\n");
         return 2;
     }
-    const auto address = [](int node) { return "10.0.0." + std::to_string(100 + node); };
-    bowline::Config config;
-    config.name = role == "publisher" ? role : "subscriber" + role;
-    config.address = address(number) + "/24";
-    config.device = argv[2];
-    if (number != 0) {
-        config.peers = {{"publisher", address(0)}};
-    }
-    for (int i = 1; number == 0 && i <= kSubscribers; ++i) {
-        config.peers.push_back({"subscriber" + std::to_string(i), address(i)});
-    }
-    auto engine = bowline::Engine::start(config);
+    // A group of its own, since whoever joins it is a subscriber. Short queues, since a price ages in them.
+    auto engine = bowline::Engine::start({.name = role == "publish" ? "publisher" : argv[2],
+                                          .device = argc > 3 ? argv[3] : "host:market",
+                                          .window = 8,
+                                          .send_queue = 8});
     if (!engine) {
         std::fprintf(stderr, "market_data: %s\n", engine.error().message.c_str());
         return 1;
     }
-    number == 0 ? publish(*engine) : subscribe(*engine);
+    role == "publish" ? publish(*engine, std::strtoul(argv[2], nullptr, 10)) : subscribe(*engine);
 }

@@ -1,5 +1,5 @@
 // Books orders exactly once, even if the exchange crashes. Run `order_gateway exchange JOURNAL` in one terminal and
-// `order_gateway gateway` in another; kill the exchange (kill -9) and restart it as often as you like.
+// `order_gateway gateway 1000000` in another; kill the exchange (kill -9) and restart it as often as you like.
 //
 // While both processes are alive, Bowline delivers every message exactly once. Each order is a request, so when the
 // exchange dies, the gateway learns which orders were open. It flags those as possible resends, and the exchange checks
@@ -10,9 +10,9 @@
 #include <cstdio>
 #include <cstdlib>
 #include <cstring>
-#include <deque>
 #include <fstream>
 #include <map>
+#include <optional>
 #include <string>
 #include <unordered_set>
 
@@ -37,22 +37,23 @@ int run_exchange(bowline::Engine& engine, const char* path) {
         booked.insert(id);
     }
     std::ofstream journal(path, std::ios::app);
-    std::deque<bowline::Request> unconfirmed;
-    while (journal && interrupted == 0 && !engine.stop_requested() && engine.wait()) {
-        engine.poll([&](const bowline::Message& message) {
-            const std::optional<bowline::Request> request = bowline::Request::from(message);
-            if (Order order{}; request && request->bytes.size() == sizeof order) {
-                std::memcpy(&order, request->bytes.data(), sizeof order);
-                if (order.possible_resend == 0 || !booked.contains(order.id)) {
-                    journal << order.id << ' ' << order.quantity << '\n' << std::flush;
-                    booked.insert(order.id);
-                }
-                unconfirmed.push_back(*request);
+    const auto book = [&](const bowline::Message& message) {
+        const std::optional<bowline::Request> request = bowline::Request::from(message);
+        if (Order order{}; request && request->bytes.size() == sizeof order) {
+            std::memcpy(&order, request->bytes.data(), sizeof order);
+            if (order.possible_resend == 0 || !booked.contains(order.id)) {
+                journal << order.id << ' ' << order.quantity << '\n' << std::flush;
+                booked.insert(order.id);
             }
-        });
-        while (journal && !unconfirmed.empty() && unconfirmed.front().reply("booked")) {
-            unconfirmed.pop_front();
+            if (journal) {
+                request->answer("booked");
+            } else {
+                engine.break_poll();  // the gateway is told that the orders behind this one were not delivered
+            }
         }
+    };
+    while (journal && interrupted == 0 && !engine.stop_requested() && engine.wait()) {
+        engine.poll(book);
     }
     if (!journal) {
         std::fprintf(stderr, "order_gateway: cannot write %s\n", path);
@@ -60,12 +61,11 @@ int run_exchange(bowline::Engine& engine, const char* path) {
     return journal ? 0 : 1;
 }
 
-int run_gateway(bowline::Engine& engine, std::uint64_t orders) {
+int run_gateway(bowline::Engine& engine, bowline::Peer exchange, std::uint64_t orders) {
     std::map<std::uint64_t, Order> waiting;  // by id, so that resends go first and in order
     for (std::uint64_t id = 1; id <= orders; ++id) {
         waiting[id] = {.id = id, .quantity = id % 100 + 1, .possible_resend = 0};
     }
-    const bowline::Peer exchange = engine.peers().front();
     bowline::Requests requests(64);  // limits how many orders are in doubt if the exchange dies
     unsigned long long confirmed = 0;
     unsigned long long resent = 0;
@@ -79,12 +79,14 @@ int run_gateway(bowline::Engine& engine, std::uint64_t orders) {
         };
         return requests.send(exchange, {&order, sizeof order}, std::chrono::seconds(10), on_reply);
     };
-    while (confirmed < orders && interrupted == 0 && !engine.stop_requested() && engine.wait(requests.time_left())) {
-        engine.poll(requests);
-        requests.expire();
+    while (confirmed < orders && interrupted == 0 && !engine.stop_requested()) {
         while (!waiting.empty() && submit(waiting.begin()->second)) {
             waiting.erase(waiting.begin());
         }
+        if (engine.wait_for(requests.time_left())) {
+            engine.poll(requests);
+        }
+        requests.expire();
     }
     std::printf("%llu orders confirmed, %llu sent again\n", confirmed, resent);
     return confirmed == orders ? 0 : 1;
@@ -97,23 +99,19 @@ int main(int argc, char** argv) {
     const bool is_exchange = role == "exchange";
     if (!is_exchange && role != "gateway") {
         std::fprintf(stderr,
-                     "usage: order_gateway exchange JOURNAL [DEVICE]\n"
-                     "       order_gateway gateway ORDERS [DEVICE]\n");
+                     "usage: order_gateway exchange JOURNAL [host:GROUP]\n"
+                     "       order_gateway gateway ORDERS [host:GROUP]\n");
         return 2;
     }
     std::signal(SIGINT, [](int) { interrupted = 1; });
     std::signal(SIGTERM, [](int) { interrupted = 1; });
 
-    bowline::Config config;
-    config.name = role;
-    config.address = is_exchange ? "10.0.0.1/24" : "10.0.0.2/24";
-    config.peers = {is_exchange ? bowline::PeerConfig{"gateway", "10.0.0.2"}
-                                : bowline::PeerConfig{"exchange", "10.0.0.1"}};
-    config.device = argc > 3 ? argv[3] : "host:orders";
-    auto engine = bowline::Engine::start(config);
-    if (!engine) {
-        std::fprintf(stderr, "order_gateway: %s\n", engine.error().message.c_str());
+    auto engine = bowline::Engine::start({.name = role, .device = argc > 3 ? argv[3] : "host"});
+    const auto exchange = engine ? engine->peer("exchange") : engine.error();
+    if (!exchange) {
+        std::fprintf(stderr, "order_gateway: %s\n", exchange.error().message.c_str());
         return 1;
     }
-    return is_exchange ? run_exchange(*engine, argv[2]) : run_gateway(*engine, std::strtoull(argv[2], nullptr, 10));
+    return is_exchange ? run_exchange(*engine, argv[2])
+                       : run_gateway(*engine, *exchange, std::strtoull(argv[2], nullptr, 10));
 }

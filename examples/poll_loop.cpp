@@ -10,6 +10,7 @@
 #include <cstdio>
 #include <cstring>
 #include <map>
+#include <set>
 #include <string>
 #include <string_view>
 
@@ -58,15 +59,20 @@ public:
         }
     }
 
-    // Passes complete lines to `take` until it refuses one, which is kept for the next call.
+    // Passes complete lines to `take`. A client whose line is refused is not read until a later call has passed it on,
+    // so that back-pressure reaches the client.
     template <typename Take>
     void take_lines(Take&& take) {
         for (auto& [fd, input] : inputs_) {
-            for (std::size_t end = input.find('\n'); end != std::string::npos; end = input.find('\n')) {
-                if (!take(std::string_view(input).substr(0, end + 1))) {
-                    return;
-                }
+            std::size_t end = input.find('\n');
+            for (; end != std::string::npos && take(std::string_view(input).substr(0, end + 1));
+                 end = input.find('\n')) {
                 input.erase(0, end + 1);
+            }
+            if (end != std::string::npos && paused_.insert(fd).second) {
+                ::epoll_ctl(epoll_, EPOLL_CTL_DEL, fd, nullptr);
+            } else if (end == std::string::npos && paused_.erase(fd) != 0) {
+                watch(fd);
             }
         }
     }
@@ -79,7 +85,7 @@ public:
     }
 
 private:
-    static constexpr std::size_t kInputMax = std::size_t{64} << 10U;
+    static constexpr std::size_t kLineMax = std::size_t{64} << 10U;
 
     void accept() {
         const int fd = ::accept4(listener_, nullptr, nullptr, SOCK_CLOEXEC);
@@ -89,15 +95,11 @@ private:
     }
     void read(int fd) {
         std::string& input = inputs_[fd];
-        const bool has_line = input.find('\n') != std::string::npos;
-        if (input.size() >= kInputMax && has_line) {
-            return;  // propagate Bowline's back-pressure
-        }
         std::array<char, 4096> bytes;  // NOLINT(cppcoreguidelines-pro-type-member-init): read() fills it
         const ssize_t count = ::read(fd, bytes.data(), bytes.size());
-        if (count > 0 && input.size() < kInputMax) {
+        if (count > 0 && input.size() < kLineMax) {
             input.append(bytes.data(), static_cast<std::size_t>(count));
-        } else if (!has_line) {  // otherwise drain its last lines first
+        } else {
             inputs_.erase(fd);
             ::close(fd);
         }
@@ -106,16 +108,18 @@ private:
     int epoll_ = -1;
     int listener_ = -1;
     std::map<int, std::string> inputs_;
+    std::set<int> paused_;
 };
 
-void run(bowline::Engine& engine, Clients& clients) {
-    bowline::Peer peer = engine.peers().front();
+void run(bowline::Engine& engine, bowline::Peer peer, Clients& clients) {
+    const auto on_message = [&](const bowline::Message& message) { clients.write_all(message.text()); };
+    const auto on_event = [](const bowline::Event& event) { std::fprintf(stderr, "%s\n", event.name()); };
     while (interrupted == 0 && !engine.stop_requested()) {
         clients.turn();
-        engine.poll([&](const bowline::Message& message) { clients.write_all(message.text()); },
-                    [](const bowline::Event& event) { std::fprintf(stderr, "%s\n", event.name()); });
+        engine.poll(on_message, on_event);
         clients.take_lines([&](std::string_view line) { return peer.send(line).accepted(); });
     }
+    engine.stop(on_message, on_event);
 }
 
 }  // namespace
@@ -123,7 +127,7 @@ void run(bowline::Engine& engine, Clients& clients) {
 int main(int argc, char** argv) {
     const std::string name = argc > 2 ? argv[1] : "";
     if (name != "a" && name != "b") {
-        std::fprintf(stderr, "usage: poll_loop a|b SOCKET [DEVICE]\n");
+        std::fprintf(stderr, "usage: poll_loop a|b SOCKET [host:GROUP]\n");
         return 2;
     }
     std::signal(SIGINT, [](int) { interrupted = 1; });
@@ -134,17 +138,13 @@ int main(int argc, char** argv) {
         std::fprintf(stderr, "poll_loop: %s: %s\n", argv[2], std::strerror(errno));
         return 1;
     }
-    bowline::Config config;
-    config.name = name;
-    config.address = name == "a" ? "10.0.0.1/24" : "10.0.0.2/24";
-    config.peers = {name == "a" ? bowline::PeerConfig{"b", "10.0.0.2"} : bowline::PeerConfig{"a", "10.0.0.1"}};
-    config.device = argc > 3 ? argv[3] : "host:loop";
-    auto engine = bowline::Engine::start(config);
-    const bowline::Result<int> descriptor = engine ? engine->descriptor() : engine.error();
+    auto engine = bowline::Engine::start({.name = name, .device = argc > 3 ? argv[3] : "host"});
+    const auto peer = engine ? engine->peer(name == "a" ? "b" : "a") : engine.error();
+    const auto descriptor = peer ? engine->descriptor() : peer.error();
     if (!descriptor || !clients.watch(*descriptor)) {
         std::fprintf(stderr, "poll_loop: %s\n", descriptor ? std::strerror(errno) : descriptor.error().message.c_str());
         return 1;
     }
-    run(*engine, clients);
+    run(*engine, *peer, clients);
     ::unlink(argv[2]);
 }

@@ -1,4 +1,5 @@
 /* hello.cpp in C: run `hello-c a` in one terminal and `hello-c b` in another. */
+#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -30,22 +31,20 @@ int main(int argc, char** argv) {
     bowline_engine* engine = NULL;
     check(bowline_config_create(&config));
     check(bowline_config_set(config, "name", is_a ? "a" : "b"));
-    check(bowline_config_set(config, "address", is_a ? "10.0.0.1/24" : "10.0.0.2/24"));
-    check(bowline_config_set(config, "peer", is_a ? "b=10.0.0.2" : "a=10.0.0.1"));
-    check(bowline_config_set(config, "device", argc > 2 ? argv[2] : "host:hello"));
+    check(bowline_config_set(config, "device", argc > 2 ? argv[2] : "host"));
     check(bowline_engine_start(config, &engine));
     bowline_config_destroy(config);
 
     int heard = 0;
     const bowline_handler handler = {sizeof handler, &heard, on_message, on_event};
-    bowline_peer* const peer = bowline_engine_peer_at(engine, 0);
+    bowline_peer* peer = NULL;
+    uint64_t sent = 0;
+    check(bowline_engine_peer(engine, is_a ? "b" : "a", &peer));
+    check(bowline_peer_send(peer, greeting, strlen(greeting), &sent)); /* it waits in the engine until the peer is up */
     bowline_peer_status status = {.size = sizeof status};
-    int sent = 0;
-    while (!heard || status.acknowledged == 0) {
-        check(bowline_engine_poll(engine, &handler, 256, NULL)); /* one turn of the engine */
-        if (!sent) {                                             /* retried if back-pressured */
-            sent = bowline_peer_send(peer, greeting, strlen(greeting), NULL) == BOWLINE_OK;
-        }
+    while (!heard || status.handled < sent) {
+        check(bowline_engine_wait(engine, -1, NULL));
+        check(bowline_engine_poll(engine, &handler, 256, NULL));
         check(bowline_peer_get_status(peer, &status));
     }
     check(bowline_engine_stop(engine, &handler, 1000000000));

@@ -1,9 +1,12 @@
 #!/usr/bin/env bash
 # Runs the examples as a user would: two processes over shared memory. Needs no root. install.sh builds them against an
-# installed library; market_data.sh runs the one that needs a network.
+# installed library; market_data.sh runs the one for many processes. With WITH_ADDRESSES set, as for the released
+# examples, which have them, it also uses memif and udp.
 source "$(dirname "$0")/lib.sh"
 examples=${EXAMPLES:-$source_root/build/examples}
 [[ -x $examples/hello ]] || fail "$examples/hello does not exist; ./run build makes it"
+link=${WITH_ADDRESSES:+memif}
+link=${link:-host}
 
 # greet PROGRAM: runs it as both nodes; each must hear the other once and exit cleanly.
 greet() {
@@ -36,12 +39,12 @@ step "orders, while the exchange is killed twice: each is in the journal exactly
 orders=300000
 journal=$work/journal
 touch "$journal"
-start exchange "$examples/order_gateway" exchange "$journal" "memif:$work/orders.sock"
-start gateway "$examples/order_gateway" gateway "$orders" "memif:$work/orders.sock"
+start exchange "$examples/order_gateway" exchange "$journal" "$link:$work/orders"
+start gateway "$examples/order_gateway" gateway "$orders" "$link:$work/orders"
 for life in 1 2; do
     wait_for 20 "orders of life $life" lines_in "$journal" "$((life * 10000))"
     kill_hard exchange
-    start exchange "$examples/order_gateway" exchange "$journal" "memif:$work/orders.sock"
+    start exchange "$examples/order_gateway" exchange "$journal" "$link:$work/orders"
 done
 finish_ok gateway 60
 says gateway "^$orders orders confirmed, [1-9][0-9]* sent again" || fail "no order was in doubt: the kills came too late"
@@ -52,7 +55,7 @@ finish_ok exchange 10
 
 step "an epoll loop: lines of a socket's client here come out at the clients there"
 for node in a b; do
-    start "loop_$node" "$examples/poll_loop" "$node" "$work/$node.sock" "memif:$work/loop.sock"
+    start "loop_$node" "$examples/poll_loop" "$node" "$work/$node.sock" "$link:$work/loop"
 done
 for node in a b; do
     wait_for 20 "the engines to meet" says "loop_$node" 'peer_?up' # the released example says PeerUp
@@ -83,6 +86,7 @@ for node in a b; do
     finish_ok "loop_$node" 10
 done
 
+[[ -n ${WITH_ADDRESSES:-} ]] || exit 0
 step "hello over udp, between C++ and C"
 apart=(unshare --net --pid --kill-child)
 ((EUID == 0)) || apart+=(--map-root-user)

@@ -49,7 +49,7 @@ e2e_seconds = {
   'vlan': 120,
   'workers': 240,
 }
-e2e_alone = ['embedded', 'examples', 'goodput_under_loss', 'hugepage_setup', 'market_data', 'moody_card', 'peer_restart',
+e2e_alone = ['embedded', 'examples', 'goodput_under_loss', 'hugepage_setup', 'moody_card', 'peer_restart',
   'quick_start', 'stop_signals', 'workers']
 e2e_slow = ['clang', 'goodput_under_loss', 'packages', 'tutorial', 'udp_loopback', 'udp_network', 'udp_released']
 e2e_devices = ['capture', 'embedded', 'interface_returns', 'kernel_devices', 'memif_cat', 'memif_faults', 'moody_card',

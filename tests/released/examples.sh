@@ -6,4 +6,4 @@ trap 'rm -r "$EXAMPLES"' EXIT
 for program in "$1"*; do
     ln -s "$program" "$EXAMPLES/${program#"$1"}"
 done
-EXAMPLES=$EXAMPLES "$(dirname "$0")/../e2e/examples.sh"
+EXAMPLES=$EXAMPLES WITH_ADDRESSES=1 "$(dirname "$0")/../e2e/examples.sh"
