@@ -14,11 +14,12 @@
 extern "C" {
 #endif
 
+/** A growing copy of messages and events. */
 typedef struct bowline_batch bowline_batch;
 
 /** A message or an event. Items lie in an array, so this struct has no `size` and never grows. */
 typedef struct bowline_batch_item {
-    bowline_peer* peer;
+    bowline_peer* peer; /**< the sender, or the peer concerned */
     uint64_t first;     /**< a message's number, or as in bowline_event */
     uint64_t last;      /**< as in bowline_event; for a fragment, the bytes of its message that follow */
     uint32_t length;    /**< a message's size in bytes */
@@ -29,14 +30,16 @@ typedef struct bowline_batch_item {
 
 /** What a batch has collected. Valid until its handler is next used. */
 typedef struct bowline_batch_content {
-    size_t size; /**< sizeof(bowline_batch_content) */
-    const bowline_batch_item* items;
-    size_t count;
-    const void* payloads; /**< of all messages, in order and without gaps */
-    size_t length;        /**< of `payloads`, in bytes */
+    size_t size;                     /**< sizeof(bowline_batch_content) */
+    const bowline_batch_item* items; /**< in order */
+    size_t count;                    /**< of `items` */
+    const void* payloads;            /**< of all messages, in order and without gaps */
+    size_t length;                   /**< of `payloads`, in bytes */
 } bowline_batch_content;
 
+/** Creates an empty batch. The caller must destroy it. */
 bowline_status bowline_batch_create(bowline_batch** batch);
+/** Frees the batch and its content. */
 void bowline_batch_destroy(bowline_batch* batch);
 /** A handler for any poll or stop that copies everything into the batch. */
 const bowline_handler* bowline_batch_handler(bowline_batch* batch);
