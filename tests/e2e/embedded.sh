@@ -75,7 +75,7 @@ configure() {
         "public_keys_file = 'b.keys'" "$@" >"$work/b.toml"
 }
 reload() {
-    "$BOWLINE" ctl --socket "$work/b.sock" "$@" reload
+    "$BOWLINE" ctl --socket "$work/b.sock" reload
 }
 for name in a b; do
     "$BOWLINE" key new "$work/$name.key" --name "$name" >>"$work/all.keys"
@@ -105,7 +105,8 @@ END
 
     step "$mode: and takes them from one that sleeps"
     configure
-    prints "^\\{\"ok\":true,\"changed\":\\[\"peer 'a' is gone\"\\],\"refused\":\\[\\]" reload --json
+    prints "^\\{\"ok\":true,\"changed\":\\[\"peer 'a' is gone\"\\],\"refused\":\\[\\]" \
+        "$BOWLINE" ctl --socket "$work/b.sock" --json reload
     kill_hard b
 done
 

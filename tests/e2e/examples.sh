@@ -22,7 +22,7 @@ greet() {
     done
 }
 
-step "hello, the README's program, in C++ and in C"
+step "hello, in C++ and in C"
 greet "$examples/hello"
 greet "$examples/hello-c"
 
