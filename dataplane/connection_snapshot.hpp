@@ -22,6 +22,7 @@ struct ConnectionSnapshot {
     struct Send {
         bool open = false;
         bool opening = false;  ///< open, and the peer has not acknowledged the conn-id yet
+        bool on_log = false;   ///< its packets are records in a log
         std::uint32_t conn_id = 0;
         std::uint64_t una = 0;
         std::uint64_t nxt = 0;
@@ -37,6 +38,7 @@ struct ConnectionSnapshot {
         std::int64_t rto_ns = 0;   ///< current value, including backoff and the peer's ack delay
         std::uint32_t cwnd_pkts = 0;
         std::uint32_t backoff = 0;   ///< timeouts since the peer last answered
+        bool is_unfetched = false;   ///< records have lain in the log for several milliseconds
         bool waits = false;          ///< data awaits transmission or retransmission
         bool lacks_packets = false;  ///< no pool packet for waiting data, or for the ack of data in flight
         bool device_full = false;    ///< the device refused some of the last turn's packets

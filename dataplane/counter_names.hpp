@@ -48,6 +48,7 @@ inline constexpr std::array kWorkerCounterNames = {
     CounterName<WorkerCounters>{"expects_over_live", &WorkerCounters::expects_over_live},
     CounterName<WorkerCounters>{"messages_withdrawn", &WorkerCounters::messages_withdrawn},
     CounterName<WorkerCounters>{"messages_expired", &WorkerCounters::messages_expired},
+    CounterName<WorkerCounters>{"log_refusals", &WorkerCounters::log_refusals},
     CounterName<WorkerCounters>{"rx_authentic", &WorkerCounters::rx_authentic},
     CounterName<WorkerCounters>{"rx_forged", &WorkerCounters::rx_forged},
     CounterName<WorkerCounters>{"rx_replayed", &WorkerCounters::rx_replayed},

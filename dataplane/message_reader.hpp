@@ -82,6 +82,11 @@ public:
         ++at_.position;
         return at_.next_message++;
     }
+    /// The same for a message that is not in the ring, which is empty.
+    std::uint64_t pass_direct() {
+        BOWLINE_DCHECK(!has_work());
+        return at_.next_message++;
+    }
     /// The application has had only the first `count` items of the batch. The next read() delivers the others again.
     void rewind(std::size_t count);
     /// Ends the batch, so that its packets can be reclaimed. Returns the position of the first that cannot.
@@ -278,7 +283,8 @@ std::size_t MessageReader::read_on(std::size_t count, std::size_t limit, OnMessa
         bool blocked = false;
         while (!frames.done() && count < limit) {
             const auto offset = static_cast<std::uint16_t>(frames.offset());
-            if (!take(frames.next(), slot.packet, count, on_message, on_fragment)) {
+            const protocol::wire::Frame frame = frames.next();
+            if (frames.is_within() && !take(frame, slot.packet, count, on_message, on_fragment)) {
                 at_.offset = offset;
                 blocked = true;
                 break;

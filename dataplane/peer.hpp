@@ -29,6 +29,7 @@
 namespace bowline::dataplane {
 
 class Doorbells;
+struct LogChannel;
 
 /// A peer's built-in windows: a few packets each way, enough for most exchanges. The worker lends it full windows when
 /// it needs more (WindowPool).
@@ -225,6 +226,7 @@ struct Peer {
     bool said_where_it_stopped : 1 = false;  ///< its farewell has named the last message that its application gets
     bool is_unread : 1 = false;              ///< our application will read no more of its messages
     bool has_given_up : 1 = false;           ///< on any message, ever
+    bool never_saw_unacked : 1 = false;      ///< it is dead, and its cursor has said so
     bool has_stopped = false;                ///< the incarnation of `association` has said farewell
     bool may_have_unacked = false;           ///< it may have delivered more than its farewell acknowledges
     bool wanted_said = false;
@@ -258,6 +260,11 @@ struct Peer {
     /// While the peer is quiet, one more than the longest message that fits a packet; else 0. Set at the end of a turn,
     /// cleared by Worker::leave_fast_path().
     std::uint32_t quiet_below = 0;
+    /// Records that may be published without further questions, with messages shorter than `log_below`. Set and cleared
+    /// like `quiet_below`.
+    std::uint16_t log_credit = 0;
+    std::uint16_t log_below = 0;
+    LogChannel* log = nullptr;         ///< while it is a neighbour with logs
     std::uint64_t next_message = 1;    ///< the number of the next message accepted
     PeerActivity* activity = nullptr;  ///< nullptr for the node itself
     OpenPacket open;

@@ -107,6 +107,19 @@ enum class Mutant : std::uint8_t {
     host_loss_overtakes,    ///< a link is dropped before the neighbour's last packets are read
     host_rubbish_stays,     ///< a ring with rubbish in it is kept
     host_heartbeats_apart,  ///< each neighbour gets its heartbeat at a time of its own
+    // R14: logs
+    log_any_tag,             ///< records are admitted under an association that has ended
+    log_any_conn_cursor,     ///< an earlier connection's cursor acknowledges
+    log_admits_unsaid,       ///< the application sees a record before the cursor says so
+    log_consumed_unread,     ///< the cursor frees records that the application has not read
+    log_reclaims_refused,    ///< the writer reuses records that were passed over and not admitted
+    log_refusal_unseen,      ///< the writer does not notice that its records are passed over
+    log_any_end_is_death,    ///< the cursor of a reader that has only hung up counts as final
+    log_unmapped_early,      ///< a log is let go while a window or a ring points into it
+    log_stale_word_stays,    ///< an earlier lap's bytes are left where they look like the next record
+    log_rubbish_stays,       ///< a log with a destroyed record word is kept
+    log_withdrawn_leaves,    ///< a withdrawn message is published with its record
+    log_farewell_overtakes,  ///< a farewell is acted on before its sender's last records
     // Membership (docs/operate/MEMBERSHIP.md)
     members_obey_source,       ///< a peer that answers is moved or removed on the source's word
     members_oldest_wins,       ///< the entry of a dead incarnation hides that of its successor

@@ -167,6 +167,30 @@ public:
         count_towards_ack(now, consumed);
     }
 
+    // — a connection on a log, whose records arrive in order and are acknowledged by a cursor —
+
+    /// What admit() does for a packet with FIRST. False if the connection does not open (R2).
+    template <typename Drop>
+    bool open_on_log(std::uint32_t conn_id, const wire::First& first, bool& opened, Drop&& drop) {
+        wire::Segment segment;
+        segment.header.conn_id = conn_id;
+        segment.header.seqno = Seqno(first.first_seqno).wire();
+        segment.header.flags = wire::kFlagFirst;
+        segment.first = first;
+        return open_for(segment, opened, drop) == Verdict::in_order;
+    }
+    /// The next record is in the ring, at window().next_position() before the call.
+    void take_record() {
+        ++counters_.packets;
+        window_.step();
+        granted_ = window_.rcv_nxt() + window_.capacity();  // the cursor grants, so no window update is due
+    }
+    /// The application gets the next record without the ring, which is empty.
+    void pass_record() {
+        ++counters_.packets;
+        window_.step_beside_ring();
+    }
+
     // — acknowledging —
 
     /// True if an ack should be sent this turn.

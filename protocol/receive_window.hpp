@@ -93,6 +93,8 @@ public:
         ++rcv_nxt_;
         ++next_position_;
     }
+    /// step() for a packet that takes no place in the ring.
+    void step_beside_ring() { ++rcv_nxt_; }
     /// Resumes at `seqno`. No out-of-order packets may be held.
     void jump(Seqno seqno) {
         BOWLINE_CHECK(out_of_order_pkts_ == 0);

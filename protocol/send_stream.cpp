@@ -33,6 +33,7 @@ void SendStream::grant(Time now, std::uint32_t peer_window_pkts, Duration peer_a
 
 void SendStream::open(Time now) {
     BOWLINE_CHECK(conn_id_ != UINT32_MAX);
+    leave_log();
     conn_id_ += mutated(Mutant::r7_same_conn) && conn_id_ > 0 ? 0U : 1U;
     open_ = true;
     opening_ = true;
@@ -61,7 +62,20 @@ void SendStream::open(Time now) {
     opened_at_ = now;
 }
 
+void SendStream::leave_log() {
+    if (!is_on_log_) {
+        return;
+    }
+    is_on_log_ = false;
+    for (Seqno seqno = window_.una(); seqno.before(window_.nxt()); ++seqno) {
+        window_.at(seqno).sent_at = opened_at_;
+        window_.at(seqno).transmissions = 1;
+    }
+    loss_.restart(window_);
+}
+
 void SendStream::suspend() {
+    leave_log();
     open_ = false;
     opening_ = false;
 }
@@ -253,7 +267,7 @@ SendStream::Due SendStream::on_deadline(Time now) {
         due.gave_up = true;
         return due;
     }
-    if (!open_ || mutated(Mutant::r9_no_timeout)) {
+    if (!open_ || is_on_log_ || mutated(Mutant::r9_no_timeout)) {
         return due;
     }
     if (congestion_word_.cwnd_pkts == 0) [[unlikely]] {
@@ -286,22 +300,26 @@ SendStream::Due SendStream::on_deadline(Time now) {
 }
 
 void SendStream::check_invariants() const {
-    loss_.check_invariants(window_);
+    if (!is_on_log_) {
+        loss_.check_invariants(window_);
+    }
     congestion_.check_invariants();
     BOWLINE_CHECK(congestion_word_ == congestion_.word());
     std::uint64_t sacked = 0;
     std::uint64_t next_message = acknowledged_message_ + 1;
     for (Seqno seqno = window_.una(); seqno.before(window_.end()); ++seqno) {
         const SentPacket& packet = window_.at(seqno);
-        sacked += packet.state == State::sacked ? 1 : 0;
+        const bool has_state = !is_on_log_ || !seqno.before(window_.nxt());
+        sacked += has_state && packet.state == State::sacked ? 1 : 0;
         BOWLINE_CHECK(packet.packet != nullptr);
         BOWLINE_CHECK(packet.next_message >= next_message);
-        BOWLINE_CHECK(seqno.before(window_.nxt()) == (packet.state != State::queued));
+        BOWLINE_CHECK(!has_state || seqno.before(window_.nxt()) == (packet.state != State::queued));
         next_message = packet.next_message;
     }
     BOWLINE_CHECK(sacked == sacked_pkts_);
     BOWLINE_CHECK(window_.size() <= window_.capacity());
     BOWLINE_CHECK(!opening_ || open_);
+    BOWLINE_CHECK(!is_on_log_ || (open_ && loss_.in_flight_pkts() == 0 && loss_.lost_pkts() == 0));
     BOWLINE_CHECK(handled_message_ <= acknowledged_message_);
 }
 

@@ -235,6 +235,23 @@ public:
     /// No packet sent and no ack received from now on moves lossless_deadline() to before this.
     [[nodiscard]] Time soonest_lossless_deadline(Time now) const;
 
+    // — a connection on a log, in send_stream_log.hpp —
+
+    /// open() with nothing unacknowledged, for a connection whose packets are records. The next open() or suspend()
+    /// takes those that are unacknowledged by then for lost.
+    void open_on_log(Time now);
+    [[nodiscard]] bool is_on_log() const { return is_on_log_; }
+    /// How many more records the reader's window and ours have room for.
+    [[nodiscard]] std::uint64_t log_credit() const;
+    /// A record has been published, with nothing queued.
+    void on_logged(Packet* record, std::uint64_t next_message, std::uint16_t bytes, bool boundary);
+    /// The first queued packet, which this returns, has been copied into a record.
+    [[nodiscard]] Packet* on_queued_logged(Packet* record);
+    /// What the reader's cursor says of this connection. False if it names records that were never written (R4).
+    bool on_cursor(std::uint32_t rcv_nxt, std::uint32_t limit);
+    /// The give-up time counts from `at`, or later.
+    void on_progress(Time at) { last_progress_ = std::max(last_progress_, at); }
+
     // — what is known —
 
     [[nodiscard]] std::uint64_t stream_id() const { return stream_id_; }
@@ -263,7 +280,7 @@ public:
     /// packets, a peer with room can keep answering forever without receiving it. Until the stream is stuck any ack
     /// counts as progress, even if this process was paused for longer than the give-up time.
     [[nodiscard]] bool is_stuck() const {
-        return window_.unacked_pkts() > 0 && window_.at(window_.una()).transmissions >= kOften;
+        return window_.unacked_pkts() > 0 && !is_on_log_ && window_.at(window_.una()).transmissions >= kOften;
     }
     /// Start of the give-up timer.
     [[nodiscard]] Time last_progress() const { return last_progress_; }
@@ -290,6 +307,8 @@ private:
         queue_pkts_max_ = std::min(send_queue_pkts_, static_cast<std::uint32_t>(window_.capacity() - 1));
     }
     void pass_over(std::uint64_t last);
+    void pass_records(Seqno cum);
+    void leave_log();
     [[nodiscard]] bool window_closed();
     [[nodiscard]] Time window_probe_deadline() const;
     [[nodiscard]] Time tail_probe_deadline() const;
@@ -333,6 +352,7 @@ private:
     bool peer_repeats_ = false;               ///< in this turn
     bool tail_probe_unanswered_ : 1 = false;  ///< valid while tail_probe_end_ is set
     bool tail_probe_was_early_ : 1 = false;   ///< the same
+    bool is_on_log_ : 1 = false;
     std::uint32_t conn_id_ = 0;
     std::uint32_t window_probe_backoff_ = 0;
     std::uint32_t given_up_seqno_ = 0;  ///< snd_una before given_up_first_, as on the wire; cold, but fills padding
@@ -375,14 +395,14 @@ SendStream::AckResult SendStream::on_ack(Time now, const AckInfo& ack, Release&&
     // R4: ignore acks for another connection or for packets never sent.
     const Seqno cum = Seqno::expand(ack.cum_ack, window_.una());
     const bool is_other_conn = ack.conn_id != conn_id_ && !mutated(Mutant::r4_any_conn_ack);
-    if (!open_ || is_other_conn || cum.before(window_.una()) || cum.after(window_.nxt())) [[unlikely]] {
-        ++counters_.stale_acks;
+    if (!open_ || is_other_conn || cum.before(window_.una()) || cum.after(window_.nxt()) || is_on_log_) [[unlikely]] {
+        counters_.stale_acks += is_on_log_ ? 0U : 1U;  // there the cursor acknowledges, and knows more
         const bool covers_all =
             cum == window_.una() || (given_up_last_ == acknowledged_message_ && ack.cum_ack == given_up_seqno_);
         if (covers_all && !ack.leaves_unhandled) {
             on_all_handled();  // true of the stream, under whichever connection it is said
         }
-        return AckResult::stale;
+        return is_on_log_ ? AckResult::duplicate : AckResult::stale;
     }
     accept_ack(cum + ack.window_pkts);
 
@@ -407,7 +427,7 @@ void SendStream::acknowledge_up_to(Time now, Seqno rcv_nxt, Release&& release) {
     if (rcv_nxt.before(window_.una()) || rcv_nxt.after(window_.nxt())) {
         return;
     }
-    pass(now, rcv_nxt, std::nullopt, release);
+    is_on_log_ ? pass_records(rcv_nxt) : void(pass(now, rcv_nxt, std::nullopt, release));
     rtt_sample_.reset();  // it measures the time to reconnect, not the RTT
     last_progress_ = now;
 }
@@ -545,7 +565,7 @@ inline Time SendStream::next_deadline() {
         return Time::never();
     }
     Time deadline = give_up_deadline();
-    if (!open_ || mutated(Mutant::r9_no_timeout)) {
+    if (!open_ || is_on_log_ || mutated(Mutant::r9_no_timeout)) {
         return deadline;
     }
     if (loss_.in_flight_pkts() > 0) {
@@ -562,4 +582,5 @@ inline Time SendStream::next_deadline() {
 
 }  // namespace bowline::protocol
 
+#include "protocol/send_stream_log.hpp"       // IWYU pragma: export
 #include "protocol/send_stream_lossless.hpp"  // IWYU pragma: export

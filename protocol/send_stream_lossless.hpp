@@ -6,8 +6,8 @@
 namespace bowline::protocol {
 
 inline bool SendStream::is_lossless() const {
-    return open_ && rtt_.has_sample() && rtt_.backoff() == 0 && sacked_pkts_ == 0 && !loss_.recovering() &&
-           !tail_probe_end_.has_value() && !timeout_end_.has_value();
+    return open_ && !is_on_log_ && rtt_.has_sample() && rtt_.backoff() == 0 && sacked_pkts_ == 0 &&
+           !loss_.recovering() && !tail_probe_end_.has_value() && !timeout_end_.has_value();
 }
 
 inline bool SendStream::may_send_at_once() const {

@@ -266,7 +266,7 @@ private:
         board_.tend();
         while (Link* const link = board_.take_finished()) {
             drop_backlog(*link, UINT32_MAX);
-            link->released.store(true, std::memory_order_release);
+            board_.release(*link);
         }
         if (!waiting_.empty()) {
             // One link at a time, and seldom if it is stuck, so that stopped neighbours cost next to nothing.

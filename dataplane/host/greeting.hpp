@@ -39,6 +39,8 @@ struct Greeting {
         linked_already = 5,
         knock = 6,    ///< `share` has started, and asks to be called
         no_room = 7,  ///< a refusal, to a caller without an address
+        log = 8,      ///< behind call and accept, if both have logs: with the sender's, read-only
+        no_log = 9,   ///< in its place, if the sender could not make one
     };
 
     /// A link between members has checksums if one wants them and both know them.
@@ -49,6 +51,11 @@ struct Greeting {
     [[nodiscard]] Checksums checksums() const {
         return address_count == 0 ? Checksums::unknown : std::min(Checksums{mac.bytes[0]}, Checksums::wanted);
     }
+
+    /// A member says there which layout of logs it offers; 0: none.
+    static constexpr std::uint8_t kLogLayout = 1;
+    void offer_log() { mac.bytes[1] = kLogLayout; }
+    [[nodiscard]] bool offers_log() const { return address_count != 0 && mac.bytes[1] == kLogLayout; }
 
     /// A member without an address sends its name behind the greeting, and says there how long that is.
     void set_node_bytes(std::size_t bytes) { mac.bytes[2] = static_cast<std::uint8_t>(bytes); }

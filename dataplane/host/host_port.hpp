@@ -26,8 +26,11 @@ public:
     HostPort(const HostPort&) = delete;
     HostPort& operator=(const HostPort&) = delete;
 
-    static constexpr PortTraits kTraits = P::kTraits.with(
-        {.cuts_short = true, .tells_of_packets = true, .allocates_ahead = true, .in_place_bytes = kInlineBytes});
+    static constexpr PortTraits kTraits = P::kTraits.with({.cuts_short = true,
+                                                           .tells_of_packets = true,
+                                                           .allocates_ahead = true,
+                                                           .has_logs = true,
+                                                           .in_place_bytes = kInlineBytes});
 
     /// `uplink`: the id of the link to `bowline share`, if P is only a pool of packets.
     void join(Switchboard& board, std::optional<std::uint32_t> uplink, std::uint32_t backlog_packets) {
@@ -67,6 +70,40 @@ public:
         return link != nullptr && courier_->send_in_place(*link, length, write);
     }
 
+    // — logs; all but is_joined() need join() —
+
+    [[nodiscard]] bool is_joined() const { return courier_.has_value(); }
+    [[nodiscard]] bool has_log_news() const { return board().has_log_news(); }
+    [[nodiscard]] bool has_tap() const { return board().has_tap(); }
+    template <typename Begin, typename End>
+    void take_log_changes(Begin&& begin, End&& end) {
+        board().take_log_changes(begin, end);
+    }
+    template <typename Look>
+    void for_each_log(Look&& look) {
+        board().for_each_log(look);
+    }
+    /// Whether nothing can arrive but from neighbours, and nothing waits to leave.
+    [[nodiscard]] bool allows_glances() const {
+        return uplink_ && courier_ && !has_backlog() && board().find(*uplink_) == nullptr && board().is_calm();
+    }
+    [[nodiscard]] bool find_lone_record(LogChannel*& log, RecordWord& word) const {
+        return board().find_lone_record(log, word);
+    }
+    // These do nothing once the peer's link has been detached.
+    void notify(PeerIndex peer) { on_link_of(peer, &Switchboard::notify); }
+    void watch(PeerIndex peer) { on_link_of(peer, &Switchboard::watch); }
+    void break_link(PeerIndex peer) { on_link_of(peer, &Switchboard::break_off); }
+    /// Shows the tap a UDP payload, which lies in a packet with room for the headers before it.
+    void show_sent(const protocol::wire::HeaderTemplate& headers, std::span<std::byte> payload) {
+        show(headers, payload, true);
+    }
+    void show_received(PeerIndex peer, std::span<std::byte> payload) {
+        if (const Link* const link = board().find(peer)) {
+            show(link->headers, payload, false);
+        }
+    }
+
     /// Only a device stamps its packets.
     std::uint32_t waited_ns(Packet* packet) {
         return protocol::wire::is_host_mac(P::rx_frame(packet).data + 6) ? 0 : P::waited_ns(packet);
@@ -98,6 +135,17 @@ public:
     }
 
 private:
+    [[nodiscard]] Switchboard& board() const { return courier_->board(); }
+    void on_link_of(PeerIndex peer, void (Switchboard::*act)(Link&)) {
+        if (Link* const link = board().find(peer)) {
+            (board().*act)(*link);
+        }
+    }
+    void show(const protocol::wire::HeaderTemplate& headers, std::span<std::byte> payload, bool outgoing) {
+        board().show(headers.write(payload.data(), payload.size()),
+                     static_cast<std::uint32_t>(headers.size() + payload.size()), outgoing);
+    }
+
     /// A neighbour could try out another peer's tag at the speed of memory, so it may only name its own slots.
     static bool speaks_for_itself(const Link& link, const std::byte* bytes, std::uint32_t length) {
         namespace wire = protocol::wire;
@@ -140,7 +188,7 @@ private:
 
     /// Takes every packet, since one that was refused would hold up those for other peers behind it.
     [[gnu::noinline]] std::uint16_t route(Packet** packets, std::uint16_t count) {
-        Switchboard& board = courier_->board();
+        Switchboard& board = this->board();
         Link* written = nullptr;
         for (Packet* const packet : std::span(packets, count)) {
             const std::byte* const mac = P::rx_frame(packet).data;

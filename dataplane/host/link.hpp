@@ -7,6 +7,7 @@
 #include "dataplane/host/backlog.hpp"
 #include "dataplane/host/ring.hpp"
 #include "dataplane/host/ring_copier.hpp"
+#include "dataplane/log/channel.hpp"
 #include "protocol/wire/header_template.hpp"
 
 namespace bowline::dataplane::host {
@@ -35,6 +36,8 @@ struct Link {
         none,     ///< broken or released
     };
 
+    static constexpr std::uint32_t kPresent = 0x6572'6548;
+
     Link(PairMemory& memory, std::uint32_t side, BellWord& bells, std::uint32_t bell_class, int connected_socket)
         : in(memory.towards[side]),
           their_requests(&memory.towards[1 - side].requests),
@@ -42,13 +45,40 @@ struct Link {
           our_requests(&memory.towards[side].requests),
           their_bells(&bells),
           their_bell(std::uint64_t{1} << (bell_class % kBellClasses)),
-          socket(connected_socket) {}
+          socket(connected_socket),
+          ours(&memory.towards[side]),
+          theirs(&memory.towards[1 - side]) {}
+
+    /// Before the link is attached. `own` and `other` have kLogBytes.
+    void add_logs(std::byte* own, const std::byte* other, bool copies) {
+        log.out.attach(own);
+        log.in = LogReader(other, theirs->start);
+        log.copies = copies;
+        log.our_cursor = &ours->cursor;
+        log.their_cursor = &theirs->cursor;
+        log.our_wish = &ours->wish;
+        log.our_start = &ours->start;
+        log.their_wish = &theirs->wish;
+        log.their_requests = their_requests;
+        ours->presence = kPresent;
+    }
+    /// Call before shutting the socket down, and say whether it had been closed already. A neighbour that lives says so
+    /// here first. If it has not, its process has let go of the socket, and will never move its cursor again.
+    void say_goodbye(bool is_closed) {
+        if (ours->presence.exchange(0) == kPresent && is_closed && theirs->presence == kPresent) {
+            log.reader_is_dead = true;
+        }
+    }
 
     /// With or without checksums.
     [[nodiscard]] std::uint32_t bytes_max() const { return packet_bytes_max + checked_bytes_max; }
     [[nodiscard]] bool has_packet() const { return in.is_next(in.peek()); }
+    [[nodiscard]] bool has_input() const { return has_packet() || log.has_input(); }
+    /// Changes with all that is read.
+    [[nodiscard]] std::uint32_t progress() const { return in.taken() + log.in.position(); }
 
     RingReader in;
+    LogChannel log;  ///< unused unless its writer is_attached()
     /// Stripped from what is sent and put before what is received. Empty: the link carries whole frames.
     protocol::wire::HeaderTemplate headers;
     std::uint32_t id = 0;                ///< its place on the switchboard
@@ -61,14 +91,17 @@ struct Link {
     std::atomic<std::uint32_t>* our_requests;
     BellWord* their_bells;
     std::uint64_t their_bell;
-    int socket;  ///< carries wake-ups; -1 in a simulation
+    int socket;        ///< carries wake-ups; -1 in a simulation
+    RingMemory* ours;  ///< that we read
+    RingMemory* theirs;
     /// On a link with checksums. Its `packet_bytes_max` is 0, which turns every packet off the usual way for free.
     std::uint32_t checked_bytes_max = 0;
     Polling polling = Polling::none;
-    std::uint32_t taken_at_review = 0;
+    std::uint32_t progress_at_review = 0;
     std::uint32_t taken_at_detach = 0;
+    LogPosition position_at_detach = 0;
     std::atomic<bool> broken{false};    ///< the neighbour has written rubbish
-    std::atomic<bool> released{false};  ///< the worker will not touch it again
+    std::atomic<bool> released{false};  ///< the worker will not touch it again, unless `log.is_pinned`
 };
 
 }  // namespace bowline::dataplane::host

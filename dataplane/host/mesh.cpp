@@ -8,9 +8,11 @@
 #include <sys/epoll.h>
 #include <sys/eventfd.h>
 #include <sys/socket.h>
+#include <unistd.h>
 
 #include "os/memory_limit.hpp"
 #include "os/threads.hpp"
+#include "os/unix_socket.hpp"
 
 namespace bowline::dataplane::host {
 namespace {
@@ -129,6 +131,7 @@ void Mesh::run() {
     while (!ending_) {
         if (look_at_ <= Clock::now()) {
             look_around();
+            return_pages();
         }
         stepped_.notify_all();
         const auto pause = std::chrono::ceil<std::chrono::milliseconds>(look_at_ - Clock::now());
@@ -370,7 +373,7 @@ void Mesh::answer(os::Descriptor socket, const ReceivedGreeting& received) {
     on_place(*number);  // the caller's predecessor may have died a moment ago
     Place& place = places_.at(*number);
     // Of two calls that cross, the one from the lower name counts.
-    if (place.connection != nullptr || (place.call && listeners_.front().name < name)) {
+    if (place.connection != nullptr || place.half_made != nullptr || (place.call && listeners_.front().name < name)) {
         greet(socket, Kind::linked_already, {});
         return;
     }
@@ -394,10 +397,14 @@ void Mesh::on_place(std::uint32_t number) {
         return;
     }
     os::Descriptor socket = std::move(place.call);
+    std::shared_ptr<Connection> half_made = std::move(place.half_made);
     if (!is_usable(received, describe_socket(place.seat.name))) {
         return;
     }
-    if (received.greeting.kind == Kind::accept) {
+    if (half_made != nullptr) {
+        half_made->socket = std::move(socket);
+        take_log(number, std::move(half_made), received);
+    } else if (received.greeting.kind == Kind::accept) {
         establish(number, std::move(socket), received, received.memories.back());
     } else if (received.greeting.kind == Kind::not_a_peer && place.seat.name == kShareSocket) {
         report("`bowline share` has no room for another process");
@@ -425,16 +432,15 @@ void Mesh::establish(std::uint32_t number, os::Descriptor socket, const Received
             return;
         }
     }
-    watch(socket, Source::place, number, EPOLLRDHUP | EPOLLONESHOT);
     place.call = {};
-    place.connection =
+    std::shared_ptr<Connection> connection =
         std::make_shared<Connection>(std::move(socket), *std::move(rings), *std::move(bells), received.greeting);
-    place.connection->link.id = place.seat.link_id;
+    Link& link = connection->link;
+    link.id = place.seat.link_id;
     const std::uint32_t bytes_max =
         std::min({options_.own.packet_bytes_max, received.greeting.packet_bytes_max, kPacketBytesMax});
     using Checksums = Greeting::Checksums;
     const auto [less, more] = std::minmax({options_.own.checksums(), received.greeting.checksums()});
-    Link& link = place.connection->link;
     (less != Checksums::unknown && more == Checksums::wanted ? link.checked_bytes_max : link.packet_bytes_max) =
         bytes_max;
     if (less == Checksums::unknown && options_.own.checksums() == Checksums::wanted &&
@@ -442,18 +448,70 @@ void Mesh::establish(std::uint32_t number, os::Descriptor socket, const Received
         report(place.seat.name +
                " has a version without checksums in shared memory, so `integrity` does not hold for it: upgrade it");
     }
-    changes_.places[number] = place.connection;
+    // A record has no checksum, since its reader would have to copy it first.
+    if (!options_.own.offers_log() || !received.greeting.offers_log() || link.checked_bytes_max != 0) {
+        complete(number, std::move(connection));
+    } else if (offer_log(*connection, place.seat) && watch(connection->socket, Source::place, number, EPOLLIN)) {
+        place.call = std::move(connection->socket);
+        place.half_made = std::move(connection);
+    }
+}
+
+/// False if the neighbour has gone.
+bool Mesh::offer_log(Connection& connection, const Seat& seat) {
+    const Result<os::Descriptor> memory = make_shared_memory(kLogBytes);
+    const Result<os::Descriptor> reading = memory ? read_only(*memory) : memory.error();
+    Result<Mapping> mapping = reading ? Mapping::map(*memory, kLogBytes) : reading.error();
+    if (!mapping) {
+        report("no log for " + describe_socket(seat.name) +
+               ", so its messages take a slower way: " + mapping.error().message);
+        return greet(connection.socket, Kind::no_log, seat);
+    }
+    connection.own_log = *std::move(mapping);
+    return greet(connection.socket, Kind::log, seat, {reading->get()});
+}
+
+void Mesh::take_log(std::uint32_t number, std::shared_ptr<Connection> connection, const ReceivedGreeting& received) {
+    if (received.greeting.kind == Kind::log && connection->own_log) {
+        Result<Mapping> mapping = Mapping::map(received.memories.front(), kLogBytes, Mapping::Access::read);
+        if (!mapping) {
+            return report("cannot link with " + describe_socket(places_.at(number).seat.name) + ": " +
+                          mapping.error().message);
+        }
+        connection->their_log = *std::move(mapping);
+        // Processes of one user can write each other's memory anyway.
+        const std::optional<ucred> writer = os::credentials_behind(connection->socket);
+        connection->link.add_logs(&connection->own_log->as<std::byte>(), &connection->their_log->as<std::byte>(),
+                                  options_.copies_records.value_or(!writer || writer->uid != ::geteuid()));
+    }
+    complete(number, std::move(connection));
+}
+
+void Mesh::complete(std::uint32_t number, std::shared_ptr<Connection> connection) {
+    watch(connection->socket, Source::place, number, EPOLLRDHUP | EPOLLONESHOT);
+    changes_.places[number] = places_.at(number).connection = std::move(connection);
     announce_change();
+}
+
+/// Here, because freeing pages would stall a worker.
+void Mesh::return_pages() {
+    for (const auto& [number, place] : places_) {
+        if (place.connection != nullptr && place.connection->their_log) {
+            place.connection->link.log.out.return_pages(Mapping::remove_pages);
+        }
+    }
 }
 
 void Mesh::hang_up(std::uint32_t number) {
     Place& place = places_.at(number);
     place.call = {};
+    place.half_made = nullptr;
     if (const std::shared_ptr<Connection> ended = std::move(place.connection); ended != nullptr) {
         if (ended->link.broken) {
             report(describe_socket(place.seat.name) +
                    " has written rubbish into the memory that it shares with this process: linking anew");
         }
+        ended->link.say_goodbye(has_hung_up(ended->socket));
         ::shutdown(ended->socket.get(), SHUT_RDWR);  // it stays open until the worker lets go
         changes_.places[number] = nullptr;
         announce_change();

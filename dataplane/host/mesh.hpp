@@ -39,6 +39,8 @@ struct Connection {
     os::Descriptor socket;
     Mapping pair;
     Mapping bells;
+    std::optional<Mapping> own_log;
+    std::optional<Mapping> their_log;
     Greeting theirs;
     Link link;
 };
@@ -67,6 +69,8 @@ public:
         /// For `share`: any caller gets one of this many places, which is also its link's id.
         std::uint32_t open_places = 0;
         const SharedBells* open_bells = nullptr;
+        /// Whether to copy out of a neighbour's log before reading; nullopt: if it is another user's.
+        std::optional<bool> copies_records;
         bool expects_strangers = false;           ///< members learn of each other at different times, so one is no news
         std::function<void()> on_change = [] {};  ///< called with a lock held
     };
@@ -96,7 +100,8 @@ private:
     enum class Source : std::uint8_t { nudge, listener, caller, place };
     struct Place {
         Seat seat;
-        os::Descriptor call;  ///< ours, not answered yet
+        os::Descriptor call;                    ///< ours, not answered yet; or the socket of `half_made`
+        std::shared_ptr<Connection> half_made;  ///< waits for the neighbour's log
         std::shared_ptr<Connection> connection;
     };
 
@@ -122,6 +127,10 @@ private:
                std::initializer_list<int> memories = {}) const;
     void establish(std::uint32_t number, os::Descriptor socket, const ReceivedGreeting& received,
                    const os::Descriptor& pair);
+    [[nodiscard]] bool offer_log(Connection& connection, const Seat& seat);
+    void take_log(std::uint32_t number, std::shared_ptr<Connection> connection, const ReceivedGreeting& received);
+    void complete(std::uint32_t number, std::shared_ptr<Connection> connection);
+    void return_pages();
     void hang_up(std::uint32_t number);
     void unseat(std::uint32_t number);
     void report(const std::string& text);

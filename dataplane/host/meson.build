@@ -13,5 +13,5 @@ host_lib = static_library('bowline-host',
   cpp_args: dataplane_args + isa_args,
   override_options: batched,
   implicit_include_directories: false,
-  dependencies: [protocol, os_dep])
-host_dep = declare_dependency(link_with: host_lib, include_directories: public_include, dependencies: [protocol, os_dep])
+  dependencies: dataplane_dep)
+host_dep = declare_dependency(link_with: host_lib, include_directories: public_include, dependencies: dataplane_dep)

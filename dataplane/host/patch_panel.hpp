@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <vector>
 
 #include "dataplane/host/switchboard.hpp"
 
@@ -27,6 +28,7 @@ public:
     template <typename Plug, typename Unplug>
     bool step(Plug plug, Unplug unplug) {
         bool posted = false;
+        std::erase_if(retired_, [](const auto& connection) { return !is_pinned(*connection); });
         std::erase_if(wanted_, [&](const auto& change) {
             const auto& [place, connection] = change;
             if (const auto found = plugged_.find(place); found != plugged_.end()) {
@@ -37,6 +39,9 @@ public:
                 }
                 if (!old.connection->link.released.load(std::memory_order_acquire) || !unplug(place, *old.connection)) {
                     return false;
+                }
+                if (is_pinned(*old.connection)) {
+                    retired_.push_back(old.connection);
                 }
                 plugged_.erase(found);
             }
@@ -60,6 +65,11 @@ private:
         Switchboard* board = nullptr;  ///< nullptr once detached
     };
 
+    static bool is_pinned(const Connection& connection) {
+        return connection.link.log.is_pinned.load(std::memory_order_acquire);
+    }
+
+    std::vector<std::shared_ptr<Connection>> retired_;  ///< ended, with logs that the worker still needs
     std::map<std::uint32_t, std::shared_ptr<Connection>> wanted_;
     std::map<std::uint32_t, Plugged> plugged_;
 };

@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 
+#include "dataplane/log/cursor.hpp"
 #include "protocol/wire/bytes.hpp"
 
 /// One direction between two processes. The other process may write anything anywhere at any time, so each end keeps
@@ -54,7 +55,11 @@ struct alignas(4096) RingMemory {
 
     std::array<Slot, kSlots> slots;
     alignas(128) std::atomic<std::uint32_t> taken;     ///< by the reader: the next sequence that it expects
+    LogCursor cursor;                                  ///< by the reader, on a link with logs: in the writer's log
     alignas(128) std::atomic<std::uint32_t> requests;  ///< by the reader: Link::Request
+    std::atomic<std::uint32_t> wish;                   ///< by the reader, about its own log: LogChannel::our_wish
+    std::atomic<std::uint32_t> presence;               ///< by the reader: Link::kPresent until it hangs up alive
+    std::atomic<std::uint64_t> start;                  ///< by the reader, about its own log: LogChannel::our_start
     alignas(128) std::array<std::byte, kDataBytes> data;
 };
 
@@ -128,6 +133,8 @@ public:
         return {slot_->word.load(std::memory_order_acquire)};
     }
     [[nodiscard]] bool is_next(SlotWord word) const { return word.sequence() == next_; }
+    /// is_next(peek()) for a ring that seldom has anything.
+    [[nodiscard]] bool has_word() const { return is_next({slot_->word.load(std::memory_order_relaxed)}); }
     /// False if no honest writer can have left the ring like this.
     [[nodiscard]] bool is_sound() const {
         const SlotWord word = peek();

@@ -1,6 +1,7 @@
 #include "dataplane/host/shared_memory.hpp"
 
 #include <cerrno>
+#include <string>
 
 #include <fcntl.h>
 #include <linux/magic.h>
@@ -31,7 +32,19 @@ Result<os::Descriptor> make_shared_memory(std::size_t bytes) {
     return memory;
 }
 
-Result<Mapping> Mapping::map(const os::Descriptor& memory, std::size_t bytes) {
+Result<os::Descriptor> read_only(const os::Descriptor& memory) {
+    const std::string path = "/proc/self/fd/" + std::to_string(memory.get());
+    os::Descriptor reading(::fchmod(memory.get(), S_IRUSR | S_IWUSR) == 0 ? ::open(path.c_str(), O_RDONLY | O_CLOEXEC)
+                                                                          : -1);
+    if (!reading) {
+        return Error{Error::Kind::system, "cannot open '" + path + "': " + os::explain_errno(errno)};
+    }
+    return reading;
+}
+
+void Mapping::remove_pages(std::byte* start, std::size_t bytes) { ::madvise(start, bytes, MADV_REMOVE); }
+
+Result<Mapping> Mapping::map(const os::Descriptor& memory, std::size_t bytes, Access access) {
     const int seals = ::fcntl(memory.get(), F_GET_SEALS);
     struct statfs system {};
     struct stat file {};
@@ -41,7 +54,8 @@ Result<Mapping> Mapping::map(const os::Descriptor& memory, std::size_t bytes) {
         file.st_size != static_cast<off_t>(bytes)) {
         return Error{Error::Kind::system, "what it offers is not sealed memory of the right size"};
     }
-    void* const start = ::mmap(nullptr, bytes, PROT_READ | PROT_WRITE, MAP_SHARED, memory.get(), 0);
+    void* const start =
+        ::mmap(nullptr, bytes, PROT_READ | (access == Access::write ? PROT_WRITE : 0), MAP_SHARED, memory.get(), 0);
     if (start == MAP_FAILED) {
         return no_shared_memory(errno);
     }

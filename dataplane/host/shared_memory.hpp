@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <memory>
 
 #include "bowline/result.hpp"
@@ -12,11 +13,18 @@ namespace bowline::dataplane::host {
 /// touched, and go back with the last descriptor and mapping.
 Result<os::Descriptor> make_shared_memory(std::size_t bytes);
 
+/// A descriptor of the same memory through which nobody can write. It also leaves the memory to this user alone, so
+/// that others cannot open it anew through /proc.
+Result<os::Descriptor> read_only(const os::Descriptor& memory);
+
 /// A mapping of such memory, which a forked child does not inherit.
 class Mapping {
 public:
+    enum class Access : std::uint8_t { read, write };
     /// Refuses any file with which its sender could make an access fault or hang.
-    static Result<Mapping> map(const os::Descriptor& memory, std::size_t bytes);
+    static Result<Mapping> map(const os::Descriptor& memory, std::size_t bytes, Access access = Access::write);
+    /// Frees whole pages of a mapping with Access::write, which are zero afterwards.
+    static void remove_pages(std::byte* start, std::size_t bytes);
 
     template <typename T>
     [[nodiscard]] T& as() const {

@@ -39,6 +39,7 @@ Switchboard::Switchboard(std::size_t places, BellWord& bells)
     watched_.reserve(places);
     attached_.reserve(places);
     detached_.reserve(places);
+    log_changes_.reserve(2 * places);
 }
 
 void Switchboard::show(const std::byte* frame, std::uint32_t length, bool outgoing) const {
@@ -74,11 +75,15 @@ void Switchboard::take_post() {
             by_id_[link.id] = &link;
             attached_.push_back(&link);
             link.polling = Polling::belled;
+            if (link.log.out.is_attached()) {
+                log_changes_.push_back({&link, false});
+            }
         } else {
             by_id_[link.id] = nullptr;
             std::erase(attached_, &link);
             detached_.push_back(&link);
             link.taken_at_detach = link.in.taken();
+            link.position_at_detach = link.log.in.position();
             tend_within(1);
         }
         watch(link);
@@ -93,9 +98,12 @@ Link* Switchboard::find_in_post(std::uint32_t id) {
 
 Link* Switchboard::take_finished() {
     for (Link* const link : detached_) {
-        // A neighbour that writes on after hanging up is heard for one ring's worth.
-        if (mutated(protocol::Mutant::host_loss_overtakes) || link->polling == Polling::none || !link->has_packet() ||
-            link->in.taken() - link->taken_at_detach >= kSlots) {
+        // A neighbour that writes on after hanging up is heard for one ring's worth, and one log's.
+        const bool has_packets = link->has_packet() && link->in.taken() - link->taken_at_detach < kSlots;
+        const bool has_records =
+            link->log.in.has_record() && link->log.in.position() - link->position_at_detach < kLogBytes;
+        if (mutated(protocol::Mutant::host_loss_overtakes) || link->polling == Polling::none ||
+            (!has_packets && !has_records)) {
             std::erase(watched_, link);
             std::erase(detached_, link);
             link->polling = Polling::none;
@@ -107,7 +115,19 @@ Link* Switchboard::take_finished() {
     return nullptr;
 }
 
+void Switchboard::release(Link& link) {
+    if (link.log.out.is_attached()) {
+        log_changes_.push_back({&link, true});
+    } else {
+        link.released.store(true, std::memory_order_release);
+    }
+}
+
 void Switchboard::break_off(Link& link) {
+    if (link.polling == Polling::none) {
+        return;
+    }
+    link.say_goodbye(false);
     std::erase(watched_, &link);
     link.polling = Polling::none;
     link.broken = true;
@@ -157,8 +177,8 @@ void Switchboard::review() {
     const std::uint32_t lasting = std::exchange(has_slept_, false) ? Link::fence : 0U;
     std::size_t behind = watched_.size();
     for (Link* const link : watched_) {
-        const bool was_quiet = std::exchange(link->taken_at_review, link->in.taken()) == link->in.taken();
-        if (--behind < kAlwaysWatched || !was_quiet || link->has_packet()) {
+        const bool was_quiet = std::exchange(link->progress_at_review, link->progress()) == link->progress();
+        if (--behind < kAlwaysWatched || !was_quiet || link->has_input()) {
             link->polling = Polling::watched;
             if (lasting == 0 && link->our_requests->load(std::memory_order_relaxed) != 0) {
                 link->our_requests->store(0, std::memory_order_relaxed);
@@ -180,7 +200,7 @@ void Switchboard::sweep(std::size_t count) {
         Link& link = *attached_[++swept_ % attached_.size()];
         if (link.polling != Polling::none && !link.in.is_sound() && !mutated(protocol::Mutant::host_rubbish_stays)) {
             break_off(link);
-        } else if (link.polling == Polling::belled && link.has_packet()) {
+        } else if (link.polling == Polling::belled && link.has_input()) {
             watch(link);
         }
     }
@@ -211,10 +231,10 @@ bool Switchboard::prepare_to_sleep() {
     for (Link* const link : watched_) {
         // A writer that had no reason to fence may miss this request while its packet is still on the way.
         const bool writer_fences = link->our_requests->exchange(Link::fence | Link::ring_bell | Link::wake) != 0;
-        link->polling = writer_fences && !link->has_packet() ? Polling::belled : Polling::watched;
+        link->polling = writer_fences && !link->has_input() ? Polling::belled : Polling::watched;
     }
     std::erase_if(watched_, [](const Link* link) { return link->polling == Polling::belled; });
-    return watched_.empty() && detached_.empty();
+    return watched_.empty() && detached_.empty() && log_changes_.empty();
 }
 
 void Switchboard::take_wake_ups(int epoll) {

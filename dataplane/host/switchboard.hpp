@@ -4,8 +4,10 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <utility>
 #include <vector>
 
+#include "dataplane/control_messages.hpp"
 #include "dataplane/frame_tap.hpp"
 #include "dataplane/host/counters.hpp"
 #include "dataplane/host/link.hpp"
@@ -48,8 +50,10 @@ public:
     /// Answers the bells, and now and then reviews the links.
     void tend();
     void tend_within(std::uint32_t turns) { tend_at_ = turn_ + std::min(turns, tend_at_ - turn_); }
-    /// A detached link that has been read to its end, or nullptr. The caller sets Link::released.
+    /// A detached link that has been read to its end, or nullptr. The caller then calls release().
     [[nodiscard]] Link* take_finished();
+    /// Sets Link::released, once the worker has heard that the link's logs have ended.
+    void release(Link& link);
 
     /// The link with a packet that has waited longest for its turn, or nullptr.
     [[nodiscard]] Link* next_ready(SlotWord& word) {
@@ -81,6 +85,58 @@ public:
     /// Stops reading a link and hangs up. Both ends then make a new one.
     [[gnu::cold]] void break_off(Link& link);
 
+    /// Has the next turn poll the link.
+    void watch(Link& link);
+
+    // — logs —
+
+    /// Calls `begin(id, channel)` for each new link with logs, and `end(channel)` for each that is finished.
+    template <typename Begin, typename End>
+    void take_log_changes(Begin&& begin, End&& end) {
+        for (std::size_t i = 0; i < log_changes_.size(); ++i) {  // the calls may take post
+            if (const auto [link, has_ended] = log_changes_[i]; has_ended) {
+                end(link->log);
+                link->released.store(true, std::memory_order_release);
+            } else {
+                begin(static_cast<PeerIndex>(link->id), link->log);
+            }
+        }
+        log_changes_.clear();
+    }
+    /// Calls `look(channel)` for each link that is polled.
+    template <typename Look>
+    void for_each_log(Look&& look) {
+        for (std::size_t i = 0; i < watched_.size(); ++i) {  // a link may break
+            look(watched_[i]->log);
+        }
+    }
+    [[nodiscard]] bool has_log_news() const {
+        for (const Link* const link : watched_) {
+            if (link->log.has_input()) {
+                return true;
+            }
+        }
+        return !log_changes_.empty();
+    }
+    /// Whether find_lone_record() sees all that can happen here.
+    [[nodiscard]] bool is_calm() const { return detached_.empty() && log_changes_.empty() && !has_tap(); }
+    /// False if a bell has rung, a packet has come, or several logs have records. Otherwise gives the one that has, if
+    /// any.
+    [[nodiscard]] bool find_lone_record(LogChannel*& log, RecordWord& word) const {
+        for (Link* const link : watched_) {
+            if (const RecordWord next = link->log.in.peek(); link->log.in.is_next(next)) {
+                if (std::exchange(log, &link->log) != nullptr) [[unlikely]] {
+                    return false;
+                }
+                word = next;
+            }
+            if (link->in.has_word()) [[unlikely]] {
+                return false;
+            }
+        }
+        return bells_->load(std::memory_order_relaxed) == 0;
+    }
+
     // — sleeping —
 
     /// Asks every neighbour for a wake-up through its socket; poll once more afterwards. False if there may be work
@@ -97,7 +153,6 @@ private:
     Link* find_in_post(std::uint32_t id);
     Link* move_to_back(Link*& link);
     void do_requests(Link& link);
-    void watch(Link& link);
     void review();
     void sweep(std::size_t count);
 
@@ -112,6 +167,11 @@ private:
     std::uint32_t review_at_ = kTurnsPerReview;
     std::vector<Link*> attached_;
     std::vector<Link*> detached_;
+    struct LogChange {
+        Link* link;
+        bool has_ended;
+    };
+    std::vector<LogChange> log_changes_;  ///< that the worker has not heard of
     std::size_t swept_ = 0;
     bool has_slept_ = false;           ///< since the last review
     bool belled_cannot_wake_ = false;  ///< some link has been asked for the bell, but not for a wake-up

@@ -37,6 +37,9 @@ void Worker<P>::apply_ack(protocol::Time now, Peer& peer, const protocol::wire::
 
 template <Port P>
 void Worker<P>::apply_ack(protocol::Time now, Peer& peer, const protocol::AckInfo& ack) {
+    if (LogChannel* const log = log_of(peer)) [[unlikely]] {
+        log->is_look_due = true;
+    }
     const std::uint64_t lost = peer.send.counters().lost;
     const auto result = peer.send.on_ack(now, ack, [this](Packet* p) { release_data(p); });
     record_rtt(peer, peer.send.take_measured_rtt());

@@ -59,6 +59,10 @@ bool Worker<P>::associate(protocol::Time now, Peer& peer, const Association& ass
          static_cast<std::uint64_t>(agreed.rtt.ns()));
     peer.said_where_it_stopped = false;
     resume_sending(now, peer, agreed, restarted);
+    peer.never_saw_unacked = false;
+    if (log_of(peer) != nullptr && peer.headers.stays_on_host()) {
+        peer.log->reader_incarnation = agreed.peer_incarnation;
+    }
     if (peer.longest_unagreed > peer.message_max) {
         report_abandoned(peer, Loss::stream);  // a message exceeds the peer's limit
     }

@@ -15,6 +15,9 @@ void Worker<P>::apply_commands(protocol::Time now) {
     constexpr std::size_t commands_max = 256;
     std::size_t heartbeats = 0;
     std::size_t applied = 0;
+    if (retired_logs_ != nullptr) {
+        unpin_logs();
+    }
     while (Command* command = commands_.front()) {
         if (command->kind == Command::Kind::heartbeat && heartbeats++ == heartbeats_max) {
             return;
@@ -40,6 +43,9 @@ void Worker<P>::apply(protocol::Time now, Command& command) {
             break;
         case Command::Kind::set_endpoints:
             peer->headers = protocol::wire::HeaderTemplate(command.endpoints);
+            if (peer->log != nullptr) {
+                mark_dirty(*peer);
+            }
             break;
         case Command::Kind::associate:
             // With no room for its events, the association waits for the peer's next packet, like an expected one.

@@ -87,6 +87,7 @@ struct WorkerCounters {
     std::uint64_t expects_over_live = 0;   ///< associations expected in a slot that is in use
     std::uint64_t messages_withdrawn = 0;  ///< by a call
     std::uint64_t messages_expired = 0;    ///< by `expire_after`
+    std::uint64_t log_refusals = 0;        ///< a neighbour passed over records, which then left as packets
     // With security on; see worker/envelopes.hpp.
     std::uint64_t rx_authentic = 0;
     std::uint64_t rx_forged = 0;

@@ -7,7 +7,8 @@ namespace bowline::dataplane {
 
 template <Port P>
 void Worker<P>::open_connection(protocol::Time now, Peer& peer) {
-    peer.send.open(now);
+    const bool has_log = log_of(peer) != nullptr && peer.headers.stays_on_host();
+    has_log&& peer.send.window().unacked_pkts() == 0 ? peer.send.open_on_log(now) : peer.send.open(now);
     note(LogKind::opened, &peer, peer.send.conn_id(), peer.send.first_seqno().value());
 }
 
@@ -82,6 +83,9 @@ bool Worker<P>::on_close(protocol::Time now, Peer& peer, Packet* packet, const R
     ++counters_.closes_received;
     switch (body->reason) {
         case wire::CloseReason::orderly_stop:
+            if (log_of(peer) != nullptr && !mutated(protocol::Mutant::log_farewell_overtakes)) {
+                read_log(now, peer, SIZE_MAX, kLogBytes);  // what it has written before
+            }
             take_final_ack(now, peer, segment.header, protocol::Seqno(body->rcv_nxt));
             peer.said_where_it_stopped = peer.said_where_it_stopped || segment.header.has(wire::kFlagHandled);
             pass_to_control(Notice::Kind::close, peer.index, packet, frame);

@@ -16,6 +16,9 @@ protocol::Time Worker<P>::deadline_of(protocol::Time now, Peer& peer) const {
     if (awaits_application(peer)) [[unlikely]] {
         deadline = earlier(deadline, handled_deadline(peer));
     }
+    if (const LogChannel* const log = log_of(peer)) {
+        deadline = earlier(deadline, log->look_at);
+    }
     return ages_ == nullptr ? deadline : earlier(deadline, next_expiry(now, peer));
 }
 
@@ -78,8 +81,14 @@ void Worker<P>::serve_deadline(protocol::Time now, Peer& peer) {
     if (WindowLender::has_lent_to(peer)) {
         windows_.reclaim(peer);
     }
+    if (const LogChannel* const log = log_of(peer)) {
+        if (DeadlineWheel::has_come(log->look_at, now)) {
+            look_at_cursor(now, peer);
+        }
+        mark_dirty(peer);
+    }
     protocol::Time deadline;
-    if (awaits_application(peer) || ages_ != nullptr) [[unlikely]] {
+    if (awaits_application(peer) || ages_ != nullptr || log_of(peer) != nullptr) [[unlikely]] {
         serve_handled_deadline(now, peer);
         deadline = deadline_of(now, peer);
     } else {

@@ -66,6 +66,9 @@ void Worker<P>::take_back(Peer& peer) {
         peer.ring.reclaim(consumed, [this](Packet* packet) { release_received(packet); });
         peer.receive.on_consumed(consumed);
         note_progress(peer);
+        if (log_of(peer) != nullptr) {
+            tell_consumed(peer);
+        }
     }
 }
 
@@ -82,7 +85,9 @@ void Worker<P>::drain_inbox(protocol::Time now, Peer& peer) {
 template <Port P>
 void Worker<P>::take_inbox(protocol::Time now, Peer& peer) {
     SendRing::Record record;
-    while (!peer.large.active() && !stopping_) {
+    // A log may take messages as fast as they come, and the turn has to end.
+    const std::uint64_t packets_max = peer.send.counters().packets + kTurnPackets;
+    while (!peer.large.active() && !stopping_ && peer.send.counters().packets < packets_max) {
         if (!peer.inbox->ring().front(record)) {
             peer.inbox_waiting = false;
             return;
@@ -128,7 +133,8 @@ bool Worker<P>::take_filled(protocol::Time now, Peer& peer, std::size_t size) {
     std::byte* const begin = port_.payload(blank);
     OpenPacket& open = peer.open;
     std::byte* at = nullptr;
-    if ((open.has_frames() && header + size <= open.room()) || header + size > peer.frames_bytes_max) {
+    if ((open.has_frames() && header + size <= open.room()) || header + size > peer.frames_bytes_max ||
+        peer.send.is_on_log()) {
         std::uint64_t number = 0;
         if (offer_now(peer, now, begin + header, size, number) != Offer::accepted) {
             return false;

@@ -33,7 +33,10 @@ bool Worker<P>::has_room_unchecked(protocol::Time now, Peer& peer, std::size_t s
         return peer.open.takes_unchecked(size);
     }
     const std::size_t too_long = peer.quiet_below;
-    if (size >= too_long || !open_packet(now, peer)) [[unlikely]] {
+    if (size >= too_long) {
+        return P::kTraits.has_logs && open_record_at_once(now, peer, size);
+    }
+    if (!open_packet(now, peer)) [[unlikely]] {
         return false;
     }
     peer.open.allow_unchecked(too_long - 1 + kClaimOverhead);
@@ -188,6 +191,7 @@ template <Port P>
 void Worker<P>::leave_fast_path(Peer& peer) {
     settle_ack();
     peer.quiet_below = 0;
+    peer.log_credit = 0;
     peer.open.unchecked_end = 0;
     peer.clear_to_send = peer.timer_is_near = false;
 }

@@ -83,7 +83,8 @@ template <Port P>
 Worker<P>::~Worker() {
     for (Peer* const peer : own_peers_) {
         peer->send.abandon(peer->next_message, [this](Packet* p) { release_data(p); });
-        for (Packet* const packet : {peer->open.packet, peer->inbox != nullptr ? peer->inbox->blank() : nullptr}) {
+        for (Packet* const packet : {peer->open.packet, peer->inbox != nullptr ? peer->inbox->blank() : nullptr,
+                                     peer->log != nullptr ? peer->log->refuge : nullptr}) {
             if (packet != nullptr) {
                 release_data(packet);
             }
@@ -128,6 +129,7 @@ void Worker<P>::share_packets() {
 template <Port P>
 void Worker<P>::begin_stop() {
     stopping_ = true;
+    glances_ = 0;
     for (Peer* const peer : own_peers_) {
         leave_fast_path(*peer);
     }
@@ -136,6 +138,7 @@ void Worker<P>::begin_stop() {
 template <Port P>
 void Worker<P>::stop_admitting() {
     admits_ = false;
+    glances_ = 0;
     expected_ = {};
     for (Peer* const peer : own_peers_) {
         peer->stopping = true;
@@ -175,6 +178,7 @@ void Worker<P>::check_fast_path(const Peer& peer) const {
         BOWLINE_CHECK(ready_.has_one() && peer.reader.position() + 1 == peer.ring.published());
         BOWLINE_CHECK(lone_packet_ == &peer.ring.slot(peer.reader.position()));
     }
+    BOWLINE_CHECK(peer.log_credit == 0 || peer.log_credit <= log_credit_of(peer));
     if (&peer == expected_.peer) {
         BOWLINE_CHECK(expected_.first_word >> 32U == peer.association.local_tag);
         BOWLINE_CHECK(peer.takes_in_order());
@@ -184,17 +188,31 @@ void Worker<P>::check_fast_path(const Peer& peer) const {
 
 template <Port P>
 void Worker<P>::check_invariants() const {
+    const auto one_if_packet = [](const Packet* handle) { return handle != nullptr && !is_record(handle) ? 1U : 0U; };
     std::uint64_t data_packets = 0;
     std::uint64_t received_packets = 0;
     for (const Peer* const peer : own_peers_) {
         peer->send.check_invariants();
         peer->receive.check_invariants();
-        data_packets += peer->send.window().size() + (peer->open.packet != nullptr ? 1 : 0) +
-                        (peer->inbox != nullptr && peer->inbox->blank() != nullptr ? 1 : 0);
+        const protocol::SendWindow& window = peer->send.window();
+        for (protocol::Seqno seqno = window.una(); seqno.before(window.end()); ++seqno) {
+            data_packets += one_if_packet(window.at(seqno).packet);
+        }
+        data_packets +=
+            one_if_packet(peer->open.packet) + (peer->inbox != nullptr ? one_if_packet(peer->inbox->blank()) : 0);
+        if (peer->log != nullptr) {
+            peer->log->out.check_invariants();
+            data_packets += one_if_packet(peer->log->refuge);
+        }
+        BOWLINE_CHECK(!peer->send.is_on_log() || peer->log != nullptr);
+        BOWLINE_CHECK(!is_record(peer->open.packet) ||
+                      (peer->send.is_on_log() && peer->dirty && window.queued_pkts() == 0));
         BOWLINE_CHECK(peer->open.packet == nullptr || peer->open.at <= peer->open.end);
         check_fast_path(*peer);
-        received_packets += peer->receive.window().next_position() - peer->ring.reclaimed() +
-                            peer->receive.window().out_of_order_pkts();
+        received_packets += peer->receive.window().out_of_order_pkts();
+        for (std::uint64_t position = peer->ring.reclaimed(); position != peer->ring.published(); ++position) {
+            received_packets += one_if_packet(peer->ring.slot(position).packet);
+        }
         BOWLINE_CHECK(peer->ring.published() == peer->receive.window().next_position());
         BOWLINE_CHECK(!peer->send.is_open() || (peer->associated && peer->in_view()));
         BOWLINE_CHECK(!peer->receive.is_open() || (peer->associated && peer->in_view()));

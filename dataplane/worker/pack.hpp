@@ -61,9 +61,31 @@ bool Worker<P>::open_packet(protocol::Time now, Peer& peer) {
     return true;
 }
 
-/// Queues the open packet. Returns false if the queue is full.
+/// Opens a record or a packet with room for `bytes` of frames.
+template <Port P>
+bool Worker<P>::open_for(protocol::Time now, Peer& peer, std::size_t bytes) {
+    if (P::kTraits.has_logs && peer.send.is_on_log()) {
+        if (open_record(now, peer, bytes)) {
+            return true;
+        }
+        // Behind full logs, all neighbours together get one queue's worth of memory.
+        if (peer.send.window().queued_pkts() != 0 && send_budget_.used() > config_.settings.send_queue_pkts) {
+            return false;
+        }
+    }
+    return open_packet(now, peer);
+}
+
+/// Queues the open packet, or publishes the open record. Returns false if the queue is full.
 template <Port P>
 bool Worker<P>::seal_open(protocol::Time now, Peer& peer) {
+    if (P::kTraits.has_logs && is_record(peer.open.packet)) {
+        end_record(now, peer);
+        mark_dirty(peer);
+        if (peer.open.packet == nullptr) {
+            return true;
+        }
+    }
     if (!windows_.make_queue_room(peer)) {
         return false;
     }
@@ -91,6 +113,9 @@ void Worker<P>::queue_open(protocol::Time now, Peer& peer) {
 template <Port P>
 Offer Worker<P>::offer_in_next_packet(Peer& peer, protocol::Time now, const std::byte* bytes, std::size_t size,
                                       std::uint64_t& number) {
+    if (P::kTraits.has_logs && peer.send.is_on_log()) {
+        return offer_in_next_record(peer, now, bytes, size, number);
+    }
     const std::size_t frame_max = peer.whole_frame_max();
     if (peer.open.unchecked_end == 0 || size > frame_max - kClaimOverhead ||
         size + kClaimOverhead <= peer.open.room() || peer.send.queue_full()) {
@@ -103,6 +128,16 @@ Offer Worker<P>::offer_in_next_packet(Peer& peer, protocol::Time now, const std:
         return offer_checked(peer, now, bytes, size, number);
     }
     peer.open.allow_unchecked(frame_max);
+    number = peer.append(bytes, size);
+    return Offer::accepted;
+}
+
+template <Port P>
+Offer Worker<P>::offer_in_next_record(Peer& peer, protocol::Time now, const std::byte* bytes, std::size_t size,
+                                      std::uint64_t& number) {
+    if (size >= peer.log_below || !publish_at_once(peer) || !open_record_at_once(now, peer, size)) {
+        return offer_checked(peer, now, bytes, size, number);
+    }
     number = peer.append(bytes, size);
     return Offer::accepted;
 }
@@ -161,7 +196,7 @@ template <Port P>
     if (peer.open.packet != nullptr && peer.open.room() < bytes && !seal_open(now, peer)) {
         return Offer::back_pressured;
     }
-    if (peer.open.packet == nullptr && !open_packet(now, peer)) {
+    if (peer.open.packet == nullptr && !open_for(now, peer, bytes)) {
         return Offer::back_pressured;
     }
     at = peer.open.at + wire::kFrameHeaderBytes;
@@ -248,6 +283,9 @@ std::size_t Worker<P>::cut(Peer& peer, protocol::Time now, const std::byte* byte
                            std::size_t total) {
     namespace wire = protocol::wire;
     constexpr std::size_t worth_starting = 64;  // minimum bytes to start a message in a partly filled packet
+    if (is_record(peer.open.packet) && !peer.open.has_frames()) {
+        end_record(now, peer);  // an abandoned claim may have little room
+    }
     while (from < total) {
         const bool first = from == 0;
         const std::size_t header = first ? wire::kFirstFrameHeaderBytes : wire::kFrameHeaderBytes;
@@ -257,7 +295,8 @@ std::size_t Worker<P>::cut(Peer& peer, protocol::Time now, const std::byte* byte
                 return from;
             }
         }
-        if (!windows_.make_queue_room(peer) || (peer.open.packet == nullptr && !open_packet(now, peer))) {
+        if (!windows_.make_queue_room(peer) ||
+            (peer.open.packet == nullptr && !open_for(now, peer, peer.frames_bytes_max))) {
             return from;
         }
         OpenPacket& open = peer.open;

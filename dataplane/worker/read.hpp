@@ -81,6 +81,12 @@ void Worker<P>::after_reading(Peer& peer) {
     if (peer.index == self() && has_something_to_send(peer)) {
         mark_dirty(peer);
     }
+    if (log_of(peer) != nullptr) {
+        tell_consumed(peer);
+    }
+    if (retired_logs_ != nullptr) {
+        unpin_logs();
+    }
     on_events_taken(peer);
 }
 

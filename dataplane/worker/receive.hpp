@@ -12,6 +12,11 @@ bool Worker<P>::fetch() {
     if (burst_count_ == 0) {
         burst_count_ = port_.rx_burst(burst_.data(), kBurst);
     }
+    if constexpr (P::kTraits.has_logs) {
+        if (port_.is_joined() && port_.has_log_news()) {
+            return true;
+        }
+    }
     return burst_count_ > 0 || !dirty_.empty() || !tx_.empty() || commands_.has_any();
 }
 
@@ -19,6 +24,12 @@ template <Port P>
 void Worker<P>::receive(protocol::Time now) {
     ++counters_.turns;
     turn_at_ = now;
+    if (has_neighbours()) {
+        glances_ = 0;
+        if (!dirty_.empty()) [[unlikely]] {
+            end_records(now);  // a command or a packet may end their connection
+        }
+    }
     if (commands_.has_any()) [[unlikely]] {
         apply_commands(now);
     }
@@ -32,6 +43,9 @@ void Worker<P>::receive(protocol::Time now) {
         receive_one(now, burst_[0]);
     } else if (count != 0) {
         receive_burst(now, count);
+    }
+    if (has_neighbours()) {
+        read_logs(now);
     }
 }
 
@@ -131,21 +145,9 @@ void Worker<P>::on_segment(protocol::Time now, Packet* packet, const RxFrame& fr
         return;
     }
     Peer& peer = *peers_[peer_of_slot(header.slot)];
-    if (tags_.is_expected(header.slot)) [[unlikely]] {
-        if (peer.answers_sent == 1) {
-            // The peer confirms our answer immediately. After two answers the sample is ambiguous (Karn). Only the
-            // first packet is sampled, in case activation has to wait for room.
-            peer.candidate.rtt = std::max(now - peer.answered_at, protocol::Duration::ns(1));
-            peer.answers_sent = 0;
-        }
-        Notice* const notice = notices_.try_claim();
-        if (notice == nullptr || !associate(now, peer, peer.candidate)) {
-            counters_.notices_refused += notice == nullptr ? 1U : 0U;
-            port_.free(packet);  // no room yet to notify control or the application: the peer retries
-            return;
-        }
-        *notice = {.kind = Notice::Kind::associated, .peer = peer.index, .number = header.tag};
-        notices_.publish();
+    if (tags_.is_expected(header.slot) && !confirm(now, peer, header.tag)) [[unlikely]] {
+        port_.free(packet);  // the peer retries
+        return;
     }
     peer.activity->last_heard_ns.store(now.ns(), std::memory_order_relaxed);
     if (peer.membership == Membership::out) [[unlikely]] {
@@ -188,10 +190,33 @@ void Worker<P>::on_segment(protocol::Time now, Packet* packet, const RxFrame& fr
     if (header.has(wire::kFlagHandled)) {
         peer.send.on_handled(segment.handled);  // after a farewell has acknowledged
     }
+    if (LogChannel* const log = log_of(peer)) {
+        log->is_look_due = true;
+    }
     mark_dirty(peer);
     if (!kept) {
         port_.free(packet);
     }
+}
+
+/// The first packet with an expected tag puts that association into use. False if there is no room yet to notify
+/// control or the application.
+template <Port P>
+bool Worker<P>::confirm(protocol::Time now, Peer& peer, std::uint32_t tag) {
+    if (peer.answers_sent == 1) {
+        // The peer confirms our answer immediately. After two answers the sample is ambiguous (Karn). Only the first
+        // packet is sampled, in case activation has to wait for room.
+        peer.candidate.rtt = std::max(now - peer.answered_at, protocol::Duration::ns(1));
+        peer.answers_sent = 0;
+    }
+    Notice* const notice = notices_.try_claim();
+    if (notice == nullptr || !associate(now, peer, peer.candidate)) {
+        counters_.notices_refused += notice == nullptr ? 1U : 0U;
+        return false;
+    }
+    *notice = {.kind = Notice::Kind::associated, .peer = peer.index, .number = tag};
+    notices_.publish();
+    return true;
 }
 
 template <Port P>

@@ -38,6 +38,7 @@ void Worker<P>::report_all() {
 template <Port P>
 void Worker<P>::report_abandoned(Peer& peer, Loss loss) {
     leave_fast_path(peer);
+    end_record(turn_at_, peer);
     if (peer.large.active()) {
         end_large(peer);  // accepted and partly fragmented
     }
@@ -54,6 +55,9 @@ void Worker<P>::report_abandoned(Peer& peer, Loss loss) {
     if (loss == Loss::farewell && !peer.may_have_unacked) {
         abandoned.unsent_first = peer.said_where_it_stopped ? first_unhandled : abandoned.uncertain_first;
         abandoned.uncertain_last = abandoned.unsent_first - 1;
+    } else if (peer.never_saw_unacked && !peer.may_have_unacked) {
+        abandoned.unsent_first = abandoned.uncertain_first;
+        abandoned.uncertain_last = abandoned.unsent_first - 1;
     } else if (mutated(protocol::Mutant::r12_death_is_certain) &&
                abandoned.uncertain_last < abandoned.uncertain_first) {
         abandoned.unsent_first = first_unhandled;
@@ -66,6 +70,7 @@ void Worker<P>::report_abandoned(Peer& peer, Loss loss) {
     peer.may_have_unacked = peer.may_have_unacked && peer.send.has_unhandled();
     peer.said_where_it_stopped = peer.said_where_it_stopped && loss != Loss::farewell;
     report(peer, abandoned);
+    unpin_logs();
 }
 
 template <Port P>

@@ -65,13 +65,18 @@ bool Worker<P>::finish_checked(protocol::Time now, Peer& peer) {
         peer.quiet_below = quiet_below_of(peer);
         peer.quiet_header = quiet_header_of(peer);
     }
+    if (log_of(peer) != nullptr) {
+        peer.log_credit = log_credit_of(peer);
+        peer.log_below = static_cast<std::uint16_t>(quiet_below_of(peer));
+    }
     return peer.dirty = has_more(now, peer);
 }
 
 template <Port P>
 bool Worker<P>::may_be_quiet(const Peer& peer) const {
-    return short_cuts_ && !stopping_ && peer.send.is_lossless() && !peer.large.active() && !peer.inbox_waiting &&
-           !peer.answer_probe && !peer.withdrawing && (peer.open.packet == nullptr || peer.open.boundary);
+    return short_cuts_ && !stopping_ && log_of(peer) == nullptr && peer.send.is_lossless() && !peer.large.active() &&
+           !peer.inbox_waiting && !peer.answer_probe && !peer.withdrawing &&
+           (peer.open.packet == nullptr || peer.open.boundary);
 }
 
 template <Port P>
@@ -95,8 +100,12 @@ bool Worker<P>::has_more(protocol::Time now, Peer& peer) {
     }
     const bool is_due = peer.answer_probe || peer.receive.ack_due(now) ||
                         (peer.send.has_lost() && peer.send.next_to_resend().has_value());
-    if (is_due || (peer.withdrawing && waits_at_withdrawn(peer))) {
+    if (is_due || (peer.withdrawing && waits_at_withdrawn(peer)) || awaits_log(peer)) {
         return is_due;
+    }
+    if (peer.send.is_on_log()) {
+        return !peer.log->is_full && (peer.send.window().queued_pkts() != 0 || peer.open.has_frames() ||
+                                      peer.large.active() || peer.inbox_waiting);
     }
     return peer.send.may_send_new() ||
            (peer.open.packet != nullptr && peer.open.has_frames() && peer.send.open_for_new()) ||
@@ -149,6 +158,9 @@ void Worker<P>::serve_self(protocol::Time now, Peer& own) {
 template <Port P>
 void Worker<P>::serve_data(protocol::Time now, Peer& peer) {
     leave_fast_path(peer);
+    if (log_of(peer) != nullptr) {
+        tend_log(now, peer);
+    }
     if (peer.withdrawing) [[unlikely]] {
         pass_withdrawn(peer);
     }
@@ -159,6 +171,9 @@ void Worker<P>::serve_data(protocol::Time now, Peer& peer) {
         if (!open_for_data(now, peer)) {
             return queue_what_waits(now, peer);
         }
+    }
+    if (P::kTraits.has_logs && peer.send.is_on_log()) {
+        return write_log(now, peer);
     }
     if (peer.inbox_waiting) {
         drain_inbox(now, peer);
@@ -175,6 +190,9 @@ void Worker<P>::serve_data(protocol::Time now, Peer& peer) {
                 peer.send.on_resent(now, *lost);
                 continue;
             }
+        }
+        if (awaits_log(peer)) [[unlikely]] {
+            break;
         }
         if (!peer.send.may_send_new()) {
             if (peer.large.active()) {

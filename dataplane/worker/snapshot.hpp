@@ -34,12 +34,13 @@ void Worker<P>::copy_peer(const Peer& peer, ConnectionSnapshot& out) const {
     const protocol::SendStream& send = peer.send;
     out.send = {.open = send.is_open(),
                 .opening = send.opening(),
+                .on_log = send.is_on_log(),
                 .conn_id = send.conn_id(),
                 .una = send.window().una().value(),
                 .nxt = send.window().nxt().value(),
                 .end = send.window().end().value(),
                 .limit = send.limit().value(),
-                .in_flight_pkts = send.in_flight_pkts(),
+                .in_flight_pkts = send.is_on_log() ? send.window().unacked_pkts() : send.in_flight_pkts(),
                 .lost_pkts = send.lost_pkts(),
                 .queued_pkts = send.window().queued_pkts(),
                 .acknowledged_message = send.acknowledged_message(),
@@ -65,6 +66,7 @@ void Worker<P>::copy_peer(const Peer& peer, ConnectionSnapshot& out) const {
 template <Port P>
 void Worker<P>::copy_obstacles(const Peer& peer, ConnectionSnapshot::Send& out) const {
     out.backoff = peer.send.rtt().backoff();
+    out.is_unfetched = out.on_log && out.una != out.nxt && peer.log->look_pause > kBusyLook * 4;
     out.waits = out.lost_pkts > 0 || out.queued_pkts > 0 || peer.open.has_frames() || peer.large.active() ||
                 (peer.inbox != nullptr && !peer.inbox->ring().empty());
     out.device_full = tx_.was_refused();

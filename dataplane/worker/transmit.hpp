@@ -37,11 +37,39 @@ protocol::wire::Header Worker<P>::make_header(protocol::Time now, const Peer& pe
     return header;
 }
 
+/// Writes the header of the window's entry before the packet's payload. `bowline` gets its start.
+template <Port P>
+protocol::wire::Header Worker<P>::write_data_header(protocol::Time now, const Peer& peer, protocol::Seqno seqno,
+                                                    Packet* packet, std::byte*& bowline) {
+    namespace wire = protocol::wire;
+    const protocol::SentPacket& sent = peer.send.packet(seqno);
+    wire::Header header = make_header(now, peer, wire::Type::data);
+    header.seqno = seqno.wire();
+    if (sent.boundary) {
+        header.flags |= wire::kFlagBoundary;
+    }
+    bowline = port_.payload(packet) - wire::kHeaderBytes;
+    const bool says_first =
+        !mutated(protocol::Mutant::r3_say_first_once) || (seqno == peer.send.first_seqno() && sent.transmissions == 0);
+    if (peer.send.opening() && says_first) [[unlikely]] {
+        bowline -= wire::kFirstExtensionBytes;
+        header.flags |= wire::kFlagFirst;
+        wire::encode_first_extension(
+            {.first_seqno = peer.send.first_seqno().value(), .first_message = peer.send.first_message()},
+            bowline + wire::kHeaderBytes);
+    }
+    wire::encode(header, bowline);
+    return header;
+}
+
 template <Port P>
 bool Worker<P>::send_data(protocol::Time now, Peer& peer, protocol::Seqno seqno) {
     namespace wire = protocol::wire;
     const protocol::SentPacket& sent = peer.send.packet(seqno);
     Packet* packet = sent.packet;
+    if (P::kTraits.has_logs && is_record(packet)) [[unlikely]] {
+        return resend_record(now, peer, seqno);
+    }
     if (sent.transmissions > 0 && !port_.exclusive(packet)) [[unlikely]] {
         // The device still owns the packet and may be reading it, so never rewrite it (R7).
         Packet* copy = port_.alloc();
@@ -54,22 +82,8 @@ bool Worker<P>::send_data(protocol::Time now, Peer& peer, protocol::Seqno seqno)
         port_.free(packet);
         packet = copy;
     }
-    wire::Header header = make_header(now, peer, wire::Type::data);
-    header.seqno = seqno.wire();
-    if (sent.boundary) {
-        header.flags |= wire::kFlagBoundary;
-    }
-    std::byte* bowline = port_.payload(packet) - wire::kHeaderBytes;
-    const bool says_first =
-        !mutated(protocol::Mutant::r3_say_first_once) || (seqno == peer.send.first_seqno() && sent.transmissions == 0);
-    if (peer.send.opening() && says_first) [[unlikely]] {
-        bowline -= wire::kFirstExtensionBytes;
-        header.flags |= wire::kFlagFirst;
-        wire::encode_first_extension(
-            {.first_seqno = peer.send.first_seqno().value(), .first_message = peer.send.first_message()},
-            bowline + wire::kHeaderBytes);
-    }
-    wire::encode(header, bowline);
+    std::byte* bowline = nullptr;
+    const wire::Header header = write_data_header(now, peer, seqno, packet, bowline);
     if (mutated(protocol::Mutant::r11_nonce_reused) && sent.transmissions > 0 && keys_ && keys_->sending(peer.index)) {
         --keys_->sending(peer.index)->next.counter;
     }

@@ -32,6 +32,9 @@ bool Worker<P>::withdraw(PeerIndex index, std::uint64_t number) {
     if (number < first || is_withdrawn) {
         return peer.reader.reports_as_undelivered(number);
     }
+    if (!find_refuge(peer)) {
+        return false;
+    }
     try {
         if (peer.withdrawn == nullptr) {
             peer.withdrawn = std::make_unique<protocol::NumberSet>();
@@ -79,6 +82,10 @@ void Worker<P>::expire_dirty(protocol::Time now) {
 template <Port P>
 void Worker<P>::expire(protocol::Time now, Peer& peer) {
     MessageAges& ages = ages_[peer.index];
+    if (is_record(peer.open.packet) && judge_ages(now, peer).expired != 0) {
+        find_refuge(peer);
+        end_record(now, peer);
+    }
     ages.expired = std::max(ages.expired, judge_ages(now, peer).expired);
     const std::uint64_t first = std::max(peer.send.first_unsent_message(), ages.reported + 1);
     if (ages.expired < first) {

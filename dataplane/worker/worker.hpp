@@ -13,6 +13,7 @@
 #include "dataplane/control_messages.hpp"
 #include "dataplane/deadline_wheel.hpp"
 #include "dataplane/flight_recorder.hpp"
+#include "dataplane/log/channel.hpp"
 #include "dataplane/message_ages.hpp"
 #include "dataplane/offer.hpp"
 #include "dataplane/peer.hpp"
@@ -153,6 +154,25 @@ public:
     /// True when application data or anything else is waiting to be sent.
     [[nodiscard]] bool has_to_send() const { return !dirty_.empty() || !tx_.empty(); }
 
+    // — a conversation through logs, without turns (inline mode) —
+
+    /// Call after a whole turn, or one that had nothing to do. If neighbours are all that the worker has to attend to,
+    /// up to `count` glances may take the place of turns. Timers wait meanwhile.
+    void allow_glances(std::uint32_t count);
+    [[nodiscard]] bool may_glance() const { return glances_ != 0; }
+    /// Publishes a lone record, and delivers a lone message if one has come. It needs no clock. False if there is more
+    /// to do, and a turn has to follow; otherwise end_glance() follows.
+    template <typename OnMessage>
+    bool glance(OnMessage&& on_message);
+    /// False if send() has to follow.
+    bool end_glance();
+    /// Brings the peer's watermarks up to date, if a cursor acknowledges its messages. Any time.
+    void refresh(PeerIndex index, protocol::Time now) {
+        if (Peer& peer = *peers_[index]; peer.log != nullptr) {
+            take_cursor(now, peer);
+        }
+    }
+
     // — working for an application on another thread (dedicated mode) —
 
     /// Gives every peer a send ring of `bytes`. Call before the first turn. Returns false if out of address space.
@@ -226,8 +246,14 @@ private:
     /// Full bursts in a row for which loss timers wait: more than a device's queue holds, unless it keeps filling.
     static constexpr std::uint64_t kBacklogBursts = 64;
     static constexpr protocol::Duration kLongestSleep = protocol::Duration::ms(150);
-    static constexpr std::uint16_t kPeersInCache = 64;  ///< this many stay in the cache without prefetching
-    static constexpr std::size_t kTurnPackets = 64;     ///< per peer per turn, so that no peer starves the others
+    static constexpr std::uint16_t kPeersInCache = 64;        ///< this many stay in the cache without prefetching
+    static constexpr std::size_t kTurnPackets = 64;           ///< per peer per turn, so that no peer starves the others
+    static constexpr std::size_t kLogTurnBytes = 16U << 10U;  ///< of one log; still in the first-level cache when read
+    static constexpr std::uint32_t kLogBudget = 192;  ///< segments, for all of this worker's logs beyond their own
+    static constexpr protocol::Duration kFirstLook = protocol::Duration::us(100);  ///< at a cursor, after writing
+    static constexpr protocol::Duration kBusyLook = protocol::Duration::ms(1);
+    static constexpr protocol::Duration kLongestLook = protocol::Duration::ms(64);
+    static constexpr protocol::Duration kTrimEvery = protocol::Duration::ms(500);
     /// Bytes in a data packet besides its frames.
     static constexpr std::uint32_t kPacketOverhead =
         protocol::wire::kHeaderBytes + protocol::wire::kFirstExtensionBytes;
@@ -260,6 +286,7 @@ private:
     [[gnu::noinline]] void receive_packet(protocol::Time now, Packet* packet);
     bool is_our_datagram(Packet* packet, const RxFrame& frame, const protocol::wire::ParsedFrame& parsed);
     void on_segment(protocol::Time now, Packet* packet, const RxFrame& frame, const protocol::wire::Segment& segment);
+    [[gnu::noinline]] bool confirm(protocol::Time now, Peer& peer, std::uint32_t tag);
     bool on_data(protocol::Time now, Peer& peer, Packet* packet, const protocol::wire::Segment& segment);
     void pass_to_control(Notice::Kind kind, PeerIndex peer, Packet* packet, const RxFrame& frame);
 
@@ -295,6 +322,68 @@ private:
     }
     bool finish_turn(protocol::Time now, Peer& peer);
     void leave_fast_path(Peer& peer);
+
+    // log_path.hpp
+    void begin_record(protocol::Time now, Peer& peer);
+    bool open_record_at_once(protocol::Time now, Peer& peer, std::size_t size);
+    [[gnu::noinline]] bool open_record(protocol::Time now, Peer& peer, std::size_t bytes);
+    bool make_log_room(protocol::Time now, Peer& peer, std::size_t bytes);
+    void publish_record(Peer& peer);
+    void announce(protocol::Time now, Peer& peer, std::uint32_t bytes);
+    bool publish_at_once(Peer& peer);
+    [[gnu::noinline]] void end_record(protocol::Time now, Peer& peer);
+    [[gnu::noinline]] void write_log(protocol::Time now, Peer& peer);
+    void take_what_waits(protocol::Time now, Peer& peer);
+    [[gnu::noinline]] void read_logs(protocol::Time now);
+    bool is_reading_on(Peer& peer);
+    [[gnu::flatten, gnu::noinline]] void read_log(protocol::Time now, Peer& peer, std::size_t records,
+                                                  std::size_t bytes);
+    [[nodiscard]] bool is_following(const Peer& peer) const;
+    bool admit_record(Peer& peer, RecordWord word);
+    [[gnu::noinline]] void tell_consumed(Peer& peer);
+    [[gnu::noinline]] bool take_cursor(protocol::Time now, Peer& peer);
+    bool publish_lone();
+
+    // log_links.hpp
+    void begin_log(Peer& peer, LogChannel& log);
+    [[gnu::noinline]] void end_log(protocol::Time now, Peer& peer);
+    [[nodiscard]] bool has_exact_cursor(const Peer& peer) const;
+    [[gnu::noinline]] void unpin_logs();
+    [[gnu::noinline]] void break_log(Peer& peer);
+    [[gnu::noinline]] void notify_reader(const Peer& peer);
+    [[nodiscard]] static bool awaits_log(const Peer& peer);
+    [[gnu::noinline]] void tend_log(protocol::Time now, Peer& peer);
+    [[gnu::noinline]] void end_records(protocol::Time now);
+    [[gnu::noinline]] bool write_opening(protocol::Time now, Peer& peer);
+    [[nodiscard]] std::uint16_t log_credit_of(const Peer& peer) const;
+    bool find_refuge(Peer& peer);
+    void move_to_refuge(Peer& peer);
+    void wish_for_room(protocol::Time now, Peer& peer);
+    [[gnu::noinline]] void await_cursor(protocol::Time now, Peer& peer);
+    [[gnu::noinline]] void look_at_cursor(protocol::Time now, Peer& peer);
+    [[gnu::noinline]] bool resend_record(protocol::Time now, Peer& peer, protocol::Seqno seqno);
+    [[gnu::noinline]] void take_other_record(Peer& peer, RecordWord word);
+    [[gnu::noinline]] bool open_from_log(protocol::Time now, Peer& peer);
+    [[gnu::noinline]] bool widen_for_log(Peer& peer);
+    void resume_log(Peer& peer);
+    [[gnu::noinline]] bool copy_record(Peer& peer, ReceiveRing::Slot& slot);
+    [[gnu::noinline]] void grant_wish(Peer& peer);
+    void record_logged(protocol::Time now, Peer& peer, protocol::Time begun_at);
+    void show_admitted(const Peer& peer, const ReceiveRing::Slot& slot);
+    /// Of an entry in a send window that is_record().
+    [[nodiscard]] static const std::byte* frames_of(const protocol::SentPacket& sent) {
+        return std::bit_cast<const std::byte*>(behind_handle(sent.packet));
+    }
+    /// Whether the port may bring logs, which only the ports of a host group do.
+    [[nodiscard]] bool has_neighbours() const {
+        if constexpr (P::kTraits.has_logs) {
+            return port_.is_joined();
+        } else {
+            return false;
+        }
+    }
+    /// The peer's logs, or nullptr. Costs nothing on a port that has none.
+    [[nodiscard]] static LogChannel* log_of(const Peer& peer) { return P::kTraits.has_logs ? peer.log : nullptr; }
 
     // envelopes.hpp
     [[gnu::flatten, gnu::noinline]] void send_protected(Peer& peer, Packet* packet, std::span<std::byte> plain,
@@ -350,6 +439,8 @@ private:
                                                                std::size_t size, std::uint64_t& number);
     [[gnu::flatten, gnu::noinline]] Offer claim_checked(Peer& peer, protocol::Time now, std::size_t size,
                                                         std::byte*& at);
+    [[gnu::flatten, gnu::noinline]] Offer offer_in_next_record(Peer& peer, protocol::Time now, const std::byte* bytes,
+                                                               std::size_t size, std::uint64_t& number);
     Offer check_offer(Peer& peer, std::size_t size);
     Offer refuse_claim(Peer& peer, std::size_t size);
     [[nodiscard]] std::uint32_t frames_bytes_in(std::uint16_t packet_bytes) const;
@@ -358,6 +449,7 @@ private:
     std::uint64_t commit(Peer& peer, std::size_t size);
     Offer offer_now(Peer& peer, protocol::Time now, const std::byte* bytes, std::size_t size, std::uint64_t& number);
     bool open_packet(protocol::Time now, Peer& peer);
+    bool open_for(protocol::Time now, Peer& peer, std::size_t bytes);
     [[gnu::flatten, gnu::noinline]] bool seal_open(protocol::Time now, Peer& peer);
     void queue_open(protocol::Time now, Peer& peer);
     [[gnu::noinline]] Offer offer_fragments(Peer& peer, protocol::Time now, const std::byte* bytes, std::size_t size);
@@ -467,6 +559,8 @@ private:
     // transmit.hpp
     protocol::wire::Header make_header(protocol::Time now, const Peer& peer, protocol::wire::Type type) const;
     bool send_data(protocol::Time now, Peer& peer, protocol::Seqno seqno);
+    protocol::wire::Header write_data_header(protocol::Time now, const Peer& peer, protocol::Seqno seqno,
+                                             Packet* packet, std::byte*& bowline);
     bool send_control(protocol::Time now, Peer& peer, protocol::wire::Type type, std::span<const std::byte> body = {},
                       std::uint32_t about_conn_id = 0, bool with_handled = false);
     bool send_heartbeat(protocol::Time now, Peer& peer);
@@ -529,14 +623,18 @@ private:
             ready_.push(&peer);
         }
     }
-    /// Drops our reference to a packet of a send window.
+    /// Drops our reference to a packet of a send window. A record needs nothing, since a cursor frees it.
     void release_data(Packet* packet) {
-        send_budget_.give_back();
-        port_.free(packet);
+        if (!P::kTraits.has_logs || !is_record(packet)) [[likely]] {
+            send_budget_.give_back();
+            port_.free(packet);
+        }
     }
     void release_received(Packet* packet) {
-        receive_budget_.give_back();
-        port_.free(packet);
+        if (!P::kTraits.has_logs || !is_record(packet)) [[likely]] {
+            receive_budget_.give_back();
+            port_.free(packet);
+        }
     }
     void drop_position(Peer& peer, std::uint64_t position) { release_received(peer.ring.take(position)); }
 
@@ -581,6 +679,11 @@ private:
     const ReceiveRing::Slot* lone_packet_ = nullptr;  ///< if one packet is all that there is to read
     Peer* ack_deferred_of_ = nullptr;                 ///< whose ack waits for settle_ack(); at most until send()
     protocol::wire::PlainAck deferred_ack_;
+    std::uint32_t glances_ = 0;  ///< that are left
+    std::uint32_t glance_below_ = std::min(config_.settings.message_max, protocol::wire::kFrameLengthMax) + 1;
+    LogChannel* glanced_ = nullptr;       ///< whose message the application has
+    LogChannel* retired_logs_ = nullptr;  ///< of ended links, a list
+    std::uint32_t log_budget_ = kLogBudget;
     SendBudget send_budget_;
     ReceiveBudget receive_budget_;
     bool stopping_ = false;
@@ -605,6 +708,8 @@ private:
 #include "dataplane/worker/fast_path.hpp"     // IWYU pragma: export
 #include "dataplane/worker/handled.hpp"       // IWYU pragma: export
 #include "dataplane/worker/lifetime.hpp"      // IWYU pragma: export
+#include "dataplane/worker/log_links.hpp"     // IWYU pragma: export
+#include "dataplane/worker/log_path.hpp"      // IWYU pragma: export
 #include "dataplane/worker/pack.hpp"          // IWYU pragma: export
 #include "dataplane/worker/prefetch.hpp"      // IWYU pragma: export
 #include "dataplane/worker/read.hpp"          // IWYU pragma: export

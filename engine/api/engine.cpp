@@ -4,6 +4,7 @@
 #include <cstring>
 #include <new>
 
+#include "dataplane/log/layout.hpp"
 #include "dataplane/message_ages.hpp"
 #include "engine/observe/admin.hpp"
 #include "engine/state.hpp"
@@ -264,11 +265,12 @@ std::optional<HeldMessage> Message::hold() const {
     if (!peer_.state_->on_its_thread() || !engine.holds.take()) {
         return std::nullopt;
     }
-    if (buffer_ != nullptr) {
-        engine.holds.ref(static_cast<protocol::Packet*>(static_cast<void*>(buffer_)));
+    if (auto* const packet = static_cast<protocol::Packet*>(static_cast<void*>(buffer_));
+        packet != nullptr && !dataplane::is_record(packet)) {
+        engine.holds.ref(packet);
         return HeldMessage(peer_, number_, {data_, size_}, buffer_);
     }
-    // The message is in the reassembly buffer, which the next fragmented message needs, so copy it out.
+    // The message is in the reassembly buffer or its sender's log, which later messages need, so copy it out.
     auto* copy = new (std::nothrow) std::byte[size_];
     if (copy == nullptr) {
         engine.holds.give_up();

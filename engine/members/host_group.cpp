@@ -49,6 +49,12 @@ Result<std::unique_ptr<HostGroup>> HostGroup::open(const Config& config, Roster&
     meshing.own.packet_bytes_max = group->options_.packet_bytes_max;
     using Checksums = host::Greeting::Checksums;
     meshing.own.set_checksums(config.integrity == Config::Integrity::always ? Checksums::wanted : Checksums::known);
+    if (config.security == Config::Security::none || config.host_security == Config::HostSecurity::none) {
+        meshing.own.offer_log();
+    }
+    if (config.host_reads != Config::HostReads::auto_) {
+        meshing.copies_records = config.host_reads == Config::HostReads::copy;
+    }
     meshing.node = is_found_by_name(config) ? config.name : "";
     meshing.expects_strangers = config.views == Config::Views::etcd || roster.follows_folder();
     if (roster.follows_folder()) {

@@ -43,6 +43,7 @@ constexpr Meaning kWorker[] = {
     {"expects_over_live", "Associations expected in a slot that was still in use."},
     {"messages_withdrawn", "Messages that the application withdrew before they had left."},
     {"messages_expired", "Messages that had not left after `expire_after`."},
+    {"log_refusals", "Times that a neighbour did not admit what was in its log, which then went as packets."},
     {"rx_authentic", "Protected packets that passed authentication."},
     {"rx_forged", "Protected packets with a wrong authentication tag: forged, or damaged on the way."},
     {"rx_replayed", "Protected packets whose counter was used before, or is too old to tell."},

@@ -125,6 +125,7 @@ Json peers_answer(const Report& report) {
                          {"address", peer.address},
                          {"in_view", peer.in_view},
                          {"on_host", peer.on_host},
+                         {"on_log", connection.send.on_log},
                          {"up", connection.up},
                          {"associated", peer.associated},
                          {"incarnation", incarnation_of(peer.incarnation)},

@@ -44,6 +44,9 @@ Stall why_not_sending(const Reachability& peer, const dataplane::ConnectionSnaps
     const dataplane::ConnectionSnapshot::Send& send = connection.send;
     const bool is_unanswered = send.backoff > 0 && send.una != send.nxt;
     // Shared memory neither loses nor delays: what is not acknowledged lies there because the peer does not fetch it.
+    if (send.on_log) {
+        return send.is_unfetched || send.waits ? Stall::peer_not_reading : Stall::none;
+    }
     if (peer.on_host && (is_unanswered || (send.waits && send.open && send.nxt >= send.limit))) {
         return Stall::peer_not_reading;
     }

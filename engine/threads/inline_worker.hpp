@@ -4,10 +4,12 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <type_traits>
 #include <utility>
 #include <vector>
 
 #include "dataplane/host/host_port.hpp"
+#include "dataplane/udp/udp_port.hpp"
 #include "engine/threads/seated_worker.hpp"
 #include "engine/threads/workers.hpp"
 #include "engine/waiting/inline_waiter.hpp"
@@ -40,55 +42,22 @@ public:
 
     // — the way of a message; see PollPath —
 
-    /// `ToRewind`: even the first item may be put back.
-    template <bool ToRewind = false>
     detail::Turn* begin_poll(std::size_t limit) {
-        auto& worker = seated_.worker;
-        detail::Batch& filled = batch;
-        filled.clear();
-        filled.worker_waits.store(false, std::memory_order_relaxed);
-        // Read the clock before polling the device, so that it adds no latency to a received packet.
-        now = clock_.now();
-        worker.on_gap(std::exchange(filled.began, now), now);
-        if (worker.has_to_send()) {
-            // Transmit messages queued since the last turn first, then poll the device while they are in flight.
-            worker.transmit(now);
-            // A burst can take longer than a round trip, whose ack would then seem to have taken no time.
-            now = clock_.now();
+        if constexpr (kGlances) {
+            if (seated_.worker.may_glance()) {
+                return begin_glance(limit);
+            }
         }
-        is_idle_turn_ = !worker.fetch() && !worker.readable() && !worker.due(now);
-        if (is_idle_turn_) {
-            return filled.begin_handing_out();
-        }
-        worker.receive(now);
-        const auto on_message = [this](PeerIndex peer, const std::byte* bytes, std::uint32_t size, std::uint64_t number,
-                                       protocol::Packet* packet) {
-            batch.add_message(peers_[peer], bytes, size, number, packet);
-        };
-        const auto on_event = [this](PeerIndex peer, const dataplane::PeerEvent& event) {
-            batch.add_event(peers_[peer], event);
-        };
-        const auto on_fragment = [this](PeerIndex peer, const dataplane::Fragment& fragment) {
-            batch.add_fragment(peers_[peer], fragment);
-        };
-        if constexpr (ToRewind) {
-            worker.read_any(std::min(limit, filled.most()), on_message, on_event, on_fragment);
-        } else {
-            worker.read(std::min(limit, filled.most()), on_message, on_event, on_fragment);
-        }
-        return filled.begin_handing_out();
+        return begin_turn(limit);
     }
     void end_poll() {
-        if (!is_idle_turn_) {
-            if (batch.next != batch.end) [[unlikely]] {
-                put_back_rest();
-            }
-            // Transmit replies first, then free the requests' buffers while the replies are in flight.
-            seated_.worker.send(now);
-            seated_.worker.finish_batch();
+        if (!kGlances || !is_glance_) {
+            return end_turn();
         }
         batch.phase = detail::Batch::Phase::idle;
-        close_turn();
+        if (!seated_.worker.end_glance()) [[unlikely]] {
+            send_after_glance();
+        }
     }
     [[gnu::always_inline]] dataplane::Offer offer(dataplane::PeerIndex peer, const std::byte* bytes, std::size_t size,
                                                   std::uint64_t& number) {
@@ -104,7 +73,7 @@ public:
 
     // — Poller —
 
-    [[gnu::flatten]] void collect(std::size_t limit) override { begin_poll<true>(limit); }
+    void collect(std::size_t limit) override { begin_turn<true>(limit); }
     void after_collecting() override {
         seated_.worker.send_before_handling(now);
         close_turn();
@@ -117,6 +86,7 @@ public:
     dataplane::Peer& stream_of(dataplane::PeerIndex peer) override { return seated_.worker.peer(peer); }
     bool has_unread() override { return seated_.worker.readable(); }
     [[nodiscard]] dataplane::SendProgress progress_of(const detail::PeerState& peer) override {
+        seated_.worker.refresh(peer.index, now);
         return dataplane::SendProgress(stream_of(peer.index).send);
     }
     void begin_stop() override {}  // report_all() comes before the next send could
@@ -131,6 +101,7 @@ public:
         batch.phase = detail::Batch::Phase::idle;
     }
     std::unique_ptr<Waiter> make_waiter(Waiter::Setup setup) override {
+        seated_.worker.allow_glances(glances_ = 0);
         return std::make_unique<InlineWaiter>(std::move(setup), static_cast<InlineWaiter::Worker&>(*this), transport_,
                                               host_, clock_);
     }
@@ -171,6 +142,98 @@ public:
 private:
     using PeerIndex = dataplane::PeerIndex;
 
+    /// Only an engine without a device has time for nothing but its neighbours.
+    static constexpr bool kGlances = std::is_same_v<P, dataplane::udp::UdpPort>;
+    /// A turn looks at the clock and the timers, and at quiet neighbours whose bells may have been wiped.
+    static constexpr std::uint32_t kGlancesMax = 31;
+
+    detail::Turn* begin_glance(std::size_t limit) {
+        detail::Batch& filled = batch;
+        filled.clear();
+        filled.worker_waits.store(false, std::memory_order_relaxed);
+        const auto on_message = [&](PeerIndex peer, const std::byte* bytes, std::uint32_t size, std::uint64_t number,
+                                    protocol::Packet* packet) {
+            filled.add_message(peers_[peer], bytes, size, number, packet);
+        };
+        if (limit == 0 || !seated_.worker.glance(on_message)) [[unlikely]] {
+            return begin_turn(limit);
+        }
+        is_glance_ = true;
+        return filled.begin_handing_out();
+    }
+    [[gnu::flatten, gnu::noinline]] void send_after_glance() {
+        now = clock_.now();
+        seated_.worker.send(now);
+        control_.worker_turned(seated_.link);
+    }
+    /// Glances put off the timers, so there are only as many as fit into a fraction of a millisecond, going by how fast
+    /// the program has been polling.
+    void pace_glances(protocol::Duration since_last_turn) {
+        if (since_last_turn < protocol::Duration::us(250) && waiter == nullptr) {
+            glances_ = std::min(2 * glances_ + 1, kGlancesMax);
+        } else if (since_last_turn > protocol::Duration::us(500) || waiter != nullptr) {
+            glances_ = 0;
+        }
+    }
+
+    /// `ToRewind`: even the first item may be put back.
+    template <bool ToRewind = false>
+    [[gnu::flatten, gnu::noinline]] detail::Turn* begin_turn(std::size_t limit) {
+        auto& worker = seated_.worker;
+        detail::Batch& filled = batch;
+        filled.clear();
+        filled.worker_waits.store(false, std::memory_order_relaxed);
+        // Read the clock before polling the device, so that it adds no latency to a received packet.
+        now = clock_.now();
+        if constexpr (kGlances) {
+            is_glance_ = false;
+            pace_glances(now - filled.began);
+        }
+        worker.on_gap(std::exchange(filled.began, now), now);
+        if (worker.has_to_send()) {
+            // Transmit messages queued since the last turn first, then poll the device while they are in flight.
+            worker.transmit(now);
+            // A burst can take longer than a round trip, whose ack would then seem to have taken no time.
+            now = clock_.now();
+        }
+        is_idle_turn_ = !worker.fetch() && !worker.readable() && !worker.due(now);
+        if (is_idle_turn_) {
+            return filled.begin_handing_out();
+        }
+        worker.receive(now);
+        const auto on_message = [this](PeerIndex peer, const std::byte* bytes, std::uint32_t size, std::uint64_t number,
+                                       protocol::Packet* packet) {
+            batch.add_message(peers_[peer], bytes, size, number, packet);
+        };
+        const auto on_event = [this](PeerIndex peer, const dataplane::PeerEvent& event) {
+            batch.add_event(peers_[peer], event);
+        };
+        const auto on_fragment = [this](PeerIndex peer, const dataplane::Fragment& fragment) {
+            batch.add_fragment(peers_[peer], fragment);
+        };
+        if constexpr (ToRewind) {
+            worker.read_any(std::min(limit, filled.most()), on_message, on_event, on_fragment);
+        } else {
+            worker.read(std::min(limit, filled.most()), on_message, on_event, on_fragment);
+        }
+        return filled.begin_handing_out();
+    }
+    [[gnu::flatten, gnu::noinline]] void end_turn() {
+        if (!is_idle_turn_) {
+            if (batch.next != batch.end) [[unlikely]] {
+                put_back_rest();
+            }
+            // Transmit replies first, then free the requests' buffers while the replies are in flight.
+            seated_.worker.send(now);
+            seated_.worker.finish_batch();
+        }
+        batch.phase = detail::Batch::Phase::idle;
+        close_turn();
+        if constexpr (kGlances) {
+            seated_.worker.allow_glances(glances_);
+        }
+    }
+
     [[gnu::noinline]] void put_back_rest() {
         batch.put_back_rest([this](PeerIndex peer, std::size_t count) { seated_.worker.rewind(peer, count); });
     }
@@ -207,6 +270,8 @@ private:
     Clock clock_;
     ControlThread& control_;
     bool is_idle_turn_ = false;
+    bool is_glance_ = false;     ///< the latest poll was no turn
+    std::uint32_t glances_ = 0;  ///< between two turns
     dataplane::Transport& transport_;
     HostGroup* host_;
     std::unique_ptr<dataplane::PortThread> thread_;

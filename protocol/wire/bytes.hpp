@@ -31,6 +31,12 @@ inline void store(std::byte* to, T value) {
 [[nodiscard]] inline std::uint16_t load_le16(const std::byte* from) { return detail::load<std::uint16_t>(from); }
 [[nodiscard]] inline std::uint32_t load_le32(const std::byte* from) { return detail::load<std::uint32_t>(from); }
 [[nodiscard]] inline std::uint64_t load_le64(const std::byte* from) { return detail::load<std::uint64_t>(from); }
+/// For a value from memory that another process may be writing: the compiler cannot go back and read it a second time,
+/// between its check and its use.
+[[nodiscard]] inline std::uint32_t read_once(std::uint32_t value) {
+    asm("" : "+r"(value));
+    return value;
+}
 [[nodiscard]] inline std::uint16_t load_be16(const std::byte* from) { return __builtin_bswap16(load_le16(from)); }
 [[nodiscard]] inline std::uint32_t load_be32(const std::byte* from) { return __builtin_bswap32(load_le32(from)); }
 

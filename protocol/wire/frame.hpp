@@ -90,21 +90,23 @@ struct Frame {
     const std::byte* bytes = nullptr;
 };
 
-/// Iterates over the frames of a DATA packet. The content must have passed decode() or validate_frames(); it is not
-/// rechecked. Save offset() to resume later.
+/// Iterates over the frames of a DATA packet. The content must have passed decode() or validate_frames(). If another
+/// process can have changed it since, a frame counts only if the reader is_within() afterwards. Save offset() to
+/// resume.
 class FrameReader {
 public:
     FrameReader() = default;
     explicit FrameReader(std::span<const std::byte> content, std::size_t offset = 0)
         : start_(content.data()), at_(start_ + offset), end_(start_ + content.size()) {}
 
-    [[nodiscard]] bool done() const { return at_ == end_; }
+    [[nodiscard]] bool done() const { return at_ >= end_; }
+    [[nodiscard]] bool is_within() const { return at_ <= end_; }
     [[nodiscard]] std::size_t offset() const { return static_cast<std::size_t>(at_ - start_); }
 
     /// Returns the next frame. Requires !done().
     [[nodiscard]] Frame next() {
         BOWLINE_DCHECK(!done());
-        const std::uint32_t word = load_le16(at_);
+        const std::uint32_t word = read_once(load_le16(at_));
         Frame frame;
         frame.kind = static_cast<FrameKind>(word >> detail::kFrameKindShift);
         frame.length = word & kFrameLengthMax;
@@ -112,11 +114,10 @@ public:
         if (frame.kind == FrameKind::whole) {
             frame.total = frame.length;
         } else if (frame.kind == FrameKind::first) {
-            frame.total = load_le32(frame.bytes);
+            frame.total = read_once(load_le32(frame.bytes));
             frame.bytes = at_ + kFirstFrameHeaderBytes;
         }
         at_ = frame.bytes + frame.length;
-        BOWLINE_DCHECK(at_ <= end_);
         return frame;
     }
 
@@ -147,7 +148,7 @@ private:
     while (at < size) {
         if (size - at < kFrameHeaderBytes) return DecodeError::bad_frame;
         const std::byte* const header = content.data() + at;
-        const std::uint32_t word = load_le16(header);
+        const std::uint32_t word = read_once(load_le16(header));
         const auto kind = static_cast<FrameKind>(word >> detail::kFrameKindShift);
         const std::size_t length = word & kFrameLengthMax;
         const std::size_t header_bytes = kind == FrameKind::first ? kFirstFrameHeaderBytes : kFrameHeaderBytes;
@@ -178,7 +179,7 @@ private:
 [[nodiscard]] inline std::uint32_t equal_message_length(std::span<const std::byte> content) {
     const auto size = static_cast<std::uint32_t>(content.size());
     if (size <= kFrameHeaderBytes) return 0;
-    const std::uint32_t word = load_le16(content.data());  // equals the length for a whole message
+    const std::uint32_t word = read_once(load_le16(content.data()));  // equals the length for a whole message
     const auto step = static_cast<std::uint32_t>(word + kFrameHeaderBytes);
     if (step == size) [[likely]]
         return word <= kFrameLengthMax ? word : 0;

@@ -1,0 +1,125 @@
+#pragma once
+
+#include <array>
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+
+#include "dataplane/log/layout.hpp"
+#include "dataplane/log/reader.hpp"
+#include "protocol/check.hpp"
+#include "protocol/mutant.hpp"
+
+namespace bowline::dataplane {
+
+/// Appends to a log. It knows nothing of readers but the position of the slowest, which reclaim() is told.
+///
+/// Memory follows use. The log takes the lowest free segment, so without a backlog it goes back and forth between two.
+/// Each further one comes out of a budget that the logs of a worker share, and trim() gives it back.
+///
+/// Thread: one, except for return_pages(). Makes no system call.
+class LogWriter {
+public:
+    /// Outside the budget. With these two a log always gets on.
+    static constexpr std::uint32_t kOwnSegments = 2;
+
+    LogWriter() = default;
+    /// `log`: kLogBytes of zeros.
+    void attach(std::byte* log) {
+        log_ = at_ = log;
+        end_ = log + kSegmentRoom;
+    }
+    [[nodiscard]] bool is_attached() const { return log_ != nullptr; }
+
+    // — appending —
+
+    /// Where the content of the next record goes. No reader sees it before publish().
+    [[nodiscard]] std::byte* content() const { return at_ + kRecordWordBytes; }
+    /// How long that content can be in this segment; negative if there is no room even for a word.
+    [[nodiscard]] std::ptrdiff_t room() const { return end_ - content(); }
+    [[nodiscard]] bool fits(std::size_t length) const { return static_cast<std::ptrdiff_t>(length) <= room(); }
+    void publish(RecordKind kind, std::uint32_t length) {
+        BOWLINE_DCHECK(fits(length));
+        const std::uint32_t bytes = record_bytes(length);
+        go_on(RecordWord::make(head_, kind, length), at_ + bytes, head_ + bytes);
+    }
+    /// Leaves the rest of this segment empty. False if no other is free, or `budget` allows none.
+    [[nodiscard]] bool next_segment(std::uint32_t& budget);
+    /// Where a reader starts who wants what comes next.
+    [[nodiscard]] LogPlace head() const { return {static_cast<std::uint32_t>(at_ - log_), head_}; }
+
+    // — taking back —
+
+    /// Whether a reader can be there: from the tail to the head.
+    [[nodiscard]] bool holds(LogPosition position) const {
+        return position - tail_ <= head_ - tail_ && position % kRecordAlignment == 0;
+    }
+    /// Nobody needs what lies before `position`, which the log holds().
+    void reclaim(LogPosition position);
+    [[nodiscard]] LogPosition tail() const { return tail_; }
+    [[nodiscard]] std::uint32_t backlog_bytes() const { return head_ - tail_; }
+    /// Of the record with this content, which has not been reclaimed.
+    [[nodiscard]] LogPosition position_of(const std::byte* content) const;
+    /// False if a stray write has hit the word at the tail, where a reader would then wait for ever.
+    [[nodiscard]] bool is_sound() const;
+
+    // — memory —
+
+    /// Segments whose pages the log keeps.
+    [[nodiscard]] std::uint32_t kept_segments() const;
+    /// Gives up the segments that have not been used since the last call. return_pages() does the rest.
+    void trim(std::uint32_t& budget);
+    /// The log ends, and keeps nothing of the budget.
+    void leave(std::uint32_t& budget);
+    /// Any one thread: calls `remove(start, bytes)` for each segment that has been given up, which may zero it. The
+    /// writer keeps out of it meanwhile.
+    template <typename Remove>
+    void return_pages(Remove&& remove) {
+        for (std::uint32_t segment = 0; segment < kSegments; ++segment) {
+            if (Pages given_up = Pages::given_up; pages_[segment].compare_exchange_strong(given_up, Pages::leaving)) {
+                remove(start_of(segment), kSegmentBytes);
+                pages_[segment].store(Pages::ours);
+            }
+        }
+    }
+
+    void check_invariants() const;
+
+private:
+    using Segments = std::uint64_t;  ///< a bit for each
+    static_assert(kSegments == 64);
+    enum class Pages : std::uint8_t { ours, given_up, leaving };
+
+    /// The bytes behind a record are an earlier lap's, and may by chance or design look like the next record's word.
+    /// Looking first spares a store, which would have to take the line from the reader.
+    void go_on(RecordWord word, std::byte* next, LogPosition position) {
+        if (RecordWord::load(next).is_at(position) && !mutated(protocol::Mutant::log_stale_word_stays)) [[unlikely]] {
+            RecordWord{0}.store(next);
+        }
+        word.store(at_);
+        at_ = next;
+        head_ = position;
+    }
+    [[nodiscard]] std::byte* start_of(std::uint32_t segment) const {
+        return log_ + std::size_t{segment} * kSegmentBytes;
+    }
+    [[nodiscard]] std::uint32_t oldest() const { return chain_[first_ % kSegments]; }
+    [[nodiscard]] std::uint32_t take_free(std::uint32_t& budget);
+    [[nodiscard]] std::uint32_t charged() const;
+
+    std::byte* at_ = nullptr;
+    std::byte* end_ = nullptr;  ///< of the room in this segment
+    LogPosition head_ = kFirstLogPosition;
+    LogPosition tail_ = kFirstLogPosition;
+    std::byte* log_ = nullptr;
+    Segments in_chain_ = 1;
+    Segments kept_ = 1;
+    Segments used_ = 1;  ///< since the last trim()
+    std::uint32_t first_ = 0;
+    std::uint32_t last_ = 0;
+    std::array<std::uint8_t, kSegments> chain_{};                   ///< from `first_` to `last_`, modulo its size
+    std::array<LogPosition, kSegments> starts_{kFirstLogPosition};  ///< of each segment in the chain
+    std::array<std::atomic<Pages>, kSegments> pages_{};
+};
+
+}  // namespace bowline::dataplane

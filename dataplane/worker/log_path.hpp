@@ -1,0 +1,413 @@
+#pragma once
+
+// Part of Worker: the way of a message between two processes of one machine, in order. The sender writes it into its
+// log and publishes the record. The receiver admits the record, its application reads it in place, and its cursor says
+// so. The sender looks at that cursor now and then. log_links.hpp has what happens when a log begins, ends or refuses.
+#include <algorithm>
+#include <cstring>
+
+#include "dataplane/worker/worker.hpp"
+#include "protocol/wire/frame.hpp"
+
+namespace bowline::dataplane {
+
+// — 1. writing —
+
+/// Makes the next record of the log the peer's open packet, so that messages and claims go straight into it.
+template <Port P>
+void Worker<P>::begin_record(protocol::Time now, Peer& peer) {
+    const LogWriter& out = peer.log->out;
+    std::byte* const begin = out.content();
+    peer.open = {.packet = record_handle(std::bit_cast<std::uintptr_t>(begin)),
+                 .begin = begin,
+                 .at = begin,
+                 .end = begin + std::min<std::ptrdiff_t>(out.room(), peer.frames_bytes_max),
+                 .begun_at = now,
+                 .boundary = true};
+}
+
+/// open_record() for a peer with credit, which has passed all checks at the end of its last turn.
+template <Port P>
+bool Worker<P>::open_record_at_once(protocol::Time now, Peer& peer, std::size_t size) {
+    if (peer.log_credit == 0 || size >= peer.log_below || !peer.log->out.fits(kClaimOverhead + size)) {
+        return false;
+    }
+    begin_record(now, peer);
+    peer.open.allow_unchecked(std::min<std::size_t>(peer.open.room(), peer.log_below - 1 + kClaimOverhead));
+    enlist(peer);
+    return true;
+}
+
+/// Opens a record with room for `bytes` of frames. False if they have to wait in the queue.
+template <Port P>
+bool Worker<P>::open_record(protocol::Time now, Peer& peer, std::size_t bytes) {
+    if (peer.withdrawing || peer.send.window().queued_pkts() != 0) {
+        return false;
+    }
+    if (peer.send.window().full() && !windows_.lend_sending(peer)) {
+        take_cursor(now, peer);
+    }
+    if (peer.send.window().full() || !make_log_room(now, peer, bytes)) {
+        return false;
+    }
+    begin_record(now, peer);
+    return true;
+}
+
+/// Sees to it that the next record is within the reader's window and has room for `bytes`.
+template <Port P>
+bool Worker<P>::make_log_room(protocol::Time now, Peer& peer, std::size_t bytes) {
+    LogChannel& log = *peer.log;
+    if (log.out_conn_id != peer.send.conn_id() && !write_opening(now, peer)) [[unlikely]] {
+        return false;
+    }
+    const auto is_granted = [&] { return peer.send.window().nxt().before(peer.send.limit()); };
+    if (is_granted() && log.out.fits(bytes)) [[likely]] {
+        return true;
+    }
+    take_cursor(now, peer);  // a segment that has been read is better than one more
+    return is_granted() && (log.out.fits(bytes) || log.out.next_segment(log_budget_));
+}
+
+// — 2. publishing —
+
+/// The open record, which has frames.
+template <Port P>
+void Worker<P>::publish_record(Peer& peer) {
+    const auto bytes = static_cast<std::uint16_t>(peer.open.at - peer.open.begin);
+    announce(peer.open.begun_at, peer, bytes);
+    peer.send.on_logged(peer.open.packet, peer.next_message, bytes, peer.open.boundary);
+    peer.open = {};
+}
+
+template <Port P>
+void Worker<P>::announce(protocol::Time now, Peer& peer, std::uint32_t bytes) {
+    LogChannel& log = *peer.log;
+    log.out.publish(RecordKind::data, bytes);
+    if (log.their_requests->load(std::memory_order_relaxed) != 0) [[unlikely]] {
+        notify_reader(peer);
+    }
+    ++counters_.tx_packets;
+    if (!log.is_timed) [[unlikely]] {
+        await_cursor(now, peer);
+    }
+}
+
+/// Publishes the open record of a peer with credit. False, with nothing changed, if there is no such record.
+template <Port P>
+bool Worker<P>::publish_at_once(Peer& peer) {
+    if (peer.log_credit == 0 || !is_record(peer.open.packet) || !peer.open.has_frames()) {
+        return false;
+    }
+    --peer.log_credit;
+    publish_record(peer);
+    return true;
+}
+
+/// Ends the open record, if there is one. The peer is then left without an open packet, or with an ordinary one.
+template <Port P>
+void Worker<P>::end_record(protocol::Time now, Peer& peer) {
+    if (!is_record(peer.open.packet)) {
+        return;
+    }
+    peer.log_credit = 0;
+    if (peer.log->refuge != nullptr) [[unlikely]] {
+        return move_to_refuge(peer);
+    }
+    if (!peer.open.has_frames()) {
+        peer.open = {};  // an abandoned claim
+        return;
+    }
+    const protocol::Time begun_at = peer.open.begun_at;
+    publish_record(peer);
+    record_logged(now, peer, begun_at);
+}
+
+/// serve_data() for a connection on the log. What had to wait in packets is copied into it.
+template <Port P>
+void Worker<P>::write_log(protocol::Time now, Peer& peer) {
+    LogChannel& log = *peer.log;
+    const auto may_copy = [&] {
+        return peer.send.window().queued_pkts() != 0 &&
+               make_log_room(now, peer, peer.send.first_queued().payload_bytes);
+    };
+    log.is_full = false;
+    for (std::size_t budget = kTurnPackets; budget > 0; --budget) {
+        if (!may_copy()) {
+            take_what_waits(now, peer);
+            if (!may_copy()) {
+                const bool is_left = peer.send.window().queued_pkts() != 0 || peer.send.window().full();
+                return is_left ? wish_for_room(now, peer) : void();
+            }
+        }
+        if (peer.withdrawing && !part_from_withdrawn(peer)) [[unlikely]] {
+            return await_cursor(now, peer);
+        }
+        const protocol::SentPacket queued = peer.send.first_queued();
+        std::byte* const content = log.out.content();
+        std::memcpy(content, port_.payload(queued.packet), queued.payload_bytes);
+        announce(now, peer, queued.payload_bytes);
+        release_data(peer.send.on_queued_logged(record_handle(std::bit_cast<std::uintptr_t>(content))));
+        record_logged(now, peer, queued.sent_at);
+    }
+}
+
+/// Moves on a long message and another thread's messages: into the log if it has room, or else into the queue.
+template <Port P>
+void Worker<P>::take_what_waits(protocol::Time now, Peer& peer) {
+    if (peer.large.active()) {
+        continue_large(now, peer);
+    }
+    if (peer.inbox_waiting) {
+        drain_inbox(now, peer);
+    }
+    end_record(now, peer);
+    if (peer.open.has_frames() && !peer.large.active() && peer.send.window().queued_pkts() == 0) {
+        seal_open(now, peer);
+    }
+}
+
+// — 3. admitting —
+
+template <Port P>
+void Worker<P>::read_logs(protocol::Time now) {
+    if constexpr (P::kTraits.has_logs) {
+        port_.take_log_changes([&](PeerIndex peer, LogChannel& log) { begin_log(*peers_[peer], log); },
+                               [&](LogChannel& log) { end_log(now, *log.peer); });
+        port_.for_each_log([&](LogChannel& log) {
+            if (log.has_input() && log.peer != nullptr && !is_reading_on(*log.peer)) {
+                read_log(now, *log.peer, kBurst, kLogTurnBytes);
+            }
+        });
+    }
+}
+
+/// An inline application is still at work on what has been admitted. Leaving the rest in the log keeps the ring in the
+/// cache, and the cursor close to what the application has really seen.
+template <Port P>
+bool Worker<P>::is_reading_on(Peer& peer) {
+    const std::uint64_t next = peer.reader.next_message();
+    return !has_application_thread_ && std::exchange(peer.log->reader_was_at, next) != next &&
+           peer.reader.has_packets();
+}
+
+/// Takes records until `records` or `bytes` are reached.
+template <Port P>
+void Worker<P>::read_log(protocol::Time now, Peer& peer, std::size_t records, std::size_t bytes) {
+    LogChannel& log = *peer.log;
+    const LogPosition from = log.in.position();
+    for (; records > 0 && log.in.position() - from < bytes; --records) {
+        const RecordWord word = log.in.peek();
+        if (!log.in.is_next(word)) {
+            break;
+        }
+        if (word.kind() != RecordKind::data || !log.in.fits(word)) [[unlikely]] {
+            take_other_record(peer, word);
+        } else if (!is_following(peer) && !open_from_log(now, peer)) [[unlikely]] {
+            log.in.pass(word);  // its writer will notice, and ask with a packet
+        } else if (!admit_record(peer, word)) {
+            break;
+        }
+    }
+    peer.activity->last_heard_ns.store(now.ns(), std::memory_order_relaxed);
+    if (has_application_thread_) {
+        log.is_look_due = true;  // whoever sees an answer expects the question to be acknowledged
+        mark_dirty(peer);
+    } else if (!peer.ready) {
+        tell_consumed(peer);  // no batch will end for what has been passed over
+    }
+}
+
+/// Whether the log's next data record is what the receiving direction expects.
+template <Port P>
+bool Worker<P>::is_following(const Peer& peer) const {
+    const LogChannel& log = *peer.log;
+    return log.reading == LogChannel::Reading::following && peer.receive.is_in_order() && !peer.stopping &&
+           peer.receive.conn_id() == log.in_conn_id && peer.receive.window().rcv_nxt().wire() == log.in_rcv_nxt &&
+           (tags_.is_in_use(log.opening.slot, log.opening.tag) || mutated(protocol::Mutant::log_any_tag));
+}
+
+/// Puts the record into the receive ring. False if it has to wait for room, or the log has broken.
+template <Port P>
+bool Worker<P>::admit_record(Peer& peer, RecordWord word) {
+    namespace wire = protocol::wire;
+    LogChannel& log = *peer.log;
+    if (peer.receive.window().free_pkts(peer.ring.reclaimed()) == 0 && !widen_for_log(peer)) [[unlikely]] {
+        return false;
+    }
+    ReceiveRing::Slot slot{
+        .packet = record_handle(log.in.position()), .content = log.in.content(), .bytes = word.length()};
+    log.in.prefetch(word);
+    if (log.copies && !copy_record(peer, slot)) [[unlikely]] {
+        return false;
+    }
+    slot.each = wire::equal_message_length({slot.content, slot.bytes});
+    const std::uint32_t most = config_.settings.message_max;
+    if (slot.each - 1 >= most && wire::validate_frames({slot.content, slot.bytes}, most) != wire::DecodeError::none)
+        [[unlikely]] {
+        release_received(slot.packet);
+        break_log(peer);
+        return false;
+    }
+    log.in.pass(word);
+    ++log.in_rcv_nxt;
+    if (!mutated(protocol::Mutant::log_admits_unsaid)) {
+        log.our_cursor->admit(log.in_conn_id, log.in_rcv_nxt);
+    }
+    ++counters_.rx_packets;
+    show_admitted(peer, slot);
+    const std::uint64_t position = peer.receive.window().next_position();
+    peer.receive.take_record();
+    mark_ready(peer, &peer.ring.append(position, slot));
+    return true;
+}
+
+// — 4. consuming —
+
+/// Moves our cursor behind what the application has read.
+template <Port P>
+void Worker<P>::tell_consumed(Peer& peer) {
+    LogChannel& log = *peer.log;
+    const std::uint64_t oldest = peer.ring.reclaimed();
+    const auto unread = static_cast<std::uint32_t>(peer.ring.published() - oldest);
+    if (unread == 0 || log.copies || mutated(protocol::Mutant::log_consumed_unread)) {
+        log.consumed = log.in.position();
+    } else if (const Packet* const handle = peer.ring.slot(oldest).packet;
+               oldest >= log.first_slot && is_record(handle)) {
+        log.consumed = static_cast<LogPosition>(behind_handle(handle));
+    }
+    if (!mutated(protocol::Mutant::log_admits_unsaid) || unread == 0) {
+        log.our_cursor->admit(log.in_conn_id, log.in_rcv_nxt);  // again, which mends a stray write
+    }
+    log.our_cursor->consume(log.consumed, log.in_rcv_nxt + config_.settings.window_pkts - unread,
+                            log.in_conn_id != 0 ? handled_of(peer) : 0);
+    if (log.their_wish->load(std::memory_order_relaxed) != log.wish_granted) [[unlikely]] {
+        grant_wish(peer);
+    }
+    if (log.waits_for_application && peer.receive.window().free_pkts(oldest) != 0) [[unlikely]] {
+        resume_log(peer);
+    }
+}
+
+// — 5. the writer's look at the cursor —
+
+/// Acknowledges and reclaims what the cursor has passed. False if the reader has passed over a record that it did not
+/// admit. Leaves the open record alone, so the application may hold a claim.
+template <Port P>
+bool Worker<P>::take_cursor(protocol::Time now, Peer& peer) {
+    LogChannel& log = *peer.log;
+    protocol::SendStream& send = peer.send;
+    const LogCursor::View cursor = log.their_cursor->load();
+    const bool is_present = cursor.conn_id == send.conn_id() || mutated(protocol::Mutant::log_any_conn_cursor);
+    if (const protocol::Seqno una = send.window().una(); is_present && log.out_conn_id == send.conn_id()) {
+        if (!send.is_on_log()) {
+            acknowledge_up_to(now, peer, protocol::Seqno::expand(cursor.rcv_nxt, una));
+        } else if (send.on_cursor(cursor.rcv_nxt, cursor.limit)) {
+            log.reader_incarnation = peer.association.peer_incarnation;
+        }
+        if (send.window().una() != una) {
+            send.on_progress(now);
+        }
+    }
+    if (cursor.conn_id - 1 < log.out_conn_id && cursor.handled <= send.acknowledged_message()) {
+        send.on_handled(cursor.handled);
+    }
+    // A cursor without a limit has not been written yet.
+    if (!log.out.holds(cursor.consumed) || (cursor.consumed == 0 && cursor.limit == 0)) {
+        return true;
+    }
+    if (send.window().unacked_pkts() == 0 || mutated(protocol::Mutant::log_reclaims_refused)) {
+        log.out.reclaim(cursor.consumed);
+    } else if (send.is_on_log()) {
+        const LogPosition oldest = log.out.position_of(frames_of(send.packet(send.window().una())));
+        if (cursor.consumed - log.out.tail() > oldest - log.out.tail()) {
+            return false;
+        }
+        log.out.reclaim(cursor.consumed);
+    }
+    return true;
+}
+
+// — the same for a lone message, without a turn —
+
+template <Port P>
+void Worker<P>::allow_glances(std::uint32_t count) {
+    if constexpr (P::kTraits.has_logs) {
+        const bool is_calm = short_cuts_ && dirty_.empty() && ready_.empty() && tx_.empty() && ages_ == nullptr;
+        glances_ = is_calm && port_.allows_glances() ? count : 0;
+        if (glances_ != 0) {
+            port_.for_each_log([&](LogChannel& log) {
+                log.may_glance = log.peer != nullptr && !log.copies && is_following(*log.peer);
+            });
+        }
+    }
+}
+
+template <Port P>
+template <typename OnMessage>
+bool Worker<P>::glance(OnMessage&& on_message) {
+    namespace wire = protocol::wire;
+    --glances_;
+    LogChannel* log = nullptr;
+    RecordWord word{0};
+    if (!publish_lone() || commands_.has_any() || !port_.find_lone_record(log, word)) [[unlikely]] {
+        return false;
+    }
+    if (log == nullptr) {
+        return true;
+    }
+    const std::byte* const frame = log->in.content();
+    const std::uint32_t size = word.length() - std::uint32_t{wire::kFrameHeaderBytes};
+    if (!log->may_glance || word.kind() != RecordKind::data || !log->in.fits(word) || size >= glance_below_ ||
+        wire::load_le16(frame) != size) [[unlikely]] {
+        return false;
+    }
+    LogReader behind = log->in;
+    behind.pass(word);
+    if (behind.has_record()) [[unlikely]] {
+        return false;
+    }
+    log->in.prefetch(word);
+    log->in.pass(word);
+    log->our_cursor->admit(log->in_conn_id, ++log->in_rcv_nxt);
+    Peer& peer = *log->peer;
+    peer.receive.pass_record();
+    ++counters_.rx_packets;
+    glanced_ = log;
+    on_message(peer.index, frame + wire::kFrameHeaderBytes, size, peer.reader.pass_direct(), record_handle(0));
+    return true;
+}
+
+template <Port P>
+bool Worker<P>::end_glance() {
+    if (LogChannel* const log = std::exchange(glanced_, nullptr)) {
+        log->consumed = log->in.position();
+        log->our_cursor->consume(log->consumed, log->in_rcv_nxt + config_.settings.window_pkts,
+                                 log->peer->reader.next_message() - 1);
+        if (log->their_wish->load(std::memory_order_relaxed) != log->wish_granted) [[unlikely]] {
+            grant_wish(*log->peer);
+        }
+    }
+    if (publish_lone()) [[likely]] {
+        return true;
+    }
+    glances_ = 0;
+    return false;
+}
+
+/// True if nothing is left to send.
+template <Port P>
+bool Worker<P>::publish_lone() {
+    if (dirty_.empty()) {
+        return true;
+    }
+    Peer& peer = *dirty_.front();
+    if (!dirty_.has_one() || !publish_at_once(peer)) [[unlikely]] {
+        return false;
+    }
+    peer.dirty = false;
+    dirty_.clear();
+    return true;
+}
+
+}  // namespace bowline::dataplane
