@@ -14,7 +14,7 @@ peer_libraries = {
   'enet': [dependency('libenet', required: get_option('bench_peers'))],
   'fabric': [dependency('libfabric', required: get_option('bench_peers'))],
   'iceoryx': iceoryx,
-  'ring': [host_dep],
+  'log': [host_dep],
   'socket': [],
   'ucx': [dependency('ucx', required: get_option('bench_peers'))],
   'zeromq': [dependency('libzmq', required: get_option('bench_peers'))],
@@ -27,7 +27,7 @@ peer_options = static_library('peer-options', 'options.cpp',
   implicit_include_directories: false,
   build_by_default: false)
 foreach name, libraries : peer_libraries
-  found = name in ['ring', 'socket'] or not get_option('bench_peers').disabled()  # the raw limits of `host` and `udp`
+  found = name in ['log', 'socket'] or not get_option('bench_peers').disabled()  # the raw limits of `host` and `udp`
   foreach library : libraries
     found = found and library.found()
   endforeach

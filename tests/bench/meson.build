@@ -11,5 +11,6 @@ if (cpp.get_id() == 'gcc' and cpp.version().startswith('12.') and get_option('bu
       cpp_args: dataplane_args + isa_args,
       implicit_include_directories: false)
   endforeach
+  instructions += executable('instructions-host', 'instructions_host.cpp', dependencies: bowline_dep, cpp_args: isa_args)
   test('instructions', python, args: [files('instructions_test.py'), instructions], suite: ['dpdk', 'slow'], timeout: 600)
 endif

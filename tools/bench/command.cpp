@@ -128,7 +128,7 @@ Ground prepare_ground(const BenchOptions& options, const BenchSetup& setup, std:
         }
         return options.wants(medium) && !path.empty();
     };
-    ground.extent.with_host = can_compare(Medium::host, setup.ring, "peer-ring");
+    ground.extent.with_host = can_compare(Medium::host, setup.log, "peer-log");
     ground.extent.with_udp = can_compare(Medium::udp, setup.socket, "peer-socket");
     ground.extent.with_memif = kBuiltWithDpdk && options.wants(Medium::memif);
     if (!kBuiltWithDpdk && options.wants_dpdk()) {
@@ -326,7 +326,7 @@ Result<void> run(const BenchOptions& options) {
     }
     setup.bowline = programs->bowline;
     setup.limit = programs->limit;
-    setup.ring = programs->ring;
+    setup.log = programs->log;
     setup.socket = programs->socket;
     return options.responder ? respond(setup.device, *programs, folder.path())
                              : measure(options, *programs, std::move(setup));

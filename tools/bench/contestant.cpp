@@ -106,9 +106,7 @@ bool BenchPeer::takes_part_in(const BenchCase& bench_case) const {
 
 BenchCommands raw_commands(const BenchCase& bench_case, const BenchSetup& setup) {
     if (bench_case.medium == Medium::host) {
-        BenchCase with_headers = bench_case;
-        with_headers.size = bench_case.raw_frame_bytes();
-        return peer_commands({.name = "", .program = setup.ring, .options = {}, .shares_memory = true}, with_headers,
+        return peer_commands({.name = "", .program = setup.log, .options = {}, .shares_memory = true}, bench_case,
                              setup);
     }
     const bool one_way = bench_case.kind == Kind::one_way;

@@ -38,7 +38,7 @@ struct BenchDevice {
 struct BenchSetup {
     std::string bowline;           ///< this program
     std::string limit;             ///< bench/limit
-    std::string ring;              ///< bench/peers/ring.cpp
+    std::string log;               ///< bench/peers/log.cpp
     std::string socket;            ///< bench/peers/socket.cpp
     std::string folder;            ///< existing directory shared by both ends
     std::string namespaces;        ///< virtual wires: name prefix; the ends add "-a" and "-b". Empty: none

@@ -108,7 +108,7 @@ std::uint32_t BenchCase::raw_frame_bytes() const {
         return is_one_packet() ? static_cast<std::uint32_t>(size) : datagram_bytes() - kLengthBytes;
     }
     if (medium == Medium::host) {
-        return static_cast<std::uint32_t>(protocol::wire::kHeaderBytes + protocol::wire::kFrameHeaderBytes + size);
+        return static_cast<std::uint32_t>(size);
     }
     return kEthernetBytes + (is_one_packet() ? kHeaderBytes + static_cast<std::uint32_t>(size) : mtu);
 }
@@ -177,11 +177,11 @@ std::vector<BenchCase> bench_cases(const BenchExtent& extent) {
         add(extent.quick ? Cases() : long_packets());
     }
     if (extent.with_host) {
-        add({make(Kind::round_trip, Medium::host, 64), make(Kind::one_way, Medium::host, 64)});
+        add({make(Kind::round_trip, Medium::host, 64), make(Kind::one_way, Medium::host, 64),
+             make(Kind::one_way, Medium::host, 1344)});
     }
     if (extent.with_host && !extent.quick) {
-        add({make(Kind::round_trip, Medium::host, 1344), make(Kind::one_way, Medium::host, 1344),
-             make(Kind::offered_rate, Medium::host, 64, 100'000)});
+        add({make(Kind::round_trip, Medium::host, 1344), make(Kind::offered_rate, Medium::host, 64, 100'000)});
     }
     if (extent.with_udp) {
         add({make(Kind::round_trip, Medium::udp, 64), make(Kind::one_way, Medium::udp, 64),

@@ -333,9 +333,8 @@ std::string html_page(const Json& report) {
                            "This host's device and the responder's. The raw device moves packets of the "
                            "same size without any protocol: the difference is what Bowline costs.");
     html += cost_section(report);
-    html += medium_section(
-        report, "host", "One machine",
-        "Two processes on the device <code>host</code>. The raw limit is its bare ring, with one message a packet.");
+    html += medium_section(report, "host", "One machine",
+                           "Two processes on the device <code>host</code>. The raw limit is its bare log.");
     html +=
         medium_section(report, "memif", "Shared memory",
                        "Two processes on one machine over memif. A raw packet carries one message, or as much of it "

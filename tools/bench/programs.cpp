@@ -19,7 +19,7 @@ struct Helper {
     const char* built;
 };
 constexpr Helper kLimit = {"limit", "bench/limit/limit"};
-constexpr Helper kRing = {"peer-ring", "bench/peers/peer-ring"};
+constexpr Helper kLog = {"peer-log", "bench/peers/peer-log"};
 constexpr Helper kSocket = {"peer-socket", "bench/peers/peer-socket"};
 constexpr Helper kScale = {"scale", "bench/scale/scale"};
 
@@ -90,7 +90,7 @@ Result<BenchPrograms> find_programs(const std::string& limit, bool needs_limit) 
                                  "path with --limit",
                                  limit.empty() ? fmt::format("in {}", BOWLINE_HELPERS_DIR) : "at " + limit)};
     }
-    programs.ring = places.find(kRing);
+    programs.log = places.find(kLog);
     programs.socket = places.find(kSocket);
     programs.scale = places.find(kScale);
     for (const PeerProgram& peer : peer_programs()) {

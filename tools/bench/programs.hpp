@@ -12,7 +12,7 @@ namespace bowline::tools {
 struct BenchPrograms {
     std::string bowline;
     std::string limit;             ///< measures the raw device; empty: not found
-    std::string ring;              ///< the same for `host`; empty: not found
+    std::string log;               ///< the same for `host`; empty: not found
     std::string socket;            ///< and for `udp`
     std::string scale;             ///< workers without a device; empty: not found
     std::vector<BenchPeer> peers;  ///< the peer programs found

@@ -33,7 +33,7 @@ Result<BenchPair> run_pair(const BenchSeries& series, const BenchSetup& setup) {
     }
     BenchPair pair;
     pair.raw = std::move(*raw);
-    if (pair.raw.figures.contains("msgs_per_s")) {  // the bare ring and socket report as other transports do
+    if (pair.raw.figures.contains("msgs_per_s")) {  // the bare log and socket report as other transports do
         pair.raw.figures["packets_per_s"] = pair.raw.figures.value("msgs_per_s", 0.0);
         pair.raw.figures["bits_per_s"] = pair.raw.figures.value("payload_bits_per_s", 0.0);
     }

@@ -1,0 +1,97 @@
+// Two engines on `host` in one thread, used through the public API, for instructions_test.py to count. Only this
+// thread's loop counts. Usage: instructions-host round-trip|flood MESSAGES
+#include <cstdlib>
+#include <filesystem>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include <valgrind/callgrind.h>
+
+#include "bowline/engine.hpp"
+
+namespace {
+
+using bowline::Engine;
+using bowline::Message;
+using bowline::Peer;
+
+struct Pair {
+    Engine& a;
+    Engine& b;
+    Peer to_b;
+    std::vector<std::byte> message;
+};
+
+/// Returns the number of answers. The first poll only transmits.
+std::size_t round_trips(Pair& pair, std::size_t count) {
+    std::size_t answers = 0;
+    const auto on_answer = [&](const Message& /*answer*/) { ++answers; };
+    for (std::size_t i = 0; i < count; ++i) {
+        pair.to_b.send(pair.message);
+        pair.a.poll(on_answer);
+        pair.b.poll([](const Message& question) { question.peer().send(question.bytes()); });
+        pair.a.poll(on_answer);
+    }
+    return answers;
+}
+
+/// Returns the number of messages received.
+std::size_t flood(Pair& pair, std::size_t count) {
+    constexpr std::size_t kPerTurn = 64;
+    std::size_t received = 0;
+    const auto on_message = [](const Message& message) { asm volatile("" : : "r"(message.bytes().front())); };
+    for (std::size_t sent = 0; sent < count; sent += kPerTurn) {
+        for (std::size_t i = 0; i < kPerTurn; ++i) {
+            pair.to_b.send(pair.message);
+        }
+        pair.a.poll(on_message);
+        received += pair.b.poll(on_message);
+    }
+    return received;
+}
+
+bowline::Result<Engine> start(const char* name, const std::string& folder) {
+    bowline::Config config;
+    config.name = name;
+    config.device = "host:" + folder;
+    config.set_heartbeat(std::chrono::seconds(60));
+    config.set_suspect_after(std::chrono::seconds(300));
+    config.set_give_up(std::chrono::seconds(600));
+    return Engine::start(config);
+}
+
+bool count_in(const std::string& folder, std::string_view pattern, std::size_t count) {
+    bowline::Result<Engine> a = start("a", folder);
+    bowline::Result<Engine> b = start("b", folder);
+    if (!a || !b) {
+        return false;
+    }
+    const volatile std::size_t size = 64;  // an application's sizes are not known when the library is compiled
+    Pair pair{*a, *b, *a->peer("b"), std::vector<std::byte>(size)};
+    for (pair.to_b.send(pair.message); pair.to_b.status().handled == 0;) {
+        a->poll([](const Message& /*message*/) {});
+        b->poll([](const Message& /*message*/) {});
+    }
+    const auto run = pattern == "flood" ? flood : round_trips;
+    run(pair, 1024);
+    CALLGRIND_TOGGLE_COLLECT;
+    const std::size_t done = run(pair, count);
+    CALLGRIND_TOGGLE_COLLECT;
+    const auto ignore = [](const Message& /*message*/) {};
+    a->stop(ignore, {});
+    b->stop(ignore, {});
+    return done + 256 >= count;  // the last may still be on their way
+}
+
+}  // namespace
+
+int main(int argc, char** argv) {
+    std::string folder = std::filesystem::temp_directory_path() / "bowline-instructions.XXXXXX";
+    if (argc != 3 || mkdtemp(folder.data()) == nullptr) {
+        return 2;
+    }
+    const bool counted = count_in(folder, argv[1], std::strtoul(argv[2], nullptr, 10));
+    std::filesystem::remove_all(folder);
+    return counted ? 0 : 1;
+}
