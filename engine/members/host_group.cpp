@@ -7,6 +7,7 @@
 
 #include "engine/config/address.hpp"
 #include "engine/config/device.hpp"
+#include "engine/config/security.hpp"
 #include "protocol/printable.hpp"
 
 namespace bowline::engine {
@@ -49,7 +50,7 @@ Result<std::unique_ptr<HostGroup>> HostGroup::open(const Config& config, Roster&
     meshing.own.packet_bytes_max = group->options_.packet_bytes_max;
     using Checksums = host::Greeting::Checksums;
     meshing.own.set_checksums(config.integrity == Config::Integrity::always ? Checksums::wanted : Checksums::known);
-    if (config.security == Config::Security::none || config.host_security == Config::HostSecurity::none) {
+    if (security_of(config) == protocol::Security::none || config.host_security == Config::HostSecurity::none) {
         meshing.own.offer_log();
     }
     if (config.host_reads != Config::HostReads::auto_) {
