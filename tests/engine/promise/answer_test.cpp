@@ -1,4 +1,5 @@
 // Request::answer() to a client that does not read.
+#include <cstring>
 #include <mutex>
 #include <stdexcept>
 #include <thread>
@@ -80,7 +81,9 @@ TEST_P(Answering, EachRequestGetsItsOwnAnswerInOrder) {
     for (std::size_t i = 0; i < 200; ++i) {
         ASSERT_TRUE(requests.send(*client.peer("a"), std::to_string(i), kPatience, [&, i](const Reply& reply) {
             EXPECT_EQ(answered++, i);
-            EXPECT_TRUE(std::ranges::equal(reply.bytes, Piece(std::to_string(i) + body).bytes));
+            const std::string expected = std::to_string(i) + body;
+            ASSERT_EQ(reply.bytes.size(), expected.size());
+            EXPECT_EQ(std::memcmp(reply.bytes.data(), expected.data(), expected.size()), 0);
         }));
     }
     std::size_t kept = 0;
