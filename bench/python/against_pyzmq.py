@@ -10,6 +10,7 @@ import asyncio
 import functools
 import importlib
 import multiprocessing
+import os
 import statistics
 import tempfile
 import time
@@ -88,6 +89,9 @@ def send_with_zmq(as_parts: bool, load: Load) -> None:
             else:
                 for message in load.batch:
                     send(message)
+        # libzmq drops what its receiver has yet to read when an ipc connection closes.
+        while not os.path.exists(f"{load.folder}/received"):
+            time.sleep(0.01)
 
 
 def receive_with_zmq(as_parts: bool, load: Load) -> float:
@@ -101,7 +105,9 @@ def receive_with_zmq(as_parts: bool, load: Load) -> float:
                 left -= len(message)
         while left:
             left -= len(receive())
-        return time.perf_counter() - began
+        seconds = time.perf_counter() - began
+        os.mkdir(f"{load.folder}/received")
+        return seconds
 
 
 Way = tuple[Callable[[Load], None], Callable[[Load], float]]

@@ -84,11 +84,15 @@ class Inbox:
         if self.fresh:
             for found in [*self.fresh.items()]:
                 self._sort(found)
+                if len(self.parcels) == 1 and length_hint(found[0]):  # the usual case
+                    return found
+        if not self.parcels:
+            return None
         # chain() puts off iter(), so that nothing changes the parcels between that and next().
         return next(compress(chain(self.parcels.items()), map(length_hint, chain(self.parcels))), None)
 
     def drop_read(self) -> None:
-        while (front := next(chain(self.parcels), None)) is not None and not length_hint(front):
+        while self.parcels and (front := next(chain(self.parcels), None)) and not length_hint(front):
             self._drop(front)
 
     def has_unread_messages(self) -> bool:

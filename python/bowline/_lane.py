@@ -28,7 +28,7 @@ if TYPE_CHECKING:
     from ._driver import Driver
 
 TICK = 0.001  # seconds between turns when the descriptor cannot tell that one is due
-USUAL_LIMIT = 256
+LOOP_LIMIT = 1024  # items that a turn collects at most
 _AHEAD_MOST = 64 << 20  # bytes
 
 
@@ -55,7 +55,7 @@ class Lane:
         self.is_listing = False  # the program takes its items as lists, so nobody knows how far it has got
         self._unfinished: list[tuple[Parcel, int]] = []  # such lists and their lengths, confirmed before it came back
         self._confirmed: Found | None = None
-        self._limit = USUAL_LIMIT
+        self._limit = LOOP_LIMIT
         self._has_warned = False
         self.count = byref(self.inbox.in_batch)
         self.collect, self.confirm, self._put_back, self._wait, self._descriptor = (
@@ -81,8 +81,11 @@ class Lane:
         inbox = self.inbox
         if threading.get_ident() != self.owner:
             self.check_may_turn()
-        self.holds_back, self._unfinished = False, []
-        inbox.drop_read()
+        self.holds_back = False
+        if self._unfinished:
+            self._unfinished = []
+        if inbox.parcels:
+            inbox.drop_read()
         return inbox.oldest() if inbox.parcels or inbox.in_batch or inbox.fresh else None
 
     def reads_ahead(self) -> bool:
@@ -96,7 +99,7 @@ class Lane:
         may_read = catches_up or self.reads_ahead() or not (self.holds_back or inbox.has_unread_messages())
         self.holds_back = not may_read or self._is_full()
         if not self.holds_back:
-            self._limit = min(2 * self._limit, USUAL_LIMIT)
+            self._limit = min(2 * self._limit, LOOP_LIMIT)
         elif inbox.newest:
             had = len(inbox.newest[1][2])
             if rest := self.put_back():

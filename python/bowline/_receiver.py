@@ -8,7 +8,7 @@ import sys
 import time
 from collections.abc import AsyncIterator, Iterator
 from ctypes import c_size_t
-from itertools import chain, islice, takewhile
+from itertools import chain, islice, repeat, takewhile
 from typing import TYPE_CHECKING, Any
 
 from ._calls import REQUEST_MARK
@@ -16,14 +16,16 @@ from ._deadline import Deadline
 from ._errors import Closed
 from ._inbox import Cursor, Found, Parcel, may_hold
 from ._items import Event, Item, Message, Request, unpack
-from ._lane import USUAL_LIMIT, Lane
+from ._lane import LOOP_LIMIT, Lane
 from ._library import check
 from ._peer import Peer, Shared
 
 if TYPE_CHECKING:
     from ._driver import Driver
 
-_SLICE = 0.005  # seconds for which a loop gets items before the engine, and other tasks, get a turn
+_SLICE = 0.005  # seconds for which a loop gets items before other tasks get a turn
+_OVERDUE = 0.025  # seconds after which the engine gets one, although the rest must then be copied again
+_RUNS = (1, 2, 4, 8, *[16] * (LOOP_LIMIT // 16))
 _SECOND = operator.itemgetter(1)
 
 
@@ -33,7 +35,7 @@ def _as_limit(limit: int) -> c_size_t:
     return c_size_t(min(limit, sys.maxsize))
 
 
-_USUAL_LIMIT = _as_limit(USUAL_LIMIT)
+_USUAL_LIMIT = _as_limit(256)
 
 
 class Peers(dict[int, Peer]):
@@ -52,13 +54,13 @@ class Receiver:
         self._slice: Iterator[Item] = iter(())
         self._unpacked: tuple[Cursor | None, list[Any]] = None, []
 
-    def poll(self, timeout: float | None = 0, limit: int = USUAL_LIMIT) -> list[Message | Event]:
+    def poll(self, timeout: float | None = 0, limit: int = 256) -> list[Message | Event]:
         """Moves packets, and returns up to `limit` messages and events in order.
 
         Sleeps for up to `timeout` seconds until there is one; None means for ever. If a signal handler raises, the next
         poll() or stop() returns what this one had. The messages count as handled at the next poll(), wait() or stop().
         """
-        at_most = _USUAL_LIMIT if limit == USUAL_LIMIT else _as_limit(limit)
+        at_most = _USUAL_LIMIT if limit == 256 else _as_limit(limit)
         deadline = None if timeout == 0 else Deadline(timeout)
         lane = self._lane
         inbox = lane.inbox
@@ -79,7 +81,7 @@ class Receiver:
                 return []
             self.wait(left)
 
-    async def poll_async(self, timeout: float | None = None, limit: int = USUAL_LIMIT) -> list[Message | Event]:
+    async def poll_async(self, timeout: float | None = None, limit: int = 256) -> list[Message | Event]:
         """Like poll(), while other tasks run. If it is cancelled, it has taken nothing."""
         at_most = _as_limit(limit).value
         if found := await self._await_parcel(Deadline(timeout)):
@@ -168,7 +170,7 @@ class Receiver:
             lane.put_back()
             return lane.come_back(), True
         turner: Driver | Lane = lane.driver if lane.driver and lane.driver.is_running() else lane
-        if found and may_turn and time.monotonic() - lane.turned_at > _SLICE:  # the peers must hear from this node
+        if found and may_turn and time.monotonic() - lane.turned_at > _OVERDUE:  # the peers must hear from this node
             turner.turn()
             found = lane.come_back()
         if not found and (may_turn or lane.driver is not None and not lane.driver.is_watching):
@@ -185,8 +187,9 @@ class Receiver:
                 items = [Request.of(item) or item for item in items]
             self._unpacked = cursor, items
         in_time = takewhile((time.monotonic() + _SLICE).__gt__, iter(time.monotonic, None))
-        # The first item comes whatever the time is.
-        return map(items.__getitem__, chain(islice(cursor, 1), map(_SECOND, zip(in_time, cursor))))
+        # The clock is read between runs of items. The first comes whatever the time is.
+        runs = chain([1], map(_SECOND, zip(in_time, _RUNS[:len(items) - 1])))
+        return map(items.__getitem__, chain.from_iterable(map(islice, repeat(cursor), runs)))
 
     def _items_of(self, cursor: Cursor, parcel: Parcel) -> Iterator[Message | Event]:
         """Drawing an item from the result marks it as read."""

@@ -52,11 +52,12 @@ class Loops(Case):
 
     def test_a_slow_loop_turns_the_engine_between_its_items(self):
         with self.node("a") as a:
-            me = a.peer("a")
-            me.send_many([b"x"] * 200)
-            for message in itertools.islice(messages_of(a), 4):
-                time.sleep(0.01)
-            self.assertEqual(a._node.inbox.count() < 200, True, "the rest was put back, and less was collected")
+            began = time.monotonic()
+            a.peer("a").send_many([b"x"] * 200)
+            for message in itertools.islice(messages_of(a), 3):
+                time.sleep(0.03)
+            self.assertGreaterEqual(a._node.turned_at, began + 0.03)
+            self.assertEqual([message.number for message in messages_in(a.stop())], list(range(4, 201)))
 
     def test_real_signals_lose_nothing_of_a_loop(self):
         def handler(_signal, frame):
