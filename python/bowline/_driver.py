@@ -47,6 +47,8 @@ class Driver:
         self._readers: set[Sleeper] = set()  # tasks that are about to take items
         self._lines: dict[int, OrderedDict[Sleeper, None]] = {}  # by peer, the tasks that wait for room
         self.watch()
+        if lane.longest_sleep != math.inf:
+            self._loop.call_later(lane.longest_sleep, self._look_for_stop)
 
     def is_current(self) -> bool:
         return self._loop is asyncio.get_running_loop()
@@ -94,7 +96,7 @@ class Driver:
             if self._lane.inbox.oldest():
                 await asyncio.sleep(0)
             else:
-                await reader.sleep(min(timeout, self._lane.longest_sleep))
+                await reader.sleep(timeout)
         finally:
             self._readers.discard(reader)
 
@@ -131,6 +133,14 @@ class Driver:
             self.wake()
         else:  # a task awaits something in the middle of a batch. Most likely it is back before the timer
             self._tick()
+
+    def _look_for_stop(self) -> None:
+        if not self._is_closed:
+            self._loop.call_later(self._lane.longest_sleep, self._look_for_stop)
+            if self._readers:  # they close it themselves, and get what it has left
+                self.wake()
+            else:
+                self._lane.heed_stop()
 
     def _tick(self) -> None:
         self._stop_watching()

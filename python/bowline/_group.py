@@ -17,7 +17,7 @@ if TYPE_CHECKING:
 class Group(Receiver):
     """Hands out the items of some peers, as an Engine does. It and they belong to the first thread that uses either.
 
-    It is closed by close() or `with`, with its thread, or when it next asks for items after the engine's stop began.
+    It is closed by close() or `with`, with its thread, or when that thread next polls or waits after a stop has begun.
     """
 
     def __init__(self, engine: Engine, names: Iterable[str]) -> None:

@@ -110,6 +110,9 @@ class Lane:
         self.turned_at = time.monotonic()
         return not self.holds_back
 
+    def heed_stop(self) -> None:
+        """For a lane that must end before the engine can. It is called at least every `longest_sleep` of a wait."""
+
     def catch_up(self) -> None:
         """Before a request: an old PEER_DOWN among what has been put back would end it."""
         while self.holds_back:

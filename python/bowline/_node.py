@@ -187,9 +187,13 @@ class GroupLane(Lane):
         return super().come_back()
 
     def turn(self, catches_up: bool = False) -> bool:
-        if self.is_asked_to_close and self.driver is None:  # it ends a call that waits
-            self.end(False)
+        if self.driver is None:
+            self.heed_stop()
         return super().turn(catches_up)
+
+    def heed_stop(self) -> None:
+        if self.is_asked_to_close and not self.claims:
+            self.end(False)
 
     def close(self) -> None:
         """Puts back what it can. The rest stays in the inbox."""

@@ -6,7 +6,7 @@ import math
 import operator
 import sys
 import time
-from collections.abc import AsyncIterator, Iterator
+from collections.abc import AsyncIterator, Callable, Iterator
 from ctypes import c_size_t
 from itertools import chain, islice, repeat, takewhile
 from typing import TYPE_CHECKING, Any
@@ -189,7 +189,9 @@ class Receiver:
         in_time = takewhile((time.monotonic() + _SLICE).__gt__, iter(time.monotonic, None))
         # The clock is read between runs of items. The first comes whatever the time is.
         runs = chain([1], map(_SECOND, zip(in_time, _RUNS[:len(items) - 1])))
-        return map(items.__getitem__, chain.from_iterable(map(islice, repeat(cursor), runs)))
+        run_of: Callable[[Cursor, int], Cursor] = islice
+        positions: Cursor = chain.from_iterable(map(run_of, repeat(cursor), runs))
+        return map(items.__getitem__, positions)
 
     def _items_of(self, cursor: Cursor, parcel: Parcel) -> Iterator[Message | Event]:
         """Drawing an item from the result marks it as read."""

@@ -192,6 +192,17 @@ class Values(Case):
             self.assertEqual(bowline.Config(cpus=cpus)["cpus"], text)
         self.node("a", mode="dedicated", cpus=[min(os.sched_getaffinity(0))]).stop()
 
+    def test_ctl_reload_rereads_the_file_and_keeps_the_keys(self):
+        file = pathlib.Path(self.folder, "a.toml")
+        file.write_text('[[peer]]\nname = "b"\naddress = "10.0.0.2"\n')
+        self.mode = "dedicated"
+        keys = self.keys("a", address="10.0.0.1/24", control_socket=f"{self.folder}/ctl")
+        with bowline.Engine(file, logger=self.logger, **keys) as a:
+            file.write_text('name = "z"\n[[peer]]\nname = "c"\naddress = "10.0.0.3"\n')
+            subprocess.run([os.environ["BOWLINE"], "ctl", "--socket", keys["control_socket"], "reload"], check=True,
+                           stdout=subprocess.DEVNULL, timeout=PATIENCE)
+            self.assertEqual(([peer.name for peer in a.peers()], a.view().name, a.reload()), (["c"], "a", []))
+
     def test_a_reload_reads_the_file_again_and_keeps_the_keys(self):
         file = pathlib.Path(self.folder, "a.toml")
         file.write_text("window = 64\n")

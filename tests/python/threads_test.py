@@ -94,6 +94,16 @@ class Groups(Case):
         self.a.stop(0)
         served()
 
+    def test_a_stop_ends_a_request_that_is_awaited(self):
+        async def ask():
+            async with self.group:
+                await self.group.peers()[0].request(b"never answered")
+
+        asked = self.on_a_thread(asyncio.run, ask())
+        poll_until(self.b, messages_in)
+        self.a.stop(0)
+        self.assertRaisesRegex(bowline.RequestFailed, "the group is closed", asked)
+
     def test_what_a_loop_has_not_taken_goes_to_the_owner(self):
         def read_two():
             with self.group:
