@@ -267,6 +267,9 @@ bool Worker<P>::admit_record(Peer& peer, RecordWord word) {
 /// Moves our cursor behind what the application has read.
 template <Port P>
 void Worker<P>::tell_consumed(Peer& peer) {
+    if (peer.is_unread) [[unlikely]] {
+        return;  // a stop without a handler reads on to find its reports, which must not count as handled
+    }
     LogChannel& log = *peer.log;
     const std::uint64_t oldest = peer.ring.reclaimed();
     const auto unread = static_cast<std::uint32_t>(peer.ring.published() - oldest);

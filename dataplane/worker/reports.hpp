@@ -28,6 +28,7 @@ void Worker<P>::give_up(protocol::Time /*now*/, Peer& peer) {
 template <Port P>
 void Worker<P>::report_all() {
     for (Peer* const peer : own_peers_) {
+        peer->is_unread = true;  // whatever is read from here on may be thrown away
         report_abandoned(*peer, Loss::peer);
         if (has_application_thread_) {
             serve_application(*peer);
