@@ -92,6 +92,7 @@ test('several-engines',
 test('without-addresses',
   executable('without-addresses-tests', 'members/folder_members_test.cpp', kwargs: as_a_program),
   suite: api_suites, timeout: 300)
+subdir('log')
 subdir('promise')
 
 # Tests the shared library as a C program sees it: C11, with bowline.h only.

@@ -27,7 +27,8 @@ fuzz_targets = {
   'envelopes': {'link_with': conversation_lib, 'dependencies': sim_dep},
   'packets': {'link_with': conversation_lib, 'dependencies': sim_dep},
   'scenarios': {'dependencies': sim_dep},
-  'shared_memory': {'sources': files('greeting_checks.cpp', 'neighbours.cpp'), 'dependencies': [dataplane_dep, host_dep]},
+  'shared_memory': {'sources': files('greeting_checks.cpp', 'log_checks.cpp', 'neighbours.cpp'),
+    'dependencies': [dataplane_dep, host_dep]},
 }
 foreach name, needs : fuzz_targets
   if fuzzable

@@ -1,10 +1,13 @@
+#include <array>
 #include <filesystem>
 #include <fstream>
 #include <tuple>
 
+#include <fcntl.h>
 #include <gtest/gtest.h>
 #include <sys/mman.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -29,10 +32,28 @@ protected:
     [[nodiscard]] ReceivedGreeting call(const Greeting& greeting, int bells) const {
         const os::Descriptor socket = GroupFolder(folder).connect(name_of(0));
         EXPECT_TRUE(send_greeting(socket, greeting, {bells}));
+        return await_greeting(socket);
+    }
+    static ReceivedGreeting await_greeting(const os::Descriptor& socket) {
         ReceivedGreeting answer;
         EXPECT_TRUE(turn_until(
             {}, [&] { return (answer = receive_greeting(socket)).outcome != ReceivedGreeting::Outcome::not_yet; }));
         return answer;
+    }
+
+    /// Calls a member 0 that offers logs, and returns its `accept` and its `log`.
+    [[nodiscard]] std::array<ReceivedGreeting, 2> call_for_log() const {
+        Mesh::Options options = Member::options_of(0);
+        options.own.offer_log();
+        const SharedBells bells = *SharedBells::make();
+        const std::unique_ptr<Mesh> mesh = *Mesh::open(GroupFolder(folder), options);
+        mesh->seat(1, {name_of(1), &bells, 1});
+        mesh->start();
+        Greeting greeting = Member::options_of(1).own;
+        greeting.offer_log();
+        const os::Descriptor socket = GroupFolder(folder).connect(name_of(0));
+        EXPECT_TRUE(send_greeting(socket, greeting, {bells.memory.get()}));
+        return {await_greeting(socket), await_greeting(socket)};
     }
 
     tools::ScratchFolder scratch;
@@ -156,6 +177,38 @@ TEST_F(Group, MemoryCannotBeCutFromUnderItsReader) {
     for (const os::Descriptor& memory : answer.memories) {
         EXPECT_EQ(ftruncate(memory.get(), 0), -1);
     }
+}
+
+TEST_F(Group, ALogsDescriptorIsOnlyForReading) {
+    const ReceivedGreeting offer = std::move(call_for_log()[1]);
+    ASSERT_EQ(offer.greeting.kind, Greeting::Kind::log);
+    const os::Descriptor& log = offer.memories.front();
+    EXPECT_FALSE(Mapping::map(log, kLogBytes, Mapping::Access::write));
+    const Result<Mapping> mapping = Mapping::map(log, kLogBytes, Mapping::Access::read);
+    ASSERT_TRUE(mapping);
+    EXPECT_EQ(mprotect(&mapping->as<std::byte>(), kLogBytes, PROT_READ | PROT_WRITE), -1);
+    EXPECT_EQ(madvise(&mapping->as<std::byte>(), kLogBytes, MADV_REMOVE), -1);
+    EXPECT_EQ(write(log.get(), "x", 1), -1);
+    EXPECT_EQ(ftruncate(log.get(), 0), -1);
+}
+
+TEST_F(Group, AnotherUserCannotOpenALogAnewForWriting) {
+    if (geteuid() != 0) {
+        GTEST_SKIP() << "only root can be another user";
+    }
+    const std::array<ReceivedGreeting, 2> answers = call_for_log();
+    const int log = answers[1].memories.at(0).get();
+    const std::string log_path = "/proc/self/fd/" + std::to_string(log);
+    const std::string rings_path = "/proc/self/fd/" + std::to_string(answers[0].memories.at(1).get());
+    const pid_t child = fork();
+    if (child == 0) {
+        // The rings show that it is the log's own mode that keeps the user out.
+        const bool can_try = setuid(65534) == 0 && open(rings_path.c_str(), O_RDWR) >= 0;
+        _exit(!can_try ? 2 : fchmod(log, 0666) == 0 || open(log_path.c_str(), O_RDWR) >= 0 ? 1 : 0);
+    }
+    int status = -1;
+    waitpid(child, &status, 0);
+    EXPECT_EQ(status, 0);
 }
 
 }  // namespace

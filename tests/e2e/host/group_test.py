@@ -51,11 +51,16 @@ class Neighbours(Group):
                 self.assertNotIn("WRONG", member.ask()["upsets"]["n3"])
         victim = self.member(3, [1, 2])
         self.flows(a, victim)
+        self.flows(b, victim)
+        # A message that its own writer has spoilt in the log could only be given up.
+        sent = victim.ask("rest")["sent"]
+        for member in (a, b):
+            wait_for("its last", lambda: member.ask()["last"].get("n3") == sent[member.name])
         victim.process.send_signal(signal.SIGSTOP)
         self.flows(a, b)
         process = pathlib.Path(f"/proc/{victim.process.pid}")
         with open(process / "mem", "r+b", buffering=0) as memory:
-            for begin, end in re.findall(r"(?m)^(\w+)-(\w+).*memfd:bowline-host", (process / "maps").read_text()):
+            for begin, end in re.findall(r"(?m)^(\w+)-(\w+) rw.*memfd:bowline-host", (process / "maps").read_text()):
                 memory.seek(int(begin, 16))
                 memory.write(os.urandom(int(end, 16) - int(begin, 16)))
         a.says("10.0.0.3@7727 has written rubbish")

@@ -27,7 +27,7 @@ def main(keys):
                 streams = {"stream": True, "rest": False}.get(line, streams)
                 print(json.dumps({"up": sorted(peer.name for peer in peers if peer.status().up), "received": received,
                                   "sent": {peer.name: peer.status().sent for peer in peers}, "upsets": upsets,
-                                  "counters": engine.counters()}), flush=True)
+                                  "last": last, "counters": engine.counters()}), flush=True)
             for item in engine.poll():
                 name = item.peer.name
                 if isinstance(item, bowline.Message):

@@ -20,14 +20,15 @@ namespace bowline::tests {
 /// The process of partner.cpp.
 class Partner {
 public:
-    explicit Partner(const std::string& folder) {
+    /// `user`: the id under which it runs, if not ours.
+    explicit Partner(const std::string& folder, const char* user = nullptr) {
         std::array<int, 2> ends{};
         EXPECT_EQ(socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends.data()), 0);
         pid_ = fork();
         if (pid_ == 0) {
             dup2(ends[1], STDIN_FILENO);
             dup2(ends[1], STDOUT_FILENO);
-            execl(BOWLINE_PARTNER, BOWLINE_PARTNER, folder.c_str(), static_cast<char*>(nullptr));
+            execl(BOWLINE_PARTNER, BOWLINE_PARTNER, folder.c_str(), user, static_cast<char*>(nullptr));
             _exit(127);
         }
         close(ends[1]);
@@ -91,8 +92,8 @@ protected:
         engine.emplace(*std::move(started));
         b = *engine->peer("b");
     }
-    void meet() {
-        partner.emplace(folder.path());
+    void meet(const char* user = nullptr) {
+        partner.emplace(folder.path(), user);
         ASSERT_EQ(ask("meet"), "");
         ASSERT_TRUE(poll_until([&] { return b.status().up; }));
     }

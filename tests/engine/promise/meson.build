@@ -13,8 +13,8 @@ with_partner = {
 runs = {'suite': api_suites, 'timeout': 300, 'depends': partner}
 
 test('promise', executable('promise-tests',
-  files('answer_test.cpp', 'break_test.cpp', 'c_test.cpp', 'handler_test.cpp', 'reload_test.cpp', 'sending_test.cpp',
-    'waiting_test.cpp'),
+  files('answer_test.cpp', 'break_test.cpp', 'c_test.cpp', 'handler_test.cpp', 'log_test.cpp', 'reload_test.cpp',
+    'sending_test.cpp', 'waiting_test.cpp'),
   include_directories: [public_include, include_directories('../../..')],
   override_options: unoptimized,
   kwargs: with_partner), kwargs: runs)

@@ -1,5 +1,5 @@
 // The other node of the tests in this folder: `b`, in dedicated mode, so that it acknowledges while it waits for a
-// command. Usage: partner FOLDER. It answers each line of standard input with one line.
+// command. Usage: partner FOLDER [USER_ID]. It answers each line of standard input with one line.
 #include <chrono>
 #include <csignal>
 #include <cstdlib>
@@ -8,6 +8,7 @@
 #include <utility>
 
 #include <sys/prctl.h>
+#include <unistd.h>
 
 #include "bowline/bowline.hpp"
 #include "tests/engine/promise/story.hpp"
@@ -72,8 +73,11 @@ private:
 }  // namespace bowline::tests
 
 int main(int argc, char** argv) {
+    if (argc == 3 && setuid(static_cast<uid_t>(std::stoul(argv[2]))) != 0) {
+        return 1;
+    }
     prctl(PR_SET_PDEATHSIG, SIGKILL);
-    bowline::Config config = bowline::tests::promise_config(argc == 2 ? argv[1] : "", "b");
+    bowline::Config config = bowline::tests::promise_config(argc >= 2 ? argv[1] : "", "b");
     config.mode = bowline::Config::Mode::dedicated;
     bowline::Result<bowline::Engine> engine = bowline::Engine::start(config);
     if (!engine) {
