@@ -12,13 +12,12 @@
 #include <tuple>
 #include <vector>
 
-#include <arpa/inet.h>
 #include <gtest/gtest.h>
-#include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "bowline/bowline.hpp"
+#include "tests/engine/free_port.hpp"
 #include "tests/engine/reflector.hpp"
 #include "tests/tools/scratch_folder.hpp"
 
@@ -27,18 +26,6 @@ namespace bowline::tests {
 namespace {
 
 using namespace std::chrono_literals;
-
-/// One that nobody has on any address at this moment.
-std::uint16_t free_port() {
-    const int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-    sockaddr_in address{};
-    address.sin_family = AF_INET;
-    socklen_t size = sizeof address;
-    auto* const generic = static_cast<sockaddr*>(static_cast<void*>(&address));
-    EXPECT_TRUE(bind(fd, generic, size) == 0 && getsockname(fd, generic, &size) == 0);
-    close(fd);
-    return ntohs(address.sin_port);
-}
 
 /// Counts the messages of one sender, whose texts are their numbers, and checks their order.
 struct Tally {

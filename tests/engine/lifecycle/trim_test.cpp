@@ -12,6 +12,7 @@
 #include <gtest/gtest.h>
 
 #include "bowline/bowline.hpp"
+#include "tests/engine/free_port.hpp"
 #include "tests/tools/scratch_folder.hpp"
 
 namespace bowline::tests {
@@ -22,7 +23,7 @@ using namespace std::chrono_literals;
 constexpr std::size_t kPeers = 10;
 constexpr std::size_t kMessageBytes = 8'000'000;
 /// What the engines may keep between them: the packets in their caches, and windows that they have borrowed.
-constexpr double kKeptMibMost = 32;
+constexpr double kKeptMibMost = 56;
 
 double private_mib() {
     std::ifstream status("/proc/self/status");
@@ -44,21 +45,28 @@ bool comes_true(IsDone is_done, std::chrono::microseconds pause) {
     return true;
 }
 
-class Trim : public testing::TestWithParam<Config::Mode> {
+class Trim : public testing::TestWithParam<std::pair<std::string, Config::Mode>> {
 protected:
     /// The first is the hub, which is all that the others know.
     void SetUp() override {
+        const bool is_udp = GetParam().first == "udp";
+        const auto address_of = [&](std::size_t i) { return is_udp ? "127.78.0." + std::to_string(i + 1) : ""; };
+        const std::uint16_t port = free_port();
         for (std::size_t i = 0; i <= kPeers; ++i) {
             Config config;
             config.name = "n" + std::to_string(i);
-            config.device = "host:" + folder_.path();
+            config.device = is_udp ? "udp" : "host:" + folder_.path();
             config.control_socket = "none";
-            config.mode = i == 0 ? GetParam() : Config::Mode::inline_;
+            config.mode = i == 0 ? GetParam().second : Config::Mode::inline_;
             config.set_idle_sleep(200us);
             config.set_suspect_after(1min);
-            if (i != 0) {
-                config.views = Config::Views::static_;
-                config.peers = {{.name = "n0"}};
+            config.views = Config::Views::static_;
+            config.address = address_of(i);
+            config.port = port;
+            for (std::size_t other = 0; other <= kPeers; ++other) {
+                if ((i == 0) != (other == 0)) {
+                    config.peers.push_back({"n" + std::to_string(other), address_of(other)});
+                }
             }
             Result<Engine> engine = Engine::start(config);
             ASSERT_TRUE(engine) << engine.error().message;
@@ -76,9 +84,15 @@ protected:
         ASSERT_TRUE(comes_true(
             [&] {
                 poll_all([&](const Message& message) { intact += message.text() == text ? 1U : 0U; });
-                return intact == 2 * kPeers;
+                return intact == 2 * kPeers && is_all_handled();
             },
             0us));
+    }
+    [[nodiscard]] bool is_all_handled() const {
+        return std::ranges::all_of(engines_, [](const Engine& engine) {
+            return std::ranges::all_of(engine.peers(),
+                                       [](Peer peer) { return peer.status().handled == peer.status().sent; });
+        });
     }
     template <typename OnMessage>
     void poll_all(OnMessage on_message) {
@@ -110,7 +124,10 @@ TEST_P(Trim, LongMessagesAndTheirPacketsLeaveNothingBehindAndWorkAgain) {
     exchange(text);
 }
 
-INSTANTIATE_TEST_SUITE_P(Modes, Trim, testing::Values(Config::Mode::inline_, Config::Mode::dedicated));
+INSTANTIATE_TEST_SUITE_P(Devices, Trim,
+                         testing::Values(std::pair("host", Config::Mode::inline_),
+                                         std::pair("host", Config::Mode::dedicated),
+                                         std::pair("udp", Config::Mode::inline_)));
 
 }  // namespace
 }  // namespace bowline::tests
