@@ -1,5 +1,6 @@
 dataplane_lib = static_library('bowline-dataplane',
   files(
+    'bulk_copier.cpp',
     'deadline_wheel.cpp',
     'event_log.cpp',
     'flight_recorder.cpp',

@@ -68,12 +68,13 @@ private:
     };
 
     bool begin_record(std::uint32_t bytes) {
+        const bool is_flood = used_ != 0;
         progress();
         if (out_.fits(bytes)) {
             return true;
         }
         out_.reclaim(theirs_.as<Memory>().cursor.load(std::memory_order_acquire));
-        return out_.next_segment(budget_);
+        return out_.next_segment(budget_, is_flood);
     }
     template <typename T>
     static T or_throw(Result<T> result) {
@@ -96,7 +97,7 @@ private:
     dataplane::LogReader in_{theirs_.as<Memory>().log.data()};
     dataplane::LogWriter out_;
     std::uint32_t used_ = 0;  ///< of the open record
-    std::uint32_t budget_ = dataplane::kSegments;
+    std::uint32_t budget_ = 2 * dataplane::kSegments;
 };
 
 }  // namespace

@@ -85,7 +85,7 @@ public:
     }
     /// Whether nothing can arrive but from neighbours, and nothing waits to leave.
     [[nodiscard]] bool allows_glances() const {
-        return uplink_ && courier_ && !has_backlog() && board().find(*uplink_) == nullptr && board().is_calm();
+        return uplink_ && courier_ && !has_backlog() && !board().has(*uplink_) && board().is_calm();
     }
     [[nodiscard]] bool find_lone_record(LogChannel*& log, RecordWord& word) const {
         return board().find_lone_record(log, word);

@@ -64,6 +64,7 @@ public:
         }
         return nullptr;
     }
+    [[nodiscard]] bool has(std::uint32_t id) const { return by_id_[id] != nullptr; }
     /// nullptr if there is no such link.
     [[nodiscard]] Link* find(std::uint32_t id) {
         Link* const link = id < by_id_.size() ? by_id_[id] : nullptr;
@@ -119,7 +120,9 @@ public:
         return !log_changes_.empty();
     }
     /// Whether find_lone_record() sees all that can happen here.
-    [[nodiscard]] bool is_calm() const { return detached_.empty() && log_changes_.empty() && !has_tap(); }
+    [[nodiscard]] bool is_calm() const {
+        return watched_.size() <= kAlwaysWatched && detached_.empty() && log_changes_.empty() && !has_tap();
+    }
     /// False if a bell has rung, a packet has come, or several logs have records. Otherwise gives the one that has, if
     /// any.
     [[nodiscard]] bool find_lone_record(LogChannel*& log, RecordWord& word) const {

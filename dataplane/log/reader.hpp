@@ -1,6 +1,5 @@
 #pragma once
 
-#include <algorithm>
 #include <array>
 #include <atomic>
 #include <cstddef>
@@ -54,8 +53,10 @@ public:
     [[nodiscard]] const std::byte* content() const { return at_ + kRecordWordBytes; }
     /// Fetching a long record's lines together hides most of the way from the other core. Two have come with the word.
     void prefetch(RecordWord word) const {
-        for (std::uint32_t at = kRecordAlignment; at < std::min(kRecordWordBytes + word.length(), kPrefetchBytes);
-             at += 64) {
+        if (word.length() <= kRecordAlignment - kRecordWordBytes) [[likely]] {
+            return;
+        }
+        for (std::uint32_t at = kRecordAlignment; at < kRecordWordBytes + word.length(); at += 64) {
             __builtin_prefetch(at_ + at);
         }
     }
@@ -64,6 +65,20 @@ public:
         const std::uint32_t bytes = record_bytes(word.length());
         at_ += bytes;
         position_ += bytes;
+    }
+    /// prefetch() and pass(). False, with nothing changed, unless the record fits() and no other is behind it yet.
+    [[nodiscard]] bool pass_if_last(RecordWord word) {
+        const std::uint32_t bytes = record_bytes(word.length());
+        if (!fits(word)) {
+            return false;
+        }
+        prefetch(word);
+        if (const RecordWord next = RecordWord::load(at_ + bytes);
+            next.is_at(position_ + bytes) && next.kind() != RecordKind::jump) {
+            return false;
+        }
+        pass(word);
+        return true;
     }
     /// Follows a jump. False if that leads out of the log.
     [[nodiscard]] bool jump(RecordWord word) {
@@ -79,7 +94,6 @@ public:
     [[nodiscard]] LogPosition position() const { return position_; }
 
 private:
-    static constexpr std::uint32_t kPrefetchBytes = 4096;
     alignas(kRecordAlignment) static constexpr std::array<std::byte, kRecordAlignment> kNothing{};
 
     const std::byte* at_ = kNothing.data();

@@ -4,9 +4,11 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <utility>
 
 #include "dataplane/log/layout.hpp"
 #include "dataplane/log/reader.hpp"
+#include "dataplane/prefetch_for_writing.hpp"
 #include "protocol/check.hpp"
 #include "protocol/mutant.hpp"
 
@@ -38,13 +40,30 @@ public:
     /// How long that content can be in this segment; negative if there is no room even for a word.
     [[nodiscard]] std::ptrdiff_t room() const { return end_ - content(); }
     [[nodiscard]] bool fits(std::size_t length) const { return static_cast<std::ptrdiff_t>(length) <= room(); }
-    void publish(RecordKind kind, std::uint32_t length) {
+    /// A record that is complete but for its word. No reader gets to it, or beyond it.
+    struct Unpublished {
+        void publish() const { word.store(at); }
+
+        std::byte* at;
+        RecordWord word;
+    };
+    [[nodiscard]] Unpublished append(RecordKind kind, std::uint32_t length) {
         BOWLINE_DCHECK(fits(length));
         const std::uint32_t bytes = record_bytes(length);
-        go_on(RecordWord::make(head_, kind, length), at_ + bytes, head_ + bytes);
+        return go_on(RecordWord::make(head_, kind, length), at_ + bytes, head_ + bytes);
+    }
+    void publish(RecordKind kind, std::uint32_t length) { append(kind, length).publish(); }
+    /// Takes the lines that publishing a record of this length stores to last, so that it does not wait for them then.
+    void prefetch_ends(std::uint32_t length) const {
+        for (const std::byte* const start : {at_, at_ + record_bytes(length)}) {
+            prefetch_for_writing(start);
+            prefetch_for_writing(start + 64);
+        }
     }
     /// Leaves the rest of this segment empty. False if no other is free, or `budget` allows none.
-    [[nodiscard]] bool next_segment(std::uint32_t& budget);
+    /// `is_flood`: go round through as many segments as the budget easily allows, since lines that have left the
+    /// reader's cache are quicker to write.
+    [[nodiscard]] bool next_segment(std::uint32_t& budget, bool is_flood = false);
     /// Where a reader starts who wants what comes next.
     [[nodiscard]] LogPlace head() const { return {static_cast<std::uint32_t>(at_ - log_), head_}; }
 
@@ -92,19 +111,18 @@ private:
 
     /// The bytes behind a record are an earlier lap's, and may by chance or design look like the next record's word.
     /// Looking first spares a store, which would have to take the line from the reader.
-    void go_on(RecordWord word, std::byte* next, LogPosition position) {
+    [[nodiscard]] Unpublished go_on(RecordWord word, std::byte* next, LogPosition position) {
         if (RecordWord::load(next).is_at(position) && !mutated(protocol::Mutant::log_stale_word_stays)) [[unlikely]] {
             RecordWord{0}.store(next);
         }
-        word.store(at_);
-        at_ = next;
         head_ = position;
+        return {std::exchange(at_, next), word};
     }
     [[nodiscard]] std::byte* start_of(std::uint32_t segment) const {
         return log_ + std::size_t{segment} * kSegmentBytes;
     }
     [[nodiscard]] std::uint32_t oldest() const { return chain_[first_ % kSegments]; }
-    [[nodiscard]] std::uint32_t take_free(std::uint32_t& budget);
+    [[nodiscard]] std::uint32_t take_free(std::uint32_t& budget, Segments among);
     [[nodiscard]] std::uint32_t charged() const;
 
     std::byte* at_ = nullptr;

@@ -129,7 +129,6 @@ void Worker<P>::share_packets() {
 template <Port P>
 void Worker<P>::begin_stop() {
     stopping_ = true;
-    glances_ = 0;
     for (Peer* const peer : own_peers_) {
         leave_fast_path(*peer);
     }
@@ -138,7 +137,6 @@ void Worker<P>::begin_stop() {
 template <Port P>
 void Worker<P>::stop_admitting() {
     admits_ = false;
-    glances_ = 0;
     expected_ = {};
     for (Peer* const peer : own_peers_) {
         peer->stopping = true;

@@ -41,17 +41,20 @@ bool Worker<P>::open_record_at_once(protocol::Time now, Peer& peer, std::size_t 
 /// Opens a record with room for `bytes` of frames. False if they have to wait in the queue.
 template <Port P>
 bool Worker<P>::open_record(protocol::Time now, Peer& peer, std::size_t bytes) {
-    if (peer.withdrawing || peer.send.window().queued_pkts() != 0) {
-        return false;
-    }
-    if (peer.send.window().full() && !windows_.lend_sending(peer)) {
-        take_cursor(now, peer);
-    }
-    if (peer.send.window().full() || !make_log_room(now, peer, bytes)) {
+    if (peer.withdrawing || peer.send.window().queued_pkts() != 0 || !make_record_room(now, peer, bytes)) {
         return false;
     }
     begin_record(now, peer);
     return true;
+}
+
+/// make_log_room() for a record that also needs an entry in our window.
+template <Port P>
+bool Worker<P>::make_record_room(protocol::Time now, Peer& peer, std::size_t bytes) {
+    if (peer.send.window().full() && !windows_.lend_sending(peer)) {
+        take_cursor(now, peer);
+    }
+    return !peer.send.window().full() && make_log_room(now, peer, bytes);
 }
 
 /// Sees to it that the next record is within the reader's window and has room for `bytes`.
@@ -66,7 +69,8 @@ bool Worker<P>::make_log_room(protocol::Time now, Peer& peer, std::size_t bytes)
         return true;
     }
     take_cursor(now, peer);  // a segment that has been read is better than one more
-    return is_granted() && (log.out.fits(bytes) || log.out.next_segment(log_budget_));
+    return is_granted() &&
+           (log.out.fits(bytes) || log.out.next_segment(log_budget_, std::exchange(log.is_flood, false)));
 }
 
 // — 2. publishing —
@@ -75,22 +79,36 @@ bool Worker<P>::make_log_room(protocol::Time now, Peer& peer, std::size_t bytes)
 template <Port P>
 void Worker<P>::publish_record(Peer& peer) {
     const auto bytes = static_cast<std::uint16_t>(peer.open.at - peer.open.begin);
-    announce(peer.open.begun_at, peer, bytes);
+    peer.log->out.publish(RecordKind::data, bytes);
+    announce(peer.open.begun_at, peer);
+    ++counters_.tx_packets;
     peer.send.on_logged(peer.open.packet, peer.next_message, bytes, peer.open.boundary);
+    if (bytes >= kLongRecordBytes) [[unlikely]] {
+        peer.log->copier.skip();
+        choose_gathering(peer, bytes);
+    }
     peer.open = {};
 }
 
 template <Port P>
-void Worker<P>::announce(protocol::Time now, Peer& peer, std::uint32_t bytes) {
-    LogChannel& log = *peer.log;
-    log.out.publish(RecordKind::data, bytes);
+void Worker<P>::announce(protocol::Time now, Peer& peer) {
+    const LogChannel& log = *peer.log;
     if (log.their_requests->load(std::memory_order_relaxed) != 0) [[unlikely]] {
         notify_reader(peer);
     }
-    ++counters_.tx_packets;
     if (!log.is_timed) [[unlikely]] {
         await_cursor(now, peer);
     }
+}
+
+/// Between cores that share no cache, a flood is much faster if it is packed in private and streamed into the log,
+/// past the caches, than if each message waits for the reader to give up a line. A long question is no flood.
+template <Port P>
+void Worker<P>::choose_gathering(Peer& peer, std::uint32_t bytes) {
+    LogChannel& log = *peer.log;
+    log.is_flood = bytes >= kLongRecordBytes && std::exchange(log.answered_at, log.in_rcv_nxt) == log.in_rcv_nxt;
+    log.gathers = log.is_flood && (log.copier.is_trying() || (config_.times_copies && log.copier.streams()));
+    peer.log_credit = log.gathers ? 0 : peer.log_credit;
 }
 
 /// Publishes the open record of a peer with credit. False, with nothing changed, if there is no such record.
@@ -123,33 +141,60 @@ void Worker<P>::end_record(protocol::Time now, Peer& peer) {
     record_logged(now, peer, begun_at);
 }
 
-/// serve_data() for a connection on the log. What had to wait in packets is copied into it.
+/// serve_data() for a connection on the log.
 template <Port P>
 void Worker<P>::write_log(protocol::Time now, Peer& peer) {
-    LogChannel& log = *peer.log;
-    const auto may_copy = [&] {
-        return peer.send.window().queued_pkts() != 0 &&
-               make_log_room(now, peer, peer.send.first_queued().payload_bytes);
-    };
-    log.is_full = false;
-    for (std::size_t budget = kTurnPackets; budget > 0; --budget) {
-        if (!may_copy()) {
+    peer.log->is_full = false;
+    for (std::size_t runs = kTurnPackets / kRunRecords; runs > 0; --runs) {
+        if (!may_copy_queued(now, peer)) {
             take_what_waits(now, peer);
-            if (!may_copy()) {
-                const bool is_left = peer.send.window().queued_pkts() != 0 || peer.send.window().full();
-                return is_left ? wish_for_room(now, peer) : void();
+            if (!may_copy_queued(now, peer)) {
+                break;
             }
         }
-        if (peer.withdrawing && !part_from_withdrawn(peer)) [[unlikely]] {
-            return await_cursor(now, peer);
+        // No reader gets past the first word of a run, so storing that last spares the other records their fence.
+        const LogWriter::Unpublished first = copy_queued(now, peer);
+        for (std::size_t count = 1; count < kRunRecords && may_copy_queued(now, peer); ++count) {
+            copy_queued(now, peer).publish();
         }
-        const protocol::SentPacket queued = peer.send.first_queued();
-        std::byte* const content = log.out.content();
-        std::memcpy(content, port_.payload(queued.packet), queued.payload_bytes);
-        announce(now, peer, queued.payload_bytes);
-        release_data(peer.send.on_queued_logged(record_handle(std::bit_cast<std::uintptr_t>(content))));
-        record_logged(now, peer, queued.sent_at);
+        peer.log->copier.fence();
+        first.publish();
+        announce(now, peer);
     }
+    if (peer.withdrawing) [[unlikely]] {
+        await_cursor(now, peer);
+    }
+    if (peer.send.window().queued_pkts() != 0 ? !make_log_room(now, peer, peer.send.first_queued().payload_bytes)
+                                              : peer.send.window().full()) {
+        wish_for_room(now, peer);
+    }
+}
+
+template <Port P>
+bool Worker<P>::may_copy_queued(protocol::Time now, Peer& peer) {
+    return peer.send.window().queued_pkts() != 0 && make_log_room(now, peer, peer.send.first_queued().payload_bytes) &&
+           (!peer.withdrawing || part_from_withdrawn(peer));
+}
+
+/// Makes a record of the first queued packet, which has been gathered or had to wait.
+template <Port P>
+LogWriter::Unpublished Worker<P>::copy_queued(protocol::Time now, Peer& peer) {
+    LogChannel& log = *peer.log;
+    const protocol::SentPacket& queued = peer.send.first_queued();
+    const std::uint32_t bytes = queued.payload_bytes;
+    const std::byte* const frames = port_.payload(queued.packet);
+    std::byte* const content = log.out.content();
+    // The lines that a reader polls come last, and are not streamed.
+    const std::uint32_t polled = std::min(bytes, kRecordAlignment - kRecordWordBytes);
+    log.out.prefetch_ends(bytes);
+    log.copier.copy_unfenced(content + polled, frames + polled, bytes - polled);
+    std::memcpy(content, frames, polled);
+    const LogWriter::Unpublished record = log.out.append(RecordKind::data, bytes);
+    ++counters_.tx_packets;
+    release_data(peer.send.on_queued_logged(record_handle(std::bit_cast<std::uintptr_t>(content))));
+    choose_gathering(peer, bytes);
+    record_logged(now, peer, queued.sent_at);
+    return record;
 }
 
 /// Moves on a long message and another thread's messages: into the log if it has room, or else into the queue.
@@ -334,26 +379,26 @@ bool Worker<P>::take_cursor(protocol::Time now, Peer& peer) {
 // — the same for a lone message, without a turn —
 
 template <Port P>
-void Worker<P>::allow_glances(std::uint32_t count) {
+bool Worker<P>::allow_glances() {
     if constexpr (P::kTraits.has_logs) {
-        const bool is_calm = short_cuts_ && dirty_.empty() && ready_.empty() && tx_.empty() && ages_ == nullptr;
-        glances_ = is_calm && port_.allows_glances() ? count : 0;
-        if (glances_ != 0) {
+        if (short_cuts_ && dirty_.empty() && ready_.empty() && tx_.empty() && ages_ == nullptr &&
+            port_.allows_glances()) {
             port_.for_each_log([&](LogChannel& log) {
                 log.may_glance = log.peer != nullptr && !log.copies && is_following(*log.peer);
             });
+            return true;
         }
     }
+    return false;
 }
 
 template <Port P>
 template <typename OnMessage>
-bool Worker<P>::glance(OnMessage&& on_message) {
+[[gnu::always_inline]] inline bool Worker<P>::glance(OnMessage&& on_message) {
     namespace wire = protocol::wire;
-    --glances_;
     LogChannel* log = nullptr;
     RecordWord word{0};
-    if (!publish_lone() || commands_.has_any() || !port_.find_lone_record(log, word)) [[unlikely]] {
+    if (commands_.has_any() || !port_.find_lone_record(log, word)) [[unlikely]] {
         return false;
     }
     if (log == nullptr) {
@@ -361,56 +406,73 @@ bool Worker<P>::glance(OnMessage&& on_message) {
     }
     const std::byte* const frame = log->in.content();
     const std::uint32_t size = word.length() - std::uint32_t{wire::kFrameHeaderBytes};
-    if (!log->may_glance || word.kind() != RecordKind::data || !log->in.fits(word) || size >= glance_below_ ||
-        wire::load_le16(frame) != size) [[unlikely]] {
+    if (!log->may_glance || word.kind() != RecordKind::data || size >= glance_below_ ||
+        wire::load_le16(frame) != size || !log->in.pass_if_last(word)) [[unlikely]] {
         return false;
     }
-    LogReader behind = log->in;
-    behind.pass(word);
-    if (behind.has_record()) [[unlikely]] {
-        return false;
-    }
-    log->in.prefetch(word);
-    log->in.pass(word);
     log->our_cursor->admit(log->in_conn_id, ++log->in_rcv_nxt);
+    glanced_ = log;
+    on_message(log->peer->index, frame + wire::kFrameHeaderBytes, size, log->peer->reader.pass_direct(),
+               record_handle(0));
+    return true;
+}
+
+template <Port P>
+[[gnu::always_inline]] inline bool Worker<P>::end_glance() {
+    LogChannel* const log = glanced_;
+    if (log == nullptr) {
+        return true;
+    }
+    glanced_ = nullptr;
     Peer& peer = *log->peer;
+    log->consumed = log->in.position();
+    log->our_cursor->consume(log->consumed, log->in_rcv_nxt + config_.settings.window_pkts,
+                             peer.reader.next_message() - 1);
     peer.receive.pass_record();
     ++counters_.rx_packets;
-    glanced_ = log;
-    on_message(peer.index, frame + wire::kFrameHeaderBytes, size, peer.reader.pass_direct(), record_handle(0));
-    return true;
+    if (log->their_wish->load(std::memory_order_relaxed) != log->wish_granted) [[unlikely]] {
+        grant_wish(peer);
+    }
+    return publish_records();
 }
 
+/// Between glances a peer that has been sent to stays on the dirty list with an empty record open. So its next message
+/// is only appended, and all else happens after that has been published.
 template <Port P>
-bool Worker<P>::end_glance() {
-    if (LogChannel* const log = std::exchange(glanced_, nullptr)) {
-        log->consumed = log->in.position();
-        log->our_cursor->consume(log->consumed, log->in_rcv_nxt + config_.settings.window_pkts,
-                                 log->peer->reader.next_message() - 1);
-        if (log->their_wish->load(std::memory_order_relaxed) != log->wish_granted) [[unlikely]] {
-            grant_wish(*log->peer);
+[[gnu::always_inline]] inline bool Worker<P>::publish_records() {
+    for (Peer* const peer : dirty_) {
+        if (peer->log_credit == 0) [[unlikely]] {
+            return false;
+        }
+        if (peer->open.has_frames()) {
+            publish_and_reopen(*peer);
         }
     }
-    if (publish_lone()) [[likely]] {
-        return true;
-    }
-    glances_ = 0;
-    return false;
+    return true;
 }
 
-/// True if nothing is left to send.
 template <Port P>
-bool Worker<P>::publish_lone() {
-    if (dirty_.empty()) {
-        return true;
+void Worker<P>::publish_and_reopen(Peer& peer) {
+    OpenPacket& open = peer.open;
+    const std::ptrdiff_t bytes = open.at - open.begin;
+    const protocol::Time begun_at = open.begun_at;
+    --peer.log_credit;
+    publish_record(peer);
+    if (peer.log_credit == 0 || !peer.log->out.fits(static_cast<std::size_t>(bytes))) [[unlikely]] {
+        if (!renew_credit(begun_at, peer, static_cast<std::size_t>(bytes))) {
+            return;
+        }
     }
-    Peer& peer = *dirty_.front();
-    if (!dirty_.has_one() || !publish_at_once(peer)) [[unlikely]] {
-        return false;
-    }
-    peer.dirty = false;
-    dirty_.clear();
-    return true;
+    begin_record(begun_at, peer);
+    open.allow_unchecked(std::min<std::size_t>(open.room(), peer.log_below - 1 + kClaimOverhead));
+}
+
+/// Reads the cursor and changes segments now, so that the next message of this size need not wait for that.
+template <Port P>
+bool Worker<P>::renew_credit(protocol::Time now, Peer& peer, std::size_t bytes) {
+    const bool has_room = make_record_room(now, peer, bytes);
+    peer.log_credit = has_room ? log_credit_of(peer) : 0;
+    return peer.log_credit != 0;
 }
 
 }  // namespace bowline::dataplane

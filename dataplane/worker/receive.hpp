@@ -24,11 +24,8 @@ template <Port P>
 void Worker<P>::receive(protocol::Time now) {
     ++counters_.turns;
     turn_at_ = now;
-    if (has_neighbours()) {
-        glances_ = 0;
-        if (!dirty_.empty()) [[unlikely]] {
-            end_records(now);  // a command or a packet may end their connection
-        }
+    if (!dirty_.empty() && has_neighbours()) [[unlikely]] {
+        end_records(now);  // a command or a packet may end their connection
     }
     if (commands_.has_any()) [[unlikely]] {
         apply_commands(now);

@@ -156,16 +156,18 @@ public:
 
     // — a conversation through logs, without turns (inline mode) —
 
-    /// Call after a whole turn, or one that had nothing to do. If neighbours are all that the worker has to attend to,
-    /// up to `count` glances may take the place of turns. Timers wait meanwhile.
-    void allow_glances(std::uint32_t count);
-    [[nodiscard]] bool may_glance() const { return glances_ != 0; }
-    /// Publishes a lone record, and delivers a lone message if one has come. It needs no clock. False if there is more
-    /// to do, and a turn has to follow; otherwise end_glance() follows.
+    /// Call after a whole turn, or one that had nothing to do. True if neighbours are all that the worker has to attend
+    /// to. Glances may then take the place of turns, until the next turn or step of a stop, and for as long as the
+    /// timers can wait. They need no clock.
+    [[nodiscard]] bool allow_glances();
+    /// Publishes what has been sent since the last glance. Call before each, and turn instead if it returns false.
+    [[nodiscard]] bool publish_records();
+    /// Delivers a lone message, if one has come. False if there is more to do, and a turn has to follow. Otherwise
+    /// end_glance() follows.
     template <typename OnMessage>
-    bool glance(OnMessage&& on_message);
-    /// False if send() has to follow.
-    bool end_glance();
+    [[nodiscard]] bool glance(OnMessage&& on_message);
+    /// Publishes the handler's answers. False if send() has to follow, and a turn before the next glance.
+    [[nodiscard]] bool end_glance();
     /// Brings the peer's watermarks up to date, if a cursor acknowledges its messages. Any time.
     void refresh(PeerIndex index, protocol::Time now) {
         if (Peer& peer = *peers_[index]; peer.log != nullptr) {
@@ -249,6 +251,8 @@ private:
     static constexpr std::uint16_t kPeersInCache = 64;        ///< this many stay in the cache without prefetching
     static constexpr std::size_t kTurnPackets = 64;           ///< per peer per turn, so that no peer starves the others
     static constexpr std::size_t kLogTurnBytes = 16U << 10U;  ///< of one log; still in the first-level cache when read
+    static constexpr std::uint32_t kLongRecordBytes = BulkCopier::kStreamedBytesMin + kRecordAlignment;
+    static constexpr std::size_t kRunRecords = 8;     ///< that are copied into a log and published together
     static constexpr std::uint32_t kLogBudget = 192;  ///< segments, for all of this worker's logs beyond their own
     static constexpr protocol::Duration kFirstLook = protocol::Duration::us(100);  ///< at a cursor, after writing
     static constexpr protocol::Duration kBusyLook = protocol::Duration::ms(1);
@@ -327,12 +331,16 @@ private:
     void begin_record(protocol::Time now, Peer& peer);
     bool open_record_at_once(protocol::Time now, Peer& peer, std::size_t size);
     [[gnu::noinline]] bool open_record(protocol::Time now, Peer& peer, std::size_t bytes);
+    bool make_record_room(protocol::Time now, Peer& peer, std::size_t bytes);
     bool make_log_room(protocol::Time now, Peer& peer, std::size_t bytes);
     void publish_record(Peer& peer);
-    void announce(protocol::Time now, Peer& peer, std::uint32_t bytes);
+    void announce(protocol::Time now, Peer& peer);
+    [[gnu::noinline]] void choose_gathering(Peer& peer, std::uint32_t bytes);
     bool publish_at_once(Peer& peer);
     [[gnu::noinline]] void end_record(protocol::Time now, Peer& peer);
     [[gnu::noinline]] void write_log(protocol::Time now, Peer& peer);
+    bool may_copy_queued(protocol::Time now, Peer& peer);
+    LogWriter::Unpublished copy_queued(protocol::Time now, Peer& peer);
     void take_what_waits(protocol::Time now, Peer& peer);
     [[gnu::noinline]] void read_logs(protocol::Time now);
     bool is_reading_on(Peer& peer);
@@ -342,7 +350,8 @@ private:
     bool admit_record(Peer& peer, RecordWord word);
     [[gnu::noinline]] void tell_consumed(Peer& peer);
     [[gnu::noinline]] bool take_cursor(protocol::Time now, Peer& peer);
-    bool publish_lone();
+    [[gnu::flatten, gnu::noinline]] void publish_and_reopen(Peer& peer);
+    [[gnu::noinline]] bool renew_credit(protocol::Time now, Peer& peer, std::size_t bytes);
 
     // log_links.hpp
     void begin_log(Peer& peer, LogChannel& log);
@@ -445,11 +454,11 @@ private:
     Offer refuse_claim(Peer& peer, std::size_t size);
     [[nodiscard]] std::uint32_t frames_bytes_in(std::uint16_t packet_bytes) const;
     [[gnu::noinline]] void ask_for_greeting(Peer& peer);
-    Offer make_room(Peer& peer, protocol::Time now, std::size_t size, std::byte*& at);
+    Offer make_room(Peer& peer, protocol::Time now, std::size_t size, std::byte*& at, bool is_claim = false);
     std::uint64_t commit(Peer& peer, std::size_t size);
     Offer offer_now(Peer& peer, protocol::Time now, const std::byte* bytes, std::size_t size, std::uint64_t& number);
     bool open_packet(protocol::Time now, Peer& peer);
-    bool open_for(protocol::Time now, Peer& peer, std::size_t bytes);
+    bool open_for(protocol::Time now, Peer& peer, std::size_t bytes, bool is_claim = false);
     [[gnu::flatten, gnu::noinline]] bool seal_open(protocol::Time now, Peer& peer);
     void queue_open(protocol::Time now, Peer& peer);
     [[gnu::noinline]] Offer offer_fragments(Peer& peer, protocol::Time now, const std::byte* bytes, std::size_t size);
@@ -679,7 +688,6 @@ private:
     const ReceiveRing::Slot* lone_packet_ = nullptr;  ///< if one packet is all that there is to read
     Peer* ack_deferred_of_ = nullptr;                 ///< whose ack waits for settle_ack(); at most until send()
     protocol::wire::PlainAck deferred_ack_;
-    std::uint32_t glances_ = 0;  ///< that are left
     std::uint32_t glance_below_ = std::min(config_.settings.message_max, protocol::wire::kFrameLengthMax) + 1;
     LogChannel* glanced_ = nullptr;       ///< whose message the application has
     LogChannel* retired_logs_ = nullptr;  ///< of ended links, a list

@@ -44,19 +44,22 @@ public:
 
     detail::Turn* begin_poll(std::size_t limit) {
         if constexpr (kGlances) {
-            if (seated_.worker.may_glance()) {
+            if (glances_ != 0) {
                 return begin_glance(limit);
             }
         }
         return begin_turn(limit);
     }
     void end_poll() {
-        if (!kGlances || !is_glance_) {
+        if (!kGlances || glances_ == 0) {
             return end_turn();
         }
         batch.phase = detail::Batch::Phase::idle;
         if (!seated_.worker.end_glance()) [[unlikely]] {
-            send_after_glance();
+            return send_after_glance();
+        }
+        if (--glances_ == 0) [[unlikely]] {
+            glance_on();
         }
     }
     [[gnu::always_inline]] dataplane::Offer offer(dataplane::PeerIndex peer, const std::byte* bytes, std::size_t size,
@@ -101,7 +104,7 @@ public:
         batch.phase = detail::Batch::Phase::idle;
     }
     std::unique_ptr<Waiter> make_waiter(Waiter::Setup setup) override {
-        seated_.worker.allow_glances(glances_ = 0);
+        end_glances();
         return std::make_unique<InlineWaiter>(std::move(setup), static_cast<InlineWaiter::Worker&>(*this), transport_,
                                               host_, clock_);
     }
@@ -113,6 +116,7 @@ public:
     DedicatedWorkers* dedicated() override { return nullptr; }
     void start() override { thread_ = transport_.enter_thread(); }
     void turn_unread() override {
+        end_glances();
         now = clock_.now();
         seated_.worker.receive(now);
         seated_.worker.send(now);
@@ -130,9 +134,13 @@ public:
     bool drained(bool and_handled) override {
         return seated_.worker.drained() && (!and_handled || seated_.worker.all_handled());
     }
-    void stop_admitting() override { seated_.worker.stop_admitting(); }
+    void stop_admitting() override {
+        end_glances();
+        seated_.worker.stop_admitting();
+    }
     void stop_reading() override { seated_.worker.stop_reading(nullptr); }
     void report_all(protocol::Time time) override {
+        end_glances();
         seated_.worker.send(time);
         seated_.worker.begin_stop();
         seated_.worker.report_all();
@@ -144,8 +152,10 @@ private:
 
     /// Only an engine without a device has time for nothing but its neighbours.
     static constexpr bool kGlances = std::is_same_v<P, dataplane::udp::UdpPort>;
-    /// A turn looks at the clock and the timers, and at quiet neighbours whose bells may have been wiped.
-    static constexpr std::uint32_t kGlancesMax = 31;
+    static constexpr std::uint32_t kGlancesPerClockRead = 16;
+    /// Glances put off the timers. So they are for a program that polls without pause, and for a short time.
+    static constexpr protocol::Duration kPauseMax = protocol::Duration::us(40);
+    static constexpr protocol::Duration kGlanceFor = protocol::Duration::us(200);
 
     detail::Turn* begin_glance(std::size_t limit) {
         detail::Batch& filled = batch;
@@ -155,25 +165,26 @@ private:
                                     protocol::Packet* packet) {
             filled.add_message(peers_[peer], bytes, size, number, packet);
         };
-        if (limit == 0 || !seated_.worker.glance(on_message)) [[unlikely]] {
+        if (limit == 0 || !seated_.worker.publish_records() || !seated_.worker.glance(on_message)) [[unlikely]] {
             return begin_turn(limit);
         }
-        is_glance_ = true;
         return filled.begin_handing_out();
     }
     [[gnu::flatten, gnu::noinline]] void send_after_glance() {
+        glances_ = 0;
         now = clock_.now();
         seated_.worker.send(now);
         control_.worker_turned(seated_.link);
     }
-    /// Glances put off the timers, so there are only as many as fit into a fraction of a millisecond, going by how fast
-    /// the program has been polling.
-    void pace_glances(protocol::Duration since_last_turn) {
-        if (since_last_turn < protocol::Duration::us(250) && waiter == nullptr) {
-            glances_ = std::min(2 * glances_ + 1, kGlancesMax);
-        } else if (since_last_turn > protocol::Duration::us(500) || waiter != nullptr) {
-            glances_ = 0;
-        }
+    /// One that is under way, because this comes from its handler, is the last.
+    void end_glances() {
+        glances_ = batch.is_in_handler() ? std::min(glances_, 1U) : 0;
+        is_spinning_ = has_glanced_ = false;
+    }
+    [[gnu::noinline]] void glance_on() {
+        const protocol::Time before = std::exchange(now, clock_.now());
+        is_spinning_ = now - before < kPauseMax * kGlancesPerClockRead;
+        glances_ = has_glanced_ && now - batch.began < kGlanceFor ? kGlancesPerClockRead : 0;
     }
 
     /// `ToRewind`: even the first item may be put back.
@@ -186,8 +197,8 @@ private:
         // Read the clock before polling the device, so that it adds no latency to a received packet.
         now = clock_.now();
         if constexpr (kGlances) {
-            is_glance_ = false;
-            pace_glances(now - filled.began);
+            is_spinning_ = std::exchange(has_glanced_, false) ? is_spinning_ : now - filled.began < kPauseMax;
+            glances_ = 0;
         }
         worker.on_gap(std::exchange(filled.began, now), now);
         if (worker.has_to_send()) {
@@ -230,7 +241,8 @@ private:
         batch.phase = detail::Batch::Phase::idle;
         close_turn();
         if constexpr (kGlances) {
-            seated_.worker.allow_glances(glances_);
+            has_glanced_ = is_spinning_ && waiter == nullptr && seated_.worker.allow_glances();
+            glances_ = has_glanced_ ? kGlancesPerClockRead : 0;
         }
     }
 
@@ -270,8 +282,9 @@ private:
     Clock clock_;
     ControlThread& control_;
     bool is_idle_turn_ = false;
-    bool is_glance_ = false;     ///< the latest poll was no turn
-    std::uint32_t glances_ = 0;  ///< between two turns
+    bool is_spinning_ = false;   ///< the program polls without pause
+    bool has_glanced_ = false;   ///< or may, since the last turn
+    std::uint32_t glances_ = 0;  ///< until the next look at the clock, counting one that is under way
     dataplane::Transport& transport_;
     HostGroup* host_;
     std::unique_ptr<dataplane::PortThread> thread_;

@@ -1,5 +1,5 @@
 """Bounds the instructions of a 64-byte message, both ends together. Callgrind counts the same on every run, so this shows
-a change that wall-clock noise would hide. Usage: instructions_test.py INSTRUCTIONS INSTRUCTIONS_WAITED
+a change that wall-clock noise would hide. Usage: instructions_test.py INSTRUCTIONS INSTRUCTIONS_WAITED INSTRUCTIONS_HOST
 """
 
 import concurrent.futures
@@ -10,7 +10,7 @@ import sys
 
 # For the release build of g++ 12, with up to 3% to spare for the C library's choice of memcpy. Lower them with every gain.
 BOUNDS = {"round-trip": 2030, "waited for": 790, "many-peers": 3480, "flood": 102,
-          "round-trip-ipv6": 2070, "flood-ipv6": 103}
+          "round-trip-ipv6": 2070, "flood-ipv6": 103, "host round-trip": 1160, "host flood": 124}
 MESSAGES = 12800
 
 
@@ -20,9 +20,11 @@ def count(command, messages):
     return int(re.search(r"Collected : (\d+)", done.stderr).group(1))
 
 
-def main(program, waited):
+def main(program, waited, host):
     def per_message(pattern):
         command = ["--collect-atstart=no", waited] if pattern == "waited for" else [program, pattern]
+        if pattern.startswith("host "):  # whole engines, through the public API
+            command = ["--collect-atstart=no", host, pattern.split()[1]]
         # The difference of two runs leaves out start-up and warm-up.
         return (count(command, 2 * MESSAGES) - count(command, MESSAGES)) / MESSAGES
 

@@ -1,4 +1,4 @@
-#include "dataplane/host/ring_copier.hpp"
+#include "dataplane/bulk_copier.hpp"
 
 #include <algorithm>
 #include <cstring>
@@ -7,12 +7,8 @@
 
 #include "protocol/wire/bytes.hpp"
 
-namespace bowline::dataplane::host {
+namespace bowline::dataplane {
 namespace {
-
-constexpr std::uint32_t kStreamedBytesMin = 4096;  // below this, the fence costs more than streaming saves
-constexpr std::uint32_t kCopiesPerTrial = 16;      // of each kind
-constexpr std::uint32_t kCopiesPerChoice = 1024;
 
 void stream_line(std::byte* to, const std::byte* from) {
     for (std::size_t at = 0; at < 64; at += 16) {
@@ -32,26 +28,28 @@ void copy_with(bool streaming, std::byte* to, const std::byte* from, std::uint32
     std::array<std::byte, 64> last{};
     std::memcpy(last.data(), from, length);
     stream_line(to, last.data());
-    _mm_sfence();  // streaming stores are not ordered before the one that publishes them
 }
 
 }  // namespace
 
-void RingCopier::copy(std::byte* to, const std::byte* from, std::uint32_t length) {
+void BulkCopier::copy_unfenced(std::byte* to, const std::byte* from, std::uint32_t length) {
     if (length < kStreamedBytesMin) {
         return copy_with(false, to, from, length);
     }
     const std::uint32_t phase = copies_++ % kCopiesPerChoice;
     if (phase >= 2 * kCopiesPerTrial) {
-        return copy_with(cost_[1] < cost_[0], to, from, length);
+        has_streamed_ = has_streamed_ || streams();
+        return copy_with(streams(), to, from, length);
     }
     const std::uint32_t kind = phase / kCopiesPerTrial;
     const std::uint64_t began = __builtin_ia32_rdtsc();
+    has_streamed_ = has_streamed_ || kind == 1;
     copy_with(kind == 1, to, from, length);
+    fence();
     // Ticks a cache line, capped so that an interrupt does not decide.
     const auto cost =
         static_cast<std::uint32_t>(std::min<std::uint64_t>((__builtin_ia32_rdtsc() - began) * 64 / length, 100));
     cost_[kind] = cost + (phase % kCopiesPerTrial != 0 ? cost_[kind] : 0);
 }
 
-}  // namespace bowline::dataplane::host
+}  // namespace bowline::dataplane
