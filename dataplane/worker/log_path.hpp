@@ -231,9 +231,11 @@ void Worker<P>::read_logs(protocol::Time now) {
 /// cache, and the cursor close to what the application has really seen.
 template <Port P>
 bool Worker<P>::is_reading_on(Peer& peer) {
+    if (has_application_thread_) {
+        return false;  // the reader is that thread's
+    }
     const std::uint64_t next = peer.reader.next_message();
-    return !has_application_thread_ && std::exchange(peer.log->reader_was_at, next) != next &&
-           peer.reader.has_packets();
+    return std::exchange(peer.log->reader_was_at, next) != next && peer.reader.has_packets();
 }
 
 /// Takes records until `records` or `bytes` are reached.
