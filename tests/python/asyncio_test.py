@@ -120,14 +120,13 @@ class Loops(Case):
         self.assertEqual([message.number for message in heard], list(range(1, 301)))
 
     async def test_a_list_that_was_confirmed_while_the_program_awaited_is_named(self):
-        async with self.node("a") as a:
-            a.peer("b").send_many(NUMBERED[:5])
-            with self.assertRaises(ValueError):
-                async with self.node("b") as b:
-                    while not messages_in(await b.poll_async()):
-                        pass
-                    await a.peer("b").flush_async()
-                    raise ValueError
+        with self.assertRaises(ValueError):
+            async with self.node("a", mode="inline") as a:  # where they all come in one list
+                a.peer("a").send_many(NUMBERED[:5])
+                while not messages_in(await a.poll_async()):
+                    pass
+                await until(lambda: not a._node.is_listing)  # the engine has had a turn
+                raise ValueError
         self.assertEqual(self.losses(), ["the program may not have finished its last list: messages 1 to 5 from 'a', "
                                          "which count as handled"])
 

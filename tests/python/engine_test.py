@@ -148,16 +148,17 @@ class Sends(Case):
         self.mode = "dedicated"
         with self.node("a") as a, self.node("b") as b:
             peer = a.peer("b")
-            for number, call in enumerate((peer.rotate, peer.close, peer.forget), 1):
+            calls = {"rotations": peer.rotate, "closes_sent": peer.close, "control_peers_forgotten": peer.forget}
+            for number, (counter, call) in enumerate(calls.items(), 1):
                 peer.send(b"")
                 self.assertEqual(next(messages_of(b)).number, number)
                 b.wait(0)
                 peer.flush(PATIENCE)
-                before = a.counters()
+                before = a.counters()[counter]
                 call()
-                poll_until(a, lambda _: a.counters() != before)
+                poll_until(a, lambda _: a.counters()[counter] > before)
             a.stop(0)
-            for call in (peer.rotate, peer.close, peer.forget):
+            for call in calls.values():
                 self.assertRaises(bowline.Closed, call)
 
 
