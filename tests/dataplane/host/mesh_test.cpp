@@ -197,9 +197,11 @@ TEST_F(Group, AnotherUserCannotOpenALogAnewForWriting) {
         GTEST_SKIP() << "only root can be another user";
     }
     const std::array<ReceivedGreeting, 2> answers = call_for_log();
-    const int log = answers[1].memories.at(0).get();
+    // A forked child loses every os::Descriptor, but not these.
+    const int log = dup(answers[1].memories.at(0).get());
+    const int rings = dup(answers[0].memories.at(1).get());
     const std::string log_path = "/proc/self/fd/" + std::to_string(log);
-    const std::string rings_path = "/proc/self/fd/" + std::to_string(answers[0].memories.at(1).get());
+    const std::string rings_path = "/proc/self/fd/" + std::to_string(rings);
     const pid_t child = fork();
     if (child == 0) {
         // The rings show that it is the log's own mode that keeps the user out.
@@ -209,6 +211,8 @@ TEST_F(Group, AnotherUserCannotOpenALogAnewForWriting) {
     int status = -1;
     waitpid(child, &status, 0);
     EXPECT_EQ(status, 0);
+    close(log);
+    close(rings);
 }
 
 }  // namespace

@@ -66,10 +66,10 @@ public:
         Peer peer = *engine->peer(side == 0 ? "b" : "a");
         for (;;) {
             const bool is_resting = own_.is_resting;
-            for (int i = 0; i < 20 && !is_resting && send(peer); ++i) {
+            for (int i = 0; i < (life_ % 4 < 2 ? 20 : 1) && !is_resting && send(peer); ++i) {
             }
-            if (engine->poll(*this) == 0) {
-                // Only a program that has never waited takes all the short cuts.
+            // Only a program that polls without a pause, and has never waited, takes all the short cuts.
+            if (engine->poll(*this) + engine->poll(*this) + engine->poll(*this) == 0) {
                 life_ % 2 == 0 ? std::this_thread::sleep_for(50us) : static_cast<void>(engine->wait_for(200us));
             }
             own_.handled = peer.status().handled;

@@ -345,6 +345,40 @@ TEST_P(OnTheLogInline, AWithdrawalLeavesAnOpenClaimInTheSameRecordWhole) {
     EXPECT_EQ(places_read(), Places{"r--s"});
 }
 
+TEST_P(OnTheLogInline, AHandlerMayDoAnythingInAQuickConversation) {
+    start();
+    std::optional<HeldMessage> held;
+    std::uint64_t withdrawn = 0;
+    const auto answer = [&](const Message& question) {
+        b->on_message(question);
+        ASSERT_TRUE(b->send(question.bytes().size()));
+        if (question.number() % 7 == 0) {
+            ASSERT_TRUE(b->peer.withdraw(b->sent) && b->send(10));
+            ++withdrawn;
+        }
+        if (question.number() % 11 == 0) {
+            held = question.hold();
+            b->engine.break_poll();
+        }
+        if (question.number() % 13 == 0) {
+            throw std::runtime_error("bad tick");
+        }
+    };
+    for (std::uint64_t round = 1; round <= 2000; ++round) {
+        ASSERT_TRUE(a->send(round % 50 == 0 ? 9000 : round % 200));
+        try {
+            ASSERT_TRUE(until([&] { return b->received == round; }, answer));
+        } catch (const std::runtime_error&) {
+            EXPECT_EQ(round % 13, 0U);
+        }
+        ASSERT_TRUE(until([&] { return a->received == round; }));
+    }
+    ASSERT_TRUE(settle());
+    EXPECT_EQ(a->skipped, withdrawn);
+    EXPECT_EQ(b->reported, withdrawn);
+    EXPECT_EQ(std::memcmp(held->bytes().data(), numbered(1991, 191).data(), 191), 0);
+}
+
 using OnTheLogDedicated = OnTheLog;
 
 TEST_P(OnTheLogDedicated, AGroupReadsInPlaceAndAnswersOnItsOwnThread) {

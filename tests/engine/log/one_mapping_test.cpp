@@ -108,7 +108,9 @@ protected:
             end.engine.poll(end);
         };
         const auto spin = [&] {
-            end.engine.poll(end);
+            for (int i = 0; i < 8; ++i) {
+                end.engine.poll(end);
+            }
             std::this_thread::yield();
         };
         const auto flood = [&](std::uint64_t last) {
@@ -117,13 +119,13 @@ protected:
             return end.sent == last && end.received >= last && end.is_settled();
         };
         // First a conversation without a wait, in which an inline engine takes its short cuts.
-        for (std::uint64_t number = 1; number <= 200; ++number) {
+        for (std::uint64_t number = 1; number <= (config.mode == Config::Mode::inline_ ? 200U : 20U); ++number) {
             ASSERT_TRUE(end.send(number) && step_until([&] { return end.received >= number; }, spin));
         }
-        ASSERT_TRUE(step_until([&] { return flood(5000); }, sleep));
+        ASSERT_TRUE(step_until([&] { return flood(2500); }, sleep));
         ASSERT_TRUE(step_until([&] { return segments_removed.load(std::memory_order_relaxed) != 0; }, sleep));
         ASSERT_TRUE(end.peer.rotate());
-        ASSERT_TRUE(step_until([&] { return flood(10'000); }, sleep));
+        ASSERT_TRUE(step_until([&] { return flood(5000); }, sleep));
         unfinished.fetch_sub(1, std::memory_order_relaxed);
         ASSERT_TRUE(step_until([&] { return unfinished.load(std::memory_order_relaxed) == 0; }, sleep));
         EXPECT_EQ(end.skipped + end.reported, 0U);

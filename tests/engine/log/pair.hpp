@@ -92,11 +92,12 @@ protected:
         b.emplace(of_b, "a");
         ASSERT_TRUE(until([&] { return a->peer.status().up && b->peer.status().up; }));
     }
-    /// Polls both, with `reader` as b's handler.
+    /// Polls both, with `reader` as b's handler. It seldom pauses, since a pause ends an inline engine's short cuts.
     template <typename IsDone, typename Reader>
     [[nodiscard]] bool until(IsDone&& is_done, Reader&& reader) {
+        int idle_polls = 0;
         return step_until(is_done, [&] {
-            if (a->engine.poll(*a) + b->engine.poll(reader) == 0) {
+            if (a->engine.poll(*a) + b->engine.poll(reader) == 0 && ++idle_polls % 8 == 0) {
                 std::this_thread::sleep_for(std::chrono::microseconds(20));
             }
         });
