@@ -4,9 +4,9 @@
 #include <atomic>
 #include <cstdint>
 
-#include "dataplane/bulk_copier.hpp"
 #include "dataplane/host/backlog.hpp"
 #include "dataplane/host/ring.hpp"
+#include "dataplane/host/ring_copier.hpp"
 #include "dataplane/log/channel.hpp"
 #include "protocol/wire/header_template.hpp"
 
@@ -86,7 +86,7 @@ struct Link {
     Backlog::Queue backlog;
     std::atomic<std::uint32_t>* their_requests;
     RingWriter out;
-    BulkCopier copier;
+    RingCopier copier;
 
     std::atomic<std::uint32_t>* our_requests;
     BellWord* their_bells;

@@ -4,8 +4,8 @@
 #include <cstdint>
 #include <type_traits>
 
-#include "dataplane/bulk_copier.hpp"
 #include "dataplane/log/cursor.hpp"
+#include "dataplane/log/flood_watch.hpp"
 #include "dataplane/log/reader.hpp"
 #include "dataplane/log/writer.hpp"
 #include "protocol/seqno.hpp"
@@ -72,10 +72,7 @@ struct LogChannel {
     std::atomic<std::uint32_t>* our_wish = nullptr;
     std::atomic<std::uint64_t>* our_start = nullptr;  ///< where the reader waits for the log to begin
     std::uint32_t out_conn_id = 0;                    ///< of the latest opening
-    bool is_flood = false;
-    bool gathers = false;           ///< a flood's messages are packed in private, and then copied in bulk
-    std::uint32_t answered_at = 0;  ///< `in_rcv_nxt` when the latest long record was written
-    BulkCopier copier;
+    FloodWatch flood;
     bool is_full = false;                  ///< nothing more can be written until the cursor moves
     bool is_look_due = false;              ///< at their cursor, in this turn
     protocol::Packet* refuge = nullptr;    ///< takes over the open record, which has a withdrawn message

@@ -86,6 +86,7 @@ public:
 
     /// Segments whose pages the log keeps.
     [[nodiscard]] std::uint32_t kept_segments() const;
+    [[nodiscard]] bool keeps_free_segment() const { return (kept_ & ~in_chain_) != 0; }
     /// Gives up the segments that have not been used since the last call. return_pages() does the rest.
     void trim(std::uint32_t& budget);
     /// The log ends, and keeps nothing of the budget.

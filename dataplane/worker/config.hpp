@@ -35,8 +35,7 @@ struct WorkerConfig {
     std::uint32_t received_packets_max = UINT32_MAX;  ///< pool budget for receive rings
     std::uint16_t full_windows = 64;                  ///< per direction, for peers that need one concurrently
     bool readies_windows = true;                      ///< false: none of them costs memory before it is used
-    bool times_copies = false;  ///< follow what BulkCopier measures; not where a run must be repeatable
-    bool takes_any_ip = false;  ///< any IPv4 destination is ours
+    bool takes_any_ip = false;                        ///< any IPv4 destination is ours
 
     /// An unspecified address is a wildcard for its family.
     void add_address(protocol::wire::IpAddress address) {

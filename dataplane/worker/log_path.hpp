@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <cstring>
 
+#include "dataplane/stream_copy.hpp"
 #include "dataplane/worker/worker.hpp"
 #include "protocol/wire/frame.hpp"
 
@@ -68,9 +69,12 @@ bool Worker<P>::make_log_room(protocol::Time now, Peer& peer, std::size_t bytes)
     if (is_granted() && log.out.fits(bytes)) [[likely]] {
         return true;
     }
-    take_cursor(now, peer);  // a segment that has been read is better than one more
-    return is_granted() &&
-           (log.out.fits(bytes) || log.out.next_segment(log_budget_, std::exchange(log.is_flood, false)));
+    // A segment that has been read is better than one more. A flood goes round anyway, and need not look each time.
+    const bool is_flood = log.flood.take_flood();
+    if (!is_flood || !is_granted() || !log.out.keeps_free_segment()) {
+        take_cursor(now, peer);
+    }
+    return is_granted() && (log.out.fits(bytes) || log.out.next_segment(log_budget_, is_flood));
 }
 
 // — 2. publishing —
@@ -83,9 +87,8 @@ void Worker<P>::publish_record(Peer& peer) {
     announce(peer.open.begun_at, peer);
     ++counters_.tx_packets;
     peer.send.on_logged(peer.open.packet, peer.next_message, bytes, peer.open.boundary);
-    if (bytes >= kLongRecordBytes) [[unlikely]] {
-        peer.log->copier.skip();
-        choose_gathering(peer, bytes);
+    if (bytes >= FloodWatch::kLongBytes) [[unlikely]] {
+        watch_flood(peer.open.begun_at, peer, bytes);
     }
     peer.open = {};
 }
@@ -101,14 +104,10 @@ void Worker<P>::announce(protocol::Time now, Peer& peer) {
     }
 }
 
-/// Between cores that share no cache, a flood is much faster if it is packed in private and streamed into the log,
-/// past the caches, than if each message waits for the reader to give up a line. A long question is no flood.
 template <Port P>
-void Worker<P>::choose_gathering(Peer& peer, std::uint32_t bytes) {
-    LogChannel& log = *peer.log;
-    log.is_flood = bytes >= kLongRecordBytes && std::exchange(log.answered_at, log.in_rcv_nxt) == log.in_rcv_nxt;
-    log.gathers = log.is_flood && (log.copier.is_trying() || (config_.times_copies && log.copier.streams()));
-    peer.log_credit = log.gathers ? 0 : peer.log_credit;
+void Worker<P>::watch_flood(protocol::Time now, Peer& peer, std::uint32_t bytes) {
+    peer.log->flood.on_record(now, bytes, peer.log->in_rcv_nxt);
+    peer.log_credit = peer.log->flood.streams() ? 0 : peer.log_credit;
 }
 
 /// Publishes the open record of a peer with credit. False, with nothing changed, if there is no such record.
@@ -153,11 +152,14 @@ void Worker<P>::write_log(protocol::Time now, Peer& peer) {
             }
         }
         // No reader gets past the first word of a run, so storing that last spares the other records their fence.
-        const LogWriter::Unpublished first = copy_queued(now, peer);
+        const bool streams = peer.log->flood.streams();
+        const LogWriter::Unpublished first = copy_queued(now, peer, streams);
         for (std::size_t count = 1; count < kRunRecords && may_copy_queued(now, peer); ++count) {
-            copy_queued(now, peer).publish();
+            copy_queued(now, peer, streams).publish();
         }
-        peer.log->copier.fence();
+        if (streams) {
+            fence_streamed();
+        }
         first.publish();
         announce(now, peer);
     }
@@ -178,21 +180,25 @@ bool Worker<P>::may_copy_queued(protocol::Time now, Peer& peer) {
 
 /// Makes a record of the first queued packet, which has been gathered or had to wait.
 template <Port P>
-LogWriter::Unpublished Worker<P>::copy_queued(protocol::Time now, Peer& peer) {
+LogWriter::Unpublished Worker<P>::copy_queued(protocol::Time now, Peer& peer, bool streams) {
     LogChannel& log = *peer.log;
     const protocol::SentPacket& queued = peer.send.first_queued();
     const std::uint32_t bytes = queued.payload_bytes;
     const std::byte* const frames = port_.payload(queued.packet);
     std::byte* const content = log.out.content();
-    // The lines that a reader polls come last, and are not streamed.
-    const std::uint32_t polled = std::min(bytes, kRecordAlignment - kRecordWordBytes);
-    log.out.prefetch_ends(bytes);
-    log.copier.copy_unfenced(content + polled, frames + polled, bytes - polled);
-    std::memcpy(content, frames, polled);
+    // The two lines that a reader polls are not streamed.
+    constexpr std::uint32_t kPolled = kRecordAlignment - kRecordWordBytes;
+    if (streams && bytes >= FloodWatch::kLongBytes) {
+        log.out.prefetch_ends(bytes);
+        stream_copy(content + kPolled, frames + kPolled, bytes - kPolled);
+        std::memcpy(content, frames, kPolled);
+    } else {
+        std::memcpy(content, frames, bytes);
+    }
     const LogWriter::Unpublished record = log.out.append(RecordKind::data, bytes);
     ++counters_.tx_packets;
     release_data(peer.send.on_queued_logged(record_handle(std::bit_cast<std::uintptr_t>(content))));
-    choose_gathering(peer, bytes);
+    watch_flood(now, peer, bytes);
     record_logged(now, peer, queued.sent_at);
     return record;
 }

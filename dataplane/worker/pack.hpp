@@ -65,7 +65,7 @@ bool Worker<P>::open_packet(protocol::Time now, Peer& peer) {
 template <Port P>
 bool Worker<P>::open_for(protocol::Time now, Peer& peer, std::size_t bytes, bool is_claim) {
     if (P::kTraits.has_logs && peer.send.is_on_log()) {
-        if ((is_claim || !peer.log->gathers) && open_record(now, peer, bytes)) {
+        if ((is_claim || !peer.log->flood.streams()) && open_record(now, peer, bytes)) {
             return true;
         }
         // Behind full logs, all neighbours together get one queue's worth of memory.

@@ -251,8 +251,7 @@ private:
     static constexpr std::uint16_t kPeersInCache = 64;        ///< this many stay in the cache without prefetching
     static constexpr std::size_t kTurnPackets = 64;           ///< per peer per turn, so that no peer starves the others
     static constexpr std::size_t kLogTurnBytes = 16U << 10U;  ///< of one log; still in the first-level cache when read
-    static constexpr std::uint32_t kLongRecordBytes = BulkCopier::kStreamedBytesMin + kRecordAlignment;
-    static constexpr std::size_t kRunRecords = 8;     ///< that are copied into a log and published together
+    static constexpr std::size_t kRunRecords = 8;             ///< that are copied into a log and published together
     static constexpr std::uint32_t kLogBudget = 192;  ///< segments, for all of this worker's logs beyond their own
     static constexpr protocol::Duration kFirstLook = protocol::Duration::us(100);  ///< at a cursor, after writing
     static constexpr protocol::Duration kBusyLook = protocol::Duration::ms(1);
@@ -335,12 +334,12 @@ private:
     bool make_log_room(protocol::Time now, Peer& peer, std::size_t bytes);
     void publish_record(Peer& peer);
     void announce(protocol::Time now, Peer& peer);
-    [[gnu::noinline]] void choose_gathering(Peer& peer, std::uint32_t bytes);
+    [[gnu::noinline]] void watch_flood(protocol::Time now, Peer& peer, std::uint32_t bytes);
     bool publish_at_once(Peer& peer);
     [[gnu::noinline]] void end_record(protocol::Time now, Peer& peer);
     [[gnu::noinline]] void write_log(protocol::Time now, Peer& peer);
     bool may_copy_queued(protocol::Time now, Peer& peer);
-    LogWriter::Unpublished copy_queued(protocol::Time now, Peer& peer);
+    LogWriter::Unpublished copy_queued(protocol::Time now, Peer& peer, bool streams);
     void take_what_waits(protocol::Time now, Peer& peer);
     [[gnu::noinline]] void read_logs(protocol::Time now);
     bool is_reading_on(Peer& peer);

@@ -47,7 +47,6 @@ dataplane::WorkerConfig worker_config(const Config& config, const Sizing& sizing
     out.data_packets_max = sizing.shares.data_pkts_max + dataplane::kOwnPackets;
     out.received_packets_max = sizing.shares.received_pkts_max + dataplane::kOwnWindow;
     out.full_windows = config.active_peers;
-    out.times_copies = true;
     out.readies_windows = !has_host_device(config);  // a machine may have hundreds of such nodes
     return out;
 }
