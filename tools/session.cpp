@@ -97,17 +97,17 @@ std::string attempts(const Session& session) {
 /// For a peer that is looked for by name. Those who are there show a misspelt name or the wrong group.
 Error not_in_group_error(Session& session, Peer peer, Duration waited) {
     constexpr std::size_t kListedMax = 16;
-    std::vector<std::string> others;
+    std::string others;
+    std::size_t listed = 0;
     for (const ViewMember& member : session.engine.view().members) {
-        if (member.up && others.size() < kListedMax) {
-            others.push_back(member.name);
+        if (member.up && listed++ < kListedMax) {
+            others += (others.empty() ? " These are up: " : ", ") + member.name;
         }
     }
     return system_error(fmt::format(
         "peer '{}' did not come up within {}: {}. Unless a warning above says why: is its process running, in the same "
-        "folder, and like this one without an `address`?{}{}",
-        peer.name(), text(waited), session.engine.describe(),
-        others.empty() ? "" : " These are up: ", fmt::join(others, ", ")));
+        "folder, and like this one without an `address`?{}",
+        peer.name(), text(waited), session.engine.describe(), others));
 }
 
 }  // namespace
