@@ -25,7 +25,7 @@ TEST(Ring, HoldsLongPacketsUpToItsSizeAndWrapsWithoutOverlap) {
     const std::unique_ptr<PairMemory> memory = make_pair_memory();
     RingWriter writer(memory->towards[0]);
     RingReader reader(memory->towards[0]);
-    BulkCopier copier;
+    RingCopier copier;
     protocol::Random random(1);
     std::deque<std::vector<std::byte>> unread;
     std::size_t unread_bytes = 0;
