@@ -353,7 +353,8 @@ bowline_status bowline_peer_send_pieces(bowline_peer* peer, const bowline_piece*
                                         uint64_t* number);
 
 /**
- * Claims `length` bytes in the outgoing packet, to be filled in place and committed. Fails like send, and then sets
+ * Claims `length` bytes in the outgoing packet or log, to be filled in place and committed. Fails like send, and then
+ * sets
  * `*data` to NULL. One claim per peer at a time: it ends on commit, abandon, the next claim, the next
  * send to that peer, and when a poll begins or ends.
  *
@@ -416,9 +417,10 @@ bowline_status bowline_peer_get_status(const bowline_peer* peer, bowline_peer_st
 /* ---- messages that outlive their handler ---- */
 
 /**
- * Keeps a message's bytes after its handler returns, without a copy unless it was reassembled from fragments. Errors:
- * BOWLINE_LIMIT_REACHED if held_max messages are held; BOWLINE_WRONG_STATE outside the handler; BOWLINE_CLOSED while
- * the engine is stopping. The owner must release the message before stopping the engine.
+ * Keeps a message's bytes after its handler returns, without a copy unless it was reassembled from fragments or is read
+ * in the log of a process on this machine. Errors: BOWLINE_LIMIT_REACHED if held_max messages are held;
+ * BOWLINE_WRONG_STATE outside the handler; BOWLINE_CLOSED while the engine is stopping. The owner must release the
+ * message before stopping the engine.
  */
 bowline_status bowline_message_hold(const bowline_message* message, bowline_held_message** held);
 /** Releases the message. On any thread but the owner, returns BOWLINE_WRONG_THREAD and leaves it held. */

@@ -107,7 +107,7 @@ struct Piece {
     std::span<const std::byte> bytes;  ///< not owned: they must last until the send returns
 };
 
-/// Space for one message in its outgoing packet, to be filled in place. Discarded unless committed.
+/// Space for one message in its outgoing packet or log, to be filled in place. Discarded unless committed.
 ///
 /// Thread: owner. One claim per peer at a time; end it before the next send to that peer and before the next poll.
 class Claim {
@@ -280,8 +280,9 @@ public:
     [[nodiscard]] bool is_first() const { return (fragment_ & detail::kLaterFragment) == 0; }
     /// How many more bytes of the message follow these; see is_first().
     [[nodiscard]] std::size_t remaining() const { return fragment_ & ~detail::kLaterFragment; }
-    /// Keeps the bytes after the handler returns, without a copy unless the message was reassembled from fragments.
-    /// Returns nullopt if `held_max` messages are already held: they tie up buffers of the receive pool.
+    /// Keeps the bytes after the handler returns, without a copy unless the message was reassembled from fragments or
+    /// is read in the log of a process on this machine. Returns nullopt if `held_max` messages are already held: they
+    /// tie up buffers of the receive pool.
     [[nodiscard]] std::optional<HeldMessage> hold() const;
 
 private:
