@@ -60,6 +60,13 @@ public:
             __builtin_prefetch(at_ + at);
         }
     }
+    /// prefetch() for a flood, in which the processor would drop most prefetches. It cannot drop a load.
+    void load_lines(RecordWord word) const {
+#pragma GCC unroll 8
+        for (std::uint32_t at = kRecordAlignment; at < kRecordWordBytes + word.length(); at += 64) {
+            static_cast<void>(*static_cast<const volatile unsigned char*>(static_cast<const void*>(at_ + at)));
+        }
+    }
     /// Goes behind a record that fits(). It stays valid until the writer is told of a later position.
     void pass(RecordWord word) {
         const std::uint32_t bytes = record_bytes(word.length());

@@ -290,7 +290,9 @@ bool Worker<P>::admit_record(Peer& peer, RecordWord word) {
     }
     ReceiveRing::Slot slot{
         .packet = record_handle(log.in.position()), .content = log.in.content(), .bytes = word.length()};
-    log.in.prefetch(word);
+    if (!has_application_thread_) {
+        log.in.load_lines(word);
+    }
     if (log.copies && !copy_record(peer, slot)) [[unlikely]] {
         return false;
     }

@@ -248,10 +248,11 @@ private:
     /// Full bursts in a row for which loss timers wait: more than a device's queue holds, unless it keeps filling.
     static constexpr std::uint64_t kBacklogBursts = 64;
     static constexpr protocol::Duration kLongestSleep = protocol::Duration::ms(150);
-    static constexpr std::uint16_t kPeersInCache = 64;        ///< this many stay in the cache without prefetching
-    static constexpr std::size_t kTurnPackets = 64;           ///< per peer per turn, so that no peer starves the others
-    static constexpr std::size_t kLogTurnBytes = 16U << 10U;  ///< of one log; still in the first-level cache when read
-    static constexpr std::size_t kRunRecords = 8;             ///< that are copied into a log and published together
+    static constexpr std::uint16_t kPeersInCache = 64;  ///< this many stay in the cache without prefetching
+    static constexpr std::size_t kTurnPackets = 64;     ///< per peer per turn, so that no peer starves the others
+    /// Of one log. With less, a flood from a far core does not keep enough lines on their way.
+    static constexpr std::size_t kLogTurnBytes = 64U << 10U;
+    static constexpr std::size_t kRunRecords = 8;     ///< that are copied into a log and published together
     static constexpr std::uint32_t kLogBudget = 192;  ///< segments, for all of this worker's logs beyond their own
     static constexpr protocol::Duration kFirstLook = protocol::Duration::us(100);  ///< at a cursor, after writing
     static constexpr protocol::Duration kBusyLook = protocol::Duration::ms(1);
