@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "dataplane/log/layout.hpp"
 #include "protocol/check.hpp"
 
 namespace bowline::sim {
@@ -40,6 +41,15 @@ bool Application::read(SimWorker& worker, SimPort& port, Time local) {
     return count >= limit || !batch_.empty();
 }
 
+bool Application::glance(SimWorker& worker, SimPort& port, Time local) {
+    release_due(port, local);
+    return worker.glance(
+        [&](PeerIndex peer, const std::byte* bytes, std::uint32_t size, std::uint64_t number, Packet* packet) {
+            on_message(port, local, {peer, {}, {bytes, size}, number, packet});
+            has_died_ = doomed_;
+        });
+}
+
 void Application::confirm(SimWorker& worker, SimPort& port, Time local) {
     if (!batch_.empty()) {
         stalled_ ? end_batch(worker, 0) : handle_batch(worker, port, local);
@@ -52,7 +62,10 @@ void Application::handle_batch(SimWorker& worker, SimPort& port, Time local) {
         const Item& item = batch_[handled++];
         item.number != 0 ? on_message(port, local, item) : on_event(item.peer, item.event);
         has_died_ = doomed_ && item.number != 0;
-        if (has_died_ || chance(config_.throw_ppm)) {
+        if (has_died_) {
+            return;  // the end of the batch would move a cursor
+        }
+        if (chance(config_.throw_ppm)) {
             break;
         }
     }
@@ -76,14 +89,22 @@ void Application::end_batch(SimWorker& worker, std::size_t handled) {
 void Application::on_message(SimPort& port, Time local, const Item& item) {
     const NodeId from = node_of(item.peer);
     oracle_.on_message(self_, from, item.number, item.bytes);
-    if (item.packet != nullptr && chance(config_.hold_ppm)) {
-        // Like Message::hold(): the extra reference keeps the packet after the ring releases it.
+    if (item.packet == nullptr || !chance(config_.hold_ppm)) {
+        return;
+    }
+    held_.push_back(
+        {.packet = item.packet,
+         .bytes = item.bytes,
+         .copy = {},
+         .key = {.incarnation = oracle_.sender_incarnation(self_, from), .to = self_, .number = item.number},
+         .until = local + config_.hold_for});
+    // Like Message::hold(): an extra reference keeps a packet after the ring releases it, and a record is copied.
+    if (Held& held = held_.back(); dataplane::is_record(item.packet)) {
+        held.packet = nullptr;
+        held.copy.assign(item.bytes.begin(), item.bytes.end());
+        held.bytes = held.copy;
+    } else {
         port.ref(item.packet);
-        held_.push_back(
-            {.packet = item.packet,
-             .bytes = item.bytes,
-             .key = {.incarnation = oracle_.sender_incarnation(self_, from), .to = self_, .number = item.number},
-             .until = local + config_.hold_for});
     }
 }
 
@@ -114,7 +135,9 @@ void Application::release_due(SimPort& port, Time local) {
     while (!held_.empty() && held_.front().until <= local) {
         const Held& held = held_.front();
         BOWLINE_CHECK(holds_content(held.key, held.bytes));
-        port.free(held.packet);
+        if (held.packet != nullptr) {
+            port.free(held.packet);
+        }
         held_.pop_front();
     }
 }
@@ -145,7 +168,26 @@ bool Application::offer(SimWorker& worker, Time local, std::uint64_t incarnation
         }
     }
     withdraw_due(worker);
+    if (tears_to_ != kNoNode) {
+        die_writing(worker, local, incarnation);
+    }
     return budget == 0;
+}
+
+void Application::die_writing(SimWorker& worker, Time local, std::uint64_t incarnation) {
+    constexpr std::size_t size = 160;  // reaches over the place of a next record's word
+    const PeerIndex peer = peer_of(tears_to_);
+    if (std::byte* at = nullptr; worker.try_claim(peer, local, size, at) == Offer::accepted) {
+        const ContentKey key{.incarnation = incarnation, .to = tears_to_, .number = worker.peer(peer).next_message};
+        fill_content(key, {at, size - 16});
+    }
+    has_died_ = true;
+}
+
+void Application::withdraw_by_chance(SimWorker& worker, NodeId to) {
+    if (const std::uint64_t last = oracle_.last_accepted(self_, to); last != 0 && chance(config_.withdraw_ppm)) {
+        try_withdraw(worker, to, last - random_.below(std::min<std::uint64_t>(last, 8)));
+    }
 }
 
 void Application::withdraw_due(SimWorker& worker) {
@@ -200,6 +242,11 @@ Application::Offered Application::offer_one(SimWorker& worker, Time local, std::
         std::byte* at = nullptr;
         offer = worker.try_claim(peer, local, size, at);
         if (offer == Offer::accepted) {
+            if (worker.peer(peer).log != nullptr) {
+                // A claim lies in the log, and has to outlast what a program may call meanwhile.
+                worker.refresh(peer, local);
+                withdraw_by_chance(worker, job.to);
+            }
             fill_content(key, {at, size});
             if (chance(250'000)) {
                 return Offered::later;  // abandon the claim, which must leave no trace
@@ -220,9 +267,7 @@ Application::Offered Application::offer_one(SimWorker& worker, Time local, std::
     switch (offer) {
         case Offer::accepted:
             oracle_.on_accepted(self_, job.to, number, size);
-            if (chance(config_.withdraw_ppm)) {
-                try_withdraw(worker, job.to, number - random_.below(std::min<std::uint64_t>(number, 8)));
-            }
+            withdraw_by_chance(worker, job.to);
             return Offered::accepted;
         case Offer::back_pressured:
             return Offered::later;
@@ -253,6 +298,7 @@ void Application::end(SimPort& port) {
     withdrawals_.clear();
     batch_.clear();
     stalled_ = reads_one_ = doomed_ = has_died_ = false;
+    tears_to_ = kNoNode;
 }
 
 }  // namespace bowline::sim

@@ -64,6 +64,8 @@ public:
     void read_one() { reads_one_ = true; }
     /// The process will end inside the handler of the next message.
     void doom() { doomed_ = true; }
+    /// The process will end in its next turn, with half a message to `to` written in place.
+    void tear(NodeId to) { tears_to_ = to; }
     /// The process must end before its worker does anything else.
     [[nodiscard]] bool has_died() const { return has_died_; }
     [[nodiscard]] bool stalled() const { return stalled_; }
@@ -80,6 +82,8 @@ public:
 
     /// Reads a batch. Returns true if there may be more.
     bool read(SimWorker& worker, SimPort& port, Time local);
+    /// In place of a turn's receiving and read(). False if the turn has to follow; otherwise the worker's end_glance().
+    bool glance(SimWorker& worker, SimPort& port, Time local);
     /// Before the worker receives: handles a batch that was only collected, unless it is stalled.
     void confirm(SimWorker& worker, SimPort& port, Time local);
     /// Has the worker send, after read().
@@ -107,8 +111,9 @@ public:
 private:
     friend struct bowline::Inspector;
     struct Held {
-        Packet* packet;
+        Packet* packet;  ///< nullptr: `bytes` are those of `copy`
         std::span<const std::byte> bytes;
+        std::vector<std::byte> copy;
         ContentKey key;
         Time until;
     };
@@ -130,6 +135,8 @@ private:
     void on_message(SimPort& port, Time local, const Item& item);
     void try_withdraw(SimWorker& worker, NodeId to, std::uint64_t number);
     void withdraw_due(SimWorker& worker);
+    void withdraw_by_chance(SimWorker& worker, NodeId to);
+    void die_writing(SimWorker& worker, Time local, std::uint64_t incarnation);
     void on_event(dataplane::PeerIndex peer, const dataplane::PeerEvent& event);
     void release_due(SimPort& port, Time local);
     Offered offer_one(SimWorker& worker, Time local, std::uint64_t incarnation, SendJob& job);
@@ -146,6 +153,7 @@ private:
     bool reads_one_ = false;
     bool doomed_ = false;
     bool has_died_ = false;
+    NodeId tears_to_ = kNoNode;
     std::vector<Item> batch_;  ///< read, and not yet handled
     std::deque<SendJob> jobs_;
     std::vector<Withdrawal> withdrawals_;

@@ -74,6 +74,7 @@ public:
         secure();
         trouble_applications();
         set_stations();
+        write_logs();
         mend();
         return std::move(scenario_);
     }
@@ -384,6 +385,86 @@ private:
                 act(moment(), Action::Kind::send, node, other_than(node)).count = 200;
             }
         }
+    }
+
+    /// In a quarter of the seeds, all nodes or most talk through logs.
+    void write_logs() {
+        Random random(scenario_.seed ^ 0x4C6F6773);  // "Logs"
+        if (!chance(random, 25)) {
+            return;
+        }
+        const bool is_everybody = chance(random, 70);
+        for (NodeId node = 0; node < scenario_.nodes.size(); ++node) {
+            if (is_everybody || chance(random, 70)) {
+                set_logs(random, node, is_everybody);
+                disturb_logs(random, node);
+            }
+        }
+    }
+
+    void set_logs(Random& random, NodeId node, bool needs_no_device) {
+        set(node, "host", "log");
+        if (chance(random, 25)) {
+            set(node, "host_reads", "copy");
+        }
+        if (needs_no_device && chance(random, 50)) {
+            set(node, "glances", between(random, 1, 31));
+        }
+        if (chance(random, 50)) {
+            set(node, "log_segments", between(random, 0, 2));
+        }
+        if (chance(random, 50)) {  // so that the log is full before the window is
+            set(node, "window", std::uint64_t{128});
+            set(node, "pool_packets", 128 * scenario_.nodes.size() + 800);
+        }
+    }
+
+    /// Most faults come while a burst is under way, or waits for a reader.
+    void disturb_logs(Random& random, NodeId node) {
+        using Kind = Action::Kind;
+        for (std::uint64_t bursts = between(random, 0, 2); bursts > 0; --bursts) {
+            const auto other = static_cast<NodeId>(random.below(scenario_.nodes.size() - 1));
+            const NodeId peer = other < node ? other : static_cast<NodeId>(other + 1);
+            const Duration at = between(random, Duration::us(1), kActive);
+            const auto soon = [&] { return at + between(random, Duration(), Duration::us(pick(random, {5, 300}))); };
+            const auto later = [&] { return at + between(random, Duration::us(500), Duration::ms(5)); };
+            if (chance(random, 50)) {
+                const bool stalls = chance(random, 50);
+                act(at, stalls ? Kind::stall : Kind::pause, peer);
+                act(later(), stalls ? Kind::unstall : Kind::resume, peer);
+            }
+            Action& burst = act(at, Kind::send, node, peer);
+            burst.count = between(random, 1, chance(random, 50) ? 4 : 100);
+            burst.size = static_cast<std::uint32_t>(random.below(chance(random, 50) ? 200 : 1500));
+            burst.packed = chance(random, 50);
+            if (chance(random, 50)) {
+                act(soon(), Kind::scribble, node, peer).scribble =
+                    pick(random, {Scribble::rings, Scribble::records, Scribble::records, Scribble::cursors,
+                                  Scribble::cursors, Scribble::wishes, Scribble::decoys});
+            }
+            const Kind kind = pick(random, {Kind::tear, Kind::crash, Kind::stop, Kind::cut, Kind::cut, Kind::rotate,
+                                            Kind::close, Kind::forget, Kind::send, Kind::send});
+            const bool is_writers = kind == Kind::tear || chance(random, 50);
+            const NodeId actor = is_writers ? node : peer;
+            if (kind == Kind::cut) {
+                const LinkRef link{.from = node, .to = peer, .both = true};
+                act(soon(), Kind::cut, kNoNode).link = link;
+                act(later(), Kind::heal, kNoNode).link = link;
+            } else if (kind == Kind::crash || kind == Kind::stop) {
+                act(soon(), kind, actor).time_by = kind == Kind::stop ? Duration::us(20) : Duration();
+                act(later(), Kind::restart, actor);
+            } else if (kind != Kind::forget || !has_setting("udp", "two_addresses")) {  // see set_stations()
+                act(soon(), kind, actor, is_writers ? peer : node);
+            }
+            if (kind == Kind::tear) {
+                act(later(), Kind::restart, actor);
+            }
+        }
+    }
+
+    [[nodiscard]] bool has_setting(std::string_view key, std::string_view value) const {
+        return std::ranges::any_of(
+            scenario_.settings, [&](const Setting& setting) { return setting.key == key && setting.value == value; });
     }
 
     /// One seed in twelve runs with security, forgeries and changes of keys. X25519 makes it cost about three others.

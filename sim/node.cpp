@@ -111,7 +111,8 @@ Node::Process::Process(const Node& node, std::uint64_t incarnation_of_it, NodePo
               .data_packets_max = node.config_.data_packets_max,
               .received_packets_max = node.config_.received_packets_max,
               .full_windows = node.config_.full_windows,
-              .takes_any_ip = controller.local().address.has(protocol::wire::IpAddress())},
+              .takes_any_ip = controller.local().address.has(protocol::wire::IpAddress()),
+              .log_segments = node.config_.log_segments},
              commands, notices, activity, protocol::Random(incarnation ^ 0xDA), now,
              dataplane::make_key_table(
                  {.settings = node.config_.settings, .peers = static_cast<std::uint16_t>(peers.size()), .ip = {}})) {}
@@ -134,6 +135,7 @@ Node::Node(const NodeConfig& config, NodeId id, const std::vector<std::string>& 
 }
 
 Node::~Node() {
+    mourner_ = nullptr;  // other nodes are gone already
     if (alive()) {
         crash();
     }
@@ -160,8 +162,14 @@ void Node::start() {
     if (config_.host) {
         const auto least = static_cast<std::uint16_t>(protocol::Handshake::kPacketBytesMin +
                                                       protocol::wire::trailer_bytes(config_.settings.security));
-        host_ = std::make_unique<HostEnd>(peers_.size(), std::max(config_.packet_bytes_max, least), [this] { wake(); });
-        port_.join(host_->board(), std::nullopt, HostEnd::kBacklogPackets);
+        const HostEnd::Options options{.packet_bytes_max = std::max(config_.packet_bytes_max, least),
+                                       .has_logs = config_.logs,
+                                       .copies_records = config_.copies_records,
+                                       .spins = has_no_device()};
+        host_ = std::make_unique<HostEnd>(peers_.size(), options, [this] { wake(); });
+        // Without a device, the way to the network is a link to `bowline share`, which never comes.
+        const auto uplink = static_cast<std::uint32_t>(peers_.size());
+        port_.join(host_->board(), has_no_device() ? std::optional(uplink) : std::nullopt, HostEnd::kBacklogPackets);
     }
     process_->controller.start(now);
     if (config_.settings.views == protocol::ViewSource::external) {
@@ -223,6 +231,9 @@ void Node::set_members(std::vector<control::MemberEntry> entries) {
 
 void Node::crash() {
     BOWLINE_CHECK(alive());
+    if (mourner_) {
+        mourner_(id_);
+    }
     oracle_.on_crash(id_);
     application_.end(port_);
     // The kernel would reclaim everything; here it is accounted for, to detect leaks.
@@ -308,6 +319,11 @@ void Node::read_one() {
     wake();
 }
 
+void Node::tear(NodeId to) {
+    application_.tear(to);
+    wake();
+}
+
 void Node::set_stalled(bool stalled) {
     application_.set_stalled(stalled || stops_unread_);
     wake();
@@ -318,14 +334,14 @@ void Node::set_exhausted(bool exhausted) {
     wake();
 }
 
-void Node::scribble(NodeId peer) {
+void Node::scribble(NodeId peer, Scribble what) {
     if (host_ != nullptr) {
-        host_->scribble(peer_of(peer), random_);
+        host_->scribble(peer_of(peer), what, random_);
     }
 }
 
 void Node::on_frame(std::span<const std::byte> frame) {
-    if (alive()) {
+    if (alive() && !has_no_device()) {
         port_.receive(frame, clock_.now());
         wake();
     }
@@ -362,24 +378,15 @@ void Node::turn() {
     port_.advance(clock_.now());
 
     application_.confirm(process_->worker, port_, now);
+    bool more = false;
+    if (!application_.has_died() && glance(now)) {
+        more = transmitted() != sent_before;
+    } else if (!application_.has_died()) {
+        more = take_whole_turn(now);
+    }
     if (application_.has_died()) {
         return crash();
     }
-    receive(now);
-    if (observer_) {
-        observer_(id_);
-    }
-    if (!orders_.empty() || orders_under_way_) {
-        give_orders(now);
-    }
-    run_control(now);
-    bool more = application_.read(process_->worker, port_, now);
-    if (application_.has_died()) {
-        return crash();
-    }
-    run_application(now);
-    application_.let_send(process_->worker, now);
-    advance_stop(now);
     process_->worker.check_invariants();
     if (observer_) {
         observer_(id_);
@@ -392,6 +399,61 @@ void Node::turn() {
            orders_under_way_ ||
            (process_->worker.readable() && !application_.stalled());  // events raised by a deadline
     plan_next(more, received || transmitted() != sent_before);
+}
+
+/// A poll as InlineWorker makes it between two turns. The application sends before the poll, or in its handler. False
+/// if a turn has to follow.
+bool Node::glance(Time local_now) {
+    SimWorker& worker = process_->worker;
+    // With neither, a spinning process would use up its glances in no time.
+    const bool has_use = worker.may_glance() && (host_->has_records() || !application_.has_nothing_to_send());
+    if (!has_use || application_.stalled()) {
+        return false;
+    }
+    const bool sends_first = random_.below(2) == 0;
+    if (sends_first) {
+        application_.offer(worker, local_now, process_->incarnation);
+    }
+    if (application_.has_died() || !application_.glance(worker, port_, local_now)) {
+        return false;
+    }
+    if (!sends_first && !application_.has_died()) {
+        application_.offer(worker, local_now, process_->incarnation);
+    }
+    if (!application_.has_died() && !worker.end_glance()) {
+        worker.send(local_now);
+    }
+    run_control(local_now);
+    return true;
+}
+
+/// True if the application may have more to read. Ends early if that dies.
+bool Node::take_whole_turn(Time local_now) {
+    SimWorker& worker = process_->worker;
+    if (has_no_device() && worker.has_to_send()) {
+        worker.transmit(local_now);
+    }
+    receive(local_now);
+    if (observer_) {
+        observer_(id_);
+    }
+    if (!orders_.empty() || orders_under_way_) {
+        give_orders(local_now);
+    }
+    run_control(local_now);
+    const bool more = !application_.has_died() && application_.read(worker, port_, local_now);
+    if (!application_.has_died()) {
+        run_application(local_now);
+    }
+    if (application_.has_died()) {
+        return false;
+    }
+    application_.let_send(worker, local_now);
+    advance_stop(local_now);
+    if (has_no_device() && !application_.has_batch()) {
+        worker.allow_glances(stop_ == Stop::none ? config_.glances : 0);
+    }
+    return more;
 }
 
 void Node::receive(Time local_now) {
@@ -522,7 +584,7 @@ void Node::run_application(Time local_now) {
     for (int rounds = 0; rounds < 64; ++rounds) {
         const std::uint64_t before = transmitted();
         application_.offer(process_->worker, local_now, process_->incarnation);
-        if (application_.packs() || application_.has_nothing_to_send()) {
+        if (application_.packs() || application_.has_nothing_to_send() || application_.has_died()) {
             return;
         }
         application_.let_send(process_->worker, local_now);
@@ -650,6 +712,10 @@ const char* Node::owes() const {
             (it.answer_probe || !earlier(it.receive.ack_deadline(), it.handled_report.deadline()).is_never())) {
             return "an acknowledgement to send";
         }
+        if (!paused_ && it.log != nullptr && it.send.has_unhandled() && it.log->is_timed &&
+            it.log->their_cursor->load().handled == it.send.acknowledged_message()) {
+            return "a cursor to look at";
+        }
     }
     return nullptr;
 }
@@ -664,6 +730,21 @@ SenderView Node::sender_view(NodeId to) const {
             .given_up_last = peer.send.given_up_last(),
             .peer_incarnation = peer.addressee(),
             .handled_shown = shown.handled};
+}
+
+std::optional<Unseen> Node::unseen_by(const Node& reader) const {
+    const dataplane::Peer& peer = process_->worker.peer(peer_of(reader.id()));
+    const ReceiverView view = reader.receiver_view(id_);
+    const protocol::SendWindow& window = peer.send.window();
+    const protocol::Seqno next(view.rcv_nxt);
+    if (!peer.send.is_on_log() || peer.log != host_->sound_logs(peer.index) || !settled_with(reader.id()) ||
+        peer.addressee() != reader.incarnation() || peer.may_have_unacked || !view.known ||
+        view.incarnation != incarnation() || next.before(window.una()) || next.after(window.nxt())) {
+        return std::nullopt;
+    }
+    const std::uint64_t first =
+        next == window.una() ? peer.send.acknowledged_message() + 1 : window.at(next - 1).next_message;
+    return Unseen{peer.log, peer.send.conn_id(), {first, oracle_.last_accepted(id_, reader.id())}};
 }
 
 ReceiverView Node::receiver_view(NodeId from) const {

@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <deque>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -18,6 +19,7 @@
 #include "sim/host_end.hpp"
 #include "sim/network.hpp"
 #include "sim/oracle.hpp"
+#include "sim/scribble.hpp"
 #include "sim/sim_port.hpp"
 
 namespace bowline::sim {
@@ -40,6 +42,18 @@ struct NodeConfig {
     bool discovers = false;             ///< starts without peers and learns them from set_members()
     bool ipv6 = false;                  ///< with the peers that have it too; it keeps IPv4 if others need that
     Station station;
+    bool logs = false;  ///< with `host`: its messages go through logs, to the nodes that have this too
+    bool copies_records = false;
+    std::uint32_t log_segments = dataplane::WorkerConfig().log_segments;
+    /// With `host`. Not 0: it has no device and never sleeps, and takes up to this many glances between two turns.
+    std::uint32_t glances = 0;
+};
+
+/// Messages in a log that its reader had not admitted when it died.
+struct Unseen {
+    const dataplane::LogChannel* log = nullptr;
+    std::uint32_t conn_id = 0;
+    NumberRange messages;
 };
 
 /// The key that a simulated node of this name starts with.
@@ -100,9 +114,10 @@ public:
     void send(const SendJob& job);
     void withdraw(NodeId to, std::uint64_t number);
     void set_stalled(bool stalled);
-    /// See Application::read_one() and doom().
+    /// See Application::read_one(), doom() and tear().
     void read_one();
     void doom() { application_.doom(); }
+    void tear(NodeId to);
     void set_exhausted(bool exhausted);
     [[nodiscard]] NodeId id() const { return id_; }
     [[nodiscard]] bool paused() const { return paused_; }
@@ -113,7 +128,7 @@ public:
 
     /// nullptr unless the node is running, with `host`.
     [[nodiscard]] HostEnd* host() const { return host_.get(); }
-    void scribble(NodeId peer);
+    void scribble(NodeId peer, Scribble what);
     void on_frame(std::span<const std::byte> frame) override;
     /// Handles this node's wake event scheduled for `at`.
     void on_wake(Time at);
@@ -138,10 +153,14 @@ public:
     /// The state that the oracle checks.
     [[nodiscard]] SenderView sender_view(NodeId to) const;
     [[nodiscard]] ReceiverView receiver_view(NodeId from) const;
+    /// Call just before `reader` dies. Nothing unless this node writes it a log whose cursor must tell the truth.
+    [[nodiscard]] std::optional<Unseen> unseen_by(const Node& reader) const;
     [[nodiscard]] std::uint64_t turns() const { return turns_; }
 
     /// The observer runs after every step of this node that may change state the oracle checks.
     void set_observer(std::function<void(NodeId)> observer) { observer_ = std::move(observer); }
+    /// This one runs just before the process ends.
+    void set_mourner(std::function<void(NodeId)> mourner) { mourner_ = std::move(mourner); }
     void set_log(control::LogSink log) { log_ = std::move(log); }
     /// Before start().
     void set_key_log(control::Controller::KeyLog log) { key_log_ = std::move(log); }
@@ -177,9 +196,13 @@ private:
     void start_security();
     void receive(Time local);
     void turn();
+    [[nodiscard]] bool glance(Time local);
+    [[nodiscard]] bool take_whole_turn(Time local);
+    [[nodiscard]] bool has_no_device() const { return config_.host && config_.glances != 0; }
     [[nodiscard]] bool has_received() const { return port_.has_received() || (host_ != nullptr && host_->has_input()); }
     [[nodiscard]] std::uint64_t transmitted() const {
-        return port_.transmitted() + (host_ != nullptr ? host_->board().counters.tx_packets.get() : 0);
+        return port_.transmitted() + (host_ != nullptr ? host_->board().counters.tx_packets.get() : 0) +
+               (config_.logs ? process_->worker.counters().tx_packets : 0);
     }
     void order(Order order);
     void give_orders(Time local);
@@ -208,6 +231,7 @@ private:
     std::vector<control::PeerSpec> peers_;
     std::unique_ptr<Process> process_;
     std::function<void(NodeId)> observer_;
+    std::function<void(NodeId)> mourner_;
     control::LogSink log_;
     control::Controller::KeyLog key_log_;
 

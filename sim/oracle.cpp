@@ -215,6 +215,10 @@ void Oracle::on_undelivered(NodeId node, NodeId to, std::uint64_t first, std::ui
         if (!certain && message.is(Fate::withdrawn)) {
             return fail(node, to, fmt::format("message {} was withdrawn, and is reported as uncertain", number));
         }
+        if (!certain && message.is(Fate::unseen)) {
+            return fail(node, to,
+                        fmt::format("message {} lay beyond the cursor, and is reported as uncertain", number));
+        }
         if (certain && message.is(Fate::delivered)) {
             return fail(node, to, fmt::format("message {} is reported as certainly undelivered, and had come", number));
         }
@@ -269,6 +273,12 @@ void Oracle::on_state(NodeId node, NodeId to, const SenderView& sender, const Re
         fail(node, to,
              fmt::format("packets before {} are taken for acknowledged, and the peer has those before {}", sender.una,
                          receiver.rcv_nxt));
+    }
+}
+
+void Oracle::on_unseen(NodeId node, NodeId to, NumberRange messages) {
+    for (std::uint64_t number = messages.first; number <= messages.last; ++number) {
+        nodes_[node].out[to]->messages[number - 1].set(Fate::unseen);
     }
 }
 

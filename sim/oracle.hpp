@@ -70,6 +70,9 @@ public:
     void on_state(NodeId node, NodeId to, const SenderView& sender, const ReceiverView& receiver,
                   std::uint64_t receiver_incarnation, bool receiver_alive);
 
+    /// `to` has died without having admitted these, and its cursor has told `node` so. Their report must be certain.
+    void on_unseen(NodeId node, NodeId to, NumberRange messages);
+
     // — the end —
 
     /// Final check, once traffic has ended. `owed`: messages may still be pending for this pair (unreachable peer).
@@ -114,6 +117,7 @@ private:
         reported_uncertain = 4,
         gap = 8,  ///< reported to the receiver as missing
         withdrawn = 16,
+        unseen = 32,  ///< see on_unseen()
     };
     struct Message {
         std::uint32_t size = 0;

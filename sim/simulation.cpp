@@ -1,6 +1,7 @@
 #include "sim/simulation.hpp"
 
 #include <algorithm>
+#include <optional>
 
 #include <fmt/format.h>
 
@@ -47,6 +48,7 @@ Simulation::Simulation(std::uint64_t seed, std::span<const NodeConfig> nodes, Ar
         nodes_.push_back(std::make_unique<Node>(nodes[id], id, names_, clock_, network_, oracle_, *arena.pools[id],
                                                 protocol::Random(random.next())));
         nodes_.back()->set_observer([this](NodeId node) { observe(node); });
+        nodes_.back()->set_mourner([this](NodeId node) { mourn(node); });
         at(Time(), [this, id] {
             node(id).start();
             link_hosts();
@@ -129,7 +131,37 @@ void Simulation::run_until(Time end) {
     }
 }
 
+void Simulation::mourn(NodeId dead) {
+    std::erase_if(deaths_, [dead](const Death& death) { return death.writer == dead; });
+    for (NodeId writer = 0; writer < size(); ++writer) {
+        if (writer != dead && node(writer).alive()) {
+            if (const std::optional<Unseen> unseen = node(writer).unseen_by(node(dead))) {
+                deaths_.push_back({writer, dead, *unseen});
+            }
+        }
+    }
+}
+
+/// Once the log has ended, its writer has no excuse for doubt: unless it had given up, or gone over to packets, before.
+void Simulation::hear_of_deaths(NodeId writer) {
+    std::erase_if(deaths_, [&](const Death& death) {
+        if (death.writer != writer) {
+            return false;
+        }
+        const dataplane::Peer& peer = node(writer).worker().peer(node(writer).peer_of(death.reader));
+        if (peer.log == death.unseen.log) {
+            return false;
+        }
+        if (peer.send.conn_id() == death.unseen.conn_id) {
+            const std::uint64_t first = std::max(death.unseen.messages.first, peer.send.acknowledged_message() + 1);
+            oracle_.on_unseen(writer, death.reader, {first, death.unseen.messages.last});
+        }
+        return true;
+    });
+}
+
 void Simulation::observe(NodeId id) {
+    hear_of_deaths(id);
     if (observer_) {
         observer_(id);
     }

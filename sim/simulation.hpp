@@ -81,8 +81,17 @@ public:
     [[nodiscard]] std::uint64_t events() const { return events_; }
 
 private:
+    /// The reader of a log has died, and the writer's worker has yet to hear of it.
+    struct Death {
+        NodeId writer;
+        NodeId reader;
+        Unseen unseen;
+    };
+
     void step();
     void observe(NodeId node);
+    void mourn(NodeId dead);
+    void hear_of_deaths(NodeId writer);
     void note_unrest(Duration waited);
     [[nodiscard]] bool at_rest() const;
 
@@ -95,6 +104,7 @@ private:
     std::vector<std::function<void()>> actions_;
     std::vector<std::uint32_t> free_actions_;
     std::function<void(NodeId)> observer_;
+    std::vector<Death> deaths_;
     std::string failure_;
     std::uint64_t events_ = 0;
 };

@@ -36,6 +36,7 @@ struct WorkerConfig {
     std::uint16_t full_windows = 64;                  ///< per direction, for peers that need one concurrently
     bool readies_windows = true;                      ///< false: none of them costs memory before it is used
     bool takes_any_ip = false;                        ///< any IPv4 destination is ours
+    std::uint32_t log_segments = 192;                 ///< for all of this worker's logs beyond their own
 
     /// An unspecified address is a wildcard for its family.
     void add_address(protocol::wire::IpAddress address) {

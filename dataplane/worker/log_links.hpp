@@ -114,6 +114,12 @@ void Worker<P>::tend_log(protocol::Time now, Peer& peer) {
     } else if (peer.send.is_open() && awaits_log(peer) && peer.send.window().unacked_pkts() == 0) {
         open_connection(now, peer);
     }
+    LogChannel& log = *peer.log;
+    if (log.look_pause > kBusyLook && log.is_timed && log.looked_at_message != peer.send.handled_message())
+        [[unlikely]] {
+        log.is_timed = false;  // a reader that had stalled is moving again
+        await_cursor(now, peer);
+    }
 }
 
 template <Port P>

@@ -252,8 +252,7 @@ private:
     static constexpr std::size_t kTurnPackets = 64;     ///< per peer per turn, so that no peer starves the others
     /// Of one log. With less, a flood from a far core does not keep enough lines on their way.
     static constexpr std::size_t kLogTurnBytes = 64U << 10U;
-    static constexpr std::size_t kRunRecords = 8;     ///< that are copied into a log and published together
-    static constexpr std::uint32_t kLogBudget = 192;  ///< segments, for all of this worker's logs beyond their own
+    static constexpr std::size_t kRunRecords = 8;  ///< that are copied into a log and published together
     static constexpr protocol::Duration kFirstLook = protocol::Duration::us(100);  ///< at a cursor, after writing
     static constexpr protocol::Duration kBusyLook = protocol::Duration::ms(1);
     static constexpr protocol::Duration kLongestLook = protocol::Duration::ms(64);
@@ -691,7 +690,7 @@ private:
     std::uint32_t glance_below_ = std::min(config_.settings.message_max, protocol::wire::kFrameLengthMax) + 1;
     LogChannel* glanced_ = nullptr;       ///< whose message the application has
     LogChannel* retired_logs_ = nullptr;  ///< of ended links, a list
-    std::uint32_t log_budget_ = kLogBudget;
+    std::uint32_t log_budget_ = config_.log_segments;
     SendBudget send_budget_;
     ReceiveBudget receive_budget_;
     bool stopping_ = false;

@@ -29,6 +29,8 @@ constexpr std::int64_t kDay = 86'400 * kSecond;
 constexpr std::int64_t kMtuMax = 2000;
 constexpr std::int64_t kIpAndUdpBytes = 28;
 constexpr std::array<std::string_view, 2> kOffOn = {"off", "on"};
+constexpr std::array<std::string_view, 3> kHostWords = {"off", "on", "log"};
+constexpr std::array<std::string_view, 2> kHostReadsWords = {"in_place", "copy"};
 constexpr std::array<std::string_view, 5> kUdpWords = {"off", "on", "shared", "two_addresses", "behind_nat"};
 
 using Setter = void (*)(NodeSettings& settings, std::int64_t value);
@@ -139,8 +141,21 @@ constexpr std::array kKeys = {
             [](NodeSettings& settings, std::int64_t value) {
                 settings.config.packet_bytes_max = static_cast<std::uint16_t>(value);
             }),
-    Key{{.name = "host", .kind = ValueKind::choice, .choices = kOffOn},
-        [](NodeSettings& settings, std::int64_t value) { settings.config.host = value != 0; }},
+    Key{{.name = "host", .kind = ValueKind::choice, .choices = kHostWords},
+        [](NodeSettings& settings, std::int64_t value) {
+            settings.config.host = value != 0;
+            settings.config.logs = value == 2;
+        }},
+    Key{{.name = "host_reads", .kind = ValueKind::choice, .choices = kHostReadsWords},
+        [](NodeSettings& settings, std::int64_t value) { settings.config.copies_records = value != 0; }},
+    sim_key("log_segments", ValueKind::number, 0, 65536,
+            [](NodeSettings& settings, std::int64_t value) {
+                settings.config.log_segments = static_cast<std::uint32_t>(value);
+            }),
+    sim_key("glances", ValueKind::number, 0, 255,
+            [](NodeSettings& settings, std::int64_t value) {
+                settings.config.glances = static_cast<std::uint32_t>(value);
+            }),
     Key{{.name = "ipv6", .kind = ValueKind::choice, .choices = kOffOn},
         [](NodeSettings& settings, std::int64_t value) { settings.config.ipv6 = value != 0; }},
     Key{{.name = "udp", .kind = ValueKind::choice, .choices = kUdpWords},
@@ -212,6 +227,7 @@ constexpr std::array kElsewhere = {
     Elsewhere{"peer", "all nodes are each other's peers"},
     Elsewhere{"port", "the simulation assigns ports"},
     Elsewhere{"key", "with `security`, the simulation hands out the keys"},
+    Elsewhere{"host_security", "`host=log` beside `security` stands for \"none\", and `host=on` for envelopes"},
     Elsewhere{"vlan", "the simulated network has no VLAN"},
     Elsewhere{"mode", "`stall` shows what a dedicated worker does while its application does not poll"},
     Elsewhere{"cpu", "there is no CPU to choose in a simulation"},

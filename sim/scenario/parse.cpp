@@ -48,6 +48,7 @@ private:
     void fault(Action& action);
     void release(Action& action);
     void view(Action& action);
+    void scribbled_part(Action& action);
     void expect_ranges(Expectation& expectation, const char* joint);
     void expect_number(Expectation& expectation);
     void expect_count(Expectation& expectation);
@@ -287,6 +288,7 @@ void Parser::action(Action& action) {
         case Kind::forget:
         case Kind::rotate:
         case Kind::scribble:
+        case Kind::tear:
         case Kind::rekey:
         case Kind::remove:
         case Kind::add:
@@ -295,7 +297,7 @@ void Parser::action(Action& action) {
             if (!in_.failed() && action.node == action.peer) {
                 in_.fail(fmt::format("'{}' needs two different nodes", word));
             }
-            return;
+            return action.kind == Kind::scribble ? scribbled_part(action) : void();
         case Kind::withdraw:
             action.node = node("the sender");
             action.peer = node("the receiver");
@@ -405,6 +407,18 @@ void Parser::view(Action& action) {
         }
         action.members.push_back(member);
     }
+}
+
+void Parser::scribbled_part(Action& action) {
+    if (in_.done() || in_.failed()) {
+        return;
+    }
+    const std::string_view word = in_.next();
+    const auto found = std::find(kScribbleWords.begin(), kScribbleWords.end(), word);
+    if (found == kScribbleWords.end()) {
+        return in_.fail_unknown("part of shared memory", word, {kScribbleWords.begin(), kScribbleWords.end()});
+    }
+    action.scribble = static_cast<Scribble>(found - kScribbleWords.begin());
 }
 
 // — runs —

@@ -307,7 +307,9 @@ void Runner::perform_on_node(const Action& action, Node& node) {
         case Kind::rotate:
             return node.rotate(action.peer);
         case Kind::scribble:
-            return node.scribble(action.peer);
+            return node.scribble(action.peer, action.scribble);
+        case Kind::tear:
+            return node.tear(action.peer);
         case Kind::rekey:
             return node.rekey(action.peer);
         case Kind::pause:

@@ -80,10 +80,13 @@ std::string text_of(const Scenario& scenario, const Action& action) {
             return fmt::format("link {}{}", format(scenario, action.change.link), text_of(action.change));
         case Kind::view:
             return text_of_view(scenario, action);
+        case Kind::scribble:
+            return fmt::format("scribble {} {} {}", scenario.nodes[action.node], scenario.nodes[action.peer],
+                               kScribbleWords[static_cast<std::size_t>(action.scribble)]);
         case Kind::close:
         case Kind::forget:
         case Kind::rotate:
-        case Kind::scribble:
+        case Kind::tear:
         case Kind::rekey:
         case Kind::remove:
         case Kind::add:

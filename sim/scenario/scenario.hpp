@@ -11,6 +11,7 @@
 #include "sim/clock.hpp"
 #include "sim/network.hpp"
 #include "sim/ranges.hpp"
+#include "sim/scribble.hpp"
 
 /// A scenario as plain data: the contents of a scenario file (docs/reference/SCENARIOS.md), and the form that an
 /// exploration generates, runs, shrinks and saves. parse_scenario(format(scenario)) round-trips.
@@ -98,7 +99,8 @@ struct Action {
         forget,    ///< node, peer
         rotate,    ///< node, peer
         rekey,     ///< node, peer
-        scribble,  ///< node, peer
+        scribble,  ///< node, peer, scribble
+        tear,      ///< node, peer
         pause,     ///< this and the next ten: node
         resume,
         stall,
@@ -130,13 +132,14 @@ struct Action {
     std::string name;
     std::vector<NodeId> members;
     LinkChange change;
+    Scribble scribble = Scribble::rings;
     bool operator==(const Action&) const = default;
 };
 /// The action keywords in scenario files.
 inline constexpr std::array kActionWords = {
-    "send",    "drop",  "dup",     "corrupt", "delay", "hold",     "release",  "clear",  "cut",   "heal",    "link",
-    "view",    "close", "forget",  "rotate",  "rekey", "scribble", "pause",    "resume", "stall", "unstall", "crash",
-    "restart", "stop",  "exhaust", "restore", "exit",  "die",      "withdraw", "remove", "add"};
+    "send",  "drop",    "dup",    "corrupt", "delay",   "hold",     "release", "clear",    "cut",    "heal",  "link",
+    "view",  "close",   "forget", "rotate",  "rekey",   "scribble", "tear",    "pause",    "resume", "stall", "unstall",
+    "crash", "restart", "stop",   "exhaust", "restore", "exit",     "die",     "withdraw", "remove", "add"};
 static_assert(kActionWords.size() == static_cast<std::size_t>(Action::Kind::add) + 1);
 [[nodiscard]] inline const char* name_of(Action::Kind kind) { return kActionWords[static_cast<std::size_t>(kind)]; }
 

@@ -14,6 +14,7 @@
 
 #include "../control/address_drills.hpp"
 #include "../sim/key_drills.hpp"
+#include "../sim/log_sequences.hpp"
 #include "../sim/members.hpp"
 #include "../sim/path_drills.hpp"
 #include "protocol/mutant.hpp"
@@ -169,6 +170,44 @@ TEST(Mutants, TheSeedBugsAreNoticedByTheirOwnScenarios) {
     EXPECT_NE(check_files(Mutant::r1_ack_discarded, {folder + "/jgrp_126.scn"}), "");
     EXPECT_NE(check_files(Mutant::r3_guess_first, {folder + "/jgrp_348.scn"}), "");
     EXPECT_NE(check_files(Mutant::r4_any_conn_ack, {folder + "/jgrp_1873_views_3.scn"}), "");
+}
+
+// Only the first node takes short cuts, glances among them.
+constexpr std::string_view kLogPair = "nodes A B detector";
+constexpr std::string_view kGlancingReader = "nodes B A detector\nset glances=3";
+constexpr std::string_view kGlancingWriter = "nodes A B detector\nset glances=3 host_reads=copy";
+
+void expect_log_keeps_contract(const LogSequences& sequences, std::uint64_t runs) {
+    const LogSequencesResult result = run_all(sequences);
+    EXPECT_EQ(result.failure, "");
+    EXPECT_EQ(result.runs, runs);
+    EXPECT_GT(result.delivered, 3 * runs);
+    EXPECT_GT(result.reported, runs / 4);
+}
+
+// Guards R14.
+TEST(LogSequences, AnyThreeStepsKeepTheContract) {
+    for (const std::string_view nodes : {kGlancingReader, kGlancingWriter}) {
+        expect_log_keeps_contract({.nodes = nodes, .length = 3}, 1 + 19 + 19 * 19 + 19 * 19 * 19);
+    }
+}
+
+// Guards R14.
+TEST(LogSequences, AnyFourStepsAroundTheCursorKeepTheContract) {
+    expect_log_keeps_contract({.nodes = kLogPair, .length = 4, .has_all_steps = false}, 1 + 9 + 81 + 729 + 6561);
+}
+
+TEST(LogSequences, NoticeBrokenRulesByThemselves) {
+    for (const Mutant mutant : {MUTANTS}) {
+        const Isolated run = run_isolated(
+            [mutant] {
+                protocol::active_mutant = mutant;
+                return run_all({.nodes = kLogPair, .length = 3}).failure;
+            },
+            Duration::s(300));
+        EXPECT_TRUE(run.end == Isolated::End::broken || (run.end == Isolated::End::returned && !run.text.empty()))
+            << name_of(mutant);
+    }
 }
 
 TEST_P(RuleBroken, IsNoticed) {

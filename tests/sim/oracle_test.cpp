@@ -67,6 +67,16 @@ TEST_F(OracleTest, AcceptsARunThatKeepsTheContract) {
     expect_fine();
 }
 
+TEST_F(OracleTest, ObjectsToDoubtAboutWhatADeadReaderNeverSaw) {
+    accept(1, 4);
+    oracle_.on_unseen(kS, kR, {3, 4});
+    oracle_.on_undelivered(kS, kR, 1, 2, false);
+    oracle_.on_undelivered(kS, kR, 3, 3, true);
+    expect_fine();
+    oracle_.on_undelivered(kS, kR, 4, 4, false);
+    expect_objection("message 4 lay beyond the cursor");
+}
+
 TEST_F(OracleTest, ObjectsToADuplicate) {
     accept(1, 2);
     deliver(1);

@@ -20,6 +20,7 @@ def tagged():
             if path.name == "mutant.hpp":
                 for name, number in re.findall(r"^ +(r(\d+)_\w+),", text, re.MULTILINE):
                     yield "R" + number, "mutants", name
+                yield from (("R14", "mutants", name) for name in re.findall(r"^ +(log_\w+),", text, re.MULTILINE))
             else:
                 yield from ((rule, "code", str(path)) for rule in re.findall(r"\bR\d+\b", text))
     for path in pathlib.Path("tests").rglob("*"):

@@ -372,11 +372,14 @@ Action any_action(bool first) {
             action.members =
                 *rc::gen::element(std::vector<NodeId>{}, std::vector<NodeId>{0, 2}, std::vector<NodeId>{2, 1, 0});
             break;
+        case Kind::scribble:
+            action.scribble = static_cast<Scribble>(*any_of<std::size_t>(0, kScribbleWords.size() - 1));
+            [[fallthrough]];
         case Kind::close:
         case Kind::forget:
         case Kind::rotate:
         case Kind::rekey:
-        case Kind::scribble:
+        case Kind::tear:
         case Kind::remove:
         case Kind::add:
             action.node = node;
