@@ -120,6 +120,7 @@ enum class Mutant : std::uint8_t {
     log_rubbish_stays,       ///< a log with a destroyed record word is kept
     log_withdrawn_leaves,    ///< a withdrawn message is published with its record
     log_farewell_overtakes,  ///< a farewell is acted on before its sender's last records
+    log_leftovers_count,     ///< what a stop throws away moves the cursor
     // Membership (docs/operate/MEMBERSHIP.md)
     members_obey_source,       ///< a peer that answers is moved or removed on the source's word
     members_oldest_wins,       ///< the entry of a dead incarnation hides that of its successor

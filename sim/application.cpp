@@ -56,6 +56,19 @@ void Application::confirm(SimWorker& worker, SimPort& port, Time local) {
     }
 }
 
+void Application::discard_leftovers(SimWorker& worker) {
+    const auto discard = [](const auto&... /*item*/) {};
+    const auto take_report = [this](PeerIndex peer, const PeerEvent& event) {
+        if (event.kind == PeerEvent::Kind::undelivered) {
+            on_event(peer, event);
+        }
+    };
+    while (worker.read(config_.read_limit, discard, take_report) != 0) {
+        worker.finish_batch();
+    }
+    worker.finish_batch();
+}
+
 void Application::handle_batch(SimWorker& worker, SimPort& port, Time local) {
     std::size_t handled = 0;
     while (handled < batch_.size()) {

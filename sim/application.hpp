@@ -86,6 +86,8 @@ public:
     bool glance(SimWorker& worker, SimPort& port, Time local);
     /// Before the worker receives: handles a batch that was only collected, unless it is stalled.
     void confirm(SimWorker& worker, SimPort& port, Time local);
+    /// As a stop without a handler does: reads all that is left, and takes only the reports.
+    void discard_leftovers(SimWorker& worker);
     /// Has the worker send, after read().
     void let_send(SimWorker& worker, Time local) const {
         batch_.empty() ? worker.send(local) : worker.send_before_handling(local);

@@ -614,6 +614,9 @@ void Node::advance_stop(Time local_now) {
         worker.report_all();
         stop_ = Stop::reporting;
     } else if (stop_ == Stop::reporting && has_read_all) {
+        if (stops_unread_ && config_.logs) {  // only a cursor could tell anybody of it
+            application_.discard_leftovers(worker);
+        }
         stop_ = Stop::done;
     }
 }

@@ -322,7 +322,7 @@ bool Worker<P>::admit_record(Peer& peer, RecordWord word) {
 /// Moves our cursor behind what the application has read.
 template <Port P>
 void Worker<P>::tell_consumed(Peer& peer) {
-    if (peer.is_unread) [[unlikely]] {
+    if (peer.is_unread && !mutated(protocol::Mutant::log_leftovers_count)) [[unlikely]] {
         return;  // a stop without a handler reads on to find its reports, which must not count as handled
     }
     LogChannel& log = *peer.log;

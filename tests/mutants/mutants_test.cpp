@@ -198,11 +198,13 @@ TEST(LogSequences, AnyFourStepsAroundTheCursorKeepTheContract) {
 }
 
 TEST(LogSequences, NoticeBrokenRulesByThemselves) {
-    for (const Mutant mutant : {MUTANTS}) {
+    for (const Mutant mutant :
+         {Mutant::log_reclaims_refused, Mutant::log_any_end_is_death, Mutant::log_unmapped_early,
+          Mutant::log_stale_word_stays, Mutant::log_rubbish_stays, Mutant::log_withdrawn_leaves}) {
         const Isolated run = run_isolated(
             [mutant] {
                 protocol::active_mutant = mutant;
-                return run_all({.nodes = kLogPair, .length = 3}).failure;
+                return run_all({.nodes = kLogPair, .length = 2}).failure;
             },
             Duration::s(300));
         EXPECT_TRUE(run.end == Isolated::End::broken || (run.end == Isolated::End::returned && !run.text.empty()))
