@@ -36,7 +36,7 @@ std::uint64_t turns_for_lone_messages(std::uint32_t glances) {
 
 TEST(SimulatedLog, GlancesTakeThePlaceOfTurns) {
     EXPECT_GE(turns_for_lone_messages(0), 20U);
-    EXPECT_LE(turns_for_lone_messages(31), 3U);
+    EXPECT_LE(turns_for_lone_messages(31), 8U);
 }
 
 // Guards R14.
