@@ -149,6 +149,7 @@ void Node::start() {
     pool_.set_exhausted(false);  // a new process has a new pool
     stop_ = Stop::none;
     stops_unread_ = false;
+    glances_left_ = 0;
     paused_ = false;
     orders_.clear();
     orders_under_way_ = false;
@@ -259,6 +260,7 @@ void Node::crash() {
 void Node::begin_stop(Duration linger, bool then_end) {
     BOWLINE_CHECK(alive());
     process_->worker.begin_stop();
+    glances_left_ = 0;
     stop_ = Stop::draining;
     stop_deadline_ = clock_.now() + linger;
     end_when_stopped_ = then_end;
@@ -380,7 +382,7 @@ void Node::turn() {
     application_.confirm(process_->worker, port_, now);
     bool more = false;
     if (!application_.has_died() && glance(now)) {
-        more = transmitted() != sent_before;
+        more = transmitted() != sent_before && !application_.has_nothing_to_send();
     } else if (!application_.has_died()) {
         more = take_whole_turn(now);
     }
@@ -405,22 +407,23 @@ void Node::turn() {
 /// if a turn has to follow.
 bool Node::glance(Time local_now) {
     SimWorker& worker = process_->worker;
-    // With neither, a spinning process would use up its glances in no time.
-    const bool has_use = worker.may_glance() && (host_->has_records() || !application_.has_nothing_to_send());
-    if (!has_use || application_.stalled()) {
+    // With neither records nor messages to send, a spinning process would use up its glances in no time.
+    if (glances_left_ == 0 || application_.stalled() || (!host_->has_records() && application_.has_nothing_to_send())) {
         return false;
     }
-    const bool sends_first = random_.below(2) == 0;
+    --glances_left_;
+    const bool sends_first = !host_->has_records() || random_.below(2) == 0;
     if (sends_first) {
         application_.offer(worker, local_now, process_->incarnation);
     }
-    if (application_.has_died() || !application_.glance(worker, port_, local_now)) {
+    if (application_.has_died() || !worker.publish_records() || !application_.glance(worker, port_, local_now)) {
         return false;
     }
     if (!sends_first && !application_.has_died()) {
         application_.offer(worker, local_now, process_->incarnation);
     }
     if (!application_.has_died() && !worker.end_glance()) {
+        glances_left_ = 0;
         worker.send(local_now);
     }
     run_control(local_now);
@@ -450,9 +453,9 @@ bool Node::take_whole_turn(Time local_now) {
     }
     application_.let_send(worker, local_now);
     advance_stop(local_now);
-    if (has_no_device() && !application_.has_batch()) {
-        worker.allow_glances(stop_ == Stop::none ? config_.glances : 0);
-    }
+    const bool may_glance =
+        has_no_device() && !application_.has_batch() && stop_ == Stop::none && worker.allow_glances();
+    glances_left_ = may_glance ? config_.glances : 0;
     return more;
 }
 

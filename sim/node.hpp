@@ -246,6 +246,7 @@ private:
     Time next_turn_;                     ///< earliest time of the next turn
     Time wake_planned_ = Time::never();  ///< time of the valid wake event; others are stale
     std::uint32_t idle_turns_ = 0;       ///< consecutive turns that did nothing though work seemed due
+    std::uint32_t glances_left_ = 0;
     std::uint64_t turns_ = 0;
 };
 

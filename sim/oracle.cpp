@@ -278,7 +278,10 @@ void Oracle::on_state(NodeId node, NodeId to, const SenderView& sender, const Re
 
 void Oracle::on_unseen(NodeId node, NodeId to, NumberRange messages) {
     for (std::uint64_t number = messages.first; number <= messages.last; ++number) {
-        nodes_[node].out[to]->messages[number - 1].set(Fate::unseen);
+        // A glance hands a message out before its stream counts it.
+        if (Message& message = nodes_[node].out[to]->messages[number - 1]; !message.is(Fate::delivered)) {
+            message.set(Fate::unseen);
+        }
     }
 }
 
