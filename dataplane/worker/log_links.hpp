@@ -2,7 +2,7 @@
 
 // Part of Worker: how a connection gets onto a log and off it again (§11 of docs/PROTOCOL.md).
 //
-// Only first transmissions go into a log. A reader passes over whatever it cannot admit, and never answers. A writer
+// Only first transmissions go into a log (R14). A reader passes over what it cannot admit, and never answers. A writer
 // that sees this, or loses the link, rotates and sends what is unacknowledged as packets, for which the protocol has
 // all the answers. Once those are acknowledged, it rotates onto the log again.
 #include <algorithm>
