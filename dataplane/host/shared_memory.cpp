@@ -1,10 +1,14 @@
 #include "dataplane/host/shared_memory.hpp"
 
 #include <cerrno>
+#include <map>
+#include <mutex>
 #include <string>
+#include <utility>
 
 #include <fcntl.h>
 #include <linux/magic.h>
+#include <pthread.h>
 #include <sys/mman.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
@@ -17,6 +21,31 @@ namespace {
 constexpr int kSeals = F_SEAL_SHRINK | F_SEAL_GROW | F_SEAL_SEAL;
 
 Error no_shared_memory(int error) { return {Error::Kind::system, "no shared memory: " + os::explain_errno(error)}; }
+
+/// The mappings that a forked child must not share. It may hold a claim in one, so it gets private memory there.
+struct WritableMappings {
+    std::mutex mutex;  // held across fork()
+    std::map<void*, std::size_t> bytes_at;
+};
+
+WritableMappings& writable_mappings();
+
+void replace_in_child() {
+    for (const auto& [start, bytes] : std::exchange(writable_mappings().bytes_at, {})) {
+        constexpr int kFlags = MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE | MAP_FIXED_NOREPLACE;
+        static_cast<void>(::mmap(start, bytes, PROT_READ | PROT_WRITE, kFlags, -1, 0));
+    }
+    writable_mappings().mutex.unlock();
+}
+
+WritableMappings& writable_mappings() {
+    static auto* const mappings = [] {  // never destroyed: an engine may outlive static destruction
+        pthread_atfork([] { writable_mappings().mutex.lock(); }, [] { writable_mappings().mutex.unlock(); },
+                       replace_in_child);
+        return new WritableMappings;
+    }();
+    return *mappings;
+}
 
 }  // namespace
 
@@ -59,10 +88,20 @@ Result<Mapping> Mapping::map(const os::Descriptor& memory, std::size_t bytes, Ac
     if (start == MAP_FAILED) {
         return no_shared_memory(errno);
     }
-    ::madvise(start, bytes, MADV_DONTFORK);
+    if (access == Access::write) {
+        ::madvise(start, bytes, MADV_DONTFORK);
+        const std::lock_guard lock(writable_mappings().mutex);
+        writable_mappings().bytes_at[start] = bytes;
+    }
     return Mapping(start, bytes);
 }
 
-void Mapping::Unmap::operator()(void* start) const { ::munmap(start, bytes); }
+void Mapping::Unmap::operator()(void* start) const {
+    {
+        const std::lock_guard lock(writable_mappings().mutex);
+        writable_mappings().bytes_at.erase(start);
+    }
+    ::munmap(start, bytes);
+}
 
 }  // namespace bowline::dataplane::host

@@ -17,7 +17,8 @@ Result<os::Descriptor> make_shared_memory(std::size_t bytes);
 /// that others cannot open it anew through /proc.
 Result<os::Descriptor> read_only(const os::Descriptor& memory);
 
-/// A mapping of such memory, which a forked child does not inherit.
+/// A mapping of such memory. A forked child inherits one with Access::read, and has private zeros in place of the
+/// others.
 class Mapping {
 public:
     enum class Access : std::uint8_t { read, write };

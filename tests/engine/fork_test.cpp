@@ -150,6 +150,16 @@ TEST_P(ForkTest, WhatTheChildWritesIntoAClaimStaysThere) {
     sent.emplace_back("parent");
 }
 
+TEST_P(ForkTest, AChildOfAHandlerCanReadTheMessageWhileTheHandlerRuns) {
+    ASSERT_TRUE(peer.send(sent.emplace_back("for the child")));
+    while (echoed.size() < sent.size()) {
+        engine->poll([&](const Message& message) {
+            in_child([&] { EXPECT_EQ(message.text(), "for the child"); });
+            on_message(message);
+        });
+    }
+}
+
 using ForkGroupTest = ForkTest;
 
 TEST_P(ForkGroupTest, AGroupCannotBeTakenOverByTheChild) {
