@@ -10,7 +10,7 @@ namespace host = dataplane::host;
 using dataplane::PeerIndex;
 
 HostEnd::HostEnd(std::size_t peers, const Options& options, std::function<void()> wake)
-    : options_(options), wake_(std::move(wake)), neighbours_(peers), board_(peers, *bells_) {}
+    : options_(options), wake_(std::move(wake)), neighbours_(peers), board_(peers + 1, *bells_) {}
 
 HostEnd::~HostEnd() {
     for (PeerIndex peer = 0; peer < neighbours_.size(); ++peer) {

@@ -83,7 +83,7 @@ private:
     std::shared_ptr<dataplane::host::BellWord> bells_ = std::make_shared<dataplane::host::BellWord>(0);
     std::vector<Neighbour> neighbours_;  ///< by peer
     dataplane::host::PatchPanel<Connection> panel_;
-    dataplane::host::Switchboard board_;
+    dataplane::host::Switchboard board_;  ///< with a place after those of the peers, for an uplink
 };
 
 }  // namespace bowline::sim
