@@ -51,7 +51,8 @@ struct ConnectionSnapshot {
         std::uint64_t rcv_nxt = 0;
         std::uint32_t out_of_order_pkts = 0;
         std::uint32_t free_pkts = 0;
-        std::uint64_t unread_pkts = 0;  ///< published and not yet taken by the application
+        std::uint64_t unread_pkts = 0;      ///< published and not yet taken by the application
+        std::uint64_t handled_message = 0;  ///< the last that the application has had
         protocol::ReceiveCounters counters;
     };
 

@@ -59,6 +59,7 @@ void Worker<P>::copy_peer(const Peer& peer, ConnectionSnapshot& out) const {
                    .out_of_order_pkts = receive.window().out_of_order_pkts(),
                    .free_pkts = window_of(peer),
                    .unread_pkts = peer.ring.published() - peer.ring.consumed(),
+                   .handled_message = handled_of(peer),
                    .counters = receive.counters()};
 }
 

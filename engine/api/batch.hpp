@@ -25,20 +25,6 @@ class Poller;
 
 namespace bowline::detail {
 
-/// A number that one thread writes, at the cost of a plain store, and any may look at.
-class Watched {
-public:
-    Watched& operator=(std::uint64_t value) {
-        value_.store(value, std::memory_order_relaxed);
-        return *this;
-    }
-    // NOLINTNEXTLINE(google-explicit-constructor): reads as the number
-    operator std::uint64_t() const { return value_.load(std::memory_order_relaxed); }
-
-private:
-    std::atomic<std::uint64_t> value_{0};
-};
-
 /// The state behind a Peer handle. Non-atomic members belong to the thread that owns the peer.
 struct alignas(64) PeerState {
     [[nodiscard]] bool on_its_thread() const { return thread.load(std::memory_order_acquire) == thread_token(); }
@@ -47,7 +33,7 @@ struct alignas(64) PeerState {
     std::atomic<const void*> thread{nullptr};  ///< owning thread; nullptr: none yet
     engine::Poller* poller = nullptr;          ///< that thread's, until the engine has stopped
     std::uint64_t accepted = 0;                ///< number of the last message
-    Watched delivered;
+    std::uint64_t delivered = 0;
     dataplane::PeerIndex index = 0;
     std::atomic<bool> up{false};                   ///< as last reported to the application
     std::atomic<std::uint64_t> incarnation{0};     ///< as last reported to the application

@@ -71,7 +71,7 @@ dataplane::SendProgress detail::progress_of(const PeerState& peer) {
     dataplane::SendProgress progress = peer.poller->progress_of(peer);
     peer.poller->stream_of(peer.index).show(progress, peer.poller->batch.phase == Batch::Phase::collected);
     if (peer.index == peer.engine->roster.capacity()) {
-        progress.handled = std::min<std::uint64_t>(progress.handled, peer.delivered);
+        progress.handled = std::min(progress.handled, peer.delivered);
     }
     return progress;
 }

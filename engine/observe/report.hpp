@@ -28,7 +28,6 @@ struct PeerReport {
     std::string public_key;            ///< the one it must prove; empty: none
     std::uint64_t sessions = 0;        ///< key exchanges completed
     std::uint64_t back_pressured = 0;  ///< sends refused for lack of space
-    std::uint64_t delivered = 0;       ///< its last message that the application has had
     // Only in reports with worker statistics:
     dataplane::ConnectionSnapshot connection;
     Stall not_sending = Stall::none;

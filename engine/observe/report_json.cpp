@@ -148,7 +148,7 @@ Json peers_answer(const Report& report) {
                          {"proved", peer.proved},
                          {"public_key", peer.public_key.empty() ? Json(nullptr) : Json(peer.public_key)},
                          {"sessions", peer.sessions},
-                         {"delivered_message", peer.delivered}});
+                         {"delivered_message", connection.receive.handled_message}});
     }
     answer["peers"] = std::move(peers);
     return answer;

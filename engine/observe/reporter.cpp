@@ -112,7 +112,6 @@ Report Reporter::report(const dataplane::WorkerSnapshot* figures) const {
         peer.in_view = controller.in_view(index);
         peer.from_etcd = discovery != nullptr && discovery->membership().members().contains(peer.name);
         peer.back_pressured = peers[i].back_pressured.load(std::memory_order_relaxed);
-        peer.delivered = peers[i].delivered;
         peer.associated = controller.associated(index);
         peer.incarnation = peer.associated ? controller.handshake(index).agreement().peer.incarnation : 0;
         if (const control::KeyExchange* const exchange = controller.key_exchange(index)) {
