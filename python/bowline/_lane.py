@@ -191,7 +191,7 @@ class Lane:
         for (peer, is_message), (first, last) in spans.items():
             name = self.name_of(peer)
             warn(self.logger, f"{what}: messages {first} to {last} from {name!r}, which count as handled" if is_message
-                 else f"{what}: reports that messages between {first} and {last} for {name!r} were not delivered")
+                 else f"{what}: reports that messages between {first} and {last} for {name!r} may not have arrived")
 
     def _leave_lists(self) -> None:
         if self.is_listing:
