@@ -510,7 +510,7 @@ typedef struct bowline_member_status {
     size_t size;          /**< sizeof(bowline_member_status) */
     const char* name;     /**< the node's name */
     const char* address;  /**< as a view shows it; empty if its entry is unreadable */
-    const char* source;   /**< "config" or "etcd" */
+    const char* source;   /**< "config", "etcd" or "host" */
     const char* refusal;  /**< why it cannot be a peer; empty if it is one */
     uint64_t incarnation; /**< 0: unknown */
     int64_t since_ns;     /**< when it appeared, came up or went down; since the Unix epoch */

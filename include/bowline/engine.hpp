@@ -368,7 +368,7 @@ struct View {
 struct MemberStatus {
     std::string name = {};          ///< the node's name
     std::string address = {};       ///< as a view shows it; empty if its entry is unreadable
-    std::string source = {};        ///< "config" or "etcd"
+    std::string source = {};        ///< "config", "etcd" or "host"
     std::string refusal = {};       ///< why it cannot be a peer; empty if it is one
     std::uint64_t incarnation = 0;  ///< 0: unknown
     std::int64_t since_ns = 0;      ///< when it appeared, came up or went down; since the Unix epoch
@@ -512,7 +512,8 @@ public:
         stop(detail::Callbacks<OnMessage, OnEvent>{on_message, on_event}, linger);
     }
     /// The same with one second for the peers to acknowledge, and nothing more is read: the peers report what they had
-    /// sent as undelivered. This node's own reports go to its Senders and to the log.
+    /// sent as undelivered. This node's own reports go to its Senders and to the log. Inside a handler, the running
+    /// poll may still hand out the rest of its batch.
     void stop();
 
     /// Named counters, for diagnostics and tests. Too expensive for the hot path.
