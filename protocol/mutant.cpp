@@ -101,7 +101,7 @@ const char* name_of(Mutant mutant) {
         "log_rubbish_stays",
         "log_withdrawn_leaves",
         "log_farewell_overtakes",
-    "log_leftovers_count",
+        "log_leftovers_count",
         "members_obey_source",
         "members_oldest_wins",
         "members_move_in_use",
