@@ -81,6 +81,7 @@ bool count_in(const std::string& folder, std::string_view pattern, std::size_t c
     for (pair.to_b.send(pair.message); pair.to_b.status().handled == 0;) {
         a->poll([](const Message& /*message*/) {});
         b->poll([](const Message& /*message*/) {});
+        usleep(1000);  // Valgrind runs one thread at a time, and might never leave one that spins
     }
     const auto run = pattern == "flood" ? flood : round_trips;
     run(pair, 1024);
