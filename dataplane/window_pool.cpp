@@ -1,6 +1,8 @@
 #include "dataplane/window_pool.hpp"
 
 #include <bit>
+#include <memory>
+#include <new>
 
 #include "dataplane/spsc_ring.hpp"
 
@@ -12,56 +14,45 @@ std::size_t sent_capacity(const protocol::Settings& settings) {
     return std::bit_ceil(std::size_t{settings.window_pkts} + settings.send_queue_pkts);
 }
 
+std::size_t bit_words(const protocol::Settings& settings) { return (settings.window_pkts + 63) / 64; }
+
 /// Of a window for each direction, with room for aligning its arrays.
 std::size_t window_bytes(const protocol::Settings& settings) {
     constexpr std::size_t each_sent =
         sizeof(protocol::SentPacket) + 2 * sizeof(protocol::LossDetector::Resent) + 2 * sizeof(protocol::Seqno);
-    return sent_capacity(settings) * each_sent + settings.window_pkts * sizeof(ReceiveRing::Slot) + 2 * kCacheLine;
+    return sent_capacity(settings) * each_sent + settings.window_pkts * sizeof(ReceiveRing::Slot) +
+           bit_words(settings) * sizeof(std::uint64_t) + 5 * kCacheLine;
 }
 
-/// Up to what was reserved, which is a power of two.
+/// Takes an array from the front of `memory`, whose zeros are its elements' initial values.
 template <typename T>
-void fill(std::pmr::vector<T>& elements) {
-    elements.resize(std::bit_floor(elements.capacity()));
+std::span<T> carve(std::span<std::byte>& memory, std::size_t count, bool is_touched) {
+    const std::span<T> elements(static_cast<T*>(static_cast<void*>(memory.data())), count);
+    memory = memory.subspan((elements.size_bytes() + kCacheLine - 1) / kCacheLine * kCacheLine);
+    if (is_touched) {
+        std::uninitialized_value_construct(elements.begin(), elements.end());
+    }
+    return elements;
 }
 
 }  // namespace
 
-SendingWindow::SendingWindow(const protocol::Settings& settings, std::pmr::memory_resource& memory)
-    : sent(&memory), resent(&memory), lost(&memory) {
-    sent.reserve(sent_capacity(settings));
-    resent.reserve(2 * sent_capacity(settings));
-    lost.reserve(2 * sent_capacity(settings));
-}
-
-void SendingWindow::prepare() {
-    fill(sent);
-    fill(resent);
-    fill(lost);
-    is_prepared = true;
-}
-
-ReceivingWindow::ReceivingWindow(const protocol::Settings& settings, std::pmr::memory_resource& memory)
-    : slots(&memory), bits((settings.window_pkts + 63) / 64) {
-    slots.reserve(settings.window_pkts);
-}
-
-void ReceivingWindow::prepare() {
-    fill(slots);
-    is_prepared = true;
-}
-
 WindowPool::WindowPool(const protocol::Settings& settings, std::size_t count, std::size_t ready)
-    : memory_(count * window_bytes(settings) + 1, std::pmr::new_delete_resource()) {
-    sending_.reserve(count);
-    receiving_.reserve(count);
+    : memory_(count * window_bytes(settings) + 1), sending_(count), receiving_(count) {
+    std::span<std::byte> rest = memory_.bytes();
+    if (rest.empty()) {
+        throw std::bad_alloc();
+    }
+    const std::size_t sent = sent_capacity(settings);
     for (std::size_t i = 0; i < count; ++i) {
-        free_sending_.push_back(&sending_.emplace_back(settings, memory_));
-        free_receiving_.push_back(&receiving_.emplace_back(settings, memory_));
-        if (count - i <= ready) {  // the last are lent first
-            sending_.back().prepare();
-            receiving_.back().prepare();
-        }
+        const bool is_ready = count - i <= ready;  // the last are lent first
+        sending_[i].storage = {.window = carve<protocol::SentPacket>(rest, sent, is_ready),
+                               .resent = carve<protocol::LossDetector::Resent>(rest, 2 * sent, is_ready),
+                               .lost = carve<protocol::Seqno>(rest, 2 * sent, is_ready)};
+        receiving_[i] = {.slots = carve<ReceiveRing::Slot>(rest, settings.window_pkts, is_ready),
+                         .bits = carve<std::uint64_t>(rest, bit_words(settings), is_ready)};
+        free_sending_.push_back(&sending_[i]);
+        free_receiving_.push_back(&receiving_[i]);
     }
 }
 

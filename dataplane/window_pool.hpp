@@ -2,9 +2,10 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <memory_resource>
+#include <span>
 #include <vector>
 
+#include "dataplane/large_buffer.hpp"
 #include "dataplane/receive_ring.hpp"
 #include "protocol/send_stream.hpp"
 #include "protocol/settings.hpp"
@@ -13,26 +14,13 @@ namespace bowline::dataplane {
 
 /// Storage for a peer's send window and queue when its few built-in entries are not enough.
 struct SendingWindow {
-    /// Allocates, but touches nothing: see prepare().
-    SendingWindow(const protocol::Settings& settings, std::pmr::memory_resource& memory);
-    /// Before the first use. Allocates nothing.
-    void prepare();
-    [[nodiscard]] protocol::SendStream::Storage storage() { return {.window = sent, .resent = resent, .lost = lost}; }
-
-    std::pmr::vector<protocol::SentPacket> sent;
-    std::pmr::vector<protocol::LossDetector::Resent> resent;
-    std::pmr::vector<protocol::Seqno> lost;
-    bool is_prepared = false;
+    protocol::SendStream::Storage storage;
 };
 
 /// The receive counterpart of SendingWindow. Its bits are clear whenever it is not lent.
 struct ReceivingWindow {
-    ReceivingWindow(const protocol::Settings& settings, std::pmr::memory_resource& memory);
-    void prepare();
-
-    std::pmr::vector<ReceiveRing::Slot> slots;
-    std::vector<std::uint64_t> bits;
-    bool is_prepared = false;
+    std::span<ReceiveRing::Slot> slots;
+    std::span<std::uint64_t> bits;
 };
 
 /// A fixed number of full windows per direction, allocated at start and lent on demand: among thousands of peers, few
@@ -41,8 +29,8 @@ struct ReceivingWindow {
 /// LIFO, since the last window returned is still in cache. Owner: the worker.
 class WindowPool {
 public:
-    /// `ready` of the `count` cost memory from the start, so that their first use is as quick as any. The others do
-    /// once they have been lent.
+    /// `ready` of the `count` cost memory from the start, so that their first use is as quick as any. The others cost
+    /// only the pages that are used, which on a log are few. May throw std::bad_alloc.
     WindowPool(const protocol::Settings& settings, std::size_t count, std::size_t ready);
 
     /// nullptr: all are lent.
@@ -60,14 +48,10 @@ private:
         }
         Window* const window = free.back();
         free.pop_back();
-        if (!window->is_prepared) [[unlikely]] {
-            window->prepare();
-        }
         return window;
     }
 
-    /// One block, since the heap would write a header before each array, and so touch a page of each.
-    std::pmr::monotonic_buffer_resource memory_;
+    LargeBuffer memory_;
     std::vector<SendingWindow> sending_;
     std::vector<ReceivingWindow> receiving_;
     std::vector<SendingWindow*> free_sending_;  ///< never exceeds its initial size, so returns do not allocate

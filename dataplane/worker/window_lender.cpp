@@ -14,7 +14,7 @@ bool WindowLender::lend_sending(Peer& peer) {
         ++counters_.windows_short;
         return false;
     }
-    peer.send.move_to(peer.lent_sending->storage());
+    peer.send.move_to(peer.lent_sending->storage);
     return true;
 }
 
