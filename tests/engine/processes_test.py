@@ -13,7 +13,8 @@ import sys
 import tempfile
 import unittest
 
-sys.path.insert(0, str(pathlib.Path(__file__).parents[2] / "examples" / "python"))
+sys.dont_write_bytecode = True  # nothing may change in a release's folder
+sys.path.insert(0, str(pathlib.Path(__file__).parents[1] / "released" / "0.2.0" / "programs"))
 import hello
 
 WRONG_PROCESS = 15

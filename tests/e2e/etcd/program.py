@@ -12,7 +12,8 @@ import pathlib
 import select
 import sys
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3] / "examples" / "python"))
+sys.dont_write_bytecode = True  # nothing may change in a release's folder
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "released" / "0.2.0" / "programs"))
 import hello
 
 
