@@ -254,28 +254,28 @@ struct Peer {
     bool has_read = false;       ///< the application on another thread may have read something
     bool has_timestamp = false;
     bool withdrawing = false;            ///< a withdrawn message may be among those that have not left
-    std::uint32_t newest_timestamp = 0;  ///< the peer's timestamp that we echo; 0 unless has_timestamp
     std::uint32_t frames_bytes_max = 0;  ///< per packet
-    std::uint32_t message_max = 0;
     /// While the peer is quiet, one more than the longest message that fits a packet; else 0. Set at the end of a turn,
     /// cleared by Worker::leave_fast_path().
     std::uint32_t quiet_below = 0;
+    LogChannel* log = nullptr;              ///< while it is a neighbour with logs
+    std::uint64_t next_message = 1;         ///< the number of the next message accepted
+    PeerActivity* activity = nullptr;       ///< nullptr for the node itself
+    [[no_unique_address]] OpenPacket open;  ///< the next fields lie in its padding, and likewise below
     /// Records that may be published without further questions, with messages shorter than `log_below`. Set and cleared
     /// like `quiet_below`.
     std::uint16_t log_credit = 0;
     std::uint16_t log_below = 0;
-    LogChannel* log = nullptr;         ///< while it is a neighbour with logs
-    std::uint64_t next_message = 1;    ///< the number of the next message accepted
-    PeerActivity* activity = nullptr;  ///< nullptr for the node itself
-    OpenPacket open;
-    OutgoingLarge large;
+    [[no_unique_address]] OutgoingLarge large;
+    std::uint32_t message_max = 0;
     SendingWindow* lent_sending = nullptr;      ///< nullptr: the small window is in use
     ReceivingWindow* lent_receiving = nullptr;  ///< nullptr: the small window is in use
     AssociationInUse association;
     protocol::wire::HeaderTemplate headers;
     protocol::wire::PreparedHeader quiet_header;  ///< of its DATA, while it is quiet
     protocol::ReceiveStream receive;
-    protocol::HandledReport handled_report;
+    [[no_unique_address]] protocol::HandledReport handled_report;
+    std::uint32_t newest_timestamp = 0;  ///< the peer's timestamp that we echo; 0 unless has_timestamp
 
     // — shared: worker and application —
 
