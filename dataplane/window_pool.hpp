@@ -2,10 +2,10 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <span>
 #include <vector>
 
-#include "dataplane/large_buffer.hpp"
 #include "dataplane/receive_ring.hpp"
 #include "protocol/send_stream.hpp"
 #include "protocol/settings.hpp"
@@ -20,7 +20,7 @@ struct SendingWindow {
 /// The receive counterpart of SendingWindow. Its bits are clear whenever it is not lent.
 struct ReceivingWindow {
     std::span<ReceiveRing::Slot> slots;
-    std::span<std::uint64_t> bits;
+    std::vector<std::uint64_t> bits;
 };
 
 /// A fixed number of full windows per direction, allocated at start and lent on demand: among thousands of peers, few
@@ -30,7 +30,7 @@ struct ReceivingWindow {
 class WindowPool {
 public:
     /// `ready` of the `count` cost memory from the start, so that their first use is as quick as any. The others cost
-    /// only the pages that are used, which on a log are few. May throw std::bad_alloc.
+    /// only the pages that are used, which on a log are few.
     WindowPool(const protocol::Settings& settings, std::size_t count, std::size_t ready);
 
     /// nullptr: all are lent.
@@ -51,7 +51,8 @@ private:
         return window;
     }
 
-    LargeBuffer memory_;
+    /// One block, since the heap would write a header before each array, and so touch a page of each.
+    std::unique_ptr<std::byte[]> memory_;
     std::vector<SendingWindow> sending_;
     std::vector<ReceivingWindow> receiving_;
     std::vector<SendingWindow*> free_sending_;  ///< never exceeds its initial size, so returns do not allocate
