@@ -30,15 +30,32 @@ inline constexpr std::size_t kFill = 16;
 
 inline constexpr std::uint32_t kMagic = 0x1317'ECB1;
 
+// These two are out of line, since the compiler takes the loops of a program's main() for cold, and goes word by word.
+
+[[gnu::noinline]] inline void fill_words(std::byte* words, std::size_t count, std::uint64_t number) {
+    for (std::size_t i = 0; i < count; ++i) {
+        std::memcpy(words + i * sizeof(number), &number, sizeof(number));
+    }
+}
+
+[[gnu::noinline]] inline bool are_words_equal(const std::byte* words, std::size_t count, std::uint64_t number) {
+    std::uint64_t differs = 0;
+    for (std::size_t i = 0; i < count; ++i) {
+        std::uint64_t word = 0;
+        std::memcpy(&word, words + i * sizeof(word), sizeof(word));
+        differs |= word ^ number;
+    }
+    return differs == 0;
+}
+
 inline void write_message(std::byte* message, std::uint32_t bytes, MessageKind kind, std::uint64_t number) {
     using namespace message_layout;
     const std::uint64_t head = kMagic | std::uint64_t{static_cast<std::uint8_t>(kind)} << 32U;
     std::memcpy(message, &head, sizeof(head));
     std::memcpy(message + kNumber, &number, sizeof(number));
-    std::size_t at = kFill;
-    for (; at + sizeof(number) <= bytes; at += sizeof(number)) {
-        std::memcpy(message + at, &number, sizeof(number));
-    }
+    const std::size_t words = (bytes - kFill) / sizeof(number);
+    fill_words(message + kFill, words, number);
+    const std::size_t at = kFill + words * sizeof(number);
     std::memcpy(message + at, &number, bytes - at);
 }
 
@@ -58,14 +75,9 @@ inline bool read_message(const std::byte* message, std::uint32_t bytes, MessageK
         return false;
     }
     std::memcpy(&number, message + kNumber, sizeof(number));
-    std::uint64_t differs = 0;
-    std::size_t at = kFill;
-    for (; at + sizeof(number) <= bytes; at += sizeof(number)) {
-        std::uint64_t word = 0;
-        std::memcpy(&word, message + at, sizeof(word));
-        differs |= word ^ number;
-    }
-    return differs == 0 && std::memcmp(message + at, &number, bytes - at) == 0;
+    const std::size_t words = (bytes - kFill) / sizeof(number);
+    const std::size_t at = kFill + words * sizeof(number);
+    return are_words_equal(message + kFill, words, number) && std::memcmp(message + at, &number, bytes - at) == 0;
 }
 
 }  // namespace bowline::bench

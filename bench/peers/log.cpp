@@ -1,4 +1,6 @@
 // The raw limit of `device = "host"`: its log, read in place, with no connection, numbers or checks.
+#include <algorithm>
+#include <array>
 #include <atomic>
 #include <cstring>
 
@@ -7,7 +9,9 @@
 #include "bench/peers/exchange.hpp"
 #include "dataplane/copy_message.hpp"
 #include "dataplane/host/shared_memory.hpp"
+#include "dataplane/log/flood_watch.hpp"
 #include "dataplane/log/writer.hpp"
+#include "dataplane/stream_copy.hpp"
 #include "protocol/wire/frame.hpp"
 
 namespace bowline::bench {
@@ -28,15 +32,30 @@ public:
         if ((used_ + bytes > kRecordBytes || !out_.fits(used_ + bytes)) && !begin_record(bytes)) [[unlikely]] {
             return false;
         }
-        std::byte* const frame = out_.content() + used_;
+        std::byte* const frame = (streams_ ? gathered_.data() : out_.content()) + used_;
         dataplane::copy_message(frame + wire::encode_whole_frame(frame, size), message, size);
         used_ += bytes;
         return true;
     }
     void progress() {
-        if (used_ != 0) {
-            out_.publish(dataplane::RecordKind::data, std::exchange(used_, 0));
+        if (used_ == 0) {
+            return;
         }
+        if (streams_) {
+            constexpr std::uint32_t kPolled = dataplane::kRecordAlignment - dataplane::kRecordWordBytes;
+            out_.prefetch_ends(used_);
+            dataplane::stream_copy(out_.content() + kPolled, gathered_.data() + kPolled,
+                                   std::max(used_, kPolled) - kPolled);
+            std::memcpy(out_.content(), gathered_.data(), kPolled);
+            dataplane::fence_streamed();
+        }
+        out_.publish(dataplane::RecordKind::data, used_);
+        if (streams_ || used_ >= dataplane::FloodWatch::kLongBytes) {
+            // Only the ratio of two times matters, so ticks will do.
+            flood_.on_record(protocol::Time::at_ns(static_cast<std::int64_t>(Clock::now() / 2)), used_, in_.position());
+            streams_ = flood_.streams();
+        }
+        used_ = 0;
     }
 
     template <typename OnMessage>
@@ -50,7 +69,7 @@ public:
             ours_.as<Memory>().cursor.store(in_.position(), std::memory_order_release);
             return;
         }
-        in_.prefetch(word);
+        word.length() < dataplane::FloodWatch::kLongBytes ? in_.prefetch(word) : in_.load_lines(word);
         for (wire::FrameReader frames({in_.content(), word.length()}); !frames.done();) {
             const wire::Frame frame = frames.next();
             on_message(frame.bytes, frame.length);
@@ -68,13 +87,14 @@ private:
     };
 
     bool begin_record(std::uint32_t bytes) {
-        const bool is_flood = used_ != 0;
         progress();
         if (out_.fits(bytes)) {
             return true;
         }
-        out_.reclaim(theirs_.as<Memory>().cursor.load(std::memory_order_acquire));
-        return out_.next_segment(budget_, is_flood);
+        if (!out_.keeps_free_segment()) {
+            out_.reclaim(theirs_.as<Memory>().cursor.load(std::memory_order_acquire));
+        }
+        return out_.next_segment(budget_, flood_.take_flood());
     }
     template <typename T>
     static T or_throw(Result<T> result) {
@@ -97,6 +117,9 @@ private:
     dataplane::LogReader in_{theirs_.as<Memory>().log.data()};
     dataplane::LogWriter out_;
     std::uint32_t used_ = 0;  ///< of the open record
+    dataplane::FloodWatch flood_;
+    bool streams_ = false;
+    std::array<std::byte, dataplane::kSegmentBytes> gathered_{};
     std::uint32_t budget_ = 2 * dataplane::kSegments;
 };
 
