@@ -17,7 +17,7 @@ using Json = nlohmann::ordered_json;
 // Formats a field as a table cell.
 std::string cell(const Json& object, const char* field) {
     const auto at = object.find(field);
-    if (at == object.end() || at->is_null() || *at == "") {
+    if (at == object.end() || at->is_null() || (at->is_string() && at->get_ref<const std::string&>().empty())) {
         return "-";
     }
     return at->is_string()    ? protocol::printable(at->get<std::string>())
