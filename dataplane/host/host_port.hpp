@@ -74,6 +74,7 @@ public:
 
     [[nodiscard]] bool is_joined() const { return courier_.has_value(); }
     [[nodiscard]] bool has_log_news() const { return board().has_log_news(); }
+    [[nodiscard]] HostCounters& host_counters() { return board().counters; }
     [[nodiscard]] bool has_tap() const { return board().has_tap(); }
     template <typename Begin, typename End>
     void take_log_changes(Begin&& begin, End&& end) {

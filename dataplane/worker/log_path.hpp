@@ -85,7 +85,7 @@ void Worker<P>::publish_record(Peer& peer) {
     const auto bytes = static_cast<std::uint16_t>(peer.open.at - peer.open.begin);
     peer.log->out.publish(RecordKind::data, bytes);
     announce(peer.open.begun_at, peer);
-    ++counters_.tx_packets;
+    count_written();
     peer.send.on_logged(peer.open.packet, peer.next_message, bytes, peer.open.boundary);
     if (bytes >= FloodWatch::kLongBytes) [[unlikely]] {
         watch_flood(peer.open.begun_at, peer, bytes);
@@ -196,7 +196,7 @@ LogWriter::Unpublished Worker<P>::copy_queued(protocol::Time now, Peer& peer, bo
         std::memcpy(content, frames, bytes);
     }
     const LogWriter::Unpublished record = log.out.append(RecordKind::data, bytes);
-    ++counters_.tx_packets;
+    count_written();
     release_data(peer.send.on_queued_logged(record_handle(std::bit_cast<std::uintptr_t>(content))));
     watch_flood(now, peer, bytes);
     record_logged(now, peer, queued.sent_at);
@@ -309,7 +309,7 @@ bool Worker<P>::admit_record(Peer& peer, RecordWord word) {
     if (!mutated(protocol::Mutant::log_admits_unsaid)) {
         log.our_cursor->admit(log.in_conn_id, log.in_rcv_nxt);
     }
-    ++counters_.rx_packets;
+    count_admitted();
     show_admitted(peer, slot);
     const std::uint64_t position = peer.receive.window().next_position();
     peer.receive.take_record();
@@ -439,7 +439,7 @@ template <Port P>
     log->our_cursor->consume(log->consumed, log->in_rcv_nxt + config_.settings.window_pkts,
                              peer.reader.next_message() - 1);
     peer.receive.pass_record();
-    ++counters_.rx_packets;
+    count_admitted();
     if (log->their_wish->load(std::memory_order_relaxed) != log->wish_granted) [[unlikely]] {
         grant_wish(peer);
     }

@@ -382,6 +382,19 @@ private:
     [[nodiscard]] static const std::byte* frames_of(const protocol::SentPacket& sent) {
         return std::bit_cast<const std::byte*>(behind_handle(sent.packet));
     }
+    /// A record counts as a packet, also among those that cross shared memory.
+    void count_written() {
+        ++counters_.tx_packets;
+        if constexpr (P::kTraits.has_logs) {
+            port_.host_counters().tx_packets.add();
+        }
+    }
+    void count_admitted() {
+        ++counters_.rx_packets;
+        if constexpr (P::kTraits.has_logs) {
+            port_.host_counters().rx_packets.add();
+        }
+    }
     /// Whether the port may bring logs, which only the ports of a host group do.
     [[nodiscard]] bool has_neighbours() const {
         if constexpr (P::kTraits.has_logs) {
