@@ -6,7 +6,6 @@
 #include <vector>
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
 #include "sim/abort_note.hpp"
 #include "sim/scenario/parse.hpp"
@@ -103,7 +102,11 @@ LogSequencesResult run_all(const LogSequences& sequences) {
         std::vector<std::size_t> sequence(length);
         do {
             const std::string text = scenario_of(sequences.nodes, sequence);
-            const AbortNote note(fmt::format("the log's steps {} failed an assertion\n", fmt::join(sequence, ", ")));
+            std::string listed;
+            for (const auto step : sequence) {
+                listed += fmt::format(" {}", step);
+            }
+            const AbortNote note(fmt::format("the log's steps{} failed an assertion\n", listed));
             const ParsedScenario parsed = parse_scenario(text);
             const ScenarioResult run = parsed.error
                                            ? ScenarioResult{.failure = parsed.error->text, .last_trace = {}}
