@@ -14,6 +14,7 @@
 #include "bench/limit/frame.hpp"
 #include "bench/limit/options.hpp"
 #include "bench/limit/run.hpp"
+#include "bench/limit/working_set_option.hpp"
 #include "dataplane/device/device_spec.hpp"
 #include "dataplane/dpdk/device.hpp"
 #include "dataplane/dpdk/dpdk_port.hpp"
@@ -149,6 +150,7 @@ int main(int argc, char** argv) {
     CLI::App& ping = *app.get_subcommand("ping");
     ping.add_option("--rate", options.rate, "packets per second, timed from when each was due; 0: back to back")
         ->check(CLI::NonNegativeNumber);
+    bowline::bench::add_working_set(ping, options.working_set);
     for (CLI::App* command : {&ping, &flood}) {
         bowline::tools::add_integer(*command, "--leave", options.next,
                                     "afterwards tell the other end's `serve` to exit and print this number")

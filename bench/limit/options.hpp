@@ -19,6 +19,7 @@ struct LimitOptions {
     double seconds = 5;                ///< pong, sink and serve: 0 means no limit
     double wait_seconds = 30;          ///< timeout for the link, the first packet and replies
     double rate = 0;                   ///< pings per second; 0: back to back
+    std::uint64_t working_set = 0;     ///< ping: bytes walked after each answer
     bool counted = false;              ///< flood: request the receiver's counts
     bool leave = false;                ///< ping and flood: tell the remote `serve` to exit
     std::uint64_t next = 0;            ///< number that `serve` prints on exit

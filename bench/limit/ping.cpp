@@ -3,39 +3,38 @@
 #include <cstdio>
 
 #include "bench/limit/exchange.hpp"
+#include "bench/limit/schedule.hpp"
 #include "dataplane/histogram.hpp"
+#include "tools/traffic/working_set.hpp"
 
 namespace bowline::bench {
 
 namespace {
 
-/// Schedules pings back to back or at a fixed rate. At a fixed rate, latency counts from the scheduled time, so a late
-/// reply is charged to every ping it delays.
-class Schedule {
-public:
-    Schedule(const Clock& clock, double rate, std::uint64_t begin)
-        : interval_(rate > 0 ? clock.ticks(1 / rate) : 0), due_(begin) {}
-    std::uint64_t next(std::uint64_t now) {
-        if (interval_ == 0) {
-            return Clock::now();
-        }
-        due_ += interval_;
-        while (now < due_ && stop_requested == 0) {
-            now = Clock::now();
-        }
-        return due_;
-    }
-    /// Restarts the schedule after a loss, so that the timeout does not count as latency.
-    void restart(std::uint64_t now) { due_ = now; }
+constexpr double kFirstLapsSecondsMost = 0.5;
 
-private:
-    std::uint64_t interval_;
-    std::uint64_t due_;
-};
+/// Polls once. Returns true if the reply to ping `number` has come, with `now` set to just after it was read. Out of
+/// line, so that waiting for a ping's time runs the same code as waiting for its reply.
+[[gnu::noinline]] bool poll_for(DpdkPort& port, std::uint64_t number, std::uint64_t& now) {
+    std::array<Packet*, kBurst> received{};
+    const std::uint16_t count = port.rx_burst(received.data(), kBurst);
+    if (count == 0) {
+        return false;
+    }
+    bool answered = false;
+    for (std::uint16_t i = 0; i < count; ++i) {
+        const auto frame = port.rx_frame(received[i]);
+        std::uint64_t echoed = 0;
+        answered |= read_frame(frame.data, frame.length, MessageKind::pong, echoed) && echoed == number;
+    }
+    now = Clock::now_after_reading();
+    port.free_bulk(received.data(), count);
+    return answered;
+}
 
 /// Runs one round trip. Returns true if the reply arrives in time, with `now` set to just after it was read.
-bool round_trip(DpdkPort& port, std::uint32_t size, std::uint64_t number, std::uint64_t lost_after,
-                std::uint64_t& now) {
+[[gnu::noinline]] bool round_trip(DpdkPort& port, std::uint32_t size, std::uint64_t number, std::uint64_t lost_after,
+                                  std::uint64_t& now) {
     Packet* packet = port.alloc();
     if (packet == nullptr) {
         return false;
@@ -43,51 +42,62 @@ bool round_trip(DpdkPort& port, std::uint32_t size, std::uint64_t number, std::u
     write_frame(frame_in(port, packet, size), size, MessageKind::ping, number);
     send_all(port, &packet, 1, lost_after);
     const std::uint64_t sent = Clock::now();
-    bool answered = false;
-    for (now = sent; !answered && now - sent < lost_after && stop_requested == 0;) {
-        std::array<Packet*, kBurst> received{};
-        const std::uint16_t count = port.rx_burst(received.data(), kBurst);
-        for (std::uint16_t i = 0; i < count; ++i) {
-            const auto frame = port.rx_frame(received[i]);
-            std::uint64_t echoed = 0;
-            answered |= read_frame(frame.data, frame.length, MessageKind::pong, echoed) && echoed == number;
+    for (now = sent; now - sent < lost_after && stop_requested == 0; now = Clock::now()) {
+        if (poll_for(port, number, now)) {
+            return true;
         }
-        now = answered ? Clock::now_after_reading() : Clock::now();
-        port.free_bulk(received.data(), count);
     }
-    return answered;
+    return false;
+}
+
+/// Goes twice round the device's rings, back to back, as `bowline ping` does. The first use of each buffer is a page
+/// fault at both ends, and rare pings would meet nothing else. Returns the number of the last ping.
+std::uint64_t run_first_laps(const LimitOptions& options, const Clock& clock, DpdkPort& port) {
+    const Deadline deadline(clock, kFirstLapsSecondsMost);
+    const std::uint64_t lost_after = clock.ticks(kLostAfterSeconds);
+    std::uint64_t number = 0;
+    std::uint64_t now = 0;
+    // On a lossy link, the waits would take all the time.
+    for (unsigned lost = 0; number < 2ULL * options.descriptors && lost < 2 && !deadline.passed(now);) {
+        lost += round_trip(port, options.size, ++number, lost_after, now) ? 0U : 1U;
+    }
+    return number;
 }
 
 }  // namespace
 
 int ping(const LimitOptions& options, Device& device, DpdkPort& port) {
     const Clock clock;
+    tools::WorkingSet working_set(options.working_set);
+    dataplane::Histogram<10> rtt;
     if (!meet(options, clock, port)) {
         return 1;
     }
+    std::uint64_t number = run_first_laps(options, clock, port);
     const std::uint64_t lost_after = clock.ticks(kLostAfterSeconds);
     const std::uint64_t warm_up = clock.ticks(std::min(0.2, options.seconds / 10));
     const std::uint64_t begin = Clock::now();
     const Deadline deadline(clock, options.seconds);
-    dataplane::Histogram<10> rtt;
     Schedule schedule(clock, options.rate, begin);
     std::uint64_t lost = 0;
-    std::uint64_t number = 0;
     // Waiting for one lost packet can use up a short run.
     const auto needs_another = [&] { return rtt.count() == 0 && lost < 10 && stop_requested == 0; };
     for (std::uint64_t now = begin; !deadline.passed(now) || needs_another();) {
-        const std::uint64_t start = schedule.next(now);
+        const std::uint64_t start = schedule.next([&] {
+            poll_for(port, number, now);
+            return stop_requested == 0;
+        });
         if (!round_trip(port, options.size, ++number, lost_after, now)) {
             ++lost;
             schedule.restart(now);
         } else if (now - begin >= warm_up) {
             rtt.record(now - start);
         }
+        working_set.walk();
     }
     if (rtt.count() == 0) {
-        std::fprintf(stderr,
-                     "limit: no round trip of %u bytes was measured: %" PRIu64 " of %" PRIu64 " packets were lost\n",
-                     options.size, lost, number);
+        std::fprintf(stderr, "limit: no round trip of %u bytes was measured: %" PRIu64 " packets were lost\n",
+                     options.size, lost);
         return 1;
     }
     const auto ns = [&](std::uint64_t ticks) { return clock.seconds(ticks) * 1e9; };

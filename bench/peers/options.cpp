@@ -3,6 +3,7 @@
 #include <CLI/CLI.hpp>
 #include <sched.h>
 
+#include "bench/limit/working_set_option.hpp"
 #include "bench/peers/peer.hpp"
 #include "tools/integer_option.hpp"
 
@@ -33,6 +34,7 @@ void bind(CLI::App& command, PeerOptions& o) {
         ->transform(CLI::AsNumberWithUnit(std::map<std::string, double>{{"s", 1.0}, {"ms", 1e-3}},
                                           CLI::AsNumberWithUnit::UNIT_OPTIONAL));
     command.add_option("--rate", o.rate, "pings per second, timed from when each was due");
+    add_working_set(command, o.working_set);
     command.add_option("--wait", o.wait_seconds, "seconds to wait for the other end");
     tools::add_integer(command, "--cpu", o.cpu, "CPU for this process");
     tools::add_integer(command, "--burst", o.burst, "messages of a flood between two flushes")

@@ -20,6 +20,7 @@ struct PeerOptions {
     std::uint32_t size = 64;             ///< bytes per message
     double seconds = 5;                  ///< ping and flood
     double rate = 0;                     ///< pings per second; 0: back to back
+    std::uint64_t working_set = 0;       ///< ping: bytes walked after each answer
     double wait_seconds = 10;            ///< timeout for the other end
     int cpu = -1;                        ///< for the whole process; -1: any
     unsigned burst = 64;                 ///< messages of a flood between two flushes

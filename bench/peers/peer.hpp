@@ -9,9 +9,11 @@
 
 #include "bench/limit/clock.hpp"
 #include "bench/limit/message.hpp"
+#include "bench/limit/schedule.hpp"
 #include "bench/limit/tally.hpp"
 #include "bench/peers/options.hpp"
 #include "dataplane/histogram.hpp"
+#include "tools/traffic/working_set.hpp"
 
 // Logic common to all peer programs. Each supplies a transport:
 //
@@ -71,27 +73,31 @@ public:
     }
 
     int ping() {
-        if (!round_trip(0, options_.wait_seconds)) {
+        tools::WorkingSet working_set(options_.working_set);
+        dataplane::Histogram<10> rtt;
+        if (!meet()) {
             return complain("no answer");
         }
-        dataplane::Histogram<10> rtt;
+        std::uint64_t number = options_.rate > 0 ? run_first_pings() : 0;
         const std::uint64_t begin = Clock::now();
         const std::uint64_t end = begin + clock_.ticks(options_.seconds);
         const std::uint64_t warm_up = begin + clock_.ticks(std::min(0.2, options_.seconds / 10));
-        const std::uint64_t interval = options_.rate > 0 ? clock_.ticks(1 / options_.rate) : 0;
+        Schedule schedule(clock_, options_.rate, begin);
         std::uint64_t lost = 0;
-        std::uint64_t start = begin;
-        for (std::uint64_t number = 1; start < end && peer_stopped == 0; ++number) {
-            // At a fixed rate, latency counts from the scheduled time, even if the ping leaves later.
-            start = interval == 0 ? Clock::now() : start + interval;
-            while (Clock::now() < start) {
-            }
-            if (!round_trip(number, 1.0)) {
+        for (std::uint64_t start = begin; start < end && peer_stopped == 0;) {
+            start = schedule.next([&] {
+                poll_for(number);
+                return peer_stopped == 0;
+            });
+            const bool answered = round_trip(++number);
+            const std::uint64_t now = Clock::now_after_reading();
+            if (!answered) {
                 ++lost;
-                start = Clock::now();
-            } else if (const std::uint64_t now = Clock::now_after_reading(); now >= warm_up) {
+                schedule.restart(now);
+            } else if (now >= warm_up) {
                 rtt.record(now - start);
             }
+            working_set.walk();
         }
         if (rtt.count() == 0) {
             return complain("no round trip was measured");
@@ -106,7 +112,7 @@ public:
     }
 
     int flood() {
-        if (!round_trip(0, options_.wait_seconds)) {
+        if (!meet()) {
             return complain("no answer");
         }
         const std::uint64_t end = Clock::now() + clock_.ticks(options_.seconds);
@@ -145,6 +151,9 @@ public:
 
 private:
     static constexpr double kLingerSeconds = 0.05;  // in case the reply is lost and `leave` is repeated
+    static constexpr double kLostAfterSeconds = 1.0;
+    static constexpr std::uint64_t kFirstPings = 4096;
+    static constexpr double kFirstPingsSecondsMost = 0.1;
 
     static int complain(const char* what) {
         std::fprintf(stderr, "%s\n", what);
@@ -164,14 +173,50 @@ private:
                    : complain("the other end did not answer the request to exit: is it gone?");
     }
 
-    bool round_trip(std::uint64_t number, double patience) {
-        write_message(message_.data(), options_.size, MessageKind::ping, number);
+    bool meet() {
+        write_message(message_.data(), options_.size, MessageKind::ping, 0);
         // The first ping may leave before the server has bound its socket.
-        const double again_seconds = number == 0 ? 0.2 : patience;
-        return ask(options_.size, patience, again_seconds, [&](const std::byte* message, std::uint32_t bytes) {
-            std::uint64_t echoed = 0;
-            return read_message(message, bytes, MessageKind::pong, echoed) && echoed == number;
+        return ask(options_.size, options_.wait_seconds, 0.2, [](const std::byte* message, std::uint32_t bytes) {
+            return kind_of(message, bytes) == MessageKind::pong;
         });
+    }
+
+    /// Pings back to back for a while, as `bowline ping` does. Rare pings would otherwise each be the first to touch
+    /// their buffers. Returns the number of the last.
+    std::uint64_t run_first_pings() {
+        const std::uint64_t end = Clock::now() + clock_.ticks(kFirstPingsSecondsMost);
+        std::uint64_t number = 0;
+        while (number < kFirstPings && Clock::now() < end) {
+            round_trip(++number);
+        }
+        return number;
+    }
+
+    /// Polls once, and returns whether the reply to ping `number` has come. Out of line, so that waiting for a ping's
+    /// time runs the same code as waiting for its reply.
+    [[gnu::noinline]] bool poll_for(std::uint64_t number) {
+        bool answered = false;
+        transport_.progress();
+        transport_.receive([&](const std::byte* message, std::uint32_t bytes) {
+            std::uint64_t echoed = 0;
+            answered |= read_message(message, bytes, MessageKind::pong, echoed) && echoed == number;
+        });
+        return answered;
+    }
+
+    /// All of this is timed, so the clock is first read when the ping has left, and not again after the reply.
+    [[gnu::noinline]] bool round_trip(std::uint64_t number) {
+        write_message(message_.data(), options_.size, MessageKind::ping, number);
+        bool sent = transport_.send(message_.data(), options_.size);
+        for (std::uint64_t asked = 0; !poll_for(number);) {
+            const std::uint64_t now = Clock::now();
+            asked = asked == 0 ? now : asked;
+            if (now - asked > lost_after_ || peer_stopped != 0) {
+                return false;
+            }
+            sent = sent || transport_.send(message_.data(), options_.size);
+        }
+        return true;
     }
 
     /// Sends `message_` and waits for the reply. Resends after `again_seconds`, since some transports are unreliable.
@@ -197,6 +242,7 @@ private:
     const PeerOptions& options_;
     Transport& transport_;
     Clock clock_;
+    std::uint64_t lost_after_ = clock_.ticks(kLostAfterSeconds);
     std::vector<std::byte> message_;
 };
 

@@ -98,6 +98,7 @@ class CommandTest(unittest.TestCase):
         self.refused("ping", *NODE, "b", "--time", "5", says="--time: must be a duration such as '500us', '10ms' or '5s', not '5'")
         self.refused("ping", *NODE, "b", "--size", "big", says="--size: must be a size")
         self.refused("ping", *NODE, "b", "--size", "8", says="--size 8: must be at least 16")
+        self.refused("ping", *NODE, "b", "--working-set", "2GiB", says="--working-set 2GiB: must be at most 1GiB")
         self.refused("ping", *NODE, "b", "--rate", "0", says="--rate: must be a rate above 0")
         self.refused("flood", *NODE, "b", "--rate", "1e30", says="--rate: must be a rate above 0")
         self.refused("ping", *NODE, "b", "--count", "0", says="--count")

@@ -15,6 +15,7 @@
 #include "tools/progress.hpp"
 #include "tools/session.hpp"
 #include "tools/traffic/latency_report.hpp"
+#include "tools/traffic/working_set.hpp"
 
 namespace bowline::tools {
 
@@ -36,7 +37,8 @@ struct PingOptions {
     std::uint64_t size = 64;
     std::uint64_t count = 0;  ///< 0: as many as --time allows
     Duration time = Duration::s(5);
-    double rate = 0;  ///< messages per second; 0: closed loop, one at a time
+    double rate = 0;                ///< messages per second; 0: closed loop, one at a time
+    std::uint64_t working_set = 0;  ///< bytes walked after each answer
     Duration wait = Duration::s(10);
 };
 
@@ -56,6 +58,7 @@ public:
           clock_(os::CycleClock::calibrate()),
           card_(timestamps_of(session, options)),
           ping_(options.size),
+          working_set_(options.working_set),
           patience_ticks_(clock_.to_ticks(static_cast<double>(options.wait.ns()))) {
         for (std::size_t i = kHeader; i < ping_.size(); ++i) {
             ping_[i] = static_cast<std::byte>(i * 131 + 7);
@@ -74,6 +77,7 @@ public:
         histogram_ = Histogram();
         to_card_ = Histogram();
         before_ = peer_.status();
+        worked_for_ = answered_;
         if (options_.rate > 0) {
             return open_loop();
         }
@@ -143,6 +147,14 @@ private:
         return false;
     }
 
+    // The application's own work, once for the answers of a poll. Outside the handler, which holds up the engine.
+    void work() {
+        if (answered_ > worked_for_) {
+            worked_for_ = answered_;
+            working_set_.walk();
+        }
+    }
+
     // Checks for conditions that abort the measurement.
     Result<void> check() {
         if (corrupted_) {
@@ -184,6 +196,7 @@ private:
                 }
                 sent = sent || send();
             }
+            work();
             if (corrupted_ || done % kSpinsPerCheck == 0) {
                 if (Result<void> well = check(); !well) {
                     return well;
@@ -216,6 +229,7 @@ private:
                 }
             }
             session_.engine.poll(*this);
+            work();
             if (turn % kSpinsPerCheck == 0 || corrupted_) {
                 if (Result<void> well = check(); !well) {
                     return well;
@@ -234,11 +248,13 @@ private:
     Histogram histogram_;
     Histogram to_card_;  // until the answer reached the card
     std::vector<std::byte> ping_;
+    WorkingSet working_set_;
     std::uint64_t patience_ticks_;
     std::uint64_t next_ = 0;      // number of the next ping
     std::uint64_t answered_ = 0;  // number of the next reply
     std::uint64_t sent_at_ = 0;   // lower bound on the oldest unanswered ping's send time
     std::uint64_t last_answer_ = 0;
+    std::uint64_t worked_for_ = ~std::uint64_t{0};  // `answered_` at the last walk; the warm-up has none
     bool open_ = false;
     std::uint64_t first_ = 0;  // open loop: number of the first ping
     std::uint64_t start_ = 0;  // open loop: scheduled time of the first ping
@@ -260,6 +276,7 @@ void print(const Pinger& pinger, const PingOptions& options) {
         json["min_ns"] = rtt.min();
         json["warm_up"] = pinger.warm_up();
         json["rate"] = options.rate;
+        json["working_set"] = options.working_set;
         json["retransmits"] = pinger.retransmits();
         json["timestamps"] = card != nullptr ? "card" : "software";
         if (card != nullptr) {
@@ -291,6 +308,11 @@ Result<void> run(const PingOptions& options) {
         return usage_error(fmt::format("--size {}: must be at least {}, to hold a sequence number and a timestamp",
                                        options.size, kHeader));
     }
+    if (options.working_set > WorkingSet::kBytesMost) {
+        return usage_error(fmt::format("--working-set {}: must be at most {}",
+                                       protocol::format_size(options.working_set),
+                                       protocol::format_size(WorkingSet::kBytesMost)));
+    }
     return measure<Pinger>(options, print, [](Config& config) {
         if (config.rx_timestamps == Config::RxTimestamps::auto_) {
             config.rx_timestamps = Config::RxTimestamps::on;
@@ -309,6 +331,8 @@ void bind(Command& command, PingOptions& options) {
         command, "--rate", options.rate,
         "send at this rate (messages per second), answered or not, and time from the intended send; without it: one "
         "at a time");
+    add_size(command, "--working-set", options.working_set,
+             "walk this much memory after each answer, as an application whose own work empties the caches");
     add_duration(command, "--wait", options.wait, "how long to wait for the peer and for an answer");
     bind_json(command, options.common.json);
 }
