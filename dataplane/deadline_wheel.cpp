@@ -13,7 +13,7 @@ DeadlineWheel::DeadlineWheel(std::size_t peers, Time now) : entries_(peers), tic
     heads_.fill(kNoPeer);
 }
 
-[[gnu::flatten]] void DeadlineWheel::insert(PeerIndex peer) {
+[[gnu::flatten]] void DeadlineWheel::insert_anywhere(PeerIndex peer) {
     Entry& entry = entries_[peer];
     if (entry.placed != kNever) {
         unlink(peer);
@@ -41,19 +41,6 @@ inline void DeadlineWheel::place(PeerIndex peer) {
     const auto level = static_cast<unsigned>(std::bit_width(static_cast<std::uint64_t>(delta)) - 1) / kSlotBits;
     entry.placed = tick_ + delta;
     link(peer, level * kSlots + static_cast<std::uint32_t>(entry.placed >> (kSlotBits * level)) % kSlots);
-}
-
-inline void DeadlineWheel::link(PeerIndex peer, std::uint32_t slot) {
-    Entry& entry = entries_[peer];
-    entry.slot = static_cast<std::uint16_t>(slot);
-    entry.previous = kNoPeer;
-    entry.next = heads_[slot];
-    if (entry.next != kNoPeer) {
-        entries_[entry.next].previous = peer;
-    }
-    heads_[slot] = peer;
-    const std::uint32_t index = slot % kSlots;
-    occupied_[slot / kSlots][index / 64] |= std::uint64_t{1} << (index % 64);
 }
 
 inline void DeadlineWheel::unlink(PeerIndex peer) {
@@ -89,12 +76,7 @@ inline std::int64_t DeadlineWheel::next_occupied(unsigned level) const {
     return kNever;
 }
 
-void DeadlineWheel::find_next() {
-    // On a busy wheel something is due in the same word of the bitmap, and so before any higher level's next slot.
-    const auto index = static_cast<std::uint32_t>(tick_) % kSlots;
-    if (const std::uint64_t later = occupied_[0][index / 64] >> (index % 64) >> 1U; later != 0) [[likely]] {
-        return set_next(tick_ + 1 + std::countr_zero(later));
-    }
+void DeadlineWheel::search_next() {
     next_tick_ = next_occupied(0);
     for (unsigned level = 1; level < kLevels; ++level) {
         // No occupied slot at this level or above starts before this tick; usually something else is due sooner.
@@ -130,27 +112,6 @@ void DeadlineWheel::cascade() {
             peer = following;
         }
     }
-}
-
-PeerIndex DeadlineWheel::pop_due() {
-    const std::uint32_t slot = static_cast<std::uint32_t>(tick_) % kSlots;
-    for (PeerIndex peer = heads_[slot]; peer != kNoPeer; peer = heads_[slot]) {
-        Entry& entry = entries_[peer];
-        heads_[slot] = entry.next;
-        if (entry.next != kNoPeer) {
-            entries_[entry.next].previous = kNoPeer;
-        }
-        entry.placed = kNever;
-        if (entry.due <= tick_) {
-            entry.due = kNever;
-            return peer;
-        }
-        if (entry.due != kNever) {
-            insert(peer);  // its deadline was postponed
-        }
-    }
-    occupied_[0][slot / 64] &= ~(std::uint64_t{1} << (slot % 64));
-    return kNoPeer;
 }
 
 void DeadlineWheel::check_invariants() const {

@@ -1,6 +1,8 @@
 #pragma once
 
+#include <algorithm>
 #include <array>
+#include <bit>
 #include <cstdint>
 #include <vector>
 
@@ -35,14 +37,18 @@ public:
             schedule(peer, deadline);
         }
     }
-    /// If the entry still lies where it fires by `time`, makes that its deadline again and returns true.
-    bool keep_if_by(PeerIndex peer, protocol::Time time) {
+    /// schedule(), unless the entry will lie where it fires by `near`. Then that stays its deadline, and this returns
+    /// true.
+    bool schedule_unless_near(PeerIndex peer, protocol::Time deadline, protocol::Time near) {
         Entry& entry = entries_[peer];
-        if (entry.placed > tick_up(time)) {
-            return false;
+        const std::int64_t due = tick_up(deadline);
+        const std::int64_t first = std::min(due, entry.placed);
+        const bool is_near = first <= tick_up(near);
+        entry.due = is_near ? first : due;
+        if (due < entry.placed) {
+            insert(peer);
         }
-        entry.due = entry.placed;
-        return true;
+        return is_near;
     }
     /// True when this deadline fires by `now`.
     [[nodiscard]] static bool has_come(protocol::Time deadline, protocol::Time now) {
@@ -89,6 +95,7 @@ private:
     static std::int64_t tick_up(protocol::Time time) { return ((time.ns() - 1) >> kTickShift) + 1; }
 
     void insert(PeerIndex peer);
+    void insert_anywhere(PeerIndex peer);
     void place(PeerIndex peer);
     void link(PeerIndex peer, std::uint32_t slot);
     void unlink(PeerIndex peer);
@@ -97,6 +104,7 @@ private:
     PeerIndex pop_due();
     [[nodiscard]] std::int64_t next_occupied(unsigned level) const;
     void find_next();
+    void search_next();
     void set_next(std::int64_t tick) {
         next_tick_ = tick;
         next_ = tick == kNever ? protocol::Time::never() : protocol::Time::at_ns(tick << kTickShift);
@@ -109,5 +117,61 @@ private:
     std::int64_t next_tick_ = kNever;
     protocol::Time next_ = protocol::Time::never();
 };
+
+// Inline, because with many active peers they run for every packet.
+
+inline void DeadlineWheel::insert(PeerIndex peer) {
+    Entry& entry = entries_[peer];
+    const std::int64_t due = entry.due;
+    if (entry.placed != kNever || static_cast<std::uint64_t>(due - tick_ - 1) >= kSlots - 1) [[unlikely]] {
+        return insert_anywhere(peer);
+    }
+    entry.placed = due;
+    link(peer, static_cast<std::uint32_t>(due) % kSlots);
+    if (due < next_tick_) [[unlikely]] {
+        set_next(due);
+    }
+}
+
+inline void DeadlineWheel::link(PeerIndex peer, std::uint32_t slot) {
+    Entry& entry = entries_[peer];
+    entry.slot = static_cast<std::uint16_t>(slot);
+    entry.previous = kNoPeer;
+    entry.next = heads_[slot];
+    if (entry.next != kNoPeer) {
+        entries_[entry.next].previous = peer;
+    }
+    heads_[slot] = peer;
+    const std::uint32_t index = slot % kSlots;
+    occupied_[slot / kSlots][index / 64] |= std::uint64_t{1} << (index % 64);
+}
+
+inline PeerIndex DeadlineWheel::pop_due() {
+    const std::uint32_t slot = static_cast<std::uint32_t>(tick_) % kSlots;
+    for (PeerIndex peer = heads_[slot]; peer != kNoPeer; peer = heads_[slot]) {
+        Entry& entry = entries_[peer];
+        heads_[slot] = entry.next;
+        if (entry.next != kNoPeer) {
+            entries_[entry.next].previous = kNoPeer;
+        }
+        entry.placed = kNever;
+        if (entry.due <= tick_) {
+            entry.due = kNever;
+            return peer;
+        }
+        if (entry.due != kNever) {
+            insert_anywhere(peer);  // its deadline was postponed
+        }
+    }
+    occupied_[0][slot / 64] &= ~(std::uint64_t{1} << (slot % 64));
+    return kNoPeer;
+}
+
+inline void DeadlineWheel::find_next() {
+    // On a busy wheel something is due in the same word of the bitmap, and so before any higher level's next slot.
+    const auto index = static_cast<std::uint32_t>(tick_) % kSlots;
+    const std::uint64_t later = occupied_[0][index / 64] >> (index % 64) >> 1U;
+    later != 0 ? set_next(tick_ + 1 + std::countr_zero(later)) : search_next();
+}
 
 }  // namespace bowline::dataplane

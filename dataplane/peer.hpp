@@ -42,11 +42,11 @@ struct SmallWindows {
         return std::span(slots).first(std::min<std::size_t>(kReceivedPkts, settings.window_pkts));
     }
 
+    std::array<ReceiveRing::Slot, kReceivedPkts> slots;
+    std::array<protocol::SentPacket, kSentPkts> sent;
     std::array<protocol::LossDetector::Resent, 2 * kSentPkts> resent;
     std::array<protocol::Seqno, 2 * kSentPkts> lost;
     std::array<std::uint64_t, 1> bits{};
-    std::array<ReceiveRing::Slot, kReceivedPkts> slots;
-    std::array<protocol::SentPacket, kSentPkts> sent;
 };
 
 /// Address space for one peer's large messages.
@@ -152,8 +152,9 @@ enum class Membership : std::uint8_t {
 
 /// A worker's state for one peer.
 ///
-/// With many active peers, every message misses the cache here. The hot fields are therefore contiguous, from the end
-/// of `send` to `reader`, and prefetched together (worker/prefetch.hpp). Cold fields come before and after.
+/// With many active peers, every message misses the cache here. What a quiet peer needs therefore lies in two runs of
+/// whole lines, which are prefetched (worker/prefetch.hpp): from the end of `send` to the start of `receive`, and
+/// `ring` with `reader`.
 struct Peer {
     Peer(PeerIndex number, const protocol::Settings& settings, std::uint64_t stream_id)
         : buffers(settings.message_max),
@@ -213,6 +214,10 @@ struct Peer {
         return size > 64 && size <= 128 && append_if_room();
     }
 
+    // — owner: worker —
+
+    SmallWindows windows;  ///< first, so that its slots begin a line
+
     // — owner: worker; seldom needed —
 
     Association candidate;
@@ -222,7 +227,6 @@ struct Peer {
     std::uint32_t rotation_asked = 0;        ///< conn-id of the NEED_FIRST reported to control
     std::uint32_t probe_conn_id = 0;         ///< conn-id of the latest PROBE
     std::uint32_t longest_unagreed = 0;      ///< longest message accepted without an association, in bytes
-    std::unique_ptr<Inbox> inbox;            ///< messages from another thread (dedicated mode), or nullptr
     bool said_where_it_stopped : 1 = false;  ///< its farewell has named the last message that its application gets
     bool is_unread : 1 = false;              ///< our application will read no more of its messages
     bool has_given_up : 1 = false;           ///< on any message, ever
@@ -234,7 +238,6 @@ struct Peer {
     bool dropped_dirty = false;  ///< the remembered state of its stream is lost (R5)
     bool expected = false;       ///< `candidate` awaits its first packet
     LargeBuffers buffers;
-    SmallWindows windows;
 
     // — owner: worker; needed for every message —
 
@@ -266,16 +269,20 @@ struct Peer {
     /// like `quiet_below`.
     std::uint16_t log_credit = 0;
     std::uint16_t log_below = 0;
+    bool borrows = false;  ///< `lent_sending` or `lent_receiving` is set
+    AssociationInUse association;
+    protocol::wire::HeaderTemplate headers;
+    protocol::wire::PreparedHeader quiet_header;  ///< of its DATA, while it is quiet
+    [[no_unique_address]] protocol::HandledReport handled_report;
+    std::uint32_t newest_timestamp = 0;  ///< the peer's timestamp that we echo; 0 unless has_timestamp
+    protocol::ReceiveStream receive;
+
+    // — owner: worker; needed on the general way —
+
     [[no_unique_address]] OutgoingLarge large;
     std::uint32_t message_max = 0;
     SendingWindow* lent_sending = nullptr;      ///< nullptr: the small window is in use
     ReceivingWindow* lent_receiving = nullptr;  ///< nullptr: the small window is in use
-    AssociationInUse association;
-    protocol::wire::HeaderTemplate headers;
-    protocol::wire::PreparedHeader quiet_header;  ///< of its DATA, while it is quiet
-    protocol::ReceiveStream receive;
-    [[no_unique_address]] protocol::HandledReport handled_report;
-    std::uint32_t newest_timestamp = 0;  ///< the peer's timestamp that we echo; 0 unless has_timestamp
 
     // — shared: worker and application —
 
@@ -296,6 +303,7 @@ struct Peer {
         std::atomic<std::uint32_t> message_max{0};
     };
     Shared shared;
+    std::unique_ptr<Inbox> inbox;  ///< messages from another thread (dedicated mode), or nullptr
     /// The bells of the thread that has this peer (dedicated mode). Only the worker reads it; here it fills padding.
     Doorbells* application = nullptr;
     /// The worker's: the messages that a call has withdrawn, until the stream has passed them; nullptr before the

@@ -117,6 +117,7 @@ public:
     [[nodiscard]] std::uint64_t in_flight_pkts() const { return in_flight_pkts_; }
     [[nodiscard]] std::uint64_t lost_pkts() const { return lost_pkts_; }
     [[nodiscard]] std::uint64_t spurious() const { return spurious_; }
+    [[nodiscard]] const void* busy_part() const { return &in_flight_pkts_; }
 
     void check_invariants(const SendWindow& window) const;
 
@@ -155,12 +156,13 @@ private:
     Duration newest_rtt_;
     Seqno originals_;  ///< no original transmission before this seqno is in flight
     Seqno highest_delivered_;
-    std::uint64_t in_flight_pkts_ = 0;
     std::uint64_t lost_pkts_ = 0;
     Time reorder_deadline_ = Time::never();
     bool resent_delivered_ = false;
     bool reordering_seen_ = false;
     bool spurious_seen_ = false;  ///< since the last detect()
+
+    std::uint64_t in_flight_pkts_ = 0;  ///< all that a lossless stream needs, so last: next to SendStream's hot fields
 };
 
 // Inline, because they run for every packet or ack.

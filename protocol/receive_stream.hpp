@@ -245,6 +245,8 @@ public:
     [[nodiscard]] const ReceiveWindow& window() const { return window_; }
     ReceiveCounters& counters() { return counters_; }
     [[nodiscard]] const ReceiveCounters& counters() const { return counters_; }
+    /// End of the fields that a stream without gaps touches; they begin with the object.
+    [[nodiscard]] const void* busy_end() const { return &counters_.duplicates; }
 
     void check_invariants() const;
 

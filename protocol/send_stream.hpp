@@ -29,7 +29,7 @@ struct AckInfo {
     bool leaves_unhandled = false;  ///< the peer's application has not had all that this acknowledges
 };
 
-/// Send counters for one peer. The per-packet and per-ack counters come last, next to the other hot fields.
+/// Send counters for one peer.
 struct SendCounters {
     std::uint64_t retransmits = 0;
     std::uint64_t tail_probes = 0;
@@ -288,8 +288,8 @@ public:
     /// The peer's ring has room for every packet before this seqno.
     [[nodiscard]] Seqno limit() const { return limit_; }
 
-    /// Start of the fields that every packet and ack touches; they extend to the end of the object.
-    [[nodiscard]] const void* busy_part() const { return &counters_.spurious; }
+    /// Start of the fields that a lossless stream touches; they extend to the end of the object.
+    [[nodiscard]] const void* busy_part() const { return loss_.busy_part(); }
 
     void check_invariants() const;
 
@@ -339,9 +339,18 @@ private:
     std::uint32_t send_queue_pkts_;
     std::uint32_t queue_pkts_max_ = 0;
 
-    // Hot fields, used for every packet and ack: contiguous to the end of the object (see dataplane/peer.hpp).
-    SendCounters counters_;
+    // Fields of the general way.
+    std::uint64_t sacked_pkts_ = 0;
+    Time retain_until_ = Time::never();   ///< for an out-of-view peer; never(): the give-up time applies
+    std::optional<Duration> rtt_sample_;  ///< newest sample from the ack being applied
+    Time rtt_sample_sent_at_;
+    Duration measured_rtt_;                ///< for take_measured_rtt()
+    std::optional<Seqno> tail_probe_end_;  ///< a tail probe is outstanding until this is acked (RFC 8985 §7.2)
+    std::optional<Seqno> timeout_end_;     ///< timeout recovery ends when the ack reaches this
     LossDetector loss_;
+
+    // All that a lossless stream touches: from the last field of loss_ to the end of the object (dataplane/peer.hpp).
+    SendCounters counters_;
     SendWindow window_;
     Rtt rtt_;
     Congestion::Word congestion_word_;  ///< cached congestion_.word()
@@ -358,18 +367,11 @@ private:
     std::uint32_t given_up_seqno_ = 0;  ///< snd_una before given_up_first_, as on the wire; cold, but fills padding
     std::uint64_t acknowledged_message_ = 0;
     std::uint64_t handled_message_ = 0;
-    std::uint64_t sacked_pkts_ = 0;
-    Time retain_until_ = Time::never();  ///< for an out-of-view peer; never(): the give-up time applies
     Duration give_up_;
     Duration peer_ack_delay_;
     Time opened_at_;
-    Time last_sent_;                      ///< when the last data packet was sent
-    Time last_progress_;                  ///< see §6.6 of docs/PROTOCOL.md
-    std::optional<Duration> rtt_sample_;  ///< newest sample from the ack being applied
-    Time rtt_sample_sent_at_;
-    Duration measured_rtt_;                ///< for take_measured_rtt()
-    std::optional<Seqno> tail_probe_end_;  ///< a tail probe is outstanding until this is acked (RFC 8985 §7.2)
-    std::optional<Seqno> timeout_end_;     ///< timeout recovery ends when the ack reaches this
+    Time last_sent_;      ///< when the last data packet was sent
+    Time last_progress_;  ///< see §6.6 of docs/PROTOCOL.md
 };
 
 template <typename Release>

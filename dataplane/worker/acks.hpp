@@ -110,6 +110,57 @@ bool Worker<P>::send_ack(protocol::Time now, Peer& peer) {
     return true;
 }
 
+/// Sends the delayed ack that ends an exchange, if that is all that the peer's timer has fired for. The peer then needs
+/// neither a turn nor another timer. False, with nothing changed, otherwise.
+template <Port P>
+bool Worker<P>::send_quiet_ack(protocol::Time now, Peer& peer) {
+    namespace wire = protocol::wire;
+    if (!DeadlineWheel::has_come(peer.receive.ack_deadline(), now) || !peer.is_quiet() || peer.dirty || peer.ready ||
+        peer.send.in_flight_pkts() != 0 || peer.handled_report.is_watched() || !has_plain_timer(peer) ||
+        !peer.takes_in_order()) [[unlikely]] {
+        return false;
+    }
+    Packet* const packet = port_.alloc();
+    if (packet == nullptr) [[unlikely]] {
+        return false;
+    }
+    std::byte* const bowline = port_.payload(packet) - wire::kHeaderBytes;
+    const auto window = static_cast<std::uint16_t>(window_of(peer));
+    const protocol::Duration delay =
+        peer.association.peer_takes_ack_delay ? peer.receive.ack_delay(now) : protocol::Duration();
+    peer.quiet_header.write(bowline, peer.send.window().nxt().wire(), protocol::wire_timestamp(now));
+    peer.quiet_header.write_ack(bowline, peer.receive.cum_ack(), peer.newest_timestamp, window);
+    wire::PreparedHeader::make_bare_ack(bowline, wire::encode_ack_delay(delay.ns()));
+    peer.receive.on_ack_sent(window, true);
+    ++peer.receive.counters().acks_sent;
+    peer.activity->last_sent_ns.store(now.ns(), std::memory_order_relaxed);
+    publish_progress(peer, true);
+    send_once(peer, packet, bowline, wire::kHeaderBytes);
+    return true;
+}
+
+/// Takes a plain ACK. One that ends an exchange is applied at once and stops the timer, so that the peer needs no turn
+/// and does not hold up another peer's reply.
+template <Port P>
+void Worker<P>::take_bare_ack(protocol::Time now, Peer& peer, Packet* packet, protocol::wire::PlainAck ack) {
+    ++counters_.rx_ack_only;
+    if (!peer.is_quiet() || has_application_thread_ || !ack.is_present() || ack.conn_id() != peer.send.conn_id() ||
+        ack.cum_ack() != peer.send.window().nxt().wire() || device_wait(port_, packet).ns() != 0) [[unlikely]] {
+        defer_ack(now, peer, packet, ack);
+        return port_.free(packet);
+    }
+    port_.free(packet);
+    peer.activity->last_heard_ns.store(now.ns(), std::memory_order_relaxed);
+    peer.clear_to_send = false;  // an ack may shrink the congestion window
+    record_rtt(peer, peer.send.on_lossless_ack(now, ack, [this](Packet* sent) { release_data(sent); }));
+    if (peer.dirty || !peer.receive.ack_deadline().is_never() || !has_plain_timer(peer)) [[unlikely]] {
+        return enlist(peer);
+    }
+    peer.timer_is_near = false;
+    wheel_.clear(peer.index);
+    publish_progress(peer, true);
+}
+
 /// Sends our last packet again if it seems lost. It carries the ack that the duplicate has made due.
 template <Port P>
 void Worker<P>::answer_repeat(protocol::Time now, Peer& peer) {

@@ -49,26 +49,44 @@ void Worker<P>::schedule(protocol::Time now, Peer& peer, protocol::Time deadline
 /// further quiet traffic can cause, nothing needs computing until then.
 template <Port P>
 void Worker<P>::set_quiet_timer(protocol::Time now, Peer& peer) {
-    constexpr protocol::Duration kUnpublishedMost = protocol::Duration::us(100);
+    const bool is_drained = peer.send.in_flight_pkts() == 0;
+    BOWLINE_DCHECK(is_drained == peer.send.drained());
+    publish_progress(peer, is_drained);
     protocol::Time deadline = earlier(peer.send.lossless_deadline(), peer.receive.ack_deadline());
-    if (awaits_application(peer)) [[unlikely]] {
+    if (!has_plain_timer(peer)) [[unlikely]] {
+        return set_shared_timer(now, peer, deadline);
+    }
+    set_timer_unless_near(now, peer, deadline);
+}
+
+template <Port P>
+void Worker<P>::set_shared_timer(protocol::Time now, Peer& peer, protocol::Time deadline) {
+    if (awaits_application(peer)) {
         deadline = earlier(deadline, handled_deadline(peer));
     }
-    publish_progress(peer, peer.send.drained());
-    if (WindowLender::has_lent_to(peer)) [[unlikely]] {
-        return schedule(now, peer, deadline);
-    }
+    WindowLender::has_lent_to(peer) ? schedule(now, peer, deadline) : set_timer_unless_near(now, peer, deadline);
+}
+
+template <Port P>
+void Worker<P>::set_timer_unless_near(protocol::Time now, Peer& peer, protocol::Time deadline) {
+    constexpr protocol::Duration kUnpublishedMost = protocol::Duration::us(100);
     if (deadline.is_never()) {
         return wheel_.clear(peer.index);
     }
-    wheel_.schedule(peer.index, deadline);
-    const protocol::Time next_ack = now + std::min(config_.settings.ack_delay, kUnpublishedMost);
-    peer.timer_is_near = wheel_.keep_if_by(peer.index, earlier(next_ack, peer.send.soonest_lossless_deadline(now)));
+    const auto next_ack = protocol::Time::at_ns(now.ns() + std::min(config_.settings.ack_delay, kUnpublishedMost).ns());
+    const protocol::Time near = earlier(next_ack, peer.send.soonest_lossless_deadline(now));
+    peer.timer_is_near = wheel_.schedule_unless_near(peer.index, deadline, near);
 }
 
 template <Port P>
 void Worker<P>::serve_deadlines(protocol::Time now) {
-    wheel_.expire(now, [&](PeerIndex index) { serve_deadline(now, *peers_[index]); });
+    wheel_.expire(now, [&](PeerIndex index) {
+        Peer& peer = *peers_[index];
+        peer.timer_is_near = false;
+        if (!send_quiet_ack(now, peer)) {
+            serve_deadline(now, peer);
+        }
+    });
     if (!dirty_.empty()) {
         serve_dirty(now);
     }
@@ -76,7 +94,6 @@ void Worker<P>::serve_deadlines(protocol::Time now) {
 
 template <Port P>
 void Worker<P>::serve_deadline(protocol::Time now, Peer& peer) {
-    peer.timer_is_near = false;
     peer.loan_is_timed = false;
     if (WindowLender::has_lent_to(peer)) {
         windows_.reclaim(peer);

@@ -117,9 +117,7 @@ bool Worker<P>::take_plain(protocol::Time now, Packet* packet, protocol::wire::P
         }
         Peer& sender = prefetched(*peers_[peer_of_slot(plain.slot())]);
         if (plain.is_ack() && sender.send.is_open()) {
-            defer_ack(now, sender, packet, plain.ack());
-            ++counters_.rx_ack_only;
-            port_.free(packet);
+            take_bare_ack(now, sender, packet, plain.ack());
             return true;
         }
         if (!plain.is_data() || !sender.takes_in_order()) {

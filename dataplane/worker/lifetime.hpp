@@ -206,6 +206,7 @@ void Worker<P>::check_invariants() const {
         BOWLINE_CHECK(!is_record(peer->open.packet) ||
                       (peer->send.is_on_log() && peer->dirty && window.queued_pkts() == 0));
         BOWLINE_CHECK(peer->open.packet == nullptr || peer->open.at <= peer->open.end);
+        BOWLINE_CHECK(peer->borrows == (peer->lent_sending != nullptr || peer->lent_receiving != nullptr));
         check_fast_path(*peer);
         received_packets += peer->receive.window().out_of_order_pkts();
         for (std::uint64_t position = peer->ring.reclaimed(); position != peer->ring.published(); ++position) {

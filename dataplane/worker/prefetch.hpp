@@ -30,10 +30,11 @@ Peer& Worker<P>::prefetched(Peer& peer) {
 
 template <Port P>
 [[gnu::always_inline]] inline void Worker<P>::prefetch(const Peer& peer) {
-    prefetch_lines(peer.send.busy_part(), &peer.ring);
-    prefetch_lines(&peer.windows.slots, &peer.send);
+    prefetch_lines(peer.send.busy_part(), peer.receive.busy_end());
+    __builtin_prefetch(&peer.ring, 1);
+    prefetch_lines(&peer.windows.slots, &peer.windows.resent);
     if (!has_application_thread_) {
-        prefetch_lines(&peer.ring, &peer.next_offered);  // skips the lines that the application's thread writes
+        prefetch_lines(&peer.reader, &peer.events);  // otherwise the application's thread writes these
     }
     __builtin_prefetch(peer.activity, 1);
 }

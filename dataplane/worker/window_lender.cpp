@@ -14,6 +14,7 @@ bool WindowLender::lend_sending(Peer& peer) {
         ++counters_.windows_short;
         return false;
     }
+    peer.borrows = true;
     peer.send.move_to(peer.lent_sending->storage);
     return true;
 }
@@ -27,6 +28,7 @@ void WindowLender::lend_receiving(Peer& peer) {
         ++counters_.windows_short;
         return;
     }
+    peer.borrows = true;
     peer.ring.widen(peer.lent_receiving->slots);
     peer.receive.move_to(peer.lent_receiving->bits, settings_.window_pkts);
 }
@@ -44,6 +46,7 @@ void WindowLender::reclaim(Peer& peer) {
         peer.receive.move_to(peer.windows.bits, static_cast<std::uint32_t>(slots.size()));
         pool_.give_back(std::exchange(peer.lent_receiving, nullptr));
     }
+    peer.borrows = peer.lent_sending != nullptr || peer.lent_receiving != nullptr;
 }
 
 }  // namespace bowline::dataplane

@@ -25,9 +25,7 @@ public:
     /// Takes back those of the peer's windows that are empty.
     void reclaim(Peer& peer);
 
-    [[nodiscard]] static bool has_lent_to(const Peer& peer) {
-        return peer.lent_sending != nullptr || peer.lent_receiving != nullptr;
-    }
+    [[nodiscard]] static bool has_lent_to(const Peer& peer) { return peer.borrows; }
     /// Whether a packet can join the peer's send queue. Lends a window if that helps.
     [[nodiscard]] bool make_queue_room(Peer& peer) {
         const protocol::SendWindow& window = peer.send.window();

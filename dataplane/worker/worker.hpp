@@ -555,6 +555,9 @@ private:
     void serve_acks(protocol::Time now, Peer& peer);
     template <bool kWithHandled = false>
     [[gnu::flatten, gnu::noinline]] bool send_ack(protocol::Time now, Peer& peer);
+    bool send_quiet_ack(protocol::Time now, Peer& peer);
+    [[gnu::flatten, gnu::noinline]] void take_bare_ack(protocol::Time now, Peer& peer, Packet* packet,
+                                                       protocol::wire::PlainAck ack);
     [[gnu::noinline]] void answer_repeat(protocol::Time now, Peer& peer);
     [[gnu::noinline]] void answer_probe(protocol::Time now, Peer& peer);
 
@@ -562,9 +565,13 @@ private:
     [[nodiscard]] protocol::Time deadline_of(protocol::Time now, Peer& peer) const;
     void schedule(protocol::Time now, Peer& peer, protocol::Time deadline);
     [[gnu::flatten, gnu::noinline]] void set_quiet_timer(protocol::Time now, Peer& peer);
+    [[gnu::flatten, gnu::noinline]] void set_shared_timer(protocol::Time now, Peer& peer, protocol::Time deadline);
+    void set_timer_unless_near(protocol::Time now, Peer& peer, protocol::Time deadline);
+    /// The timer of this quiet peer stands only for its packets in flight and its delayed ack.
+    [[nodiscard]] bool has_plain_timer(const Peer& peer) const { return !peer.borrows && !awaits_application(peer); }
     [[gnu::flatten, gnu::noinline]] void serve_deadlines(protocol::Time now);
     [[gnu::noinline]] void serve_send_deadline(protocol::Time now, Peer& peer);
-    void serve_deadline(protocol::Time now, Peer& peer);
+    [[gnu::flatten, gnu::noinline]] void serve_deadline(protocol::Time now, Peer& peer);
     [[nodiscard]] bool is_behind() const;
     [[gnu::noinline]] void discount(protocol::Time now, protocol::Duration pause);
     void look_for_progress(protocol::Time now, const Peer& peer);

@@ -43,6 +43,12 @@ public:
         store_le32(out + offset::kAckConnId, ack_conn_id_);
         store_le16(out + offset::kFlags, flags_);
     }
+    /// Turns a complete header at `out` into that of an ACK with an echo and no other flag.
+    static void make_bare_ack(std::byte* out, std::uint8_t ack_delay) {
+        store_u8(out + offset::kType, static_cast<std::uint8_t>(Type::ack));
+        store_u8(out + offset::kFlags, kFlagAck | kFlagEcho);
+        store_u8(out + offset::kAckDelay, ack_delay);
+    }
 
 private:
     std::array<std::byte, offset::kAckConnId> front_{};
