@@ -73,11 +73,21 @@ public:
         state_.compare_exchange_strong(asked, State::aside, std::memory_order_acq_rel);
     }
 
-    /// The device's thread: asks; aside() tells when the worker has heard.
-    void close() {
-        State was = State::open;
-        state_.compare_exchange_strong(was, State::asked, std::memory_order_acq_rel);
+    /// Worker, when open() is false: whether it is to receive what the device still has, before it stands aside.
+    [[nodiscard]] bool drains() const { return state_.load(std::memory_order_acquire) == State::draining; }
+    /// Worker, after a burst while drains(). A peer that writes on after hanging up is heard for one ring's worth.
+    void on_drained(std::uint16_t packets) {
+        constexpr std::uint32_t kLargestRing = 1U << 14U;
+        if (drained_ += packets; packets == 0 || drained_ > kLargestRing) {
+            drained_ = 0;
+            state_.store(State::aside, std::memory_order_release);
+        }
     }
+
+    /// The device's thread: asks; aside() tells when the worker has heard.
+    void close() { ask(State::asked); }
+    /// The same for a device that can still be read.
+    void close_when_drained() { ask(State::draining); }
     [[nodiscard]] bool aside() const { return state_.load(std::memory_order_acquire) == State::aside; }
     void reopen() {
         openings.fetch_add(1, std::memory_order_relaxed);
@@ -89,8 +99,15 @@ public:
     std::atomic<int> packet_socket{-1};      ///< of an af_packet port with one queue
 
 private:
-    enum class State : std::uint8_t { open, asked, aside };
+    enum class State : std::uint8_t { open, draining, asked, aside };
+
+    void ask(State next) {
+        State was = State::open;
+        state_.compare_exchange_strong(was, next, std::memory_order_acq_rel);
+    }
+
     std::atomic<State> state_{State::aside};  // closed until the device has started
+    std::uint32_t drained_ = 0;               // the worker's
 };
 
 /// An open, started device with its queues and packet pool. EAL must be running.

@@ -36,16 +36,9 @@ public:
 
     std::uint16_t rx_burst(Packet** packets, std::uint16_t count) {
         if (!gate_->open()) [[unlikely]] {
-            gate_->stand_aside();
-            return 0;
+            return rx_while_closing(packets, count);
         }
-        const std::uint16_t received = rte_eth_rx_burst(port_id_, queue_, mbufs(packets), count);
-        std::uint16_t kept = 0;
-        for (std::uint16_t i = 0; i < received; ++i) {
-            packets[kept] = packets[i];
-            kept = static_cast<std::uint16_t>(kept + (acceptable(mbuf(packets[i])) ? 1 : 0));
-        }
-        return kept;
+        return keep_acceptable(packets, rte_eth_rx_burst(port_id_, queue_, mbufs(packets), count));
     }
 
     std::uint16_t tx_burst(Packet** packets, std::uint16_t count) {
@@ -124,6 +117,15 @@ private:
     /// Both flags together (CKSUM_NONE) mean intact data whose checksum a hypervisor has not bothered to fill in.
     static RxChecksum verdict(std::uint64_t flags, std::uint64_t good, std::uint64_t bad) {
         return (flags & good) != 0 ? RxChecksum::good : (flags & bad) != 0 ? RxChecksum::bad : RxChecksum::unknown;
+    }
+    [[gnu::cold]] std::uint16_t rx_while_closing(Packet** packets, std::uint16_t count);
+    std::uint16_t keep_acceptable(Packet** packets, std::uint16_t count) {
+        std::uint16_t kept = 0;
+        for (std::uint16_t i = 0; i < count; ++i) {
+            packets[kept] = packets[i];
+            kept = static_cast<std::uint16_t>(kept + (acceptable(mbuf(packets[i])) ? 1 : 0));
+        }
+        return kept;
     }
     /// Frees and counts an unacceptable packet.
     bool acceptable(rte_mbuf* m) {

@@ -40,6 +40,8 @@ class Reflector {
 public:
     /// A message that begins like this is not echoed.
     static constexpr std::string_view kNoEcho = "no echo";
+    /// Nor is this one, after which the reflector stops.
+    static constexpr std::string_view kStop = "no echo, and stop";
 
     /// `engines`: how many engines `a` starts in succession.
     Reflector(const std::string& device, int engines) {
@@ -92,6 +94,7 @@ private:
         int engines;  // engines expected to start and stop
         void on_message(const Message& message) {
             if (message.text().starts_with(kNoEcho)) {
+                engines = message.text() == kStop ? 0 : engines;
                 return;
             }
             waiting.emplace_back(message.bytes().begin(), message.bytes().end());

@@ -11,6 +11,8 @@
 #include <sstream>
 #include <string>
 #include <thread>
+#include <utility>
+#include <vector>
 
 #include <gtest/gtest.h>
 #include <rte_malloc.h>
@@ -190,6 +192,40 @@ void talk_again_and_again(const std::string& role, const std::string& others_rol
 
 TEST(Restart, EnginesTalkWithAPeerThatStays) { talk_again_and_again("client", "server", kMemifClientResidue); }
 TEST(Restart, EnginesTalkWithAPeerThatConnectsAgain) { talk_again_and_again("server", "client", kMemifServerResidue); }
+
+TEST(Restart, WhatAMemifPeerHasSentBeforeHangingUpIsRead) {
+    for (const auto& [role, others_role] : {std::pair("server", "client"), std::pair("client", "server")}) {
+        const tools::ScratchFolder folder;
+        const tests::Reflector other(tests::paired_device(folder.path(), others_role), 1);
+        Config config = tests::config_of("a", tests::paired_device(folder.path(), role), "10.0.0.1/24");
+        config.peers = {{"b", "10.0.0.2", ""}};
+        Result<Engine> engine = Engine::start(config);
+        ASSERT_TRUE(engine) << engine.error().message;
+        Peer b = *engine->peer("b");
+        std::string events;
+        const auto poll = [&] {
+            engine->poll([](const Message& /*message*/) {},
+                         [&](const Event& event) { events += std::string(Event::name_of(event.down)) + " "; });
+        };
+        ASSERT_TRUE(Talk{.peer = b}.run(*engine));
+        // The other waits up to a second for the ack of its last echo, and then leaves all the same.
+        ASSERT_TRUE(b.send(tests::Reflector::kStop));
+        poll();
+        ASSERT_TRUE(other.wait());
+        const auto is_link_up = [&] {
+            const std::vector<Counter> counters = engine->counters();
+            return std::ranges::find(counters, "device_link_up", &Counter::name)->value != 0;
+        };
+        while (is_link_up()) {
+            std::this_thread::yield();
+        }
+        while (b.status().up) {
+            poll();
+        }
+        EXPECT_TRUE(events.starts_with("stopped ")) << role << ": " << events;
+        EXPECT_EQ(b.status().handled, kMessages + 1) << role;
+    }
+}
 
 TEST(Restart, ASecondEngineIsRefusedOnDpdkAndStartsBesideIt) {
     Result<Engine> first = Engine::start(lonely_config());

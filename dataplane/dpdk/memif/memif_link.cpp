@@ -104,7 +104,8 @@ bool MemifLink::tend() {
         up_ = false;
         leaving_ = true;
         for (const auto& gate : *gates_) {
-            gate->close();
+            // While the driver has not heard of it, the ring still holds the peer's last acks and its farewell.
+            watched_ ? gate->close_when_drained() : gate->close();
         }
     }
     if (leaving_) {

@@ -26,7 +26,7 @@ namespace bowline::dataplane::dpdk {
 /// workers paused, when the peer sends a control message, which on a connected memif is always a disconnect.
 ///
 /// States, each tend() one step: down (workers aside) -> up (interrupts held, workers run) -> leaving
-/// (interrupts held, workers asked aside) -> down.
+/// (interrupts held, workers read the ring to its end and stand aside) -> down.
 ///
 /// Thread: the device's.
 class MemifLink {
