@@ -201,6 +201,36 @@ std::uint32_t LossDetector::expire(Time now, SendWindow& window, Duration rto) {
                            [&](Seqno /*seqno*/, const SentPacket& packet) { return packet.sent_at + rto <= now; });
 }
 
+std::uint32_t LossDetector::revive(SendWindow& window) {
+    std::uint32_t revived = 0;
+    for (Seqno seqno = window.una(); lost_pkts_ != 0 && seqno.before(window.nxt()); ++seqno) {
+        SentPacket& packet = window.at(seqno);
+        if (packet.state == State::lost && !sent_before(packet.sent_at, seqno, newest_sent_at_, newest_)) {
+            packet.state = State::in_flight;
+            ++in_flight_pkts_;
+            --lost_pkts_;
+            ++revived;
+        }
+    }
+    if (revived != 0) {
+        originals_ = window.una();
+        rebuild_resent(window);
+    }
+    return revived;
+}
+
+void LossDetector::rebuild_resent(const SendWindow& window) {
+    resent_.clear();
+    for (Seqno seqno = window.una(); seqno.before(window.nxt()); ++seqno) {
+        if (const SentPacket& packet = window.at(seqno); packet.state == State::in_flight && packet.transmissions > 1) {
+            resent_.push({.seqno = seqno, .transmissions = packet.transmissions});
+        }
+    }
+    resent_.sort([&](const Resent& a, const Resent& b) {
+        return sent_before(window.at(a.seqno).sent_at, a.seqno, window.at(b.seqno).sent_at, b.seqno);
+    });
+}
+
 void LossDetector::restart(SendWindow& window) {
     reset(window.una());
     for (Seqno seqno = window.una(); seqno.before(window.nxt()); ++seqno) {

@@ -88,6 +88,9 @@ public:
     [[nodiscard]] bool resent_delivered() const { return resent_delivered_; }
     /// Marks as lost every packet sent at least `rto` ago; each is timed separately (R9).
     std::uint32_t expire(Time now, SendWindow& window, Duration rto);
+    /// Undoes expire() for the packets that may still be on their way, since none that was sent after them has been
+    /// delivered. Returns their count.
+    std::uint32_t revive(SendWindow& window);
     /// Marks every sent packet for retransmission under a new conn-id (R7).
     void restart(SendWindow& window);
     /// Resets the detector after the window has been emptied up to `next`.
@@ -130,6 +133,7 @@ private:
     [[nodiscard]] Duration reorder_window(const Rtt& rtt, std::uint64_t sacked_pkts) const;
     void widen_reorder_window(const SendWindow& window);
     void queue_resent(Seqno seqno, const SentPacket& packet, const SendWindow& window);
+    void rebuild_resent(const SendWindow& window);
     static bool is_stale(const Resent& resent, const SendWindow& window);
     template <typename Overdue>
     std::uint32_t mark_lost_while(SendWindow& window, const Overdue& overdue);

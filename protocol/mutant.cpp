@@ -44,6 +44,8 @@ const char* name_of(Mutant mutant) {
         "r9_timer_before_backlog",
         "r9_sack_for_every_packet",
         "r9_widen_per_packet",
+        "r9_timeout_is_final",
+        "r9_timeout_repeats_many",
         "r9_never_give_up",
         "r9_any_ack_is_progress",
         "r9_own_pause_counts",

@@ -54,6 +54,8 @@ enum class Mutant : std::uint8_t {
     r9_timer_before_backlog,     ///< a timer fires while acks wait in the device
     r9_sack_for_every_packet,    ///< each packet behind a gap gets an ack of its own
     r9_widen_per_packet,         ///< the reordering window grows with every spurious retransmission
+    r9_timeout_is_final,         ///< what has timed out is repeated, although acks show that it is only late
+    r9_timeout_repeats_many,     ///< a timeout repeats all that the congestion window allows, before any ack
     r9_never_give_up,            ///< the give-up time is ignored
     r9_any_ack_is_progress,      ///< any ack resets the give-up time, even if no data gets through
     r9_own_pause_counts,         ///< a node gives up after a pause of its own

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <bit>
 #include <cstdint>
 #include <span>
@@ -58,6 +59,12 @@ public:
             }
         }
         tail_ = kept;
+    }
+    /// Orders the elements. Nothing may have been popped since clear().
+    template <typename Less>
+    void sort(Less&& less) {
+        BOWLINE_CHECK(head_ == 0);
+        std::sort(elements_, elements_ + tail_, less);
     }
 
 private:

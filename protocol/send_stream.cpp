@@ -159,6 +159,7 @@ void SendStream::on_resent(Time now, Seqno seqno) {
     packet.count_transmission();
     loss_.on_sent(seqno, packet, window_);
     last_sent_ = now;
+    resent_since_timeout_ = true;
     ++counters_.packets;
     ++counters_.retransmits;
 }
@@ -232,6 +233,19 @@ void SendStream::follow_tail_probe(Time now, const AckInfo& ack) {
     }
 }
 
+/// A process on the way that has stood still, be it the peer or a forwarder, looks like the loss of a whole flight. The
+/// first ack tells them apart: its echo shows that an original arrived and not the retransmission (RFC 3522), so the
+/// rest of the flight follows. To repeat it would only put copies behind the originals (RFC 4015 §3.2).
+void SendStream::follow_timeout(Time now, const AckInfo& ack) {
+    const bool was_early = timeout_unanswered_ && ack.echo.has_value() && !mutated(Mutant::r9_timeout_is_final) &&
+                           loss_.revive(window_) != 0;
+    timeout_unanswered_ = false;
+    if (was_early || !window_.una().before(*timeout_end_)) {
+        timeout_end_.reset();
+        congestion_word_ = congestion_.on_recovered(congestion_view(now));
+    }
+}
+
 void SendStream::tell_congestion(Time now, std::uint32_t newly, std::optional<Duration> sample, Duration ack_delay) {
     congestion_word_ = congestion_.on_acked(congestion_view(now), {.pkts = newly, .rtt = sample, .delay = ack_delay});
 }
@@ -284,6 +298,8 @@ SendStream::Due SendStream::on_deadline(Time now) {
             rtt_.back_off();
             congestion_word_ = congestion_.on_timeout(congestion_view(now));
             timeout_end_ = window_.nxt();
+            timeout_unanswered_ = true;
+            resent_since_timeout_ = false;
             tail_probe_end_.reset();
             // A peer short of buffers drops packets beyond its latest window, and would drop their retransmissions too.
             limit_ = later(latest_limit_, window_.una() + 1);

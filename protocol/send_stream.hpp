@@ -169,7 +169,7 @@ public:
     [[nodiscard]] bool has_lost() const { return loss_.lost_pkts() != 0; }
     /// A lost packet that may be retransmitted now.
     [[nodiscard]] std::optional<Seqno> next_to_resend() {
-        if (!has_lost() || !may_fly()) [[likely]] {
+        if (!has_lost() || !may_fly() || doubts_timeout()) [[likely]] {
             return std::nullopt;
         }
         const std::optional<Seqno> seqno = loss_.next_lost(window_);
@@ -303,6 +303,11 @@ private:
         return retain_until_.is_never() ? last_progress_ + give_up_ : retain_until_;
     }
     [[nodiscard]] bool may_fly() const { return open_ && loss_.in_flight_pkts() < congestion_word_.cwnd_pkts; }
+    /// The latest timeout has had its retransmission, and only an ack can say whether more is missing (RFC 5682 §2).
+    [[nodiscard]] bool doubts_timeout() const {
+        return timeout_end_.has_value() && timeout_unanswered_ && resent_since_timeout_ && loss_.in_flight_pkts() > 0 &&
+               !mutated(Mutant::r9_timeout_repeats_many);
+    }
     void fit_queue() {
         queue_pkts_max_ = std::min(send_queue_pkts_, static_cast<std::uint32_t>(window_.capacity() - 1));
     }
@@ -319,9 +324,10 @@ private:
     std::uint32_t apply_sack(Time now, Seqno cum, const AckInfo& ack);
     template <typename Release>
     std::uint32_t pass(Time now, Seqno cum, const std::optional<std::uint32_t>& echo, Release&& release);
-    void after_ack(Time now, Seqno cum, const AckInfo& ack, std::uint32_t newly);
+    void after_ack(Time now, const AckInfo& ack, std::uint32_t newly);
     void detect_losses(Time now);
     [[gnu::noinline]] void follow_tail_probe(Time now, const AckInfo& ack);
+    [[gnu::noinline]] void follow_timeout(Time now, const AckInfo& ack);
     [[nodiscard]] CongestionView congestion_view(Time now) const {
         return {.now = now, .last_sent = last_sent_, .srtt = rtt_.srtt(), .in_flight_pkts = loss_.in_flight_pkts()};
     }
@@ -362,6 +368,8 @@ private:
     bool tail_probe_unanswered_ : 1 = false;  ///< valid while tail_probe_end_ is set
     bool tail_probe_was_early_ : 1 = false;   ///< the same
     bool is_on_log_ : 1 = false;
+    bool timeout_unanswered_ : 1 = false;  ///< nothing has been newly acknowledged since; valid with timeout_end_
+    bool resent_since_timeout_ : 1 = false;
     std::uint32_t conn_id_ = 0;
     std::uint32_t window_probe_backoff_ = 0;
     std::uint32_t given_up_seqno_ = 0;  ///< snd_una before given_up_first_, as on the wire; cold, but fills padding
@@ -420,7 +428,7 @@ SendStream::AckResult SendStream::on_ack(Time now, const AckInfo& ack, Release&&
     if (advanced || ack.window_pkts == 0 || !is_stuck() || mutated(Mutant::r9_any_ack_is_progress)) [[likely]] {
         last_progress_ = now;
     }
-    after_ack(now, cum, ack, newly);
+    after_ack(now, ack, newly);
     return advanced || newly > 0 ? AckResult::advanced : AckResult::duplicate;
 }
 
@@ -525,7 +533,7 @@ inline void SendStream::on_delivered(Time now, Seqno seqno, SentPacket& packet,
     }
 }
 
-inline void SendStream::after_ack(Time now, Seqno cum, const AckInfo& ack, std::uint32_t newly) {
+inline void SendStream::after_ack(Time now, const AckInfo& ack, std::uint32_t newly) {
     if (newly > 0) {
         const std::optional<Duration> sample = std::exchange(rtt_sample_, std::nullopt);
         if (sample.has_value()) {
@@ -539,9 +547,8 @@ inline void SendStream::after_ack(Time now, Seqno cum, const AckInfo& ack, std::
         if (tail_probe_end_.has_value()) [[unlikely]] {
             follow_tail_probe(now, ack);
         }
-        if (timeout_end_.has_value() && !cum.before(*timeout_end_)) [[unlikely]] {
-            timeout_end_.reset();
-            congestion_word_ = congestion_.on_recovered(congestion_view(now));
+        if (timeout_end_.has_value()) [[unlikely]] {
+            follow_timeout(now, ack);
         }
     }
     if (ack.sack.count() != 0 || sacked_pkts_ > 0 || loss_.resent_delivered() || !loss_.reorder_deadline().is_never())

@@ -118,7 +118,8 @@ struct Inspector {
         hash.add(send.tail_probe_end_.has_value()
                      ? send.tail_probe_end_->value() << 1U | (send.tail_probe_was_early_ ? 1U : 0U)
                      : 0);
-        hash.add(send.timeout_end_.has_value() ? send.timeout_end_->value() : 0);
+        const unsigned doubt = !send.timeout_unanswered_ ? 0U : send.resent_since_timeout_ ? 2U : 1U;
+        hash.add(send.timeout_end_.has_value() ? send.timeout_end_->value() << 2U | doubt : 0);
         if (send.window_probe_backoff_ > 0) {
             hash.add(send.window_probe_backoff_);
             hash.add(send.window_probe_sent_);

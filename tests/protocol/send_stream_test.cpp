@@ -291,6 +291,51 @@ TEST_F(SendStreamTest, AfterATimeoutTheFlightGrowsWithWhatGetsThrough) {
     EXPECT_EQ(send_all(), 64);
 }
 
+// Guards R9.
+TEST_F(SendStreamTest, AFlightThatWasOnlyLateIsInFlightAgainWithItsRetransmissionsInTheirOrder) {
+    const auto ack_late = [&](Time echoed, std::uint64_t count, std::uint64_t held) {
+        std::byte words[wire::sack_bytes(1)];
+        wire::encode_sack(std::span(&held, 1), words);
+        AckInfo info;
+        info.conn_id = send.conn_id();
+        info.cum_ack = Seqno(kFirst + count).wire();
+        info.window_pkts = 64;
+        info.echo = wire_timestamp(echoed);
+        info.sack = wire::SackView(words + wire::kSackFixedBytes, 1);
+        send.on_ack(now, info, [](Packet*) {});
+        send.check_invariants();
+    };
+    open();
+    queue(8);
+    send_all();
+    pass(kRtt);
+    ack(0, 0b111'1100);  // 0, 1 and 2 are missing
+    ASSERT_EQ(send.lost_pkts(), 3U);
+    const Time first_resent_at = now;
+    send.on_resent(now, Seqno(kFirst + 2));
+    pass(Duration::us(1));
+    const Time flight_at = now;
+    send.on_resent(now, Seqno(kFirst + 1));
+    queue(32);
+    ASSERT_EQ(send_all(), 32);
+
+    // The way stands still, and everything times out. Packet 0 leaves only then, behind all others.
+    pass(Duration::ms(10));
+    send.on_deadline(now);
+    ASSERT_EQ(send.lost_pkts(), 35U);
+    ASSERT_EQ(resend_all(), 1);
+    pass(kRtt);
+    ack_late(first_resent_at, 0, 0b111'1110);
+    EXPECT_EQ(resend_all(), 0);
+    EXPECT_EQ(send.in_flight_pkts(), 34U);
+    EXPECT_EQ(send.cwnd_pkts(), 64U);
+
+    // Packets 1 and 8 really are lost, which the next three show. Packet 0 is not, since it was sent after them.
+    ack_late(flight_at, 0, 0b111'0111'1110);
+    EXPECT_EQ(send.packet(Seqno(kFirst)).state, SentPacket::State::in_flight);
+    EXPECT_EQ(resend_all(), 2);
+}
+
 TEST_F(SendStreamTest, AClosedWindowIsProbedEverLessOftenUntilItOpens) {
     open(2);
     send.sample_rtt(kRtt);
