@@ -22,7 +22,7 @@ dataplane_lib = static_library('bowline-dataplane',
   cpp_args: dataplane_args + isa_args,
   override_options: batched,
   implicit_include_directories: false,
-  dependencies: protocol)
+  dependencies: [os_dep, protocol])
 dataplane_dep = declare_dependency(link_with: dataplane_lib, dependencies: [os_dep, protocol])
 
 subdir('capture')

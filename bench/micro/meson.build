@@ -2,6 +2,7 @@ benchmark_dep = dependency('benchmark', required: get_option('tests'))
 if benchmark_dep.found()
   micro_bench = executable('micro-bench',
     files(
+      'cipher.cpp',
       'crossing.cpp',
       'deadlines.cpp',
       'main.cpp',

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "dataplane/worker/pause_guard.hpp"
+#include "os/library_twin.hpp"
 #include "protocol/mutant.hpp"
 #include "protocol/security/aes_gcm.hpp"
 #include "protocol/security/replay_window.hpp"
@@ -94,11 +95,10 @@ public:
     void protect(Session& session, std::span<const std::byte> packet, std::byte* out) const {
         namespace wire = protocol::wire;
         const std::size_t clear = clear_bytes(packet.size());
-        if (out != packet.data()) {
-            // Two calls, so that the one of constant length is inlined.
-            encrypts_ ? std::memcpy(out, packet.data(), wire::kHeaderBytes) : std::memcpy(out, packet.data(), clear);
+        wire::copy_header_as(encrypts_ ? wire::kMagicSealed : wire::kMagicAuthenticated, packet.data(), out);
+        if (!encrypts_ && out != packet.data()) {
+            std::memcpy(out + wire::kHeaderBytes, packet.data() + wire::kHeaderBytes, clear - wire::kHeaderBytes);
         }
-        wire::store_u8(out, encrypts_ ? wire::kMagicSealed : wire::kMagicAuthenticated);
         std::byte* const nonce = out + packet.size();
         session.next.store(nonce);
         ++session.next.counter;
@@ -123,7 +123,7 @@ public:
             return Opened::forged;
         }
         session.window.accept(counter);
-        wire::store_u8(packet.data(), wire::kMagicVersion);
+        wire::restore_magic(packet.data());
         return Opened::yes;
     }
 
@@ -143,6 +143,8 @@ private:
         return {packet + skipped, clear - skipped};
     }
 
+    /// libipsec-mb resets a global error code in every call, so each worker but the first calls a twin of it.
+    os::LibraryTwin library_;
     protocol::AesGcm cipher_;
     bool encrypts_;
     std::uint64_t rekey_bytes_;

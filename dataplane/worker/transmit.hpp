@@ -318,17 +318,21 @@ bool Worker<P>::finish_as(const Finish& finish, Peer& peer, Packet* packet, std:
     const auto header_bytes = static_cast<std::size_t>(port_.payload(packet) - bowline);
     const auto before = static_cast<std::uint32_t>(peer.headers.size() + header_bytes);
     const auto after = static_cast<std::uint32_t>(bowline_bytes - header_bytes);
-    peer.headers.write(bowline, bowline_bytes);
     if (finish.no_checksum || (peer.headers.stays_on_host() && finish.is_final)) [[likely]] {
+        peer.headers.write(bowline, bowline_bytes);
         port_.seal(packet, before, after);
-    } else if (finish.device_checksum) {
+        return true;
+    }
+    if (!finish.device_checksum && !finish.is_final) {
+        return false;
+    }
+    peer.headers.write(bowline, bowline_bytes);
+    if (finish.device_checksum) {
         peer.headers.fill_pseudo_header_sum(bowline, bowline_bytes);
         port_.seal_with_checksum(packet, before, after);
-    } else if (finish.is_final) {
+    } else {
         peer.headers.fill_udp_checksum(bowline, bowline_bytes);
         port_.seal(packet, before, after);
-    } else {
-        return false;
     }
     return true;
 }

@@ -2,7 +2,10 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <cstring>
 #include <span>
+
+#include <emmintrin.h>
 
 #include "protocol/security/session.hpp"
 #include "protocol/wire/bytes.hpp"
@@ -42,6 +45,36 @@ struct Nonce {
     SessionName session;        ///< the receiver's
     std::uint64_t counter = 0;  ///< 48 bits
 };
+
+// A load that spans several recent stores waits until they have reached the cache. So these two read a header in the
+// pieces in which it was written, and write it in those in which it will be read.
+
+/// Copies a header for the cipher, with another first byte. `to` may be `from`.
+inline void copy_header_as(std::uint8_t magic, const std::byte* from, std::byte* to) {
+    static_assert(kHeaderBytes == 36);
+    const auto apart = [](std::uint32_t word) {
+        __m128i lane = _mm_cvtsi32_si128(static_cast<int>(word));
+        asm("" : "+x"(lane));  // or the compiler joins the loads
+        return lane;
+    };
+    const auto copy_block = [&](std::size_t at, std::uint32_t first) {
+        const __m128i block =
+            _mm_unpacklo_epi64(_mm_unpacklo_epi32(apart(first), apart(load_le32(from + at + 4))),
+                               _mm_unpacklo_epi32(apart(load_le32(from + at + 8)), apart(load_le32(from + at + 12))));
+        std::memcpy(to + at, &block, sizeof block);
+    };
+    copy_block(0, (load_le32(from) & ~0xFFU) | magic);
+    copy_block(16, load_le32(from + 16));
+    std::uint32_t flags = load_le16(from + offset::kFlags);
+    asm("" : "+r"(flags));
+    store_le32(to + offset::kWindow, load_le16(from + offset::kWindow) | flags << 16U);
+}
+/// Gives an opened envelope the first byte of a plain packet.
+inline void restore_magic(std::byte* packet) {
+    std::uint64_t word = load_le64(packet);
+    asm("" : "+r"(word));  // or the compiler writes one byte
+    store_le64(packet, (word & ~std::uint64_t{0xFF}) | kMagicVersion);
+}
 
 /// Whether a UDP payload has the shape of a protected packet.
 [[nodiscard]] inline bool is_envelope(std::span<const std::byte> payload) {

@@ -1,11 +1,13 @@
 // Runs two workers without a device, for instructions_test.py to count.
-// Usage: instructions round-trip[-ipv6]|many-peers|flood[-ipv6] MESSAGES
+// Usage: instructions round-trip[-ipv6|-sealed]|many-peers|flood[-ipv6] MESSAGES
 #include <cstdlib>
 #include <memory>
 #include <string_view>
 #include <vector>
 
 #include "bench/micro/worker_pair.hpp"
+#include "dataplane/worker/key_table.hpp"
+#include "protocol/security/session.hpp"
 
 namespace bowline::bench {
 namespace {
@@ -64,8 +66,11 @@ int main(int argc, char** argv) {
     const std::vector<std::byte> message(size);
     const std::size_t count = std::strtoul(argv[2], nullptr, 10);
     const std::string_view pattern = argv[1];
-    const auto pair = std::make_unique<bench::WorkerPair>(pattern == "many-peers" ? bench::kManyPeers : 1,
-                                                          pattern.ends_with("-ipv6"));
+    using bowline::protocol::Security;
+    const auto pair = std::make_unique<bench::WorkerPair>(
+        pattern == "many-peers" ? bench::kManyPeers : 1, pattern.ends_with("-ipv6"),
+        pattern.ends_with("-sealed") ? Security::sealed : Security::none,
+        pattern.ends_with("-sealed") ? bowline::dataplane::make_key_table : nullptr);
     const auto run = pattern.starts_with("flood") ? bench::flood
                      : pattern == "many-peers"    ? bench::many_peers
                                                   : bench::round_trips;

@@ -12,6 +12,7 @@ MICRO_BENCH = ""
 # Listed explicitly to catch a benchmark that drops out of the build.
 MECHANISMS = ["ack_build", "deadlines_expire", "deadlines_move_away", "packing", "receive_stream", "receive_window",
               "sack_apply", "send_stream", "send_window_push_send_pass", "spsc_push_pop", "wire_decode_ack",
+              "security_over_cipher", "security_beside_a_worker",
               "wire_decode_data", "wire_encode_header", "share_hop", "worker_flood", "worker_ping_pong"]
 
 
