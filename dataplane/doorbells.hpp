@@ -16,8 +16,8 @@ namespace bowline::dataplane {
 /// reads one word per 4,096 peers.
 ///
 /// Writes made before ring() are visible to the thread that answers. A bell rung while it is being answered rings
-/// again.
-class Doorbells {
+/// again. All sides read the object itself, so it shares no cache line with its owner's fields.
+class alignas(kCacheLine) Doorbells {
 public:
     explicit Doorbells(std::size_t peers)
         : words_((peers + 63) / 64),

@@ -107,6 +107,11 @@ public:
         } while (++position != consumed);
         return true;
     }
+    /// Call while idle. Some processors hand a written line over to the core that polls it, and the next packet in
+    /// either direction would wait for this one to come back.
+    void keep_at_hand() const { __builtin_prefetch(&published_); }
+    /// Call a moment before publishing: takes the index from the core that polls it.
+    void prefetch_index() const { prefetch_for_writing(&published_); }
     /// Takes back from the consumer's core what the next packet is likely to be written to: its slot, and the start of
     /// the buffer that is reclaimed last. Call before reclaim(), if that has anything to do.
     void prefetch_next(std::uint64_t consumed) const {

@@ -125,7 +125,6 @@ public:
                     return false;
                 }
                 reader.prefetch();
-                lines_[index].peer->inbox->ring().prefetch_room();  // for the reply
                 return true;
             },
             [this](PeerIndex index) { note_ready(index); });

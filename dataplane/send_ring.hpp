@@ -9,7 +9,6 @@
 #include <utility>
 
 #include "dataplane/large_buffer.hpp"
-#include "dataplane/prefetch_for_writing.hpp"
 #include "dataplane/spsc_ring.hpp"
 #include "protocol/check.hpp"
 
@@ -21,51 +20,49 @@ namespace bowline::dataplane {
 ///
 /// A record may also be a marker for a message stored elsewhere: in a separate buffer if it is too large for the ring,
 /// or in its outgoing packet.
+///
+/// The producer never reads the line that the consumer polls: some processors hand a written line over to its reader,
+/// and the writer would wait for it once to read and again to write.
 class SendRing {
 public:
     /// `bytes`: address space to reserve, a power of two. Memory is committed only as messages back up; without a
     /// backlog, writing restarts at the first page.
     explicit SendRing(std::size_t bytes)
-        : buffer_(bytes), storage_(buffer_.bytes().data()), bytes_(bytes), mask_(bytes - 1) {
+        : buffer_(bytes), producer_{.space = {buffer_.bytes().data(), bytes - 1}}, consumer_{.space = producer_.space} {
         BOWLINE_CHECK(std::has_single_bit(bytes));
     }
     /// False if reserving address space failed.
-    [[nodiscard]] bool is_usable() const { return storage_ != nullptr; }
+    [[nodiscard]] bool is_usable() const { return producer_.space.storage != nullptr; }
 
     /// The longest message that fits, in bytes.
-    [[nodiscard]] std::size_t message_max() const { return bytes_ / 4; }
+    [[nodiscard]] std::size_t message_max() const { return producer_.space.bytes() / 4; }
 
     // — producer —
 
     /// Claims room for a message, or returns nullptr if there is none. One claim at a time, dropped unless committed.
     [[nodiscard]] std::byte* try_claim(std::size_t size) {
         BOWLINE_DCHECK(size <= message_max());
+        const Space space = producer_.space;
         const std::uint64_t need = record_bytes(size);
-        const std::uint64_t head = producer_.head.load(std::memory_order_relaxed);
-        std::uint64_t at = (head + producer_.shift) & mask_;
+        const std::uint64_t head = producer_.head;
+        std::uint64_t at = (head + producer_.shift) & space.mask;
         if ((at - 1) / kPageBytes != (at + need - 1) / kPageBytes) [[unlikely]] {  // into the next page
             producer_.tail_seen = consumer_.tail.load(std::memory_order_acquire);
             if (producer_.tail_seen == head) {  // empty: the consumer sees the shift with the next head
-                producer_.shift = 0 - head;
+                shift_ = producer_.shift = 0 - head;
                 at = 0;
             }
         }
-        const std::uint64_t to_end = bytes_ - at;
+        const std::uint64_t to_end = space.bytes() - at;
         const std::uint64_t skip = to_end < need ? to_end : 0;
-        if (head + skip + need - producer_.tail_seen > bytes_) {
+        if (head + skip + need - producer_.tail_seen > space.bytes()) {
             producer_.tail_seen = consumer_.tail.load(std::memory_order_acquire);
-            if (head + skip + need - producer_.tail_seen > bytes_) {
+            if (head + skip + need - producer_.tail_seen > space.bytes()) {
                 return nullptr;
             }
         }
         producer_.skip = skip;
-        return &storage_[(skip == 0 ? at : 0) + kLengthBytes];
-    }
-    /// Takes the lines of the next short record from the consumer's core, which read them last.
-    void prefetch_room() const {
-        const std::uint64_t at = producer_.head.load(std::memory_order_relaxed) + producer_.shift;
-        prefetch_for_writing(&storage_[at & mask_]);
-        prefetch_for_writing(&storage_[(at + kCacheLine) & mask_]);
+        return &space.storage[(skip == 0 ? at : 0) + kLengthBytes];
     }
     void commit(std::size_t size) { publish(static_cast<std::uint32_t>(size), size); }
     /// Commits the claimed record (size 0) as a marker for the message in the large buffer.
@@ -85,23 +82,23 @@ public:
     [[nodiscard]] bool front(Record& record) {
         const std::uint64_t tail = consumer_.tail.load(std::memory_order_relaxed);
         if (tail == consumer_.head_seen) {
-            consumer_.head_seen = producer_.head.load(std::memory_order_acquire);
+            consumer_.head_seen = head_.load(std::memory_order_acquire);
             if (tail == consumer_.head_seen) {
                 return false;
             }
-            consumer_.shift = producer_.shift;
+            consumer_.shift = shift_;
         }
-        std::uint64_t at = (tail + consumer_.shift) & mask_;
+        std::uint64_t at = (tail + consumer_.shift) & consumer_.space.mask;
         std::uint32_t length = load(at);
         if (length == kSkip) {
-            consumer_.tail.store(tail + bytes_ - at, std::memory_order_release);
+            consumer_.tail.store(tail + consumer_.space.bytes() - at, std::memory_order_release);
             at = 0;
             length = load(at);
         }
         record.large = length == kLarge;
         record.in_packet = !record.large && (length & kInPacket) != 0;
         record.size = record.large ? 0 : length & ~kInPacket;
-        record.bytes = &storage_[at + kLengthBytes];
+        record.bytes = &consumer_.space.storage[at + kLengthBytes];
         return true;
     }
     void pop(const Record& record) {
@@ -113,16 +110,17 @@ public:
     [[nodiscard]] std::uint64_t seen() const { return consumer_.head_seen; }
     [[nodiscard]] std::uint64_t taken() const { return consumer_.tail.load(std::memory_order_relaxed); }
 
-    /// Prefetches the oldest message, reported by has_news() and just written by another core.
-    void prefetch_front() const {
-        const std::byte* const record =
-            &storage_[(consumer_.tail.load(std::memory_order_relaxed) + producer_.shift) & mask_];
-        __builtin_prefetch(record);
-        __builtin_prefetch(record + kCacheLine);
+    /// Whether there is a message. Also polls where it will lie, so that a short one comes from the producer's core
+    /// together with the head, not after it.
+    [[nodiscard]] bool poll() const {
+        const std::uint64_t tail = consumer_.tail.load(std::memory_order_relaxed);
+        __builtin_prefetch(consumer_.space.at(tail + consumer_.shift));
+        __builtin_prefetch(consumer_.space.at(tail + consumer_.shift + kCacheLine));
+        return head_.load(std::memory_order_acquire) != tail;
     }
 
     [[nodiscard]] bool empty() const {
-        return producer_.head.load(std::memory_order_acquire) == consumer_.tail.load(std::memory_order_acquire);
+        return head_.load(std::memory_order_acquire) == consumer_.tail.load(std::memory_order_acquire);
     }
 
 private:
@@ -136,36 +134,48 @@ private:
     static std::uint64_t record_bytes(std::size_t size) { return (kLengthBytes + size + 7) & ~std::uint64_t{7}; }
     [[nodiscard]] std::uint32_t load(std::uint64_t at) const {
         std::uint32_t length = 0;
-        std::memcpy(&length, &storage_[at], kLengthBytes);
+        std::memcpy(&length, &consumer_.space.storage[at], kLengthBytes);
         return length;
     }
     void publish(std::uint32_t length, std::size_t size) {
-        const std::uint64_t head = producer_.head.load(std::memory_order_relaxed);
-        std::uint64_t at = (head + producer_.shift) & mask_;
+        const Space space = producer_.space;
+        std::byte* at = space.at(producer_.head + producer_.shift);
         if (producer_.skip != 0) {
-            std::memcpy(&storage_[at], &kSkip, kLengthBytes);
-            at = 0;
+            std::memcpy(at, &kSkip, kLengthBytes);
+            at = space.storage;
         }
-        std::memcpy(&storage_[at], &length, kLengthBytes);
-        producer_.head.store(head + std::exchange(producer_.skip, 0) + record_bytes(size), std::memory_order_release);
+        std::memcpy(at, &length, kLengthBytes);
+        producer_.head += std::exchange(producer_.skip, 0) + record_bytes(size);
+        head_.store(producer_.head, std::memory_order_release);
     }
 
+    /// Each side has a copy.
+    struct Space {
+        std::byte* storage;
+        std::uint64_t mask;
+
+        [[nodiscard]] std::uint64_t bytes() const { return mask + 1; }
+        [[nodiscard]] std::byte* at(std::uint64_t offset) const { return &storage[offset & mask]; }
+    };
     struct alignas(kCacheLine) Producer {
-        std::atomic<std::uint64_t> head{0};
+        Space space;
+        std::uint64_t head = 0;
         std::uint64_t tail_seen = 0;
         std::uint64_t skip = 0;
         std::uint64_t shift = 0;  ///< maps a position to its ring offset; changes only while empty
     };
     struct alignas(kCacheLine) Consumer {
+        Space space;
         std::atomic<std::uint64_t> tail{0};
         std::uint64_t head_seen = 0;
         std::uint64_t shift = 0;
     };
 
+    // The producer's head and shift, for the consumer.
+    std::atomic<std::uint64_t> head_{0};
+    std::uint64_t shift_ = 0;
     LargeBuffer buffer_;
-    std::byte* storage_;
-    std::size_t bytes_;
-    std::uint64_t mask_;
+
     Producer producer_;
     Consumer consumer_;
 };

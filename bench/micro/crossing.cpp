@@ -37,6 +37,12 @@ double time_of(Trip&& trip) {
     return std::chrono::duration<double, std::nano>(std::chrono::steady_clock::now() - start).count() / kTrips;
 }
 
+/// Keeps what one thread uses off the cache lines of its neighbours on the stack, as it is in an engine.
+template <typename T>
+struct alignas(2 * dataplane::kCacheLine) Apart : T {
+    using T::T;
+};
+
 /// Round trip to another thread through bare send rings.
 double raw_crossings() {
     dataplane::SendRing there(1U << 18U);
@@ -46,7 +52,7 @@ double raw_crossings() {
         ring.commit(kMessage);
     };
     const OtherCpu other([&, message = std::array<std::byte, kMessage>()]() mutable {
-        if (dataplane::SendRing::Record record; there.front(record)) {
+        if (dataplane::SendRing::Record record; there.poll() && there.front(record)) {
             std::memcpy(message.data(), record.bytes, kMessage);
             there.pop(record);
             pass(back, message.data());
@@ -56,7 +62,7 @@ double raw_crossings() {
     return time_of([&] {
         pass(there, message.data());
         dataplane::SendRing::Record record;
-        while (!back.front(record)) {
+        while (!back.poll() || !back.front(record)) {
         }
         std::memcpy(message.data(), record.bytes, kMessage);
         back.pop(record);
@@ -89,14 +95,14 @@ double inline_trip() {
 
 /// Round trip with the application on its own thread. The worker's thread also runs the other node.
 double dedicated_trip() {
-    WorkerPair pair;
+    Apart<WorkerPair> pair;
     pair.set_wire_delay(kWireDelay);
     dataplane::Worker<BenchPort>& worker = pair.worker(0);
     static_cast<void>(worker.open_inboxes(1U << 18U));
-    Doorbells to_worker(worker.peer_count());
-    Doorbells to_application(worker.peer_count());
+    Apart<Doorbells> to_worker(worker.peer_count());
+    Apart<Doorbells> to_application(worker.peer_count());
     RemoteApplication application({{&worker.peer(0), &to_worker}, {&worker.peer(1), &to_worker}}, to_application);
-    DoorbellListener listener;
+    Apart<DoorbellListener> listener;
     const OtherCpu other([&, now = pair.tick()]() mutable {
         worker.receive(now);
         listener.turn(

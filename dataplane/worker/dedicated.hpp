@@ -8,6 +8,7 @@ namespace bowline::dataplane {
 template <Port P>
 bool Worker<P>::open_inboxes(std::size_t bytes) {
     has_application_thread_ = true;
+    lone_burst_ = SIZE_MAX;
     for (Peer* const peer : own_peers_) {
         peer->handled_report.watch();
         peer->inbox = std::make_unique<Inbox>(bytes, config_.settings.message_max,
@@ -17,6 +18,13 @@ bool Worker<P>::open_inboxes(std::size_t bytes) {
         }
     }
     return true;
+}
+
+template <Port P>
+bool Worker<P>::has_news(PeerIndex index) const {
+    const Peer& peer = *peers_[index];
+    peer.ring.keep_at_hand();
+    return peer.inbox->ring().poll();
 }
 
 template <Port P>
@@ -108,8 +116,10 @@ void Worker<P>::take_inbox(protocol::Time now, Peer& peer) {
             return;
         }
         std::uint64_t number = 0;
-        if (record.in_packet ? !take_filled(now, peer, record.size)
-                             : offer_now(peer, now, record.bytes, record.size, number) != Offer::accepted) {
+        if (!record.in_packet && record.size < peer.quiet_below && has_room_unchecked(now, peer, record.size)) {
+            peer.append(record.bytes, record.size);
+        } else if (record.in_packet ? !take_filled(now, peer, record.size)
+                                    : offer_now(peer, now, record.bytes, record.size, number) != Offer::accepted) {
             return;
         }
         peer.inbox->ring().pop(record);

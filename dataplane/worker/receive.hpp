@@ -36,7 +36,7 @@ void Worker<P>::receive(protocol::Time now) {
         full_bursts_ = full_burst_turn_ + 1 == counters_.turns ? full_bursts_ + 1 : 1;
         full_burst_turn_ = counters_.turns;
     }
-    if (count == 1) {
+    if (count == lone_burst_) {
         receive_one(now, burst_[0]);
     } else if (count != 0) {
         receive_burst(now, count);
@@ -48,6 +48,9 @@ void Worker<P>::receive(protocol::Time now) {
 
 template <Port P>
 void Worker<P>::receive_burst(protocol::Time now, std::size_t count) {
+    if (has_application_thread_ && expected_.peer != nullptr) {
+        expected_.peer->ring.prefetch_index();  // while the packet is being checked
+    }
     const bool has_many_peers = own_count_ > kPeersInCache;
     for (std::size_t i = 1; i < count; ++i) {
         __builtin_prefetch(port_.rx_frame(burst_[i]).data);

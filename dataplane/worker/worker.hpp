@@ -180,17 +180,10 @@ public:
     /// Gives every peer a send ring of `bytes`. Call before the first turn. Returns false if out of address space.
     [[nodiscard]] bool open_inboxes(std::size_t bytes);
     /// The application has sent to or read from the peer. Call between receive() and send().
-    void on_doorbell(PeerIndex peer);
+    [[gnu::flatten, gnu::noinline]] void on_doorbell(PeerIndex peer);
     /// Whether the peer has application messages that on_doorbell() has not announced, or that are still waiting for
     /// room.
-    [[nodiscard]] bool has_news(PeerIndex peer) const {
-        const SendRing& inbox = peers_[peer]->inbox->ring();
-        if (inbox.empty()) {
-            return false;
-        }
-        inbox.prefetch_front();
-        return true;
-    }
+    [[nodiscard]] bool has_news(PeerIndex peer) const;
     /// Calls `ready(peer)` for each peer with something new to read since the last call.
     template <typename Ready>
     void take_ready(Ready&& ready);
@@ -700,6 +693,8 @@ private:
     PeerList<Peer*> reading_;              ///< peers read in the current batch
     std::array<Packet*, kBurst> burst_{};  ///< fetched, not yet processed
     std::uint16_t burst_count_ = 0;
+    /// A burst of this size skips receive_burst(). None does in dedicated mode, which costs inline mode no second test.
+    std::size_t lone_burst_ = 1;
     std::uint64_t full_burst_turn_ = 0;  ///< the latest turn that fetched a full burst, as in counters_.turns
     std::uint64_t full_bursts_ = 0;      ///< how many turns in a row had done so by then
     TxBatch<P> tx_{port_, counters_};

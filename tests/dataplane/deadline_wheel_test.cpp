@@ -54,6 +54,20 @@ std::vector<PeerIndex> expired(DeadlineWheel& wheel, Time now) {
     return peers;
 }
 
+TEST(DeadlineWheel, AnEntryThatIsNearStaysWhereItIs) {
+    const auto tick = [](std::int64_t n) { return Time::at_ns(n * kTick); };
+    DeadlineWheel wheel(2, tick(0));
+    EXPECT_TRUE(wheel.schedule_unless_near(0, tick(3), tick(3)));
+    EXPECT_FALSE(wheel.schedule_unless_near(1, tick(3), tick(2)));
+    EXPECT_TRUE(wheel.schedule_unless_near(0, tick(9), tick(4)));
+    EXPECT_FALSE(wheel.schedule_unless_near(1, tick(9), tick(2)));
+    EXPECT_EQ(expired(wheel, tick(3)), std::vector<PeerIndex>{0});
+    EXPECT_TRUE(wheel.schedule_unless_near(1, tick(5), tick(6)));
+    EXPECT_EQ(expired(wheel, tick(4)), std::vector<PeerIndex>{});
+    EXPECT_EQ(expired(wheel, tick(5)), std::vector<PeerIndex>{1});
+    EXPECT_EQ(expired(wheel, tick(9)), std::vector<PeerIndex>{});
+}
+
 TEST(DeadlineWheel, HasNothingDueAtFirst) {
     DeadlineWheel wheel(4, Time::at_ns(77));
     EXPECT_TRUE(wheel.next().is_never());

@@ -30,7 +30,9 @@ TEST(SendRing, GivesBackMessagesOfEverySizeInOrder) {
     SendRing::Record record;
     EXPECT_FALSE(ring.front(record));
     for (std::size_t size = 0; size <= ring.message_max(); ++size) {
+        ASSERT_FALSE(ring.poll());
         ASSERT_TRUE(push(ring, size, size));
+        ASSERT_TRUE(ring.poll());
         ASSERT_TRUE(ring.front(record));
         ASSERT_EQ(record.size, size);
         ASSERT_FALSE(record.large);
