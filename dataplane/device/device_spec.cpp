@@ -200,6 +200,10 @@ Result<void> check_target(DeviceSpec& spec, const Prefix& prefix) {
             if (!is_interface_name(spec.target)) {
                 return wrong(spec.text, expected + " (1 to 15 characters), not '" + spec.target + "'");
             }
+            if (const std::string* const mode = spec.option("xdp_mode");
+                spec.kind == DeviceKind::af_xdp && mode != nullptr && *mode != "native" && *mode != "generic") {
+                return wrong(spec.text, "xdp_mode is 'native' or 'generic', not '" + *mode + "'");
+            }
             return check_separators(spec);
     }
 }
@@ -232,6 +236,17 @@ void add_af_packet_defaults(std::vector<std::pair<std::string, std::string>>& ar
     add_default(args, "framecnt", std::to_string(frames));
     add_default(args, "qpairs", std::to_string(needs.queue_pairs));
     add_default(args, "qdisc_bypass", "1");
+}
+
+void add_af_xdp_defaults(std::vector<std::pair<std::string, std::string>>& args, const DriverNeeds& needs) {
+    std::erase_if(args, [](const auto& arg) { return arg.first == "xdp_mode"; });
+    if (needs.queue_pairs > 1) {
+        add_default(args, "queue_count", std::to_string(needs.queue_pairs));
+    }
+    if (needs.on_veth) {
+        // The sender's CPU fills our ring, so the driver's system call in every idle poll would fetch nothing.
+        add_default(args, "busy_budget", "0");
+    }
 }
 
 }  // namespace
@@ -321,8 +336,8 @@ std::string DeviceSpec::driver_args(const DriverNeeds& needs) const {
         if (!needs.mac.empty()) {
             add_default(args, "mac", needs.mac);
         }
-    } else if (kind == DeviceKind::af_xdp && needs.queue_pairs > 1) {
-        add_default(args, "queue_count", std::to_string(needs.queue_pairs));
+    } else if (kind == DeviceKind::af_xdp) {
+        add_af_xdp_defaults(args, needs);
     } else if (kind == DeviceKind::null && options.empty()) {
         add_default(args, "no-rx", "1");  // otherwise the driver generates zero-filled packets on every poll
     }

@@ -27,6 +27,7 @@ struct DriverNeeds {
     std::uint16_t descriptors = 2048;       ///< per ring, a power of two
     MemifRole role = MemifRole::automatic;  ///< the resolved role, if the specification leaves it open
     std::string mac;                        ///< for a memif or a tap, which has none; empty: the driver draws one
+    bool on_veth = false;                   ///< for af_xdp
 };
 
 /// A parsed device specification. A plain value that does not need DPDK.
@@ -60,6 +61,11 @@ struct DeviceSpec {
         const std::string* const zero_copy = option("zero-copy");
         return kind == DeviceKind::af_packet || kind == DeviceKind::pcap || kind == DeviceKind::tap ||
                kind == DeviceKind::null || (kind == DeviceKind::memif && (zero_copy == nullptr || *zero_copy != "yes"));
+    }
+    /// True for `af_xdp:IFACE,xdp_mode=generic`. That option is ours; the driver does not see it.
+    [[nodiscard]] bool wants_generic_xdp() const {
+        const std::string* const mode = option("xdp_mode");
+        return kind == DeviceKind::af_xdp && mode != nullptr && *mode == "generic";
     }
     /// True when EAL must scan the PCI bus.
     [[nodiscard]] bool on_pci() const { return kind == DeviceKind::pci || kind == DeviceKind::mac; }

@@ -160,8 +160,8 @@ Result<void> DriverPort::try_open() {
         interface.emplace(spec);
     }
     Result<void> done;
-    for (const auto step : {&DriverPort::check, &DriverPort::find_port, &DriverPort::configure, &DriverPort::start,
-                            &DriverPort::identify}) {
+    for (const auto step : {&DriverPort::check, &DriverPort::find_port, &DriverPort::configure,
+                            &DriverPort::set_xdp_mode, &DriverPort::start, &DriverPort::identify}) {
         if (done) {
             done = (this->*step)();
         }
@@ -191,6 +191,7 @@ void DriverPort::close() {
     isolation_.reset();
     own_queues_.reset();
     events.reset();
+    generic_xdp_.reset();
     if (!gates.empty()) {
         gates.front()->packet_socket = -1;
     }
@@ -291,6 +292,11 @@ Result<void> DriverPort::create_vdev() {
     needs.descriptors = std::bit_floor(std::max(options.rx_descriptors, options.tx_descriptors));
     needs.role = info.memif_role;
     needs.mac = mac_;
+    needs.on_veth = spec.kind == DeviceKind::af_xdp && is_veth(spec.target);
+    if (spec.wants_generic_xdp() && !needs.on_veth) {
+        return failed("xdp_mode=generic is for a veth, which '" + spec.target + "' is not: leave it out",
+                      Error::Kind::configuration);
+    }
     if (spec.kind == DeviceKind::af_packet) {
         // The rings are locked in memory, and with jumbo frames they outgrow the usual limit.
         const std::uint64_t each = std::uint64_t{2} * needs.queue_pairs * af_packet_slot_bytes(spec, needs.frame_bytes);
@@ -400,6 +406,17 @@ Result<void> DriverPort::find_port() {
         default:
             return create_vdev();
     }
+}
+
+Result<void> DriverPort::set_xdp_mode() {
+    if (spec.wants_generic_xdp()) {
+        Result<GenericXdp> moved = GenericXdp::move_program(spec.target);
+        if (!moved) {
+            return failed(moved.error().message + "; leave out xdp_mode=generic");
+        }
+        generic_xdp_.emplace(std::move(*moved));
+    }
+    return {};
 }
 
 /// After the start, which sets a tap's address again.

@@ -13,6 +13,7 @@
 #include "dataplane/dpdk/cards/rx_timestamps.hpp"
 #include "dataplane/dpdk/device.hpp"
 #include "dataplane/dpdk/eal/eal.hpp"
+#include "dataplane/dpdk/kernel/generic_xdp.hpp"
 #include "dataplane/dpdk/kernel/interface_watch.hpp"
 #include "dataplane/dpdk/kernel/kernel_socket.hpp"
 #include "dataplane/dpdk/memif/memif_link.hpp"
@@ -76,6 +77,7 @@ private:
     Result<void> configure();
     Result<void> make_pool();
     Result<void> make_queues(const rte_eth_dev_info& dev, const rte_eth_conf& conf);
+    Result<void> set_xdp_mode();
     Result<void> identify();
     Result<void> start();
     void hook_tap();
@@ -100,6 +102,7 @@ private:
     std::optional<TapHooks> tap_hooks_;  ///< after `hooks_`, so that the tap sees what those have done
 
     RingEnd ring_;
+    std::optional<GenericXdp> generic_xdp_;
     std::optional<KernelSocket> multicast_socket_;  ///< keeps a kernel interface in our multicast groups
     std::string vdev_name_;                         ///< the vdev we created; empty: none
     std::string mac_;                               ///< for a device that has none of its own

@@ -40,10 +40,10 @@ end_stream() {
     same_file "$work/sent" "$work/b.out"
 }
 
-# recreated KIND MODE [WORKERS]
+# recreated KIND MODE [WORKERS [OPTIONS_OF_A]]
 recreated() {
     cable 1500 500
-    begin_stream "$1:if_a" "$1:if_b" -o "mode=$2" -o "workers=${3:-1}" --peer absent=10.77.0.3
+    begin_stream "$1:if_a${4:-}" "$1:if_b" -o "mode=$2" -o "workers=${3:-1}" --peer absent=10.77.0.3
     flows
     ip link del if_a
     await_text a "interface 'if_a' is gone"
@@ -140,6 +140,7 @@ memif_folder_removed() {
     rm -r "$work"/{folder,removed}
 }
 
-cases=('recreated af_packet inline' 'recreated af_packet dedicated 2' 'recreated af_xdp dedicated' 'recreated pcap inline'
+cases=('recreated af_packet inline' 'recreated af_packet dedicated 2' 'recreated af_xdp dedicated 1 ,xdp_mode=generic'
+    'recreated pcap inline'
     xdp_keeps_its_packets new_mac_and_small_mtu 'tap_deleted dedicated' tap_down 'memif_folder_removed inline')
 run_cases "$@"

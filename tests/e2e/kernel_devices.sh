@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Devices on kernel interfaces: jumbo frames, fanout groups, and an interface that stops sending.
+# Devices on kernel interfaces: jumbo frames, fanout groups, XDP's modes, and an interface that stops sending.
 source "$(dirname "$0")/lib.sh"
 source "$(dirname "$0")/nodes.sh"
 source "$(dirname "$0")/device_cases.sh"
@@ -80,7 +80,30 @@ interface_stops_sending() {
     ip link del if_a
 }
 
-cases=('jumbo af_packet 1960 1960 1960' 'jumbo af_packet 9216 9216 9216' jumbo_with_little_locked_memory
+xdp_on() { ip link show "$1" | grep -o 'xdp[a-z]*' | head -1 || true; }
+has_no_xdp() { [[ -z $(xdp_on "$1") ]]; }
+
+# The program runs in the mode that was asked for, and is gone after the node, however that ends.
+generic_xdp() {
+    cable
+    start b on af_xdp:if_b,xdp_mode=generic b node
+    await_node b
+    [[ $(xdp_on if_b) == xdpgeneric ]] || fail "the mode is '$(xdp_on if_b)'"
+    kill_hard b
+    wait_for 20 "the program to go" has_no_xdp if_b
+    ip link del if_a
+    cable
+    start b on af_xdp:if_b,xdp_mode=generic b cat --from a
+    input=$work/file start a on af_xdp:if_a,xdp_mode=generic a cat --to b
+    finish_ok a 30
+    finish_ok b 10
+    same_file "$work/file" "$work/b.out"
+    has_no_xdp if_a || fail "the program is left: $(ip link show if_a)"
+    ip link del if_a
+    ends_with 2 'is for a veth' on af_xdp:lo,xdp_mode=generic a node
+}
+
+cases=(generic_xdp 'jumbo af_packet 1960 1960 1960' 'jumbo af_packet 9216 9216 9216' jumbo_with_little_locked_memory
     'jumbo af_xdp 3450 9000 3438 cannot.carry.mtu' 'jumbo af_xdp 9000 9000 9000 af_packet.instead'
     'jumbo af_packet 4000 auto 4000' 'jumbo pcap 9000 9000 9000' 'jumbo tap - 9000 1500 cannot.carry.mtu' same_pid fanout_id_taken
     'interface_stops_sending af_packet:if_a,qdisc_bypass=0,framecnt=128' 'interface_stops_sending pcap:if_a,phy_mac=1')

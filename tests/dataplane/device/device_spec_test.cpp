@@ -38,6 +38,19 @@ TEST(DeviceSpec, DriversThatMustBeToldMakeAQueuePairForEachWorker) {
     EXPECT_EQ(parsed("af_xdp:veth0").driver_args(DriverNeeds{}), "iface=veth0");
 }
 
+TEST(DeviceSpec, AfXdpDoesNotBusyPollAVethAndKeepsItsModeFromTheDriver) {
+    DriverNeeds veth;
+    veth.on_veth = true;
+    EXPECT_EQ(parsed("af_xdp:v,xdp_mode=generic").driver_args(veth), "iface=v,busy_budget=0");
+    EXPECT_EQ(parsed("af_xdp:v,busy_budget=8").driver_args(veth), "iface=v,busy_budget=8");
+    EXPECT_TRUE(parsed("af_xdp:v,xdp_mode=generic").wants_generic_xdp());
+    EXPECT_FALSE(parsed("af_xdp:v,xdp_mode=native").wants_generic_xdp());
+    EXPECT_FALSE(parsed("af_xdp:v").wants_generic_xdp());
+    const Result<DeviceSpec> wrong = parse_device_spec("af_xdp:v,xdp_mode=skb");
+    ASSERT_FALSE(wrong);
+    EXPECT_NE(wrong.error().message.find("'native' or 'generic', not 'skb'"), std::string::npos);
+}
+
 TEST(DeviceSpec, AUsersOptionsWinAndTheOthersFitThem) {
     const DeviceSpec spec = parsed("af_packet:veth0,framesz=4096,blocksz=4096,qdisc_bypass=0");
     EXPECT_EQ(spec.driver_args(DriverNeeds{}),
