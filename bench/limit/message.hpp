@@ -48,6 +48,11 @@ inline constexpr std::uint32_t kMagic = 0x1317'ECB1;
     return differs == 0;
 }
 
+/// Of the last, partial word. A call of the C library for so little would be a cache miss of a rare message.
+inline std::byte tail_byte(std::uint64_t number, std::size_t at) {
+    return static_cast<std::byte>(number >> (at % sizeof(number) * 8));
+}
+
 inline void write_message(std::byte* message, std::uint32_t bytes, MessageKind kind, std::uint64_t number) {
     using namespace message_layout;
     const std::uint64_t head = kMagic | std::uint64_t{static_cast<std::uint8_t>(kind)} << 32U;
@@ -55,8 +60,9 @@ inline void write_message(std::byte* message, std::uint32_t bytes, MessageKind k
     std::memcpy(message + kNumber, &number, sizeof(number));
     const std::size_t words = (bytes - kFill) / sizeof(number);
     fill_words(message + kFill, words, number);
-    const std::size_t at = kFill + words * sizeof(number);
-    std::memcpy(message + at, &number, bytes - at);
+    for (std::size_t at = kFill + words * sizeof(number); at < bytes; ++at) {
+        message[at] = tail_byte(number, at);
+    }
 }
 
 inline MessageKind kind_of(const std::byte* message, std::uint32_t bytes) {
@@ -76,8 +82,11 @@ inline bool read_message(const std::byte* message, std::uint32_t bytes, MessageK
     }
     std::memcpy(&number, message + kNumber, sizeof(number));
     const std::size_t words = (bytes - kFill) / sizeof(number);
-    const std::size_t at = kFill + words * sizeof(number);
-    return are_words_equal(message + kFill, words, number) && std::memcmp(message + at, &number, bytes - at) == 0;
+    bool intact = are_words_equal(message + kFill, words, number);
+    for (std::size_t at = kFill + words * sizeof(number); at < bytes; ++at) {
+        intact = intact && message[at] == tail_byte(number, at);
+    }
+    return intact;
 }
 
 }  // namespace bowline::bench

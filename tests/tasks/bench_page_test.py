@@ -58,6 +58,16 @@ class BenchPage(unittest.TestCase):
         failed = {"name": "failed", "samples": 0}
         self.assertTrue(lines(case(trips(peers=[other("rare", 1, samples=2), failed])))[0].endswith("|  |"))
 
+    def test_a_rare_message_is_judged_by_the_middle_half_of_its_samples(self):
+        def rare(*times):
+            pairs = [{"cores": cores, "engine": {"rtt_ns": {"p50": ns}}, "raw": {"rtt_ns": {"p50": 1000}}}
+                     for cores, ns in [*(("near", ns) for ns in times), ("far", 1), ("far", 1)]]
+            return {**case(trips(engine=around(400, 0.9)), kind="offered rate"), "rate": 200, "pairs": pairs}
+
+        self.assertEqual(lines(rare(9000, 1100, 1200, 1400, 100)),
+                         ["| host offered rate 64 B | near, 5 | 1.2 µs | 1.0 µs | 1.2 (1.1 to 1.4) |  |"])
+        self.assertEqual(lines(rare(9000, 9000, 1200, 1100, 100))[1], "Too noisy to show: host offered rate 64 B.")
+
     def test_loss_is_not_said_to_make_traffic_faster(self):
         lossy = flood(baseline={"ratio": {"median": 1.24, "min": 0.88, "max": 1.4}})
         self.assertEqual(lines(case(lossy, medium="bridge", kind="one way", loss=5)),

@@ -48,6 +48,12 @@ class BenchTest(unittest.TestCase):
                 self.assertEqual(done.returncode, 2, done.stderr)
                 self.assertIn(named, done.stderr)
 
+    def test_af_xdp_is_left_out_with_the_reason(self):
+        without_sockets = ["setpriv", "--bounding-set=-net_raw"] if os.geteuid() == 0 else []
+        done = bench("--only", "af_xdp", prefix=without_sockets)
+        self.assertEqual(done.returncode, 1, done.stderr)
+        self.assertRegex(done.stderr, "left out: .*af_xdp.*(CAP_NET_RAW|need root|namespace|netns)")
+
     def test_a_udp_peer_repeats_its_first_ping(self):
         program = os.path.join(os.path.dirname(BOWLINE), "..", "bench", "peers", "peer-udp")
         with socket.socket(type=socket.SOCK_DGRAM) as server:
@@ -95,7 +101,7 @@ class BenchTest(unittest.TestCase):
         media = {result["medium"] for result in report["results"]}
         self.assertLessEqual({"host", "memif", "udp"}, media)
         if os.geteuid() == 0 and MUST_HAVE_ALL:
-            self.assertLessEqual({"veth", "bridge"}, media, report["warnings"])
+            self.assertLessEqual({"veth", "af_xdp", "bridge"}, media, report["warnings"])
         if "veth" not in media:
             self.assertIn("left out: veth", " ".join(report["warnings"]))
         for result in report["results"]:
@@ -120,6 +126,7 @@ class BenchTest(unittest.TestCase):
         else:
             self.assertGreater(pair["engine"]["rtt_ns"]["p50"], 0)
             self.assertGreater(pair["raw"]["rtt_ns"]["p50"], 0)
+        self.assertEqual(pair["engine"].get("working_set", 0), result["working_set"])
         self.assertEqual(pair["raw"]["size"], result["raw_frame_bytes"])
 
 

@@ -58,7 +58,7 @@ struct BenchOptions {
         return only.empty() || std::ranges::find(only, name_of(medium)) != only.end();
     }
     [[nodiscard]] bool wants_dpdk() const {
-        return wants(Medium::memif) || wants(Medium::veth) || wants(Medium::bridge);
+        return wants(Medium::memif) || wants(Medium::veth) || wants(Medium::af_xdp) || wants(Medium::bridge);
     }
 };
 
@@ -87,22 +87,31 @@ struct Ground {
     std::optional<Wires> wires;
 };
 
-/// Adds the media that need wires, as far as they can be laid.
-void lay_wires(const BenchOptions& options, const BenchSetup& setup, Ground& ground,
-               std::vector<std::string>& warnings) {
+/// Adds the media that need wires, as far as they can be laid, and names their namespaces in `setup`.
+void lay_wires(const BenchOptions& options, BenchSetup& setup, Ground& ground, std::vector<std::string>& warnings) {
     const bool wants_veth = kBuiltWithDpdk && options.wants(Medium::veth);
+    const bool wants_af_xdp = kBuiltWithDpdk && options.wants(Medium::af_xdp);
     const bool wants_bridge = kBuiltWithDpdk && options.wants(Medium::bridge);
-    if (options.memif_only || !(wants_veth || wants_bridge || ground.extent.with_udp)) {
+    if (options.memif_only || !(wants_veth || wants_af_xdp || wants_bridge || ground.extent.with_udp)) {
         return;
     }
     Result<Wires> made = geteuid() == 0 ? Wires::make(setup.folder)
                                         : system_error("they need root for network namespaces and packet sockets");
     if (!made) {
-        warnings.push_back("left out: veth and loss: " + made.error().message);
+        warnings.push_back("left out: veth, af_xdp and loss: " + made.error().message);
         return;
     }
     ground.wires.emplace(std::move(*made));
+    setup.namespaces = ground.wires->name();
     ground.extent.with_veth = wants_veth;
+    if (wants_af_xdp) {
+        const Result<std::string> tried =
+            output_of(trial_command(Medium::af_xdp, setup), setup.folder, std::chrono::minutes(1));
+        ground.extent.with_af_xdp = static_cast<bool>(tried);
+        if (!tried) {
+            warnings.push_back("left out: af_xdp: " + tried.error().message);
+        }
+    }
     if (wants_bridge) {
         const Result<void> bridged = ground.wires->add_bridge();
         ground.extent.with_bridge = static_cast<bool>(bridged);
@@ -112,7 +121,7 @@ void lay_wires(const BenchOptions& options, const BenchSetup& setup, Ground& gro
     }
 }
 
-Ground prepare_ground(const BenchOptions& options, const BenchSetup& setup, std::vector<std::string>& warnings) {
+Ground prepare_ground(const BenchOptions& options, BenchSetup& setup, std::vector<std::string>& warnings) {
     Ground ground;
     ground.extent.quick = options.quick;
     if (options.between_hosts()) {
@@ -132,7 +141,7 @@ Ground prepare_ground(const BenchOptions& options, const BenchSetup& setup, std:
     ground.extent.with_udp = can_compare(Medium::udp, setup.socket, "peer-socket");
     ground.extent.with_memif = kBuiltWithDpdk && options.wants(Medium::memif);
     if (!kBuiltWithDpdk && options.wants_dpdk()) {
-        warnings.emplace_back("left out: veth, loss and memif: this command was built without DPDK");
+        warnings.emplace_back("left out: veth, af_xdp, loss and memif: this command was built without DPDK");
     }
     lay_wires(options, setup, ground, warnings);
     if (ground.extent.with_udp && !ground.wires) {
@@ -219,7 +228,6 @@ Result<void> measure(const BenchOptions& options, const BenchPrograms& programs,
     context.machine = machine_facts(cpus);
 
     Ground ground = prepare_ground(options, setup, context.warnings);
-    setup.namespaces = ground.wires ? ground.wires->name() : "";
     if (ground.extent.with_udp) {
         const Result<std::uint16_t> port = free_udp_port();
         if (!port) {
@@ -270,10 +278,11 @@ Result<void> measure(const BenchOptions& options, const BenchPrograms& programs,
 }
 
 Result<void> check_only(const BenchOptions& options) {
-    constexpr std::array kMedia = {Medium::host, Medium::udp, Medium::memif, Medium::veth, Medium::bridge};
+    constexpr std::array kMedia = {Medium::host, Medium::udp,    Medium::memif,
+                                   Medium::veth, Medium::af_xdp, Medium::bridge};
     for (const std::string& name : options.only) {
         if (std::ranges::none_of(kMedia, [&](Medium medium) { return name == name_of(medium); })) {
-            return usage_error(fmt::format("--only '{}': must be host, udp, memif, veth or bridge", name));
+            return usage_error(fmt::format("--only '{}': must be host, udp, memif, veth, af_xdp or bridge", name));
         }
     }
     if (!options.only.empty() && options.memif_only) {
@@ -346,7 +355,7 @@ void bind(Command& command, BenchOptions& options) {
         .delimiter(',')
         .type_name("N,N");
     command.add_option("--limit", options.limit, "the program that measures the raw device").type_name("FILE");
-    command.add_option("--only", options.only, "measure only these: host, udp, memif, veth, bridge")
+    command.add_option("--only", options.only, "measure only these: host, udp, memif, veth (af_packet), af_xdp, bridge")
         .delimiter(',')
         .type_name("MEDIUM,...");
     command.add_flag("--memif-only", options.memif_only, "skip the cases that need root");
@@ -356,8 +365,8 @@ void bind(Command& command, BenchOptions& options) {
     add_duration(command, "--wait", options.wait, "between two hosts: how long to wait for the other host");
     bind_common(command, options.common);
     command.footer(
-        "Measures the engine and the raw device alternately, over host, udp, memif and, as root, over veth in\n"
-        "network namespaces of its own. Both CPUs should be otherwise idle.\n\n"
+        "Measures the engine and the raw device alternately, over host, udp, memif and, as root, over af_packet\n"
+        "and af_xdp on veth in network namespaces of its own. Both CPUs should be otherwise idle.\n\n"
         "Between two hosts, each with its device, address and peer:\n"
         "  bowline bench --responder --device pci:0000:3b:00.0 --address 10.0.0.2/24 --peer a=10.0.0.1\n"
         "  bowline bench             --device pci:0000:3b:00.0 --address 10.0.0.1/24 --peer b=10.0.0.2");

@@ -16,14 +16,25 @@ void append(CommandLine& command, const CommandLine& words) {
 }
 
 std::string cpu_of(int end, const BenchSetup& setup) { return std::to_string(setup.cpus[end]); }
-std::string time_of(const BenchSetup& setup) { return fmt::format("{}ms", setup.time_ms); }
-std::string rate_of(const BenchCase& bench_case) { return fmt::format("{:.0f}", bench_case.rate); }
+
+/// How long a client runs and at what pace, which all programs are told in the same words.
+CommandLine timing_of(const BenchCase& bench_case, const BenchSetup& setup) {
+    constexpr std::int64_t kRareTimes = 2;  // a sample of the usual length would have too few for a median
+    CommandLine words = {"--time", fmt::format("{}ms", setup.time_ms * (bench_case.is_rare() ? kRareTimes : 1))};
+    if (bench_case.kind == Kind::offered_rate) {
+        append(words, {"--rate", fmt::format("{:.0f}", bench_case.rate)});
+    }
+    if (bench_case.working_set != 0) {
+        append(words, {"--working-set", std::to_string(bench_case.working_set)});
+    }
+    return words;
+}
 
 /// Wraps `what` to run at this end (0: a, the client; 1: b, the server).
 CommandLine at_end(int end, const BenchCase& bench_case, const BenchSetup& setup, const CommandLine& what) {
     CommandLine command;
-    if (bench_case.medium == Medium::veth || bench_case.medium == Medium::bridge ||
-        (bench_case.medium == Medium::udp && !setup.namespaces.empty())) {
+    if (bench_case.medium == Medium::veth || bench_case.medium == Medium::af_xdp ||
+        bench_case.medium == Medium::bridge || (bench_case.medium == Medium::udp && !setup.namespaces.empty())) {
         command = {"ip", "netns", "exec", setup.namespaces + (end == 0 ? "-a" : "-b")};
     }
     append(command, what);
@@ -40,6 +51,8 @@ std::string device_of(const BenchCase& bench_case, const BenchSetup& setup) {
             return "udp";
         case Medium::veth:
             return "af_packet:eth0";
+        case Medium::af_xdp:
+            return "af_xdp:eth0,xdp_mode=generic";
         case Medium::bridge:
             return "af_packet:eth2";
         case Medium::device:
@@ -101,7 +114,8 @@ bool BenchPeer::takes_part_in(const BenchCase& bench_case) const {
     const bool on_shared_memory =
         bench_case.medium == Medium::host || (bench_case.medium == Medium::memif && bench_case.mtu == 1500);
     const bool on_wire = bench_case.medium == Medium::veth || (bench_case.medium == Medium::bridge && is_reliable);
-    return (shares_memory ? on_shared_memory : on_wire) && bench_case.peers == 1 && bench_case.size <= size_max;
+    return (shares_memory ? on_shared_memory : on_wire) && bench_case.peers == 1 && bench_case.size <= size_max &&
+           !bench_case.is_rare();
 }
 
 BenchCommands raw_commands(const BenchCase& bench_case, const BenchSetup& setup) {
@@ -112,13 +126,11 @@ BenchCommands raw_commands(const BenchCase& bench_case, const BenchSetup& setup)
     const bool one_way = bench_case.kind == Kind::one_way;
     const bool is_remote = bench_case.medium == Medium::device;
     CommandLine client = raw_end(0, one_way ? "flood" : "ping", bench_case, setup);
-    append(client, {"--size", std::to_string(bench_case.raw_frame_bytes()), "--time", time_of(setup)});
+    append(client, {"--size", std::to_string(bench_case.raw_frame_bytes())});
+    append(client, timing_of(bench_case, setup));
     if (one_way) {
         // With long bursts nearly every call of the socket is a full one.
         append(client, bench_case.on_sockets ? CommandLine{"--burst", "4096"} : CommandLine{"--counted"});
-    }
-    if (bench_case.kind == Kind::offered_rate) {
-        append(client, {"--rate", rate_of(bench_case)});
     }
     if (is_remote) {
         const auto next = static_cast<int>(one_way ? NextServer::sink : NextServer::echo);
@@ -129,16 +141,22 @@ BenchCommands raw_commands(const BenchCase& bench_case, const BenchSetup& setup)
     return {raw_end(1, "serve", bench_case, setup), client};
 }
 
+CommandLine trial_command(BenchCase::Medium medium, const BenchSetup& setup) {
+    BenchCase bench_case;
+    bench_case.medium = medium;
+    CommandLine line = raw_end(0, "pong", bench_case, setup);
+    append(line, {"--time", "1ms"});
+    return line;
+}
+
 BenchCommands engine_commands(const BenchCase& bench_case, const BenchSetup& setup) {
     const bool one_way = bench_case.kind == Kind::one_way;
     const bool is_remote = bench_case.medium == Medium::device;
     CommandLine client =
         at_end(0, bench_case, setup, {setup.bowline, one_way ? "flood" : "ping", is_remote ? setup.device.peer : "b"});
     append(client, node_options(0, bench_case, setup));
-    append(client, {"--size", std::to_string(bench_case.size), "--time", time_of(setup), "--json"});
-    if (bench_case.kind == Kind::offered_rate) {
-        append(client, {"--rate", rate_of(bench_case)});
-    }
+    append(client, {"--size", std::to_string(bench_case.size), "--json"});
+    append(client, timing_of(bench_case, setup));
     if (is_remote) {
         append(client, {"--wait", fmt::format("{}ms", setup.device.wait_ms)});
         return {{}, client};
@@ -161,10 +179,7 @@ BenchCommands peer_commands(const BenchPeer& peer, const BenchCase& bench_case, 
         return line;
     };
     CommandLine client = command(0, bench_case.kind == Kind::one_way ? "flood" : "ping");
-    append(client, {"--time", time_of(setup)});
-    if (bench_case.kind == Kind::offered_rate) {
-        append(client, {"--rate", rate_of(bench_case)});
-    }
+    append(client, timing_of(bench_case, setup));
     return {command(1, "serve"), client};
 }
 

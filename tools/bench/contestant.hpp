@@ -56,6 +56,8 @@ struct BenchCommands {
 [[nodiscard]] BenchCommands raw_commands(const BenchCase& bench_case, const BenchSetup& setup);
 [[nodiscard]] BenchCommands engine_commands(const BenchCase& bench_case, const BenchSetup& setup);
 [[nodiscard]] BenchCommands peer_commands(const BenchPeer& peer, const BenchCase& bench_case, const BenchSetup& setup);
+/// Opens the raw device of a medium of DPDK's and closes it again, or fails and says why.
+[[nodiscard]] CommandLine trial_command(BenchCase::Medium medium, const BenchSetup& setup);
 
 /// What the raw device's client tells the responder to run next: `limit ... --leave`.
 enum class NextServer : std::uint8_t { none = 0, echo = 1, sink = 2 };

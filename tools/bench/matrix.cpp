@@ -19,6 +19,10 @@ constexpr std::uint32_t kEthernetBytes = 14;
 // IPv4, UDP and Bowline headers, plus one frame header.
 constexpr std::uint32_t kHeaderBytes = 20 + 8 + protocol::wire::kHeaderBytes + protocol::wire::kFrameHeaderBytes;
 
+constexpr double kRareRate = 200;
+// Beyond what a core has to itself, and walked in a fraction of the time between two rare messages.
+constexpr std::uint64_t kWorkingSetBytes = 8U << 20U;
+
 using Kind = BenchCase::Kind;
 using Medium = BenchCase::Medium;
 using Cases = std::vector<BenchCase>;
@@ -55,6 +59,16 @@ Cases main_points(Medium medium) {
         cases.push_back(make(Kind::one_way, medium, 64U << 10U));
         cases.push_back(make(Kind::offered_rate, medium, 64, 100'000));
     }
+    return cases;
+}
+
+Cases short_and_full(Medium medium) {
+    return {make(Kind::round_trip, medium, 64), make(Kind::one_way, medium, 64), make(Kind::one_way, medium, 1344)};
+}
+
+Cases rare_messages(Medium medium) {
+    Cases cases(2, make(Kind::offered_rate, medium, 64, kRareRate));
+    cases.back().working_set = kWorkingSetBytes;
     return cases;
 }
 
@@ -100,6 +114,8 @@ Cases idle_peers(bool quick) {
 
 bool BenchCase::is_one_packet() const { return kHeaderBytes + size <= mtu; }
 
+bool BenchCase::is_rare() const { return kind == Kind::offered_rate && rate <= kRareRate; }
+
 std::uint32_t BenchCase::datagram_bytes() const { return mtu - protocol::wire::ip_udp_bytes(true); }
 
 std::uint32_t BenchCase::raw_frame_bytes() const {
@@ -139,6 +155,8 @@ const char* name_of(Medium medium) {
             return "host";
         case Medium::udp:
             return "udp";
+        case Medium::af_xdp:
+            return "af_xdp";
     }
     return "unknown";
 }
@@ -149,7 +167,8 @@ std::string BenchCase::name() const {
     const std::string loss = medium == Medium::bridge ? fmt::format(", {:g}% loss", loss_percent) : "";
     const std::string others = peers > 1 ? fmt::format(", {} peers", peers) : "";
     const std::string jumbo = medium != Medium::device && mtu != 1500 ? fmt::format(", MTU {}", mtu) : "";
-    return fmt::format("{} {}{} {}{}{}{}", name_of(medium), name_of(kind), at, bytes, loss, others, jumbo);
+    const std::string work = working_set != 0 ? ", working set " + protocol::format_size(working_set) : "";
+    return fmt::format("{} {}{} {}{}{}{}{}", name_of(medium), name_of(kind), at, bytes, loss, others, jumbo, work);
 }
 
 std::optional<BenchCase> BenchCase::baseline() const {
@@ -169,23 +188,26 @@ std::vector<BenchCase> bench_cases(const BenchExtent& extent) {
             add(extent.quick ? main_points(medium) : sizes_and_rates(medium));
         }
     }
+    if (extent.with_af_xdp) {
+        add(short_and_full(Medium::af_xdp));
+    }
     if (extent.with_bridge) {
         add(losses(extent.quick));
     }
     if (extent.with_memif) {
+        add(rare_messages(Medium::memif));
         add(idle_peers(extent.quick));
         add(extent.quick ? Cases() : long_packets());
     }
     if (extent.with_host) {
-        add({make(Kind::round_trip, Medium::host, 64), make(Kind::one_way, Medium::host, 64),
-             make(Kind::one_way, Medium::host, 1344)});
+        add(short_and_full(Medium::host));
+        add(rare_messages(Medium::host));
     }
     if (extent.with_host && !extent.quick) {
         add({make(Kind::round_trip, Medium::host, 1344), make(Kind::offered_rate, Medium::host, 64, 100'000)});
     }
     if (extent.with_udp) {
-        add({make(Kind::round_trip, Medium::udp, 64), make(Kind::one_way, Medium::udp, 64),
-             make(Kind::one_way, Medium::udp, 1344)});
+        add(short_and_full(Medium::udp));
     }
     for (BenchCase& one : cases) {
         one.on_sockets = one.medium == Medium::udp || (one.medium == Medium::device && extent.device_is_udp);

@@ -21,20 +21,24 @@ struct BenchCase {
         device,  ///< the user's device, to another host
         host,    ///< `device = "host"`
         udp,     ///< `device = "udp"` on a pair of kernel interfaces, or else on loopback
+        af_xdp,  ///< af_xdp on a pair of kernel interfaces
     };
     Kind kind = Kind::round_trip;
     Medium medium = Medium::memif;
-    std::uint64_t size = 64;   ///< bytes per message
-    double rate = 0;           ///< messages per second; offered_rate only
-    double loss_percent = 0;   ///< random packet loss, each way; bridge only
-    std::uint32_t peers = 1;   ///< configured at each end; only one responds
-    std::uint32_t mtu = 1500;  ///< bytes
-    bool on_sockets = false;   ///< the device is `udp`, whose raw limit is a bare socket that packs messages
+    std::uint64_t size = 64;        ///< bytes per message
+    double rate = 0;                ///< messages per second; offered_rate only
+    double loss_percent = 0;        ///< random packet loss, each way; bridge only
+    std::uint32_t peers = 1;        ///< configured at each end; only one responds
+    std::uint32_t mtu = 1500;       ///< bytes
+    bool on_sockets = false;        ///< the device is `udp`, whose raw limit is a bare socket that packs messages
+    std::uint64_t working_set = 0;  ///< bytes that the client walks after each answer
 
     bool operator==(const BenchCase&) const = default;
 
     /// Whether the message fits in one packet and is thus comparable with a raw packet.
     [[nodiscard]] bool is_one_packet() const;
+    /// Whether messages are so far apart that the caches forget them.
+    [[nodiscard]] bool is_rare() const;
     /// Size of the raw frame to compare with: enough for one message, or a full frame. For a bare socket, the size
     /// of its messages.
     [[nodiscard]] std::uint32_t raw_frame_bytes() const;
@@ -56,6 +60,7 @@ struct BenchExtent {
     bool with_host = false;
     bool with_veth = false;
     bool with_bridge = false;
+    bool with_af_xdp = false;
     bool with_udp = false;
     bool with_device = false;
     bool device_is_udp = false;

@@ -277,6 +277,8 @@ std::string cards(const Json& report) {
         {"memif", "one way", 64, "One way, 64 B, memif"},
         {"veth", "round trip", 64, "Round trip, 64 B, virtual wire"},
         {"veth", "one way", 64, "One way, 64 B, virtual wire"},
+        {"af_xdp", "round trip", 64, "Round trip, 64 B, af_xdp"},
+        {"af_xdp", "one way", 64, "One way, 64 B, af_xdp"},
         {"udp", "round trip", 64, "Round trip, 64 B, udp"},
         {"udp", "one way", 64, "One way, 64 B, udp"},
     };
@@ -343,6 +345,8 @@ std::string html_page(const Json& report) {
     html += medium_section(report, "veth", "Virtual wire",
                            "Two network namespaces, joined by a pair of kernel interfaces; Bowline and the raw device "
                            "use af_packet, the others the kernel's sockets on an identical pair.");
+    html += medium_section(report, "af_xdp", "Virtual wire, af_xdp",
+                           "The same pair of kernel interfaces, with XDP in its generic mode.");
     html += medium_section(report, "udp", "Kernel sockets",
                            "Two processes on the device <code>udp</code>, over a virtual wire or, without root, over "
                            "loopback. The raw limit is a bare socket that packs and segments too, and repeats nothing; "

@@ -60,7 +60,7 @@ Result<Json> run_once(const BenchCommands& commands, const BenchSetup& setup) {
     if (!client) {
         return client.error();
     }
-    const Result<int> status = client->wait(std::chrono::milliseconds(setup.time_ms) * 2 + kStartAndStop);
+    const Result<int> status = client->wait(std::chrono::milliseconds(setup.time_ms) * 4 + kStartAndStop);
     const bool done = status && *status == 0;
     if (!done) {
         client->stop(kStop);

@@ -251,6 +251,7 @@ Json case_report(const BenchSeries& series, const BenchSeries* baseline) {
                    {"kind", name_of(bench_case.kind)},
                    {"size", bench_case.size},
                    {"rate", bench_case.rate},
+                   {"working_set", bench_case.working_set},
                    {"mtu", bench_case.mtu},
                    {"loss_percent", bench_case.loss_percent},
                    {"peers_configured", bench_case.peers},

@@ -1,10 +1,12 @@
 """The figures in a report of `bowline bench` that can be told from its noise."""
 
 import dataclasses
+import statistics
 from typing import Any, Optional
 
 Json = dict[str, Any]
 SAMPLES_MIN = 3
+RARE_RATE = 200
 
 
 @dataclasses.dataclass(frozen=True)
@@ -63,6 +65,23 @@ def figure_at(figures: Any, path: tuple[str, ...], samples: int) -> Optional[Fig
     return Figure(figures["median"], figures["min"], figures["max"])
 
 
+def middle_half(values: list[float]) -> Optional[Figure]:
+    """As figure_at(), without the lowest and the highest quarter."""
+    cut = len(values) // 4
+    kept = sorted(values)[cut:len(values) - cut] or [0]
+    return figure_at({"median": statistics.median(kept), "min": kept[0], "max": kept[-1]}, (), len(values))
+
+
+def rare_row(row: Row) -> Row:
+    """A sample has few rare messages, and what else the host runs decides what is left in the caches. Some sample is
+    nearly always far off, so the whole range would hide every figure."""
+    pairs = [(pair["engine"]["rtt_ns"]["p50"], pair["raw"]["rtt_ns"]["p50"])
+             for pair in row.case["pairs"] if pair["cores"] == row.cores]
+    return dataclasses.replace(row, engine=middle_half([own for own, _ in pairs]),
+                               raw=middle_half([raw for _, raw in pairs]),
+                               ratio=middle_half([own / raw for own, raw in pairs]))
+
+
 def row_of(case: Json, figures: Json) -> Row:
     lossy = case["loss_percent"] > 0
     own: tuple[str, ...]
@@ -79,6 +98,8 @@ def row_of(case: Json, figures: Json) -> Row:
     others.sort(key=lambda other: other[1].median, reverse=case["kind"] == "one way")
     row = Row(case, figures["cores"], pairs, own[-1], figure_at(figures, ("engine", *own), pairs),
               figure_at(figures, ("raw", *raw), pairs), figure_at(figures, ("ratios", ratio), pairs), others)
+    if case["kind"] == "offered rate" and case["rate"] <= RARE_RATE:
+        return rare_row(row)
     if not lossy:
         return row
     # The raw device repairs nothing, so a rate is held against the engine's own without loss.
@@ -93,7 +114,7 @@ def rows(report: Json) -> list[Row]:
         usable = [row for figures in case["classes"] if (row := row_of(case, figures)).engine]
         if usable:
             chosen.append(max(usable, key=lambda row: (len(row.others) + bool(row.raw), row.pairs)))
-    first = ["host", "memif", "udp"]
+    first = ["host", "memif", "af_xdp", "veth", "udp"]
     return sorted(chosen, key=lambda row: (first + [row.case["medium"]]).index(row.case["medium"]))
 
 

@@ -11,6 +11,7 @@ MEDIA = {
     "memif": "shared memory (DPDK's memif)",
     "udp": "kernel sockets (udp)",
     "veth": "veth (Bowline on af_packet)",
+    "af_xdp": "veth (Bowline on af_xdp)",
     "device": "the link between two hosts",
 }
 

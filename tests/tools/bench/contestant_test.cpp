@@ -29,11 +29,12 @@ BenchSetup setup() {
 
 TEST(BenchContestant, BothSidesRunOnTheSameDeviceCpusAndTime) {
     BenchExtent extent;
-    extent.with_veth = extent.with_bridge = true;
+    extent.with_veth = extent.with_af_xdp = extent.with_bridge = true;
     for (const BenchCase& one : bench_cases(extent)) {
         const BenchCommands raw = raw_commands(one, setup());
         const BenchCommands engine = engine_commands(one, setup());
         const std::string device = one.medium == Medium::veth     ? "af_packet:eth0"
+                                   : one.medium == Medium::af_xdp ? "af_xdp:eth0,xdp_mode=generic"
                                    : one.medium == Medium::bridge ? "af_packet:eth2"
                                                                   : "memif:/f/memif.sock";
         for (const CommandLine& command : {raw.server, raw.client, engine.server, engine.client}) {
@@ -41,7 +42,8 @@ TEST(BenchContestant, BothSidesRunOnTheSameDeviceCpusAndTime) {
             EXPECT_EQ(has(command, "ip", "netns"), one.medium != Medium::memif) << one.name();
         }
         for (const BenchCommands& side : {raw, engine}) {
-            EXPECT_TRUE(has(side.client, "--time", "70ms")) << one.name();
+            EXPECT_TRUE(has(side.client, "--time", one.is_rare() ? "140ms" : "70ms")) << one.name();
+            EXPECT_EQ(has(side.client, "--working-set", "8388608"), one.working_set != 0) << one.name();
             EXPECT_TRUE(has(side.client, "--cpu", "2") && has(side.server, "--cpu", "5")) << one.name();
             const auto rate = std::find(side.client.begin(), side.client.end(), "--rate");
             EXPECT_EQ(rate != side.client.end(), one.kind == Kind::offered_rate) << one.name();

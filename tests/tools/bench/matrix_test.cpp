@@ -14,7 +14,7 @@ using Medium = BenchCase::Medium;
 BenchExtent everything(bool quick) {
     BenchExtent extent;
     extent.quick = quick;
-    extent.with_udp = extent.with_veth = extent.with_bridge = extent.with_device = true;
+    extent.with_udp = extent.with_af_xdp = extent.with_veth = extent.with_bridge = extent.with_device = true;
     return extent;
 }
 
@@ -61,7 +61,7 @@ TEST(BenchMatrix, NamesAreUniqueAndEveryBaselineIsInIt) {
     }
 }
 
-TEST(BenchMatrix, HasEverySizeEachWayThreeRatesFourLossesAndManyPeers) {
+TEST(BenchMatrix, HasEverySizeEachWayFourRatesFourLossesAndManyPeers) {
     std::set<std::uint64_t> sizes[2];
     std::set<double> rates;
     std::set<double> losses;
@@ -79,9 +79,21 @@ TEST(BenchMatrix, HasEverySizeEachWayThreeRatesFourLossesAndManyPeers) {
     const std::set<std::uint64_t> all = {32, 64, 288, 1344, 8 << 10, 64 << 10, 1 << 20};
     EXPECT_EQ(sizes[0], all);
     EXPECT_EQ(sizes[1], all);
-    EXPECT_EQ(rates.size(), 3U);
+    EXPECT_EQ(rates.size(), 4U);
     EXPECT_EQ(losses, (std::set<double>{0, 0.1, 1, 5}));
     EXPECT_EQ(peers, 4096U);
+}
+
+TEST(BenchMatrix, AQuickRunHasTheRareMessageWithAndWithoutAWorkingSet) {
+    std::set<std::string> names;
+    for (const BenchCase& one : bench_cases({.quick = true, .with_host = true})) {
+        if (one.is_rare()) {
+            names.insert(one.name());
+        }
+    }
+    EXPECT_EQ(names, (std::set<std::string>{
+                         "host offered rate 200/s 64 B", "host offered rate 200/s 64 B, working set 8MiB",
+                         "memif offered rate 200/s 64 B", "memif offered rate 200/s 64 B, working set 8MiB"}));
 }
 
 TEST(BenchMatrix, WithoutRootThereIsSharedMemoryOnly) {
