@@ -149,9 +149,11 @@ Result<std::string> output_of(const std::vector<std::string>& command, const std
     for (const std::string& word : command) {
         line += (line.empty() ? "" : " ") + word;
     }
+    std::string said = read_file(err);
+    said.erase(said.find_last_not_of('\n') + 1);
     return Error{Error::Kind::system,
                  fmt::format("`{}`: {} {}", line,
-                             status ? fmt::format("ended with {}", *status) : status.error().message, read_file(err))};
+                             status ? fmt::format("ended with {}", *status) : status.error().message, said)};
 }
 
 std::string read_file(const std::string& path) {

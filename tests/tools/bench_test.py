@@ -21,7 +21,7 @@ MUST_HAVE_ALL = os.environ.get("CI") == "true" or os.environ.get("BOWLINE_REQUIR
 
 
 def bench(*args, prefix=(), **more):
-    return subprocess.run([*prefix, BOWLINE, "bench", *args], capture_output=True, text=True, timeout=170,
+    return subprocess.run([*prefix, BOWLINE, "bench", *args], capture_output=True, text=True, timeout=600,
                           stdin=subprocess.DEVNULL, check=False, **more)
 
 

@@ -311,7 +311,7 @@ Result<void> run(const BenchOptions& options) {
     setup.cpus[1] = cpus->second;
     setup.time_ms = options.time.ns() / 1'000'000;
     if (setup.time_ms == 0) {
-        setup.time_ms = options.quick ? 200 : 500;
+        setup.time_ms = options.quick ? 100 : 500;
     }
     if (options.between_hosts()) {
         // The two hosts may be namespaces on one machine, so each uses a different CPU.
@@ -347,7 +347,7 @@ void bind(Command& command, BenchOptions& options) {
         .range(1, 1'000)
         .type_name("N")
         .capture_default_str();
-    add_duration(command, "--time", options.time, "duration of a sample; 0s: 500 ms, or 200 ms with --quick");
+    add_duration(command, "--time", options.time, "duration of a sample; 0s: 500 ms, or 100 ms with --quick");
     command.add_option("--output", options.output, "directory for report.json and index.html")
         .type_name("FOLDER")
         .capture_default_str();

@@ -72,7 +72,7 @@ Result<void> run_bench(std::vector<BenchSeries>& series, const BenchSetup& setup
             if (is_done(one)) {
                 continue;
             }
-            if (Clock::now() >= end) {
+            if (round > 0 && Clock::now() >= end) {  // however slow the machine, each case is tried
                 return {};
             }
             const Result<void> ready = prepare(one.bench_case);

@@ -15,7 +15,7 @@ namespace bowline::tools {
 struct BenchBudget {
     std::size_t pairs = 5;              ///< valid pairs per case
     std::size_t peer_rounds = 3;        ///< rounds that also measure the peers
-    std::chrono::milliseconds time{0};  ///< no pair starts after this time
+    std::chrono::milliseconds time{0};  ///< after this time no pair starts, but those of the first round
 };
 
 /// Per-case setup, such as setting packet loss.
