@@ -52,15 +52,20 @@ void Worker<P>::set_quiet_timer(protocol::Time now, Peer& peer) {
     const bool is_drained = peer.send.in_flight_pkts() == 0;
     BOWLINE_DCHECK(is_drained == peer.send.drained());
     publish_progress(peer, is_drained);
-    protocol::Time deadline = earlier(peer.send.lossless_deadline(), peer.receive.ack_deadline());
     if (!has_plain_timer(peer)) [[unlikely]] {
-        return set_shared_timer(now, peer, deadline);
+        return set_shared_timer(now, peer);
     }
-    set_timer_unless_near(now, peer, deadline);
+    if (!is_drained && peer.send.rtt().srtt() < prompt_rtt_) {
+        // The answer will come long before any deadline, and want the timer for its ack at about this time.
+        peer.timer_is_near = true;
+        return wheel_.schedule(peer.index, earlier(soonest_deadline(now, peer), peer.receive.ack_deadline()));
+    }
+    set_timer_unless_near(now, peer, earlier(peer.send.lossless_deadline(), peer.receive.ack_deadline()));
 }
 
 template <Port P>
-void Worker<P>::set_shared_timer(protocol::Time now, Peer& peer, protocol::Time deadline) {
+void Worker<P>::set_shared_timer(protocol::Time now, Peer& peer) {
+    protocol::Time deadline = earlier(peer.send.lossless_deadline(), peer.receive.ack_deadline());
     if (awaits_application(peer)) {
         deadline = earlier(deadline, handled_deadline(peer));
     }
@@ -69,13 +74,17 @@ void Worker<P>::set_shared_timer(protocol::Time now, Peer& peer, protocol::Time 
 
 template <Port P>
 void Worker<P>::set_timer_unless_near(protocol::Time now, Peer& peer, protocol::Time deadline) {
-    constexpr protocol::Duration kUnpublishedMost = protocol::Duration::us(100);
     if (deadline.is_never()) {
         return wheel_.clear(peer.index);
     }
+    peer.timer_is_near = wheel_.schedule_unless_near(peer.index, deadline, soonest_deadline(now, peer));
+}
+
+/// Quiet traffic from now on causes no deadline before this.
+template <Port P>
+protocol::Time Worker<P>::soonest_deadline(protocol::Time now, const Peer& peer) const {
     const auto next_ack = protocol::Time::at_ns(now.ns() + std::min(config_.settings.ack_delay, kUnpublishedMost).ns());
-    const protocol::Time near = earlier(next_ack, peer.send.soonest_lossless_deadline(now));
-    peer.timer_is_near = wheel_.schedule_unless_near(peer.index, deadline, near);
+    return earlier(next_ack, peer.send.soonest_lossless_deadline(now));
 }
 
 template <Port P>

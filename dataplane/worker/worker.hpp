@@ -241,6 +241,8 @@ private:
     /// Full bursts in a row for which loss timers wait: more than a device's queue holds, unless it keeps filling.
     static constexpr std::uint64_t kBacklogBursts = 64;
     static constexpr protocol::Duration kLongestSleep = protocol::Duration::ms(150);
+    /// How long control waits for the figures of a busy peer.
+    static constexpr protocol::Duration kUnpublishedMost = protocol::Duration::us(100);
     static constexpr std::uint16_t kPeersInCache = 64;  ///< this many stay in the cache without prefetching
     static constexpr std::size_t kTurnPackets = 64;     ///< per peer per turn, so that no peer starves the others
     /// Of one log. With less, a flood from a far core does not keep enough lines on their way.
@@ -558,7 +560,8 @@ private:
     [[nodiscard]] protocol::Time deadline_of(protocol::Time now, Peer& peer) const;
     void schedule(protocol::Time now, Peer& peer, protocol::Time deadline);
     [[gnu::flatten, gnu::noinline]] void set_quiet_timer(protocol::Time now, Peer& peer);
-    [[gnu::flatten, gnu::noinline]] void set_shared_timer(protocol::Time now, Peer& peer, protocol::Time deadline);
+    [[gnu::flatten, gnu::noinline]] void set_shared_timer(protocol::Time now, Peer& peer);
+    [[nodiscard]] protocol::Time soonest_deadline(protocol::Time now, const Peer& peer) const;
     void set_timer_unless_near(protocol::Time now, Peer& peer, protocol::Time deadline);
     /// The timer of this quiet peer stands only for its packets in flight and its delayed ack.
     [[nodiscard]] bool has_plain_timer(const Peer& peer) const { return !peer.borrows && !awaits_application(peer); }
@@ -688,6 +691,10 @@ private:
     std::vector<Peer*> own_peers_;            ///< this worker's peers
     TagTable tags_;
     DeadlineWheel wheel_;
+    /// A peer that answers within this gets a near timer at once. With a long ack delay none does, since that would
+    /// wake a sleeping program early.
+    protocol::Duration prompt_rtt_ =
+        config_.settings.ack_delay <= kUnpublishedMost ? config_.settings.ack_delay / 4 : protocol::Duration();
     PeerList<Peer*> dirty_;                ///< peers to be served by the next send()
     PeerList<Peer*> ready_;                ///< peers with something to read
     PeerList<Peer*> reading_;              ///< peers read in the current batch
