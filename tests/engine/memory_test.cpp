@@ -19,7 +19,9 @@ constexpr std::uint32_t kPeers = 1024;
 constexpr std::size_t kIdlePeerMost = 4096;
 constexpr std::size_t kIdlePeerMostDedicated = 4736;
 constexpr std::size_t kHandshakes = 32;  // slack: the first ones race with the measurement
-constexpr std::size_t kPages = 128;      // slack: each region's resident size is rounded to whole pages
+// Slack: regions are rounded to whole pages, and the control thread's first steps, which race with the measurement,
+// touch 400 KiB with either number of peers.
+constexpr std::size_t kPages = 128 + 400;
 
 struct Taken {
     std::size_t heap = 0;      ///< bytes requested
