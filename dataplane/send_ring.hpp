@@ -10,6 +10,7 @@
 
 #include "dataplane/large_buffer.hpp"
 #include "dataplane/spsc_ring.hpp"
+#include "dataplane/touch.hpp"
 #include "protocol/check.hpp"
 
 namespace bowline::dataplane {
@@ -63,6 +64,11 @@ public:
         }
         producer_.skip = skip;
         return &space.storage[(skip == 0 ? at : 0) + kLengthBytes];
+    }
+    /// Where the next message will go; see touch().
+    void touch_next() const {
+        touch(producer_);
+        touch(producer_.space.storage[(producer_.head + producer_.shift) & producer_.space.mask]);
     }
     void commit(std::size_t size) { publish(static_cast<std::uint32_t>(size), size); }
     /// Commits the claimed record (size 0) as a marker for the message in the large buffer.

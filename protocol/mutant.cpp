@@ -61,6 +61,7 @@ const char* name_of(Mutant mutant) {
         "r11_sends_after_jump",
         "r12_acked_is_handled",
         "r12_progress_untold",
+        "r12_early_reply_confirms",
         "r12_heartbeat_tells_nothing",
         "r12_any_stream",
         "r12_death_is_certain",

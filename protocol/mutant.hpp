@@ -74,6 +74,7 @@ enum class Mutant : std::uint8_t {
     // R12: handled, or reported
     r12_acked_is_handled,         ///< an acknowledged message counts as handled
     r12_progress_untold,          ///< a receiver that catches up does not say so
+    r12_early_reply_confirms,     ///< a reply that leaves inside the handler says that its batch is handled
     r12_heartbeat_tells_nothing,  ///< a lost word of progress is never repeated
     r12_any_stream,               ///< the progress in a dead sender's stream is told to its successor
     r12_death_is_certain,         ///< what a dead receiver had not confirmed is reported as undelivered

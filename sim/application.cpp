@@ -45,7 +45,7 @@ bool Application::glance(SimWorker& worker, SimPort& port, Time local) {
     release_due(port, local);
     return worker.glance(
         [&](PeerIndex peer, const std::byte* bytes, std::uint32_t size, std::uint64_t number, Packet* packet) {
-            on_message(port, local, {peer, {}, {bytes, size}, number, packet});
+            on_message(worker, port, local, {peer, {}, {bytes, size}, number, packet});
             has_died_ = doomed_;
         });
 }
@@ -73,7 +73,7 @@ void Application::handle_batch(SimWorker& worker, SimPort& port, Time local) {
     std::size_t handled = 0;
     while (handled < batch_.size()) {
         const Item& item = batch_[handled++];
-        item.number != 0 ? on_message(port, local, item) : on_event(item.peer, item.event);
+        item.number != 0 ? on_message(worker, port, local, item) : on_event(item.peer, item.event);
         has_died_ = doomed_ && item.number != 0;
         if (has_died_) {
             return;  // the end of the batch would move a cursor
@@ -99,8 +99,19 @@ void Application::end_batch(SimWorker& worker, std::size_t handled) {
     worker.finish_batch();
 }
 
-void Application::on_message(SimPort& port, Time local, const Item& item) {
+/// As InlineWorker::transmit().
+void Application::transmit(SimWorker& worker, PeerIndex peer, Time local) {
+    if (!worker.publish_now(peer)) {
+        worker.transmit_now(peer, local);
+    }
+}
+
+void Application::on_message(SimWorker& worker, SimPort& port, Time local, const Item& item) {
     const NodeId from = node_of(item.peer);
+    if (SendJob reply{.to = from, .packed = true}; from != self_ && chance(config_.reply_ppm)) {
+        offer_one(worker, local, reply);
+        transmit(worker, item.peer, local);
+    }
     oracle_.on_message(self_, from, item.number, item.bytes);
     if (item.packet == nullptr || !chance(config_.hold_ppm)) {
         return;
@@ -155,7 +166,7 @@ void Application::release_due(SimPort& port, Time local) {
     }
 }
 
-bool Application::offer(SimWorker& worker, Time local, std::uint64_t incarnation) {
+bool Application::offer(SimWorker& worker, Time local) {
     std::size_t budget = config_.offers_max;
     std::size_t blocked = 0;
     // A blocked peer does not hold up jobs for other peers. Each peer's jobs stay in order.
@@ -166,7 +177,7 @@ bool Application::offer(SimWorker& worker, Time local, std::uint64_t incarnation
             ++i;
             continue;
         }
-        const Offered offered = offer_one(worker, local, incarnation, job);
+        const Offered offered = offer_one(worker, local, job);
         if (offered == Offered::later) {
             blocked |= bit;
             ++i;
@@ -182,16 +193,16 @@ bool Application::offer(SimWorker& worker, Time local, std::uint64_t incarnation
     }
     withdraw_due(worker);
     if (tears_to_ != kNoNode) {
-        die_writing(worker, local, incarnation);
+        die_writing(worker, local);
     }
     return budget == 0;
 }
 
-void Application::die_writing(SimWorker& worker, Time local, std::uint64_t incarnation) {
+void Application::die_writing(SimWorker& worker, Time local) {
     constexpr std::size_t size = 160;  // reaches over the place of a next record's word
     const PeerIndex peer = peer_of(tears_to_);
     if (std::byte* at = nullptr; worker.try_claim(peer, local, size, at) == Offer::accepted) {
-        const ContentKey key{.incarnation = incarnation, .to = tears_to_, .number = worker.peer(peer).next_message};
+        const ContentKey key{.incarnation = incarnation_, .to = tears_to_, .number = worker.peer(peer).next_message};
         fill_content(key, {at, size - 16});
     }
     has_died_ = true;
@@ -234,7 +245,7 @@ bool Application::goes_alone(const dataplane::Peer& peer, Time local, SendJob& j
     return local >= job.alone_until;
 }
 
-Application::Offered Application::offer_one(SimWorker& worker, Time local, std::uint64_t incarnation, SendJob& job) {
+Application::Offered Application::offer_one(SimWorker& worker, Time local, SendJob& job) {
     const PeerIndex peer = peer_of(job.to);
     if (peer >= worker.peer_count()) {
         return Offered::never;
@@ -246,8 +257,8 @@ Application::Offered Application::offer_one(SimWorker& worker, Time local, std::
     const std::uint64_t spread = std::uint64_t{job.size_max} - job.size_min + 1;
     // Derive the size from the number, so that a retry offers the same message.
     const auto size = static_cast<std::uint32_t>(
-        job.size_min + protocol::Random(incarnation ^ expected * 0x2545F4914F6CDD1DULL).next() % spread);
-    const ContentKey key{.incarnation = incarnation, .to = job.to, .number = expected};
+        job.size_min + protocol::Random(incarnation_ ^ expected * 0x2545F4914F6CDD1DULL).next() % spread);
+    const ContentKey key{.incarnation = incarnation_, .to = job.to, .number = expected};
     Offer offer = Offer::accepted;
     std::uint64_t number = 0;
     worker.stamp(peer, local, oracle_.last_accepted(self_, job.to) + 1);
@@ -281,6 +292,9 @@ Application::Offered Application::offer_one(SimWorker& worker, Time local, std::
         case Offer::accepted:
             oracle_.on_accepted(self_, job.to, number, size);
             withdraw_by_chance(worker, job.to);
+            if (chance(config_.send_now_ppm)) {
+                transmit(worker, peer, local);
+            }
             return Offered::accepted;
         case Offer::back_pressured:
             return Offered::later;

@@ -43,6 +43,8 @@ struct ApplicationConfig {
     std::uint32_t throw_ppm = 0;     ///< share of messages and events at which the handler throws
     std::uint32_t collect_ppm = 0;   ///< share of batches that are copied, and handled only in the next turn
     std::uint32_t withdraw_ppm = 0;  ///< share of sends after which it tries to withdraw one of its latest messages
+    std::uint32_t send_now_ppm = 0;  ///< share of sends that it has transmitted at once
+    std::uint32_t reply_ppm = 0;     ///< share of messages that its handler answers, and has transmitted at once
 };
 
 /// The application in a simulated process. It runs send jobs, reads incoming messages, verifies every byte through the
@@ -93,11 +95,14 @@ public:
         batch_.empty() ? worker.send(local) : worker.send_before_handling(local);
     }
     /// Offers pending messages. Returns true if more could be offered immediately.
-    bool offer(SimWorker& worker, Time local, std::uint64_t incarnation);
+    bool offer(SimWorker& worker, Time local);
     /// When the application next needs a turn.
     [[nodiscard]] Time next_deadline(Time local) const;
     /// On process exit: releases held messages and drops pending jobs.
     void end(SimPort& port);
+
+    /// A process begins.
+    void begin(std::uint64_t incarnation) { incarnation_ = incarnation; }
 
     /// Converts between node ids and this node's peer indexes.
     [[nodiscard]] dataplane::PeerIndex peer_of(NodeId node) const {
@@ -134,14 +139,15 @@ private:
 
     void handle_batch(SimWorker& worker, SimPort& port, Time local);
     void end_batch(SimWorker& worker, std::size_t handled);
-    void on_message(SimPort& port, Time local, const Item& item);
+    void on_message(SimWorker& worker, SimPort& port, Time local, const Item& item);
+    static void transmit(SimWorker& worker, dataplane::PeerIndex peer, Time local);
     void try_withdraw(SimWorker& worker, NodeId to, std::uint64_t number);
     void withdraw_due(SimWorker& worker);
     void withdraw_by_chance(SimWorker& worker, NodeId to);
-    void die_writing(SimWorker& worker, Time local, std::uint64_t incarnation);
+    void die_writing(SimWorker& worker, Time local);
     void on_event(dataplane::PeerIndex peer, const dataplane::PeerEvent& event);
     void release_due(SimPort& port, Time local);
-    Offered offer_one(SimWorker& worker, Time local, std::uint64_t incarnation, SendJob& job);
+    Offered offer_one(SimWorker& worker, Time local, SendJob& job);
     [[nodiscard]] static bool goes_alone(const dataplane::Peer& peer, Time local, SendJob& job);
     [[nodiscard]] bool chance(std::uint32_t ppm) { return ppm != 0 && random_.below(1'000'000) < ppm; }
 
@@ -151,6 +157,7 @@ private:
     Oracle& oracle_;
     protocol::Random random_;
     Listener listener_;
+    std::uint64_t incarnation_ = 0;
     bool stalled_ = false;
     bool reads_one_ = false;
     bool doomed_ = false;

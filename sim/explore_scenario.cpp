@@ -73,6 +73,7 @@ public:
         share_a_machine();
         secure();
         trouble_applications();
+        hurry_applications();
         set_stations();
         write_logs();
         mend();
@@ -511,6 +512,18 @@ private:
                 act(end, how, node).time_by = how == Action::Kind::die ? Duration() : Duration::us(100);
                 act(end + between(random, Duration::us(50), Duration::ms(20)), Action::Kind::restart, node);
             }
+        }
+    }
+
+    /// In a third of the seeds, applications have messages transmitted at once, also from inside their handlers.
+    void hurry_applications() {
+        Random random(scenario_.seed ^ 0x4875727279);  // "Hurry"
+        if (!chance(random, 33)) {
+            return;
+        }
+        for (NodeId node = 0; node < scenario_.nodes.size(); ++node) {
+            set(node, "send_now", pick(random, {"0%", "20%", "100%"}));
+            set(node, "reply", pick(random, {"0%", "10%", "50%"}));
         }
     }
 

@@ -146,6 +146,7 @@ void Node::start() {
     const Time now = local(clock_.now());
     const std::uint64_t incarnation = random_.next() | 1U;
     oracle_.on_start(id_, incarnation);
+    application_.begin(incarnation);
     pool_.set_exhausted(false);  // a new process has a new pool
     stop_ = Stop::none;
     stops_unread_ = false;
@@ -414,13 +415,13 @@ bool Node::glance(Time local_now) {
     --glances_left_;
     const bool sends_first = !host_->has_records() || random_.below(2) == 0;
     if (sends_first) {
-        application_.offer(worker, local_now, process_->incarnation);
+        application_.offer(worker, local_now);
     }
     if (application_.has_died() || !worker.publish_records() || !application_.glance(worker, port_, local_now)) {
         return false;
     }
     if (!sends_first && !application_.has_died()) {
-        application_.offer(worker, local_now, process_->incarnation);
+        application_.offer(worker, local_now);
     }
     if (!application_.has_died() && !worker.end_glance()) {
         glances_left_ = 0;
@@ -586,7 +587,7 @@ void Node::run_application(Time local_now) {
     // One packet per message: run the worker between offers, like a loop that sends one message at a time.
     for (int rounds = 0; rounds < 64; ++rounds) {
         const std::uint64_t before = transmitted();
-        application_.offer(process_->worker, local_now, process_->incarnation);
+        application_.offer(process_->worker, local_now);
         if (application_.packs() || application_.has_nothing_to_send() || application_.has_died()) {
             return;
         }

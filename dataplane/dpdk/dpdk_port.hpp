@@ -9,6 +9,7 @@
 #include <rte_mbuf.h>
 
 #include "dataplane/dpdk/device.hpp"
+#include "dataplane/packet_loop.hpp"
 #include "dataplane/port.hpp"
 #include "protocol/check.hpp"
 #include "protocol/packet.hpp"
@@ -21,7 +22,8 @@ namespace bowline::dataplane::dpdk {
 class DpdkPort {
 public:
     /// An mbuf is reset field by field, which is what makes alloc() slow.
-    static constexpr PortTraits kTraits{.stamps_packets = true, .allocates_slowly = true, .unrefs_unshared = true};
+    static constexpr PortTraits kTraits{
+        .stamps_packets = true, .allocates_slowly = true, .unrefs_unshared = true, .prefetches_device = true};
 
     explicit DpdkPort(Device& device, std::uint16_t queue = 0)
         : gate_(&device.gate(queue)),
@@ -33,21 +35,25 @@ public:
           tx_checksum_(device.info().tx_checksum_offload),
           rx_checksum_(device.info().rx_checksum_offload),
           rx_timestamps_(device.info().rx_timestamps) {}
+    /// Has only the device's pool. Its gate is never open, so the way to a real device needs no other test.
+    DpdkPort(Device& device, PacketLoop& loop);
 
     std::uint16_t rx_burst(Packet** packets, std::uint16_t count) {
         if (!gate_->open()) [[unlikely]] {
-            return rx_while_closing(packets, count);
+            return rx_behind_gate(packets, count);
         }
         return keep_acceptable(packets, rte_eth_rx_burst(port_id_, queue_, mbufs(packets), count));
     }
 
     std::uint16_t tx_burst(Packet** packets, std::uint16_t count) {
         if (!gate_->open()) [[unlikely]] {
-            gate_->stand_aside();
-            return 0;
+            return tx_behind_gate(packets, count);
         }
         return rte_eth_tx_burst(port_id_, queue_, mbufs(packets), count);
     }
+
+    /// The driver's code and its state for transmitting, which a dry run does not reach.
+    void prefetch_device() const;
 
     Packet* alloc() {
         rte_mbuf* m = rte_pktmbuf_alloc(pool_);
@@ -118,7 +124,8 @@ private:
     static RxChecksum verdict(std::uint64_t flags, std::uint64_t good, std::uint64_t bad) {
         return (flags & good) != 0 ? RxChecksum::good : (flags & bad) != 0 ? RxChecksum::bad : RxChecksum::unknown;
     }
-    [[gnu::cold]] std::uint16_t rx_while_closing(Packet** packets, std::uint16_t count);
+    std::uint16_t rx_behind_gate(Packet** packets, std::uint16_t count);
+    std::uint16_t tx_behind_gate(Packet** packets, std::uint16_t count);
     std::uint16_t keep_acceptable(Packet** packets, std::uint16_t count) {
         std::uint16_t kept = 0;
         for (std::uint16_t i = 0; i < count; ++i) {
@@ -144,6 +151,7 @@ private:
     bool tx_checksum_;
     bool rx_checksum_;
     bool rx_timestamps_;
+    PacketLoop* loop_ = nullptr;
     PortCounters counters_;
 };
 

@@ -4,11 +4,13 @@
 #include <array>
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <vector>
 
 #include "dataplane/control_messages.hpp"
 #include "dataplane/host/courier.hpp"
 #include "dataplane/port.hpp"
+#include "dataplane/touch.hpp"
 #include "protocol/wire/host_mac.hpp"
 #include "protocol/wire/peek.hpp"
 
@@ -120,6 +122,20 @@ public:
                 }
                 spare_[spare_count_++] = packet;
             }
+        }
+    }
+    /// What the next short packet to the peer will need; see touch().
+    void touch_next(PeerIndex peer) {
+        constexpr std::size_t kShortPacket = kTxHeadroom + 128;
+        touch(&spare_count_, &spare_[2]);
+        for (Packet* const packet : std::span(spare_).first(spare_count_).last(std::min(spare_count_, 2U))) {
+            touch(packet, kCacheLine);
+            touch(P::payload(packet) - kTxHeadroom, kShortPacket);
+        }
+        if (const Link* const link = courier_ && board().has(peer) ? board().find(peer) : nullptr) {
+            touch(&link->headers, &link->ours);
+        } else if constexpr (P::kTraits.prefetches_device) {
+            P::prefetch_device();
         }
     }
     /// Whether alloc() would succeed. Takes no spare packet, since control asks this of a worker that does not poll.

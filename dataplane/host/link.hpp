@@ -39,15 +39,17 @@ struct Link {
     static constexpr std::uint32_t kPresent = 0x6572'6548;
 
     Link(PairMemory& memory, std::uint32_t side, BellWord& bells, std::uint32_t bell_class, int connected_socket)
-        : in(memory.towards[side]),
-          their_requests(&memory.towards[1 - side].requests),
-          out(memory.towards[1 - side]),
-          our_requests(&memory.towards[side].requests),
+        : Link(memory.towards[side], memory.towards[1 - side], bells, bell_class, connected_socket) {}
+    Link(RingMemory& to_read, RingMemory& to_write, BellWord& bells, std::uint32_t bell_class, int connected_socket)
+        : in(to_read),
+          their_requests(&to_write.requests),
+          out(to_write),
+          our_requests(&to_read.requests),
           their_bells(&bells),
           their_bell(std::uint64_t{1} << (bell_class % kBellClasses)),
           socket(connected_socket),
-          ours(&memory.towards[side]),
-          theirs(&memory.towards[1 - side]) {}
+          ours(&to_read),
+          theirs(&to_write) {}
 
     /// Before the link is attached. `own` and `other` have kLogBytes.
     void add_logs(std::byte* own, const std::byte* other, bool copies) {

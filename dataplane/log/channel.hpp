@@ -8,6 +8,7 @@
 #include "dataplane/log/flood_watch.hpp"
 #include "dataplane/log/reader.hpp"
 #include "dataplane/log/writer.hpp"
+#include "dataplane/touch.hpp"
 #include "protocol/seqno.hpp"
 #include "protocol/time.hpp"
 
@@ -40,6 +41,17 @@ struct LogChannel {
 
     /// Whether the worker should look at the neighbour's log.
     [[nodiscard]] bool has_input() const { return !waits_for_application && in.has_record(); }
+    /// What the next short record each way will need; see touch(). A log that has not begun is left without a page.
+    void touch_next() const {
+        touch(this, &out);
+        touch(&copies, &reader_is_dead);
+        touch(*our_cursor);
+        touch(*their_requests);
+        in.touch_next();
+        if (out_conn_id != 0) {
+            out.touch_next();
+        }
+    }
 
     // — needed for every message —
 

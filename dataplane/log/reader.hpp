@@ -6,6 +6,7 @@
 #include <cstdint>
 
 #include "dataplane/log/layout.hpp"
+#include "dataplane/touch.hpp"
 
 namespace bowline::dataplane {
 
@@ -67,6 +68,8 @@ public:
             static_cast<void>(*static_cast<const volatile unsigned char*>(static_cast<const void*>(at_ + at)));
         }
     }
+    /// The next record's lines, and the word behind a short one.
+    void touch_next() const { touch(at_, at_ != end_ ? kRecordAlignment + kRecordWordBytes : 0); }
     /// Goes behind a record that fits(). It stays valid until the writer is told of a later position.
     void pass(RecordWord word) {
         const std::uint32_t bytes = record_bytes(word.length());

@@ -9,6 +9,7 @@
 #include "dataplane/log/layout.hpp"
 #include "dataplane/log/reader.hpp"
 #include "dataplane/prefetch_for_writing.hpp"
+#include "dataplane/touch.hpp"
 #include "protocol/check.hpp"
 #include "protocol/mutant.hpp"
 
@@ -59,6 +60,11 @@ public:
             prefetch_for_writing(start);
             prefetch_for_writing(start + 64);
         }
+    }
+    /// Where a short record will go, and the word behind it.
+    void touch_next() const {
+        touch(&at_, &chain_);
+        touch(at_, at_ != end_ ? kRecordAlignment + kRecordWordBytes : 0);
     }
     /// Leaves the rest of this segment empty. False if no other is free, or `budget` allows none.
     /// `is_flood`: go round through as many segments as the budget easily allows, since lines that have left the

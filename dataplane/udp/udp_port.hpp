@@ -2,6 +2,7 @@
 
 #include <cstdint>
 
+#include "dataplane/packet_loop.hpp"
 #include "dataplane/pool/packet_pool.hpp"
 #include "dataplane/pool/pool_cache.hpp"
 #include "dataplane/port.hpp"
@@ -18,13 +19,20 @@ public:
     static constexpr PortTraits kTraits{.cuts_short = true, .unrefs_unshared = true};
 
     UdpPort(PacketPool& pool, Queue* queue) : PoolCache(pool), queue_(queue) {}
+    UdpPort(PacketPool& pool, PacketLoop& loop) : PoolCache(pool), loop_(&loop) {}
 
     std::uint16_t rx_burst(Packet** packets, std::uint16_t count) {
-        return queue_ != nullptr ? queue_->rx_burst(*this, packets, count) : 0;
+        if (queue_ != nullptr) {
+            return queue_->rx_burst(*this, packets, count);
+        }
+        return loop_ != nullptr ? loop_->rx_burst(packets, count) : 0;
     }
     std::uint16_t tx_burst(Packet** packets, std::uint16_t count) {
         if (queue_ != nullptr) {
             return queue_->tx_burst(*this, packets, count);
+        }
+        if (loop_ != nullptr) {
+            return loop_->tx_burst(packets, count);
         }
         free_bulk(packets, count);
         return count;
@@ -32,7 +40,8 @@ public:
     [[nodiscard]] bool was_cut_short() const { return queue_ != nullptr && queue_->receiver().was_cut_short(); }
 
 private:
-    Queue* queue_;
+    Queue* queue_ = nullptr;
+    PacketLoop* loop_ = nullptr;
 };
 
 static_assert(Port<UdpPort>);

@@ -8,6 +8,7 @@
 #include <span>
 #include <vector>
 
+#include "dataplane/touch.hpp"
 #include "dataplane/worker/pause_guard.hpp"
 #include "os/library_twin.hpp"
 #include "protocol/mutant.hpp"
@@ -64,6 +65,13 @@ public:
     /// With kSessionsPerPeer for a place, nothing is sent until the next call.
     void send_with(std::uint16_t peer, std::size_t place) {
         peers_[peer]->sending = place == protocol::kSessionsPerPeer ? nullptr : &at(peer, place);
+    }
+    /// See touch().
+    void touch_session(std::uint16_t peer) const {
+        touch(*this);
+        if (const Session* const session = peers_[peer]->sending) {
+            touch(*session);
+        }
     }
     /// The place must not be empty.
     [[nodiscard]] Session& at(std::uint16_t peer, std::size_t place) {

@@ -104,7 +104,6 @@ bool Worker<P>::awaits_log(const Peer& peer) {
 /// The log's part of serving a peer, before anything is sent.
 template <Port P>
 void Worker<P>::tend_log(protocol::Time now, Peer& peer) {
-    tell_consumed(peer);
     end_record(now, peer);
     if (std::exchange(peer.log->is_look_due, false) && !take_cursor(now, peer) &&
         !mutated(protocol::Mutant::log_refusal_unseen)) {
@@ -308,6 +307,7 @@ bool Worker<P>::open_from_log(protocol::Time now, Peer& peer) {
     log.in_conn_id = opening.conn_id;
     log.in_rcv_nxt = protocol::Seqno(opening.first_seqno).wire();
     log.reading = LogChannel::Reading::following;
+    latest_peer_ = &peer;
     return is_following(peer);
 }
 

@@ -159,6 +159,15 @@ template <Port P>
 void Worker<P>::serve_data(protocol::Time now, Peer& peer) {
     leave_fast_path(peer);
     if (log_of(peer) != nullptr) {
+        tell_consumed(peer);
+    }
+    send_waiting(now, peer);
+}
+
+/// Sends what is lost, and then what is new. The peer has left the fast path.
+template <Port P>
+void Worker<P>::send_waiting(protocol::Time now, Peer& peer) {
+    if (log_of(peer) != nullptr) {
         tend_log(now, peer);
     }
     if (peer.withdrawing) [[unlikely]] {

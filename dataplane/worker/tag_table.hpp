@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "dataplane/control_messages.hpp"
+#include "dataplane/touch.hpp"
 #include "protocol/mutant.hpp"
 
 namespace bowline::dataplane {
@@ -40,6 +41,8 @@ public:
     }
     /// For a slot that is_known() has passed.
     [[nodiscard]] bool is_expected(std::uint32_t slot) const { return slots_[slot].state == State::expected; }
+    /// For a slot of ours; see touch().
+    void touch_slot(std::uint16_t slot) const { touch(slots_[slot]); }
 
 private:
     enum class State : std::uint8_t { free, expected, in_use };

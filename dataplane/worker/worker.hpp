@@ -74,7 +74,7 @@ public:
     /// none, and neither readable() nor due() holds, the caller may skip the rest of the turn.
     bool fetch();
     [[nodiscard]] bool due(protocol::Time now) const { return wheel_.due(now); }
-    [[gnu::flatten, gnu::noinline]] void receive(protocol::Time now);
+    [[gnu::flatten, gnu::noinline, gnu::hot]] void receive(protocol::Time now);
     void send(protocol::Time now);
     /// send() without the timers, for use before receive(): an ack may be waiting in the device.
     void transmit(protocol::Time now);
@@ -112,6 +112,12 @@ public:
     [[nodiscard]] std::size_t claim_max(PeerIndex peer) const {
         return peers_[peer]->frames_bytes_max - kClaimOverhead;
     }
+
+    /// Publishes what the peer has been sent, if it lies in a log and needs no clock. Otherwise returns false, and
+    /// transmit_now() follows.
+    [[nodiscard]] bool publish_now(PeerIndex peer);
+    /// Gives the device what the peer has been sent, as far as the windows allow. Ends a claim, like a turn.
+    [[gnu::flatten, gnu::noinline, gnu::hot]] void transmit_now(PeerIndex peer, protocol::Time now);
 
     /// With `expire_after`, call before offering the peer's message `number`, on the application's thread.
     void stamp(PeerIndex peer, protocol::Time now, std::uint64_t number) {
@@ -175,6 +181,15 @@ public:
         }
     }
 
+    // — keeping the path of a rare message warm —
+
+    /// The peer of the latest message, which is likely to have the next; kNoPeer if there has been none.
+    [[nodiscard]] PeerIndex latest_peer() const {
+        return latest_peer_ != nullptr && latest_peer_->index != self() ? latest_peer_->index : kNoPeer;
+    }
+    /// Reads what a lone message to or from the peer will need, which must not be the node itself. Any time.
+    void touch_path(PeerIndex peer);
+
     // — working for an application on another thread (dedicated mode) —
 
     /// Gives every peer a send ring of `bytes`. Call before the first turn. Returns false if out of address space.
@@ -235,7 +250,8 @@ public:
 
 private:
     // Inlining is spelled out: `flatten` where the path of a message begins, `noinline` where a rare way leaves it.
-    // Left to the compiler's size limits, an edit anywhere moves the cost of a round trip by several percent.
+    // Left to the compiler's size limits, an edit anywhere moves the cost of a round trip by several percent. `hot` has
+    // the linker put the functions of a lone message side by side, on few pages.
 
     static constexpr std::size_t kBurst = 32;
     /// Full bursts in a row for which loss timers wait: more than a device's queue holds, unless it keeps filling.
@@ -273,7 +289,7 @@ private:
     };
 
     // read.hpp
-    [[gnu::flatten, gnu::noinline]] void reclaim_read();
+    [[gnu::flatten, gnu::noinline, gnu::hot]] void reclaim_read();
     [[gnu::flatten, gnu::noinline]] void reclaim_all();
     [[gnu::noinline]] void after_reading(Peer& peer);
 
@@ -289,10 +305,10 @@ private:
     void pass_to_control(Notice::Kind kind, PeerIndex peer, Packet* packet, const RxFrame& frame);
 
     // fast_path.hpp
-    [[gnu::flatten, gnu::noinline]] Offer offer_any(Peer& peer, protocol::Time now, const std::byte* bytes,
-                                                    std::size_t size, std::uint64_t& number);
+    [[gnu::flatten, gnu::noinline, gnu::hot]] Offer offer_any(Peer& peer, protocol::Time now, const std::byte* bytes,
+                                                              std::size_t size, std::uint64_t& number);
     [[nodiscard]] bool has_room_unchecked(protocol::Time now, Peer& peer, std::size_t size);
-    [[gnu::flatten, gnu::noinline]] void serve_dirty(protocol::Time now);
+    [[gnu::flatten, gnu::noinline, gnu::hot]] void serve_dirty(protocol::Time now);
     bool send_open(protocol::Time now, Peer& peer, bool at_once);
     [[nodiscard]] bool needs_checksums(const RxFrame& frame) const {
         return config_.verify_checksums && !protocol::wire::is_host_mac(frame.data + 6);
@@ -344,7 +360,7 @@ private:
     bool admit_record(Peer& peer, RecordWord word);
     [[gnu::noinline]] void tell_consumed(Peer& peer);
     [[gnu::noinline]] bool take_cursor(protocol::Time now, Peer& peer);
-    [[gnu::flatten, gnu::noinline]] void publish_and_reopen(Peer& peer);
+    [[gnu::flatten, gnu::noinline, gnu::hot]] void publish_and_reopen(Peer& peer);
     [[gnu::noinline]] bool renew_credit(protocol::Time now, Peer& peer, std::size_t bytes);
 
     // log_links.hpp
@@ -362,7 +378,7 @@ private:
     bool find_refuge(Peer& peer);
     void move_to_refuge(Peer& peer);
     void wish_for_room(protocol::Time now, Peer& peer);
-    [[gnu::noinline]] void await_cursor(protocol::Time now, Peer& peer);
+    [[gnu::noinline, gnu::hot]] void await_cursor(protocol::Time now, Peer& peer);
     [[gnu::noinline]] void look_at_cursor(protocol::Time now, Peer& peer);
     [[gnu::noinline]] bool resend_record(protocol::Time now, Peer& peer, protocol::Seqno seqno);
     [[gnu::noinline]] void take_other_record(Peer& peer, RecordWord word);
@@ -559,8 +575,8 @@ private:
     // deadlines.hpp
     [[nodiscard]] protocol::Time deadline_of(protocol::Time now, Peer& peer) const;
     void schedule(protocol::Time now, Peer& peer, protocol::Time deadline);
-    [[gnu::flatten, gnu::noinline]] void set_quiet_timer(protocol::Time now, Peer& peer);
-    [[gnu::flatten, gnu::noinline]] void set_shared_timer(protocol::Time now, Peer& peer);
+    [[gnu::flatten, gnu::noinline, gnu::hot]] void set_quiet_timer(protocol::Time now, Peer& peer);
+    [[gnu::flatten, gnu::noinline, gnu::hot]] void set_shared_timer(protocol::Time now, Peer& peer);
     [[nodiscard]] protocol::Time soonest_deadline(protocol::Time now, const Peer& peer) const;
     void set_timer_unless_near(protocol::Time now, Peer& peer, protocol::Time deadline);
     /// The timer of this quiet peer stands only for its packets in flight and its delayed ack.
@@ -598,6 +614,9 @@ private:
     bool send_in_place(protocol::Time now, Peer& peer, std::uint16_t window, std::size_t bytes);
     void note_sent(protocol::Time now, Peer& peer, const protocol::wire::Header& header);
 
+    // send_now.hpp
+    [[gnu::noinline]] void transmit_any_now(protocol::Time now, Peer& peer);
+
     // snapshot.hpp
     void copy_peer(const Peer& peer, ConnectionSnapshot& out) const;
     void copy_obstacles(const Peer& peer, ConnectionSnapshot::Send& out) const;
@@ -617,6 +636,7 @@ private:
     }
     [[nodiscard]] protocol::wire::PreparedHeader quiet_header_of(const Peer& peer) const;
     [[gnu::noinline]] void serve_data(protocol::Time now, Peer& peer);
+    [[gnu::noinline]] void send_waiting(protocol::Time now, Peer& peer);
     void serve_self(protocol::Time now, Peer& own);
     [[nodiscard]] bool has_something_to_send(const Peer& peer) const;
     void queue_what_waits(protocol::Time now, Peer& peer);
@@ -684,7 +704,7 @@ private:
     WindowLender own_windows_;             ///< windows for messages to self
     const Peer* latest_peer_ = nullptr;    ///< sent to or heard from, and so in the cache
     bool has_application_thread_ = false;  ///< the application runs on another thread
-    bool batch_is_unhandled_ = false;      ///< during send_before_handling()
+    bool batch_is_unhandled_ = false;      ///< during send_before_handling() and transmit_now()
     std::uint32_t usual_ip_udp_bytes_ = protocol::wire::ip_udp_bytes(!config_.ip4());
     PeerMemory peer_memory_;
     std::vector<PeerMemory::Pointer> peers_;  ///< by peer index; null for other workers' peers
@@ -746,7 +766,9 @@ private:
 #include "dataplane/worker/record.hpp"        // IWYU pragma: export
 #include "dataplane/worker/reports.hpp"       // IWYU pragma: export
 #include "dataplane/worker/send.hpp"          // IWYU pragma: export
+#include "dataplane/worker/send_now.hpp"      // IWYU pragma: export
 #include "dataplane/worker/snapshot.hpp"      // IWYU pragma: export
+#include "dataplane/worker/touch_path.hpp"    // IWYU pragma: export
 #include "dataplane/worker/transmit.hpp"      // IWYU pragma: export
 #include "dataplane/worker/views.hpp"         // IWYU pragma: export
 #include "dataplane/worker/withdraw.hpp"      // IWYU pragma: export

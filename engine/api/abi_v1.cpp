@@ -113,6 +113,11 @@ Result<OldConfig> narrow(const Result<Config>& config) {
             Error::Kind::configuration,
             "this program was compiled against Bowline 0.1.0, which has no key 'swift_queue_delay': compile it again"};
     }
+    if (config->warm_every_ns != Config().warm_every_ns) {
+        return Error{
+            Error::Kind::configuration,
+            "this program was compiled against Bowline 0.1.0, which has no key 'warm_every': compile it again"};
+    }
     if (config->host_reads != Config::HostReads::auto_ || config->host_security != Config::HostSecurity::auto_) {
         return Error{Error::Kind::configuration,
                      "this program was compiled against Bowline 0.1.0, which has no keys 'host_reads' and "

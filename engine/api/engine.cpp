@@ -47,6 +47,10 @@ void wake_for_work(EngineState& engine) {
     return sent;
 }
 
+void transmit_accepted(PeerState& peer) {
+    peer.poller->choose([&](auto path) { decltype(path)::transmit(peer); });
+}
+
 Error no_peer_error() { return {Error::Kind::misuse, "this handle names no peer: get one from Engine::peer()"}; }
 
 void copy_pieces(std::span<const Piece> pieces, std::byte* to) {
@@ -57,7 +61,7 @@ void copy_pieces(std::span<const Piece> pieces, std::byte* to) {
 
 }  // namespace
 
-SendResult detail::offer_message(PeerState& peer, std::span<const std::byte> bytes) {
+[[gnu::hot]] SendResult detail::offer_message(PeerState& peer, std::span<const std::byte> bytes) {
     return peer.poller->choose([&](auto path) { return decltype(path)::offer(peer, bytes); });
 }
 
@@ -78,7 +82,7 @@ dataplane::SendProgress detail::progress_of(const PeerState& peer) {
 
 // — Peer —
 
-[[gnu::flatten]] SendResult Peer::send(std::span<const std::byte> bytes) {
+[[gnu::flatten, gnu::noinline, gnu::hot]] SendResult Peer::send(std::span<const std::byte> bytes) {
     if (state_ == nullptr) [[unlikely]] {
         return {.status = SendStatus::closed, .number = 0};
     }
@@ -90,13 +94,47 @@ dataplane::SendProgress detail::progress_of(const PeerState& peer) {
     if (engine.owner.sends.is_on()) [[unlikely]] {
         return send_by_detour(peer, bytes);
     }
+    dataplane::Peer* const streams = peer.poller->inline_streams;
     if (std::uint64_t number = 0;
-        engine.owner.inline_streams != nullptr &&
-        engine.owner.inline_streams[peer.index].try_append(bytes.data(), bytes.size(), number)) {
+        streams != nullptr && streams[peer.index].try_append(bytes.data(), bytes.size(), number)) {
         peer.accepted = number;
         return {.status = SendStatus::accepted, .number = number};
     }
     return detail::offer_message(peer, bytes);
+}
+
+[[gnu::noinline, gnu::hot]] SendResult Peer::send_now(std::span<const std::byte> bytes) {
+    const SendResult sent = send(bytes);
+    if (sent) [[likely]] {
+        transmit_accepted(*state_);
+    }
+    return sent;
+}
+
+void Peer::transmit() {
+    if (state_ != nullptr && state_->on_its_thread() && !state_->engine->stop.has_begun()) [[likely]] {
+        transmit_accepted(*state_);
+    }
+}
+
+void Peer::warm(std::span<const std::byte> bytes) {
+    if (state_ != nullptr && state_->on_its_thread() && !state_->engine->stop.has_begun() &&
+        state_->index != state_->engine->roster.capacity()) {
+        state_->poller->warm(state_->index, bytes);
+    }
+}
+
+void detail::send_dry(PeerState& peer, std::span<const std::byte> bytes, bool at_once) {
+    if (!peer.engine->owner.sends.is_on()) [[likely]] {
+        Peer handle = Access::handle(peer);
+        at_once ? handle.send_now(bytes) : handle.send(bytes);
+        return;
+    }
+    // The detour would wake the owner.
+    stamp(peer, peer.poller->now = peer.engine->clock.now());
+    if (offer_message(peer, bytes) && at_once) {
+        transmit_accepted(peer);
+    }
 }
 
 SendResult Peer::send_pieces(std::span<const Piece> pieces) {

@@ -31,8 +31,6 @@ struct Owner {
     std::atomic<const void*> plain_thread{expires ? nullptr : thread};
     SendDetour sends{expires};
     engine::Poller* poller = nullptr;  ///< until the engine has stopped
-    /// See Workers::inline_streams(). Spares each send two loads that wait for each other.
-    dataplane::Peer* inline_streams = nullptr;
     Batch batch;
     BatchPace pace;
     const std::shared_ptr<engine::Alarm> alarm = std::make_shared<engine::Alarm>();  ///< any thread may ring

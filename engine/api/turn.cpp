@@ -52,7 +52,7 @@ void finish_collected(Owner& owner) {
 
 }  // namespace
 
-Turn* begin_turn(EngineState* state, std::size_t limit) {
+[[gnu::hot]] Turn* begin_turn(EngineState* state, std::size_t limit) {
     if (state == nullptr) [[unlikely]] {
         return nullptr;
     }
@@ -73,7 +73,7 @@ bool is_overdue(const Turn* turn) {
     return batch.take_break() || (batch.engine->clock.now() - batch.began).ns() > batch.engine->config.heartbeat_ns / 4;
 }
 
-bool end_turn(EngineState* state) {
+[[gnu::hot]] bool end_turn(EngineState* state) {
     if (!state->owner.polls_plainly()) [[unlikely]] {
         return end_full_turn(*state);
     }

@@ -61,6 +61,32 @@ bowline_status bowline_peer_send(bowline_peer* peer, const void* data, size_t le
     });
 }
 
+bowline_status bowline_peer_send_now(bowline_peer* peer, const void* data, size_t length, uint64_t* number) {
+    const bowline_status status = bowline_peer_send(peer, data, length, number);
+    if (status == BOWLINE_OK) {
+        peer->peer.transmit();
+    }
+    return status;
+}
+
+bowline_status bowline_peer_transmit(bowline_peer* peer) {
+    return ask(peer, [&](bowline::Peer& to) {
+        peer->claim.reset();
+        to.transmit();
+        return Result<void>();
+    });
+}
+
+bowline_status bowline_peer_warm(bowline_peer* peer, const void* data, size_t length) {
+    if (data == nullptr && length > 0) {
+        return fail_null("data");
+    }
+    return ask(peer, [&](bowline::Peer& to) {
+        to.warm(std::span(static_cast<const std::byte*>(data), length));
+        return Result<void>();
+    });
+}
+
 bowline_status bowline_peer_send_pieces(bowline_peer* peer, const bowline_piece* pieces, size_t count,
                                         uint64_t* number) {
     set_number(number, 0);

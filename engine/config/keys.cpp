@@ -166,6 +166,9 @@ const std::array kKeys = {
     duration("idle_sleep", &Config::idle_sleep_ns, {0, 10 * kMs},
              "Dedicated workers that have been idle for a few milliseconds sleep this long at a time; new "
              "work waits up to that long. 0: they spin."),
+    duration("warm_every", &Config::warm_every_ns, {0, 1000 * kMs},
+             "An inline engine that is polled and idle runs the path of a message dry this often, so that a rare "
+             "message finds it in the cache. 0: never."),
     choice("integrity", &Config::integrity, kIntegrities,
            "UDP checksums. `auto`: on, except for shared-memory devices (memif, ring) and between neighbours in a "
            "`host` group."),

@@ -214,7 +214,6 @@ Result<void> Start::make_workers() {
     }
     runtime_.workers = *std::move(workers);
     state_.owner.poller = &runtime_.workers->owners_poller();
-    state_.owner.inline_streams = runtime_.workers->inline_streams();
     const bool has_buffers = std::ranges::all_of(state_.peers, [this](const detail::PeerState& peer) {
         const dataplane::LargeBuffers& buffers = state_.owner.poller->stream_of(peer.index).buffers;
         return buffers.assembly.size() == config_.message_max && buffers.outgoing.size() == config_.message_max;

@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <utility>
 #include <vector>
 
 #include "dataplane/control_messages.hpp"
@@ -26,6 +27,10 @@ struct Channels {
             links.push_back(std::make_unique<WorkerLink>(
                 commands, std::bit_ceil(kFrameNotices + dataplane::kNoticesPerPeer * peers)));
         }
+    }
+    /// For one worker.
+    Channels(std::uint16_t peers, std::unique_ptr<WorkerLink> link) : spread(1, peers), activity(peers) {
+        links.push_back(std::move(link));
     }
 
     const dataplane::Spread spread;                  ///< assigns peers to workers

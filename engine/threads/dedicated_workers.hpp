@@ -37,7 +37,6 @@ public:
     void give(std::span<const dataplane::PeerIndex> members, RemotePoller& to, const void* thread);
 
     RemotePoller& owners_poller() override { return *owner_; }
-    dataplane::Peer* inline_streams() override { return nullptr; }
     DedicatedWorkers* dedicated() override { return this; }
     void start() override;
     void turn_unread() override {}

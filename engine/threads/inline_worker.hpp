@@ -1,18 +1,23 @@
 #pragma once
 
 #include <algorithm>
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <span>
 #include <type_traits>
 #include <utility>
 #include <vector>
 
 #include "dataplane/host/host_port.hpp"
+#include "dataplane/touch.hpp"
 #include "dataplane/udp/udp_port.hpp"
 #include "engine/threads/seated_worker.hpp"
 #include "engine/threads/workers.hpp"
 #include "engine/waiting/inline_waiter.hpp"
+#include "engine/warming/dry_run.hpp"
+#include "engine/warming/warm_timer.hpp"
 
 namespace bowline::engine {
 
@@ -37,7 +42,30 @@ public:
                 ages.push_back(seated_.worker.ages_of(peer.index));
             }
         }
+        inline_streams = &stream_of(0);
+    }
+    ~InlineWorker() override {
+        if (dry_worker_ != nullptr) {
+            std::array<protocol::Packet*, dataplane::PacketLoop::kCapacity> left{};
+            seated_.port.free_bulk(left.data(), dry_run_->loop().rx_burst(left.data(), left.size()));
+        }
+    }
+    InlineWorker(const InlineWorker&) = delete;
+    InlineWorker& operator=(const InlineWorker&) = delete;
+
+    /// Makes this the engine's worker, and gives it a second one for dry runs, on a port `P(source, loop)`. False if
+    /// address space has run out.
+    template <typename Source>
+    [[nodiscard]] bool serve(const WorkerSetup& setup, Kind kind, Source& source) {
+        dry_run_ = std::make_unique<DryRun>(setup);
+        if (!dry_run_->has_memory()) {
+            return false;
+        }
+        dry_worker_ = std::make_unique<InlineWorker>(dry_run_->setup(), kind, source, dry_run_->loop());
+        dry_run_->join(dry_worker_->seated_.port);
+        warm_timer_ = WarmTimer(protocol::Duration::ns(setup.config.warm_every_ns));
         control_.serve_inline(setup.owners_alarm, batch.worker_waits);
+        return true;
     }
 
     // — the way of a message; see PollPath —
@@ -73,6 +101,12 @@ public:
         return seated_.worker.commit_claim(peer, size);
     }
     [[nodiscard]] std::size_t claim_max(dataplane::PeerIndex peer) const { return seated_.worker.claim_max(peer); }
+    void transmit(dataplane::PeerIndex peer) {
+        if (!seated_.worker.publish_now(peer)) {
+            now = clock_.now();  // the last poll may have been long ago, and the packet's timers count from this
+            seated_.worker.transmit_now(peer, now);
+        }
+    }
 
     // — Poller —
 
@@ -91,6 +125,20 @@ public:
     [[nodiscard]] dataplane::SendProgress progress_of(const detail::PeerState& peer) override {
         seated_.worker.refresh(peer.index, now);
         return dataplane::SendProgress(stream_of(peer.index).send);
+    }
+    bool warm(dataplane::PeerIndex peer, std::span<const std::byte> bytes) override {
+        const bool is_on_log = stream_of(peer).log != nullptr;
+        dry_worker_->glances_ = 0;
+        dry_worker_->has_glanced_ = true;
+        dry_worker_->is_spinning_ = is_on_log && is_spinning_ && waiter == nullptr;
+        if (is_on_log) {
+            dry_run_->poll();  // the turn that glances follow
+        }
+        const bool is_answered = dry_run_->exchange(is_on_log ? DryRun::Way::log : DryRun::Way::packets, bytes);
+        seated_.worker.touch_path(peer);
+        dataplane::touch(peers_[peer]);
+        dataplane::touch(batch.items().data(), sizeof(detail::Item));
+        return is_answered;
     }
     void begin_stop() override {}  // report_all() comes before the next send could
     void read_leftovers() override {
@@ -112,7 +160,6 @@ public:
     // — Workers —
 
     Poller& owners_poller() override { return *this; }
-    dataplane::Peer* inline_streams() override { return &stream_of(0); }
     DedicatedWorkers* dedicated() override { return nullptr; }
     void start() override { thread_ = transport_.enter_thread(); }
     void turn_unread() override {
@@ -181,15 +228,27 @@ private:
         glances_ = batch.is_in_handler() ? std::min(glances_, 1U) : 0;
         is_spinning_ = has_glanced_ = false;
     }
-    [[gnu::noinline]] void glance_on() {
+    [[gnu::noinline, gnu::hot]] void glance_on() {
         const protocol::Time before = std::exchange(now, clock_.now());
         is_spinning_ = now - before < kPauseMax * kGlancesPerClockRead;
         glances_ = has_glanced_ && now - batch.began < kGlanceFor ? kGlancesPerClockRead : 0;
+        if (warm_timer_.is_due(now)) [[unlikely]] {
+            keep_warm();
+        }
+    }
+    /// Between two polls. A thread that sleeps gains nothing by it.
+    [[gnu::noinline]] void keep_warm() {
+        static constexpr std::array<std::byte, 64> kMessage{};
+        const auto& worker = seated_.worker;
+        const bool was_idle = warm_timer_.on_due(now, worker.counters().rx_packets + worker.counters().tx_packets);
+        if (was_idle && waiter == nullptr && worker.latest_peer() != dataplane::kNoPeer) {
+            warm(worker.latest_peer(), kMessage);
+        }
     }
 
     /// `ToRewind`: even the first item may be put back.
     template <bool ToRewind = false>
-    [[gnu::flatten, gnu::noinline]] detail::Turn* begin_turn(std::size_t limit) {
+    [[gnu::flatten, gnu::noinline, gnu::hot]] detail::Turn* begin_turn(std::size_t limit) {
         auto& worker = seated_.worker;
         detail::Batch& filled = batch;
         filled.clear();
@@ -229,7 +288,7 @@ private:
         }
         return filled.begin_handing_out();
     }
-    [[gnu::flatten, gnu::noinline]] void end_turn() {
+    [[gnu::flatten, gnu::noinline, gnu::hot]] void end_turn() {
         if (!is_idle_turn_) {
             if (batch.next != batch.end) [[unlikely]] {
                 put_back_rest();
@@ -243,6 +302,9 @@ private:
         if constexpr (kGlances) {
             has_glanced_ = is_spinning_ && waiter == nullptr && seated_.worker.allow_glances();
             glances_ = has_glanced_ ? kGlancesPerClockRead : 0;
+        }
+        if (is_idle_turn_ && warm_timer_.is_due(now)) [[unlikely]] {
+            keep_warm();
         }
     }
 
@@ -285,10 +347,13 @@ private:
     bool is_spinning_ = false;   ///< the program polls without pause
     bool has_glanced_ = false;   ///< or may, since the last turn
     std::uint32_t glances_ = 0;  ///< until the next look at the clock, counting one that is under way
+    WarmTimer warm_timer_;
     dataplane::Transport& transport_;
     HostGroup* host_;
     std::unique_ptr<dataplane::PortThread> thread_;
     SeatedWorker<dataplane::host::HostPort<P>> seated_;
+    std::unique_ptr<DryRun> dry_run_;  ///< nullptr in the dry worker itself
+    std::unique_ptr<InlineWorker> dry_worker_;
 };
 
 }  // namespace bowline::engine

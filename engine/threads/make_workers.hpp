@@ -1,6 +1,7 @@
 #pragma once
 
 #include <memory>
+#include <utility>
 
 #include "engine/threads/dedicated_loop.hpp"
 #include "engine/threads/dedicated_workers.hpp"
@@ -14,8 +15,11 @@ template <dataplane::Port P, typename Source, typename OfQueue>
 Result<std::unique_ptr<Workers>> make_workers(const WorkerSetup& setup, Poller::Kind inline_kind, Source& source,
                                               OfQueue of_queue) {
     if (setup.config.mode == Config::Mode::inline_) {
-        return std::unique_ptr<Workers>(
-            std::make_unique<InlineWorker<P>>(setup, inline_kind, source, of_queue(std::uint16_t{0})));
+        auto worker = std::make_unique<InlineWorker<P>>(setup, inline_kind, source, of_queue(std::uint16_t{0}));
+        if (!worker->serve(setup, inline_kind, source)) {
+            return no_address_space(setup.config);
+        }
+        return std::unique_ptr<Workers>(std::move(worker));
     }
     return DedicatedWorkers::make(setup, [&](const dataplane::WorkerConfig& config, dataplane::HandOver& ways) {
         return std::make_unique<DedicatedLoop<P>>(setup, config, ways, source, of_queue(config.number));

@@ -20,17 +20,18 @@ template <Poller::Kind kKind>
 }
 
 template <auto kKind>
-[[gnu::flatten, gnu::noinline]] detail::Turn* PollPath<kKind>::begin_poll(Poller& poller, std::size_t limit) {
+[[gnu::flatten, gnu::noinline, gnu::hot]] detail::Turn* PollPath<kKind>::begin_poll(Poller& poller, std::size_t limit) {
     return poller_as<kKind>(poller).begin_poll(limit);
 }
 
 template <auto kKind>
-[[gnu::flatten, gnu::noinline]] void PollPath<kKind>::end_poll(Poller& poller) {
+[[gnu::flatten, gnu::noinline, gnu::hot]] void PollPath<kKind>::end_poll(Poller& poller) {
     poller_as<kKind>(poller).end_poll();
 }
 
 template <auto kKind>
-[[gnu::noinline]] SendResult PollPath<kKind>::offer(detail::PeerState& peer, std::span<const std::byte> bytes) {
+[[gnu::noinline, gnu::hot]] SendResult PollPath<kKind>::offer(detail::PeerState& peer,
+                                                              std::span<const std::byte> bytes) {
     std::uint64_t number = 0;
     const dataplane::Offer offer = poller_as<kKind>(*peer.poller).offer(peer.index, bytes.data(), bytes.size(), number);
     if (offer != dataplane::Offer::accepted) [[unlikely]] {
@@ -53,6 +54,11 @@ std::uint64_t PollPath<kKind>::commit_claim(detail::PeerState& peer, std::size_t
 template <auto kKind>
 std::size_t PollPath<kKind>::claim_max(const detail::PeerState& peer) {
     return poller_as<kKind>(*peer.poller).claim_max(peer.index);
+}
+
+template <auto kKind>
+[[gnu::flatten, gnu::noinline, gnu::hot]] void PollPath<kKind>::transmit(detail::PeerState& peer) {
+    poller_as<kKind>(*peer.poller).transmit(peer.index);
 }
 
 }  // namespace bowline::engine

@@ -50,6 +50,8 @@ public:
     [[nodiscard]] virtual bool has_unread() = 0;
     /// How sending to the peer stands.
     [[nodiscard]] virtual dataplane::SendProgress progress_of(const detail::PeerState& peer) = 0;
+    /// See Peer::warm(). Not for the node itself. Returns whether a message has gone the whole way and back.
+    virtual bool warm(dataplane::PeerIndex peer, std::span<const std::byte> bytes) = 0;
     /// Refuses further messages.
     virtual void begin_stop() = 0;
     /// Once the workers have ended: fills the batch with what is left, at least its events, and takes it for handled.
@@ -58,6 +60,9 @@ public:
     [[nodiscard]] virtual std::unique_ptr<Waiter> make_waiter(Waiter::Setup setup) = 0;
 
     detail::Batch& batch;
+    /// The worker's peers, side by side, if this thread is the worker. Spares each send two loads that wait for each
+    /// other.
+    dataplane::Peer* inline_streams = nullptr;
     protocol::Time now;                         ///< what an inline worker takes for the time of a send
     Waiter* waiter = nullptr;                   ///< once the thread has waited
     std::vector<dataplane::MessageAges*> ages;  ///< with `expire_after`: Worker::ages_of(), by peer
@@ -75,6 +80,7 @@ struct PollPath {
     static dataplane::Offer try_claim(detail::PeerState& peer, std::size_t size, std::byte*& at);
     static std::uint64_t commit_claim(detail::PeerState& peer, std::size_t size);
     static std::size_t claim_max(const detail::PeerState& peer);
+    static void transmit(detail::PeerState& peer);
 };
 
 extern template struct PollPath<Poller::Kind::inline_on_driver>;
@@ -95,3 +101,10 @@ inline auto Poller::choose(Step step) const {
 SendStatus note_refusal(detail::PeerState& peer, dataplane::Offer offer);
 
 }  // namespace bowline::engine
+
+namespace bowline::detail {
+
+/// Sends to a peer of a DryRun, through as much of Peer::send() or Peer::send_now() as leaves the engine alone.
+void send_dry(PeerState& peer, std::span<const std::byte> bytes, bool at_once);
+
+}  // namespace bowline::detail

@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "dataplane/touch.hpp"
 #include "engine/threads/dedicated_workers.hpp"
 #include "engine/threads/poll_path.hpp"
 
@@ -79,6 +80,16 @@ dataplane::SendProgress RemotePoller::progress_of(const detail::PeerState& peer)
         std::this_thread::yield();
     }
     return stream.inbox->progress().load(peer.accepted + 1);
+}
+
+/// The worker has a core to itself, so this is about the application's end of the rings.
+bool RemotePoller::warm(dataplane::PeerIndex peer, std::span<const std::byte> bytes) {
+    dataplane::touch(bytes.data(), bytes.size());
+    dataplane::touch(*this);
+    const dataplane::Peer& stream = stream_of(peer);
+    dataplane::touch(&stream.reader, &stream + 1);
+    stream.inbox->ring().touch_next();
+    return false;
 }
 
 void RemotePoller::read_leftovers() {

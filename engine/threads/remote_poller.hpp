@@ -55,6 +55,7 @@ public:
         return application_.commit_claim(peer, size);
     }
     [[nodiscard]] std::size_t claim_max(dataplane::PeerIndex peer) const { return application_.claim_max(peer); }
+    static void transmit(dataplane::PeerIndex /*peer*/) {}  // the worker is waiting for it already
 
     // — peer groups —
 
@@ -71,6 +72,7 @@ public:
     dataplane::Peer& stream_of(dataplane::PeerIndex peer) override;
     bool has_unread() override { return application_.has_unread(); }
     [[nodiscard]] dataplane::SendProgress progress_of(const detail::PeerState& peer) override;
+    bool warm(dataplane::PeerIndex peer, std::span<const std::byte> bytes) override;
     void begin_stop() override { application_.begin_stop(); }
     void read_leftovers() override;
     std::unique_ptr<Waiter> make_waiter(Waiter::Setup setup) override;

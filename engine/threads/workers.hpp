@@ -53,8 +53,6 @@ public:
     Workers& operator=(const Workers&) = delete;
 
     [[nodiscard]] virtual Poller& owners_poller() = 0;
-    /// The worker's peers, side by side, if the owner's thread is the worker; otherwise nullptr.
-    [[nodiscard]] virtual dataplane::Peer* inline_streams() = 0;
     /// nullptr in inline mode.
     [[nodiscard]] virtual DedicatedWorkers* dedicated() = 0;
 

@@ -342,6 +342,18 @@ const char* bowline_peer_name(const bowline_peer* peer);
  * or 0 if the message is refused.
  */
 bowline_status bowline_peer_send(bowline_peer* peer, const void* data, size_t length, uint64_t* number);
+/** bowline_peer_send() and bowline_peer_transmit(). */
+bowline_status bowline_peer_send_now(bowline_peer* peer, const void* data, size_t length, uint64_t* number);
+/**
+ * Puts the messages accepted for this peer on the device before it returns, instead of at the next poll. It ends a
+ * claim, like a send. See Peer::transmit in engine.hpp.
+ */
+bowline_status bowline_peer_transmit(bowline_peer* peer);
+/**
+ * A dry run of sending `data`, which may be NULL if `length` is 0. Nothing is sent, numbered or counted. See Peer::warm
+ * in engine.hpp.
+ */
+bowline_status bowline_peer_warm(bowline_peer* peer, const void* data, size_t length);
 
 /** Part of a message. It never grows, so it has no `size`. */
 typedef struct bowline_piece {

@@ -227,6 +227,8 @@ struct [[gnu::abi_tag("v3")]] Config {
     HostReads host_reads = HostReads::auto_;           ///< in place or in a copy
     HostSecurity host_security = HostSecurity::auto_;  ///< between processes on this machine
 
+    std::int64_t warm_every_ns = 50'000;  ///< how often an idle inline engine runs its path dry; 0: never
+
     /// The file that load() has read, for Engine::reload_file() and `bowline ctl reload`. Reset it to forbid those.
     std::shared_ptr<const detail::ConfigOrigin> origin = {};
 
@@ -298,6 +300,10 @@ struct [[gnu::abi_tag("v3")]] Config {
     [[nodiscard]] std::chrono::nanoseconds expire_after() const { return std::chrono::nanoseconds(expire_after_ns); }
     /// Sets `expire_after_ns`.
     void set_expire_after(std::chrono::nanoseconds value) { expire_after_ns = value.count(); }
+    /// `warm_every_ns` as a duration.
+    [[nodiscard]] std::chrono::nanoseconds warm_every() const { return std::chrono::nanoseconds(warm_every_ns); }
+    /// Sets `warm_every_ns`.
+    void set_warm_every(std::chrono::nanoseconds value) { warm_every_ns = value.count(); }
     /// `swift_queue_delay_ns` as a duration.
     [[nodiscard]] std::chrono::nanoseconds swift_queue_delay() const {
         return std::chrono::nanoseconds(swift_queue_delay_ns);

@@ -78,6 +78,8 @@ SIGNATURES: dict[str, list[Any]] = {
     "counters_free": [None, c_void_p],
     "peer_name": [c_char_p, c_void_p],
     "peer_send": [c_int, c_void_p, c_char_p, c_size_t, c_void_p],
+    "peer_transmit": [c_int, c_void_p],
+    "peer_warm": [c_int, c_void_p, c_char_p, c_size_t],
     "peer_send_batch": [c_int, c_void_p, c_char_p, c_void_p, c_size_t, c_void_p, c_void_p],
     "peer_withdraw": [c_int, c_void_p, c_uint64, c_void_p],
     "peer_get_status": [c_int, c_void_p, c_void_p],

@@ -75,6 +75,21 @@ class Peer:
             check(status)
         return number.value
 
+    def send_now(self, data: Data, timeout: float | None = 0) -> int:
+        """send() and transmit()."""
+        number = self.send(data, timeout)
+        self.transmit()
+        return number
+
+    def transmit(self) -> None:
+        """Puts what has been sent to this peer on the device before it returns, instead of at the next poll."""
+        check(self._node.library.bowline_peer_transmit(self._node.enter_peer(self._handle)))
+
+    def warm(self, data: Data = b"") -> None:
+        """A dry run of send(), which brings its code and data into the cache. Nothing is sent or counted."""
+        payload = as_bytes(data)
+        check(self._node.library.bowline_peer_warm(self._node.enter_peer(self._handle), payload, len(payload)))
+
     async def send_async(self, data: Data, timeout: float | None = None) -> int:
         """Waits for room, after the tasks that came earlier. If it is cancelled, it has sent nothing."""
         driver, payload = self._lane().drive(), as_bytes(data)

@@ -205,6 +205,14 @@ constexpr std::array kKeys = {
               [](NodeSettings& settings, std::int64_t value) {
                   settings.config.application.withdraw_ppm = static_cast<std::uint32_t>(value);
               }),
+    share_key("send_now",
+              [](NodeSettings& settings, std::int64_t value) {
+                  settings.config.application.send_now_ppm = static_cast<std::uint32_t>(value);
+              }),
+    share_key("reply",
+              [](NodeSettings& settings, std::int64_t value) {
+                  settings.config.application.reply_ppm = static_cast<std::uint32_t>(value);
+              }),
     share_key("hold",
               [](NodeSettings& settings, std::int64_t value) {
                   settings.config.application.hold_ppm = static_cast<std::uint32_t>(value);

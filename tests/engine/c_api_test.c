@@ -100,7 +100,8 @@ static int send_next(struct node* node, uint64_t number) {
     uint64_t accepted = 0;
     bowline_status status = BOWLINE_OK;
     if (number % 2 == 0) {
-        status = bowline_peer_send(node->peer, &number, sizeof number, &accepted);
+        status = (number % 100 == 0 ? bowline_peer_send_now : bowline_peer_send)(node->peer, &number, sizeof number,
+                                                                                 &accepted);
     } else {
         void* room = NULL;
         status = bowline_peer_try_claim(node->peer, sizeof number, &room);
@@ -291,6 +292,12 @@ static void misuse_claims(struct node* node, bowline_peer* self, const bowline_h
     CHECK_OK(bowline_peer_send(self, NULL, 0, &number));
     CHECK(number == 1);
     CHECK_REFUSED(bowline_peer_commit(self, NULL), BOWLINE_WRONG_STATE, "with a send");
+    CHECK_OK(bowline_peer_try_claim(self, 1, &room));
+    CHECK_OK(bowline_peer_warm(node->peer, "x", 1));
+    CHECK_OK(bowline_peer_transmit(self));
+    CHECK_REFUSED(bowline_peer_commit(self, NULL), BOWLINE_WRONG_STATE, "there is no claim");
+    CHECK_REFUSED(bowline_peer_warm(self, NULL, 1), BOWLINE_INVALID_ARGUMENT, "data is NULL");
+    CHECK_REFUSED(bowline_peer_transmit(NULL), BOWLINE_INVALID_ARGUMENT, "peer is NULL");
 }
 
 static void note_change(void* context, const char* what, int needs_restart) {

@@ -92,6 +92,8 @@ test('several-engines',
 test('without-addresses',
   executable('without-addresses-tests', 'members/folder_members_test.cpp', kwargs: as_a_program),
   suite: api_suites, timeout: 300)
+test('warming', executable('warming-tests', 'warming/dry_run_test.cpp', 'warming/send_now_test.cpp', kwargs: as_a_library),
+  suite: api_suites + 'devices', timeout: 300)
 subdir('log')
 subdir('promise')
 

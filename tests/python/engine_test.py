@@ -111,6 +111,20 @@ class Sends(Case):
             self.assertRaises(bowline.BackPressured, a.peer("b").send, bytes(1000), 0.01)
             self.assertEqual(a.peer("b").status().sent + 1 + len(list(source)), 1000)
 
+    def test_what_is_sent_now_arrives_without_a_poll_and_a_dry_run_does_not(self):
+        with self.node("a") as a, self.node("b") as b:
+            peer = a.peer("b")
+            peer.send(b"first")
+            while peer.status().handled == 0:
+                a.poll(0.001)
+                b.poll(0.001)
+            peer.warm(b"dry")
+            self.assertEqual(peer.send_now("now"), 2)
+            peer.send(b"later")
+            peer.transmit()
+            heard = messages_in(poll_until(b, lambda items: len(messages_in(items)) == 2))
+            self.assertEqual([message.data for message in heard], [b"now", b"later"])
+
     def test_pieces_and_claims(self):
         for self.mode in MODES:
             with self.subTest(self.mode), self.node("a") as a:

@@ -25,6 +25,7 @@ TWINS = {
     "Engine.peers": "engine_peer_count",
     "Engine.reload": "engine_reload_file",
     "Peer.send_pieces": "peer_send_pieces",
+    "Peer.send_now": "peer_send_now",
     "Sender.send": "sender_send",
     "Fragment.remaining": "message_fragment",
     # A Message owns its bytes.

@@ -1,0 +1,180 @@
+#include "engine/warming/dry_run.hpp"
+
+#include <algorithm>
+#include <memory>
+#include <new>
+
+#include "protocol/handshake.hpp"
+#include "protocol/wire/host_mac.hpp"
+
+namespace bowline::engine {
+
+namespace {
+
+constexpr std::uint32_t kDryWindow = 16;
+/// A longer message takes the same way, and would only push more out of the cache.
+constexpr std::uint32_t kDryMessageMax = 1024;
+
+dataplane::WorkerConfig dry_worker_config(dataplane::WorkerConfig config, std::uint16_t peers) {
+    config.peers = peers;
+    config.spare_peers = 0;
+    config.full_windows = 1;
+    config.readies_windows = false;
+    config.log_segments = 0;
+    protocol::Settings& settings = config.settings;
+    settings.window_pkts = settings.send_queue_pkts = kDryWindow;
+    settings.message_max = kDryMessageMax;
+    settings.views = protocol::ViewSource::fixed;
+    // Nobody would admit the peer again.
+    settings.give_up = settings.suspect_after = protocol::Duration::s(std::int64_t{10} * 365 * 24 * 3600);
+    return config;
+}
+
+}  // namespace
+
+DryRun::DryRun(const WorkerSetup& real)
+    : has_device_(real.host == nullptr || !real.host->uplink()),
+      channels_(kWays, std::make_unique<WorkerLink>(16, 16)),
+      batch_(kDryWindow),
+      setup_{.config = real.config,
+             .sizing = real.sizing,
+             .node = dry_worker_config(real.node, kWays),
+             .transport = real.transport,
+             .host = nullptr,
+             .channels = channels_,
+             .control = real.control,
+             .recorders = recorders_,
+             .clock = real.clock,
+             .peers = peers_,
+             .owners_batch = batch_,
+             .owners_alarm = real.owners_alarm} {
+    recorders_.push_back(std::make_unique<dataplane::FlightRecorder>(kWays, setup_.node.settings.give_up));
+    channels_.links.front()->vouched = protocol::Time::never();  // its keys protect nothing
+    for (std::size_t i = 0; i < peers_.size(); ++i) {
+        peers_[i].engine = real.peers.front().engine;
+        peers_[i].thread = detail::thread_token();
+        peers_[i].index = static_cast<dataplane::PeerIndex>(i);
+    }
+    if (real.host != nullptr) {
+        board_.emplace(kWays + 1, bells_);
+    }
+    for (const Way way : {Way::log, Way::packets}) {
+        if (is_linked(way)) {
+            add_link(way);
+        }
+        associate(way);
+    }
+}
+
+bool DryRun::has_memory() const {
+    const auto has_link = [this](Way way) { return !is_linked(way) || links_[static_cast<std::size_t>(way)].link; };
+    return recorders_.front()->has_memory() && has_link(Way::log) && has_link(Way::packets);
+}
+
+protocol::wire::Endpoints DryRun::endpoints_of(Way way) const {
+    const dataplane::WorkerConfig& node = setup_.node;
+    protocol::wire::Endpoints endpoints;
+    if (is_linked(way)) {
+        endpoints.src_mac = endpoints.dst_mac = protocol::wire::host_mac(static_cast<std::uint16_t>(way));
+    }
+    endpoints.src_ip = endpoints.dst_ip = node.ip4() || !node.ip6 ? protocol::wire::IpAddress(node.ip) : *node.ip6;
+    endpoints.src_port = endpoints.dst_port = node.udp_port;
+    endpoints.vlan = node.vlan;
+    return endpoints;
+}
+
+void DryRun::add_link(Way way) {
+    namespace host = dataplane::host;
+    LoopedLink& looped = links_[static_cast<std::size_t>(way)];
+    looped.ring = dataplane::LargeBuffer(sizeof(host::RingMemory));
+    looped.log = dataplane::LargeBuffer(dataplane::kLogBytes);
+    if (looped.ring.bytes().empty() || looped.log.bytes().empty()) {
+        return;
+    }
+    auto& ring = *static_cast<host::RingMemory*>(static_cast<void*>(looped.ring.bytes().data()));
+    ring.format();
+    host::Link& link = looped.link.emplace(ring, ring, bells_, 0, -1);
+    link.id = static_cast<std::uint32_t>(way);
+    link.packet_bytes_max = setup_.node.packet_bytes_max + protocol::wire::trailer_bytes(setup_.node.settings.security);
+    link.headers = protocol::wire::HeaderTemplate(endpoints_of(way));
+    if (way == Way::log) {
+        link.add_logs(looped.log.bytes().data(), looped.log.bytes().data(), false);
+    }
+    board_->attach(link);
+}
+
+/// What control would command after a handshake of the peer with itself.
+void DryRun::associate(Way way) {
+    dataplane::Command next;
+    next.kind = dataplane::Command::Kind::set_endpoints;
+    next.peer = static_cast<dataplane::PeerIndex>(way);
+    next.endpoints = endpoints_of(way);
+    command(next);
+    if (setup_.node.settings.security != protocol::Security::none) {
+        give_keys(next.peer);
+    }
+    next.kind = dataplane::Command::Kind::associate;
+    dataplane::Association& association = next.association;
+    association.local_slot = association.remote_slot = static_cast<std::uint16_t>(2 * next.peer);
+    association.local_tag = association.remote_tag = 1;
+    association.peer_incarnation = association.peer_stream_id = 1;
+    association.packet_bytes_max = setup_.node.packet_bytes_max;
+    association.peer_window_pkts = kDryWindow;
+    association.message_max = kDryMessageMax;
+    association.peer_takes_ack_delay = association.peer_takes_handled = true;
+    association.peer_ack_delay = setup_.node.settings.ack_delay;
+    command(next);
+}
+
+/// All zeros, in both directions: no envelope leaves the process.
+void DryRun::give_keys(dataplane::PeerIndex peer) {
+    dataplane::Command next;
+    next.peer = peer;
+    next.keys = {.local_id = 1, .remote = {.id = 1, .peer = peer}};
+    for (const auto kind : {dataplane::Command::Kind::put_keys, dataplane::Command::Kind::send_with_keys}) {
+        next.kind = kind;
+        command(next);
+    }
+}
+
+void DryRun::command(const dataplane::Command& command) {
+    const bool is_queued = channels_.links.front()->commands.try_push(command);
+    BOWLINE_CHECK(is_queued);
+}
+
+bool DryRun::exchange(Way way, std::span<const std::byte> bytes) {
+    constexpr std::size_t kHeadersMax = 64;
+    const std::size_t most = std::min<std::size_t>(kDryMessageMax, setup_.node.packet_bytes_max - kHeadersMax);
+    detail::send_dry(peers_[static_cast<std::size_t>(way)], bytes.first(std::min(bytes.size(), most)), true);
+    const std::size_t questions = poll(true);
+    return poll(false) != 0 && questions != 0;
+}
+
+void DryRun::poll() { poll(false); }
+
+std::size_t DryRun::poll(bool answers) {
+    std::size_t messages = 0;
+    Poller& poller = *peers_.front().poller;
+    detail::Turn& turn = *poller.choose([&](auto path) { return decltype(path)::begin_poll(poller, kDryWindow); });
+    for (; turn.next != turn.end; ++turn.next) {
+        const detail::Item& item = *turn.next;
+        messages += item.number != 0 ? 1 : 0;
+        if (answers && item.number != 0) {
+            detail::send_dry(*item.peer, {item.data, item.size}, false);
+        }
+    }
+    poller.choose([&](auto path) { decltype(path)::end_poll(poller); });
+    dataplane::SpscRing<dataplane::Notice>& notices = channels_.links.front()->notices;
+    for (; const dataplane::Notice* const notice = notices.front(); notices.pop()) {
+        if (notice->kind == dataplane::Notice::Kind::key_worn) {
+            give_keys(notice->peer);
+        } else if (notice->packet != nullptr) {
+            dataplane::Command release;
+            release.packet = notice->packet;
+            command(release);
+        }
+    }
+    return messages;
+}
+
+}  // namespace bowline::engine

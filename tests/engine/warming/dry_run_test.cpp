@@ -1,0 +1,125 @@
+// Dry runs go the whole way, and leave no trace. tests/bench/lone_message_test.py shows what they keep in the cache.
+#include <algorithm>
+#include <functional>
+#include <map>
+#include <thread>
+
+#include "engine/state.hpp"
+#include "engine/warming/warm_timer.hpp"
+#include "tests/engine/reflector.hpp"
+#include "tests/engine/warming/pair.hpp"
+
+namespace bowline::tests {
+namespace {
+
+using Warming = AnyWay;
+
+/// Whether most dry runs get their answer. One may not, if a timer has fired in its place.
+bool dry_runs_are_answered(const Peer& peer, std::size_t size) {
+    constexpr int kRuns = 400;  // more than fill the dry log's segments
+    const detail::PeerState& state = detail::Access::state(peer);
+    const std::vector<std::byte> bytes(size);
+    int answered = 0;
+    for (int run = 0; run < kRuns; ++run) {
+        answered += state.poller->warm(state.index, bytes) ? 1 : 0;
+    }
+    return answered > kRuns * 3 / 4;
+}
+
+/// Without those of the control thread, which goes on by itself.
+std::map<std::string, std::uint64_t> counters_of(const Engine& engine) {
+    std::map<std::string, std::uint64_t> found;
+    for (const Counter& counter : engine.counters()) {
+        const std::string& name = counter.name;
+        if (name.find("packets") != std::string::npos || name.starts_with("tx_") || name.starts_with("rx_") ||
+            name.starts_with("port_") || name == "turns") {
+            found[name] = counter.value;
+        }
+    }
+    return found;
+}
+
+TEST_P(Warming, ADryRunGoesTheWholeWayAndLeavesNoTrace) {
+    on_each_way([&] {
+        const auto before = counters_of(a->engine);
+        for (const std::size_t size : {0U, 64U, 1000U, 100'000U}) {
+            EXPECT_EQ(dry_runs_are_answered(a->peer, size), is_inline()) << size;
+        }
+        if (is_inline()) {
+            EXPECT_EQ(counters_of(a->engine), before);
+        }
+        EXPECT_EQ(a->peer.status().sent, 1U);
+        ASSERT_TRUE(a->send(32) && settle());
+        EXPECT_EQ(b->received, 2U);
+        EXPECT_EQ(a->received, 1U);
+    });
+}
+
+TEST_P(Warming, ADryRunDisturbsNeitherAClaimNorAHandler) {
+    on_each_way([&] {
+        const std::string text = numbered(++a->sent, 40);
+        std::optional<Claim> claim = a->peer.try_claim(text.size());
+        ASSERT_TRUE(claim);
+        std::ranges::copy(std::as_bytes(std::span(text)), claim->bytes().begin());
+        a->peer.warm("something else");
+        ASSERT_TRUE(claim->commit() && a->send(32));
+        const auto warm_and_read = [&](const Message& message) {
+            message.peer().warm(message.bytes());
+            b->on_message(message);
+        };
+        ASSERT_TRUE(until([&] { return b->received == a->sent; }, warm_and_read));
+    });
+}
+
+TEST_P(Warming, WarmingDoesNothingWhereASendWouldBeRefused) {
+    start();
+    Peer().warm();
+    a->engine.peer("a")->warm("to itself");
+    std::thread([&] { a->peer.warm("from another thread"); }).join();
+    EXPECT_EQ(a->peer.status().sent, 0U);
+    a->engine.stop(*a, std::chrono::nanoseconds(0));
+    a->peer.warm("after the stop");
+    EXPECT_EQ(a->received, 0U);
+}
+
+INSTANTIATE_TEST_SUITE_P(Modes, Warming, kBothModes, mode_name);
+
+TEST(DryRun, NeedsNoAnswerFromThePeerOnAnyKindOfAddress) {
+    const std::map<std::string, std::function<void(Config&)>> changes = {
+        {"none", [](Config& /*config*/) {}},
+        {"VLAN", [](Config& config) { config.vlan = kHasDpdk ? 7 : 0; }},
+        {"least MTU", [](Config& config) { config.mtu = 576; }},
+        {"Swift", [](Config& config) { config.congestion = Config::Congestion::swift; }},
+        {"IPv6",
+         [](Config& config) {
+             config.address = "fd00::1/64";
+             config.peers = {{"b", "fd00::2", ""}};
+         }},
+    };
+    for (const auto& [name, change] : changes) {
+        Config config = config_of("a", lonely_device(), "10.0.0.1/24");
+        config.peers = {{"b", "10.0.0.2", ""}};
+        change(config);
+        Result<Engine> engine = Engine::start(config);
+        ASSERT_TRUE(engine) << name << ": " << engine.error().message;
+        const auto before = counters_of(*engine);
+        EXPECT_TRUE(dry_runs_are_answered(*engine->peer("b"), 64)) << name;
+        EXPECT_TRUE(dry_runs_are_answered(*engine->peer("b"), 1000)) << name;
+        EXPECT_EQ(counters_of(*engine).at("tx_packets"), before.at("tx_packets")) << name;
+    }
+}
+
+TEST(WarmTimer, IsDueInEachIntervalAndSaysWhetherThatWasIdle) {
+    using protocol::Time;
+    engine::WarmTimer timer(protocol::Duration::ns(50));
+    ASSERT_TRUE(timer.is_due(Time::at_ns(10)));
+    EXPECT_FALSE(timer.on_due(Time::at_ns(10), 3));
+    EXPECT_FALSE(timer.is_due(Time::at_ns(59)));
+    ASSERT_TRUE(timer.is_due(Time::at_ns(60)));
+    EXPECT_TRUE(timer.on_due(Time::at_ns(60), 3));
+    EXPECT_FALSE(timer.on_due(Time::at_ns(110), 4));
+    EXPECT_FALSE(engine::WarmTimer(protocol::Duration()).is_due(Time::at_ns(INT64_MAX - 1)));
+}
+
+}  // namespace
+}  // namespace bowline::tests
