@@ -1,29 +1,22 @@
 // Two engines on `host` in one thread, used through the public API, for instructions_test.py to count. Only this
 // thread's loop counts. Usage: instructions-host round-trip|flood MESSAGES
-#include <cstdint>
 #include <cstdlib>
-#include <ctime>
 #include <filesystem>
 #include <string>
 #include <string_view>
 #include <vector>
 
-#include <sys/syscall.h>
 #include <unistd.h>
 #include <valgrind/callgrind.h>
 
 #include "bowline/engine.hpp"
+#include "tests/bench/slow_clock.hpp"
 
 namespace {
 
 using bowline::Engine;
 using bowline::Message;
 using bowline::Peer;
-
-/// Callgrind makes a program this much slower. An engine calibrates its clock when it starts, and is then shown one
-/// that is as slow, so its timers come as seldom among the messages as they do at full speed.
-constexpr std::int64_t kSlowdown = 100;
-thread_local bool is_slowed = false;
 
 struct Pair {
     Engine& a;
@@ -64,10 +57,7 @@ bowline::Result<Engine> start(const char* name, const std::string& folder) {
     bowline::Config config;
     config.name = name;
     config.device = "host:" + folder;
-    is_slowed = true;
-    bowline::Result<Engine> engine = Engine::start(config);
-    is_slowed = false;
-    return engine;
+    return bowline::tests::start_slowed(config);
 }
 
 bool count_in(const std::string& folder, std::string_view pattern, std::size_t count) {
@@ -95,17 +85,6 @@ bool count_in(const std::string& folder, std::string_view pattern, std::size_t c
 }
 
 }  // namespace
-
-// NOLINTNEXTLINE(readability-inconsistent-declaration-parameter-name): the C library's names are reserved
-extern "C" int clock_gettime(clockid_t clock, timespec* time) noexcept {
-    const auto result = static_cast<int>(syscall(SYS_clock_gettime, clock, time));
-    if (is_slowed && result == 0) {
-        constexpr std::int64_t kSecond = 1'000'000'000;
-        const std::int64_t ns = (time->tv_sec * kSecond + time->tv_nsec) / kSlowdown;
-        *time = {.tv_sec = ns / kSecond, .tv_nsec = ns % kSecond};
-    }
-    return result;
-}
 
 int main(int argc, char** argv) {
     std::string folder = std::filesystem::temp_directory_path() / "bowline-instructions.XXXXXX";
