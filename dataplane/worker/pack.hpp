@@ -3,9 +3,13 @@
 // Part of Worker: packing messages into packets. The worker never waits for more: it sends whatever is in the open
 // packet.
 #include <algorithm>
+#include <array>
 #include <cstring>
+#include <span>
 
 #include "dataplane/copy_message.hpp"
+#include "dataplane/prefetch_for_writing.hpp"
+#include "dataplane/spsc_ring.hpp"
 #include "dataplane/worker/worker.hpp"
 #include "protocol/wire/frame.hpp"
 
@@ -328,9 +332,62 @@ std::size_t Worker<P>::cut(Peer& peer, protocol::Time now, const std::byte* byte
             const bool sealed = seal_open(now, peer);  // a non-final fragment ends its packet
             BOWLINE_DCHECK(sealed);
             static_cast<void>(sealed);
+            if (short_cuts_ && !peer.send.is_on_log() && peer.open.packet == nullptr) {
+                from = cut_middle(peer, now, bytes, from, total);
+            }
         }
     }
     return from;
+}
+
+/// cut() for the fragments that fill a packet each, behind one that has been queued. Their buffers have long left the
+/// core's cache, so several are taken at once, and the waits for them overlap.
+template <Port P>
+std::size_t Worker<P>::cut_middle(Peer& peer, protocol::Time now, const std::byte* bytes, std::size_t from,
+                                  std::size_t total) {
+    namespace wire = protocol::wire;
+    const auto length = static_cast<std::uint32_t>(peer.frames_bytes_max - wire::kFrameHeaderBytes);
+    std::array<Packet*, 16> packets;
+    for (;;) {
+        const std::size_t wanted = std::min({packets.size(), (total - from - 1) / length, peer.send.queue_free_pkts(),
+                                             send_budget_.left_for(peer.send.window().size())});
+        std::size_t count = 0;
+        for (; count < wanted && (packets[count] = port_.alloc()) != nullptr; ++count) {
+            prefetch_for_writing(port_.payload(packets[count]));
+        }
+        for (Packet* const packet : std::span(packets).first(count)) {
+            std::byte* const begin = port_.payload(packet);
+            std::memcpy(begin + wire::encode_middle_frame(begin, length), bytes + from, length);
+            from += length;
+            send_budget_.take();
+            [[maybe_unused]] const bool queued =
+                peer.send.queue(now, {.packet = packet,
+                                      .sent_at = now,
+                                      .next_message = peer.next_message,
+                                      .payload_bytes = static_cast<std::uint16_t>(peer.frames_bytes_max)});
+            BOWLINE_DCHECK(queued);
+        }
+        if (count != packets.size()) {
+            return from;
+        }
+    }
+}
+
+/// Fetches the next `count` queued packets, which have waited behind so many others that they have left the core's
+/// cache: first the port's record of each, which says where its bytes are, then the lines that take its headers.
+template <Port P>
+void Worker<P>::prefetch_queued(const Peer& peer, std::size_t count) {
+    const protocol::Seqno first = peer.send.window().nxt();
+    for (std::size_t i = 0; i < count; ++i) {
+        const auto* const record = reinterpret_cast<const std::byte*>(peer.send.packet(first + i).packet);
+        __builtin_prefetch(record);
+        __builtin_prefetch(record + kCacheLine);
+    }
+    for (std::size_t i = 0; i < count; ++i) {
+        const std::byte* const payload = port_.payload(peer.send.packet(first + i).packet);
+        __builtin_prefetch(payload - 1 - kCacheLine);
+        __builtin_prefetch(payload - 1);
+    }
 }
 
 template <Port P>

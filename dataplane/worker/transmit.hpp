@@ -163,6 +163,9 @@ std::size_t Worker<P>::send_queued(protocol::Time now, Peer& peer, std::size_t m
     if (!short_cuts_ || peer.send.opening() || count == 0) [[unlikely]] {
         return 0;
     }
+    if (peer.send.window().queued_pkts() > kTurnPackets) [[unlikely]] {
+        prefetch_queued(peer, count);
+    }
     const wire::Header header = make_header(now, peer, wire::Type::data);
     const protocol::SentPacket& first = peer.send.packet(peer.send.window().nxt());
     std::byte* const model = port_.payload(first.packet) - wire::kHeaderBytes;

@@ -487,6 +487,8 @@ private:
     [[gnu::noinline]] Offer offer_fragments(Peer& peer, protocol::Time now, const std::byte* bytes, std::size_t size);
     [[gnu::flatten, gnu::noinline]] std::size_t cut(Peer& peer, protocol::Time now, const std::byte* bytes,
                                                     std::size_t from, std::size_t total);
+    std::size_t cut_middle(Peer& peer, protocol::Time now, const std::byte* bytes, std::size_t from, std::size_t total);
+    [[gnu::noinline]] void prefetch_queued(const Peer& peer, std::size_t count);
     void continue_large(protocol::Time now, Peer& peer);
     void end_large(Peer& peer);
 

@@ -51,6 +51,19 @@ TEST_F(WorkerPack, MessagesOfEverySizeArriveOnceAndInOrderBothWays) {
     exchange(a(), b(), sizes);
 }
 
+TEST_F(WorkerPack, ALongMessageThatEndsWithItsPacketTakesNoOtherAndOneByteMoreDoes) {
+    constexpr std::size_t kFirstIsShorter = protocol::wire::kFirstFrameHeaderBytes - protocol::wire::kFrameHeaderBytes;
+    associate_and_clear();
+    // Fragments in the middle are cut 16 at a time.
+    for (const std::size_t packets : {2U, 3U, 17U, 18U, 19U, 34U, 100U}) {
+        for (const std::size_t more : {0U, 1U}) {
+            const std::uint64_t before = a().worker().peer(0).send.counters().packets;
+            exchange(a(), b(), {packets * kTestClaimMax - kFirstIsShorter + more});
+            EXPECT_EQ(a().worker().peer(0).send.counters().packets - before, packets + more);
+        }
+    }
+}
+
 TEST_F(WorkerPack, WhatWaitsWhenTheWorkerLooksTravelsTogether) {
     associate_and_clear();
     for (int i = 0; i < 20; ++i) {
