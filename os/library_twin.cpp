@@ -25,7 +25,6 @@ struct TwinSource {
     std::span<const Elf64_Phdr> segments;
 
     [[nodiscard]] const void* at(const Elf64_Phdr& segment) const {
-        // NOLINTNEXTLINE(performance-no-int-to-ptr): the loader gives addresses as numbers
         return reinterpret_cast<const void*>(base + segment.p_vaddr);
     }
 };
