@@ -27,6 +27,8 @@ constexpr std::size_t kHeader = 16;
 // ring buffers several times. A card's clock takes the whole half second to measure.
 constexpr std::uint64_t kWarmUp = 20'000;
 constexpr double kWarmUpMaxNs = 500e6;
+// Between pings at a rate, the way to the device is run dry this often.
+constexpr double kWarmEveryNs = 100e3;
 constexpr unsigned kPingsPerTurn = 64;
 // Spins between abort checks: tens of microseconds.
 constexpr unsigned kSpinsPerCheck = 256;
@@ -135,9 +137,14 @@ private:
         return open_ ? start_ + static_cast<std::uint64_t>(static_cast<double>(number - first_) * interval_) : sent_at_;
     }
 
-    bool send() {
+    // With `dry`, only warms what sending takes. Out of line, so that this is the very code that sends.
+    [[gnu::noinline]] bool send(bool dry = false) {
         protocol::wire::store_le64(ping_.data(), next_);
         protocol::wire::store_le64(ping_.data() + 8, send_time(next_));
+        if (dry) {
+            peer_.warm(ping_);
+            return false;
+        }
         const SendResult sent = peer_.send(ping_);
         if (sent) [[likely]] {
             ++next_;
@@ -218,8 +225,11 @@ private:
         const std::uint64_t end = first_ + count;
         start_ = clock_.ticks();
         last_answer_ = start_;
+        const std::uint64_t warm_every = clock_.to_ticks(kWarmEveryNs);
+        std::uint64_t warm_at = start_;
         for (unsigned turn = 1; answered_ < end; ++turn) {
             const std::uint64_t now = clock_.ticks();
+            const std::uint64_t before = next_;
             for (unsigned burst = 0; burst < kPingsPerTurn && next_ < end && send_time(next_) <= now; ++burst) {
                 if (answered_ == next_) {
                     sent_at_ = now;
@@ -227,6 +237,13 @@ private:
                 if (!send()) {
                     break;
                 }
+            }
+            if (next_ != before) {
+                peer_.transmit();
+                warm_at = now + warm_every;
+            } else if (now >= warm_at && answered_ == next_) {
+                send(true);  // whatever the schedule says: a program does not know when its next message is due
+                warm_at = now + warm_every;
             }
             session_.engine.poll(*this);
             work();
