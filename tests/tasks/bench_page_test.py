@@ -83,8 +83,16 @@ class BenchPage(unittest.TestCase):
 
     def test_the_headline_is_of_host_wherever_the_report_has_it(self):
         text = bench_page.headline(report(case(trips(), medium="veth"), case(trips()), case(flood(), kind="one way")))
-        self.assertEqual(text.splitlines()[0], "Over shared memory (host), a 64-byte round trip takes 400 ns (the raw "
-                         "device: 300 ns), and one core sends 52 million such messages a second.")
+        self.assertTrue(text.startswith("Over shared memory (host), "))
+        self.assertEqual(text.splitlines()[2:], ["- Between near cores a 64-byte round trip takes 400 ns (the raw "
+                                                 "device: 300 ns), and one core sends 52 million such messages a "
+                                                 "second."])
+
+    def test_the_headline_keeps_the_distances_apart(self):
+        far = trips(engine=around(900), cores="far")
+        text = bench_page.headline(report(case(trips(), far), case(flood(), kind="one way")))
+        self.assertEqual(text.splitlines()[3:],
+                         ["- Between far cores a 64-byte round trip takes 900 ns (the raw device: 300 ns)."])
 
     def test_a_report_without_a_headline_is_refused(self):
         with self.assertRaisesRegex(SystemExit, "measure again"):

@@ -107,11 +107,15 @@ def row_of(case: Json, figures: Json) -> Row:
                                ratio=None if row.is_time else figure_at(figures, ("baseline", "ratio"), pairs))
 
 
+def each_distance(case: Json) -> list[Row]:
+    return [row_of(case, figures) for figures in case["classes"]]
+
+
 def rows(report: Json) -> list[Row]:
     """For each case that has a figure of the engine, the distance at which most transports have one."""
     chosen = []
     for case in report["results"]:
-        usable = [row for figures in case["classes"] if (row := row_of(case, figures)).engine]
+        usable = [row for row in each_distance(case) if row.engine]
         if usable:
             chosen.append(max(usable, key=lambda row: (len(row.others) + bool(row.raw), row.pairs)))
     first = ["host", "memif", "af_xdp", "veth", "udp"]

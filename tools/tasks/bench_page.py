@@ -3,7 +3,7 @@
 import html
 from typing import Optional
 
-from bench_figures import Figure, Json, Row, plain, rows, two_digits
+from bench_figures import Figure, Json, Row, each_distance, plain, rows, two_digits
 
 NONE = "–"
 MEDIA = {
@@ -46,17 +46,23 @@ def table(report: Json) -> str:
 
 
 def headline(report: Json) -> str:
+    """At each distance between the cores that has a steady round trip, since that changes it severalfold."""
     found = rows(report)
     trips = plain(found, "round trip")
     if not trips or not trips[0].engine:
         raise SystemExit("the report has no steady round trip of 64 bytes: measure again, on a quiet machine")
-    trip, medium = trips[0], trips[0].case["medium"]
-    text = f"Over {MEDIA.get(medium, medium)}, a 64-byte round trip takes {trip.text(trips[0].engine)}"
-    text += f" (the raw device: {trip.text(trip.raw)})" if trip.raw else ""
-    for flood in plain(found, "one way"):
-        if flood.case["medium"] == medium and flood.engine:
-            text += f", and one core sends {two_digits(flood.engine.median / 1e6)} million such messages a second"
-    return f"{text}.\nThat is on {machine(report)}.\n"
+    medium = trips[0].case["medium"]
+    floods = {row.cores: row.engine for flood in plain(found, "one way") if flood.case["medium"] == medium
+              for row in each_distance(flood.case)}
+    lines = [f"Over {MEDIA.get(medium, medium)}, on {machine(report)}:", ""]
+    for trip in each_distance(trips[0].case):
+        if trip.engine:
+            text = f"- Between {trip.cores} cores a 64-byte round trip takes {trip.text(trip.engine)}"
+            text += f" (the raw device: {trip.text(trip.raw)})" if trip.raw else ""
+            if flood := floods.get(trip.cores):
+                text += f", and one core sends {two_digits(flood.median / 1e6)} million such messages a second"
+            lines.append(text + ".")
+    return "\n".join(lines) + "\n"
 
 
 def plot(report: Json) -> str:
