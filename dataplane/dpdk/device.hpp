@@ -11,6 +11,7 @@
 #include "bowline/result.hpp"
 #include "dataplane/device/device_spec.hpp"
 #include "dataplane/dpdk/cards/flow_rules.hpp"
+#include "dataplane/dpdk/memif/memif_rings.hpp"
 #include "dataplane/frame_tap.hpp"
 #include "dataplane/transport.hpp"
 
@@ -93,6 +94,8 @@ public:
         openings.fetch_add(1, std::memory_order_relaxed);
         state_.store(State::open, std::memory_order_release);
     }
+
+    MemifRings memif_rings;  ///< set before reopen(), and only if they stay until the worker stands aside
 
     // For QueueAlarm.
     std::atomic<std::uint32_t> openings{0};  ///< each may come with new rings and descriptors

@@ -24,6 +24,7 @@ void DpdkPort::prefetch_device() const {
     if (!gate_->open()) {
         return;
     }
+    gate_->memif_rings.touch_next();
     const auto& driver = rte_eth_fp_ops[port_id_];
     for (const auto& [start, bytes] :
          {std::pair(std::bit_cast<const std::byte*>(driver.tx_pkt_burst), kCodeBytes),

@@ -52,7 +52,7 @@ public:
         return rte_eth_tx_burst(port_id_, queue_, mbufs(packets), count);
     }
 
-    /// The driver's code and its state for transmitting, which a dry run does not reach.
+    /// The driver's code, its state for transmitting and a memif's next buffers, which a dry run does not reach.
     void prefetch_device() const;
 
     Packet* alloc() {

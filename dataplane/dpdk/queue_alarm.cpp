@@ -1,12 +1,8 @@
 #include "dataplane/dpdk/queue_alarm.hpp"
 
 #include <atomic>
-#include <cinttypes>
-#include <cstdio>
 #include <cstring>
 #include <filesystem>
-#include <span>
-#include <sstream>
 #include <string>
 #include <utility>
 
@@ -20,9 +16,9 @@
 #include <unistd.h>
 
 #include "dataplane/dpdk/dpdk_version.hpp"
+#include "dataplane/dpdk/memif/memif_rings.hpp"
 #include "os/epoll_wait.hpp"
 #include "os/open_descriptors.hpp"
-#include "os/text_file.hpp"
 
 namespace bowline::dataplane::dpdk {
 namespace {
@@ -34,45 +30,12 @@ namespace {
 // The sender has no barrier between publishing a packet and reading the mask. Should it miss an unmasking, its
 // retransmission wakes us.
 
-constexpr std::uint32_t kMemifCookie = 0x3E31F20;
 constexpr std::uint16_t kMemifMasked = 1;
-
-struct MemifRingHead {
-    std::uint32_t cookie;
-    std::uint16_t flags;
-};
-
-/// The start of the driver's record of a queue.
-struct MemifQueueLayout {
-    const rte_mempool* pool;
-    std::byte skipped[12];
-    std::uint16_t region;
-    std::uint16_t port;
-    std::uint32_t ring_offset;
-};
 
 struct MemifInterrupt {
     int fd = -1;
     std::uint16_t* flags = nullptr;
 };
-
-/// The shared memory that holds the rings. Empty unless the process has exactly one.
-std::span<std::byte> memif_ring_region() {
-    std::span<std::byte> region;
-    std::istringstream maps = os::read_text_file("/proc/self/maps");
-    for (std::string line; std::getline(maps, line);) {
-        std::uintptr_t begin = 0;
-        std::uintptr_t end = 0;
-        if (line.find("/memfd:memif_region_0") != std::string::npos &&
-            std::sscanf(line.c_str(), "%" SCNxPTR "-%" SCNxPTR, &begin, &end) == 2) {
-            if (!region.empty()) {
-                return {};
-            }
-            region = {reinterpret_cast<std::byte*>(begin), end - begin};
-        }
-    }
-    return region;
-}
 
 bool is_eventfd(int fd) {
     std::error_code ignored;
@@ -80,10 +43,10 @@ bool is_eventfd(int fd) {
 }
 
 /// The handle lies in DPDK's memory, where no count of errors points. nullptr: not found.
-const rte_intr_handle* interrupt_of(const MemifQueueLayout* queue) {
+const rte_intr_handle* interrupt_of(const void* queue) {
     for (const std::size_t offset : version::kMemifInterruptOffsets) {
         const void* handle = nullptr;
-        std::memcpy(&handle, reinterpret_cast<const std::byte*>(queue) + offset, sizeof handle);
+        std::memcpy(&handle, static_cast<const std::byte*>(queue) + offset, sizeof handle);
         if (rte_mem_virt2memseg_list(handle) != nullptr) {
             return static_cast<const rte_intr_handle*>(handle);
         }
@@ -92,17 +55,11 @@ const rte_intr_handle* interrupt_of(const MemifQueueLayout* queue) {
 }
 
 MemifInterrupt find_memif_interrupt(const Device& device) {
-    const auto* const queue = static_cast<const MemifQueueLayout*>(rte_eth_fp_ops[device.port_id()].rxq.data[0]);
-    const std::span<std::byte> region = memif_ring_region();
-    const rte_intr_handle* const interrupt = interrupt_of(queue);
-    if (queue->pool != device.pool() || queue->port != device.port_id() || queue->region != 0 ||
-        queue->ring_offset + sizeof(MemifRingHead) > region.size() ||
-        queue->ring_offset % alignof(MemifRingHead) != 0 || interrupt == nullptr) {
-        return {};
-    }
-    auto* const ring = static_cast<MemifRingHead*>(static_cast<void*>(region.data() + queue->ring_offset));
-    const int fd = rte_intr_fd_get(interrupt);
-    return ring->cookie == kMemifCookie && is_eventfd(fd) ? MemifInterrupt{fd, &ring->flags} : MemifInterrupt{};
+    const MemifRings rings = MemifRings::find(device.port_id());
+    const rte_intr_handle* const interrupt =
+        rings ? interrupt_of(rte_eth_fp_ops[device.port_id()].rxq.data[0]) : nullptr;
+    const int fd = interrupt != nullptr ? rte_intr_fd_get(interrupt) : -1;
+    return is_eventfd(fd) ? MemifInterrupt{fd, rings.rx_flags()} : MemifInterrupt{};
 }
 
 }  // namespace

@@ -263,6 +263,7 @@ void MemifLink::come_up() {
         }
     }
     for (const auto& gate : *gates_) {
+        gate->memif_rings = watched_ ? MemifRings::find(port_id_) : MemifRings();
         gate->reopen();
     }
     up_ = true;

@@ -5,7 +5,7 @@ if get_option('b_sanitize') == 'none'
       'dpdk_port_test.cpp',
       'eal/eal_test.cpp',
       'memif/memif_link_test.cpp',
-      'memif/memif_socket_test.cpp',
+      'memif/memif_rings_test.cpp', 'memif/memif_socket_test.cpp',
       'pool/lazy_pool_test.cpp',
       'tap_hooks_test.cpp',
       'workers_test.cpp',
