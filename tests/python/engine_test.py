@@ -119,7 +119,7 @@ class Sends(Case):
                 a.poll(0.001)
                 b.poll(0.001)
             peer.warm(b"dry")
-            self.assertEqual(peer.send_now("now"), 2)
+            self.assertEqual(peer.send_now(b"now"), 2)
             peer.send(b"later")
             peer.transmit()
             heard = messages_in(poll_until(b, lambda items: len(messages_in(items)) == 2))
