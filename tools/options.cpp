@@ -137,8 +137,10 @@ std::optional<double> parse_rate(const std::string& text) {
     const std::string_view unit(stopped, static_cast<std::size_t>(end - stopped));
     const double factor = unit.empty() ? 1.0 : unit == "k" ? 1e3 : unit == "M" ? 1e6 : unit == "G" ? 1e9 : 0.0;
     value *= factor;
-    constexpr double most = 1e12;  // beyond any machine, and keeps derived values within 64 bits
-    return value > 0 && value <= most ? std::optional(value) : std::nullopt;
+    // Beyond any machine and any patience, and they keep derived values within 64 bits.
+    constexpr double least = 1e-9;
+    constexpr double most = 1e12;
+    return value >= least && value <= most ? std::optional(value) : std::nullopt;
 }
 
 }  // namespace bowline::tools

@@ -100,6 +100,7 @@ class CommandTest(unittest.TestCase):
         self.refused("ping", *NODE, "b", "--size", "8", says="--size 8: must be at least 16")
         self.refused("ping", *NODE, "b", "--working-set", "2GiB", says="--working-set 2GiB: must be at most 1GiB")
         self.refused("ping", *NODE, "b", "--rate", "0", says="--rate: must be a rate above 0")
+        self.refused("ping", *NODE, "b", "--rate", "1e-10", says="--rate: must be a rate above 0")
         self.refused("flood", *NODE, "b", "--rate", "1e30", says="--rate: must be a rate above 0")
         self.refused("ping", *NODE, "b", "--count", "0", says="--count")
         self.refused("ping", *NODE, "b", "--count", "5", "--time", "1s", says="excludes")

@@ -40,7 +40,7 @@ struct PingOptions {
     std::uint64_t count = 0;  ///< 0: as many as --time allows
     Duration time = Duration::s(5);
     double rate = 0;                ///< messages per second; 0: closed loop, one at a time
-    std::uint64_t working_set = 0;  ///< bytes walked after each answer
+    std::uint64_t working_set = 0;  ///< bytes walked after each poll with an answer
     Duration wait = Duration::s(10);
 };
 
@@ -305,11 +305,11 @@ void print(const Pinger& pinger, const PingOptions& options) {
         fmt::print("{}\n", json.dump());
         return;
     }
+    const std::string rate = options.rate < 1000 ? fmt::format("{:g}", options.rate) : human_count(options.rate);
     fmt::print(
         "{} round trips of {} bytes with '{}'{}; {} before them warmed up and are not counted; timed in software\n",
         rtt.count(), options.size, options.peer,
-        options.rate > 0 ? fmt::format(" at {}/s, timed from the intended send", human_count(options.rate)) : "",
-        pinger.warm_up());
+        options.rate > 0 ? fmt::format(" at {}/s, timed from the intended send", rate) : "", pinger.warm_up());
     fmt::print("{}\n", percentiles_text(rtt));
     if (card != nullptr) {
         fmt::print("{} of them until the card's timestamp; against this host's, its clock {}\n{}\n",
@@ -348,8 +348,9 @@ void bind(Command& command, PingOptions& options) {
         command, "--rate", options.rate,
         "send at this rate (messages per second), answered or not, and time from the intended send; without it: one "
         "at a time");
-    add_size(command, "--working-set", options.working_set,
-             "walk this much memory after each answer, as an application whose own work empties the caches");
+    add_size(
+        command, "--working-set", options.working_set,
+        "walk this much memory after each poll with an answer, as an application whose own work empties the caches");
     add_duration(command, "--wait", options.wait, "how long to wait for the peer and for an answer");
     bind_json(command, options.common.json);
 }
