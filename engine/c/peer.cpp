@@ -202,8 +202,10 @@ bowline_status bowline_peer_commit(bowline_peer* peer, uint64_t* number) {
         }
         if (!peer->claim || peer->claim_turn != peer->poller->turn) {
             peer->claim.reset();
-            return fail(BOWLINE_WRONG_STATE,
-                        "there is no claim: none was granted, or it has ended with a send to this peer or with a poll");
+            return fail(
+                BOWLINE_WRONG_STATE,
+                "there is no claim: none was granted, or it has ended with a send or a transmit to this peer or "
+                "with a poll");
         }
         const SendResult sent = peer->claim->commit();
         peer->claim.reset();

@@ -345,13 +345,14 @@ bowline_status bowline_peer_send(bowline_peer* peer, const void* data, size_t le
 /** bowline_peer_send() and bowline_peer_transmit(). */
 bowline_status bowline_peer_send_now(bowline_peer* peer, const void* data, size_t length, uint64_t* number);
 /**
- * Puts the messages accepted for this peer on the device before it returns, instead of at the next poll. It ends a
- * claim, like a send. See Peer::transmit in engine.hpp.
+ * Puts what has been sent or committed to this peer on the device before it returns, as far as the windows allow. It
+ * discards an open claim, like a send. See Peer::transmit in engine.hpp. Unlike that, it says so on another thread and
+ * after a stop.
  */
 bowline_status bowline_peer_transmit(bowline_peer* peer);
 /**
- * A dry run of sending `data`, which may be NULL if `length` is 0. Nothing is sent, numbered or counted. See Peer::warm
- * in engine.hpp.
+ * A dry run of sending `data`, which may be NULL if `length` is 0. Nothing is sent, numbered or counted, and a claim
+ * stays open. See Peer::warm in engine.hpp. Fails like bowline_peer_transmit().
  */
 bowline_status bowline_peer_warm(bowline_peer* peer, const void* data, size_t length);
 
@@ -366,9 +367,8 @@ bowline_status bowline_peer_send_pieces(bowline_peer* peer, const bowline_piece*
 
 /**
  * Claims `length` bytes in the outgoing packet or log, to be filled in place and committed. Fails like send, and then
- * sets
- * `*data` to NULL. One claim per peer at a time: it ends on commit, abandon, the next claim, the next
- * send to that peer, and when a poll begins or ends.
+ * sets `*data` to NULL. One claim per peer at a time: it ends on commit, abandon, the next claim, the next send or
+ * transmit to that peer, and when a poll begins or ends.
  *
  * In inline mode a claim must fit in one packet, whose size the handshake settles. Until the peer is up, a claim above
  * claim_max that this node's `mtu` allows is BOWLINE_BACK_PRESSURED: poll and claim again, or send. In dedicated mode

@@ -179,16 +179,16 @@ public:
     SendResult send_now(std::span<const std::byte> bytes);
     /// The same for text.
     SendResult send_now(std::string_view text) { return send_now(std::as_bytes(std::span(text.data(), text.size()))); }
-    /// Puts the messages accepted for this peer on the device before it returns, instead of at the next poll or at the
-    /// end of the running one. What the peer's window or the device cannot take waits as usual, and only polls repeat
-    /// what is lost. End a claim first. Does nothing in dedicated mode, where the worker takes each message at once, on
-    /// another thread, and once the engine is stopping.
+    /// Puts what this thread has sent or committed to the peer on the device before it returns, instead of at the next
+    /// poll or at the end of the running one. What the peer's window, congestion control or the device cannot take
+    /// waits for a poll, as do a Sender's messages, and only polls repeat what is lost. End a claim first. Does nothing
+    /// in dedicated mode, where the worker sends by itself, on another thread, and once the engine is stopping.
     void transmit();
 
     /// A dry run of sending `bytes` and of receiving an answer, which brings the code and data for that into the cache.
-    /// Nothing is sent, numbered or counted. Call it where the program would call send(), so that its own code gets
-    /// warm too. In dedicated mode it only fetches this thread's data. Does nothing on another thread, and once the
-    /// engine is stopping. See also the key `warm_every`.
+    /// Nothing is sent, numbered or counted, and a claim stays open. Call it where the program would call send(), so
+    /// that its own code gets warm too. In dedicated mode it only fetches this thread's data. Does nothing on another
+    /// thread, and once the engine is stopping. See also the key `warm_every`.
     void warm(std::span<const std::byte> bytes = {});
     /// The same for text.
     void warm(std::string_view text) { warm(std::as_bytes(std::span(text.data(), text.size()))); }

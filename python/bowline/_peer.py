@@ -82,7 +82,10 @@ class Peer:
         return number
 
     def transmit(self) -> None:
-        """Puts what has been sent to this peer on the device before it returns, instead of at the next poll."""
+        """Puts what has been sent to this peer on the device at once, as far as the windows allow.
+
+        Like warm(), it raises as send() does on another thread, inside a claim and after the stop.
+        """
         check(self._node.library.bowline_peer_transmit(self._node.enter_peer(self._handle)))
 
     def warm(self, data: Data = b"") -> None:
