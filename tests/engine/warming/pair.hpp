@@ -39,6 +39,7 @@ protected:
                 config->integrity = way == "rings" ? Config::Integrity::always : Config::Integrity::auto_;
                 config->set_expire_after(std::chrono::minutes(way.ends_with("expiry") ? 1 : 0));
                 config->port = port;
+                config->congestion = Config::Congestion::fixed;  // Swift takes a busy machine's pauses for queues
             }
             if (way.starts_with("udp")) {
                 of_a.address = "127.78.0.1/24";
