@@ -25,6 +25,7 @@ dataplane::WorkerConfig dry_worker_config(dataplane::WorkerConfig config, std::u
     settings.window_pkts = settings.send_queue_pkts = kDryWindow;
     settings.message_max = kDryMessageMax;
     settings.views = protocol::ViewSource::fixed;
+    settings.congestion = protocol::CongestionAlgorithm::fixed;  // Swift would take a pause for a queue, and pace
     // Nobody would admit the peer again.
     settings.give_up = settings.suspect_after = protocol::Duration::s(std::int64_t{10} * 365 * 24 * 3600);
     return config;
