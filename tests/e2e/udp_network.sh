@@ -101,10 +101,11 @@ has_hotline() {
     [[ -n $(in_ns "$1" ss -Hun dst "$2") ]]
 }
 
-# Both are on wildcards, and each has a socket that is connected from the address that goes.
+# Both are on wildcards, and each has a socket that is connected from the address that goes. One ping at a time:
+# at a rate, those that pile up on a busy machine are a stream, for which no socket is connected.
 a_conversation_outlives_its_address() {
     start echo on_udp b echo -o address=:7727 -o suspect_after=5min
-    start ping on_udp a ping b --rate 1000 --time 1h -o address=:7727 -o suspect_after=5min
+    start ping on_udp a ping b --time 1h -o address=:7727 -o suspect_after=5min
     wait_for 30 "a's connected socket" has_hotline a "$address_b"
     wait_for 30 "b's connected socket" has_hotline b "$address_a"
     address delete a
