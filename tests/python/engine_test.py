@@ -166,7 +166,7 @@ class Sends(Case):
             for number, (counter, call) in enumerate(calls.items(), 1):
                 peer.send(b"")
                 self.assertEqual(next(messages_of(b)).number, number)
-                b.wait(0)
+                poll_until(b, lambda _: peer.status().handled == number)  # an event may be left in its batch
                 peer.flush(PATIENCE)
                 before = a.counters()[counter]
                 call()
