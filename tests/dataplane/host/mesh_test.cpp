@@ -1,4 +1,5 @@
 #include <array>
+#include <atomic>
 #include <filesystem>
 #include <fstream>
 #include <tuple>
@@ -139,7 +140,10 @@ TEST_F(Group, WipedMemoryIsReplaced) {
     Member a(folder, 0, {1});
     Member b(folder, 1, {0});
     ASSERT_TRUE(talk(a, b));
-    b.links.at(0)->pair.as<std::array<char, sizeof(PairMemory)>>().fill(0);
+    // Atomic, because only a socket orders this before the goodbye of b's mesh, and ThreadSanitizer does not see that.
+    for (auto& word : b.links.at(0)->pair.as<std::array<std::atomic<std::uint64_t>, sizeof(PairMemory) / 8>>()) {
+        word.store(0, std::memory_order_relaxed);
+    }
     a.station.turns(Switchboard::kTurnsPerReview);
     EXPECT_TRUE(turn_until({&a, &b}, [&] { return a.links_made == 2 && b.links_made == 2; }));
     EXPECT_TRUE(a.says("10.0.0.2@7727 has written rubbish"));
