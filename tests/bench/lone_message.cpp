@@ -4,6 +4,7 @@
 #include <array>
 #include <chrono>
 #include <csignal>
+#include <cstdint>
 #include <cstdlib>
 #include <string>
 #include <string_view>
@@ -25,6 +26,7 @@ using bowline::Message;
 
 constexpr int kSamples = 5;
 constexpr std::size_t kSweptBytes = 4U << 20U;
+constexpr auto kIdle = std::chrono::microseconds(400) * bowline::tests::kSlowdown;
 
 bowline::Result<Engine> start(const std::string& device, bool is_echo) {
     bowline::Config config;
@@ -64,11 +66,17 @@ public:
             usleep(1000);  // Valgrind runs one thread at a time, and might never leave one that spins
         }
     }
-    void idle() {
-        constexpr auto kIdle = std::chrono::microseconds(400) * bowline::tests::kSlowdown;
-        for (const auto end = std::chrono::steady_clock::now() + kIdle; std::chrono::steady_clock::now() < end;) {
+    void idle(std::chrono::microseconds span) {
+        for (const auto end = std::chrono::steady_clock::now() + span; std::chrono::steady_clock::now() < end;) {
             poll();
         }
+    }
+    [[nodiscard]] std::uint64_t packets_moved() const {
+        std::uint64_t packets = 0;
+        for (const bowline::Counter& counter : engine_.counters()) {
+            packets += counter.name == "rx_packets" || counter.name == "tx_packets" ? counter.value : 0;
+        }
+        return packets;
     }
     void sweep() const {
         const volatile char* const bytes = swept_.data();
@@ -130,17 +138,26 @@ bool ask(const std::string& device, int answered, std::size_t line_bytes) {
     }
     Asker asker(*engine, answered, line_bytes);
     asker.meet();
-    for (int sample = -2; sample < 2 * kSamples; ++sample) {  // the first two open the connections
+    std::chrono::microseconds settling = kIdle;
+    for (int sample = -2; sample < 2 * kSamples;) {  // the first two open the connections
         const bool is_polled = sample % 2 != 0;
-        asker.idle();
+        asker.idle(settling);
+        const std::uint64_t packets = asker.packets_moved();
         asker.sweep();
         if (is_polled) {
-            asker.idle();
+            asker.idle(kIdle);
         }
         if (!asker.round_trip()) {
             return false;
         }
+        // A late ack or a heartbeat warms the driver, which no dry run does, and would flatter the count.
+        if (sample >= 0 && asker.packets_moved() - packets > 2) {
+            CALLGRIND_DUMP_STATS_AT("disturbed");
+            settling += kIdle;
+            continue;
+        }
         CALLGRIND_DUMP_STATS_AT(sample < 0 ? "start" : is_polled ? "polled" : "cold");
+        ++sample;
     }
     engine->stop([](const Message& /*message*/) {}, {});
     return true;

@@ -15,8 +15,8 @@ UNITS = {"lines": 64, "pages": 4096}
 BOUNDS = {
     ("host", "lines"): {"cold": (62, 64), "polled": (10, 12)},
     ("host", "pages"): {"cold": (8, 22), "polled": (2, 4)},
-    ("memif", "lines"): {"cold": (210, 152), "polled": (44, 26)},
-    ("memif", "pages"): {"cold": (24, 44), "polled": (4, 9)},
+    ("memif", "lines"): {"cold": (210, 152), "polled": (66, 32)},
+    ("memif", "pages"): {"cold": (24, 44), "polled": (7, 10)},
 }
 
 
