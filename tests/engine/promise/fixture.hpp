@@ -134,6 +134,8 @@ protected:
     void fill_ring(std::uint64_t count) {
         ASSERT_EQ(ask("send", count), "");
         ASSERT_EQ(ask("acknowledged"), "");
+        // A dedicated worker acknowledges before it rings this thread. This waits for the end of that turn.
+        static_cast<void>(b.withdraw(0));
     }
     void send(std::uint64_t count) {
         for (std::uint64_t i = 0; i < count; ++i) {
