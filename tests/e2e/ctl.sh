@@ -157,7 +157,7 @@ finish_ok b 20
 
 step "pings go on while their connections are rotated and closed: none is lost, none comes twice"
 start b on_memif b echo
-start a on_memif a ping b --time 4s --rate 2000 --json
+start a on_memif a ping b --time 1h --rate 2000 --json
 wait_for 20 "both sockets" test -S "$work/a.sock" -a -S "$work/b.sock"
 wait_for 20 "pings" is_field True a connections 'answer["connections"][0]["send"]["acknowledged_message"] > 100'
 before=$(field a connections 'answer["connections"][0]["send"]["conn_id"]')
@@ -166,7 +166,8 @@ for word in "a rotate b" "b rotate a" "b close a" "a close b" "a rotate b"; do
     ctl "${words[@]}"
 done
 wait_for 20 "later conn-ids" is_field True a connections "answer['connections'][0]['send']['conn_id'] >= $before + 2"
-finish_ok a 30
-(($(figure a count) > 4000)) || fail "only $(figure a count) answers"
+enough=$(($(field a connections 'answer["connections"][0]["send"]["acknowledged_message"]') + 1000))
+wait_for 30 "more pings" is_field True a connections "answer['connections'][0]['send']['acknowledged_message'] > $enough"
+interrupt_ping a
 ctl b stop
 finish_ok b 20

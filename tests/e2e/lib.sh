@@ -154,6 +154,13 @@ finish_ok() {
     ((status == 0)) || fail "$1 ended with status $status, expected 0"
 }
 
+# interrupt_ping NAME: ends a ping that would go on for ever. A wrong answer would have ended it with another complaint.
+interrupt_ping() {
+    kill -INT "${pids[$1]}" || fail "$1 has ended by itself"
+    finish "$1" 30
+    says "$1" 'interrupted before the end' || fail "$1 has ended with status $status, for another reason"
+}
+
 # kill_hard NAME: kill -9 and reap.
 kill_hard() {
     kill -KILL "${pids[$1]}"

@@ -81,12 +81,12 @@ same_file "$work/whole" "$work/written"
 
 step "a third process on the socket is kept out, and harms nobody"
 start server on_memif b echo --json
-start pinger on_memif a ping b --time 2s
+start pinger on_memif a ping b --time 1h
 wait_for 20 "the link" is_up b a yes
 start stranger "$BOWLINE" ping b --name c --address 10.77.0.3/24 --peer "b=$address_b" --count 1 --wait 600ms \
     --device "memif:$work/memif.sock,role=client"
 finish stranger 20
-finish_ok pinger 20
+interrupt_ping pinger
 start pinger on_memif a ping b --count 100
 finish_ok pinger 20
 kill -INT "${pids[server]}"

@@ -36,7 +36,7 @@ on_terminal() {
 
 port=$(python3 -c 'import socket; s = socket.socket(); s.bind(("127.0.0.1", 0)); print(s.getsockname()[1])')
 start b on_memif b echo
-start a on_memif a ping b --time 60s --rate 2000 -o "metrics=127.0.0.1:$port" -o telemetry=on --peer c=10.77.0.3
+start a on_memif a ping b --time 1h --rate 2000 -o "metrics=127.0.0.1:$port" -o telemetry=on --peer c=10.77.0.3
 wait_for 20 "both sockets" test -S "$work/a.sock" -a -S "$work/b.sock"
 wait_for 20 "pings" holds a peers 'answer["peers"][0]["acknowledged_message"] > 200'
 
