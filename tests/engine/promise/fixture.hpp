@@ -135,7 +135,7 @@ protected:
         ASSERT_EQ(ask("send", count), "");
         ASSERT_EQ(ask("acknowledged"), "");
         // A dedicated worker acknowledges before it rings this thread. This waits for the end of that turn.
-        static_cast<void>(b.withdraw(0));
+        static_cast<void>(engine->counters());
     }
     void send(std::uint64_t count) {
         for (std::uint64_t i = 0; i < count; ++i) {
