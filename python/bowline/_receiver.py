@@ -154,7 +154,7 @@ class Receiver:
         while True:
             driver = lane.drive()
             found, is_last = self._next_parcel(not has_waited)
-            if (found and has_waited) or (is_last and not found) or (has_waited and not deadline.left()):
+            if (found and has_waited) or is_last or (has_waited and not deadline.left()):
                 return found
             await driver.await_items(deadline.left())
             has_waited = True
@@ -176,7 +176,7 @@ class Receiver:
         if not found and (may_turn or lane.driver is not None and not lane.driver.is_watching):
             turner.turn()
             found = lane.come_back()
-        return found, False
+        return found, lane.handle is None  # a group closes when it comes back to a stop
 
     def _slice_of(self, found: Found) -> Iterator[Item]:
         cursor, parcel = found

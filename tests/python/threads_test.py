@@ -79,6 +79,20 @@ class Groups(Case):
         served()
         self.assertRaises(bowline.Closed, self.group.poll)
 
+    def test_a_stop_that_comes_in_the_middle_of_a_turn_ends_an_awaited_loop(self):
+        lane, turn = self.group._group, self.group._group.turn
+
+        def turn_and_be_asked():
+            is_watchable = turn()
+            lane.is_asked_to_close = not lane.inbox.oldest()
+            return is_watchable
+
+        async def serve_async():
+            lane.turn = turn_and_be_asked
+            return messages_in([item async for item in self.group])
+
+        self.assertEqual(self.on_a_thread(asyncio.run, serve_async())(), [])
+
     def test_a_stop_ends_a_blocking_loop_and_a_call(self):
         has_begun = threading.Event()
 
