@@ -4,7 +4,7 @@
 
 namespace bowline::protocol {
 
-/// Deliberate violations of rules R1 to R13 (§9 of docs/PROTOCOL.md), each modelled on a real or plausible protocol
+/// Deliberate violations of the rules (§9 of docs/PROTOCOL.md), each modelled on a real or plausible protocol
 /// bug. Only the mutation-test build (`-Dmutants=true`) can enable one; in other builds mutated() is constant false and
 /// compiles away. A test checks that the simulation catches each one.
 enum class Mutant : std::uint8_t {
@@ -124,6 +124,32 @@ enum class Mutant : std::uint8_t {
     log_withdrawn_leaves,    ///< a withdrawn message is published with its record
     log_farewell_overtakes,  ///< a farewell is acted on before its sender's last records
     log_leftovers_count,     ///< what a stop throws away moves the cursor
+    // R15: each number of a topic once, or a gap
+    r15_gap_untold,          ///< skipped numbers are not reported
+    r15_no_floor,            ///< a subscriber that returns is handed old numbers again
+    r15_epoch_ignored,       ///< a restarted publisher's log is read on at the old number
+    r15_overrun_unchecked,   ///< a reader hands out what it has copied without checking that it was still there
+    r15_part_survives_gap,   ///< the pieces of a skipped message are joined with those of the next
+    r15_young_log_from_now,  ///< what is published before the two ends meet is passed over
+    // R16: subscriptions are state
+    r16_opens_once,             ///< a subscription is not stated again on a new stream
+    r16_closes_once,            ///< nor is its end
+    r16_cursor_outlives_close,  ///< the publisher sends on to a subscriber that has left
+    r16_progress_revives,       ///< a late word of progress brings back a subscriber that has left
+    r16_sent_to_old_peer,       ///< the stream of topics goes to a peer that has not announced it
+    // R17: only the named hold
+    r17_anybody_holds,    ///< every subscriber holds the publisher back
+    r17_holder_overrun,   ///< the log drops what a holder has not had
+    r17_holds_from_afar,  ///< a named subscriber holds before it has caught up
+    r17_hold_never_ends,  ///< `hold_limit` is ignored
+    // R18: the newest of each key
+    r18_overrun_skips_keys,  ///< a subscriber that has been overrun gets no snapshot
+    r18_joins_without_keys,  ///< nor does one that joins
+    // R19: a topic never waits for nothing
+    r19_no_timer,           ///< the stream of topics repeats a packet only when a later one shows its loss
+    r19_gap_waits,          ///< a gap is told only with the next message
+    r19_idle_stays_idle,    ///< readers are not told that an idle topic has a message again
+    r19_unwanted_for_ever,  ///< a peer that began without topics never gets any
     // Membership (docs/operate/MEMBERSHIP.md)
     members_obey_source,       ///< a peer that answers is moved or removed on the source's word
     members_oldest_wins,       ///< the entry of a dead incarnation hides that of its successor
