@@ -44,7 +44,8 @@ inline constexpr std::uint32_t kMemoryFlagsKnown = kMemoryPresent | kMemoryDropp
 
 inline constexpr std::uint32_t kFeatureAckDelay = 1;  ///< accepts ACKs with an ack_delay in the header
 inline constexpr std::uint32_t kFeatureHandled = 2;   ///< accepts kFlagUnhandled and kFlagHandled
-inline constexpr std::uint32_t kFeatures = kFeatureAckDelay | kFeatureHandled;
+inline constexpr std::uint32_t kFeatureTopics = 4;    ///< accepts the stream of topics
+inline constexpr std::uint32_t kFeatures = kFeatureAckDelay | kFeatureHandled | kFeatureTopics;
 
 /// The parameters that a HELLO or HELLO_ACK sets for the life of the association: how to address its sender, and what
 /// the sender remembers.

@@ -24,6 +24,12 @@ const char* name_of(Type type) {
             return "heartbeat";
         case Type::reset:
             return "reset";
+        case Type::topic_data:
+            return "topic_data";
+        case Type::topic_ack:
+            return "topic_ack";
+        case Type::topic_probe:
+            return "topic_probe";
     }
     return "unknown";
 }

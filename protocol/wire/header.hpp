@@ -27,6 +27,10 @@ enum class Type : std::uint8_t {
     probe = 8,
     heartbeat = 9,
     reset = 10,
+    // The stream of topics. These go only to a peer that has announced kFeatureTopics.
+    topic_data = 11,
+    topic_ack = 12,
+    topic_probe = 13,
 };
 
 /// The name of a type, such as "hello_ack", or "unknown"; static storage.
@@ -196,7 +200,7 @@ inline std::size_t encode_handled_extension(std::uint64_t handled, std::byte* ou
 
 namespace detail {
 
-inline constexpr std::size_t kTypes = 11;  // 0 is not a valid type
+inline constexpr std::size_t kTypes = 14;  // 0 is not a valid type
 
 /// The flags that each type may carry.
 inline constexpr std::array<std::uint8_t, kTypes> kFlagsAllowed = [] {
@@ -214,6 +218,9 @@ inline constexpr std::array<std::uint8_t, kTypes> kFlagsAllowed = [] {
     allowed[static_cast<std::size_t>(Type::ack)] = state | kFlagFirst | kFlagSack | kFlagHandled;
     // A DATA packet is itself unacknowledged, so it cannot carry DRAINED.
     allowed[static_cast<std::size_t>(Type::data)] = kFlagAck | kFlagEcho | kFlagFirst | kFlagBoundary | kFlagUnhandled;
+    allowed[static_cast<std::size_t>(Type::topic_data)] = kFlagAck | kFlagEcho;
+    allowed[static_cast<std::size_t>(Type::topic_ack)] = kFlagAck | kFlagEcho | kFlagSack;
+    allowed[static_cast<std::size_t>(Type::topic_probe)] = kFlagAck | kFlagEcho;
     return allowed;
 }();
 
@@ -230,6 +237,7 @@ inline constexpr std::array<ContentBytes, kTypes> kControlContent = [] {
     bytes[static_cast<std::size_t>(Type::hello_done)] = {16, 16};
     bytes[static_cast<std::size_t>(Type::need_first)] = {8, 8};
     bytes[static_cast<std::size_t>(Type::close)] = {20, 20};
+    bytes[static_cast<std::size_t>(Type::topic_data)] = {24, UINT16_MAX};  // protocol/topics/frames.hpp
     return bytes;
 }();
 
@@ -245,7 +253,9 @@ inline constexpr std::array<ContentBytes, kTypes> kControlContent = [] {
     const std::uint32_t flags = load_u8(bytes + offset::kFlags);
     if ((flags & ~std::uint32_t{kFlagsAllowed[type]}) != 0) [[unlikely]]
         return DecodeError::bad_flags;
-    const bool may_be_delayed = type == static_cast<std::size_t>(Type::ack) && (flags & kFlagEcho) != 0;
+    const bool is_ack =
+        type == static_cast<std::size_t>(Type::ack) || type == static_cast<std::size_t>(Type::topic_ack);
+    const bool may_be_delayed = is_ack && (flags & kFlagEcho) != 0;
     if (load_u8(bytes + offset::kAckDelay) != 0 && !may_be_delayed) [[unlikely]]
         return DecodeError::reserved_set;
     return DecodeError::none;

@@ -1,0 +1,111 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <span>
+
+#include "protocol/wire/bytes.hpp"
+
+/// The content of the stream of topics: frames, and the records inside them. Pure; any thread.
+namespace bowline::protocol::topics {
+
+/// A publisher's number for one of its topics, for the life of its process.
+using TopicId = std::uint16_t;
+inline constexpr std::size_t kTopicsMax = 1024;
+
+enum class FrameKind : std::uint8_t {
+    hello = 1,  ///< first in each direction of a stream
+    // From a publisher.
+    offer = 2,    ///< a: epoch. b: the topic's age in ns. bytes: its name
+    start = 3,    ///< a: serial. b: the first number
+    refuse = 4,   ///< a: serial
+    records = 5,  ///< a: the number of the first. bytes: records; with none it only says that `a` comes next
+    part = 6,     ///< a: number. b: the record's size << 32 | offset. bytes: that piece of the record
+    ask = 7,      ///< progress is wanted promptly from here on
+    // From a subscriber.
+    open = 8,      ///< a: serial. b: a number, kFromNow or kFromFirst
+    progress = 9,  ///< a: serial. b: handled
+    close = 10,    ///< a: serial. b: handled
+};
+
+inline constexpr std::uint8_t kOpenLatest = 1;     ///< the newest of each key, when behind
+inline constexpr std::uint8_t kOpenShared = 2;     ///< the subscriber reads the log itself: send no records
+inline constexpr std::uint8_t kStartPrompt = 1;    ///< as by `ask`
+inline constexpr std::uint8_t kStartSnapshot = 2;  ///< reading begins with the newest of each key
+inline constexpr std::uint64_t kFromNow = 0;
+inline constexpr std::uint64_t kFromFirst = UINT64_MAX;
+/// Numbers lie below this, so that counting on from one never wraps.
+inline constexpr std::uint64_t kNumberLimit = std::uint64_t{1} << 63U;
+
+inline constexpr std::size_t kFrameHeaderBytes = 24;
+
+/// kind u8, flags u8, topic u16, length of `bytes` u16, 0 u16, a u64, b u64, bytes.
+struct Frame {
+    FrameKind kind = FrameKind::hello;
+    std::uint8_t flags = 0;
+    TopicId topic = 0;
+    std::uint64_t a = 0;
+    std::uint64_t b = 0;
+    std::span<const std::byte> bytes = {};
+};
+
+/// Writes the header of a frame that `length` bytes follow, and returns the size of both.
+inline std::size_t encode_frame_header(const Frame& frame, std::size_t length, std::byte* out) {
+    wire::store_u8(out, static_cast<std::uint8_t>(frame.kind));
+    wire::store_u8(out + 1, frame.flags);
+    wire::store_le16(out + 2, frame.topic);
+    wire::store_le32(out + 4, static_cast<std::uint16_t>(length));
+    wire::store_le64(out + 8, frame.a);
+    wire::store_le64(out + 16, frame.b);
+    return kFrameHeaderBytes + length;
+}
+
+/// Removes the first frame from `rest`. Nothing, and `rest` stays, if it is cut short or names no possible topic. The
+/// kind is not checked: a receiver passes over those that it does not know.
+[[nodiscard]] inline std::optional<Frame> take_frame(std::span<const std::byte>& rest) {
+    if (rest.size() < kFrameHeaderBytes) {
+        return std::nullopt;
+    }
+    const std::byte* const at = rest.data();
+    const std::size_t length = wire::load_le32(at + 4);
+    if (length > rest.size() - kFrameHeaderBytes || wire::load_le16(at + 2) >= kTopicsMax) {
+        return std::nullopt;
+    }
+    rest = rest.subspan(kFrameHeaderBytes + length);
+    return Frame{.kind = static_cast<FrameKind>(wire::load_u8(at)),
+                 .flags = wire::load_u8(at + 1),
+                 .topic = wire::load_le16(at + 2),
+                 .a = wire::load_le64(at + 8),
+                 .b = wire::load_le64(at + 16),
+                 .bytes = {at + kFrameHeaderBytes, length}};
+}
+
+/// A message as it lies in a log and on the wire alike, so that a run of them is sent with one copy: this word, a key
+/// of 8 bytes if it has one, the message, and padding to a multiple of 4.
+struct RecordWord {
+    static constexpr std::uint32_t kKeyed = 8U << 28U;
+    static constexpr std::uint32_t kPresent = 1U << 27U;
+    static constexpr std::uint32_t kLengthMask = kPresent - 1;
+    /// In a log only: it goes on in the next segment. As a record it would be longer than any segment.
+    static constexpr std::uint32_t kNextSegment = kPresent | kLengthMask;
+    static constexpr std::size_t kBytes = 4;
+    static constexpr std::size_t kKeyBytes = 8;
+
+    [[nodiscard]] static constexpr RecordWord of(std::size_t length, bool is_keyed) {
+        return {kPresent | (is_keyed ? kKeyed : 0) | static_cast<std::uint32_t>(length)};
+    }
+    [[nodiscard]] constexpr bool is_record() const { return (value & ~(kKeyed | kLengthMask)) == kPresent; }
+    [[nodiscard]] constexpr bool is_keyed() const { return (value & kKeyed) != 0; }
+    [[nodiscard]] constexpr std::uint32_t length() const { return value & kLengthMask; }
+    [[nodiscard]] constexpr std::size_t message_offset() const { return kBytes + (value >> 28U); }
+    /// Of the whole record.
+    [[nodiscard]] constexpr std::size_t size() const { return (message_offset() + length() + 3) & ~std::size_t{3}; }
+
+    std::uint32_t value = 0;  ///< 0 in a log: nothing has been written here yet
+};
+
+/// That of the largest segment.
+inline constexpr std::size_t kRecordBytesMax = std::size_t{16} << 20U;
+
+}  // namespace bowline::protocol::topics
