@@ -43,7 +43,8 @@ struct Association {
     bool peer_stream_new : 1 = false;       ///< every message of the peer's stream is for this incarnation
     bool peer_takes_ack_delay : 1 = false;  ///< ACKs may report their delay
     bool peer_takes_handled : 1 = false;    ///< packets may tell how far the application has got (R12)
-    bool admit = true;                      ///< the peer enters the view on activation
+    bool peer_takes_topics : 1 = false;
+    bool admit = true;  ///< the peer enters the view on activation
     protocol::Duration peer_ack_delay;
     protocol::Duration rtt;  ///< handshake RTT; 0: not measured
 };

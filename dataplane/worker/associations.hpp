@@ -32,6 +32,7 @@ bool Worker<P>::associate(protocol::Time now, Peer& peer, const Association& ass
                 tags_.drop(peer.association.local_slot);
             }
             peer.associated = false;
+            note_carrier(peer);
         }
         return false;
     }
@@ -43,6 +44,7 @@ bool Worker<P>::associate(protocol::Time now, Peer& peer, const Association& ass
     tags_.use(agreed);
     peer.associated = true;
     peer.association = AssociationInUse(agreed);
+    peer.takes_topics = agreed.peer_takes_topics;
     peer.has_timestamp = false;
     peer.newest_timestamp = 0;
     peer.wanted_said = false;
@@ -130,6 +132,7 @@ void Worker<P>::resume_sending(protocol::Time now, Peer& peer, const Association
 template <Port P>
 void Worker<P>::drop_tags(Peer& peer) {
     tags_.drop_both(peer.index);
+    note_carrier(peer);
     peer.expected = false;
 }
 
@@ -189,6 +192,7 @@ void Worker<P>::say_farewell(protocol::Time now, Peer& peer) {
     }
     // Admit nothing more from this peer, so that the CLOSE stays accurate.
     peer.stopping = true;
+    note_carrier(peer);
     if (!peer.is_unread && lags(peer, protocol::wire::Type::close)) {
         tell_handled(now, peer);  // the CLOSE cannot name a number, and all that is untold becomes uncertain
     }

@@ -153,6 +153,10 @@ void Worker<P>::on_segment(protocol::Time now, Packet* packet, const RxFrame& fr
     if (peer.membership == Membership::out) [[unlikely]] {
         note_heard_out_of_view(peer);
     }
+    if (header.type >= wire::Type::topic_data) {
+        on_topic_packet(now, peer, segment);
+        return port_.free(packet);
+    }
     if (header.has(wire::kFlagAck)) {
         on_ack(now, peer, segment, device_wait(port_, packet));
     }

@@ -45,6 +45,7 @@ template <Port P>
 void Worker<P>::come_up(protocol::Time /*now*/, Peer& peer) {
     if (!peer.up) {
         peer.up = true;
+        note_carrier(peer);
         push_event(peer, {.first = peer.association.peer_incarnation, .kind = PeerEvent::Kind::up});
     }
 }
@@ -64,6 +65,7 @@ void Worker<P>::exclude(protocol::Time now, Peer& peer, DownReason reason) {
     peer.receive.close([&](std::uint64_t position) { drop_position(peer, position); });
     if (peer.up) {
         peer.up = false;
+        note_carrier(peer);
         push_event(peer, {.kind = PeerEvent::Kind::down, .down = reason});
     }
     if (reason == DownReason::stopped && peer.associated) {

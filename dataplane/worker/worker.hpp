@@ -39,6 +39,10 @@
 
 namespace bowline::dataplane {
 
+namespace topics {
+class Pump;
+}
+
 /// A polling worker, the sole owner of one device queue pair and of its peers' streams. It runs the protocol and
 /// receives control's decisions as commands. With several workers, each owns a subset of the peers (Spread), and all
 /// use the same peer indices.
@@ -202,6 +206,15 @@ public:
     /// Calls `ready(peer)` for each peer with something new to read since the last call.
     template <typename Ready>
     void take_ready(Ready&& ready);
+
+    // — topics, which no turn serves by itself: who has none pays nothing —
+
+    /// `pump` outlives the worker. Any time.
+    void attach_topics(topics::Pump& pump);
+    /// Call after send(), once a pump is attached. True if send_topics() has something to do.
+    [[nodiscard]] bool has_topic_work(protocol::Time now);
+    /// False if the device or the pool took nothing more.
+    [[gnu::noinline]] bool send_topics(protocol::Time now);
 
     // — stopping —
 
@@ -619,6 +632,10 @@ private:
     // send_now.hpp
     [[gnu::noinline]] void transmit_any_now(protocol::Time now, Peer& peer);
 
+    // topics.hpp
+    [[gnu::noinline]] void note_carrier(const Peer& peer);
+    [[gnu::noinline]] void on_topic_packet(protocol::Time now, Peer& peer, const protocol::wire::Segment& segment);
+
     // snapshot.hpp
     void copy_peer(const Peer& peer, ConnectionSnapshot& out) const;
     void copy_obstacles(const Peer& peer, ConnectionSnapshot::Send& out) const;
@@ -745,6 +762,7 @@ private:
     std::array<std::uint64_t, protocol::wire::kStrays> strays_{};
     std::unique_ptr<KeyTable> keys_;  ///< with security on
     protocol::wire::PlainMatcher envelope_matcher_ = make_matcher();
+    topics::Pump* topics_ = nullptr;
 };
 
 }  // namespace bowline::dataplane
@@ -770,6 +788,7 @@ private:
 #include "dataplane/worker/send.hpp"          // IWYU pragma: export
 #include "dataplane/worker/send_now.hpp"      // IWYU pragma: export
 #include "dataplane/worker/snapshot.hpp"      // IWYU pragma: export
+#include "dataplane/worker/topics.hpp"        // IWYU pragma: export
 #include "dataplane/worker/touch_path.hpp"    // IWYU pragma: export
 #include "dataplane/worker/transmit.hpp"      // IWYU pragma: export
 #include "dataplane/worker/views.hpp"         // IWYU pragma: export

@@ -1,0 +1,236 @@
+#include "dataplane/topics/cursor.hpp"
+
+#include <algorithm>
+#include <atomic>
+#include <cstring>
+#include <utility>
+
+#include "dataplane/topics/racing_reads.hpp"
+
+namespace bowline::dataplane::topics {
+namespace {
+
+using protocol::topics::encode_frame_header;
+using protocol::topics::FrameKind;
+using protocol::topics::kFrameHeaderBytes;
+
+RecordWord load_word(const std::byte* at) {
+    return {
+        static_cast<const std::atomic<std::uint32_t>*>(static_cast<const void*>(at))->load(std::memory_order_acquire)};
+}
+
+}  // namespace
+
+TopicCursor::TopicCursor(const LogView& log, TopicId topic, const Reading& reading)
+    : log_(log),
+      number_(reading.first),
+      told_(reading.first),
+      topic_(topic),
+      state_(State::seeking),
+      wants_latest_(reading.wants_latest) {
+    if (reading.is_snapshot) {
+        begin_snapshot();
+    }
+}
+
+bool TopicCursor::has_more() const {
+    if (state_ != State::reading) [[unlikely]] {
+        return state_ != State::broken;
+    }
+    const RacingReads racing;
+    return load_word(log_.ring(position_)).value != 0 || !log_.has_kept(position_);
+}
+
+std::size_t TopicCursor::pack(std::span<std::byte> out, std::size_t capacity) {
+    // A step that writes nothing is a jump. A writer that laps the cursor again and again must not keep it here.
+    constexpr int kJumpsMax = 4 * kSnapshotBatch;
+    const RacingReads racing;
+    const std::size_t room = out.size();
+    for (int jumps = 0; out.size() >= kRoomMin && jumps < kJumpsMax;) {
+        const std::size_t before = out.size();
+        const bool goes_on = state_ == State::reading    ? read(out, capacity)
+                             : state_ == State::seeking  ? seek(out)
+                             : state_ == State::snapshot ? read_snapshot(out, capacity)
+                                                         : false;
+        if (!goes_on) {
+            break;
+        }
+        jumps += out.size() == before ? 1 : 0;
+    }
+    return room - out.size();
+}
+
+bool TopicCursor::read(std::span<std::byte>& out, std::size_t capacity) {
+    const std::size_t segment_bytes = log_.shape().segment_bytes();
+    const std::size_t left = segment_bytes - (position_ & (segment_bytes - 1));
+    const std::byte* const begin = log_.ring(position_);
+    const std::size_t most = std::min(left - RecordWord::kBytes, out.size() - kFrameHeaderBytes);
+    std::size_t bytes = 0;
+    std::uint64_t count = 0;
+    RecordWord word = load_word(begin);
+    if (piece_at_ == 0) [[likely]] {
+        for (; word.value != 0 && bytes + word.size() <= most; word = load_word(begin + bytes), ++count) {
+            bytes += word.size();
+        }
+    }
+    const bool is_whole = count != 0;
+    const bool is_record = word.is_record() && word.size() < left && word.size() > piece_at_;
+    if (is_whole) [[likely]] {
+        std::memcpy(out.data() + kFrameHeaderBytes, begin, bytes);
+    } else if (is_record && (piece_at_ != 0 || kFrameHeaderBytes + word.size() > capacity)) {
+        bytes = copy_piece(out, begin, word.size());
+    }
+    if (!log_.has_kept(position_)) [[unlikely]] {
+        // The next message may still be there, if the cursor stood at the very end of a segment.
+        piece_at_ = 0;
+        state_ = State::seeking;
+        return true;
+    }
+    if (is_whole) [[likely]] {
+        out = out.subspan(
+            encode_frame_header({.kind = FrameKind::records, .topic = topic_, .a = number_}, bytes, out.data()));
+        position_ += bytes;
+        told_ = number_ += count;
+        return word.value != 0;
+    }
+    if (bytes != 0) {
+        position_ += finish_piece(out, number_, word.size(), bytes) ? word.size() : 0;
+        return true;
+    }
+    if (word.value == RecordWord::kNextSegment && piece_at_ == 0) {
+        position_ += left;
+        return true;
+    }
+    if (word.value != 0 && !is_record) {
+        state_ = State::broken;
+    }
+    return false;
+}
+
+std::size_t TopicCursor::copy_piece(std::span<std::byte> out, const std::byte* record, std::size_t size) const {
+    const std::size_t length = std::min(size - piece_at_, out.size() - kFrameHeaderBytes);
+    std::memcpy(out.data() + kFrameHeaderBytes, record + piece_at_, length);
+    return length;
+}
+
+bool TopicCursor::finish_piece(std::span<std::byte>& out, std::uint64_t number, std::size_t size, std::size_t length) {
+    const bool is_whole = length == size;
+    out = out.subspan(encode_frame_header({.kind = is_whole ? FrameKind::records : FrameKind::part,
+                                           .topic = topic_,
+                                           .a = number,
+                                           .b = is_whole ? 0 : std::uint64_t{size} << 32U | piece_at_},
+                                          length, out.data()));
+    piece_at_ = static_cast<std::uint32_t>((piece_at_ + length) % size);
+    told_ = number_ = number + (piece_at_ == 0 ? 1 : 0);
+    return piece_at_ == 0;
+}
+
+/// One that joins goes to the oldest message. One that has been overrun would only be overrun there again.
+void TopicCursor::fall_behind() {
+    if (wants_latest_) {
+        return begin_snapshot();
+    }
+    number_ = std::max(number_, std::exchange(has_read_, true) ? log_.next_number() : log_.oldest_number());
+    state_ = State::seeking;
+}
+
+bool TopicCursor::seek(std::span<std::byte>& out) {
+    if (!find()) {
+        if (state_ != State::broken) {
+            fall_behind();
+        }
+        return true;
+    }
+    state_ = State::reading;
+    has_read_ = true;
+    if (std::exchange(told_, number_) != number_) {  // the gap is told at once, even if nothing follows it
+        out = out.subspan(
+            encode_frame_header({.kind = FrameKind::records, .topic = topic_, .a = number_}, 0, out.data()));
+    }
+    return true;
+}
+
+bool TopicCursor::find() {
+    const std::size_t segment_bytes = log_.shape().segment_bytes();
+    std::uint64_t segment = log_.header().segment.load(std::memory_order_acquire);
+    const std::uint64_t oldest = segment < kSegments ? 0 : segment + 1 - kSegments;
+    std::uint64_t number = log_.first_number(segment);
+    while (number > number_ && segment != oldest) {
+        number = log_.first_number(--segment);
+    }
+    const std::uint64_t begin = segment * segment_bytes;
+    std::size_t offset = 0;
+    for (; number < number_; ++number) {
+        const RecordWord word = load_word(log_.ring(begin + offset));
+        if (!word.is_record() || offset + word.size() >= segment_bytes) {
+            break;
+        }
+        offset += word.size();
+    }
+    position_ = begin + offset;
+    const bool was_kept = log_.has_kept(begin);
+    if (was_kept && number < number_) {
+        state_ = State::broken;  // a number that has been published is missing
+    }
+    return was_kept && number == number_;
+}
+
+void TopicCursor::begin_snapshot() {
+    state_ = State::snapshot;
+    snapshot_end_ = std::max(number_, log_.next_number());
+    slots_left_ = 0;
+}
+
+/// Sorting all keys would take memory for each cursor, so the next few are picked out again and again.
+void TopicCursor::choose_slots() {
+    std::array<std::pair<std::uint64_t, std::uint16_t>, kSnapshotBatch + 1> heap{};
+    auto* end = heap.begin();
+    for (std::uint32_t slot = 0, keys = log_.keys(); slot < keys; ++slot) {
+        const std::uint64_t number = log_.number_in(slot);
+        const bool is_full = end == heap.begin() + kSnapshotBatch;
+        if (number >= number_ && number < (is_full ? heap.front().first : snapshot_end_)) {
+            *end++ = {number, static_cast<std::uint16_t>(slot)};
+            std::push_heap(heap.begin(), end);
+            if (is_full) {
+                std::pop_heap(heap.begin(), end--);
+            }
+        }
+    }
+    for (; end != heap.begin(); std::pop_heap(heap.begin(), end--)) {
+        slots_[slots_left_++] = heap.front().second;
+    }
+}
+
+/// A slot that changes meanwhile is left out: its new record comes after the snapshot.
+bool TopicCursor::read_snapshot(std::span<std::byte>& out, std::size_t capacity) {
+    if (slots_left_ == 0) {
+        choose_slots();
+    }
+    if (slots_left_ == 0) {
+        number_ = snapshot_end_;
+        state_ = State::seeking;
+        return true;
+    }
+    const std::uint16_t slot = slots_[slots_left_ - 1U];
+    const std::uint64_t number = log_.number_in(slot);
+    const RecordWord word = load_word(log_.slot(slot));
+    const bool is_wanted = number >= number_ && number < snapshot_end_;
+    const bool is_record = word.is_record() && word.size() <= log_.shape().slot_bytes() && word.size() > piece_at_;
+    const std::size_t frame_bytes = kFrameHeaderBytes + word.size();
+    if (is_wanted && is_record && piece_at_ == 0 && frame_bytes > out.size() && frame_bytes <= capacity) {
+        return false;
+    }
+    const std::size_t length = is_wanted && is_record ? copy_piece(out, log_.slot(slot), word.size()) : 0;
+    std::atomic_thread_fence(std::memory_order_acquire);
+    if (!is_wanted || log_.number_in(slot) != number) {
+        piece_at_ = 0;
+        --slots_left_;
+    } else if (!is_record) {
+        state_ = State::broken;
+    } else if (finish_piece(out, number, word.size(), length)) {
+        --slots_left_;
+    }
+    return true;
+}
+
+}  // namespace bowline::dataplane::topics

@@ -1,0 +1,74 @@
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <span>
+
+#include "dataplane/topics/layout.hpp"
+
+namespace bowline::dataplane::topics {
+
+/// Where and how a subscriber reads.
+struct Reading {
+    std::uint64_t first = 1;
+    bool wants_latest = false;  ///< when behind, the newest of each key
+    bool is_snapshot = false;   ///< it begins with those
+};
+
+/// One subscriber's place in a log. It turns what lies ahead into frames: a worker sends those, and a subscriber that
+/// has the log in its own memory reads them itself. So both are treated alike when they join late or fall behind.
+///
+/// Nothing that the writer has overwritten gets into a frame, and nothing that it may write leads outside the log.
+/// Thread: any one. No heap.
+class TopicCursor {
+public:
+    /// With less, pack() may write nothing although there is more.
+    static constexpr std::size_t kRoomMin = 96;
+
+    TopicCursor() = default;
+    TopicCursor(const LogView& log, TopicId topic, const Reading& reading);
+
+    /// Writes frames and returns their size. `capacity`: of an empty `out`, at most 65,535; a record that would fit
+    /// there is not cut into parts.
+    std::size_t pack(std::span<std::byte> out, std::size_t capacity);
+    /// Whether pack() may have something to write.
+    [[nodiscard]] bool has_more() const;
+    /// The log holds something that no writer writes. The cursor stays where it is.
+    [[nodiscard]] bool is_broken() const { return state_ == State::broken; }
+    [[nodiscard]] const LogView& log() const { return log_; }
+
+private:
+    enum class State : std::uint8_t { seeking, reading, snapshot, broken };
+    static constexpr std::size_t kSnapshotBatch = 64;
+
+    /// Each of these three takes one step, and returns false if it needs more room or more messages.
+    bool seek(std::span<std::byte>& out);
+    bool read(std::span<std::byte>& out, std::size_t capacity);
+    bool read_snapshot(std::span<std::byte>& out, std::size_t capacity);
+
+    /// Finds `number_` in the ring. False if it is not there, or was overwritten meanwhile.
+    bool find();
+    void fall_behind();
+    void begin_snapshot();
+    void choose_slots();
+    /// Copies the next piece of a record behind a frame header, and returns its length.
+    std::size_t copy_piece(std::span<std::byte> out, const std::byte* record, std::size_t size) const;
+    /// Makes that a frame of record `number`. True if it was the last piece.
+    bool finish_piece(std::span<std::byte>& out, std::uint64_t number, std::size_t size, std::size_t length);
+
+    LogView log_;
+    std::uint64_t position_ = 0;
+    std::uint64_t number_ = 1;        ///< of the next record
+    std::uint64_t told_ = 1;          ///< the number that the subscriber expects next
+    std::uint64_t snapshot_end_ = 0;  ///< the log goes on with this number
+    std::uint32_t piece_at_ = 0;      ///< bytes of the next record that have been packed
+    TopicId topic_ = 0;
+    State state_ = State::broken;
+    bool wants_latest_ = false;
+    bool has_read_ = false;
+    std::uint8_t slots_left_ = 0;
+    std::array<std::uint16_t, kSnapshotBatch> slots_{};  ///< the next of a snapshot, by falling number
+};
+
+}  // namespace bowline::dataplane::topics

@@ -1,0 +1,20 @@
+#include "dataplane/topics/exchange.hpp"
+
+#include <utility>
+
+#include "dataplane/topics/pump.hpp"
+
+namespace bowline::dataplane::topics {
+
+Line* Exchange::open_line(PeerIndex peer) {
+    std::unique_ptr<Line> line = std::make_unique<Line>(packet_bytes_, Pump::kWorkerBytes);
+    if (!line->has_memory()) {
+        return nullptr;
+    }
+    owned_[peer] = std::move(line);
+    lines_[peer].store(owned_[peer].get(), std::memory_order_release);
+    ring_worker(peer);
+    return owned_[peer].get();
+}
+
+}  // namespace bowline::dataplane::topics

@@ -1,0 +1,75 @@
+#pragma once
+
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <span>
+
+#include "dataplane/topics/board.hpp"
+#include "dataplane/topics/layout.hpp"
+
+namespace bowline::dataplane::topics {
+
+/// Appends to a topic's log. Whether a segment may be overwritten is the caller's decision. Thread: the publishing one.
+class TopicWriter {
+public:
+    /// `memory`: shape.bytes() of zeros, aligned to 128.
+    TopicWriter(std::span<std::byte> memory, const LogShape& shape, std::uint64_t epoch);
+
+    [[nodiscard]] const LogView& view() const { return view_; }
+    [[nodiscard]] std::uint64_t next_number() const { return next_number_; }
+
+    [[nodiscard]] bool has_room(RecordWord word) const { return word.size() < static_cast<std::size_t>(end_ - at_); }
+    /// Every number below this one is gone after the next begin_segment().
+    [[nodiscard]] std::uint64_t oldest_after_segment() const { return first_of_last(kSegments - 1); }
+    /// The first number in the newer half of the log.
+    [[nodiscard]] std::uint64_t middle_number() const { return first_of_last(kSegments / 2); }
+    void begin_segment();
+
+    /// Where the message of the next record goes. There must be room.
+    [[nodiscard]] std::byte* message_of(RecordWord word) const { return at_ + word.message_offset(); }
+    /// Publishes the next record, and returns its number.
+    std::uint64_t commit(RecordWord word) {
+        std::byte* const record = at_;
+        at_ += word.size();
+        word_at(at_).store(0, std::memory_order_relaxed);
+        word_at(record).store(word.value, std::memory_order_release);
+        header_->next_number.store(next_number_ + 1, std::memory_order_release);
+        return next_number_++;
+    }
+
+    /// The key's slot, which may be the next free one; nothing if there is none.
+    [[nodiscard]] std::optional<std::uint32_t> slot_for(std::uint64_t key) const;
+    /// commit() for a key that has a slot_for() it.
+    std::uint64_t commit_keyed(RecordWord word, std::uint64_t key);
+    /// The lowest number among the newest of each key; next_number() if there is no key.
+    [[nodiscard]] std::uint64_t oldest_keyed() const;
+
+    /// Call after a commit, unless it is active.
+    void activate(Board& board, TopicId id) {
+        header_->is_active.store(1, std::memory_order_relaxed);
+        board.announce(id);
+    }
+    void retire() { header_->is_active.store(0, std::memory_order_release); }
+
+private:
+    static std::atomic_ref<std::uint32_t> word_at(std::byte* at) {
+        return std::atomic_ref(*static_cast<std::uint32_t*>(static_cast<void*>(at)));
+    }
+    [[nodiscard]] std::uint64_t first_of_last(std::uint64_t segments) const {
+        return view_.first_number(segment_ < segments ? 0 : segment_ + 1 - segments);
+    }
+    /// The key's place in the index, which holds its slot plus one, or 0.
+    [[nodiscard]] std::byte* place_of(std::uint64_t key) const;
+
+    std::byte* at_;
+    std::byte* end_;
+    std::uint64_t next_number_ = 1;
+    LogHeader* header_;
+    std::byte* memory_;
+    std::uint64_t segment_ = 0;
+    LogView view_;
+};
+
+}  // namespace bowline::dataplane::topics

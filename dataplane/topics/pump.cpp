@@ -1,0 +1,359 @@
+#include "dataplane/topics/pump.hpp"
+
+#include <algorithm>
+#include <bitset>
+#include <cstring>
+#include <new>
+#include <type_traits>
+
+#include "dataplane/topics/exchange.hpp"
+#include "dataplane/topics/stream.hpp"
+
+namespace bowline::dataplane::topics {
+
+using protocol::Time;
+using protocol::topics::kTopicsMax;
+
+/// A peer's cursor in one topic.
+struct Pump::Seat {
+    TopicCursor cursor;
+    Outlet* outlet;
+    TopicId topic;
+    Seat* next_in_topic;
+    Seat* next_waiting;
+    bool is_seated;
+    bool is_waiting;  ///< in its outlet's queue, seated or not
+};
+
+/// The worker's own state for one peer. It lies in the memory of the peer's Line, and its seats behind it.
+struct alignas(kCacheLine) Outlet {
+    Outlet(Line& shared, PeerIndex index) : line(shared), peer(index) {}
+
+    [[nodiscard]] Pump::Seat& seat(TopicId topic) {
+        return static_cast<Pump::Seat*>(static_cast<void*>(this + 1))[topic];
+    }
+    void queue(Pump::Seat& seat) {
+        if (!std::exchange(seat.is_waiting, true)) {
+            seat.next_waiting = nullptr;
+            (first_waiting == nullptr ? first_waiting : last_waiting->next_waiting) = &seat;
+            last_waiting = &seat;
+        }
+    }
+    Pump::Seat& take_waiting() {
+        Pump::Seat& seat = *std::exchange(first_waiting, first_waiting->next_waiting);
+        seat.is_waiting = false;
+        return seat;
+    }
+    [[nodiscard]] bool is_open() const { return stream && carrier.is_up; }
+
+    Line& line;
+    const PeerIndex peer;
+    Carrier carrier;
+    std::uint32_t generation = 0;
+    std::optional<TopicStream> stream;
+    std::bitset<kTopicsMax> is_made;  ///< its seat, whose page is left alone until then
+    Pump::Seat* first_waiting = nullptr;
+    Pump::Seat* last_waiting = nullptr;
+    Outlet* next_busy = nullptr;
+    std::uint64_t last_ordered = 0;  ///< the packet with the latest order's frame
+    Time deadline = Time::never();
+    bool is_busy = false;
+    bool is_timed = false;
+};
+static_assert(std::is_trivially_destructible_v<Outlet>);
+
+const std::size_t Pump::kWorkerBytes = sizeof(Outlet) + kTopicsMax * sizeof(Seat);
+
+namespace {
+
+void add(std::atomic<std::uint64_t>& counter, std::uint64_t more) {
+    counter.store(counter.load(std::memory_order_relaxed) + more, std::memory_order_relaxed);
+}
+
+}  // namespace
+
+Pump::Pump(Exchange& exchange, std::uint16_t worker, const protocol::Settings& settings)
+    : exchange_(exchange),
+      worker_(worker),
+      settings_(TopicStream::settings_for(settings)),
+      places_(exchange.spread.peers()),
+      timed_(exchange.spread.peers()),
+      board_(exchange.board),
+      watched_(kTopicsMax) {
+    changed_.reserve(places_.size());
+}
+
+// — associations —
+
+void Pump::note_change(PeerIndex peer) {
+    if (peer < places_.size() && !std::exchange(places_[peer].has_changed, true)) {
+        changed_.push_back(peer);
+    }
+}
+
+std::optional<PeerIndex> Pump::take_changed() {
+    if (changed_.empty()) [[likely]] {
+        return std::nullopt;
+    }
+    const PeerIndex peer = changed_.back();
+    changed_.pop_back();
+    places_[peer].has_changed = false;
+    return peer;
+}
+
+void Pump::set_carrier(Time now, PeerIndex peer, const Carrier& carrier) {
+    Place& place = places_[peer];
+    place.carrier = carrier;
+    if (place.outlet != nullptr) {
+        follow_carrier(now, *place.outlet);
+    } else if (carrier.local_tag != 0) {
+        ring(peer);  // for a line
+    }
+}
+
+void Pump::ring(PeerIndex peer) {
+    exchange_.application.ring(peer);
+    has_rung_ = true;
+}
+
+void Pump::adopt(Time now, PeerIndex peer) {
+    Line& line = *exchange_.line(peer);
+    places_[peer].outlet = new (line.worker_memory()) Outlet(line, peer);
+    follow_carrier(now, *places_[peer].outlet);
+}
+
+void Pump::follow_carrier(Time now, Outlet& outlet) {
+    const Carrier& next = places_[outlet.peer].carrier;
+    const Carrier before = std::exchange(outlet.carrier, next);
+    const bool is_same = before.local_tag == next.local_tag && before.remote_tag == next.remote_tag;
+    if (is_same && before.is_up == next.is_up) {
+        return;
+    }
+    if (!is_same) {
+        for (TopicId topic = 0; outlet.is_made.any() && topic < kTopicsMax; ++topic) {
+            if (outlet.is_made[topic]) {
+                unseat(outlet.seat(topic));
+            }
+        }
+        outlet.stream.reset();
+        outlet.last_ordered = 0;
+        if (next.local_tag != 0) {
+            outlet.stream.emplace(settings_, outlet.line, ++outlet.generation, now, next.rtt);
+        }
+    }
+    outlet.line.set_state({outlet.generation, outlet.is_open()},
+                          next.local_tag != 0 ? next.incarnation : outlet.line.incarnation());
+    ring(outlet.peer);
+    enlist(outlet);
+}
+
+void Pump::receive(Time now, PeerIndex peer, const Carrier& carrier, const protocol::wire::Segment& segment) {
+    add(counters_.rx_packets, 1);
+    if (places_[peer].has_changed) [[unlikely]] {
+        set_carrier(now, peer, carrier);
+    }
+    // Without an outlet the packet is dropped, and the peer repeats it.
+    if (Outlet* const outlet = places_[peer].outlet; outlet != nullptr && outlet->is_open()) [[likely]] {
+        if (outlet->stream->receive(now, segment)) {
+            ring(peer);
+        }
+        enlist(*outlet);
+    }
+}
+
+// — a turn —
+
+bool Pump::begin_turn(Time now) {
+    exchange_.worker_bells(worker_).answer([&](PeerIndex peer) {
+        if (places_[peer].outlet == nullptr) {
+            adopt(now, peer);
+        }
+        enlist(*places_[peer].outlet);
+    });
+    board_.take_news([this](TopicId topic) { watch(topic); });
+    watched_.keep_if([this](TopicId topic) { return topics_[topic].is_watched = look_at(topic); });
+    if (deadline_ <= now) {
+        serve_timers(now);
+    }
+    return first_busy_ != nullptr;
+}
+
+void Pump::watch(TopicId id) {
+    if (Topic& topic = topics_[id]; topic.first != nullptr && !std::exchange(topic.is_watched, true)) {
+        watched_.push(id);
+    }
+}
+
+/// Returns whether to go on watching.
+bool Pump::look_at(TopicId id) {
+    Topic& topic = topics_[id];
+    if (topic.first == nullptr) {
+        return false;
+    }
+    const LogView& log = topic.first->cursor.log();
+    const bool is_active = log.is_active();
+    if (const std::uint64_t next = log.next_number(); std::exchange(topic.next_number, next) != next) {
+        for (Seat* seat = topic.first; seat != nullptr; seat = seat->next_in_topic) {
+            if (!seat->is_waiting) {  // otherwise its window is closed, or it is being served
+                seat->outlet->queue(*seat);
+                enlist(*seat->outlet);
+            }
+        }
+        if (Seat* const second = topic.first->next_in_topic; second != nullptr) {  // another is first the next time
+            Seat* last = second;
+            for (; last->next_in_topic != nullptr; last = last->next_in_topic) {
+            }
+            last->next_in_topic = std::exchange(topic.first, second);
+            last->next_in_topic->next_in_topic = nullptr;
+        }
+    }
+    return is_active;
+}
+
+void Pump::serve_timers(Time now) {
+    deadline_ = Time::never();
+    timed_.keep_if([&](Outlet* outlet) {
+        if (outlet->deadline <= now) {
+            outlet->deadline = Time::never();
+            if (outlet->is_open()) {
+                outlet->stream->serve_timers(now);
+            }
+            enlist(*outlet);
+        }
+        deadline_ = earlier(deadline_, outlet->deadline);
+        return outlet->is_timed = !outlet->deadline.is_never();
+    });
+}
+
+void Pump::enlist(Outlet& outlet) {
+    if (!std::exchange(outlet.is_busy, true)) {
+        outlet.next_busy = nullptr;
+        (first_busy_ == nullptr ? first_busy_ : last_busy_->next_busy) = &outlet;
+        last_busy_ = &outlet;
+    }
+}
+
+Pump::Outgoing Pump::write_next(Time now, std::span<std::byte> out) {
+    while (first_busy_ != nullptr) {
+        Outlet& outlet = *std::exchange(first_busy_, first_busy_->next_busy);
+        outlet.is_busy = false;
+        if (!outlet.is_open()) {
+            rest(outlet);
+            continue;
+        }
+        BOWLINE_DCHECK(outlet.carrier.packet_bytes_max <= out.size());
+        fill(now, outlet);
+        const std::uint64_t repeats = outlet.stream->counters().retransmits;
+        const std::size_t bytes = outlet.stream->write_next(
+            now, {.slot = outlet.carrier.remote_slot, .tag = outlet.carrier.remote_tag}, out.data());
+        if (bytes != 0) {
+            enlist(outlet);
+            add(counters_.tx_packets, 1);
+            add(counters_.tx_bytes, bytes);
+            add(counters_.retransmits, outlet.stream->counters().retransmits - repeats);
+            return {outlet.peer, bytes};
+        }
+        rest(outlet);
+    }
+    return {};
+}
+
+/// The outlet has nothing to send until something happens.
+void Pump::rest(Outlet& outlet) {
+    const bool is_heard = outlet.is_open() && !outlet.stream->is_unwanted();
+    outlet.deadline = is_heard ? outlet.stream->deadline() : Time::never();
+    deadline_ = earlier(deadline_, outlet.deadline);
+    if (!outlet.deadline.is_never() && !std::exchange(outlet.is_timed, true)) {
+        timed_.push(&outlet);
+    }
+    if (!is_heard) {
+        outlet.line.settle(outlet.line.orders.pushed());
+    } else if (outlet.stream->is_acknowledged(outlet.last_ordered)) {
+        outlet.line.settle(outlet.line.orders.popped());
+    }
+}
+
+// — packing —
+
+void Pump::fill(Time now, Outlet& outlet) {
+    const bool has_orders = outlet.line.orders.has_any();
+    std::byte* const packet = has_orders || outlet.first_waiting != nullptr ? outlet.stream->open_packet() : nullptr;
+    if (packet == nullptr) {
+        return;
+    }
+    const std::size_t capacity =
+        std::min<std::size_t>(outlet.carrier.packet_bytes_max, outlet.line.stride()) - protocol::wire::kHeaderBytes;
+    std::size_t bytes = has_orders ? obey(outlet, {packet, capacity}) : 0;
+    // Each waiting cursor gets at most one go. One that has more is then the last.
+    for (const Seat* const last = outlet.last_waiting;
+         outlet.first_waiting != nullptr && capacity - bytes >= TopicCursor::kRoomMin;) {
+        Seat& seat = outlet.take_waiting();
+        const std::size_t packed = seat.is_seated ? seat.cursor.pack({packet + bytes, capacity - bytes}, capacity) : 0;
+        const bool has_more = seat.is_seated && seat.cursor.has_more();
+        bytes += packed;
+        if (has_more && packed == 0 && bytes != 0) {  // it needs a packet of its own, and must not be passed again
+            seat.is_waiting = true;
+            seat.next_waiting = std::exchange(outlet.first_waiting, &seat);
+            outlet.last_waiting = seat.next_waiting == nullptr ? &seat : outlet.last_waiting;
+            break;
+        }
+        if (has_more) {
+            outlet.queue(seat);
+        }
+        if (&seat == last) {
+            break;
+        }
+    }
+    if (bytes != 0) {
+        outlet.stream->close_packet(now, bytes);
+    } else if (outlet.first_waiting != nullptr) {
+        exchange_.worker_bells(worker_).ring(outlet.peer);  // a cursor has only jumped so far
+    }
+}
+
+std::size_t Pump::obey(Outlet& outlet, std::span<std::byte> out) {
+    std::size_t bytes = 0;
+    for (; const Order* const order = outlet.line.orders.front(); outlet.line.orders.pop()) {
+        if (order->generation != outlet.generation) {
+            continue;
+        }
+        if (order->kind == Order::Kind::send) {
+            if (protocol::topics::kFrameHeaderBytes + order->name_bytes > out.size() - bytes) {
+                break;
+            }
+            std::memcpy(&out[bytes] + protocol::topics::kFrameHeaderBytes, order->name.data(), order->name_bytes);
+            bytes += protocol::topics::encode_frame_header(order->frame, order->name_bytes, &out[bytes]);
+            outlet.last_ordered = outlet.stream->last_packet() + 1;
+            continue;
+        }
+        const TopicId id = order->frame.topic;
+        if (!outlet.is_made[id]) {
+            new (&outlet.seat(id)) Seat{{}, &outlet, id, nullptr, nullptr, false, false};
+            outlet.is_made[id] = true;
+        }
+        Seat& seat = outlet.seat(id);
+        unseat(seat);
+        if (order->kind == Order::Kind::run) {
+            seat.cursor = TopicCursor(order->log, id, order->reading);
+            seat.is_seated = true;
+            seat.next_in_topic = std::exchange(topics_[id].first, &seat);
+            outlet.queue(seat);
+            watch(id);
+        }
+    }
+    if (outlet.line.wants_room.exchange(false, std::memory_order_acq_rel)) {
+        ring(outlet.peer);
+    }
+    return bytes;
+}
+
+void Pump::unseat(Seat& seat) {
+    if (std::exchange(seat.is_seated, false)) {
+        Seat** link = &topics_[seat.topic].first;
+        for (; *link != &seat; link = &(*link)->next_in_topic) {
+        }
+        *link = seat.next_in_topic;
+    }
+}
+
+}  // namespace bowline::dataplane::topics

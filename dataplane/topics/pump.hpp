@@ -1,0 +1,122 @@
+#pragma once
+
+#include <array>
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <utility>
+#include <vector>
+
+#include "dataplane/control_messages.hpp"
+#include "dataplane/peer_list.hpp"
+#include "dataplane/topics/board.hpp"
+#include "protocol/settings.hpp"
+#include "protocol/time.hpp"
+#include "protocol/wire/header.hpp"
+
+namespace bowline::dataplane::topics {
+
+class Exchange;
+struct Outlet;
+
+/// A peer's association, as far as a stream on it needs to know.
+struct Carrier {
+    std::uint64_t incarnation = 0;
+    std::uint32_t local_tag = 0;  ///< 0: there is none, or the peer is too old for topics
+    std::uint32_t remote_tag = 0;
+    std::uint16_t remote_slot = 0;
+    std::uint16_t packet_bytes_max = 0;
+    bool is_up = false;
+    protocol::Duration rtt;
+};
+
+/// A worker's part in topics. It runs a stream with each of the worker's peers, and fills it from the cursors of that
+/// peer as its window opens. It decides nothing: the application's thread says which cursors there are.
+///
+/// Thread: the worker's, but for counters(). Pure, and without heap after the constructor.
+class Pump {
+public:
+    struct Counters {
+        std::atomic<std::uint64_t> tx_packets{0};
+        std::atomic<std::uint64_t> tx_bytes{0};
+        std::atomic<std::uint64_t> rx_packets{0};
+        std::atomic<std::uint64_t> retransmits{0};
+    };
+    struct Outgoing {
+        PeerIndex peer = 0;
+        std::size_t bytes = 0;  ///< 0: there is nothing more to send
+    };
+    /// What a Line has to reserve for its worker.
+    static const std::size_t kWorkerBytes;
+
+    Pump(Exchange& exchange, std::uint16_t worker, const protocol::Settings& settings);
+    Pump(const Pump&) = delete;
+    Pump& operator=(const Pump&) = delete;
+
+    /// The peer's association or membership may have changed. The worker then answers take_changed() with
+    /// set_carrier().
+    void note_change(PeerIndex peer);
+    [[nodiscard]] std::optional<PeerIndex> take_changed();
+    void set_carrier(protocol::Time now, PeerIndex peer, const Carrier& carrier);
+    /// A packet of the stream, which has come on `carrier`.
+    void receive(protocol::Time now, PeerIndex peer, const Carrier& carrier, const protocol::wire::Segment& segment);
+
+    /// Looks at orders, logs and timers. Returns whether write_next() is worth calling.
+    bool begin_turn(protocol::Time now);
+    /// Writes a whole packet, header first. Peers take turns, and so do a peer's topics.
+    Outgoing write_next(protocol::Time now, std::span<std::byte> out);
+
+    /// When begin_turn() next has work, unless something is received, ordered or published.
+    [[nodiscard]] protocol::Time deadline() const {
+        return first_busy_ != nullptr || !changed_.empty() ? protocol::Time() : deadline_;
+    }
+    /// Whether the application's doorbell has been rung since the last call.
+    [[nodiscard]] bool take_has_rung() { return std::exchange(has_rung_, false); }
+    [[nodiscard]] const Counters& counters() const { return counters_; }
+
+private:
+    struct Seat;
+    /// The cursors in one of this node's topics.
+    struct Topic {
+        Seat* first = nullptr;
+        std::uint64_t next_number = 0;  ///< as last seen
+        bool is_watched = false;
+    };
+    struct Place {
+        Carrier carrier;
+        Outlet* outlet = nullptr;
+        bool has_changed = false;
+    };
+    friend struct Outlet;
+
+    void ring(PeerIndex peer);
+    void adopt(protocol::Time now, PeerIndex peer);
+    void follow_carrier(protocol::Time now, Outlet& outlet);
+    void enlist(Outlet& outlet);
+    void rest(Outlet& outlet);
+    void serve_timers(protocol::Time now);
+    void watch(protocol::topics::TopicId id);
+    bool look_at(protocol::topics::TopicId id);
+    void fill(protocol::Time now, Outlet& outlet);
+    [[nodiscard]] std::size_t obey(Outlet& outlet, std::span<std::byte> out);
+    void unseat(Seat& seat);
+
+    Exchange& exchange_;
+    const std::uint16_t worker_;
+    const protocol::Settings settings_;
+    std::vector<Place> places_;
+    std::vector<PeerIndex> changed_;
+    Outlet* first_busy_ = nullptr;  ///< those that may have something to send, in turn
+    Outlet* last_busy_ = nullptr;
+    PeerList<Outlet*> timed_;
+    protocol::Time deadline_ = protocol::Time::never();  ///< of those, or earlier
+    BoardWatch board_;
+    PeerList<protocol::topics::TopicId> watched_;
+    std::array<Topic, protocol::topics::kTopicsMax> topics_{};
+    bool has_rung_ = false;
+    Counters counters_;
+};
+
+}  // namespace bowline::dataplane::topics

@@ -1,0 +1,97 @@
+#pragma once
+
+// Part of Worker: lending its peers' associations to the stream of topics. The rest is in dataplane/topics/.
+#include "dataplane/topics/pump.hpp"
+#include "dataplane/worker/worker.hpp"
+
+namespace bowline::dataplane {
+
+[[nodiscard]] inline topics::Carrier carrier_of(const Peer& peer) {
+    if (!peer.associated || !peer.takes_topics) {
+        return {};
+    }
+    return {.incarnation = peer.association.peer_incarnation,
+            .local_tag = peer.association.local_tag,
+            .remote_tag = peer.association.remote_tag,
+            .remote_slot = peer.association.remote_slot,
+            .packet_bytes_max = peer.association.packet_bytes_max,
+            .is_up = peer.up && !peer.stopping,
+            .rtt = peer.send.rtt().srtt()};
+}
+
+template <Port P>
+void Worker<P>::attach_topics(topics::Pump& pump) {
+    topics_ = &pump;
+    for (const Peer* const peer : own_peers_) {
+        note_carrier(*peer);
+    }
+}
+
+template <Port P>
+void Worker<P>::note_carrier(const Peer& peer) {
+    if (topics_ != nullptr) {
+        topics_->note_change(peer.index);
+    }
+}
+
+template <Port P>
+void Worker<P>::on_topic_packet(protocol::Time now, Peer& peer, const protocol::wire::Segment& segment) {
+    namespace wire = protocol::wire;
+    if (topics_ != nullptr) [[likely]] {
+        return topics_->receive(now, peer.index, carrier_of(peer), segment);
+    }
+    // An ack that acknowledges nothing says that this node uses no topics.
+    if (Packet* const packet =
+            segment.header.type != wire::Type::topic_ack && peer.headers.size() != 0 ? port_.alloc() : nullptr) {
+        std::byte* const bowline = port_.payload(packet) - wire::kHeaderBytes;
+        wire::encode(
+            {.type = wire::Type::topic_ack, .slot = peer.association.remote_slot, .tag = peer.association.remote_tag},
+            bowline);
+        send_once(peer, packet, bowline, wire::kHeaderBytes);
+    }
+}
+
+template <Port P>
+bool Worker<P>::has_topic_work(protocol::Time now) {
+    while (const std::optional<PeerIndex> peer = topics_->take_changed()) {
+        topics_->set_carrier(now, *peer, carrier_of(*peers_[*peer]));
+    }
+    return topics_->begin_turn(now);
+}
+
+/// A burst at most, and only what the device takes at once, so that no unicast message finds a queue ahead of it.
+template <Port P>
+bool Worker<P>::send_topics(protocol::Time now) {
+    namespace wire = protocol::wire;
+    if (!tx_.empty()) {
+        tx_.flush();
+    }
+    std::size_t sent = 0;
+    bool is_blocked = !tx_.empty();
+    for (; !is_blocked && sent < kBurst; ++sent) {
+        Packet* const packet = port_.alloc();
+        if (packet == nullptr) [[unlikely]] {
+            ++counters_.no_packet;
+            is_blocked = true;
+            break;
+        }
+        std::byte* const bowline = port_.payload(packet) - wire::kHeaderBytes;
+        const topics::Pump::Outgoing next =
+            topics_->write_next(now, {bowline, wire::kHeaderBytes + port_.payload_capacity()});
+        if (next.bytes == 0) {
+            port_.free(packet);
+            break;
+        }
+        Peer& peer = *peers_[next.peer];
+        peer.headers.size() != 0 ? send_once(peer, packet, bowline, next.bytes) : port_.free(packet);
+        if (sent == 0 && !tx_.empty()) {
+            tx_.flush();  // a lone message does not wait for the look at what else there is
+        }
+    }
+    if (sent > 1 && !tx_.empty()) {
+        tx_.flush();
+    }
+    return !is_blocked;
+}
+
+}  // namespace bowline::dataplane
