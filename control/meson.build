@@ -20,9 +20,14 @@ control_lib = static_library('bowline-control',
     'membership.cpp',
     'named_peers.cpp',
     'registration.cpp',
+    'topics/desk.cpp',
+    'topics/feed.cpp',
+    'topics/post.cpp',
+    'topics/publishing.cpp',
+    'topics/subscribing.cpp',
   ),
   dependencies: [protocol, fmt],
   cpp_args: control_args + isa_args,
   override_options: batched,
   implicit_include_directories: false)
-control_dep = declare_dependency(link_with: control_lib, dependencies: [protocol, fmt])
+control_dep = declare_dependency(link_with: control_lib, dependencies: [dataplane_dep, protocol, fmt])

@@ -1,0 +1,305 @@
+#include "control/topics/desk.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace bowline::control::topics {
+
+using dataplane::topics::Line;
+using protocol::Time;
+using protocol::topics::Frame;
+using protocol::topics::FrameKind;
+
+namespace {
+
+/// What one refill reads: enough to amortize it, and little enough to stay in the cache.
+constexpr std::size_t kRefillPackets = 16;
+constexpr std::size_t kRefillItems = 256;
+constexpr std::size_t kCopiesBytes = 16'384;
+/// A peer that asks and takes no answers is not listened to. One that is only slow never has this many waiting.
+constexpr std::size_t kBacklogMax = 16 * protocol::topics::kTopicsMax;
+
+}  // namespace
+
+Desk::Desk(dataplane::topics::Exchange& exchange, Neighbours& neighbours, const Publishing::NameOf& name_of)
+    : exchange_(exchange),
+      post_(exchange),
+      publishing_(post_, exchange.board, items_, name_of),
+      subscribing_(post_, neighbours, items_, name_of),
+      callers_(exchange.spread.peers()),
+      copies_(kCopiesBytes) {
+    items_.reserve(4 * kRefillItems);
+    calling_.reserve(callers_.size());
+    borrowed_.reserve(callers_.size());
+    post_.send(post_.self(), {.kind = FrameKind::hello});
+}
+
+Topic& Desk::publish(Time now, std::string name, TopicSettings settings, std::span<std::byte> memory,
+                     std::uint64_t epoch) {
+    const std::lock_guard lock(mutex_);
+    return publishing_.add(now, std::move(name), std::move(settings), memory, epoch);
+}
+
+std::uint64_t Desk::subscribe(Time now, Interest interest) {
+    const std::lock_guard lock(mutex_);
+    return subscribing_.subscribe(now, std::move(interest));
+}
+
+void Desk::cancel(std::uint64_t subscription) {
+    cancelled_.push_back(subscription);
+    if (!is_collected_) {
+        apply_cancels();
+    }
+}
+
+void Desk::apply_cancels() {
+    const std::lock_guard lock(mutex_);
+    for (const std::uint64_t subscription : std::exchange(cancelled_, {})) {
+        const std::vector<Label> closed = subscribing_.cancel(subscription);
+        const auto is_void = [&](const Item& item) { return std::ranges::binary_search(closed, item.label); };
+        items_.erase(std::remove_if(items_.begin() + static_cast<std::ptrdiff_t>(first_), items_.end(), is_void),
+                     items_.end());
+    }
+}
+
+// — a poll —
+
+std::span<const Item> Desk::collect(Time now, std::size_t limit) {
+    if (!has_items()) [[likely]] {
+        release();
+        refill(now);
+    }
+    if (deadline() <= now) [[unlikely]] {
+        const std::lock_guard lock(mutex_);
+        if (publishing_.deadline() <= now) {
+            publishing_.on_deadline(now);
+        }
+        if (subscribing_.deadline() <= now) {
+            subscribing_.on_deadline(now);
+        }
+    }
+    is_collected_ = true;
+    return std::span(items_).subspan(first_, std::min(limit, items_.size() - first_));
+}
+
+void Desk::confirm(Time now, std::size_t count) {
+    is_collected_ = false;
+    const Item* const end = items_.data() + first_ + count;
+    for (const Item* item = end - count; item != end; ++item) {
+        const bool ends_run = item + 1 == end || item[1].label != item->label || !item[1].is_message();
+        if (ends_run && item->label != 0 && item->label < kOwnLabel) {
+            subscribing_.on_handled(now, *item);
+        }
+    }
+    first_ += count;
+    if (!cancelled_.empty()) [[unlikely]] {
+        apply_cancels();
+    }
+    if (!has_items()) {
+        release();
+    }
+}
+
+void Desk::release() {
+    for (const PeerIndex peer : borrowed_) {
+        Line& line = *exchange_.line(peer);
+        // The worker is only interested once a good part of the window has come free.
+        constexpr std::uint64_t kStep = dataplane::topics::kStreamWindow / 8;
+        const bool is_news = line.consumed() / kStep != callers_[peer].read / kStep;
+        line.release(callers_[peer].read);
+        if (is_news) {
+            exchange_.ring_worker(peer);
+        }
+    }
+    borrowed_.clear();
+    if (!items_.empty()) {
+        items_.clear();
+        first_ = 0;
+    }
+    subscribing_.release();
+}
+
+void Desk::answer_bells() {
+    exchange_.application.answer([this](PeerIndex peer) {
+        if (!std::exchange(callers_[peer].is_listed, true)) {
+            calling_.push_back(peer);
+        }
+    });
+}
+
+bool Desk::has_work() {
+    answer_bells();
+    return has_items() || !calling_.empty() || post_.backlog(post_.self()) != 0 || subscribing_.has_shared_news();
+}
+
+void Desk::refill(Time now) {
+    answer_bells();
+    if (!calling_.empty()) {
+        const std::size_t packets = std::max<std::size_t>(kRefillPackets / calling_.size(), 1);
+        std::erase_if(calling_, [&](PeerIndex peer) {
+            return !(callers_[peer].is_listed = items_.size() >= kRefillItems || read_line(now, peer, packets));
+        });
+        if (calling_.size() > 1) {
+            std::rotate(calling_.begin(), calling_.begin() + 1, calling_.end());
+        }
+    }
+    if (post_.backlog(post_.self()) != 0) [[unlikely]] {
+        read_own(now);
+    }
+    if (subscribing_.has_shared_news()) {
+        subscribing_.read_shared(copies_, mutex_);
+    }
+}
+
+/// Returns whether there may be more.
+bool Desk::read_line(Time now, PeerIndex peer, std::size_t packets) {
+    Line* const line = exchange_.line(peer);
+    if (line == nullptr) [[unlikely]] {
+        exchange_.open_line(peer);
+        return false;
+    }
+    post_.retry(peer);
+    Caller& caller = callers_[peer];
+    const Line::State state = line->state();
+    const std::uint64_t begin = caller.read;
+    const std::uint64_t end = line->published();
+    const std::uint32_t generation = post_.generation(peer);
+    // What a stream has delivered comes before its end. A stream that began and ended unseen has only said hello.
+    for (; caller.read != end && caller.read - begin < packets && post_.backlog(peer) < kBacklogMax; ++caller.read) {
+        const std::uint32_t of = line->received(caller.read).generation;
+        if (of > generation) {
+            break;
+        }
+        std::span<const std::byte> frames =
+            line->content(caller.read).first(of == generation ? line->received(caller.read).bytes : 0);
+        bool is_sound = true;
+        while (const std::optional<Frame> frame = protocol::topics::take_frame(frames)) {
+            is_sound = dispatch(now, peer, *frame) && is_sound;
+        }
+        if (!is_sound || !frames.empty()) [[unlikely]] {
+            ++malformed_;
+        }
+    }
+    const bool is_stream_read = caller.read == end || line->received(caller.read).generation > generation;
+    const bool has_changed = state.generation != generation || state.is_up != caller.is_up;
+    if (caller.read != begin) {
+        borrowed_.push_back(peer);
+        return caller.read != end || has_changed;  // the application has these items before the change
+    }
+    if (has_changed && is_stream_read) {
+        follow_state(now, peer, state);
+        return true;
+    }
+    return caller.read != end && post_.backlog(peer) < kBacklogMax;
+}
+
+void Desk::follow_state(Time now, PeerIndex peer, Line::State state) {
+    const std::lock_guard lock(mutex_);
+    Caller& caller = callers_[peer];
+    if (state.generation != post_.generation(peer)) {
+        const std::uint64_t incarnation = exchange_.line(peer)->incarnation();
+        const bool has_restarted = std::exchange(caller.incarnation, incarnation) != incarnation;
+        post_.begin_generation(peer, state.generation);
+        post_.send(peer, {.kind = FrameKind::hello});
+        publishing_.on_new_stream(now, peer, has_restarted);
+        subscribing_.on_new_stream(peer, has_restarted);
+    }
+    if (std::exchange(caller.is_up, state.is_up) != state.is_up) {
+        publishing_.on_liveness(now, peer, state.is_up);
+        subscribing_.on_liveness(peer, state.is_up);
+    }
+}
+
+void Desk::read_own(Time now) {
+    while (std::optional<Post::Order> order = post_.take_own()) {
+        order->frame.bytes = std::as_bytes(std::span(order->name)).first(order->name_bytes);
+        dispatch(now, post_.self(), order->frame);
+    }
+}
+
+bool Desk::dispatch(Time now, PeerIndex peer, const Frame& frame) {
+    if (frame.kind == FrameKind::records || frame.kind == FrameKind::part) [[likely]] {
+        return subscribing_.on_data(peer, frame);
+    }
+    if (frame.kind == FrameKind::progress) {
+        return publishing_.on_progress(peer, frame);
+    }
+    const std::lock_guard lock(mutex_);
+    switch (frame.kind) {
+        case FrameKind::hello:
+            publishing_.on_hello(now, peer);
+            return true;
+        case FrameKind::offer:
+            return subscribing_.on_offer(now, peer, frame);
+        case FrameKind::start:
+        case FrameKind::refuse:
+        case FrameKind::ask:
+            return subscribing_.on_answer(peer, frame);
+        case FrameKind::open:
+            return publishing_.on_open(now, peer, frame);
+        case FrameKind::close:
+            return publishing_.on_close(now, peer, frame);
+        default:
+            return true;  // of a later version
+    }
+}
+
+// — the stop —
+
+void Desk::begin_stop() {
+    const std::lock_guard lock(mutex_);
+    subscribing_.leave();
+    items_.erase(std::remove_if(items_.begin() + static_cast<std::ptrdiff_t>(first_), items_.end(),
+                                [](const Item& item) { return item.label < kOwnLabel; }),
+                 items_.end());
+    publishing_.begin_stop();
+}
+
+bool Desk::is_drained() const {
+    for (PeerIndex peer = 0; peer < callers_.size(); ++peer) {
+        if (callers_[peer].is_up && !exchange_.line(peer)->is_settled()) {
+            return false;
+        }
+    }
+    return !has_items() && post_.backlog(post_.self()) == 0 && publishing_.is_drained();
+}
+
+// — what is known —
+
+std::string_view Desk::name_of(Label label) const {
+    if (label >= kOwnLabel) {
+        const std::size_t topic = label - kOwnLabel;
+        return topic < publishing_.topics().size() ? publishing_.topics()[topic].name : std::string_view();
+    }
+    return label - 1 < subscribing_.feeds().size() ? subscribing_.feeds()[label - 1].name : std::string_view();
+}
+
+Desk::Figures Desk::figures() const {
+    const std::lock_guard lock(mutex_);
+    Figures figures;
+    figures.malformed = malformed_;
+    for (const Topic& topic : publishing_.topics()) {
+        std::vector<Figures::Subscriber> subscribers;
+        for (const auto& [peer, it] : topic.subscribers) {
+            if (it.is_listed) {
+                subscribers.push_back({peer, it.handled, it.is_up, it.holds, it.blocks, it.shares_log});
+            }
+        }
+        const dataplane::topics::LogView& log = topic.writer.view();
+        const std::uint64_t oldest = log.oldest_number();  // the end is read last, so that no lag is negative
+        figures.published.push_back({topic.name, topic.epoch, oldest, log.next_number() - 1, log.shape().history_bytes,
+                                     log.keys(), topic.back_pressured, std::move(subscribers)});
+    }
+    for (const auto& [id, subscription] : subscribing_.subscriptions()) {
+        figures.patterns.push_back(subscription.first.pattern);
+    }
+    for (const Feed& feed : subscribing_.feeds()) {
+        if (feed.subscription != 0) {
+            figures.read.push_back(
+                {feed.name, feed.peer, feed.epoch, feed.handled, feed.missed, feed.state, feed.shared.has_value()});
+        }
+    }
+    return figures;
+}
+
+}  // namespace bowline::control::topics

@@ -1,0 +1,118 @@
+#pragma once
+
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <mutex>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "control/topics/publishing.hpp"
+#include "control/topics/subscribing.hpp"
+
+namespace bowline::control::topics {
+
+/// All that a node decides about topics. It reads what the workers have received, hands frames to the two sides, and
+/// keeps their items until the application has had them.
+///
+/// A poll is collect(), the application's handlers, and confirm(). Thread: the application's; figures() on any. Pure:
+/// time, memory for logs and the way to neighbours come from outside. Its lock is taken when subscribers and feeds come
+/// and go, and never for a message.
+class Desk {
+public:
+    /// A copy of the state, for operators.
+    struct Figures {
+        struct Subscriber {
+            PeerIndex peer;
+            std::uint64_t handled;
+            bool is_up, holds, blocks, shares_log;
+        };
+        struct Published {
+            std::string name;
+            std::uint64_t epoch, oldest, sent, history_bytes, keys, back_pressured;
+            std::vector<Subscriber> subscribers;
+        };
+        struct Read {
+            std::string name;
+            PeerIndex publisher;
+            std::uint64_t epoch, handled, missed;
+            Feed::State state;
+            bool shares_log;
+        };
+        std::vector<Published> published;
+        std::vector<std::string> patterns;
+        std::vector<Read> read;
+        std::uint64_t malformed = 0;  ///< frames
+    };
+
+    /// `name_of` also answers for the node itself, which is the peer after the last. `neighbours` outlives this.
+    Desk(dataplane::topics::Exchange& exchange, Neighbours& neighbours, const Publishing::NameOf& name_of);
+
+    /// See Publishing::add().
+    Topic& publish(protocol::Time now, std::string name, TopicSettings settings, std::span<std::byte> memory,
+                   std::uint64_t epoch);
+    std::uint64_t subscribe(protocol::Time now, Interest interest);
+    /// Between collect() and confirm(), it takes effect at the latter.
+    void cancel(std::uint64_t subscription);
+    [[nodiscard]] Publishing& publishing() { return publishing_; }
+    [[nodiscard]] const Publishing& publishing() const { return publishing_; }
+    [[nodiscard]] const Subscribing& subscribing() const { return subscribing_; }
+
+    /// The next items, at most `limit`. They and their bytes are valid until confirm(), which must follow.
+    [[nodiscard]] std::span<const Item> collect(protocol::Time now, std::size_t limit);
+    [[nodiscard]] const Item& collected(std::size_t index) const { return items_[first_ + index]; }
+    /// The application has had the first `count` of them. The others come again.
+    void confirm(protocol::Time now, std::size_t count);
+    /// Items are waiting.
+    [[nodiscard]] bool has_items() const { return first_ != items_.size(); }
+    /// Whether collect() has something to do before deadline(). Work that it takes note of stays there.
+    [[nodiscard]] bool has_work();
+    [[nodiscard]] protocol::Time deadline() const { return earlier(publishing_.deadline(), subscribing_.deadline()); }
+
+    /// Stops reading and tells the publishers how far it got. Not between collect() and confirm().
+    void begin_stop();
+    /// Whether the subscribers have everything, and the publishers have heard that.
+    [[nodiscard]] bool is_drained() const;
+
+    /// The topic's name, valid as long as this; empty for 0.
+    [[nodiscard]] std::string_view name_of(Label label) const;
+    /// Of the log that an item with that label is from.
+    [[nodiscard]] std::uint64_t epoch_of(Label label) const { return subscribing_.feeds()[label - 1].epoch; }
+    [[nodiscard]] Figures figures() const;
+
+private:
+    struct Caller {
+        std::uint64_t read = 0;  ///< a position in its line's ring
+        std::uint64_t incarnation = 0;
+        bool is_up = false;
+        bool is_listed = false;
+    };
+
+    void answer_bells();
+    void refill(protocol::Time now);
+    bool read_line(protocol::Time now, PeerIndex peer, std::size_t packets);
+    void follow_state(protocol::Time now, PeerIndex peer, dataplane::topics::Line::State state);
+    void read_own(protocol::Time now);
+    bool dispatch(protocol::Time now, PeerIndex peer, const protocol::topics::Frame& frame);
+    void release();
+    void apply_cancels();
+
+    dataplane::topics::Exchange& exchange_;
+    std::vector<Item> items_;
+    std::size_t first_ = 0;  ///< the next to be handed out
+    Post post_;
+    Publishing publishing_;
+    Subscribing subscribing_;
+    std::vector<Caller> callers_;
+    std::vector<PeerIndex> calling_;   ///< their lines may have news
+    std::vector<PeerIndex> borrowed_;  ///< items point into their rings
+    std::vector<std::uint64_t> cancelled_;
+    std::vector<std::byte> copies_;  ///< out of shared logs
+    bool is_collected_ = false;
+    std::atomic<std::uint64_t> malformed_{0};
+    mutable std::mutex mutex_;
+};
+
+}  // namespace bowline::control::topics

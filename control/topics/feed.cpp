@@ -1,0 +1,64 @@
+#include "control/topics/feed.hpp"
+
+namespace bowline::control::topics {
+
+using protocol::topics::RecordWord;
+
+void Feed::skip_to(std::uint64_t number, std::vector<Item>& items) {
+    if (number > next) {
+        items.push_back({.number = next, .second = number - 1, .label = label, .peer = peer, .kind = Item::Kind::gap});
+        missed.store(missed + (number - next), std::memory_order_relaxed);
+        next = number;
+        parts = {};
+    }
+}
+
+bool Feed::take_records(std::uint64_t number, std::span<const std::byte> records, std::vector<Item>& items) {
+    if (number >= protocol::topics::kNumberLimit) [[unlikely]] {
+        return false;
+    }
+    skip_to(number, items);
+    const std::uint64_t floor = next;  // a cursor that has been opened again may begin below it
+    const std::byte* at = records.data();
+    const std::byte* const end = at + records.size();
+    for (; end - at >= static_cast<std::ptrdiff_t>(RecordWord::kBytes); ++number) {
+        const RecordWord word{protocol::wire::load_le32(at)};
+        if (!word.is_record() || word.size() > static_cast<std::size_t>(end - at)) [[unlikely]] {
+            break;
+        }
+        if (number >= floor) [[likely]] {
+            items.push_back({.bytes = at + word.message_offset(),
+                             .number = number,
+                             .second = word.is_keyed() ? protocol::wire::load_le64(at + RecordWord::kBytes) : 0,
+                             .size = word.length(),
+                             .label = label,
+                             .peer = peer,
+                             .kind = word.is_keyed() ? Item::Kind::keyed_message : Item::Kind::message});
+        }
+        at += word.size();
+    }
+    next = number > floor ? number : floor;
+    return at == end;
+}
+
+bool Feed::take_part(const protocol::topics::Frame& frame, std::vector<Item>& items,
+                     std::vector<std::vector<std::byte>>& assembled) {
+    const std::size_t size = frame.b >> 32U;
+    const std::size_t offset = frame.b & UINT32_MAX;
+    if (size > protocol::topics::kRecordBytesMax || offset + frame.bytes.size() > size ||
+        frame.a >= protocol::topics::kNumberLimit) {
+        return false;
+    }
+    skip_to(frame.a, items);
+    if (offset == 0) {
+        parts.clear();
+        parts_of = frame.a;
+    }
+    if (frame.a != next || parts_of != next || offset != parts.size()) {
+        return true;  // of a cursor from before the latest opening
+    }
+    parts.insert(parts.end(), frame.bytes.begin(), frame.bytes.end());
+    return parts.size() != size || take_records(frame.a, assembled.emplace_back(std::exchange(parts, {})), items);
+}
+
+}  // namespace bowline::control::topics

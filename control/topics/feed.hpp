@@ -1,0 +1,97 @@
+#pragma once
+
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "control/topics/item.hpp"
+#include "dataplane/topics/board.hpp"
+#include "dataplane/topics/cursor.hpp"
+#include "protocol/time.hpp"
+
+namespace bowline::control::topics {
+
+/// A neighbour's log in this process's memory.
+struct SharedLog {
+    dataplane::topics::LogView log;
+    const dataplane::topics::Board* board = nullptr;  ///< the same for all logs of a process that are kept
+    std::shared_ptr<const void> keep;                 ///< both are valid while this lives
+};
+
+/// Gets the logs of publishers on this machine.
+class Neighbours {
+public:
+    struct Answer {
+        std::optional<SharedLog> shared;  ///< nothing: the publisher has to send
+        bool is_pending = false;          ///< ask again soon
+    };
+
+    Neighbours() = default;
+    virtual ~Neighbours() = default;
+    Neighbours(const Neighbours&) = delete;
+    Neighbours& operator=(const Neighbours&) = delete;
+
+    /// Never blocks.
+    virtual Answer share(PeerIndex peer, protocol::topics::TopicId topic, std::uint64_t epoch) = 0;
+};
+
+/// What this node reads, or has read, of one publisher under one name. It outlasts the publisher's epochs.
+///
+/// Whatever frames it is given, the items that it makes of them cover each number once and in order.
+struct Feed {
+    enum class State : std::uint8_t {
+        closed,   ///< not wanted, not offered, or refused
+        sharing,  ///< waits for the Neighbours
+        opening,  ///< waits for the publisher's start
+        open,
+        away,  ///< its shared log has been read to the end and let go, because the publisher is down
+    };
+
+    Feed(Label number, PeerIndex publisher, std::string topic)
+        : label(number), peer(publisher), name(std::move(topic)) {}
+
+    /// Takes a `records` frame. False if it is malformed; what is left out then becomes a gap.
+    bool take_records(std::uint64_t number, std::span<const std::byte> records, std::vector<Item>& items);
+    /// Takes a `part` frame. A record that is complete is moved to `assembled`, where its item points.
+    bool take_part(const protocol::topics::Frame& frame, std::vector<Item>& items,
+                   std::vector<std::vector<std::byte>>& assembled);
+    void skip_to(std::uint64_t number, std::vector<Item>& items);
+    [[nodiscard]] bool has_started() const { return next != 0; }
+
+    const Label label;
+    const PeerIndex peer;
+    const std::string name;
+    std::uint64_t next = 0;  ///< the number after the last item; 0 until the publisher has stated the first
+    std::atomic<std::uint64_t> handled{0};
+    std::atomic<std::uint64_t> missed{0};  ///< messages in gaps, over all epochs
+
+    // These change under the desk's lock.
+    std::uint64_t epoch = 0;
+    std::uint64_t subscription = 0;  ///< that it follows; 0: none
+    State state = State::closed;
+    std::optional<SharedLog> shared;
+
+    std::uint64_t serial = 0;
+    std::uint64_t from = 0;  ///< as in the `open` frame
+    std::uint64_t told = 0;  ///< `handled`, to the publisher
+    protocol::Time told_at;
+    protocol::topics::TopicId topic = 0;
+    bool is_offered = false;  ///< on the present stream
+    bool wants_latest = false;
+    bool is_prompt = false;
+    bool owes_progress = false;  ///< in Subscribing's list of those
+    bool is_watched = false;     ///< likewise
+    bool shuns_sharing = false;  ///< its shared log held rubbish
+    bool was_refused = false;
+    std::optional<dataplane::topics::TopicCursor> cursor;  ///< in `shared`
+    std::vector<std::byte> parts;                          ///< of the record `parts_of`
+    std::uint64_t parts_of = 0;
+};
+
+}  // namespace bowline::control::topics

@@ -1,0 +1,40 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+
+#include "dataplane/control_messages.hpp"
+
+namespace bowline::control::topics {
+
+using dataplane::PeerIndex;
+
+/// Names a topic for as long as the node runs: one of its own, or one that it has read from a peer. 0: none.
+using Label = std::uint32_t;
+inline constexpr Label kOwnLabel = 1U << 31U;  ///< plus a TopicId; the others count feeds from 1
+
+/// A message or an event for the application.
+struct Item {
+    enum class Kind : std::uint8_t {
+        message,
+        keyed_message,  ///< `second` is its key
+        started,        ///< `second` is the epoch
+        gap,            ///< up to `second`
+        refused,
+        joined,
+        left,          ///< `second`: handled
+        hold_expired,  ///< the same
+    };
+
+    [[nodiscard]] bool is_message() const { return kind <= Kind::keyed_message; }
+
+    const std::byte* bytes = nullptr;
+    std::uint64_t number = 0;  ///< the message's, or the first
+    std::uint64_t second = 0;
+    std::uint32_t size = 0;
+    Label label = 0;
+    PeerIndex peer = 0;
+    Kind kind = Kind::message;
+};
+
+}  // namespace bowline::control::topics

@@ -1,0 +1,49 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <optional>
+#include <string_view>
+#include <vector>
+
+#include "control/topics/item.hpp"
+#include "dataplane/topics/exchange.hpp"
+
+namespace bowline::control::topics {
+
+/// Takes orders to the workers, and keeps those for which a peer's line has no room yet. The node itself is the peer
+/// after the last: its frames come straight back. Thread: the application's.
+class Post {
+public:
+    using Order = dataplane::topics::Order;
+
+    explicit Post(dataplane::topics::Exchange& exchange) : exchange_(exchange), generations_(self() + 1U) {}
+
+    [[nodiscard]] PeerIndex self() const { return exchange_.spread.peers(); }
+    [[nodiscard]] std::uint32_t generation(PeerIndex peer) const { return generations_[peer]; }
+    /// What has not left is void.
+    void begin_generation(PeerIndex peer, std::uint32_t generation);
+
+    void send(PeerIndex peer, const protocol::topics::Frame& frame, std::string_view name = {});
+    void run(PeerIndex peer, protocol::topics::TopicId topic, const dataplane::topics::LogView& log,
+             const dataplane::topics::Reading& reading);
+    void halt(PeerIndex peer, protocol::topics::TopicId topic);
+    /// Call when the worker has rung for the peer.
+    void retry(PeerIndex peer);
+
+    /// The orders that wait here.
+    [[nodiscard]] std::size_t backlog(PeerIndex peer) const;
+    /// The next frame that the node has sent to itself.
+    [[nodiscard]] std::optional<Order> take_own();
+
+private:
+    void give(PeerIndex peer, Order order);
+
+    dataplane::topics::Exchange& exchange_;
+    std::vector<std::uint32_t> generations_;
+    std::map<PeerIndex, std::deque<Order>> waiting_;  ///< none is empty
+};
+
+}  // namespace bowline::control::topics

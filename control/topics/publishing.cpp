@@ -1,0 +1,310 @@
+#include "control/topics/publishing.hpp"
+
+#include <algorithm>
+
+namespace bowline::control::topics {
+
+using dataplane::topics::Reading;
+using protocol::Time;
+using protocol::topics::Frame;
+using protocol::topics::FrameKind;
+
+namespace {
+
+/// A topic without a message in this time is no longer polled by its readers.
+constexpr protocol::Duration kRetireAfter = protocol::Duration::ms(100);
+
+}  // namespace
+
+const Topic* Publishing::find(std::string_view name) const {
+    const auto found = std::ranges::find(topics_, name, &Topic::name);
+    return found != topics_.end() ? &*found : nullptr;
+}
+
+Topic& Publishing::add(Time now, std::string name, TopicSettings settings, std::span<std::byte> memory,
+                       std::uint64_t epoch) {
+    active_.reserve(protocol::topics::kTopicsMax);
+    Topic& topic = topics_.emplace_back(static_cast<protocol::topics::TopicId>(topics_.size()), std::move(name),
+                                        std::move(settings), memory, epoch, now);
+    for (const PeerIndex peer : greeted_) {
+        offer(now, topic, peer);
+    }
+    return topic;
+}
+
+// — messages —
+
+Refusal Publishing::make_any_room(Topic& topic, std::size_t size, std::optional<std::uint64_t> key) {
+    if (size > topic.message_max || (key && size > topic.settings.shape.keyed_message_max)) {
+        return Refusal::too_large;
+    }
+    if (key && !topic.writer.slot_for(*key)) {
+        return Refusal::too_many_keys;
+    }
+    if (topic.writer.has_room(RecordWord::of(size, key.has_value()))) {
+        return Refusal::none;
+    }
+    bool is_held = false;
+    for (auto& [peer, subscriber] : topic.subscribers) {
+        if (subscriber.holds && subscriber.handled + 1 < topic.writer.oldest_after_segment()) {
+            is_held = true;
+            if (!subscriber.blocks) {
+                subscriber.blocks = true;
+                tend_soon(topic);
+            }
+        }
+    }
+    if (is_held) {
+        topic.back_pressured.store(topic.back_pressured + 1, std::memory_order_relaxed);
+        return Refusal::held;
+    }
+    topic.writer.begin_segment();
+    return Refusal::none;
+}
+
+void Publishing::activate(Topic& topic) {
+    topic.writer.activate(board_, topic.id);
+    topic.is_active = true;
+    topic.next_at_last_look = 0;
+    active_.push_back(&topic);
+    if (look_at_.is_never()) {
+        deadline_ = look_at_ = Time();
+    }
+}
+
+// — peers —
+
+void Publishing::offer(Time now, const Topic& topic, PeerIndex peer) {
+    const auto age = static_cast<std::uint64_t>(std::max<std::int64_t>((now - topic.born).ns(), 0));
+    post_.send(peer, {.kind = FrameKind::offer, .topic = topic.id, .a = topic.epoch, .b = age}, topic.name);
+}
+
+void Publishing::on_hello(Time now, PeerIndex peer) {
+    if (greeted_.insert(peer).second) {
+        for (const Topic& topic : topics_) {
+            offer(now, topic, peer);
+        }
+    }
+}
+
+/// The same process goes on holding: it will open again where it was.
+void Publishing::on_new_stream(Time now, PeerIndex peer, bool has_restarted) {
+    greeted_.erase(peer);
+    for (Topic& topic : topics_) {
+        topic.refused.erase(peer);
+        if (const auto found = topic.subscribers.find(peer); has_restarted && found != topic.subscribers.end()) {
+            unlist(now, topic, peer, found->second);
+            topic.subscribers.erase(found);
+        }
+    }
+}
+
+void Publishing::on_liveness(Time now, PeerIndex peer, bool is_up) {
+    for (Topic& topic : topics_) {
+        const auto found = topic.subscribers.find(peer);
+        if (found == topic.subscribers.end()) {
+            continue;
+        }
+        Subscriber& subscriber = found->second;
+        subscriber.is_up = is_up;
+        if (is_up) {
+            list(topic, peer, subscriber);
+        } else if (subscriber.holds) {
+            tend_soon(topic);
+        } else {
+            unlist(now, topic, peer, subscriber);
+        }
+    }
+}
+
+Reading Publishing::reading_for(const Topic& topic, const Frame& open) {
+    const bool wants_latest = (open.flags & protocol::topics::kOpenLatest) != 0;
+    const std::uint64_t next = topic.writer.next_number();
+    const std::uint64_t keyed = wants_latest ? topic.writer.oldest_keyed() : next;
+    if (open.b == protocol::topics::kFromNow) {
+        return {.first = keyed, .wants_latest = wants_latest, .is_snapshot = keyed != next};
+    }
+    const std::uint64_t first =
+        open.b == protocol::topics::kFromFirst ? std::min(keyed, topic.writer.view().oldest_number()) : open.b;
+    return {.first = std::min(first, next), .wants_latest = wants_latest};
+}
+
+bool Publishing::on_open(Time now, PeerIndex peer, const Frame& frame) {
+    if (frame.topic >= topics_.size()) {
+        return false;
+    }
+    Topic& topic = topics_[frame.topic];
+    auto found = topic.subscribers.find(peer);
+    if (found != topic.subscribers.end() && found->second.serial != frame.a) {
+        unlist(now, topic, peer, found->second);
+        topic.subscribers.erase(found);
+        found = topic.subscribers.end();
+    }
+    Reading reading = reading_for(topic, frame);
+    if (found == topic.subscribers.end()) {
+        const auto is_listed = [](const auto& entry) { return entry.second.is_listed; };
+        if (std::ranges::count_if(topic.subscribers, is_listed) >= topic.settings.subscribers_max) {
+            topic.refused.insert(peer);
+            post_.send(peer, {.kind = FrameKind::refuse, .topic = topic.id, .a = frame.a});
+            return true;
+        }
+        found = topic.subscribers.try_emplace(peer).first;
+        found->second.serial = frame.a;
+        found->second.reading = reading;
+        found->second.handled = reading.first - 1;
+        found->second.is_named =
+            topic.settings.hold_for_all ||
+            std::ranges::find(topic.settings.hold_for, name_of_(peer)) != topic.settings.hold_for.end();
+    } else if (frame.b == protocol::topics::kFromNow || frame.b == protocol::topics::kFromFirst) {
+        reading = found->second.reading;  // it has not heard the answer, but the application has
+    }
+    Subscriber& subscriber = found->second;
+    subscriber.shares_log = (frame.flags & protocol::topics::kOpenShared) != 0;
+    subscriber.is_up = true;
+    list(topic, peer, subscriber);
+    take_progress(topic, subscriber, subscriber.handled);
+    const auto flags =
+        static_cast<std::uint8_t>((subscriber.is_named || is_stopping_ ? protocol::topics::kStartPrompt : 0) |
+                                  (reading.is_snapshot ? protocol::topics::kStartSnapshot : 0));
+    post_.send(peer, {.kind = FrameKind::start, .flags = flags, .topic = topic.id, .a = frame.a, .b = reading.first});
+    subscriber.shares_log ? post_.halt(peer, topic.id) : post_.run(peer, topic.id, topic.writer.view(), reading);
+    return true;
+}
+
+/// Progress creates nothing, so that a late word cannot bring back a subscriber that has left.
+bool Publishing::on_progress(PeerIndex peer, const Frame& frame) {
+    if (frame.topic >= topics_.size() || frame.b >= topics_[frame.topic].writer.next_number()) {
+        return false;
+    }
+    Topic& topic = topics_[frame.topic];
+    if (const auto found = topic.subscribers.find(peer);
+        found != topic.subscribers.end() && found->second.serial == frame.a && frame.b > found->second.handled) {
+        take_progress(topic, found->second, frame.b);
+    }
+    return true;
+}
+
+/// One that is far behind would only stop the publisher, so it has to catch up first.
+void Publishing::take_progress(const Topic& topic, Subscriber& subscriber, std::uint64_t handled) {
+    subscriber.handled.store(handled, std::memory_order_relaxed);
+    if (!subscriber.holds && subscriber.is_named && subscriber.is_listed &&
+        handled + 1 >= topic.writer.middle_number()) {
+        subscriber.holds = true;
+    }
+    if (subscriber.blocks && handled + 1 >= topic.writer.oldest_after_segment()) {
+        subscriber.blocks = false;
+        subscriber.hold_ends = subscriber.is_up ? Time::never() : subscriber.hold_ends;
+        has_room_ = true;
+    }
+}
+
+bool Publishing::on_close(Time now, PeerIndex peer, const Frame& frame) {
+    if (!on_progress(peer, frame)) {
+        return false;
+    }
+    Topic& topic = topics_[frame.topic];
+    topic.refused.erase(peer);
+    if (const auto found = topic.subscribers.find(peer); found != topic.subscribers.end()) {
+        unlist(now, topic, peer, found->second);
+        topic.subscribers.erase(found);
+        post_.halt(peer, topic.id);
+    }
+    return true;
+}
+
+void Publishing::tell(Item::Kind kind, const Topic& topic, PeerIndex peer, const Subscriber& subscriber) {
+    const bool has_joined = kind == Item::Kind::joined;
+    items_.push_back({.number = has_joined ? subscriber.handled + 1 : 0,
+                      .second = has_joined ? 0 : subscriber.handled.load(),
+                      .label = kOwnLabel | topic.id,
+                      .peer = peer,
+                      .kind = kind});
+}
+
+void Publishing::list(Topic& topic, PeerIndex peer, Subscriber& subscriber) {
+    if (!subscriber.blocks) {
+        subscriber.hold_ends = Time::never();
+    }
+    if (!std::exchange(subscriber.is_listed, true)) {
+        tell(Item::Kind::joined, topic, peer, subscriber);
+        take_progress(topic, subscriber, subscriber.handled);
+    }
+}
+
+void Publishing::unlist(Time now, Topic& topic, PeerIndex peer, Subscriber& subscriber) {
+    end_hold(subscriber);
+    if (std::exchange(subscriber.is_listed, false)) {
+        tell(Item::Kind::left, topic, peer, subscriber);
+        for (const PeerIndex refused : std::exchange(topic.refused, {})) {
+            offer(now, topic, refused);
+        }
+    }
+}
+
+// — time —
+
+void Publishing::end_hold(Subscriber& subscriber) {
+    has_room_ = subscriber.blocks.exchange(false) || has_room_;
+    subscriber.holds = false;
+    subscriber.hold_ends = Time::never();
+}
+
+/// A send has no clock, so the hold is timed from the next poll.
+void Publishing::tend_soon(Topic& topic) {
+    held_.insert(topic.id);
+    deadline_ = Time();
+}
+
+/// Returns whether a hold is still being timed.
+bool Publishing::tend_holds(Time now, Topic& topic) {
+    bool is_timed = false;
+    for (auto& [peer, subscriber] : topic.subscribers) {
+        if (!subscriber.holds || (!subscriber.blocks && subscriber.is_up)) {
+            continue;
+        }
+        subscriber.hold_ends = earlier(subscriber.hold_ends, now + topic.settings.hold_limit);
+        if (subscriber.hold_ends > now) {
+            deadline_ = earlier(deadline_, subscriber.hold_ends);
+            is_timed = true;
+            continue;
+        }
+        tell(Item::Kind::hold_expired, topic, peer, subscriber);
+        subscriber.is_up ? end_hold(subscriber) : unlist(now, topic, peer, subscriber);
+    }
+    return is_timed;
+}
+
+void Publishing::on_deadline(Time now) {
+    if (look_at_ <= now) {
+        std::erase_if(active_, [](Topic* topic) {
+            const std::uint64_t next = topic->writer.next_number();
+            topic->is_active = std::exchange(topic->next_at_last_look, next) != next;
+            if (!topic->is_active) {
+                topic->writer.retire();
+            }
+            return !topic->is_active;
+        });
+        look_at_ = active_.empty() ? Time::never() : now + kRetireAfter;
+    }
+    deadline_ = look_at_;
+    std::erase_if(held_, [&](protocol::topics::TopicId id) { return !tend_holds(now, topics_[id]); });
+}
+
+void Publishing::begin_stop() {
+    is_stopping_ = true;
+    for (const Topic& topic : topics_) {
+        for (const auto& [peer, subscriber] : topic.subscribers) {
+            post_.send(peer, {.kind = FrameKind::ask, .topic = topic.id});
+        }
+    }
+}
+
+bool Publishing::is_drained() const {
+    return std::ranges::all_of(topics_, [](const Topic& topic) {
+        return std::ranges::all_of(topic.subscribers, [&](const auto& entry) {
+            return !entry.second.is_up || entry.second.handled + 1 == topic.writer.next_number();
+        });
+    });
+}
+
+}  // namespace bowline::control::topics

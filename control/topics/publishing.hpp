@@ -1,0 +1,109 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <optional>
+#include <set>
+#include <span>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "control/topics/item.hpp"
+#include "control/topics/post.hpp"
+#include "control/topics/topic.hpp"
+#include "protocol/time.hpp"
+
+namespace bowline::control::topics {
+
+/// Why a topic takes no message.
+enum class Refusal : std::uint8_t { none, held, too_large, too_many_keys };
+
+/// The publisher's side: this node's topics, who reads them, and who holds them back. It alone states where a
+/// subscriber begins. Thread: the application's. Pure.
+class Publishing {
+public:
+    using NameOf = std::function<std::string_view(PeerIndex)>;
+
+    /// Events are added to `items`.
+    Publishing(Post& post, dataplane::topics::Board& board, std::vector<Item>& items, NameOf name_of)
+        : post_(post), board_(board), items_(items), name_of_(std::move(name_of)) {}
+
+    [[nodiscard]] const std::deque<Topic>& topics() const { return topics_; }
+    [[nodiscard]] const Topic* find(std::string_view name) const;
+    /// The caller has checked name, settings and limit. `memory`: see TopicWriter.
+    Topic& add(protocol::Time now, std::string name, TopicSettings settings, std::span<std::byte> memory,
+               std::uint64_t epoch);
+
+    // — a message: make_room(), write it at writer.message_of(), commit() —
+
+    [[nodiscard]] Refusal make_room(Topic& topic, std::size_t size, std::optional<std::uint64_t> key) {
+        if (!key && size <= topic.message_max && topic.writer.has_room(RecordWord::of(size, false))) [[likely]] {
+            return Refusal::none;
+        }
+        return make_any_room(topic, size, key);
+    }
+    std::uint64_t commit(Topic& topic, std::size_t size, std::optional<std::uint64_t> key) {
+        const RecordWord word = RecordWord::of(size, key.has_value());
+        const std::uint64_t number = key ? topic.writer.commit_keyed(word, *key) : topic.writer.commit(word);
+        if (!topic.is_active) [[unlikely]] {
+            activate(topic);
+        }
+        return number;
+    }
+    /// Whether a send that was held is worth another try. Asking clears it.
+    [[nodiscard]] bool take_room() { return std::exchange(has_room_, false); }
+
+    // — peers —
+
+    void on_hello(protocol::Time now, PeerIndex peer);
+    /// The peer's stream has been replaced: by that of another process if `has_restarted`.
+    void on_new_stream(protocol::Time now, PeerIndex peer, bool has_restarted);
+    void on_liveness(protocol::Time now, PeerIndex peer, bool is_up);
+    /// These three return false for a frame that no subscriber sends.
+    bool on_open(protocol::Time now, PeerIndex peer, const protocol::topics::Frame& frame);
+    bool on_progress(PeerIndex peer, const protocol::topics::Frame& frame);
+    bool on_close(protocol::Time now, PeerIndex peer, const protocol::topics::Frame& frame);
+
+    [[nodiscard]] protocol::Time deadline() const { return deadline_; }
+    void on_deadline(protocol::Time now);
+
+    /// Asks every subscriber to tell its progress promptly.
+    void begin_stop();
+    /// Whether every subscriber that is up has handled everything.
+    [[nodiscard]] bool is_drained() const;
+
+private:
+    using RecordWord = protocol::topics::RecordWord;
+
+    [[gnu::noinline]] Refusal make_any_room(Topic& topic, std::size_t size, std::optional<std::uint64_t> key);
+    [[gnu::noinline]] void activate(Topic& topic);
+    void offer(protocol::Time now, const Topic& topic, PeerIndex peer);
+    [[nodiscard]] static dataplane::topics::Reading reading_for(const Topic& topic,
+                                                                const protocol::topics::Frame& open);
+    void tell(Item::Kind kind, const Topic& topic, PeerIndex peer, const Subscriber& subscriber);
+    void list(Topic& topic, PeerIndex peer, Subscriber& subscriber);
+    void unlist(protocol::Time now, Topic& topic, PeerIndex peer, Subscriber& subscriber);
+    void take_progress(const Topic& topic, Subscriber& subscriber, std::uint64_t handled);
+    void end_hold(Subscriber& subscriber);
+    bool tend_holds(protocol::Time now, Topic& topic);
+    void tend_soon(Topic& topic);
+
+    Post& post_;
+    dataplane::topics::Board& board_;
+    std::vector<Item>& items_;
+    NameOf name_of_;
+    std::deque<Topic> topics_;
+    std::set<PeerIndex> greeted_;                       ///< their present streams have said hello
+    std::vector<Topic*> active_;                        ///< with room for all
+    std::set<protocol::topics::TopicId> held_;          ///< a hold may have to be timed
+    protocol::Time look_at_ = protocol::Time::never();  ///< whether the active ones still are
+    protocol::Time deadline_ = protocol::Time::never();
+    bool has_room_ = false;
+    bool is_stopping_ = false;
+};
+
+}  // namespace bowline::control::topics

@@ -1,0 +1,426 @@
+#include "control/topics/subscribing.hpp"
+
+#include <algorithm>
+
+#include "protocol/topics/names.hpp"
+
+namespace bowline::control::topics {
+
+using protocol::Duration;
+using protocol::Time;
+using protocol::topics::Frame;
+using protocol::topics::FrameKind;
+using protocol::topics::TopicId;
+
+namespace {
+
+/// How often progress is told to a publisher that waits for it, and to one that only shows it.
+constexpr Duration kPromptProgress = Duration::us(200);
+constexpr Duration kLazyProgress = Duration::ms(100);
+constexpr Duration kAskNeighboursAgain = Duration::us(200);
+
+}  // namespace
+
+// — subscriptions —
+
+std::uint64_t Subscribing::subscribe(Time now, Interest interest) {
+    const std::uint64_t id = ++last_id_;
+    const std::string& pattern = subscriptions_.try_emplace(id, std::move(interest), now).first->second.first.pattern;
+    for (PeerIndex peer = 0; peer < sources_.size(); ++peer) {
+        for (TopicId topic = 0; topic < sources_[peer].offers.size(); ++topic) {
+            const Feed* const feed = feed_of(peer, topic);
+            if ((feed == nullptr || feed->subscription == 0) &&
+                protocol::topics::matches(pattern, sources_[peer].offers[topic].name)) {
+                consider(peer, topic);
+            }
+        }
+    }
+    return id;
+}
+
+std::uint64_t Subscribing::earliest_for(std::string_view name) const {
+    const auto found = std::ranges::find_if(
+        subscriptions_, [&](const auto& entry) { return protocol::topics::matches(entry.second.first.pattern, name); });
+    return found != subscriptions_.end() ? found->first : 0;
+}
+
+std::vector<Label> Subscribing::cancel(std::uint64_t id) {
+    std::vector<Label> closed;
+    if (subscriptions_.erase(id) == 0) {
+        return closed;
+    }
+    for (Feed& feed : feeds_) {
+        if (feed.subscription == id && (feed.subscription = earliest_for(feed.name)) == 0) {
+            close(feed);
+            closed.push_back(feed.label);
+        }
+    }
+    return closed;
+}
+
+void Subscribing::leave() {
+    has_left_ = true;
+    std::ranges::for_each(feeds_, [this](Feed& feed) { close(feed); });
+}
+
+std::vector<Position> Subscribing::positions(std::uint64_t id) const {
+    const auto found = subscriptions_.find(id);
+    if (found == subscriptions_.end()) {
+        return {};
+    }
+    const Interest& interest = found->second.first;
+    std::map<std::pair<std::string, std::string>, Position> known;
+    for (const Position& given : interest.positions) {  // a publisher that has not been met yet keeps its place
+        known[{given.publisher, given.topic}] = given;
+    }
+    for (const Feed& feed : feeds_) {
+        if (feed.subscription != 0 && feed.has_started() && protocol::topics::matches(interest.pattern, feed.name)) {
+            const std::string publisher(name_of_(feed.peer));
+            known[{publisher, feed.name}] = {publisher, feed.name, feed.epoch, feed.handled + 1};
+        }
+    }
+    std::vector<Position> positions;
+    positions.reserve(known.size());
+    for (auto& [log, position] : known) {
+        positions.push_back(std::move(position));
+    }
+    return positions;
+}
+
+// — opening and closing —
+
+Feed* Subscribing::feed_of(PeerIndex peer, TopicId topic) const {
+    const std::vector<Feed*>& feeds = sources_[peer].feeds;
+    return topic < feeds.size() ? feeds[topic] : nullptr;
+}
+
+bool Subscribing::on_offer(Time now, PeerIndex peer, const Frame& frame) {
+    const std::string_view name(static_cast<const char*>(static_cast<const void*>(frame.bytes.data())),
+                                frame.bytes.size());
+    Source& source = sources_[peer];
+    // For the life of a process, a name, a number and an epoch go together.
+    const Feed* const numbered = feed_of(peer, frame.topic);
+    const auto named = source.by_name.find(name);
+    const bool is_consistent =
+        numbered != nullptr ? numbered->name == name && numbered->epoch == frame.a
+                            : named == source.by_name.end() || feed_of(peer, named->second->topic) != named->second;
+    if (protocol::topics::fault_of_name(name) != nullptr || !is_consistent) {
+        return false;
+    }
+    source.offers.resize(std::max<std::size_t>(source.offers.size(), frame.topic + 1U));
+    const Duration age = Duration::ns(static_cast<std::int64_t>(std::min(frame.b, std::uint64_t{1} << 62U)));
+    source.offers[frame.topic] = {std::string(name), frame.a, now - age};
+    consider(peer, frame.topic);
+    return true;
+}
+
+/// Answers an offer.
+void Subscribing::consider(PeerIndex peer, TopicId topic) {
+    Source& source = sources_[peer];
+    const Offer& offer = source.offers[topic];
+    const std::uint64_t subscription = has_left_ ? 0 : earliest_for(offer.name);
+    auto named = source.by_name.find(offer.name);
+    if (subscription == 0) {
+        if (const Feed* const feed = feed_of(peer, topic)) {  // its close may have gone down with the last stream
+            post_.send(peer, {.kind = FrameKind::close, .topic = topic, .a = feed->serial, .b = feed->handled});
+        }
+        return;
+    }
+    if (named == source.by_name.end()) {
+        if (feeds_.size() == kFeedsMax) {
+            return items_.push_back({.peer = peer, .kind = Item::Kind::refused});
+        }
+        Feed& made = feeds_.emplace_back(static_cast<Label>(feeds_.size() + 1), peer, offer.name);
+        named = source.by_name.emplace(offer.name, &made).first;
+    }
+    Feed& feed = *named->second;
+    source.feeds.resize(std::max<std::size_t>(source.feeds.size(), topic + 1U));
+    source.feeds[topic] = &feed;
+    feed.topic = topic;
+    feed.is_offered = true;
+    if (feed.subscription == 0 || feed.epoch != offer.epoch) {
+        begin(feed, offer, subscription);
+    }
+    open(feed);
+}
+
+/// A log that has begun since the application asked for it is read whole, however late the two ends meet.
+void Subscribing::begin(Feed& feed, const Offer& offer, std::uint64_t subscription) {
+    const auto& [interest, made] = subscriptions_.at(subscription);
+    const auto given = std::ranges::find_if(interest.positions, [&](const Position& position) {
+        return position.topic == feed.name && position.publisher == name_of_(feed.peer);
+    });
+    if (given != interest.positions.end()) {
+        feed.from = given->epoch == offer.epoch ? given->next : 1;
+    } else if (feed.subscription != 0 || offer.born >= made) {
+        feed.from = 1;
+    } else {
+        feed.from = interest.from_first ? protocol::topics::kFromFirst : protocol::topics::kFromNow;
+    }
+    feed.subscription = subscription;
+    feed.epoch = offer.epoch;
+    feed.serial = ++last_id_;
+    feed.wants_latest = interest.wants_latest;
+    feed.next = feed.told = 0;
+    feed.handled = 0;
+    feed.shuns_sharing = feed.was_refused = false;
+    feed.parts = {};
+}
+
+void Subscribing::open(Feed& feed) {
+    if (!feed.shared && !feed.shuns_sharing) {
+        Neighbours::Answer answer = neighbours_.share(feed.peer, feed.topic, feed.epoch);
+        if (answer.is_pending) {
+            feed.state = Feed::State::sharing;
+            sharing_.push_back(&feed);
+            deadline_ = Time();
+            return;
+        }
+        feed.shared = std::move(answer.shared);
+    }
+    feed.state = Feed::State::opening;
+    const auto flags = static_cast<std::uint8_t>((feed.wants_latest ? protocol::topics::kOpenLatest : 0) |
+                                                 (feed.shared ? protocol::topics::kOpenShared : 0));
+    post_.send(feed.peer, {.kind = FrameKind::open,
+                           .flags = flags,
+                           .topic = feed.topic,
+                           .a = feed.serial,
+                           .b = feed.has_started() ? feed.next : feed.from});
+}
+
+bool Subscribing::on_answer(PeerIndex peer, const Frame& frame) {
+    Feed* const feed = feed_of(peer, frame.topic);
+    if (feed != nullptr && frame.kind == FrameKind::ask) {
+        feed->is_prompt = true;
+        deadline_ = Time();
+        return true;
+    }
+    if (feed == nullptr || feed->state != Feed::State::opening || feed->serial != frame.a) {
+        return true;  // to an opening that has been given up
+    }
+    if (frame.kind == FrameKind::refuse) {
+        if (!std::exchange(feed->was_refused, true)) {
+            items_.push_back({.label = feed->label, .peer = peer, .kind = Item::Kind::refused});
+        }
+        feed->state = Feed::State::closed;
+        unshare(*feed);
+        return true;
+    }
+    if (frame.b == 0 || frame.b >= protocol::topics::kNumberLimit) {
+        return false;
+    }
+    feed->state = Feed::State::open;
+    feed->is_prompt = (frame.flags & protocol::topics::kStartPrompt) != 0;
+    if (feed->has_started()) {
+        feed->told = 0;  // the last word may have gone down with the last stream
+        owe_progress(*feed);
+    } else {
+        feed->next = frame.b;
+        feed->handled = feed->told = frame.b - 1;
+        items_.push_back({.number = frame.b,
+                          .second = feed->epoch,
+                          .label = feed->label,
+                          .peer = peer,
+                          .kind = Item::Kind::started});
+    }
+    if (feed->shared && !feed->cursor) {
+        const bool is_snapshot = (frame.flags & protocol::topics::kStartSnapshot) != 0;
+        feed->cursor.emplace(feed->shared->log, feed->topic,
+                             dataplane::topics::Reading{feed->next, feed->wants_latest, is_snapshot});
+        if (std::ranges::find(watches_, peer, &Watch::peer) == watches_.end()) {
+            watches_.push_back({peer, dataplane::topics::BoardWatch(*feed->shared->board), feed->shared->keep});
+        }
+        watch(*feed);
+    }
+    return true;
+}
+
+void Subscribing::close(Feed& feed) {
+    if (feed.is_offered) {
+        post_.send(feed.peer, {.kind = FrameKind::close, .topic = feed.topic, .a = feed.serial, .b = feed.handled});
+    }
+    feed.state = Feed::State::closed;
+    feed.is_offered = false;
+    feed.parts = {};
+    unshare(feed);
+}
+
+void Subscribing::unshare(Feed& feed) {
+    feed.cursor.reset();
+    if (!std::exchange(feed.shared, std::nullopt)) {
+        return;
+    }
+    // The watch keeps some log of the peer alive, so it goes with the last.
+    const auto is_read = [](const Feed* other) { return other != nullptr && other->cursor; };
+    if (std::ranges::none_of(sources_[feed.peer].feeds, is_read)) {
+        std::erase_if(watches_, [&](const Watch& watch) { return watch.peer == feed.peer; });
+    }
+}
+
+/// Its publisher's process has ended. A shared log shows how many messages are left unread.
+void Subscribing::end_log(Feed& feed) {
+    if (feed.cursor) {
+        feed.skip_to(std::min(feed.cursor->log().next_number(), protocol::topics::kNumberLimit), items_);
+    }
+    feed.state = Feed::State::closed;
+    unshare(feed);
+}
+
+void Subscribing::on_new_stream(PeerIndex peer, bool has_restarted) {
+    Source& source = sources_[peer];
+    source.offers.clear();
+    for (Feed* const feed : source.feeds) {
+        if (feed == nullptr) {
+            continue;
+        }
+        feed->is_offered = false;
+        if (has_restarted) {
+            end_log(*feed);
+        } else if (feed->state != Feed::State::closed) {
+            feed->state = Feed::State::opening;  // by the next offer; a shared log is read on meanwhile
+        }
+    }
+    if (has_restarted) {
+        source.feeds.clear();
+    }
+}
+
+void Subscribing::on_liveness(PeerIndex peer, bool is_up) {
+    sources_[peer].is_up = is_up;
+    for (Feed* const feed : sources_[peer].feeds) {
+        if (feed != nullptr && is_up && feed->state == Feed::State::away && feed->is_offered) {
+            open(*feed);
+        } else if (feed != nullptr && feed->cursor) {
+            watch(*feed);
+        }
+    }
+}
+
+// — reading —
+
+bool Subscribing::on_data(PeerIndex peer, const Frame& frame) {
+    Feed* const feed = feed_of(peer, frame.topic);
+    return feed == nullptr || feed->state != Feed::State::open || feed->shared || take(*feed, frame);
+}
+
+bool Subscribing::take(Feed& feed, const Frame& frame) {
+    return frame.kind == FrameKind::records ? feed.take_records(frame.a, frame.bytes, items_)
+                                            : feed.take_part(frame, items_, assembled_);
+}
+
+void Subscribing::watch(Feed& feed) {
+    if (!std::exchange(feed.is_watched, true)) {
+        watched_.push_back(&feed);
+    }
+}
+
+bool Subscribing::has_shared_news() {
+    for (Watch& board : watches_) {
+        board.news.take_news([&](TopicId topic) {
+            if (Feed* const feed = feed_of(board.peer, topic); feed != nullptr && feed->cursor) {
+                watch(*feed);
+            }
+        });
+    }
+    return std::ranges::any_of(watched_, [this](const Feed* feed) {
+        return !feed->cursor || feed->cursor->has_more() || !feed->cursor->log().is_active() ||
+               !sources_[feed->peer].is_up;
+    });
+}
+
+void Subscribing::read_shared(std::span<std::byte> buffer, std::mutex& lock) {
+    constexpr std::size_t kShareMin = 2048;
+    const std::size_t share = std::max(kShareMin, buffer.size() / std::max<std::size_t>(watched_.size(), 1));
+    std::size_t served = 0;
+    std::size_t kept = 0;
+    for (Feed* const feed : watched_) {
+        const bool has_turn = buffer.size() >= share;
+        feed->is_watched = !has_turn || read(*feed, buffer, share, lock);
+        watched_[kept] = feed;
+        kept += feed->is_watched ? 1 : 0;
+        served = has_turn ? kept : served;
+    }
+    watched_.resize(kept);
+    // Those for which there was no room come first the next time.
+    std::rotate(watched_.begin(), watched_.begin() + static_cast<std::ptrdiff_t>(served), watched_.end());
+}
+
+/// Returns whether to go on watching.
+bool Subscribing::read(Feed& feed, std::span<std::byte>& buffer, std::size_t share, std::mutex& lock) {
+    if (!feed.cursor) {
+        return false;
+    }
+    const bool is_active = feed.cursor->log().is_active();
+    std::span<const std::byte> frames = buffer.first(feed.cursor->pack(buffer.first(share), share));
+    const bool was_empty = frames.empty();
+    buffer = buffer.subspan(frames.size());
+    bool is_sound = !feed.cursor->is_broken();
+    while (const std::optional<Frame> frame = protocol::topics::take_frame(frames)) {
+        is_sound = take(feed, *frame) && is_sound;
+    }
+    if (is_sound && (!was_empty || feed.cursor->has_more())) [[likely]] {
+        return true;
+    }
+    if (is_sound && sources_[feed.peer].is_up) {
+        return is_active;
+    }
+    const std::lock_guard changing(lock);
+    unshare(feed);
+    feed.shuns_sharing = !is_sound;
+    feed.state = Feed::State::away;
+    if (sources_[feed.peer].is_up && feed.is_offered) {
+        open(feed);
+    }
+    return false;
+}
+
+// — progress —
+
+void Subscribing::on_handled(Time now, const Item& item) {
+    Feed& feed = feeds_[item.label - 1];
+    if (item.kind == Item::Kind::started || item.kind == Item::Kind::refused) {
+        return;
+    }
+    feed.handled.store(item.kind == Item::Kind::gap ? item.second : item.number, std::memory_order_relaxed);
+    if (!feed.owes_progress && !tell_progress(now, feed)) {
+        feed.owes_progress = true;
+        owing_.push_back(&feed);
+    }
+}
+
+void Subscribing::owe_progress(Feed& feed) {
+    if (!std::exchange(feed.owes_progress, true)) {
+        owing_.push_back(&feed);
+    }
+    deadline_ = Time();
+}
+
+/// False if it has to wait, and then the deadline is set.
+bool Subscribing::tell_progress(Time now, Feed& feed) {
+    if (feed.state != Feed::State::open || feed.handled == feed.told) {
+        return true;
+    }
+    const Duration pause = feed.is_prompt ? kPromptProgress : kLazyProgress;
+    // Behind a line that is stuck, only the last word would count.
+    if (const bool is_stuck = post_.backlog(feed.peer) != 0 && feed.peer != post_.self();
+        is_stuck || now < feed.told_at + pause) {
+        deadline_ = earlier(deadline_, is_stuck ? now + kLazyProgress / 10 : feed.told_at + pause);
+        return false;
+    }
+    feed.told = feed.handled;
+    feed.told_at = now;
+    post_.send(feed.peer, {.kind = FrameKind::progress, .topic = feed.topic, .a = feed.serial, .b = feed.told});
+    return true;
+}
+
+void Subscribing::on_deadline(Time now) {
+    for (Feed* const feed : std::exchange(sharing_, {})) {
+        if (feed->state == Feed::State::sharing) {
+            open(*feed);
+        }
+    }
+    deadline_ = sharing_.empty() ? Time::never() : now + kAskNeighboursAgain;
+    std::erase_if(owing_, [&](Feed* feed) { return !(feed->owes_progress = !tell_progress(now, *feed)); });
+}
+
+}  // namespace bowline::control::topics

@@ -1,0 +1,133 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <span>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "control/topics/feed.hpp"
+#include "control/topics/post.hpp"
+
+namespace bowline::control::topics {
+
+struct Position {
+    std::string publisher;
+    std::string topic;
+    std::uint64_t epoch = 0;
+    std::uint64_t next = 1;
+};
+
+struct Interest {
+    std::string pattern;
+    bool from_first = false;
+    bool wants_latest = false;
+    std::vector<Position> positions;
+};
+
+/// The subscriber's side: what peers offer, what the application wants, and a Feed wherever the two meet. On each new
+/// stream it states again where it reads, so no subscription depends on a packet. Thread: the application's. Pure.
+class Subscribing {
+public:
+    using NameOf = std::function<std::string_view(PeerIndex)>;
+    static constexpr std::size_t kSubscriptionsMax = 1024;
+    static constexpr std::size_t kFeedsMax = 65'536;
+
+    /// Messages and events are added to `items`.
+    Subscribing(Post& post, Neighbours& neighbours, std::vector<Item>& items, NameOf name_of)
+        : post_(post), neighbours_(neighbours), items_(items), name_of_(std::move(name_of)) {}
+
+    [[nodiscard]] const std::map<std::uint64_t, std::pair<Interest, protocol::Time>>& subscriptions() const {
+        return subscriptions_;
+    }
+    [[nodiscard]] const std::deque<Feed>& feeds() const { return feeds_; }
+    /// The caller has checked pattern and limit. Returns its id, which is not 0.
+    std::uint64_t subscribe(protocol::Time now, Interest interest);
+    /// Returns the feeds that have been closed. Their items are void.
+    std::vector<Label> cancel(std::uint64_t id);
+    /// Closes every feed, and keeps its position.
+    void leave();
+    [[nodiscard]] std::vector<Position> positions(std::uint64_t id) const;
+
+    // — peers. Those that return a bool return false for a frame that no publisher sends —
+
+    void on_new_stream(PeerIndex peer, bool has_restarted);
+    void on_liveness(PeerIndex peer, bool is_up);
+    bool on_offer(protocol::Time now, PeerIndex peer, const protocol::topics::Frame& frame);
+    bool on_answer(PeerIndex peer, const protocol::topics::Frame& frame);
+    /// `records` and `part`, whose bytes last until release().
+    bool on_data(PeerIndex peer, const protocol::topics::Frame& frame);
+
+    // — each poll —
+
+    /// Whether read_shared() may find something.
+    [[nodiscard]] bool has_shared_news();
+    /// Copies from the logs in this process's memory to `buffer`, which lasts until release(). Takes `lock` only to
+    /// change a feed's state.
+    void read_shared(std::span<std::byte> buffer, std::mutex& lock);
+    /// The application has had this item, and those of its feed before it.
+    void on_handled(protocol::Time now, const Item& item);
+    /// No item is left.
+    void release() { assembled_.clear(); }
+    [[nodiscard]] protocol::Time deadline() const { return deadline_; }
+    void on_deadline(protocol::Time now);
+
+private:
+    struct Offer {
+        std::string name;  ///< empty: none
+        std::uint64_t epoch = 0;
+        protocol::Time born;  ///< on our clock, and not before the truth
+    };
+    /// A peer that has offered something.
+    struct Source {
+        std::vector<Offer> offers;  ///< on the present stream, by topic
+        std::vector<Feed*> feeds;   ///< of the present process, by topic
+        std::map<std::string, Feed*, std::less<>> by_name;
+        bool is_up = true;
+    };
+    /// A Board of a peer with shared logs.
+    struct Watch {
+        PeerIndex peer;
+        dataplane::topics::BoardWatch news;
+        std::shared_ptr<const void> keep;
+    };
+
+    [[nodiscard]] Feed* feed_of(PeerIndex peer, protocol::topics::TopicId topic) const;
+    [[nodiscard]] std::uint64_t earliest_for(std::string_view name) const;
+    void consider(PeerIndex peer, protocol::topics::TopicId topic);
+    void begin(Feed& feed, const Offer& offer, std::uint64_t subscription);
+    void open(Feed& feed);
+    void close(Feed& feed);
+    void end_log(Feed& feed);
+    void unshare(Feed& feed);
+    void watch(Feed& feed);
+    bool read(Feed& feed, std::span<std::byte>& buffer, std::size_t share, std::mutex& lock);
+    bool take(Feed& feed, const protocol::topics::Frame& frame);
+    void owe_progress(Feed& feed);
+    bool tell_progress(protocol::Time now, Feed& feed);
+
+    Post& post_;
+    Neighbours& neighbours_;
+    std::vector<Item>& items_;
+    NameOf name_of_;
+    std::map<std::uint64_t, std::pair<Interest, protocol::Time>> subscriptions_;  ///< with when each was made
+    std::uint64_t last_id_ = 0;                                                   ///< of subscriptions and serials
+    std::vector<Source> sources_ = std::vector<Source>(post_.self() + 1U);
+    std::deque<Feed> feeds_;
+    std::vector<Watch> watches_;
+    std::vector<Feed*> watched_;  ///< their shared logs may have more
+    std::vector<Feed*> sharing_;  ///< they wait for the Neighbours
+    std::vector<Feed*> owing_;    ///< they have progress to tell
+    std::vector<std::vector<std::byte>> assembled_;
+    protocol::Time deadline_ = protocol::Time::never();
+    bool has_left_ = false;
+};
+
+}  // namespace bowline::control::topics
