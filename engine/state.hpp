@@ -28,6 +28,7 @@
 #include "engine/threads/channels.hpp"
 #include "engine/threads/clock.hpp"
 #include "engine/threads/control_thread.hpp"
+#include "engine/topics/topics_slot.hpp"
 
 namespace spdlog {
 class logger;
@@ -81,6 +82,7 @@ struct EngineState : std::enable_shared_from_this<EngineState> {
     engine::StopRequest stop_request;
     Reloading reloading{config};
     Answers answers;
+    engine::TopicsSlot topics;
     std::unique_ptr<engine::ControlThread> control;
     std::unique_ptr<engine::Admin> admin;
 

@@ -41,8 +41,9 @@ std::string describe(const Event& event) {
             return fmt::format("messages {}..{} from '{}' were abandoned by the sender", event.first, event.last, name);
         case Event::Kind::view_changed:
             return fmt::format("view {} is in force", event.first);
+        default:
+            return "";
     }
-    return "";
 }
 
 void PeerWatch::on_event(const Event& event) {

@@ -181,6 +181,7 @@ Result<bool> offer(Peer peer, std::span<const std::byte> bytes) {
         case SendStatus::closed:
         case SendStatus::wrong_thread:
         case SendStatus::wrong_process:
+        case SendStatus::too_many_keys:
             break;
     }
     return system_error(

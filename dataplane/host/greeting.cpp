@@ -26,9 +26,10 @@ Outcome judge(const ReceivedGreeting& received, std::size_t bytes, bool lost_des
     if (greeting.version != Greeting::kVersion) {
         return Outcome::other_version;
     }
-    const std::size_t memories = greeting.kind == Greeting::Kind::call || greeting.kind == Greeting::Kind::log ? 1
-                                 : greeting.kind == Greeting::Kind::accept                                     ? 2
-                                                                                                               : 0;
+    const std::size_t memories =
+        greeting.kind == Greeting::Kind::call || greeting.kind == Greeting::Kind::log              ? 1
+        : greeting.kind == Greeting::Kind::accept || greeting.kind == Greeting::Kind::topic_memory ? 2
+                                                                                                   : 0;
     if (lost_descriptors && received.memories.size() < memories) {
         return Outcome::no_descriptors;
     }

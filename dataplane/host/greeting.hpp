@@ -37,10 +37,12 @@ struct Greeting {
         other_version = 3,  ///< a refusal, like the next two
         not_a_peer = 4,
         linked_already = 5,
-        knock = 6,    ///< `share` has started, and asks to be called
-        no_room = 7,  ///< a refusal, to a caller without an address
-        log = 8,      ///< behind call and accept, if both have logs: with the sender's, read-only
-        no_log = 9,   ///< in its place, if the sender could not make one
+        knock = 6,          ///< `share` has started, and asks to be called
+        no_room = 7,        ///< a refusal, to a caller without an address
+        log = 8,            ///< behind call and accept, if both have logs: with the sender's, read-only
+        no_log = 9,         ///< in its place, if the sender could not make one
+        topic = 10,         ///< a neighbour asks for the log of the topic in `lane`
+        topic_memory = 11,  ///< twice, in answer: with log and board, then with sleepers and alarm
     };
 
     /// A link between members has checksums if one wants them and both know them.

@@ -325,6 +325,8 @@ void Mesh::on_caller(int fd) {
         look_soon(kLookPauseMin);
     } else if (received.greeting.kind == Kind::call && received.greeting.address_count != 0) {
         answer(std::move(socket), received);
+    } else if (received.greeting.kind == Kind::topic) {
+        lend_topic(socket, received);
     }
 }
 

@@ -20,6 +20,7 @@
 #include "dataplane/host/group_folder.hpp"
 #include "dataplane/host/link.hpp"
 #include "dataplane/host/shared_memory.hpp"
+#include "dataplane/host/topic_shelf.hpp"
 #include "os/kept_folder.hpp"
 
 namespace bowline::dataplane::host {
@@ -92,6 +93,12 @@ public:
     /// Waits until the place has a link or nobody is there to answer. True if it has.
     bool await(std::uint32_t place, std::chrono::milliseconds patience);
 
+    /// Neighbours with which this member shares logs get these when they ask. The shelf comes before its topics.
+    void shelve(TopicShelf shelf);
+    void shelve(std::uint16_t topic, os::Descriptor log);
+    /// A socket on which the answer will come; empty unless the place has a link with logs.
+    [[nodiscard]] os::Descriptor ask_for_topic(std::uint32_t place, std::uint16_t topic);
+
     [[nodiscard]] bool has_changes() const { return has_changes_.load(); }
     [[nodiscard]] Changes take_changes();
 
@@ -121,6 +128,7 @@ private:
     void answer(os::Descriptor socket, const ReceivedGreeting& received);
     [[nodiscard]] std::optional<std::uint32_t> place_for(const ReceivedGreeting& received);
     void refuse(const os::Descriptor& socket, const ReceivedGreeting& received);
+    void lend_topic(const os::Descriptor& socket, const ReceivedGreeting& received) const;
     void on_place(std::uint32_t number);
     [[nodiscard]] bool is_usable(const ReceivedGreeting& received, const std::string& who);
     bool greet(const os::Descriptor& socket, Greeting::Kind kind, const Seat& seat,
@@ -151,6 +159,7 @@ private:
     Clock::time_point look_at_;
     Clock::duration look_pause_{};
     bool has_looked_ = false;
+    TopicShelf shelf_;
     Changes changes_;
     std::map<std::string, Clock::time_point> reported_;
     std::atomic<bool> has_changes_{false};

@@ -119,6 +119,22 @@ public:
         add_message(peer, fragment.bytes, fragment.size, fragment.number, fragment.packet,
                     fragment.remaining | (fragment.is_first ? 0 : kLaterFragment));
     }
+    /// `mark`: see engine::Topics.
+    void add_topic_message(PeerState& publisher, const std::byte* bytes, std::uint32_t size, std::uint64_t number,
+                           void* mark) {
+        add() = {.data = bytes,
+                 .number = number,
+                 .peer = &publisher,
+                 .buffer = static_cast<Opaque*>(mark),
+                 .size = size,
+                 .fragment = 0};
+    }
+    /// Takes the last `count` items out again. Returns how many of them have been handed out.
+    std::size_t remove_last(std::size_t count) {
+        end = end_ -= count;
+        const Item* const reached = std::exchange(next, std::min(next, end));
+        return static_cast<std::size_t>(reached - next);
+    }
     void add_event(PeerState& peer, const dataplane::PeerEvent& event);
     void add_event(const Event& event);
 

@@ -8,6 +8,7 @@
 #include "dataplane/message_ages.hpp"
 #include "engine/observe/admin.hpp"
 #include "engine/state.hpp"
+#include "engine/topics/topics.hpp"
 #include "os/memory_limit.hpp"
 
 namespace bowline {
@@ -300,11 +301,12 @@ SendResult Claim::commit() {
 
 std::optional<HeldMessage> Message::hold() const {
     EngineState& engine = *peer_.state_->engine;
-    if (!peer_.state_->on_its_thread() || !engine.holds.take()) {
+    const bool has_topic = !topic().empty();
+    if (!(has_topic ? engine.owner.is_caller() : peer_.state_->on_its_thread()) || !engine.holds.take()) {
         return std::nullopt;
     }
     if (auto* const packet = static_cast<protocol::Packet*>(static_cast<void*>(buffer_));
-        packet != nullptr && !dataplane::is_record(packet)) {
+        packet != nullptr && !has_topic && !dataplane::is_record(packet)) {
         engine.holds.ref(packet);
         return HeldMessage(peer_, number_, {data_, size_}, buffer_);
     }
@@ -363,7 +365,10 @@ Result<void> make_waiter(EngineState& state) try {
                state.owner.senders.can_feed();
     };
     auto made = owner.poller->make_waiter({owner.batch, owner.alarm, must_poll, owner.sends});
-    const Result<void> opened = made->open(state.peers);
+    Result<void> opened = made->open(state.peers);
+    if (opened && state.topics.get() != nullptr) {
+        opened = made->watch(*state.topics.get());
+    }
     if (opened) {
         owner.waiter = std::move(made);
         owner.poller->waiter = owner.waiter.get();

@@ -20,6 +20,8 @@ const char* to_string(SendStatus status) {
             return "wrong thread";
         case SendStatus::wrong_process:
             return "wrong process";
+        case SendStatus::too_many_keys:
+            return "too many keys";
     }
     return "unknown";
 }
@@ -52,6 +54,18 @@ const char* to_string(Event::Kind kind) {
             return "Gap";
         case Event::Kind::view_changed:
             return "ViewChanged";
+        case Event::Kind::topic_started:
+            return "TopicStarted";
+        case Event::Kind::topic_gap:
+            return "TopicGap";
+        case Event::Kind::topic_refused:
+            return "TopicRefused";
+        case Event::Kind::subscriber_joined:
+            return "SubscriberJoined";
+        case Event::Kind::subscriber_left:
+            return "SubscriberLeft";
+        case Event::Kind::hold_expired:
+            return "HoldExpired";
     }
     return "unknown";
 }
@@ -88,6 +102,18 @@ const char* Event::name_of(Kind value) {
             return "gap";
         case Kind::view_changed:
             return "view_changed";
+        case Kind::topic_started:
+            return "topic_started";
+        case Kind::topic_gap:
+            return "topic_gap";
+        case Kind::topic_refused:
+            return "topic_refused";
+        case Kind::subscriber_joined:
+            return "subscriber_joined";
+        case Kind::subscriber_left:
+            return "subscriber_left";
+        case Kind::hold_expired:
+            return "hold_expired";
     }
     return "unknown";
 }

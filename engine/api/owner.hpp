@@ -22,7 +22,7 @@ struct Owner {
     [[nodiscard]] bool is_caller() const { return thread == thread_token(); }
     /// Polls need nothing but the worker.
     [[nodiscard]] bool polls_plainly() const { return plain_thread.load(std::memory_order_relaxed) == thread_token(); }
-    /// There is waiting, a Sender, a kept answer or a stop. Any thread.
+    /// There is waiting, a Sender, a kept answer, a topic or a stop. Any thread.
     void end_plain_polls() { plain_thread.store(nullptr, std::memory_order_relaxed); }
 
     const void* const thread = thread_token();

@@ -1,7 +1,9 @@
 // The owner's poll: what happens before and after its handler is called.
+#include <algorithm>
 #include <cstddef>
 
 #include "engine/state.hpp"
+#include "engine/topics/topics.hpp"
 
 namespace bowline::detail {
 
@@ -28,6 +30,35 @@ namespace {
     return true;
 }
 
+[[gnu::noinline]] Turn* begin_full_turn(EngineState& engine, std::size_t limit) {
+    if (!prepare_full_turn(engine)) {
+        return nullptr;
+    }
+    engine::Poller& poller = *engine.owner.poller;
+    engine::Topics* const topics = engine.topics.get();
+    limit = engine.stop.is_unread ? 0 : std::min(limit, poller.batch.most());
+    const std::size_t share = topics != nullptr ? topics->share_of_peers(limit) : limit;
+    Turn* const turn = poller.choose([&](auto path) { return decltype(path)::begin_poll(poller, share); });
+    if (topics != nullptr) {
+        topics->add_items(poller.batch, limit);
+    }
+    return turn;
+}
+
+/// Runs `end_peers` on a batch that has only their items. Their replies leave before anything of the topics.
+template <typename EndPeers>
+void end_batch(EngineState& engine, EndPeers end_peers) {
+    engine::Topics* const topics = engine.topics.get();
+    if (topics != nullptr) {
+        topics->take_back(engine.owner.batch);
+    }
+    end_peers();
+    if (topics != nullptr) {
+        topics->end_poll();
+    }
+    engine.owner.senders.follow(engine.owner.batch.handed_out());
+}
+
 [[gnu::noinline]] bool end_full_turn(EngineState& engine) {
     Owner& owner = engine.owner;
     if (!owner.is_caller()) {
@@ -36,8 +67,7 @@ namespace {
     if (owner.expires) {
         owner.poller->now = engine.clock.now();  // a reply ages while the handler goes on
     }
-    end_poll(*owner.poller);
-    owner.senders.follow(owner.batch.handed_out());
+    end_batch(engine, [&] { end_poll(*owner.poller); });
     if (owner.waiter != nullptr) {
         owner.waiter->after_poll();
     }
@@ -45,9 +75,8 @@ namespace {
 }
 
 /// Ends a batch that was collected, of which the program has had the items before `next`.
-void finish_collected(Owner& owner) {
-    owner.poller->finish_collected();
-    owner.senders.follow(owner.batch.handed_out());
+void finish_collected(EngineState& engine) {
+    end_batch(engine, [&] { engine.owner.poller->finish_collected(); });
 }
 
 }  // namespace
@@ -57,10 +86,7 @@ void finish_collected(Owner& owner) {
         return nullptr;
     }
     if (!state->owner.polls_plainly() || state->owner.batch.phase != Batch::Phase::idle) [[unlikely]] {
-        if (!prepare_full_turn(*state)) {
-            return nullptr;
-        }
-        limit = state->stop.is_unread ? 0 : limit;
+        return begin_full_turn(*state, limit);
     }
     engine::Poller& poller = *state->owner.poller;
     return poller.choose([&](auto path) { return decltype(path)::begin_poll(poller, limit); });
@@ -93,13 +119,21 @@ const Batch* collect(EngineState& engine, std::size_t limit) {
         return nullptr;
     }
     Owner& owner = engine.owner;
-    owner.poller->collect(owner.pace.limit(limit));
+    engine::Topics* const topics = engine.topics.get();
+    limit = std::min(owner.pace.limit(limit), owner.batch.most());
+    owner.poller->collect(topics != nullptr ? topics->share_of_peers(limit) : limit);
+    if (topics != nullptr) {
+        topics->add_items(owner.batch, limit);
+    }
     if (owner.batch.items().empty()) {
         end_turn(&engine);
         return &owner.batch;
     }
     owner.batch.phase = Batch::Phase::collected;
     owner.poller->after_collecting();
+    if (topics != nullptr) {
+        topics->serve();
+    }
     if (owner.waiter != nullptr) {
         owner.waiter->after_poll();
     }
@@ -110,7 +144,7 @@ void confirm(EngineState& engine) {
     if (Batch& collected = engine.owner.batch; collected.phase == Batch::Phase::collected) {
         collected.next = collected.end;
         pace_after_batch(engine);
-        finish_collected(engine.owner);
+        finish_collected(engine);
     }
 }
 
@@ -119,7 +153,7 @@ std::size_t put_back_collected(EngineState& engine, std::size_t had) {
         return 0;
     }
     const std::size_t rest = engine.owner.batch.hand_out_first(had);
-    finish_collected(engine.owner);
+    finish_collected(engine);
     return rest;
 }
 

@@ -145,6 +145,7 @@ inline bowline_status status_of(SendStatus status) {
         case SendStatus::closed:
             return fail(BOWLINE_CLOSED);
         case SendStatus::too_large:
+        case SendStatus::too_many_keys:
             return fail(BOWLINE_TOO_LARGE);
         case SendStatus::wrong_process:
             return fail(BOWLINE_WRONG_PROCESS, detail::kInheritedEngine);

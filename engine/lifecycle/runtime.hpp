@@ -16,6 +16,7 @@ namespace bowline::engine {
 /// What a stop frees. Each part may use those above it: a start makes them in this order, and they go in reverse.
 struct Runtime {
     OpenedTransport opened;
+    dataplane::WorkerConfig node;                     ///< as if there were one worker
     std::unique_ptr<HostGroup> host;                  ///< if the engine has joined one
     std::unique_ptr<control::Controller> controller;  ///< owner: the control thread
     std::unique_ptr<Workers> workers;

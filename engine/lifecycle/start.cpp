@@ -97,7 +97,6 @@ private:
     const Config& config_;
     const Serving& serving_;
     control::LogSink log_;
-    dataplane::WorkerConfig node_;
 };
 
 Result<void> Start::read_secrets() {
@@ -153,7 +152,7 @@ Result<void> Start::open() {
     if (config_.workers > 1) {
         steer_peers(config_, state_.channels.spread, runtime_.transport(), log_);
     }
-    node_ = worker_config(config_, state_.sizing, runtime_.opened);
+    runtime_.node = worker_config(config_, state_.sizing, runtime_.opened);
     return {};
 }
 
@@ -166,9 +165,9 @@ Result<void> Start::join_host_group() {
         config_, state_.roster, state_.channels.spread,
         {.group = has_device ? config_.host : dataplane::parse_device_spec(config_.device)->target,
          .has_device = has_device,
-         .packet_bytes_max = has_device
-                                 ? node_.packet_bytes_max + protocol::wire::trailer_bytes(node_.settings.security)
-                                 : runtime_.opened.payload_capacity,
+         .packet_bytes_max = has_device ? runtime_.node.packet_bytes_max +
+                                              protocol::wire::trailer_bytes(runtime_.node.settings.security)
+                                        : runtime_.opened.payload_capacity,
          .log = log_});
     if (!group) {
         return group.error();
@@ -193,13 +192,13 @@ Result<void> Start::make_records() {
 }
 
 Result<void> Start::make_workers() {
-    runtime_.controller = make_controller(config_, node_, runtime_.transport().info(),
+    runtime_.controller = make_controller(config_, runtime_.node, runtime_.transport().info(),
                                           state_.secrets ? &*state_.secrets : nullptr, state_.channels.activity, log_);
     state_.control = std::make_unique<ControlThread>(*runtime_.controller, runtime_.transport(), config_.device,
                                                      state_.channels, state_.clock, log_);
     Result<std::unique_ptr<Workers>> workers = runtime_.opened.make_workers({.config = config_,
                                                                              .sizing = state_.sizing,
-                                                                             .node = node_,
+                                                                             .node = runtime_.node,
                                                                              .transport = runtime_.transport(),
                                                                              .host = runtime_.host.get(),
                                                                              .channels = state_.channels,

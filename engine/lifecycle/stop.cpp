@@ -9,6 +9,7 @@
 
 #include "engine/observe/log.hpp"
 #include "engine/state.hpp"
+#include "engine/topics/topics.hpp"
 #include "protocol/printable.hpp"
 
 namespace bowline::detail {
@@ -66,8 +67,9 @@ private:
 bool is_drained(EngineState& engine) {
     // Without a handler only Senders would hear how the peers' applications have fared.
     const bool awaits_handling = !engine.stop.is_unread || !engine.owner.senders.empty();
-    return engine.answers.drained() && engine.owner.senders.drained() &&
-           engine.runtime->workers->drained(awaits_handling);
+    engine::Topics* const topics = engine.topics.get();
+    return (topics == nullptr || topics->drain(engine.stop.is_unread)) && engine.answers.drained() &&
+           engine.owner.senders.drained() && engine.runtime->workers->drained(awaits_handling);
 }
 
 bool owner_has_unread(EngineState& engine) { return !engine.stop.is_unread && engine.owner.poller->has_unread(); }

@@ -52,6 +52,7 @@ Result<std::unique_ptr<HostGroup>> HostGroup::open(const Config& config, Roster&
     meshing.own.set_checksums(config.integrity == Config::Integrity::always ? Checksums::wanted : Checksums::known);
     if (security_of(config) == protocol::Security::none || config.host_security == Config::HostSecurity::none) {
         meshing.own.offer_log();
+        group->offers_logs_ = true;
     }
     if (config.host_reads != Config::HostReads::auto_) {
         meshing.copies_records = config.host_reads == Config::HostReads::copy;

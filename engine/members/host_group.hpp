@@ -43,6 +43,8 @@ public:
 
     // — any thread —
 
+    /// nullptr if this node keeps its messages in envelopes.
+    [[nodiscard]] dataplane::host::Mesh* mesh_for_logs() const { return offers_logs_ ? mesh_.get() : nullptr; }
     [[nodiscard]] const std::string& folder() const { return folder_.path(); }
     void set_tap(dataplane::FrameTap* tap);
     /// `group` may be nullptr.
@@ -80,6 +82,7 @@ private:
     std::vector<protocol::wire::UdpAddress> seated_;  ///< by peer
     std::optional<std::uint64_t> peers_version_;
     std::optional<protocol::wire::MacAddress> share_mac_;
+    bool offers_logs_ = false;
     std::uint64_t share_epoch_ = 0;
     std::atomic<std::uint64_t> links_{0};
     std::atomic<bool> share_up_{false};

@@ -24,6 +24,7 @@ public:
                   Args&&... args)
         : DedicatedWorker(setup),
           control_(setup.control),
+          owners_alarm_(setup.owners_alarm),
           seated_(setup, config, ways, config.number, std::forward<Args>(args)...) {}
     ~DedicatedLoop() override { end(); }
 
@@ -31,6 +32,10 @@ public:
         questions_.ask([&](auto& /*worker*/) { job(); });
     }
     bool open_inboxes(std::size_t bytes) override { return seated_.worker.open_inboxes(bytes); }
+    void attach_topics(dataplane::topics::Pump& pump) override {
+        pump_ = &pump;
+        seated_.worker.attach_topics(pump);
+    }
     bool withdraw(dataplane::PeerIndex peer, std::uint64_t number) override {
         return seated_.worker.withdraw(peer, number);
     }
@@ -67,18 +72,36 @@ private:
             listener_.turn(
                 bells(), [&](PeerIndex peer) { return worker.has_news(peer); },
                 [&](PeerIndex peer) { worker.on_doorbell(peer); });
-            const bool has_work = worker.has_to_send();
+            bool has_work = worker.has_to_send();
             worker.send(now);
             tell_applications();
+            if (pump_ != nullptr) [[unlikely]] {
+                has_work = serve_topics(now) || has_work;
+            }
             questions_.answer(worker, [this] { tell_applications(); });
             worker.end_turn(now, has_work);
             control_.worker_turned(seated_.link);
-            if (sleeps_when_idle() &&
-                sleep_when_idle(now, has_work, worker.counters().rx_packets, worker.next_deadline())) [[unlikely]] {
+            if (sleeps_when_idle() && sleep_when_idle(now, has_work, worker.counters().rx_packets, next_deadline()))
+                [[unlikely]] {
                 worker.on_slept(clock().now());
             }
         }
         questions_.close(worker, [this] { tell_applications(); });
+    }
+
+    /// Returns whether there was something to send.
+    [[gnu::noinline]] bool serve_topics(protocol::Time now) {
+        const bool has_work = seated_.worker.has_topic_work(now);
+        if (has_work) {
+            seated_.worker.send_topics(now);
+        }
+        if (pump_->take_has_rung()) {
+            owners_alarm_.ring();
+        }
+        return has_work;
+    }
+    [[nodiscard]] protocol::Time next_deadline() const {
+        return earlier(seated_.worker.next_deadline(), pump_ != nullptr ? pump_->deadline() : protocol::Time::never());
     }
 
     void tell_applications() {
@@ -97,6 +120,8 @@ private:
     }
 
     ControlThread& control_;
+    Alarm& owners_alarm_;
+    dataplane::topics::Pump* pump_ = nullptr;
     dataplane::DoorbellListener listener_;
     std::uint64_t told_ = 0;
     SeatedWorker<Port> seated_;

@@ -103,6 +103,12 @@ void DedicatedWorkers::give(std::span<const dataplane::PeerIndex> members, Remot
     }
 }
 
+void DedicatedWorkers::attach_topics(Pumps pumps) {
+    for (std::size_t i = 0; i < workers_.size(); ++i) {
+        workers_[i]->between_turns([&] { workers_[i]->attach_topics(*pumps[i]); });
+    }
+}
+
 bool DedicatedWorkers::withdraw(dataplane::PeerIndex peer, std::uint64_t number) {
     bool withdrawn = false;
     worker_of(peer).between_turns([&] { withdrawn = worker_of(peer).withdraw(peer, number); });

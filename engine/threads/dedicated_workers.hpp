@@ -41,6 +41,7 @@ public:
     void start() override;
     void turn_unread() override {}
     void end() override;
+    void attach_topics(Pumps pumps) override;
     bool withdraw(dataplane::PeerIndex peer, std::uint64_t number) override;
     void copy_figures(dataplane::WorkerSnapshot& out) override;
     void add_counters(std::vector<Counter>& counters) const override;

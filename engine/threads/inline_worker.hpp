@@ -107,6 +107,8 @@ public:
             seated_.worker.transmit_now(peer, now);
         }
     }
+    /// The packets' timers count from a fresh time: the handler may have been slow, and a glance reads no clock.
+    bool serve_topics() { return !seated_.worker.has_topic_work(now) || seated_.worker.send_topics(clock_.now()); }
 
     // — Poller —
 
@@ -170,6 +172,7 @@ public:
         control_.worker_turned(seated_.link);
     }
     void end() override {}
+    void attach_topics(Pumps pumps) override { seated_.worker.attach_topics(*pumps.front()); }
     bool withdraw(dataplane::PeerIndex peer, std::uint64_t number) override {
         return seated_.worker.withdraw(peer, number);
     }

@@ -61,4 +61,9 @@ template <auto kKind>
     poller_as<kKind>(*peer.poller).transmit(peer.index);
 }
 
+template <auto kKind>
+bool PollPath<kKind>::serve_topics(Poller& poller) {
+    return poller_as<kKind>(poller).serve_topics();
+}
+
 }  // namespace bowline::engine

@@ -81,6 +81,8 @@ struct PollPath {
     static std::uint64_t commit_claim(detail::PeerState& peer, std::size_t size);
     static std::size_t claim_max(const detail::PeerState& peer);
     static void transmit(detail::PeerState& peer);
+    /// Has an inline worker send what its topics have. False if the device takes nothing.
+    static bool serve_topics(Poller& poller);
 };
 
 extern template struct PollPath<Poller::Kind::inline_on_driver>;

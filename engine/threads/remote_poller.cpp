@@ -41,7 +41,6 @@ private:
         return true;
     }
     void detach() override { workers_.set_alarm(poller_.bells(), nullptr); }
-    [[nodiscard]] int exported_descriptor(int /*epoll*/) const override { return alarm()->fd(); }
     bool has_own_work() override { return poller_.has_unread(); }
 
     RemotePoller& poller_;

@@ -22,6 +22,10 @@
 #include "engine/threads/control_thread.hpp"
 #include "engine/threads/poller.hpp"
 
+namespace bowline::dataplane::topics {
+class Pump;
+}
+
 namespace bowline::engine {
 
 class DedicatedWorkers;
@@ -62,6 +66,9 @@ public:
     virtual void turn_unread() = 0;
     /// Joins the threads, and leaves the rest intact.
     virtual void end() = 0;
+    /// One for each worker, in order. They outlive the workers.
+    using Pumps = std::span<const std::unique_ptr<dataplane::topics::Pump>>;
+    virtual void attach_topics(Pumps pumps) = 0;
 
     /// The peer's thread: see Worker::withdraw().
     virtual bool withdraw(dataplane::PeerIndex peer, std::uint64_t number) = 0;

@@ -29,7 +29,17 @@ Result<void> Waiter::open(std::span<const detail::PeerState> peers) {
     return {};
 }
 
+Result<void> Waiter::watch(Guest& guest) {
+    if (!os::add_to_epoll(epoll_.get(), guest.descriptor())) {
+        return Error{Error::Kind::system, "cannot wait for topics: " + std::generic_category().message(errno) +
+                                              "; raise fs.epoll.max_user_watches"};
+    }
+    guest_ = &guest;
+    return {};
+}
+
 void Waiter::close() {
+    guest_ = nullptr;
     detach();
     alarm()->ring();
 }
@@ -38,7 +48,7 @@ int Waiter::descriptor() {
     if (!std::exchange(exported_, true)) {
         alarm()->ring();
     }
-    return exported_descriptor(epoll_.get());
+    return epoll_.get();
 }
 
 WaitResult Waiter::wait(std::chrono::nanoseconds timeout, const void* frame) {
@@ -64,7 +74,7 @@ bool Waiter::has_work() {
         return true;
     }
     has_room_ = alarm()->take_room() || has_room_;
-    return has_own_work() || has_room_;
+    return has_own_work() || has_room_ || (guest_ != nullptr && guest_->has_work());
 }
 
 bool Waiter::arm() {
@@ -72,7 +82,7 @@ bool Waiter::arm() {
         return false;
     }
     alarm()->arm();
-    return !has_work() && arm_sources();
+    return !has_work() && (guest_ == nullptr || guest_->arm()) && arm_sources();
 }
 
 void Waiter::after_poll() {

@@ -29,6 +29,20 @@ public:
         detail::SendDetour& sends;
     };
 
+    /// A source of work beside the poller.
+    class Guest {
+    public:
+        Guest() = default;
+        virtual ~Guest() = default;
+        Guest(const Guest&) = delete;
+        Guest& operator=(const Guest&) = delete;
+
+        [[nodiscard]] virtual int descriptor() const = 0;
+        [[nodiscard]] virtual bool has_work() = 0;
+        /// Leaves the descriptor unreadable until there is work. False if there is some already.
+        [[nodiscard]] virtual bool arm() = 0;
+    };
+
     explicit Waiter(Setup setup) : setup_(std::move(setup)) {}
     virtual ~Waiter() = default;
     Waiter(const Waiter&) = delete;
@@ -36,6 +50,8 @@ public:
 
     /// `peers`: all of the engine's.
     Result<void> open(std::span<const detail::PeerState> peers);
+    /// At most one, after open(). It lasts until close().
+    Result<void> watch(Guest& guest);
     /// Lets go of the transport and the workers. The descriptor stays readable.
     void close();
 
@@ -55,7 +71,6 @@ protected:
     /// Starts listening to the thread's sources of work. False with errno.
     virtual bool attach(int epoll) = 0;
     virtual void detach() = 0;
-    [[nodiscard]] virtual int exported_descriptor(int epoll) const { return epoll; }
     [[nodiscard]] virtual bool has_own_work() = 0;
     /// The last step before sleep. False if there is work instead.
     [[nodiscard]] virtual bool arm_sources() { return true; }
@@ -74,6 +89,7 @@ private:
 
     Setup setup_;
     os::Descriptor epoll_;
+    Guest* guest_ = nullptr;
     bool exported_ = false;
     bool has_room_ = false;  ///< seen, and not followed by a poll yet
 };

@@ -7,3 +7,4 @@
 #include "bowline/peer_group.hpp"  // IWYU pragma: export
 #include "bowline/result.hpp"      // IWYU pragma: export
 #include "bowline/sender.hpp"      // IWYU pragma: export
+#include "bowline/topic.hpp"       // IWYU pragma: export

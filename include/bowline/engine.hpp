@@ -24,7 +24,11 @@ namespace bowline {
 
 class Engine;
 class PeerGroup;
+class Publisher;
 class Sender;
+class Subscription;
+struct PublishOptions;
+struct SubscribeOptions;
 
 namespace engine {
 class Admin;
@@ -55,6 +59,7 @@ enum class SendStatus : std::uint8_t {
     too_large,       ///< larger than message_max (for a claim: than claim_max() once the peer is up)
     wrong_thread,    ///< called from a thread that does not own this engine
     wrong_process,   ///< called in a forked child, on the engine of its parent
+    too_many_keys,   ///< a topic has `keys_max` keys, and this is a new one
 };
 /// The status in words, such as "back-pressured".
 const char* to_string(SendStatus status);
@@ -285,6 +290,13 @@ public:
     [[nodiscard]] Peer peer() const { return peer_; }
     /// The message's number in the sender's stream, starting at 1.
     [[nodiscard]] std::uint64_t number() const { return number_; }
+    /// The name of its topic, valid for the engine's lifetime; empty if it was sent to this node alone. In a topic,
+    /// peer() is the publisher and number() counts in that publisher's log.
+    [[nodiscard]] std::string_view topic() const;
+    /// The epoch of that log; 0 without a topic.
+    [[nodiscard]] std::uint64_t epoch() const;
+    /// The key that it was published with, if any.
+    [[nodiscard]] std::optional<std::uint64_t> key() const;
     /// The payload. It may be unaligned: copy a struct out instead of casting.
     [[nodiscard]] std::span<const std::byte> bytes() const { return {data_, size_}; }
     /// The payload as text.
@@ -330,6 +342,14 @@ struct Event {
         undelivered,   ///< messages first..last to this peer, with `certainty`
         gap,           ///< the peer gave up or withdrew its messages first..last
         view_changed,  ///< a view takes effect; `first` is its id, `peer` is this node; see Engine::view()
+        /// Reading of the peer's topic() begins with message `first`; `last` is the log's epoch. Another one for the
+        /// same peer and topic, with another epoch, means that the old log has ended and the numbers start over.
+        topic_started,
+        topic_gap,          ///< messages first..last of the peer's topic() are skipped
+        topic_refused,      ///< the peer's topic() has `subscribers_max` subscribers; it starts when one has left
+        subscriber_joined,  ///< the peer reads this node's topic() from message `first`
+        subscriber_left,    ///< the peer has cancelled, stopped or gone down; it had handled all up to `last`
+        hold_expired,       ///< the peer has blocked this node's topic() for `hold_limit`; it had handled up to `last`
     };
     /// Why a peer is down.
     enum class Down : std::uint8_t {
@@ -347,6 +367,10 @@ struct Event {
     std::uint64_t last = 0;     ///< the end of a range of messages, inclusive; if restarted(), the previous incarnation
     Certainty certainty = Certainty::undelivered;  ///< for `undelivered`
     Down down = Down::none;                        ///< for `peer_down`
+    std::uint32_t topic_id = 0;                    ///< the engine's own number for topic(); 0: none
+
+    /// The name of the topic concerned, valid for the engine's lifetime; empty if there is none. Thread: owner.
+    [[nodiscard]] std::string_view topic() const;
 
     /// Whether this is the `peer_up` of another process than the peer's previous one, however that has ended: killed,
     /// stopped or replaced. The new process has had none of your messages, and its own are numbered from 1.
@@ -456,6 +480,21 @@ public:
     /// Opens a queue through which another thread sends to `peer`. `queue_bytes`: a power of two from 4 KiB to 1 GiB;
     /// a message may fill a quarter. Errors: another size; the peer is in a group; wrong thread; engine stopping.
     Result<Sender> open_sender(Peer peer, std::size_t queue_bytes = std::size_t{1} << 20U);
+
+    /// Opens a topic: a numbered log that any peer, and this node, may subscribe to. It lasts as long as the engine.
+    /// `name` has up to 127 printable ASCII characters without space, `*` and `>`, in parts with dots between them.
+    /// Errors: a bad name or option; this node publishes that name already, or 1,024 topics; out of memory or
+    /// descriptors; wrong thread; engine stopping. Needs `bowline/topic.hpp`.
+    Result<Publisher> publish(std::string_view name, const PublishOptions& options);
+    /// The same with the default options.
+    Result<Publisher> publish(std::string_view name);
+    /// Has poll() hand out the messages of every topic that matches, whoever publishes it, now or later. In `pattern`
+    /// a part `*` stands for one part, and a last part `>` for one or more. A topic that several subscriptions match is
+    /// read once, as the earliest says. Errors: a bad pattern or position; 1,024 subscriptions; wrong thread; engine
+    /// stopping. Needs `bowline/topic.hpp`.
+    Result<Subscription> subscribe(std::string_view pattern, const SubscribeOptions& options);
+    /// The same with the default options.
+    Result<Subscription> subscribe(std::string_view pattern);
 
     /// Sets the view to the named nodes plus this one, whose name is optional. Requires `views = "external"`. Returns
     /// as soon as the request is queued; Event::view_changed signals that the control thread has applied it. Removed

@@ -1,0 +1,25 @@
+#pragma once
+
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <map>
+
+#include "os/descriptor.hpp"
+
+namespace bowline::dataplane::host {
+
+/// Shared for writing between a publisher's process and all that read its logs.
+struct Sleepers {
+    std::atomic<std::uint32_t> any;  ///< a reader sets it before it sleeps, and the publisher clears it to wake all
+};
+
+/// What a member gives to a neighbour that asks for one of its topics.
+struct TopicShelf {
+    os::Descriptor board;  ///< read-only
+    os::Descriptor sleepers;
+    os::Descriptor alarm;  ///< a pipe that readers watch for edges and never read, so one write wakes them all
+    std::map<std::uint16_t, os::Descriptor> logs;  ///< read-only, by topic
+};
+
+}  // namespace bowline::dataplane::host

@@ -1,0 +1,386 @@
+// The calls of topics: what they check, and what they do on the owner's thread.
+#include "bowline/topic.hpp"
+
+#include <algorithm>
+#include <bit>
+#include <new>
+
+#include <fmt/format.h>
+
+#include "dataplane/copy_message.hpp"
+#include "engine/state.hpp"
+#include "engine/topics/topics.hpp"
+#include "os/memory_limit.hpp"
+#include "protocol/printable.hpp"
+#include "protocol/wire/control_body.hpp"
+
+namespace bowline {
+
+namespace {
+
+using detail::PublisherState;
+
+/// A call has left work for a poll, for which the owner may be waiting on its descriptor.
+void wake_for_topics(detail::EngineState& engine) {
+    if (engine.owner.waiter != nullptr) {
+        engine.owner.alarm->ring();
+    }
+}
+
+Result<engine::Topics*> topics_of(detail::EngineState& engine) {
+    if (engine::Topics* const topics = engine.topics.get()) {
+        return topics;
+    }
+    engine::Runtime& runtime = *engine.runtime;
+    Result<std::unique_ptr<engine::Topics>> opened = engine::Topics::open(
+        {.spread = engine.channels.spread,
+         .packet_bytes_max = runtime.node.packet_bytes_max,
+         .settings = runtime.node.settings,
+         .mesh = runtime.host != nullptr ? runtime.host->mesh_for_logs() : nullptr,
+         .name_of = [&engine](dataplane::PeerIndex peer) -> std::string_view { return engine.name_of(peer); },
+         .peers = engine.peers,
+         .poller = *engine.owner.poller,
+         .alarm = *engine.owner.alarm,
+         .clock = engine.clock});
+    if (!opened) {
+        return opened.error();
+    }
+    if (engine.owner.waiter != nullptr) {
+        if (const Result<void> watched = engine.owner.waiter->watch(**opened); !watched) {
+            return watched.error();
+        }
+    }
+    engine.topics.fill(*std::move(opened));
+    runtime.workers->attach_topics(engine.topics.get()->pumps());
+    engine.owner.end_plain_polls();
+    return engine.topics.get();
+}
+
+/// For an error: short, and safe on a terminal.
+std::string in_quotes(std::string_view text) {
+    constexpr std::size_t kShown = 140;
+    return "'" + protocol::printable(text.substr(0, kShown)) + (text.size() > kShown ? "...'" : "'");
+}
+
+/// Empty if they are usable.
+std::string fault_of(const PublishOptions& options) {
+    namespace topics = dataplane::topics;
+    if (!std::has_single_bit(options.history_bytes) || options.history_bytes < topics::kHistoryBytesMin ||
+        options.history_bytes > topics::kHistoryBytesMax) {
+        return fmt::format("history_bytes is {}: give a power of two from 64 KiB to 1 GiB", options.history_bytes);
+    }
+    if (options.keys_max > topics::kKeysMax) {
+        return fmt::format("keys_max is {}: give at most {}", options.keys_max, topics::kKeysMax);
+    }
+    if (options.keyed_message_max > topics::kKeyedMessageMax) {
+        return fmt::format("keyed_message_max is {}: give at most {}", options.keyed_message_max,
+                           topics::kKeyedMessageMax);
+    }
+    if (options.subscribers_max == 0) {
+        return "subscribers_max is 0: give at least 1";
+    }
+    if (options.hold_limit.count() <= 0) {
+        return "hold_limit is not above 0: give a time, or leave out hold_for";
+    }
+    const auto bad = std::ranges::find_if_not(options.hold_for, [](const std::string& name) {
+        return static_cast<bool>(protocol::wire::NodeName::make(name));
+    });
+    return bad == options.hold_for.end() ? ""
+                                         : "hold_for has " + in_quotes(*bad) +
+                                               ": a node's name has 1 to 63 printable ASCII characters without space";
+}
+
+std::string fault_of(const SubscribeOptions& options) {
+    if (options.from > From::first || options.when_behind > Behind::latest) {
+        return "from or when_behind is none of its enumerators";
+    }
+    for (const TopicPosition& position : options.positions) {
+        if (const char* const fault = protocol::topics::fault_of_name(position.topic)) {
+            return "the topic " + in_quotes(position.topic) + " of a position " + fault;
+        }
+        if (!protocol::wire::NodeName::make(position.publisher)) {
+            return "the publisher " + in_quotes(position.publisher) + " of a position is no node's name";
+        }
+        if (position.next == 0 || position.next >= protocol::topics::kNumberLimit) {
+            return fmt::format("a position has the number {}: messages are numbered from 1", position.next);
+        }
+    }
+    return "";
+}
+
+[[gnu::noinline]] SendStatus status_of_refusal(PublisherState& state, control::topics::Refusal refusal) {
+    if (refusal != control::topics::Refusal::held) {
+        return refusal == control::topics::Refusal::too_large ? SendStatus::too_large : SendStatus::too_many_keys;
+    }
+    if (state.topics.desk().deadline() == protocol::Time()) {
+        wake_for_topics(state.engine);  // to time the hold
+    }
+    return SendStatus::back_pressured;
+}
+
+[[gnu::always_inline]] inline SendStatus admission_to(const PublisherState* state) {
+    if (state != nullptr && !state->engine.owner.is_caller()) [[unlikely]] {
+        return detail::not_owner_status();
+    }
+    return state == nullptr || state->engine.stop.has_begun() ? SendStatus::closed : SendStatus::accepted;
+}
+
+[[gnu::always_inline]] inline SendStatus make_topic_room(PublisherState* state, std::size_t size,
+                                                         std::optional<std::uint64_t> key) {
+    if (const SendStatus status = admission_to(state); status != SendStatus::accepted) [[unlikely]] {
+        return status;
+    }
+    const control::topics::Refusal refusal = state->topics.desk().publishing().make_room(state->topic, size, key);
+    return refusal == control::topics::Refusal::none ? SendStatus::accepted : status_of_refusal(*state, refusal);
+}
+
+[[gnu::always_inline]] inline SendResult commit_to(PublisherState& state, std::size_t size,
+                                                   std::optional<std::uint64_t> key) {
+    const std::uint64_t number = state.topics.desk().publishing().commit(state.topic, size, key);
+    if (!state.topics.on_published()) [[unlikely]] {
+        wake_for_topics(state.engine);
+    }
+    return {.status = SendStatus::accepted, .number = number};
+}
+
+[[gnu::always_inline]] inline SendResult send_to(PublisherState* state, std::span<const std::byte> bytes,
+                                                 std::optional<std::uint64_t> key) {
+    if (const SendStatus status = make_topic_room(state, bytes.size(), key); status != SendStatus::accepted)
+        [[unlikely]] {
+        return {.status = status, .number = 0};
+    }
+    dataplane::copy_message(
+        state->topic.writer.message_of(protocol::topics::RecordWord::of(bytes.size(), key.has_value())), bytes.data(),
+        bytes.size());
+    return commit_to(*state, bytes.size(), key);
+}
+
+const control::topics::Item* item_behind(const detail::PeerState& peer, const detail::Opaque* buffer) {
+    const engine::Topics* const topics = peer.engine->topics.get();
+    return topics != nullptr ? topics->item_of(buffer) : nullptr;
+}
+
+}  // namespace
+
+// — Engine —
+
+Result<Publisher> Engine::publish(std::string_view name) { return publish(name, {}); }
+
+Result<Publisher> Engine::publish(std::string_view name, const PublishOptions& options) try {
+    if (state_ == nullptr) {
+        return detail::moved_from_error();
+    }
+    if (const Result<void> running = state_->check_running(); !running) {
+        return running.error();
+    }
+    const auto failure = [&](Error::Kind kind, const std::string& why) {
+        return Error{kind, "cannot publish " + in_quotes(name) + ": " + why};
+    };
+    if (const char* const fault = protocol::topics::fault_of_name(name)) {
+        return failure(Error::Kind::misuse, std::string("the name ") + fault);
+    }
+    if (const std::string fault = fault_of(options); !fault.empty()) {
+        return failure(Error::Kind::misuse, fault);
+    }
+    const Result<engine::Topics*> topics = topics_of(*state_);
+    if (!topics) {
+        return failure(topics.error().kind, topics.error().message);
+    }
+    const control::topics::Publishing& publishing = (*topics)->desk().publishing();
+    if (publishing.find(name) != nullptr) {
+        return failure(Error::Kind::misuse, "this node publishes it already; copy that Publisher");
+    }
+    if (publishing.topics().size() == protocol::topics::kTopicsMax) {
+        return failure(Error::Kind::misuse, "a node has at most 1024 topics; tell things apart by keys within one");
+    }
+    const Result<PublisherState*> made =
+        (*topics)->publish(*state_, std::string(name),
+                           {.shape = {.history_bytes = static_cast<std::uint32_t>(options.history_bytes),
+                                      .keys_max = options.keys_max,
+                                      .keyed_message_max = options.keyed_message_max},
+                            .hold_for = options.hold_for,
+                            .hold_for_all = options.hold_for_all,
+                            .hold_limit = protocol::Duration::ns(options.hold_limit.count()),
+                            .subscribers_max = options.subscribers_max});
+    if (!made) {
+        return failure(made.error().kind, made.error().message);
+    }
+    wake_for_topics(*state_);
+    return Publisher(*made);
+} catch (const std::bad_alloc&) {
+    return os::no_memory();
+}
+
+Result<Subscription> Engine::subscribe(std::string_view pattern) { return subscribe(pattern, {}); }
+
+Result<Subscription> Engine::subscribe(std::string_view pattern, const SubscribeOptions& options) try {
+    if (state_ == nullptr) {
+        return detail::moved_from_error();
+    }
+    if (const Result<void> running = state_->check_running(); !running) {
+        return running.error();
+    }
+    const auto failure = [&](Error::Kind kind, const std::string& why) {
+        return Error{kind, "cannot subscribe to " + in_quotes(pattern) + ": " + why};
+    };
+    if (const char* const fault = protocol::topics::fault_of_pattern(pattern)) {
+        return failure(Error::Kind::misuse, std::string("the pattern ") + fault);
+    }
+    if (const std::string fault = fault_of(options); !fault.empty()) {
+        return failure(Error::Kind::misuse, fault);
+    }
+    const Result<engine::Topics*> topics = topics_of(*state_);
+    if (!topics) {
+        return failure(topics.error().kind, topics.error().message);
+    }
+    control::topics::Desk& desk = (*topics)->desk();
+    if (desk.subscribing().subscriptions().size() == control::topics::Subscribing::kSubscriptionsMax) {
+        return failure(Error::Kind::misuse, "a node has at most 1024 subscriptions; cancel one, or use a wildcard");
+    }
+    control::topics::Interest interest{.pattern = std::string(pattern),
+                                       .from_first = options.from == From::first,
+                                       .wants_latest = options.when_behind == Behind::latest,
+                                       .positions = {}};
+    for (const TopicPosition& it : options.positions) {
+        interest.positions.push_back({it.publisher, it.topic, it.epoch, it.next});
+    }
+    const std::uint64_t id = desk.subscribe(state_->clock.now(), std::move(interest));
+    wake_for_topics(*state_);
+    return Subscription(state_.get(), id);
+} catch (const std::bad_alloc&) {
+    return os::no_memory();
+}
+
+// — Publisher —
+
+[[gnu::flatten]] SendResult Publisher::send(std::span<const std::byte> bytes) {
+    return send_to(state_, bytes, std::nullopt);
+}
+
+SendResult Publisher::send_keyed(std::uint64_t key, std::span<const std::byte> bytes) {
+    return send_to(state_, bytes, key);
+}
+
+std::optional<TopicClaim> Publisher::try_claim(std::size_t size, SendStatus* why) {
+    return claim(std::nullopt, size, why);
+}
+
+std::optional<TopicClaim> Publisher::try_claim_keyed(std::uint64_t key, std::size_t size, SendStatus* why) {
+    return claim(key, size, why);
+}
+
+std::optional<TopicClaim> Publisher::claim(std::optional<std::uint64_t> key, std::size_t size, SendStatus* why) {
+    if (const SendStatus status = make_topic_room(state_, size, key); status != SendStatus::accepted) {
+        if (why != nullptr) {
+            *why = status;
+        }
+        return std::nullopt;
+    }
+    const dataplane::topics::TopicWriter& writer = state_->topic.writer;
+    state_->claimed_number = writer.next_number();
+    state_->claimed_key = key;
+    return TopicClaim(state_, {writer.message_of(protocol::topics::RecordWord::of(size, key.has_value())), size},
+                      ++state_->ticket);
+}
+
+SendResult TopicClaim::commit() {
+    if (const SendStatus status = admission_to(topic_); status != SendStatus::accepted) {
+        return {.status = status, .number = 0};
+    }
+    PublisherState& state = *std::exchange(topic_, nullptr);
+    if (state.ticket != ticket_ || state.claimed_number != state.topic.writer.next_number()) {
+        return {.status = SendStatus::closed, .number = 0};
+    }
+    return commit_to(state, bytes_.size(), state.claimed_key);
+}
+
+void Publisher::transmit() {
+    if (admission_to(state_) == SendStatus::accepted) {
+        state_->topics.transmit();
+    }
+}
+
+std::string_view Publisher::name() const { return state_ != nullptr ? state_->topic.name : std::string_view(); }
+
+std::uint64_t Publisher::epoch() const { return state_ != nullptr ? state_->topic.epoch : 0; }
+
+std::size_t Publisher::message_max() const { return state_ != nullptr ? state_->topic.message_max : 0; }
+
+PublisherStatus Publisher::status() const {
+    if (state_ == nullptr || detail::is_inherited()) {
+        return {};
+    }
+    const dataplane::topics::LogView& log = state_->topic.writer.view();
+    return {.oldest = log.oldest_number(), .sent = log.next_number() - 1};
+}
+
+std::vector<SubscriberStatus> Publisher::subscribers() const try {
+    std::vector<SubscriberStatus> all;
+    if (state_ == nullptr || !state_->engine.owner.is_caller()) {
+        return all;
+    }
+    for (const auto& [peer, it] : state_->topic.subscribers) {
+        if (it.is_listed) {
+            all.push_back(
+                {detail::Access::handle(state_->engine.peers[peer]), it.handled, it.is_up, it.holds, it.shares_log});
+        }
+    }
+    return all;
+} catch (const std::bad_alloc&) {
+    return {};
+}
+
+// — Subscription —
+
+Result<void> Subscription::cancel() try {
+    if (engine_ == nullptr) {
+        return Error{Error::Kind::misuse, "this handle names no subscription: get one from Engine::subscribe()"};
+    }
+    Result<void> running = engine_->check_running();
+    if (running) {
+        engine_->topics.get()->desk().cancel(id_);
+        wake_for_topics(*engine_);
+    }
+    return running;
+} catch (const std::bad_alloc&) {
+    return os::no_memory();
+}
+
+std::vector<TopicPosition> Subscription::positions() const try {
+    std::vector<TopicPosition> all;
+    if (engine_ != nullptr && engine_->owner.is_caller()) {
+        for (control::topics::Position& it : engine_->topics.get()->desk().subscribing().positions(id_)) {
+            all.push_back({std::move(it.publisher), std::move(it.topic), it.epoch, it.next});
+        }
+    }
+    return all;
+} catch (const std::bad_alloc&) {
+    return {};
+}
+
+// — Message and Event —
+
+std::string_view Message::topic() const {
+    const control::topics::Item* const item = item_behind(*peer_.state_, buffer_);
+    return item != nullptr ? peer_.state_->engine->topics.get()->desk().name_of(item->label) : std::string_view();
+}
+
+std::uint64_t Message::epoch() const {
+    const control::topics::Item* const item = item_behind(*peer_.state_, buffer_);
+    return item != nullptr ? peer_.state_->engine->topics.get()->desk().epoch_of(item->label) : 0;
+}
+
+std::optional<std::uint64_t> Message::key() const {
+    const control::topics::Item* const item = item_behind(*peer_.state_, buffer_);
+    return item != nullptr && item->kind == control::topics::Item::Kind::keyed_message ? std::optional(item->second)
+                                                                                       : std::nullopt;
+}
+
+std::string_view Event::topic() const {
+    const detail::PeerState* const state = topic_id != 0 ? detail::Access::pointer(peer) : nullptr;
+    engine::Topics* const topics =
+        state != nullptr && state->engine->owner.is_caller() ? state->engine->topics.get() : nullptr;
+    return topics != nullptr ? topics->desk().name_of(topic_id) : std::string_view();
+}
+
+}  // namespace bowline

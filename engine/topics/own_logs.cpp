@@ -1,0 +1,94 @@
+#include "engine/topics/own_logs.hpp"
+
+#include <array>
+#include <cerrno>
+#include <string>
+#include <utility>
+
+#include <fcntl.h>
+#include <unistd.h>
+
+namespace bowline::engine {
+
+Result<std::unique_ptr<OwnLogs>> OwnLogs::open(dataplane::host::Mesh* mesh) {
+    std::unique_ptr<OwnLogs> logs(new OwnLogs(mesh));
+    dataplane::host::TopicShelf shelf;
+    const Result<std::span<std::byte>> board = logs->allocate(sizeof(dataplane::topics::Board), shelf.board);
+    if (!board) {
+        return board.error();
+    }
+    logs->board_ = static_cast<dataplane::topics::Board*>(static_cast<void*>(board->data()));
+    if (mesh != nullptr) {
+        if (const Result<void> opened = logs->open_alarm(shelf); !opened) {
+            return opened.error();
+        }
+        mesh->shelve(std::move(shelf));
+    }
+    return logs;
+}
+
+Result<void> OwnLogs::open_alarm(dataplane::host::TopicShelf& shelf) {
+    namespace host = dataplane::host;
+    Result<os::Descriptor> memory = host::make_shared_memory(sizeof(host::Sleepers));
+    Result<host::Mapping> mapping = memory ? host::Mapping::map(*memory, sizeof(host::Sleepers)) : memory.error();
+    if (!mapping) {
+        return mapping.error();
+    }
+    std::array<int, 2> ends{};
+    if (::pipe2(ends.data(), O_CLOEXEC | O_NONBLOCK) != 0) {
+        return Error{Error::Kind::system, "no pipe: " + os::explain_errno(errno)};
+    }
+    alarm_in_ = os::Descriptor(ends[0]);
+    alarm_out_ = os::Descriptor(ends[1]);
+    // Opened anew, or a neighbour could make our end block.
+    Result<os::Descriptor> theirs = host::read_only(alarm_in_);
+    if (!theirs) {
+        return theirs.error();
+    }
+    sleepers_ = &mapping->as<host::Sleepers>();
+    memories_.emplace_back(*std::move(mapping));
+    shelf.sleepers = *std::move(memory);
+    shelf.alarm = *std::move(theirs);
+    return {};
+}
+
+Result<std::span<std::byte>> OwnLogs::allocate(std::size_t bytes, os::Descriptor& reading) {
+    namespace host = dataplane::host;
+    if (mesh_ == nullptr) {
+        dataplane::LargeBuffer buffer(bytes);
+        const std::span<std::byte> memory = buffer.bytes();
+        if (memory.empty()) {
+            return Error{Error::Kind::system, "no address space: " + os::explain_errno(ENOMEM)};
+        }
+        memories_.emplace_back(std::move(buffer));
+        return memory;
+    }
+    const Result<os::Descriptor> memory = host::make_shared_memory(bytes);
+    Result<os::Descriptor> read_only = memory ? host::read_only(*memory) : memory.error();
+    Result<host::Mapping> mapping = read_only ? host::Mapping::map(*memory, bytes) : read_only.error();
+    if (!mapping) {
+        return mapping.error();
+    }
+    const std::span<std::byte> mapped(&mapping->as<std::byte>(), bytes);
+    memories_.emplace_back(*std::move(mapping));
+    reading = *std::move(read_only);
+    return mapped;
+}
+
+Result<std::span<std::byte>> OwnLogs::add(protocol::topics::TopicId topic, std::size_t bytes) {
+    os::Descriptor reading;
+    Result<std::span<std::byte>> memory = allocate(bytes, reading);
+    if (memory && mesh_ != nullptr) {
+        mesh_->shelve(topic, std::move(reading));
+    }
+    return memory;
+}
+
+/// Some kernels report an edge only if the pipe was empty.
+void OwnLogs::ring() const {
+    char byte = 0;
+    [[maybe_unused]] const ssize_t taken = ::read(alarm_in_.get(), &byte, 1);
+    [[maybe_unused]] const ssize_t written = ::write(alarm_out_.get(), &byte, 1);
+}
+
+}  // namespace bowline::engine

@@ -1,0 +1,51 @@
+#pragma once
+
+#include <atomic>
+#include <cstddef>
+#include <deque>
+#include <memory>
+#include <span>
+#include <variant>
+
+#include "bowline/result.hpp"
+#include "dataplane/host/mesh.hpp"
+#include "dataplane/large_buffer.hpp"
+#include "dataplane/topics/board.hpp"
+#include "os/descriptor.hpp"
+
+namespace bowline::engine {
+
+/// The memory of this node's topics, which neighbours on this machine may map, and the way to wake those that sleep.
+/// Thread: the owner.
+class OwnLogs {
+public:
+    /// `mesh`: nullptr if no neighbour may see the logs. It has to last until the last add().
+    static Result<std::unique_ptr<OwnLogs>> open(dataplane::host::Mesh* mesh);
+
+    [[nodiscard]] dataplane::topics::Board& board() const { return *board_; }
+    /// Zeros, which cost memory once they are written.
+    Result<std::span<std::byte>> add(protocol::topics::TopicId topic, std::size_t bytes);
+    /// Call after publishing. No system call unless somebody sleeps, and two however many do.
+    void wake_readers() {
+        // A read-modify-write, which orders the message before it as a reader's does its next look.
+        if (sleepers_ != nullptr && sleepers_->any.exchange(0, std::memory_order_seq_cst) != 0) [[unlikely]] {
+            ring();
+        }
+    }
+
+private:
+    explicit OwnLogs(dataplane::host::Mesh* mesh) : mesh_(mesh) {}
+    /// `reading` gets a descriptor for neighbours, if there may be some.
+    Result<std::span<std::byte>> allocate(std::size_t bytes, os::Descriptor& reading);
+    Result<void> open_alarm(dataplane::host::TopicShelf& shelf);
+    void ring() const;
+
+    dataplane::host::Mesh* mesh_;
+    std::deque<std::variant<dataplane::LargeBuffer, dataplane::host::Mapping>> memories_;
+    dataplane::topics::Board* board_ = nullptr;
+    dataplane::host::Sleepers* sleepers_ = nullptr;
+    os::Descriptor alarm_in_;
+    os::Descriptor alarm_out_;
+};
+
+}  // namespace bowline::engine

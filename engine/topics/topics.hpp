@@ -1,0 +1,132 @@
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "control/topics/desk.hpp"
+#include "dataplane/topics/pump.hpp"
+#include "engine/api/batch.hpp"
+#include "engine/threads/alarm.hpp"
+#include "engine/threads/clock.hpp"
+#include "engine/threads/poller.hpp"
+#include "engine/topics/borrowed_logs.hpp"
+#include "engine/topics/own_logs.hpp"
+#include "engine/topics/topic_figures.hpp"
+#include "engine/topics/topics_slot.hpp"
+#include "engine/waiting/waiter.hpp"
+
+namespace bowline::detail {
+
+/// The state behind a Publisher handle.
+struct PublisherState {
+    EngineState& engine;
+    engine::Topics& topics;
+    control::topics::Topic& topic;
+    // The open claim.
+    std::uint64_t ticket = 0;
+    std::uint64_t claimed_number = 0;
+    std::optional<std::uint64_t> claimed_key = {};
+};
+
+}  // namespace bowline::detail
+
+namespace bowline::engine {
+
+/// An engine's topics: the Desk and the Pumps, with the memory, the clock and the descriptors that those lack. It adds
+/// their items to the owner's polls, behind those of the peers.
+///
+/// Thread: the owner, unless noted. It outlives the stop, so that handles stay safe to use.
+class Topics final : public Waiter::Guest {
+public:
+    struct Setup {
+        dataplane::Spread spread;
+        std::size_t packet_bytes_max;
+        protocol::Settings settings;
+        dataplane::host::Mesh* mesh;  ///< nullptr if no logs are shared; not used after the stop
+        control::topics::Publishing::NameOf name_of;
+        std::span<detail::PeerState> peers;
+        Poller& poller;  ///< not used after the stop
+        Alarm& alarm;
+        const Clock& clock;
+    };
+
+    static Result<std::unique_ptr<Topics>> open(const Setup& setup);
+
+    /// One for each worker, to be attached before the next call.
+    [[nodiscard]] std::span<const std::unique_ptr<dataplane::topics::Pump>> pumps() const { return pumps_; }
+    [[nodiscard]] control::topics::Desk& desk() { return desk_; }
+    /// Name, settings and limit have been checked.
+    Result<detail::PublisherState*> publish(detail::EngineState& engine, std::string name,
+                                            control::topics::TopicSettings settings);
+    /// Call after each message. False if it is the first that needs a poll.
+    [[nodiscard]] bool on_published() {
+        if (!is_inline_) [[unlikely]] {
+            logs_->wake_readers();
+        }
+        return std::exchange(has_published_, true);
+    }
+    void transmit();
+
+    // — a poll: the peers' items are read, add_items(), the handler, take_back(), the peers' are ended, end_poll() —
+
+    /// How many of a poll's items may be the peers'.
+    [[nodiscard]] std::size_t share_of_peers(std::size_t limit) const { return was_starved_ ? limit / 2 : limit; }
+    /// `limit`: for the whole batch.
+    void add_items(detail::Batch& batch, std::size_t limit);
+    /// Leaves the batch as the peers had it.
+    void take_back(detail::Batch& batch);
+    void end_poll();
+    /// What the end of a poll sends.
+    void serve();
+
+    /// Any thread: the item behind a message's buffer, or nullptr if the message is a peer's.
+    [[nodiscard]] const control::topics::Item* item_of(const detail::Opaque* buffer) const;
+
+    /// Between two polls of a stop. `is_unread`: nobody takes events any more.
+    [[nodiscard]] bool drain(bool is_unread);
+    /// Any thread.
+    [[nodiscard]] TopicFigures figures() const;
+
+    [[nodiscard]] int descriptor() const override { return epoll_.get(); }
+    [[nodiscard]] bool has_work() override;
+    [[nodiscard]] bool arm() override;
+
+private:
+    Topics(const Setup& setup, std::unique_ptr<OwnLogs> logs, os::Descriptor epoll, os::Descriptor timer);
+    [[nodiscard]] protocol::Time poll_time() const { return is_inline_ ? poller_.now : clock_.now(); }
+    [[nodiscard]] Event event_of(const control::topics::Item& item) const;
+
+    const bool is_inline_;
+    bool has_published_ = false;  ///< since the last serve()
+    bool was_starved_ = false;    ///< the peers filled the last poll while items waited here
+    bool is_blocked_ = false;     ///< the device took no packet
+    bool is_stopping_ = false;
+    std::size_t added_ = 0;  ///< to the batch
+    std::size_t had_ = 0;    ///< of those
+    protocol::Time now_;     ///< of the poll
+    Poller& poller_;
+    std::span<detail::PeerState> peers_;
+    Alarm& alarm_;
+    const Clock& clock_;
+    os::Descriptor epoll_;  ///< the timer, and the alarms of publishers on this machine
+    os::Descriptor timer_;
+    protocol::Time timer_at_ = protocol::Time::never();
+    std::unique_ptr<OwnLogs> logs_;
+    BorrowedLogs borrowed_;
+    dataplane::topics::Exchange exchange_;
+    std::vector<std::unique_ptr<dataplane::topics::Pump>> pumps_;
+    control::topics::Desk desk_;
+    std::deque<detail::PublisherState> publishers_;
+    /// A Message cannot grow, so the address of one of these, as its buffer, says which of the poll's items it is.
+    std::array<std::byte, detail::Batch::kMost> marks_{};
+};
+
+}  // namespace bowline::engine
