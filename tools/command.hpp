@@ -14,6 +14,8 @@ using Run = std::function<Result<void>()>;
 
 // Each adds a subcommand to `root`. The subcommand that is invoked sets `chosen`.
 void add_cat(Command& root, Run& chosen);
+void add_pub(Command& root, Run& chosen);
+void add_sub(Command& root, Run& chosen);
 void add_echo(Command& root, Run& chosen);
 void add_ping(Command& root, Run& chosen);
 void add_sink(Command& root, Run& chosen);

@@ -4,5 +4,5 @@
 
 int main(int argc, char** argv) {
     using namespace bowline::tools;
-    return run_program({add_cat, add_echo, add_ping, add_sink, add_flood, add_share}, argc, argv);
+    return run_program({add_cat, add_pub, add_sub, add_echo, add_ping, add_sink, add_flood, add_share}, argc, argv);
 }

@@ -39,6 +39,14 @@ Two machines, through the kernel's sockets and without a privilege:
 bowline echo \-\-name b \-\-device udp \-\-address 0.0.0.0 \-\-peer a=host\-a
 bowline ping b \-\-name a \-\-device udp \-\-address 0.0.0.0 \-\-peer b=host\-b
 .fi
+.PP
+A feed, and two subscribers of which one must not miss a line:
+.PP
+.nf
+bowline sub 'md.*' \-\-lines \-\-device host \-\-name screen
+bowline sub md.xnas \-\-lines \-\-device host \-\-name risk
+bowline pub md.xnas \-\-lines \-\-wait\-for 2 \-\-hold\-for risk \-\-device host \-\-name feed <ticks
+.fi
 .SH SEE ALSO
 .BR bowline.toml (5);
 .B hugepage\-setup \-\-help

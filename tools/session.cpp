@@ -21,42 +21,6 @@ namespace {
 
 std::string text(Duration duration) { return protocol::format_duration(duration); }
 
-Result<void> require_peer(const Config& config, const std::string& name) {
-    const Config::Views views = engine::views_of(config);
-    if ((views == Config::Views::etcd || views == Config::Views::host) && name == config.name) {
-        return usage_error(fmt::format("'{}' is this node's own name: name another node", name));
-    }
-    if (views == Config::Views::etcd || views == Config::Views::host) {
-        return engine::is_legal_name(name)  // it may appear later
-                   ? Result<void>()
-                   : usage_error(fmt::format("peer '{}': a name has 1 to 63 printable ASCII characters without space",
-                                             protocol::excerpt(name)));
-    }
-    std::vector<std::string_view> known;
-    constexpr std::size_t kListedMax = 16;
-    std::string list;
-    for (const PeerConfig& peer : config.peers) {
-        if (peer.name == name) {
-            return {};
-        }
-        known.emplace_back(peer.name);
-        if (known.size() <= kListedMax) {
-            list += (list.empty() ? "" : ", ") + peer.name;
-        }
-    }
-    if (known.size() > kListedMax) {
-        list += fmt::format(" and {} more", known.size() - kListedMax);
-    }
-    std::string message = fmt::format("peer '{}' is not configured; ", name);
-    if (const auto meant = engine::closest(name, known)) {
-        message += fmt::format("did you mean '{}'? ", *meant);
-    }
-    message += known.empty() ? fmt::format("there are no peers: name one with --peer NAME{}",
-                                           engine::is_found_by_name(config) ? "" : "=ADDRESS")
-                             : "configured peers: " + list;
-    return usage_error(std::move(message));
-}
-
 Result<Session> start(const CommonOptions& options, Config config, CtlSocket socket = CtlSocket::only_if_named) {
     if (options.cpu) {
         if (Result<void> usable = check_cpu(*options.cpu); !usable) {
@@ -111,6 +75,42 @@ Error not_in_group_error(Session& session, Peer peer, Duration waited) {
 }
 
 }  // namespace
+
+Result<void> require_peer(const Config& config, const std::string& name) {
+    const Config::Views views = engine::views_of(config);
+    if ((views == Config::Views::etcd || views == Config::Views::host) && name == config.name) {
+        return usage_error(fmt::format("'{}' is this node's own name: name another node", name));
+    }
+    if (views == Config::Views::etcd || views == Config::Views::host) {
+        return engine::is_legal_name(name)  // it may appear later
+                   ? Result<void>()
+                   : usage_error(fmt::format("peer '{}': a name has 1 to 63 printable ASCII characters without space",
+                                             protocol::excerpt(name)));
+    }
+    std::vector<std::string_view> known;
+    constexpr std::size_t kListedMax = 16;
+    std::string list;
+    for (const PeerConfig& peer : config.peers) {
+        if (peer.name == name) {
+            return {};
+        }
+        known.emplace_back(peer.name);
+        if (known.size() <= kListedMax) {
+            list += (list.empty() ? "" : ", ") + peer.name;
+        }
+    }
+    if (known.size() > kListedMax) {
+        list += fmt::format(" and {} more", known.size() - kListedMax);
+    }
+    std::string message = fmt::format("peer '{}' is not configured; ", name);
+    if (const auto meant = engine::closest(name, known)) {
+        message += fmt::format("did you mean '{}'? ", *meant);
+    }
+    message += known.empty() ? fmt::format("there are no peers: name one with --peer NAME{}",
+                                           engine::is_found_by_name(config) ? "" : "=ADDRESS")
+                             : "configured peers: " + list;
+    return usage_error(std::move(message));
+}
 
 std::string own_address_text(const Config& config) {
     if (!engine::has_udp_device(config)) {

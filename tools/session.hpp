@@ -41,6 +41,9 @@ Result<Session> start_session(const CommonOptions& options, Config config, CtlSo
 Result<Session> start_session(const CommonOptions& options, const std::string& name, std::uint64_t size = 0,
                               std::uint64_t overhead = 0, void (*adjust)(Config&) = nullptr);
 
+/// Fails unless `name` is a configured peer, or may become one.
+Result<void> require_peer(const Config& config, const std::string& name);
+
 /// Error for a command interrupted by SIGINT or SIGTERM.
 Error interrupted_error(std::string_view what);
 /// Error for a peer that never came up: its name and address, the time waited, and what the engine observed.

@@ -39,6 +39,9 @@ e2e_seconds = {
   'security': 240,
   'seed_bugs': 180,
   'stop_signals': 120,
+  'topics': 300,
+  'topics_network': 300,
+  'topics_page': 200,
   'tutorial': 400,
   'udp': 120,
   'udp_loopback': 300,
@@ -55,7 +58,7 @@ e2e_slow = ['clang', 'goodput_under_loss', 'packages', 'tutorial', 'udp_loopback
 e2e_devices = ['capture', 'embedded', 'interface_returns', 'kernel_devices', 'memif_cat', 'memif_faults', 'moody_card',
   'observe', 'unready_machine', 'veth_cat_loss', 'workers']
 # These need neither DPDK, etcd nor metrics.
-e2e_small = ['commands_on_udp', 'udp', 'udp_loopback']
+e2e_small = ['commands_on_udp', 'topics', 'udp', 'udp_loopback']
 embedded = executable('embedded', 'embedded.c',
   link_with: shared_lib,
   include_directories: public_include,

@@ -27,7 +27,7 @@ class CommandTest(unittest.TestCase):
         self.assertEqual(done.stdout, "")
 
     def test_help_is_everywhere_and_no_failure(self):
-        for command in ([], ["cat"], ["echo"], ["ping"], ["sink"], ["flood"], ["node"], ["devices"], ["keys"], ["version"]):
+        for command in ([], ["cat"], ["pub"], ["sub"], ["echo"], ["ping"], ["sink"], ["flood"], ["node"], ["devices"], ["keys"], ["version"]):
             done = bowline(*command, "--help")
             self.assertEqual(done.returncode, 0, command)
             self.assertIn("Usage", done.stdout, command)
@@ -113,6 +113,35 @@ class CommandTest(unittest.TestCase):
     def test_directions_of_cat(self):
         self.refused("cat", *NODE, says="--to")
         self.refused("cat", *NODE, "--to", "b", "--from", "b", says="")
+
+    def test_names_and_options_of_pub(self):
+        for args, says in (
+                (["md..xnas"], "topic 'md..xnas' has an empty part"),
+                (["md.*"], "topic 'md.*' has"),
+                (["m" * 128], "is longer than 127 characters"),
+                (["md\x1b"], "topic 'md\\x1b' has a space, or a character that is not printable"),
+                (["md", "--hold-for", "c"], "--hold-for: peer 'c' is not configured; configured peers: b"),
+                (["md", "--hold-limit", "0"], "--hold-limit: must be above 0"),
+                (["md", "--history", "100KiB"], "--history: must be a power of two from 64KiB to 1GiB"),
+                (["md", "--wait-for", "1025"], "--wait-for"),
+                (["md", "--keyed"], "--keyed requires --lines"),
+                (["md", "--lines", "--keyed", "--keyed-message-max", "4GiB"], "must be 1 byte to 64KiB"),
+                (["md", "--size", "0"], "--size: must be 1 byte")):
+            self.refused("pub", *NODE, *args, says=says)
+
+    def test_patterns_and_options_of_sub(self):
+        for args, says in (
+                (["md.x*"], "pattern 'md.x*' has * or > inside a part"),
+                (["md", "md.>.x"], "pattern 'md.>.x' goes on after >"),
+                (["md", "--from", "last"], "--from last: must be now, first, a message's number, or PUBLISHER:"),
+                (["md", "--from", "0"], "--from 0: must be"),
+                (["md", "--from", "now", "--from", "5"], "--from 5: only one --from may be"),
+                (["md", "--from", "b:news:1:1"], "no pattern matches that topic"),
+                (["md", "--from", "b:md:1:1", "--from", "b:md:1:2"], "that log has a position already"),
+                (["md", "--when-behind", "wait"], "--when-behind: must be gap or latest, not 'wait'"),
+                (["md", "--count", "0"], "--count"),
+                (["md", "--position-file", "/dev/null"], "must be a regular file")):
+            self.refused("sub", *NODE, *args, says=says)
 
     def test_messages_larger_than_message_max(self):
         self.refused("ping", *NODE, "b", "--size", "1KiB", "-o", "message_max=1000", says="--size 1024: must be at most 1000")

@@ -83,13 +83,6 @@ void bind(Command& command, CatOptions& options) {
 
 }  // namespace
 
-Result<void> Deadline::check() const {
-    const bool over =
-        limit_ > Duration() && std::chrono::steady_clock::now() - start_ > std::chrono::nanoseconds(limit_.ns());
-    return over ? Result<void>(system_error("not finished within --timeout " + protocol::format_duration(limit_)))
-                : Result<void>();
-}
-
 void add_cat(Command& root, Run& chosen) {
     add_command<CatOptions>(root, chosen, "cat", "send standard input to a peer, or write out what one sends", bind,
                             run);

@@ -5,6 +5,7 @@
 
 #include "bowline/engine.hpp"
 #include "bowline/result.hpp"
+#include "tools/deadline.hpp"
 #include "tools/options.hpp"
 #include "tools/session.hpp"
 
@@ -29,18 +30,6 @@ struct CatFigures {
     double seconds = 0;
     std::uint64_t retransmits = 0;  ///< packets retransmitted by this end
     std::uint64_t packets = 0;      ///< data packets sent by this end
-};
-
-/// Time limit for the whole transfer.
-class Deadline {
-public:
-    /// Zero means no limit.
-    explicit Deadline(Duration limit) : limit_(limit), start_(std::chrono::steady_clock::now()) {}
-    [[nodiscard]] Result<void> check() const;
-
-private:
-    Duration limit_;
-    std::chrono::steady_clock::time_point start_;
 };
 
 /// Sends standard input to the peer and waits until it has confirmed all of it.

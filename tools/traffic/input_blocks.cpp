@@ -22,14 +22,21 @@ bool readable_now(int fd) {
 
 }  // namespace
 
-InputBlocks::InputBlocks(int fd, Cut cut, std::size_t block_max)
+InputBlocks::InputBlocks(int fd, Cut cut, std::size_t block_max, std::string too_long)
     : fd_(fd),
       cut_(cut),
       block_max_(std::max<std::size_t>(block_max, 1)),
       // One byte more than the largest block, to detect an overlong line.
       buffer_(std::max(kBufferBytes, block_max_ + 1) + 1),
       first_(1),
-      last_(1) {}
+      last_(1),
+      too_long_(std::move(too_long)) {
+    if (too_long_.empty()) {
+        too_long_ = fmt::format(
+            "longer than the {} bytes that a message may have; raise message_max (-o message_max=SIZE, on both nodes)",
+            block_max_);
+    }
+}
 
 InputBlocks::State InputBlocks::fail(std::string why) {
     error_ = std::move(why);
@@ -90,10 +97,7 @@ InputBlocks::State InputBlocks::next() {
         length = available;
     }
     if (length > block_max_ || (length == 0 && available > block_max_)) {
-        return fail(
-            fmt::format("line {} of standard input is longer than the {} bytes that a message may have; raise "
-                        "message_max (-o message_max=SIZE, on both nodes)",
-                        lines_ + 1, block_max_));
+        return fail(fmt::format("line {} of standard input is {}", lines_ + 1, too_long_));
     }
     if (length == 0) {
         return ended_ ? State::end : State::waiting;

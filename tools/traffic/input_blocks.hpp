@@ -24,8 +24,9 @@ public:
         failed,  ///< see error()
     };
 
-    /// Does not take ownership of `fd`.
-    InputBlocks(int fd, Cut cut, std::size_t block_max);
+    /// Does not take ownership of `fd`. `too_long` follows "line 7 of standard input is " in the error; by default it
+    /// blames message_max.
+    InputBlocks(int fd, Cut cut, std::size_t block_max, std::string too_long = {});
 
     State next();
     /// The block found by next(), valid until next() is called again. The caller may use the preceding byte for a frame
@@ -48,6 +49,7 @@ private:
     bool ended_ = false;
     std::uint64_t lines_ = 0;
     std::span<std::byte> block_;
+    std::string too_long_;
     std::string error_;
 };
 

@@ -1,0 +1,90 @@
+#include "tools/traffic/position_file.hpp"
+
+#include <filesystem>
+#include <fstream>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include <fcntl.h>
+#include <gtest/gtest.h>
+#include <unistd.h>
+
+#include "os/descriptor.hpp"
+#include "tools/temporary_folder.hpp"
+
+namespace bowline::tools {
+namespace {
+
+class PositionFileTest : public testing::Test {
+protected:
+    Result<PositionFile> open() { return PositionFile::open(place, output.get()); }
+    void emit(std::string_view text) { ASSERT_EQ(::write(output.get(), text.data(), text.size()), std::ssize(text)); }
+
+    /// A process that writes message 1, announces 4 bytes more, and dies after it has written `torn`.
+    void die_after(std::string_view torn) {
+        Result<PositionFile> file = open();
+        ASSERT_TRUE(file && file->announce(4));
+        emit("one\n");
+        ASSERT_TRUE(file->save({{"feed", "md", 9, 2}}) && file->announce(4));
+        emit(torn);
+    }
+
+    TemporaryFolder folder{"bowline-positions"};
+    std::string place = folder.path() + "/place";
+    std::string written = folder.path() + "/output";
+    os::Descriptor output{::open(written.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600)};
+};
+
+TEST_F(PositionFileTest, KeepsFewPositionsAndMoreThanFitAPage) {
+    for (const std::size_t count : {3U, 1U, 500U, 2U, 0U}) {
+        std::vector<TopicPosition> positions;
+        while (positions.size() < count) {
+            positions.push_back({"feed", "md." + std::to_string(positions.size()), 9, count});
+        }
+        if (Result<PositionFile> file = open(); file) {
+            EXPECT_TRUE(file->save(positions));
+            EXPECT_NE(open().error().message.find("another process uses it"), std::string::npos);
+        }
+        const Result<PositionFile> again = open();
+        ASSERT_TRUE(again) << again.error().message;
+        ASSERT_EQ(again->positions().size(), count);
+        EXPECT_TRUE(count == 0 || again->positions().back().next == count);
+    }
+}
+
+TEST_F(PositionFileTest, TakesBackAWriteThatThePositionsDoNotCover) {
+    for (const char* torn : {"", "tw", "two\n"}) {
+        std::filesystem::resize_file(written, 0);
+        die_after(torn);
+        const Result<PositionFile> file = open();
+        ASSERT_TRUE(file);
+        EXPECT_EQ(file->positions().at(0).next, 2U);
+        EXPECT_EQ(std::filesystem::file_size(written), 4U) << torn;
+    }
+}
+
+TEST_F(PositionFileTest, LeavesWhatAnotherHasWritten) {
+    die_after("two\nmore");
+    EXPECT_TRUE(open());
+    EXPECT_EQ(std::filesystem::file_size(written), 12U);
+}
+
+TEST_F(PositionFileTest, LeavesAnotherOutput) {
+    die_after("tw");
+    const std::string other = written + "2";
+    output = os::Descriptor(::open(other.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600));
+    emit("one\ntw");
+    EXPECT_TRUE(open());
+    EXPECT_EQ(std::filesystem::file_size(other), 6U);
+}
+
+TEST_F(PositionFileTest, RefusesAndKeepsAFileWithOtherContent) {
+    std::ofstream(place) << "feed:md:9:2\nprecious\n";
+    EXPECT_NE(open().error().message.find("line 2 must be PUBLISHER:TOPIC:EPOCH:NUMBER, not 'precious'"),
+              std::string::npos);
+    EXPECT_EQ(std::filesystem::file_size(place), 21U);
+}
+
+}  // namespace
+}  // namespace bowline::tools

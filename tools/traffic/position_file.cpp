@@ -1,0 +1,146 @@
+#include "tools/traffic/position_file.hpp"
+
+#include <algorithm>
+#include <cerrno>
+#include <cstdio>
+#include <optional>
+#include <sstream>
+
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "protocol/printable.hpp"
+#include "tools/errors.hpp"
+#include "tools/traffic/topic_text.hpp"
+
+namespace bowline::tools {
+
+namespace {
+
+/// A signal can end a write between two pages, but not within one.
+constexpr std::size_t kUntornBytes = 4096;
+constexpr off_t kPositionFileBytesMax = 16 << 20;
+constexpr std::string_view kAnnouncement = "> writing ";
+
+bool write_from_start(int fd, const std::string& text) {
+    errno = ENOSPC;  // what a short write means
+    return ::pwrite(fd, text.data(), text.size(), 0) == static_cast<ssize_t>(text.size());
+}
+
+}  // namespace
+
+Error PositionFile::failure(std::string_view verb) const {
+    const int error = errno;
+    return system_error(fmt::format("--position-file {}: cannot {} it: {}", path_, verb, os::explain_errno(error)));
+}
+
+Result<PositionFile> PositionFile::open(const std::string& path, int output) {
+    PositionFile opened(path, output);
+    if (struct stat info{}; ::fstat(output, &info) == 0 && S_ISREG(info.st_mode)) {
+        opened.output_name_ = fmt::format("{}:{}", info.st_dev, info.st_ino);
+    }
+    opened.file_ = os::Descriptor(::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC | O_NONBLOCK, 0666));
+    if (!opened.file_) {
+        return opened.failure("open");
+    }
+    if (::flock(opened.file_.get(), LOCK_EX | LOCK_NB) != 0) {
+        return errno != EWOULDBLOCK
+                   ? opened.failure("lock")
+                   : system_error(fmt::format("--position-file {}: another process uses it; give each its own", path));
+    }
+    if (const Result<void> done = opened.read(); !done) {
+        return done.error();
+    }
+    return opened;
+}
+
+Result<void> PositionFile::read() {
+    struct stat info {};
+    if (::fstat(file_.get(), &info) != 0) {
+        return failure("read");
+    }
+    if (!S_ISREG(info.st_mode) || info.st_size > kPositionFileBytesMax ||
+        fmt::format("{}:{}", info.st_dev, info.st_ino) == output_name_) {
+        return usage_error(fmt::format("--position-file {}: must be a regular file that holds nothing else", path_));
+    }
+    size_ = static_cast<std::size_t>(info.st_size);
+    std::string text(size_, '\n');
+    if (::pread(file_.get(), text.data(), size_, 0) < 0) {
+        return failure("read");
+    }
+    std::istringstream lines(text);
+    std::string announcement;
+    std::size_t number = 1;
+    for (std::string line; std::getline(lines, line); ++number) {
+        if (std::optional<TopicPosition> position = parse_position(line)) {
+            positions_.push_back(*std::move(position));
+        } else if (line.starts_with(kAnnouncement)) {
+            announcement = line.substr(kAnnouncement.size());
+        } else if (!line.empty()) {
+            return usage_error(fmt::format("--position-file {}: line {} must be PUBLISHER:TOPIC:EPOCH:NUMBER, not '{}'",
+                                           path_, number, protocol::excerpt(line)));
+        }
+    }
+    return announcement.empty() ? Result<void>() : take_back(announcement);
+}
+
+/// A file that has grown beyond the announcement has had another writer, and is left alone.
+Result<void> PositionFile::take_back(const std::string& announcement) {
+    std::istringstream words(announcement);
+    std::string name;
+    off_t from = 0;
+    off_t to = 0;
+    struct stat info {};
+    const bool is_ours = words >> name >> from >> to && name == output_name_ && ::fstat(output_, &info) == 0 &&
+                         from < info.st_size && info.st_size <= to;
+    if (is_ours && (::ftruncate(output_, from) != 0 || ::lseek(output_, 0, SEEK_END) < 0)) {
+        const int error = errno;
+        return system_error("cannot take an unfinished write back from standard output: " + os::explain_errno(error));
+    }
+    return write("");
+}
+
+Result<void> PositionFile::announce(std::size_t bytes) {
+    struct stat info {};
+    if (!guards_output() || bytes == 0 || ::fstat(output_, &info) != 0) {
+        return {};
+    }
+    return write(fmt::format("{}{} {} {}\n", kAnnouncement, output_name_, info.st_size,
+                             info.st_size + static_cast<off_t>(bytes)));
+}
+
+Result<void> PositionFile::save(std::vector<TopicPosition> positions) {
+    positions_ = std::move(positions);
+    return write("");
+}
+
+Result<void> PositionFile::write(const std::string& announcement) {
+    std::string text;
+    for (const TopicPosition& position : positions_) {
+        text += format_position(position) + '\n';
+    }
+    text += announcement;
+    const std::size_t length = text.size();
+    if (std::max(length, size_) <= kUntornBytes) {
+        text.resize(std::max(length, size_), '\n');  // nothing of the old text shows before the file is cut
+        if (!write_from_start(file_.get(), text) ||
+            (length < size_ && ::ftruncate(file_.get(), static_cast<off_t>(length)) != 0)) {
+            return failure("write");
+        }
+    } else {
+        const std::string beside = path_ + ".new";
+        os::Descriptor next(::open(beside.c_str(), O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0666));
+        if (!next || ::flock(next.get(), LOCK_EX | LOCK_NB) != 0 || !write_from_start(next.get(), text) ||
+            std::rename(beside.c_str(), path_.c_str()) != 0) {
+            return failure("replace");
+        }
+        file_ = std::move(next);
+    }
+    size_ = length;
+    return {};
+}
+
+}  // namespace bowline::tools

@@ -1,0 +1,52 @@
+#pragma once
+
+#include <cstddef>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "bowline/result.hpp"
+#include "bowline/topic.hpp"
+#include "os/descriptor.hpp"
+
+namespace bowline::tools {
+
+/// The --position-file of `bowline sub`: how far the output has got in each log, a position on each line. It outlasts
+/// the death of the process at any moment, but is not synced, so not that of the machine.
+///
+/// Output and positions cannot be written in one step. If the output is a regular file, a line `> writing FILE FROM TO`
+/// therefore announces each write, and open() takes back one that the positions do not cover.
+///
+/// Single-threaded.
+class PositionFile {
+public:
+    /// Creates the file or reads it, and locks it. Does not own the descriptor `output`.
+    static Result<PositionFile> open(const std::string& path, int output);
+
+    [[nodiscard]] const std::vector<TopicPosition>& positions() const { return positions_; }
+    /// Whether announce() has an effect.
+    [[nodiscard]] bool guards_output() const { return !output_name_.empty(); }
+
+    /// Call before so many bytes are written to the output.
+    Result<void> announce(std::size_t bytes);
+    /// Call once they have been.
+    Result<void> save(std::vector<TopicPosition> positions);
+
+private:
+    PositionFile(std::string path, int output) : path_(std::move(path)), output_(output) {}
+
+    Result<void> read();
+    Result<void> take_back(const std::string& announcement);
+    Result<void> write(const std::string& announcement);
+    [[nodiscard]] Error failure(std::string_view verb) const;
+
+    std::string path_;
+    int output_;
+    std::string output_name_;  // device and inode of a regular file
+    os::Descriptor file_;
+    std::size_t size_ = 0;
+    std::vector<TopicPosition> positions_;
+};
+
+}  // namespace bowline::tools

@@ -1,0 +1,275 @@
+// `bowline pub`: standard input into a topic.
+#include <algorithm>
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+
+#include <fmt/format.h>
+#include <nlohmann/json.hpp>
+#include <poll.h>
+#include <unistd.h>
+
+#include "bowline/topic.hpp"
+#include "os/standard_descriptors.hpp"
+#include "protocol/settings_text.hpp"
+#include "tools/command.hpp"
+#include "tools/nap.hpp"
+#include "tools/progress.hpp"
+#include "tools/session.hpp"
+#include "tools/standard_error.hpp"
+#include "tools/traffic/input_blocks.hpp"
+#include "tools/traffic/publication.hpp"
+#include "tools/traffic/topic_text.hpp"
+
+namespace bowline::tools {
+
+namespace {
+
+constexpr std::uint64_t kPubBlock = 16 * 1024;
+constexpr unsigned kPubMessagesPerTurn = 256;
+constexpr unsigned kKeyOptionsMax = 65'536;
+
+struct PubOptions {
+    CommonOptions common;
+    PublicationOptions publication;
+    bool lines = false;
+    bool keyed = false;
+    bool stay = false;
+    std::uint64_t size = 0;  ///< bytes per block; 0: default
+    double rate = 0;         ///< 0: as fast as it goes
+};
+
+/// Spaces messages evenly. Oversleeping is made up for, but a pause of the input does not earn a burst.
+class EvenPace {
+public:
+    using Seconds = std::chrono::duration<double>;
+
+    explicit EvenPace(double rate) : interval_(rate > 0 ? 1 / rate : 0) {}
+
+    /// Zero if the next message is due.
+    std::chrono::nanoseconds time_left() {
+        constexpr Seconds kCredit(0.01);
+        if (interval_ == Seconds::zero()) {
+            return {};
+        }
+        const Seconds now = std::chrono::steady_clock::now() - start_;
+        due_ = std::max(due_, now - kCredit);
+        return std::chrono::ceil<std::chrono::nanoseconds>(std::clamp<Seconds>(due_ - now, Seconds::zero(), kNapMax));
+    }
+    void count() { due_ += interval_; }
+
+private:
+    Seconds interval_;
+    Seconds due_{};
+    std::chrono::steady_clock::time_point start_ = std::chrono::steady_clock::now();
+};
+
+class InputPublisher {
+public:
+    InputPublisher(Publication& publication, const PubOptions& options)
+        : publication_(publication),
+          options_(options),
+          input_(STDIN_FILENO, options.lines ? InputBlocks::Cut::lines : InputBlocks::Cut::blocks, block_max(),
+                 too_long()),
+          pace_(options.rate) {}
+
+    /// Publishes all of the input, and returns the number of bytes.
+    Result<std::uint64_t> run() {
+        ProgressLine progress;
+        for (;;) {
+            Hindrance hindrance = Hindrance::none;
+            for (unsigned i = 0; i < kPubMessagesPerTurn && hindrance == Hindrance::none; ++i) {
+                hindrance = publish_one();
+            }
+            if (hindrance == Hindrance::end) {
+                return failure_.empty() ? Result<std::uint64_t>(bytes_) : system_error(failure_);
+            }
+            const Result<void> well = hindrance == Hindrance::input
+                                          ? publication_.turn(kNapMax, {STDIN_FILENO, POLLIN, 0})
+                                      : hindrance == Hindrance::held ? publication_.turn(kNapMax)
+                                      : hindrance == Hindrance::pace ? publication_.turn(pace_.time_left())
+                                                                     : publication_.turn();
+            if (!well) {
+                return well.error();
+            }
+            progress.update(bytes_);
+        }
+    }
+
+private:
+    enum class Hindrance : std::uint8_t { none, input, pace, held, end };
+
+    [[nodiscard]] std::size_t message_max() const {
+        const std::size_t most = publication_.publisher().message_max();
+        return options_.keyed ? std::min<std::size_t>(most, options_.publication.keyed_message_max) : most;
+    }
+    [[nodiscard]] std::size_t block_max() const {
+        const std::size_t size = options_.size == 0 ? kPubBlock : options_.size;
+        return options_.lines ? message_max() + 1 : std::min(size, message_max());
+    }
+    [[nodiscard]] std::string too_long() const {
+        return fmt::format(
+            "longer than the {} bytes that a message may have; raise {}", message_max(),
+            message_max() < publication_.publisher().message_max() ? "--keyed-message-max" : "--history");
+    }
+
+    Hindrance publish_one() {
+        if (!message_) {
+            const InputBlocks::State state = input_.next();
+            if (state != InputBlocks::State::ready) {
+                failure_ = input_.error();
+                return state == InputBlocks::State::waiting ? Hindrance::input : Hindrance::end;
+            }
+            const std::span<const std::byte> block = input_.block();
+            message_.emplace(static_cast<const char*>(static_cast<const void*>(block.data())), block.size());
+            message_->remove_suffix(options_.lines && message_->ends_with('\n') ? 1 : 0);
+        }
+        if (pace_.time_left().count() != 0) {
+            return Hindrance::pace;
+        }
+        Publisher& publisher = publication_.publisher();
+        const SendResult sent =
+            options_.keyed ? publisher.send_keyed(key_of_line(*message_), *message_) : publisher.send(*message_);
+        if (sent.status == SendStatus::back_pressured) {
+            return Hindrance::held;
+        }
+        if (!sent) {
+            failure_ = fmt::format("{} {} of standard input {}", options_.lines ? "line" : "block",
+                                   publisher.status().sent + 1, refusal(sent.status));
+            return Hindrance::end;
+        }
+        bytes_ += message_->size();
+        message_.reset();
+        pace_.count();
+        return Hindrance::none;
+    }
+
+    [[nodiscard]] std::string refusal(SendStatus status) const {
+        if (status == SendStatus::too_many_keys) {
+            return fmt::format("has a new key, and the topic has {} already; raise --keys-max",
+                               options_.publication.keys_max);
+        }
+        return status == SendStatus::too_large ? "is " + too_long() : fmt::format("was refused: {}", to_string(status));
+    }
+
+    Publication& publication_;
+    const PubOptions& options_;
+    InputBlocks input_;
+    EvenPace pace_;
+    std::optional<std::string_view> message_;  // read, and not yet accepted
+    std::uint64_t bytes_ = 0;
+    std::string failure_;
+};
+
+void print(Publication& publication, const PubOptions& options, std::uint64_t bytes, double seconds) {
+    const Publisher& publisher = publication.publisher();
+    if (options.common.json) {
+        const nlohmann::ordered_json json = {
+            {"topic", publisher.name()},
+            {"epoch", fmt::format("{:016x}", publisher.epoch())},
+            {"messages", publisher.status().sent},
+            {"bytes", bytes},
+            {"seconds", seconds},
+            {"subscribers", publication.joined()},
+            {"at_end", publication.complete()},
+        };
+        say("{}\n", json.dump());
+        return;
+    }
+    say("published {} in {} messages on '{}': {:.3f} s; {} of {} subscribers have reached the end\n",
+        human_bytes(static_cast<double>(bytes)), publisher.status().sent, publisher.name(), seconds,
+        publication.complete(), publication.joined());
+}
+
+/// For --stay, a signal is the usual end.
+Result<void> serve_until_stopped(Publication& publication) {
+    for (;;) {
+        if (Result<void> well = publication.turn(kNapMax); !well) {
+            return stop_requested() ? Result<void>() : well;
+        }
+    }
+}
+
+Result<void> publish_input(Publication& publication, const PubOptions& options) {
+    if (const std::size_t most = publication.publisher().message_max(); options.size > most) {
+        return usage_error(fmt::format("--size {}: must be at most {}, because --history is {}; raise that",
+                                       options.size, most, protocol::format_size(options.publication.history)));
+    }
+    if (Result<void> there = publication.await_subscribers(); !there) {
+        return there;
+    }
+    const auto start = std::chrono::steady_clock::now();
+    const Result<std::uint64_t> bytes = InputPublisher(publication, options).run();
+    const std::chrono::duration<double> taken = std::chrono::steady_clock::now() - start;
+    // What came before a bad line is still owed to the subscribers.
+    Result<void> finished = publication.finish();
+    if (!bytes) {
+        return bytes.error();
+    }
+    print(publication, options, *bytes, taken.count());
+    return finished && options.stay ? serve_until_stopped(publication) : finished;
+}
+
+Result<void> run(const PubOptions& options) {
+    if (os::was_closed(STDIN_FILENO)) {
+        return system_error("standard input is closed: redirect it from a file or a pipe");
+    }
+    Result<Session> session = start_publishing(options.common, options.publication);
+    if (!session) {
+        return session.error();
+    }
+    Result<Publication> publication = Publication::open(*session, options.publication, options.common.json);
+    if (!publication) {
+        return publication.error();
+    }
+    Result<void> done = publish_input(*publication, options);
+    publication->stop();
+    return done;
+}
+
+void bind(Command& command, PubOptions& options) {
+    PublicationOptions& publication = options.publication;
+    const auto from_1_to = [](std::uint64_t most) {
+        return [most](const std::string& text) {
+            const std::uint64_t size = protocol::parse_size(text).value_or(1);
+            return size >= 1 && size <= most ? "" : "must be 1 byte to " + protocol::format_size(most);
+        };
+    };
+    command.add_option("TOPIC", publication.topic, "a name with dots, such as md.xnas").required();
+    bind_common(command, options.common);
+    const Option lines = command.add_flag("--lines", options.lines, "one message per line, without its newline");
+    add_size(command, "--size", options.size, "maximum bytes per message")
+        .default_str("16KiB")
+        .excludes(lines)
+        .check(from_1_to(std::uint64_t{16} << 20U));
+    add_rate(command, "--rate", options.rate, "messages per second, at most");
+    bind_publication(command, publication);
+    const Option keyed =
+        command.add_flag("--keyed", options.keyed, "a line's first field is its key, for `sub --when-behind latest`")
+            .needs(lines);
+    command.add_option("--keys-max", publication.keys_max, "how many different keys there may be")
+        .type_name("N")
+        .capture_default_str()
+        .range(1U, kKeyOptionsMax)
+        .needs(keyed);
+    add_size(command, "--keyed-message-max", publication.keyed_message_max, "the longest line with a key")
+        .check(from_1_to(kKeyOptionsMax))
+        .needs(keyed);
+    command.add_flag("--stay", options.stay, "after the input has ended, serve late subscribers until a signal");
+    add_duration(command, "--timeout", publication.timeout, "time limit for the whole command; 0: none");
+    bind_json(command, options.common.json);
+    command.footer("Exits with 0 when the input has ended and those of --hold-for have everything.");
+}
+
+}  // namespace
+
+void add_pub(Command& root, Run& chosen) {
+    add_command<PubOptions>(root, chosen, "pub", "publish standard input as a topic, for any number of subscribers",
+                            bind, run);
+}
+
+}  // namespace bowline::tools

@@ -1,0 +1,38 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "bowline/engine.hpp"
+#include "bowline/topic.hpp"
+
+namespace bowline::tools {
+
+/// What `bowline sub` says on standard error, as text or JSON lines. The lines are held until flush(), so that none
+/// runs ahead of the output or of the saved position.
+///
+/// Thread: the engine's.
+class SubReport {
+public:
+    explicit SubReport(bool json) : json_(json) {}
+
+    /// `replaces`: an earlier log of this publisher and topic had been read.
+    void started(const Event& event, std::uint64_t first, bool replaces);
+    void gap(const Event& event, std::uint64_t first, std::uint64_t last);
+    void refused(const Event& event);
+    void publisher_down(const Event& event);
+    void summary(std::uint64_t messages, std::uint64_t bytes, const std::vector<TopicPosition>& positions);
+    void flush();
+
+    [[nodiscard]] std::uint64_t gaps() const { return gaps_; }
+    [[nodiscard]] std::uint64_t missed() const { return missed_; }
+
+private:
+    bool json_;
+    std::string lines_;
+    std::uint64_t gaps_ = 0;
+    std::uint64_t missed_ = 0;
+};
+
+}  // namespace bowline::tools
