@@ -13,11 +13,15 @@ local bowline = Proto("bowline", "Bowline")
 local types = {
     [1] = "HELLO", [2] = "HELLO_ACK", [3] = "HELLO_DONE", [4] = "DATA", [5] = "ACK",
     [6] = "NEED_FIRST", [7] = "CLOSE", [8] = "PROBE", [9] = "HEARTBEAT", [10] = "RESET",
+    [11] = "TOPIC_DATA", [12] = "TOPIC_ACK", [13] = "TOPIC_PROBE",
 }
 local HELLO, HELLO_ACK, HELLO_DONE, DATA, ACK, NEED_FIRST, CLOSE, PROBE, HEARTBEAT, RESET = 1, 2, 3, 4, 5, 6, 7, 8, 9, 10
+local TOPIC_DATA, TOPIC_ACK, TOPIC_PROBE = 11, 12, 13
 local frame_kinds = { [0] = "whole", [1] = "first", [2] = "middle", [3] = "last" }
 local WHOLE, FIRST_FRAGMENT, MIDDLE, LAST = 0, 1, 2, 3
 local close_reasons = { [1] = "idle", [2] = "orderly stop", [3] = "excluded" }
+local topic_kinds = { "hello", "offer", "start", "refuse", "records", "part", "ask", "open", "progress", "close" }
+local T_START, T_OPEN = 3, 8 -- a subscriber sends the kinds from T_OPEN on
 
 local F_ACK, F_FIRST, F_SACK, F_ECHO, F_DRAINED, F_BOUNDARY = 0x01, 0x02, 0x04, 0x08, 0x10, 0x20
 local F_UNHANDLED, F_HANDLED = 0x40, 0x80
@@ -34,10 +38,15 @@ local flags_of = {
     [PROBE] = F_ACK + F_ECHO + F_DRAINED + F_FIRST + F_UNHANDLED,
     [HEARTBEAT] = F_ACK + F_ECHO + F_DRAINED + F_FIRST + F_UNHANDLED + F_HANDLED,
     [RESET] = F_ECHO,
+    [TOPIC_DATA] = F_ACK + F_ECHO,
+    [TOPIC_ACK] = F_ACK + F_ECHO + F_SACK,
+    [TOPIC_PROBE] = F_ACK + F_ECHO,
 }
 
 local HEADER_BYTES, FIRST_BYTES, SACK_FIXED_BYTES, HELLO_FIXED_BYTES = 36, 16, 4, 98
 local MEMORY_FLAGS_KNOWN = 7
+local TOPIC_FRAME_BYTES, TOPICS_MAX, TOPIC_NAME_MAX, RECORD_BYTES_MAX = 24, 1024, 127, 0x1000000
+local RECORD_KEYED, RECORD_PRESENT = 0x80000000, 0x08000000
 
 -- §10. UNSEALED exists only in files: `bowline capture --key-log` has decrypted the packet.
 local AUTHENTICATED, SEALED, UNSEALED, KEY_MESSAGE = 0xBA, 0xBC, 0xBD, 0xBE
@@ -104,9 +113,35 @@ local f = {
     frame_data = ProtoField.bytes("bowline.frame.data", "Bytes"),
     frame_message = ProtoField.uint64("bowline.frame.message", "Message number", base.DEC),
 
+    topic = ProtoField.none("bowline.topic", "Topic frame"),
+    topic_kind = ProtoField.uint8("bowline.topic.kind", "Kind", base.DEC, topic_kinds),
+    topic_flags = ProtoField.uint8("bowline.topic.flags", "Flags", base.HEX),
+    topic_prompt = ProtoField.bool("bowline.topic.flags.prompt", "Progress is wanted promptly", 8, nil, 1),
+    topic_snapshot = ProtoField.bool("bowline.topic.flags.snapshot", "Begins with the newest of each key", 8, nil, 2),
+    topic_latest = ProtoField.bool("bowline.topic.flags.latest", "Wants the newest of each key when behind", 8, nil, 1),
+    topic_shared = ProtoField.bool("bowline.topic.flags.shared", "Reads the log in shared memory", 8, nil, 2),
+    topic_id = ProtoField.uint16("bowline.topic.id", "Publisher's number for the topic", base.DEC),
+    topic_length = ProtoField.uint32("bowline.topic.length", "Length", base.DEC),
+    topic_name = ProtoField.string("bowline.topic.name", "Name"),
+    topic_epoch = ProtoField.uint64("bowline.topic.epoch", "Epoch", base.HEX),
+    topic_age = ProtoField.uint64("bowline.topic.age_ns", "Age (ns)", base.DEC),
+    topic_serial = ProtoField.uint64("bowline.topic.serial", "Serial of the opening", base.DEC),
+    topic_from = ProtoField.uint64("bowline.topic.from", "From", base.DEC),
+    topic_first = ProtoField.uint64("bowline.topic.first", "First message", base.DEC),
+    topic_handled = ProtoField.uint64("bowline.topic.handled", "Last message that the application has had", base.DEC),
+    topic_message = ProtoField.uint64("bowline.topic.message", "Message number", base.DEC),
+    topic_key = ProtoField.uint64("bowline.topic.key", "Key", base.DEC),
+    topic_data = ProtoField.bytes("bowline.topic.data", "Bytes"),
+    record = ProtoField.none("bowline.topic.record", "Record"),
+    record_length = ProtoField.uint32("bowline.topic.record.length", "Length", base.DEC, nil, RECORD_PRESENT - 1),
+    part_offset = ProtoField.uint32("bowline.topic.part.offset", "Offset in the record", base.DEC),
+    part_total = ProtoField.uint32("bowline.topic.part.total", "Size of the whole record", base.DEC),
+    part_data = ProtoField.bytes("bowline.topic.part.data", "Bytes of the record"),
+
     features = ProtoField.uint32("bowline.hello.features", "Features", base.HEX),
     feature_ack_delay = ProtoField.bool("bowline.hello.features.ack_delay", "Accepts ack delay", 32, nil, 1),
     feature_handled = ProtoField.bool("bowline.hello.features.handled", "Tells what is handled", 32, nil, 2),
+    feature_topics = ProtoField.bool("bowline.hello.features.topics", "Accepts topics", 32, nil, 4),
     hello_reserved = ProtoField.uint32("bowline.hello.reserved", "Reserved", base.HEX),
     incarnation = ProtoField.uint64("bowline.hello.incarnation", "Incarnation", base.HEX),
     nonce = ProtoField.uint64("bowline.nonce", "Nonce", base.HEX),
@@ -175,6 +210,8 @@ local e = {
         expert.severity.NOTE),
     need_first = ProtoExpert.new("bowline.need_first", "No window for this connection: asks for its first seqno",
         expert.group.SEQUENCE, expert.severity.NOTE),
+    no_topics = ProtoExpert.new("bowline.no_topics", "The sender uses no topics", expert.group.SEQUENCE,
+        expert.severity.CHAT),
     close = ProtoExpert.new("bowline.close", "Close", expert.group.SEQUENCE, expert.severity.CHAT),
     reset = ProtoExpert.new("bowline.reset", "Unknown tag: the association is not known here", expert.group.SEQUENCE,
         expert.severity.WARN),
@@ -208,7 +245,7 @@ local function direction_of(from, from_port, to, to_port)
     local key = tostring(from) .. ":" .. from_port .. " > " .. tostring(to) .. ":" .. to_port
     local direction = directions[key]
     if not direction then
-        direction = { tag = nil, old_tags = {}, connection = nil }
+        direction = { tag = nil, old_tags = {}, connection = nil, topics = nil }
         directions[key] = direction
     end
     return direction
@@ -274,19 +311,7 @@ local function on_data(connection, packet, number, found)
     end
 end
 
-local function on_ack(reverse, packet, found)
-    local connection = reverse.connection
-    if not connection then
-        return
-    end
-    if packet.ack_conn_id ~= connection.id then
-        if distance(packet.ack_conn_id, connection.id) < 0 then
-            found.stale_ack = string.format("Stale ack: of connection %d, but %d is open", packet.ack_conn_id, connection.id)
-        else
-            found.ack_of_unseen = true
-        end
-        return
-    end
+local function on_cum_ack(connection, packet, found)
     if connection.nxt and distance(packet.cum_ack, connection.nxt) > 0 then
         found.ack_of_unseen = true
     elseif connection.una and distance(packet.cum_ack, connection.una) < 0 then
@@ -297,6 +322,52 @@ local function on_ack(reverse, packet, found)
         connection.nxt = packet.cum_ack
     end
     acknowledge(connection, packet.cum_ack)
+end
+
+local function on_ack(reverse, packet, found)
+    local connection = reverse.connection
+    if not connection then
+        return
+    elseif packet.ack_conn_id == connection.id then
+        on_cum_ack(connection, packet, found)
+    elseif distance(packet.ack_conn_id, connection.id) < 0 then
+        found.stale_ack = string.format("Stale ack: of connection %d, but %d is open", packet.ack_conn_id, connection.id)
+    else
+        found.ack_of_unseen = true
+    end
+end
+
+-- The stream of topics has its own seqnos and no conn-ids: it lasts as long as the association.
+local function analyse_topics(direction, reverse, packet, number, found)
+    if not packet.has_ack then
+        return
+    end
+    if not direction.topics then
+        direction.topics = new_connection(0)
+        direction.topics.names = {} -- by number, as this side has offered them
+    end
+    local stream, back = direction.topics, reverse.topics
+    -- The other direction may not have shown its new tag yet.
+    if back and (back.acked_by or packet.tag) == packet.tag then
+        back.acked_by = packet.tag
+        on_cum_ack(back, packet, found)
+    else
+        back = nil
+    end
+    if packet.type ~= TOPIC_DATA then
+        stream.nxt = stream.nxt or packet.seqno
+        return
+    end
+    on_data(stream, packet, number, found)
+    found.topic_names = {}
+    for i, frame in ipairs(packet.topic_frames) do
+        if frame.name then
+            stream.names[frame.id] = frame.name
+        elseif frame.is_about_topic then
+            local publisher = frame.kind < T_OPEN and stream or back
+            found.topic_names[i] = publisher and publisher.names[frame.id]
+        end
+    end
 end
 
 -- Updates the state of both directions from a well-formed packet.
@@ -318,6 +389,11 @@ local function analyse(packet, pinfo)
         found.association = true
         direction.tag = packet.tag
         direction.connection = nil
+        direction.topics = nil
+    end
+    if packet.type >= TOPIC_DATA then
+        analyse_topics(direction, reverse, packet, pinfo.number, found)
+        return found
     end
     if packet.type ~= NEED_FIRST and packet.type ~= CLOSE and packet.conn_id ~= 0 then
         local connection = direction.connection
@@ -346,7 +422,7 @@ end
 
 -- — dissection —
 
--- Marks the packet as malformed, with the error kind from §1.3 and a reason. Dissection ends here.
+-- Marks the packet as malformed, with the error kind from §1.3 and a reason.
 local function malformed(tree, range, kind, why)
     tree:add(f.malformed_kind, range, kind):set_generated()
     tree:add_proto_expert_info(e.malformed, string.format("Malformed (%s): %s", kind, why))
@@ -413,7 +489,7 @@ local function header_fault(tvb, packet)
             return "bad_flags", types[packet.type] .. " does not carry this flag"
         end
     end
-    if packet.ack_delay ~= 0 and not (packet.type == ACK and flag(packet.flags, F_ECHO)) then
+    if packet.ack_delay ~= 0 and not ((packet.type == ACK or packet.type == TOPIC_ACK) and flag(packet.flags, F_ECHO)) then
         return "reserved_set", "an ack_delay, which only an ACK with ECHO has"
     end
 end
@@ -521,6 +597,7 @@ local function add_hello(tvb, tree, at, packet)
     local features = tree:add_le(f.features, tvb(at, 4))
     features:add_le(f.feature_ack_delay, tvb(at, 4))
     features:add_le(f.feature_handled, tvb(at, 4))
+    features:add_le(f.feature_topics, tvb(at, 4))
     tree:add_le(f.hello_reserved, tvb(at + 4, 4))
     tree:add_le(f.incarnation, tvb(at + 8, 8))
     tree:add_le(f.nonce, tvb(at + 16, 8))
@@ -624,13 +701,181 @@ local function add_frames(tvb, tree, at, packet)
     packet.summary = string.format(" %d frame%s, %d bytes", #packet.frames, #packet.frames == 1 and "" or "s", size - start)
 end
 
-local body_bytes = { [HELLO_DONE] = 16, [ACK] = 0, [NEED_FIRST] = 8, [CLOSE] = 20, [PROBE] = 0, [HEARTBEAT] = 0, [RESET] = 0 }
+-- Message numbers lie below 2^63.
+local function is_beyond_numbers(range)
+    return range(7, 1):uint() >= 0x80
+end
+
+local function add_records(item, frame)
+    local tvb, at, stop = frame.tvb, frame.at, frame.at + frame.length
+    item:add_le(f.topic_first, frame.a)
+    if is_beyond_numbers(frame.a) then
+        return "a message number of 2^63 or more"
+    end
+    local first, count = frame.a:le_uint64(), 0
+    while at < stop do
+        if stop - at < 4 then
+            return "a record is cut off"
+        end
+        local word = tvb(at, 4):le_uint()
+        local length = word % RECORD_PRESENT
+        local is_keyed = word - length == RECORD_KEYED + RECORD_PRESENT
+        if not is_keyed and word - length ~= RECORD_PRESENT then
+            return "a word that begins no record"
+        end
+        local header = is_keyed and 12 or 4
+        local size = 4 * math.ceil((header + length) / 4)
+        if size > stop - at then
+            return "a record is longer than its frame"
+        end
+        local record = item:add(f.record, tvb(at, size))
+        record:append_text(string.format(" %s: %d bytes", tostring(first + count), length))
+        record:add(f.topic_message, tvb(at, 4), first + count):set_generated()
+        record:add_le(f.record_length, tvb(at, 4))
+        if is_keyed then
+            record:add_le(f.topic_key, tvb(at + 4, 8))
+        end
+        if length > 0 then
+            record:add(f.topic_data, tvb(at + header, length))
+        end
+        at, count = at + size, count + 1
+    end
+    frame.detail = count == 0 and "next=" .. tostring(first) or
+        tostring(first) .. (count > 1 and "-" .. tostring(first + (count - 1)) or "")
+end
+
+local function add_part(item, frame)
+    local offset, total = frame.b(0, 4):le_uint(), frame.b(4, 4):le_uint()
+    item:add_le(f.topic_message, frame.a)
+    item:add_le(f.part_offset, frame.b(0, 4))
+    item:add_le(f.part_total, frame.b(4, 4))
+    if frame.length > 0 then
+        item:add(f.part_data, frame.tvb(frame.at, frame.length))
+    end
+    if is_beyond_numbers(frame.a) then
+        return "a message number of 2^63 or more"
+    elseif total > RECORD_BYTES_MAX then
+        return "a record of more than 16 MiB"
+    elseif offset + frame.length > total then
+        return "a part that ends beyond its record"
+    end
+    frame.detail = string.format("%s at %d of %d", tostring(frame.a:le_uint64()), offset, total)
+end
+
+local function add_offer(item, frame)
+    item:add_le(f.topic_epoch, frame.a)
+    item:add_le(f.topic_age, frame.b)
+    local name = frame.length > 0 and frame.tvb:raw(frame.at, frame.length) or ""
+    if #name > TOPIC_NAME_MAX or name:find("[^!-~]") or name:find("[*>]") or ("." .. name .. "."):find("..", 1, true) then
+        return "a name is 1 to 127 printable characters without space, * and >, and no part of it is empty"
+    end
+    item:add(f.topic_name, frame.tvb(frame.at, frame.length))
+    frame.name = name
+end
+
+local function add_start(item, frame)
+    local first = frame.b:le_uint64()
+    item:add_le(f.topic_serial, frame.a)
+    item:add_le(f.topic_first, frame.b)
+    if first == UInt64(0) or is_beyond_numbers(frame.b) then
+        return "a first message that is 0, or 2^63 or more"
+    end
+    frame.detail = "at " .. tostring(first)
+end
+
+local function add_open(item, frame)
+    local from = frame.b:le_uint64()
+    local word = from == UInt64(0) and "now" or from == UInt64.max() and "first"
+    item:add_le(f.topic_serial, frame.a)
+    item:add_le(f.topic_from, frame.b):append_text(word and " (" .. word .. ")" or "")
+    frame.detail = "from " .. (word or tostring(from))
+end
+
+local function add_progress(item, frame)
+    item:add_le(f.topic_serial, frame.a)
+    item:add_le(f.topic_handled, frame.b)
+    frame.detail = "handled=" .. tostring(frame.b:le_uint64())
+end
+
+-- For each kind of frame that is about a topic. Each returns what is wrong, or nil.
+local topic_bodies = {
+    offer = add_offer, start = add_start, records = add_records, part = add_part,
+    open = add_open, progress = add_progress, close = add_progress,
+    refuse = function(item, frame) item:add_le(f.topic_serial, frame.a) end,
+    ask = function() end,
+}
+local topic_flags = { [T_START] = { f.topic_prompt, f.topic_snapshot }, [T_OPEN] = { f.topic_latest, f.topic_shared } }
+
+-- Dissects the frames of a TOPIC_DATA packet, and returns what is wrong with the first bad one, or nil. As at a
+-- receiver, those after it count if its length can be trusted, and unknown kinds are passed over.
+local function add_topic_frames(tvb, tree, at, packet)
+    local size, fault = tvb:len(), nil
+    packet.topic_frames = {}
+    while at < size do
+        if size - at < TOPIC_FRAME_BYTES then
+            return fault or "a frame is cut off"
+        end
+        local frame = { tvb = tvb, at = at + TOPIC_FRAME_BYTES, kind = tvb(at, 1):uint(), id = tvb(at + 2, 2):le_uint(),
+            length = tvb(at + 4, 4):le_uint(), a = tvb(at + 8, 8), b = tvb(at + 16, 8), id_range = tvb(at + 2, 2) }
+        if frame.length > size - frame.at then
+            return fault or "a frame is longer than the packet"
+        elseif frame.id >= TOPICS_MAX then
+            return fault or "a topic's number is " .. TOPICS_MAX .. " or more"
+        end
+        frame.item = tree:add(f.topic, tvb(at, TOPIC_FRAME_BYTES + frame.length))
+        frame.item:add(f.topic_kind, tvb(at, 1))
+        local flags = frame.item:add(f.topic_flags, tvb(at + 1, 1))
+        for _, field in ipairs(topic_flags[frame.kind] or {}) do
+            flags:add(field, tvb(at + 1, 1))
+        end
+        local add_body = topic_bodies[topic_kinds[frame.kind]]
+        frame.is_about_topic = add_body ~= nil
+        if add_body then
+            frame.item:add_le(f.topic_id, frame.id_range)
+        end
+        frame.item:add_le(f.topic_length, tvb(at + 4, 4))
+        local why = add_body and add_body(frame.item, frame)
+        fault = fault or why
+        packet.topic_frames[#packet.topic_frames + 1] = frame
+        at = frame.at + frame.length
+    end
+    return fault
+end
+
+-- Gives each frame the name of its topic, if the capture has the offer. Returns a summary of the first few.
+local function name_topic_frames(frames, names)
+    local shown_max, texts = 4, {}
+    for i, frame in ipairs(frames) do
+        local text = topic_kinds[frame.kind] or "kind " .. frame.kind
+        if names[i] then
+            frame.item:add(f.topic_name, frame.id_range, names[i]):set_generated()
+        end
+        if frame.is_about_topic then
+            text = text .. " " .. (frame.name or names[i] or "#" .. frame.id) .. (frame.detail and " " .. frame.detail or "")
+        end
+        frame.item:append_text(": " .. text)
+        texts[math.min(i, shown_max + 1)] = i <= shown_max and text or i - shown_max .. " more"
+    end
+    return #texts > 0 and " " .. table.concat(texts, ", ") or ""
+end
+
+local body_bytes = {
+    [HELLO_DONE] = 16, [ACK] = 0, [NEED_FIRST] = 8, [CLOSE] = 20, [PROBE] = 0, [HEARTBEAT] = 0, [RESET] = 0,
+    [TOPIC_ACK] = 0, [TOPIC_PROBE] = 0,
+}
 
 local function add_content(tvb, tree, at, packet)
     if packet.type == HELLO or packet.type == HELLO_ACK then
         return add_hello(tvb, tree, at, packet)
     elseif packet.type == DATA then
         return add_frames(tvb, tree, at, packet)
+    elseif packet.type == TOPIC_DATA then
+        if tvb:len() - at < TOPIC_FRAME_BYTES then
+            return "bad_body", "TOPIC_DATA without a frame"
+        end
+        -- A receiver acknowledges the packet before it reads the frames, so a bad one does not end the analysis.
+        packet.topic_fault = add_topic_frames(tvb, tree, at, packet)
+        return
     end
     if tvb:len() - at ~= body_bytes[packet.type] then
         return "bad_body", string.format("%d bytes behind the header, not %d", tvb:len() - at, body_bytes[packet.type])
@@ -703,15 +948,23 @@ local function show(found, packet, tvb, tree)
         tree:add_proto_expert_info(e.close, "Close: " .. packet.close_reason)
     elseif packet.type == RESET then
         tree:add_proto_expert_info(e.reset)
+    elseif packet.type >= TOPIC_DATA and not packet.has_ack then
+        tree:add_proto_expert_info(e.no_topics)
+    end
+    if packet.topic_fault then
+        malformed(tree, tvb(), "bad_topic_frame", packet.topic_fault)
     end
 end
 
 local function info_text(packet)
     local text = types[packet.type]
-    if packet.type > HELLO_DONE and packet.type ~= RESET then
+    if packet.type >= TOPIC_DATA then
+        text = text .. (packet.has_ack and
+            string.format(" seq=%d ack=%d win=%d", packet.seqno, packet.cum_ack, packet.window) or " no topics")
+    elseif packet.type > HELLO_DONE and packet.type ~= RESET then
         text = text .. string.format(" conn=%d seq=%d", packet.conn_id, packet.seqno)
     end
-    if packet.has_ack then
+    if packet.has_ack and packet.type < TOPIC_DATA then
         text = text .. string.format(" ack=%d/%d win=%d", packet.ack_conn_id, packet.cum_ack, packet.window)
     end
     return text .. (packet.summary or "") .. (packet.sack_held and string.format(" sack=%d", packet.sack_held) or "") ..
@@ -825,10 +1078,15 @@ function bowline.dissector(tvb, pinfo, root)
     if not pinfo.visited then
         findings[pinfo.number] = analyse(packet, pinfo)
     end
+    local found = findings[pinfo.number] or {}
+    if packet.topic_frames then
+        packet.summary = name_topic_frames(packet.topic_frames, found.topic_names or {}) ..
+            (packet.topic_fault and " (malformed)" or "")
+    end
     local text = info_text(packet) .. (protection and " (" .. protection .. ")" or "")
     pinfo.cols.info = text
     tree:append_text(", " .. text)
-    show(findings[pinfo.number] or {}, packet, tvb, tree)
+    show(found, packet, tvb, tree)
     return size
 end
 

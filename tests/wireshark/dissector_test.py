@@ -82,9 +82,31 @@ class DissectorTest(unittest.TestCase):
         self.assertEqual(self.one(10, "bowline.flags.unhandled", "bowline.flags.handled", "bowline.handled"),
                          ["1", "1", "77"])
 
+    def test_the_frames_and_records_of_topics(self):
+        names = ("name", "epoch", "age_ns", "serial", "from", "flags.latest", "flags.shared", "first", "flags.snapshot",
+                 "message", "key", "record.length", "data", "part.offset", "part.total", "handled")
+        text = fields(self.capture, ["bowline.topic." + name for name in names], "-2",
+                      "-Y", "frame.number in {82,83,84,86,91}")
+        shown = [{name: value for name, value in zip(names, line.split("|")) if value} for line in text.splitlines()]
+        name, first = 'md.{"%s"}', 2**53 + 1
+        self.assertEqual(shown, [
+            {"name": name, "epoch": "0x00000000000000e1", "age_ns": "500"},
+            {"name": name, "serial": "9,10", "from": f"{2**64 - 1},0", "flags.latest": "1,0", "flags.shared": "0,1"},
+            {"name": f"{name},{name}", "serial": "9,10", "first": f"{first},{first}", "flags.snapshot": "1",
+             "message": f"{first},{first + 1},{first + 2}", "key": "77", "record.length": "3,0,5",
+             "data": f"{b'one'.hex()},{b'three'.hex()}"},
+            {"name": name, "message": str(first + 3), "part.offset": "8", "part.total": "16"},
+            {"name": f"{name},{name}", "serial": "9,9", "handled": "5,6"}])
+
     def test_a_greeting(self):
         self.assertEqual(self.one(2, "bowline.hello.from", "bowline.hello.to", "bowline.hello.incarnation"),
                          ["alpha", "b2", "0x1817161514131211"])
+
+    def test_a_greeting_that_accepts_topics(self):
+        with open(self.capture, "wb") as out:
+            out.write(packets.golden_capture().replace(packets.hexed("01020304 00000000 11"),
+                                                       packets.hexed("04000000 00000000 11"), 1))
+        self.assertEqual(fields(self.capture, ("bowline.hello.features.topics",), "-Y", "frame.number in {2,3}"), "1\n0\n")
 
     def test_the_handshake_of_two_fresh_nodes(self):
         capture = os.path.join(HERE, "fresh_nodes.pcap")  # two `bowline node` processes, captured on a bridge
@@ -95,8 +117,8 @@ class DissectorTest(unittest.TestCase):
         def shown(display_filter):
             return fields(self.capture, ("frame.number",), "-2", "-Y", display_filter).split()
         self.assertEqual(shown("bowline.rotation"), ["69"])
-        self.assertEqual(shown("bowline.gap"), ["59"])
-        self.assertEqual(shown("bowline.stale_ack"), ["65", "70"])
+        self.assertEqual(shown("bowline.gap"), ["59", "86"])
+        self.assertEqual(shown("bowline.stale_ack"), ["65", "70", "92"])
 
     def test_other_ports(self):
         self.assertEqual(tshark(self.capture, "-o", "bowline.ports:9000-9001", "-Y", "bowline"), "")

@@ -1,5 +1,6 @@
 """The packets of tests/wireshark/golden.pcap: first the golden bytes of tests/protocol/wire and malformed packets, then a
-conversation in which a packet is lost, retransmitted and acknowledged late, and a connection is rotated.
+conversation in which a packet is lost, retransmitted and acknowledged late, and a connection is rotated; then a
+conversation about topics, and malformed packets of that stream.
 
     packets.py FILE     writes the capture
 """
@@ -8,6 +9,8 @@ import struct
 import sys
 
 HELLO, HELLO_ACK, HELLO_DONE, DATA, ACK, NEED_FIRST, CLOSE, PROBE, HEARTBEAT, RESET = range(1, 11)
+TOPIC_DATA, TOPIC_ACK, TOPIC_PROBE = range(11, 14)
+T_HELLO, T_OFFER, T_START, T_REFUSE, T_RECORDS, T_PART, T_ASK, T_OPEN, T_PROGRESS, T_CLOSE = range(1, 11)
 F_ACK, F_FIRST, F_SACK, F_ECHO, F_DRAINED, F_BOUNDARY = 0x01, 0x02, 0x04, 0x08, 0x10, 0x20
 
 # As in tests/protocol/wire/header_test.cpp, frame_test.cpp and control_body_test.cpp.
@@ -51,6 +54,16 @@ def last(data):
     return struct.pack("<H", 3 << 14 | len(data)) + data
 
 
+def topic_frame(kind, topic=0, a=0, b=0, content=b"", flags=0):
+    return struct.pack("<BBHIQQ", kind, flags, topic, len(content), a, b) + content
+
+
+def record(message, key=None):
+    start = struct.pack("<I", 1 << 27 | len(message)) if key is None else \
+        struct.pack("<IQ", 1 << 31 | 1 << 27 | len(message), key)
+    return start + message + bytes(-len(message) % 4)
+
+
 def hexed(text):
     return bytes.fromhex(text)
 
@@ -80,7 +93,7 @@ def every_fault():
     yield good[:35]
     yield b"\xC1" + good[1:] + whole(b"abc")
     yield b"\xB2" + good[1:] + whole(b"abc")
-    yield header(11) + whole(b"abc")
+    yield header(14) + whole(b"abc")
     yield header(0) + whole(b"abc")
     yield header(PROBE, 0x80)
     yield header(HELLO, F_ACK) + bytes(100)
@@ -155,6 +168,60 @@ def conversation():
     yield False, header(RESET, 0, tag=0xB0B, conn=0, seqno=0)
 
 
+def topic_conversation():
+    """True marks packets from the publisher. The subscriber has a topic of the same number."""
+    def packet(forth, seqno, cum_ack, *content, kind=TOPIC_DATA, flags=F_ACK, again=0, **more):
+        return forth, header(kind, flags, tag=(0xB0B if forth else 0xA0A) + again, conn=0, seqno=seqno, cum_ack=cum_ack,
+                             window=128, **more) + b"".join(content)
+
+    long = record(b"0123456789")
+    yield packet(True, 1, 1, topic_frame(T_HELLO))
+    yield packet(False, 0, 0, kind=TOPIC_ACK, flags=0)
+    yield packet(False, 1, 1, topic_frame(T_HELLO), topic_frame(T_OFFER, 3, 1, 0, b"orders"))
+    yield packet(True, 1, 2, topic_frame(T_HELLO))
+    yield packet(True, 2, 2, topic_frame(T_OFFER, 3, 0xE1, 500, b'md.{"%s"}'))
+    yield packet(False, 2, 3, topic_frame(T_OPEN, 3, 9, 2**64 - 1, flags=1), topic_frame(T_OPEN, 4, 10, 0, flags=2))
+    yield packet(True, 3, 3, topic_frame(T_START, 3, 9, 2**53 + 1, flags=2), topic_frame(T_REFUSE, 4, 10),
+                 topic_frame(T_RECORDS, 3, 2**53 + 1, 0, record(b"one") + record(b"") + record(b"three", key=77)))
+    yield True, header(DATA, F_BOUNDARY, tag=0xB0B, seqno=3) + whole(b"the other stream")
+    yield packet(True, 5, 3, topic_frame(T_PART, 3, 2**53 + 4, len(long) << 32 | 8, long[8:]))
+    yield packet(False, 3, 4, sack(1), kind=TOPIC_ACK, flags=F_ACK | F_SACK | F_ECHO, ack_delay=3)
+    yield packet(True, 4, 3, topic_frame(T_PART, 3, 2**53 + 4, len(long) << 32, long[:8]))
+    yield packet(True, 6, 3, topic_frame(T_RECORDS, 3, 2**53 + 9), topic_frame(99, content=b"later"),
+                 *[topic_frame(T_ASK, 3)] * 4)
+    yield packet(True, 7, 3, kind=TOPIC_PROBE)
+    yield packet(False, 3, 7, topic_frame(T_PROGRESS, 3, 9, 5), topic_frame(T_CLOSE, 3, 9, 6))
+    yield packet(False, 4, 4, kind=TOPIC_ACK)                      # stale
+    yield packet(True, 1, 1, topic_frame(T_HELLO), again=1)        # a new association has a new stream
+    yield packet(False, 1, 2, topic_frame(T_OPEN, 3, 9, 7), again=1)
+
+
+def topic_faults():
+    yield header(TOPIC_DATA, F_ACK | F_BOUNDARY) + topic_frame(T_HELLO)
+    yield header(TOPIC_PROBE, F_ACK | F_ECHO, ack_delay=1)
+    yield header(TOPIC_ACK, F_ACK) + b"x"
+    yield header(TOPIC_DATA, F_ACK) + bytes(23)
+    names = (b"", b"a b", b"a\0b", b"a\xff", b"md.*", b"md.>", b".a", b"a.", b"a..b", b"a" * 128)
+    contents = (
+        topic_frame(T_HELLO) + b"\1",
+        topic_frame(T_RECORDS, 0, 1, 0, record(b"one"))[:-1],
+        topic_frame(T_ASK, 1024),
+        *(topic_frame(T_OFFER, 0, 1, 0, name) for name in names),
+        topic_frame(T_START, 0, 1, 0),
+        topic_frame(T_START, 0, 1, 2**63),
+        topic_frame(T_RECORDS, 0, 2**63),
+        topic_frame(T_RECORDS, 0, 1, 0, record(b"one") + b"\1") + topic_frame(T_ASK),
+        topic_frame(T_RECORDS, 0, 1, 0, bytes(4)),
+        topic_frame(T_RECORDS, 0, 1, 0, struct.pack("<I", 3 << 27)),
+        topic_frame(T_RECORDS, 0, 1, 0, record(b"one")[:-1]),
+        topic_frame(T_RECORDS, 0, 1, 0, record(b"", key=1)[:8]),
+        topic_frame(T_PART, 0, 2**63, 8 << 32, b"1234"),
+        topic_frame(T_PART, 0, 1, (2**24 + 1) << 32, b"1234"),
+        topic_frame(T_PART, 0, 1, 8 << 32 | 5, b"1234"))
+    for seqno, content in enumerate(contents, 1):
+        yield header(TOPIC_DATA, F_ACK, conn=0, seqno=seqno, cum_ack=1, window=128) + content
+
+
 def ones_complement(data):
     data += b"\0" * (len(data) % 2)
     total = sum(struct.unpack(f">{len(data) // 2}H", data))
@@ -198,6 +265,10 @@ def frames():
     yield (ethernet(7, 8, whole_packet), 50)  # truncated inside the header
     for forth, payload in conversation():
         yield (ethernet(1, 2, payload) if forth else ethernet(2, 1, payload),)
+    for forth, payload in topic_conversation():
+        yield (ethernet(9, 10, payload) if forth else ethernet(10, 9, payload),)
+    for payload in topic_faults():
+        yield (ethernet(11, 12, payload),)
 
 
 def golden_capture():
