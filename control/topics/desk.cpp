@@ -295,8 +295,8 @@ Desk::Figures Desk::figures() const {
     }
     for (const Feed& feed : subscribing_.feeds()) {
         if (feed.subscription != 0) {
-            figures.read.push_back(
-                {feed.name, feed.peer, feed.epoch, feed.handled, feed.missed, feed.state, feed.shared.has_value()});
+            figures.read.push_back({feed.name, feed.peer, feed.epoch, feed.handled, feed.missed, feed.state,
+                                    feed.shared.has_value(), feed.peer == post_.self() || callers_[feed.peer].is_up});
         }
     }
     return figures;

@@ -40,6 +40,7 @@ public:
             std::uint64_t epoch, handled, missed;
             Feed::State state;
             bool shares_log;
+            bool is_up;  ///< its publisher
         };
         std::vector<Published> published;
         std::vector<std::string> patterns;
@@ -81,6 +82,8 @@ public:
     /// Of the log that an item with that label is from.
     [[nodiscard]] std::uint64_t epoch_of(Label label) const { return subscribing_.feeds()[label - 1].epoch; }
     [[nodiscard]] Figures figures() const;
+    /// As in those, without the lock. Any thread.
+    [[nodiscard]] std::uint64_t malformed() const { return malformed_; }
 
 private:
     struct Caller {

@@ -237,9 +237,10 @@ Result<void> Start::make_observers() {
     }
     runtime_.reporter = std::make_unique<Reporter>(Reporter{
         config_, state_.roster, state_.peers, state_.clock, *state_.records, runtime_.transport(), *runtime_.controller,
-        *state_.control, *runtime_.workers, runtime_.host.get(), runtime_.discovery.get()});
+        *state_.control, *runtime_.workers, state_.topics, runtime_.host.get(), runtime_.discovery.get()});
     runtime_.crash_dump = std::make_unique<CrashDump>(*state_.records);
-    state_.admin = std::make_unique<Admin>(config_, state_.roster, *state_.control, *state_.records, state_.capture);
+    state_.admin = std::make_unique<Admin>(config_, state_.roster, *state_.control, *state_.records, state_.capture,
+                                           state_.topics);
     if (config_.telemetry == Config::Telemetry::on) {
         runtime_.telemetry = serve_telemetry(telemetry_commands(*state_.admin));
     }

@@ -14,6 +14,7 @@
 #include "engine/members/roster.hpp"
 #include "engine/observe/capture_switch.hpp"
 #include "engine/observe/report.hpp"
+#include "engine/observe/topics_report.hpp"
 #include "engine/threads/control_inbox.hpp"
 #include "engine/threads/control_thread.hpp"
 
@@ -31,8 +32,8 @@ public:
 
     /// All arguments must outlive this object.
     Admin(const Config& config, const Roster& roster, ControlThread& control, const Records& records,
-          CaptureSwitch& capture)
-        : config_(config), roster_(roster), control_(control), records_(records), capture_(capture) {}
+          CaptureSwitch& capture, const TopicsSlot& topics)
+        : config_(config), roster_(roster), control_(control), records_(records), capture_(capture), topics_(topics) {}
 
     /// Peers and view, without worker statistics. Works even if the application does not poll.
     Result<Report> view();
@@ -41,6 +42,9 @@ public:
     /// Returns the counters since the last reset. With `reset`, later calls count from now. The engine's own counters
     /// are never modified.
     Result<std::vector<Counter>> counters(bool reset);
+
+    /// Answered at once, on the caller's thread.
+    [[nodiscard]] TopicsReport topics() const { return report_topics(topics_, roster_, config_.name); }
 
     /// The workers' events and timings. Available immediately, even if a worker is stuck.
     [[nodiscard]] const Records& records() const { return records_; }
@@ -70,6 +74,7 @@ private:
     ControlThread& control_;
     const Records& records_;
     CaptureSwitch& capture_;
+    const TopicsSlot& topics_;
     std::mutex mutex_;                              ///< guards the members below
     std::map<std::string, std::uint64_t> counted_;  ///< values at the last reset
 };

@@ -74,6 +74,14 @@ constexpr Meaning kStreams[] = {
     {"peer_stalls", "Times a peer with messages outstanding acknowledged none for a second."},
 };
 
+constexpr Meaning kTopics[] = {
+    {"topic_tx_packets", "Packets sent on the streams of topics, acks and retransmissions included."},
+    {"topic_tx_bytes", "Bytes of those packets, from Bowline's header on."},
+    {"topic_rx_packets", "Packets received on the streams of topics."},
+    {"topic_retransmits", "Packets of those streams that were sent again."},
+    {"topic_malformed", "Packets of those streams with a frame that is cut off or has impossible values."},
+};
+
 constexpr Meaning kControl[] = {
     {"control_arp_requests_sent", "ARP requests and neighbour solicitations sent."},
     {"control_arp_replies_sent", "ARP replies and solicited neighbour advertisements sent."},
@@ -222,6 +230,7 @@ struct Section {
 constexpr Section kSections[] = {
     {"Worker", kWorker},
     {"Streams, summed over all peers", kStreams},
+    {"Topics", kTopics},
     {"Control thread", kControl},
     {"Refused handshake packets", kHandshakes},
     {"Frames dropped below the protocol", kStrays, true},

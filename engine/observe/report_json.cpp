@@ -113,6 +113,29 @@ Json receive_of(const ConnectionSnapshot::Receive& receive, Stall stall) {
             {"no_window", receive.counters.no_window}};
 }
 
+std::string epoch_text(std::uint64_t epoch) { return fmt::format("{:016x}", epoch); }
+
+Json published_of(const TopicsReport::Published& topic) {
+    Json subscribers = Json::array();
+    for (const TopicsReport::Subscriber& subscriber : topic.subscribers) {
+        subscribers.push_back({{"peer", subscriber.peer},
+                               {"up", subscriber.up},
+                               {"handled", subscriber.handled},
+                               {"lag", subscriber.lag},
+                               {"holds", subscriber.holds},
+                               {"blocks", subscriber.blocks},
+                               {"shares_log", subscriber.shares_log}});
+    }
+    return {{"name", topic.name},
+            {"epoch", epoch_text(topic.epoch)},
+            {"oldest", topic.oldest},
+            {"sent", topic.sent},
+            {"history_bytes", topic.history_bytes},
+            {"keys", topic.keys},
+            {"back_pressured", topic.back_pressured},
+            {"subscribers", std::move(subscribers)}};
+}
+
 }  // namespace
 
 Json peers_answer(const Report& report) {
@@ -219,6 +242,32 @@ Json members_answer(const Report& report) {
     }
     answer["members"] = std::move(members);
     return answer;
+}
+
+Json topics_answer(const TopicsReport& report) {
+    Json published = Json::array();
+    for (const TopicsReport::Published& topic : report.published) {
+        published.push_back(published_of(topic));
+    }
+    Json subscriptions = Json::array();
+    for (const std::string& pattern : report.patterns) {
+        subscriptions.push_back({{"pattern", pattern}});
+    }
+    Json feeds = Json::array();
+    for (const TopicsReport::Feed& feed : report.feeds) {
+        feeds.push_back({{"name", feed.name},
+                         {"publisher", feed.publisher},
+                         {"state", feed.state},
+                         {"epoch", epoch_text(feed.epoch)},
+                         {"handled", feed.handled},
+                         {"missed", feed.missed},
+                         {"shares_log", feed.shares_log}});
+    }
+    return {{"ok", true},
+            {"node", report.node},
+            {"published", std::move(published)},
+            {"subscriptions", std::move(subscriptions)},
+            {"feeds", std::move(feeds)}};
 }
 
 Json events_answer(const EventPage& page) {

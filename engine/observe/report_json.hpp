@@ -6,9 +6,10 @@
 #include <nlohmann/json.hpp>
 
 #include "engine/observe/report.hpp"
+#include "engine/observe/topics_report.hpp"
 
-// Operator reports as JSON, for `bowline ctl` and DPDK telemetry; see docs/operate/OPERATING.md. Incarnations are
-// strings because they do not fit the number type of most JSON parsers.
+// Operator reports as JSON, for `bowline ctl` and DPDK telemetry; see docs/operate/OPERATING.md. Incarnations and
+// epochs are strings because they do not fit the number type of most JSON parsers.
 
 namespace bowline::engine {
 
@@ -16,6 +17,7 @@ nlohmann::ordered_json peers_answer(const Report& report);
 nlohmann::ordered_json connections_answer(const Report& report);
 nlohmann::ordered_json view_answer(const Report& report);
 nlohmann::ordered_json members_answer(const Report& report);
+nlohmann::ordered_json topics_answer(const TopicsReport& report);
 nlohmann::ordered_json events_answer(const EventPage& page);
 nlohmann::ordered_json timings_answer(std::span<const Timing> timings, std::uint64_t stalls);
 nlohmann::ordered_json counters_answer(std::span<const Counter> counters);

@@ -52,6 +52,12 @@ std::vector<Counter> Reporter::counters_with(const dataplane::WorkerSnapshot& fi
     counters.push_back({"control_requests_refused", control.requests_refused()});
     counters.push_back({"turn_stalls", records.stalls()});
     counters.push_back({"peer_stalls", control.peer_stalls()});
+    const TopicCounters of_topics = topics.counters();
+    counters.push_back({"topic_tx_packets", of_topics.tx_packets});
+    counters.push_back({"topic_tx_bytes", of_topics.tx_bytes});
+    counters.push_back({"topic_rx_packets", of_topics.rx_packets});
+    counters.push_back({"topic_retransmits", of_topics.retransmits});
+    counters.push_back({"topic_malformed", of_topics.malformed});
     Discovery::add_counters(discovery, counters);
     HostGroup::add_counters(host, counters);
     const dataplane::DeviceStats stats = transport.stats();

@@ -17,6 +17,7 @@
 #include "engine/threads/clock.hpp"
 #include "engine/threads/control_thread.hpp"
 #include "engine/threads/workers.hpp"
+#include "engine/topics/topics_slot.hpp"
 
 namespace bowline::engine {
 
@@ -39,6 +40,7 @@ struct Reporter {
     const control::Controller& controller;
     const ControlThread& control;
     Workers& workers;
+    const TopicsSlot& topics;
     const HostGroup* host;  ///< nullptr: none, like the next
     Discovery* discovery;
 };

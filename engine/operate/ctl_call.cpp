@@ -22,6 +22,9 @@ constexpr std::array kCommands = {
                "both directions of every connection: state, conn-id, seqnos, windows; tombstones"},
     CtlCommand{"view", CtlArgument::none, "the current view and its members"},
     CtlCommand{"members", CtlArgument::none, "who exists, who answers, since when, and from which source"},
+    CtlCommand{
+        "topics", CtlArgument::none,
+        "what the node publishes, how far behind each subscriber is and who holds; what it reads and has missed"},
     CtlCommand{"install-view", CtlArgument::members,
                "make these nodes, and the node itself, the members of the view (views = \"external\")"},
     CtlCommand{"exclude", CtlArgument::peer, "install the current view without this peer"},

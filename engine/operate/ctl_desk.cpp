@@ -55,6 +55,9 @@ Result<Json> perform(Admin& admin, const RequestStop& request_stop, const CtlCal
     if (call.command == "members") {
         return written(admin.view(), members_answer);
     }
+    if (call.command == "topics") {
+        return topics_answer(admin.topics());
+    }
     if (call.command == "install-view") {
         const std::vector<std::string_view> members(call.members.begin(), call.members.end());
         return written(admin.install_view(members), view_answer);

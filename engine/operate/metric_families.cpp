@@ -19,12 +19,17 @@ using prometheus::MetricType;
 
 constexpr double kSecond = 1e9;  // ns
 
-struct PeerMetric {
+template <typename Of>
+struct KnownMetric {
     const char* name;
     const char* help;
     MetricType type;
-    double (*value)(const PeerReport&);
+    double (*value)(const Of&);
 };
+using PeerMetric = KnownMetric<PeerReport>;
+using TopicMetric = KnownMetric<TopicsReport::Published>;
+using SubscriberMetric = KnownMetric<TopicsReport::Subscriber>;
+using FeedMetric = KnownMetric<TopicsReport::Feed>;
 
 constexpr double number(std::uint64_t value) { return static_cast<double>(value); }
 
@@ -63,6 +68,45 @@ constexpr std::array kPeerMetrics = {
                [](const PeerReport& p) { return number(p.connection.send.cwnd_pkts); }},
     PeerMetric{"bowline_peer_smoothed_rtt_seconds", "Smoothed round trip time; 0: not measured.", MetricType::Gauge,
                [](const PeerReport& p) { return static_cast<double>(p.connection.send.srtt_ns) / kSecond; }},
+};
+
+constexpr std::array kTopicMetrics = {
+    TopicMetric{"bowline_topic_messages_published_total", "Messages that have been published.", MetricType::Counter,
+                [](const TopicsReport::Published& t) { return number(t.sent); }},
+    TopicMetric{"bowline_topic_back_pressured_total", "Sends refused because a subscriber holds.", MetricType::Counter,
+                [](const TopicsReport::Published& t) { return number(t.back_pressured); }},
+    TopicMetric{"bowline_topic_kept_messages", "Messages that the log still has.", MetricType::Gauge,
+                [](const TopicsReport::Published& t) { return number(t.sent + 1 - t.oldest); }},
+    TopicMetric{"bowline_topic_history_bytes", "The size of the log.", MetricType::Gauge,
+                [](const TopicsReport::Published& t) { return number(t.history_bytes); }},
+    TopicMetric{"bowline_topic_keys", "Keys whose newest message is kept.", MetricType::Gauge,
+                [](const TopicsReport::Published& t) { return number(t.keys); }},
+    TopicMetric{"bowline_topic_subscribers", "Nodes that read the topic.", MetricType::Gauge,
+                [](const TopicsReport::Published& t) { return number(t.subscribers.size()); }},
+};
+
+constexpr std::array kSubscriberMetrics = {
+    SubscriberMetric{"bowline_subscriber_lag_messages", "Messages that the subscriber has yet to handle.",
+                     MetricType::Gauge, [](const TopicsReport::Subscriber& s) { return number(s.lag); }},
+    SubscriberMetric{"bowline_subscriber_up", "Whether the subscriber answers.", MetricType::Gauge,
+                     [](const TopicsReport::Subscriber& s) { return s.up ? 1.0 : 0.0; }},
+    SubscriberMetric{"bowline_subscriber_holds", "Whether the log keeps what the subscriber has not handled.",
+                     MetricType::Gauge, [](const TopicsReport::Subscriber& s) { return s.holds ? 1.0 : 0.0; }},
+    SubscriberMetric{"bowline_subscriber_blocks", "Whether sends are refused for the subscriber's sake.",
+                     MetricType::Gauge, [](const TopicsReport::Subscriber& s) { return s.blocks ? 1.0 : 0.0; }},
+    SubscriberMetric{"bowline_subscriber_shares_log", "Whether the subscriber reads the log in shared memory.",
+                     MetricType::Gauge, [](const TopicsReport::Subscriber& s) { return s.shares_log ? 1.0 : 0.0; }},
+};
+
+constexpr std::array kFeedMetrics = {
+    FeedMetric{"bowline_feed_open", "Whether the publisher has confirmed that this node reads the topic.",
+               MetricType::Gauge, [](const TopicsReport::Feed& f) { return f.state == "open" ? 1.0 : 0.0; }},
+    FeedMetric{"bowline_feed_handled_message", "The number of the last message that was handled or missed.",
+               MetricType::Gauge, [](const TopicsReport::Feed& f) { return number(f.handled); }},
+    FeedMetric{"bowline_feed_messages_missed_total", "Messages that were reported as gaps.", MetricType::Counter,
+               [](const TopicsReport::Feed& f) { return number(f.missed); }},
+    FeedMetric{"bowline_feed_shares_log", "Whether this node reads the log in shared memory.", MetricType::Gauge,
+               [](const TopicsReport::Feed& f) { return f.shares_log ? 1.0 : 0.0; }},
 };
 
 ClientMetric labelled(std::vector<ClientMetric::Label> labels) {
@@ -112,6 +156,33 @@ void add_members(std::vector<MetricFamily>& families, const Report& report) {
         }
     }
     families.insert(families.end(), {listed, answers, since});
+}
+
+void add_topics(std::vector<MetricFamily>& families, const TopicsReport& report) {
+    // A family exists from its first series on, so a node without topics has none.
+    const auto add = [&families](const auto& known, const auto& of, std::vector<ClientMetric::Label> labels) {
+        if (families.back().name != known.name) {
+            families.push_back({known.name, known.help, known.type, {}});
+        }
+        families.back().metric.push_back(valued(known.type, known.value(of), std::move(labels)));
+    };
+    for (const TopicMetric& known : kTopicMetrics) {
+        for (const TopicsReport::Published& topic : report.published) {
+            add(known, topic, {{"topic", topic.name}});
+        }
+    }
+    for (const SubscriberMetric& known : kSubscriberMetrics) {
+        for (const TopicsReport::Published& topic : report.published) {
+            for (const TopicsReport::Subscriber& subscriber : topic.subscribers) {
+                add(known, subscriber, {{"topic", topic.name}, {"peer", subscriber.peer}});
+            }
+        }
+    }
+    for (const FeedMetric& known : kFeedMetrics) {
+        for (const TopicsReport::Feed& feed : report.feeds) {
+            add(known, feed, {{"topic", feed.name}, {"peer", feed.publisher}});
+        }
+    }
 }
 
 // Adds one family per counter in `bowline ctl counters`.
@@ -164,7 +235,8 @@ void add_timings(std::vector<MetricFamily>& families, const Records& records) {
 
 }  // namespace
 
-std::vector<MetricFamily> metric_families(const Result<Report>& report, const Records& records) {
+std::vector<MetricFamily> metric_families(const Result<Report>& report, const TopicsReport& topics,
+                                          const Records& records) {
     std::vector<MetricFamily> families;
     families.push_back({.name = "bowline_answering",
                         .help = "Whether the node's worker answers: 0 while the application does not poll.",
@@ -177,6 +249,7 @@ std::vector<MetricFamily> metric_families(const Result<Report>& report, const Re
         }
         add_counters(families, *report);
     }
+    add_topics(families, topics);
     add_timings(families, records);
     return families;
 }

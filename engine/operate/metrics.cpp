@@ -34,7 +34,7 @@ public:
     [[nodiscard]] std::vector<prometheus::MetricFamily> Collect() const override {
         // A stalled worker gives no statistics, but its flight recorder is still readable.
         try {
-            return metric_families(admin_.peers(), admin_.records());
+            return metric_families(admin_.peers(), admin_.topics(), admin_.records());
         } catch (const std::bad_alloc&) {
             return {};  // the server is written in C
         }

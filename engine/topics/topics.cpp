@@ -24,7 +24,7 @@ void TopicsSlot::fill(std::unique_ptr<Topics> topics) {
     topics_.store(owned_.get(), std::memory_order_release);
 }
 
-TopicFigures TopicsSlot::figures() const { return get() != nullptr ? get()->figures() : TopicFigures(); }
+TopicCounters TopicsSlot::counters() const { return get() != nullptr ? get()->counters() : TopicCounters(); }
 
 Result<std::unique_ptr<Topics>> Topics::open(const Setup& setup) {
     os::Descriptor epoll(::epoll_create1(EPOLL_CLOEXEC));
@@ -161,15 +161,15 @@ bool Topics::drain(bool is_unread) {
     return desk_.is_drained();
 }
 
-TopicFigures Topics::figures() const {
-    TopicFigures figures{.is_used = true, .desk = desk_.figures()};
+TopicCounters Topics::counters() const {
+    TopicCounters sum{.malformed = desk_.malformed()};
     for (const std::unique_ptr<dataplane::topics::Pump>& pump : pumps_) {
-        figures.tx_packets += pump->counters().tx_packets;
-        figures.tx_bytes += pump->counters().tx_bytes;
-        figures.rx_packets += pump->counters().rx_packets;
-        figures.retransmits += pump->counters().retransmits;
+        sum.tx_packets += pump->counters().tx_packets;
+        sum.tx_bytes += pump->counters().tx_bytes;
+        sum.rx_packets += pump->counters().rx_packets;
+        sum.retransmits += pump->counters().retransmits;
     }
-    return figures;
+    return sum;
 }
 
 // — waiting —

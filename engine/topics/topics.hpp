@@ -19,7 +19,7 @@
 #include "engine/threads/poller.hpp"
 #include "engine/topics/borrowed_logs.hpp"
 #include "engine/topics/own_logs.hpp"
-#include "engine/topics/topic_figures.hpp"
+#include "engine/topics/topic_counters.hpp"
 #include "engine/topics/topics_slot.hpp"
 #include "engine/waiting/waiter.hpp"
 
@@ -93,7 +93,7 @@ public:
     /// Between two polls of a stop. `is_unread`: nobody takes events any more.
     [[nodiscard]] bool drain(bool is_unread);
     /// Any thread.
-    [[nodiscard]] TopicFigures figures() const;
+    [[nodiscard]] TopicCounters counters() const;
 
     [[nodiscard]] int descriptor() const override { return epoll_.get(); }
     [[nodiscard]] bool has_work() override;

@@ -3,10 +3,11 @@
 #include <atomic>
 #include <memory>
 
+#include "engine/topics/topic_counters.hpp"
+
 namespace bowline::engine {
 
 class Topics;
-struct TopicFigures;
 
 /// Where an engine keeps its Topics, which exist from its first publish() or subscribe().
 class TopicsSlot {
@@ -20,8 +21,8 @@ public:
     [[nodiscard]] Topics* get() const { return topics_.load(std::memory_order_acquire); }
     /// The owner, once.
     void fill(std::unique_ptr<Topics> topics);
-    /// Any thread. Include topic_figures.hpp.
-    [[nodiscard]] TopicFigures figures() const;
+    /// Any thread; takes no lock.
+    [[nodiscard]] TopicCounters counters() const;
 
 private:
     std::atomic<Topics*> topics_{nullptr};

@@ -106,7 +106,8 @@ class DissectorTest(unittest.TestCase):
         with open(self.capture, "wb") as out:
             out.write(packets.golden_capture().replace(packets.hexed("01020304 00000000 11"),
                                                        packets.hexed("04000000 00000000 11"), 1))
-        self.assertEqual(fields(self.capture, ("bowline.hello.features.topics",), "-Y", "frame.number in {2,3}"), "1\n0\n")
+        shown = fields(self.capture, ("bowline.hello.features.topics",), "-Y", "frame.number in {2,3}")
+        self.assertEqual(shown.split(), ["1", "0"])
 
     def test_the_handshake_of_two_fresh_nodes(self):
         capture = os.path.join(HERE, "fresh_nodes.pcap")  # two `bowline node` processes, captured on a bridge

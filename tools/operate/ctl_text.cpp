@@ -6,6 +6,8 @@
 
 #include "engine/observe/report_json.hpp"
 #include "protocol/printable.hpp"
+#include "tools/operate/answer_fields.hpp"
+#include "tools/operate/topic_tables.hpp"
 #include "tools/table.hpp"
 
 namespace bowline::tools {
@@ -14,27 +16,9 @@ namespace {
 
 using Json = nlohmann::ordered_json;
 
-// Formats a field as a table cell.
-std::string cell(const Json& object, const char* field) {
-    const auto at = object.find(field);
-    if (at == object.end() || at->is_null() || (at->is_string() && at->get_ref<const std::string&>().empty())) {
-        return "-";
-    }
-    return at->is_string()    ? protocol::printable(at->get<std::string>())
-           : at->is_boolean() ? (at->get<bool>() ? "yes" : "no")
-                              : at->dump();
-}
-
 std::string time_cell(const Json& object, const char* field) {
     const auto at = object.find(field);
     return at != object.end() && at->is_number_integer() ? time_text(at->get<std::int64_t>()) : "-";
-}
-
-// The field's elements; none if it is missing.
-const Json& list(const Json& object, const char* field) {
-    static const Json none = Json::array();
-    const auto at = object.find(field);
-    return at != object.end() && at->is_array() ? *at : none;
 }
 
 const Json& part(const Json& object, const char* field) {
@@ -178,6 +162,12 @@ std::string reload_text(const Json& answer) {
 
 std::string time_text(std::int64_t ns) { return ns == 0 ? "-" : engine::duration_text(ns); }
 
+std::string rate_text(double rate) {
+    return rate >= 1e7   ? fmt::format("{:.1f}M", rate / 1e6)
+           : rate >= 1e5 ? fmt::format("{:.1f}k", rate / 1e3)
+                         : fmt::format("{:.0f}", rate);
+}
+
 std::string answer_text(std::string_view command, const Json& answer) {
     if (command == "peers") {
         return peers_text(answer);
@@ -190,6 +180,9 @@ std::string answer_text(std::string_view command, const Json& answer) {
     }
     if (command == "members") {
         return members_text(answer);
+    }
+    if (command == "topics") {
+        return topics_text(answer);
     }
     if (command == "counters") {
         return counters_text(answer);

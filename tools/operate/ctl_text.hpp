@@ -13,5 +13,7 @@ std::string answer_text(std::string_view command, const nlohmann::ordered_json& 
 
 /// `21.3us`, `1.5ms`, `2s`; `-` for 0, which means not measured.
 std::string time_text(std::int64_t ns);
+/// 1234.5 as `1235`, 12345678 as `12.3M`.
+std::string rate_text(double rate);
 
 }  // namespace bowline::tools

@@ -18,6 +18,7 @@
 #include "tools/operate/node_client.hpp"
 #include "tools/operate/stat_rows.hpp"
 #include "tools/operate/stat_screen.hpp"
+#include "tools/operate/topic_tables.hpp"
 #include "tools/options.hpp"
 #include "tools/stop_flag.hpp"
 
@@ -29,6 +30,7 @@ using Json = nlohmann::ordered_json;
 using Clock = std::chrono::steady_clock;
 
 constexpr std::chrono::seconds kRefreshPatience{2};  // key presses can be delayed this long
+constexpr std::chrono::seconds kPrintPatience{10};
 
 struct StatOptions {
     std::string socket;
@@ -42,20 +44,24 @@ struct StatOptions {
 // Polls the node and tracks the changes between replies.
 class Watch {
 public:
-    explicit Watch(std::string path) : path_(std::move(path)) {}
+    Watch(std::string path, std::chrono::seconds patience) : path_(std::move(path)), patience_(patience) {}
 
     Result<void> look() {
-        engine::CtlCall call;
-        call.command = "peers";
-        const Result<std::string> line = ask_node(path_, call, kRefreshPatience);
-        Result<Json> answer = line ? read_answer(path_, *line) : Result<Json>(line.error());
-        if (!answer) {
-            latest_ = Json::object();  // restart the rates
-            return answer.error();
+        Result<Json> answer = ask("peers");
+        // The rates of peers are timed by their answer, however long the next takes.
+        const Clock::time_point now = Clock::now();
+        Result<Json> topics = answer ? ask("topics") : answer;
+        if (answer && !topics && topics.error().kind == Error::Kind::configuration) {
+            topics = Json::object();  // a node of a version without that command
+        }
+        if (!topics) {
+            latest_ = latest_topics_ = topic_rates_ = Json::object();  // restart the rates
+            return topics.error();
         }
         before_ = std::exchange(latest_, *std::move(answer));
-        const Clock::time_point now = Clock::now();
         seconds_ = std::chrono::duration<double>(now - std::exchange(looked_at_, now)).count();
+        topic_rates_ = topic_rates(latest_topics_, *topics, seconds_);
+        latest_topics_ = *std::move(topics);
         return {};
     }
     [[nodiscard]] std::vector<StatRow> rows(StatOrder order) const {
@@ -63,13 +69,25 @@ public:
         sort_rows(rows, order);
         return rows;
     }
+    /// See topic_rates().
+    [[nodiscard]] const Json& topics() const { return topic_rates_; }
     [[nodiscard]] std::string node() const { return latest_.value("node", "?"); }
     [[nodiscard]] std::uint64_t view() const { return latest_.value("view", std::uint64_t{0}); }
 
 private:
+    [[nodiscard]] Result<Json> ask(const char* command) const {
+        engine::CtlCall call;
+        call.command = command;
+        const Result<std::string> line = ask_node(path_, call, patience_);
+        return line ? read_answer(path_, *line) : Result<Json>(line.error());
+    }
+
     std::string path_;
+    std::chrono::seconds patience_;
     Json before_ = Json::object();
     Json latest_ = Json::object();
+    Json latest_topics_ = Json::object();
+    Json topic_rates_ = Json::object();
     Clock::time_point looked_at_;
     double seconds_ = 0;
 };
@@ -90,10 +108,11 @@ Result<void> print(Watch& watch, const StatOptions& options, StatOrder order) {
         }
         const std::vector<StatRow> rows = watch.rows(order);
         if (options.json) {
-            const Json line = {{"node", watch.node()}, {"view", watch.view()}, {"peers", stat_json(rows)}};
+            Json line = {{"node", watch.node()}, {"view", watch.view()}, {"peers", stat_json(rows)}};
+            line.update(watch.topics());
             fmt::print("{}\n", engine::json_line(line));
         } else {
-            fmt::print("{}", stat_text(rows));
+            fmt::print("{}{}", stat_text(rows), topic_rates_text(watch.topics()));
         }
         if (options.once || std::fflush(stdout) != 0) {
             break;
@@ -151,10 +170,11 @@ Result<void> show(Watch& watch, const StatOptions& options, StatOrder order) {
                 ? fmt::format("{}   view {}   {} peers   {:%H:%M:%S}   every {}ms", watch.node(), watch.view(),
                               rows.size(), fmt::localtime(std::time(nullptr)), ms_of(options.interval).count())
                 : trouble;
-        (*screen)->draw(head, stat_text(rows, (*screen)->width()), view.first, keys_line(view.order));
+        const std::string text = stat_text(rows, (*screen)->width()) + topic_rates_text(watch.topics());
+        (*screen)->draw(head, text, view.first, keys_line(view.order));
         const auto left = std::chrono::ceil<std::chrono::milliseconds>(next - Clock::now());
         const int key = (*screen)->wait_key(std::max(left, std::chrono::milliseconds(0)));
-        view.press(key, (*screen)->page(), rows.size());
+        view.press(key, (*screen)->page(), static_cast<std::size_t>(std::ranges::count(text, '\n')) - 1);
         if (Clock::now() >= next) {
             const Result<void> looked = watch.look();
             trouble = looked ? "" : looked.error().message;  // the node may come back
@@ -184,7 +204,7 @@ Result<void> run(const StatOptions& options) {
     if (!path) {
         return path.error();
     }
-    Watch watch(*path);
+    Watch watch(*path, plain ? kPrintPatience : kRefreshPatience);
     return plain ? print(watch, options, *order) : show(watch, options, *order);
 }
 
@@ -205,7 +225,7 @@ void bind(Command& command, StatOptions& options) {
 }  // namespace
 
 void add_stat(Command& root, Run& chosen) {
-    add_command<StatOptions>(root, chosen, "stat", "watch the peers of a running node", bind, run);
+    add_command<StatOptions>(root, chosen, "stat", "watch the peers and topics of a running node", bind, run);
 }
 
 }  // namespace bowline::tools

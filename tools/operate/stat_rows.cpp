@@ -9,6 +9,7 @@
 
 #include "engine/observe/report_json.hpp"
 #include "engine/observe/stall.hpp"
+#include "tools/operate/answer_fields.hpp"
 #include "tools/operate/ctl_text.hpp"
 #include "tools/table.hpp"
 
@@ -18,28 +19,9 @@ namespace {
 
 using Json = nlohmann::ordered_json;
 
-const Json& peers_of(const Json& answer) {
-    static const Json none = Json::array();
-    const auto peers = answer.find("peers");
-    return peers != answer.end() && peers->is_array() ? *peers : none;
-}
-
-// Returns 0 if the field is missing, as in another version's reply.
-std::uint64_t count(const Json& peer, const char* field) {
-    const auto at = peer.find(field);
-    return at != peer.end() && at->is_number_integer() ? at->get<std::uint64_t>() : 0;
-}
-
 std::string word(const Json& peer, const char* field) {
     const auto at = peer.find(field);
     return at != peer.end() && at->is_string() ? at->get<std::string>() : "";
-}
-
-// 1234.5 as `1235`, 12345678 as `12.3M`.
-std::string rate_text(double rate) {
-    return rate >= 1e7   ? fmt::format("{:.1f}M", rate / 1e6)
-           : rate >= 1e5 ? fmt::format("{:.1f}k", rate / 1e3)
-                         : fmt::format("{:.0f}", rate);
 }
 
 double key_of(const StatRow& row, StatOrder order) {
@@ -132,7 +114,7 @@ std::optional<StatOrder> stat_order_of(std::string_view text) {
 
 std::vector<StatRow> stat_rows(const Json& before, const Json& after, double seconds) {
     std::vector<StatRow> rows;
-    for (const Json& peer : peers_of(after)) {
+    for (const Json& peer : list(after, "peers")) {
         StatRow& row = rows.emplace_back();
         row.peer = word(peer, "name");
         row.up = peer.value("up", false);
@@ -145,7 +127,7 @@ std::vector<StatRow> stat_rows(const Json& before, const Json& after, double sec
         if (const auto event = peer.find("latest_event"); event != peer.end() && event->is_object()) {
             row.latest = engine::event_text(*event);
         }
-        const Json& earlier = peers_of(before);
+        const Json& earlier = list(before, "peers");
         const auto same = std::ranges::find_if(earlier, [&](const Json& p) { return word(p, "name") == row.peer; });
         if (same == earlier.end() || seconds <= 0) {
             continue;

@@ -1,0 +1,116 @@
+#include "tools/operate/topic_tables.hpp"
+
+#include <algorithm>
+#include <array>
+#include <cstdint>
+#include <initializer_list>
+#include <map>
+#include <utility>
+
+#include "tools/operate/answer_fields.hpp"
+#include "tools/operate/ctl_text.hpp"
+#include "tools/table.hpp"
+
+namespace bowline::tools {
+
+namespace {
+
+using Json = nlohmann::ordered_json;
+
+std::string spaced(const Table& table) { return table.empty() ? "" : '\n' + table.text(); }
+
+std::string subscribers_text(const Json& answer) {
+    Table table({"TOPIC", "SUBSCRIBER", "UP", "HANDLED", "LAG", "HOLDS", "BLOCKS", "SHARED"});
+    for (const Json& topic : list(answer, "published")) {
+        for (const Json& it : list(topic, "subscribers")) {
+            table.add({cell(topic, "name"), cell(it, "peer"), cell(it, "up"), cell(it, "handled"), cell(it, "lag"),
+                       cell(it, "holds"), cell(it, "blocks"), cell(it, "shares_log")});
+        }
+    }
+    return spaced(table);
+}
+
+std::string patterns_text(const Json& answer) {
+    std::string text;
+    for (const Json& subscription : list(answer, "subscriptions")) {
+        text += ' ' + cell(subscription, "pattern");
+    }
+    return text.empty() ? "" : "\nsubscribed to" + text + '\n';
+}
+
+struct TopicRate {
+    const char* of;
+    const char* name;
+};
+
+/// A feed's `handled` jumps to its first number when it opens, so a rate needs the same state at both ends.
+std::array<std::string, 4> log_of(const Json& entry) {
+    return {cell(entry, "name"), cell(entry, "publisher"), cell(entry, "epoch"), cell(entry, "state")};
+}
+
+Json with_rates(const Json& before, const Json& after, double seconds, std::initializer_list<TopicRate> rates) {
+    std::map<std::array<std::string, 4>, const Json*> earlier;
+    for (const Json& entry : before) {
+        earlier[log_of(entry)] = &entry;
+    }
+    Json entries = Json::array();
+    for (const Json& entry : after) {
+        const auto same = earlier.find(log_of(entry));
+        Json rated = entry.is_object() ? entry : Json::object();
+        for (const TopicRate& rate : rates) {
+            const std::uint64_t now = count(entry, rate.of);
+            const std::uint64_t then = same != earlier.end() ? std::min(now, count(*same->second, rate.of)) : now;
+            rated[rate.name] = seconds > 0 ? static_cast<double>(now - then) / seconds : 0.0;
+        }
+        entries.push_back(std::move(rated));
+    }
+    return entries;
+}
+
+std::string rate_cell(const Json& entry, const char* field) { return rate_text(entry.value(field, 0.0)); }
+
+}  // namespace
+
+std::string topics_text(const Json& answer) {
+    Table published({"TOPIC", "EPOCH", "OLDEST", "SENT", "HISTORY-BYTES", "KEYS", "REFUSED", "SUBSCRIBERS"});
+    for (const Json& topic : list(answer, "published")) {
+        published.add({cell(topic, "name"), cell(topic, "epoch"), cell(topic, "oldest"), cell(topic, "sent"),
+                       cell(topic, "history_bytes"), cell(topic, "keys"), cell(topic, "back_pressured"),
+                       std::to_string(list(topic, "subscribers").size())});
+    }
+    Table feeds({"TOPIC", "PUBLISHER", "STATE", "EPOCH", "HANDLED", "MISSED", "SHARED"});
+    for (const Json& feed : list(answer, "feeds")) {
+        feeds.add({cell(feed, "name"), cell(feed, "publisher"), cell(feed, "state"), cell(feed, "epoch"),
+                   cell(feed, "handled"), cell(feed, "missed"), cell(feed, "shares_log")});
+    }
+    const std::string text = spaced(published) + subscribers_text(answer) + patterns_text(answer) + spaced(feeds);
+    return text.empty() ? "this node has no topics and no subscriptions\n" : text.substr(1);
+}
+
+Json topic_rates(const Json& before, const Json& after, double seconds) {
+    Json rates = Json::object();
+    const auto add = [&](const char* field, std::initializer_list<TopicRate> wanted) {
+        if (!list(after, field).empty()) {
+            rates[field] = with_rates(list(before, field), list(after, field), seconds, wanted);
+        }
+    };
+    add("published", {{"sent", "sent_per_s"}, {"back_pressured", "refused_per_s"}});
+    add("feeds", {{"handled", "handled_per_s"}, {"missed", "missed_per_s"}});
+    return rates;
+}
+
+std::string topic_rates_text(const Json& rates) {
+    Table published({"TOPIC", "SENT/S", "REFUSED/S", "SUBSCRIBERS"});
+    for (const Json& topic : list(rates, "published")) {
+        published.add({cell(topic, "name"), rate_cell(topic, "sent_per_s"), rate_cell(topic, "refused_per_s"),
+                       std::to_string(list(topic, "subscribers").size())});
+    }
+    Table feeds({"TOPIC", "PUBLISHER", "STATE", "HANDLED/S", "MISSED/S", "MISSED", "SHARED"});
+    for (const Json& feed : list(rates, "feeds")) {
+        feeds.add({cell(feed, "name"), cell(feed, "publisher"), cell(feed, "state"), rate_cell(feed, "handled_per_s"),
+                   rate_cell(feed, "missed_per_s"), cell(feed, "missed"), cell(feed, "shares_log")});
+    }
+    return spaced(published) + subscribers_text(rates) + spaced(feeds);
+}
+
+}  // namespace bowline::tools
