@@ -96,6 +96,7 @@ test('warming', executable('warming-tests', 'warming/dry_run_test.cpp', 'warming
   suite: api_suites + 'devices', timeout: 300)
 subdir('log')
 subdir('promise')
+subdir('topics')
 
 # Tests the shared library as a C program sees it: C11, with bowline.h only.
 c_api_test = executable('c-api-test', 'c_api_test.c',
