@@ -1,7 +1,13 @@
 #include "bowline/batch.h"
 
 #include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <optional>
 #include <span>
+#include <string>
+#include <string_view>
+#include <unordered_map>
 #include <utility>
 #include <vector>
 
@@ -29,19 +35,46 @@ struct bowline_batch {  // NOLINT(readability-identifier-naming): named by the C
         const auto* const bytes = static_cast<const std::byte*>(message->data);
         batch.payloads.insert(batch.payloads.end(), bytes, bytes + message->length);
         const bowline::Message& part = *bowline::c_abi::poller_of(*message).current;
+        if (const std::string_view topic = part.topic(); !topic.empty()) {
+            return batch.add_published(*message, part, batch.number_of(topic));
+        }
         const int32_t kind = !part.is_first() ? -3 : part.remaining() != 0 ? -2 : -1;
         batch.items.push_back(
             {message->peer, message->number, part.remaining(), static_cast<uint32_t>(message->length), kind, 0, 0});
     }
     static void on_event(void* context, const bowline_event* event) {
-        ready(context).items.push_back({event->peer, event->first, event->last, 0, static_cast<int32_t>(event->kind),
-                                        event->certainty, event->down});
+        bowline_batch& batch = ready(context);
+        const char* const topic = bowline_event_topic(event);
+        batch.items.push_back({event->peer, event->first, event->last, 0, static_cast<int32_t>(event->kind),
+                               event->certainty, topic != nullptr ? batch.number_of(topic) : event->down});
+    }
+    void add_published(const bowline_message& message, const bowline::Message& known, uint32_t topic) {
+        const std::optional<uint64_t> key = known.key();
+        const uint64_t epoch = known.epoch();
+        items.push_back({message.peer, message.number, key.value_or(0), static_cast<uint32_t>(message.length),
+                         (key ? -5 : -4) - 256 * static_cast<int32_t>(topic), static_cast<uint32_t>(epoch),
+                         static_cast<uint32_t>(epoch >> 32U)});
+    }
+    /// The batch has numbers and names of its own, since it may outlive an engine, or serve several.
+    uint32_t number_of(std::string_view topic) {
+        if (latest_topic == 0 || topics[latest_topic - 1] != topic) {
+            auto found = topic_numbers.find(topic);
+            if (found == topic_numbers.end()) {
+                const std::string& name = topics.emplace_back(topic);
+                found = topic_numbers.emplace(name, static_cast<uint32_t>(topics.size())).first;
+            }
+            latest_topic = found->second;
+        }
+        return latest_topic;
     }
 
     bowline_handler handler = {sizeof(bowline_handler), this, on_message, on_event};
     std::vector<bowline_batch_item> items;
     std::vector<std::byte> payloads;
     bool is_taken = false;
+    std::deque<std::string> topics;
+    std::unordered_map<std::string_view, uint32_t> topic_numbers;
+    uint32_t latest_topic = 0;  ///< messages come in runs
 };
 
 namespace {
@@ -68,6 +101,25 @@ bowline_status collect_into(bowline_batch& batch, Source& source, bowline_poller
     }
     if (count != nullptr) {
         *count = items.size();
+    }
+    return BOWLINE_OK;
+}
+
+template <auto send, typename Handle>
+bowline_status send_each(Handle* to, const void* data, const size_t* lengths, size_t count, size_t* accepted,
+                         uint64_t* last_number) {
+    if (accepted == nullptr || last_number == nullptr || (lengths == nullptr && count > 0)) {
+        return fail_null(accepted == nullptr ? "accepted" : last_number == nullptr ? "last_number" : "lengths");
+    }
+    const auto* at = static_cast<const std::byte*>(data);
+    *last_number = 0;
+    for (*accepted = 0; *accepted < count; ++*accepted) {
+        uint64_t number = 0;
+        if (const bowline_status status = send(to, at, lengths[*accepted], &number); status != BOWLINE_OK) {
+            return status;
+        }
+        *last_number = number;
+        at += lengths[*accepted];
     }
     return BOWLINE_OK;
 }
@@ -99,6 +151,10 @@ bowline_status bowline_batch_take(bowline_batch* batch, bowline_batch_content* c
         *content, {0, batch->items.data(), batch->items.size(), batch->payloads.data(), batch->payloads.size()});
     batch->is_taken = status == BOWLINE_OK;
     return status;
+}
+
+const char* bowline_batch_topic(const bowline_batch* batch, uint32_t number) {
+    return batch != nullptr && number - 1 < batch->topics.size() ? batch->topics[number - 1].c_str() : nullptr;
 }
 
 bowline_status bowline_engine_collect(bowline_engine* engine, bowline_batch* batch, size_t limit, size_t* count) {
@@ -168,19 +224,10 @@ size_t bowline_group_put_back(bowline_group* group, size_t count) {
 
 bowline_status bowline_peer_send_batch(bowline_peer* peer, const void* data, const size_t* lengths, size_t count,
                                        size_t* accepted, uint64_t* last_number) {
-    if (accepted == nullptr || last_number == nullptr || (lengths == nullptr && count > 0)) {
-        return fail_null(accepted == nullptr ? "accepted" : last_number == nullptr ? "last_number" : "lengths");
-    }
-    const auto* at = static_cast<const std::byte*>(data);
-    *last_number = 0;
-    for (*accepted = 0; *accepted < count; ++*accepted) {
-        uint64_t number = 0;
-        if (const bowline_status status = bowline_peer_send(peer, at, lengths[*accepted], &number);
-            status != BOWLINE_OK) {
-            return status;
-        }
-        *last_number = number;
-        at += lengths[*accepted];
-    }
-    return BOWLINE_OK;
+    return send_each<bowline_peer_send>(peer, data, lengths, count, accepted, last_number);
+}
+
+bowline_status bowline_publisher_send_batch(bowline_publisher* publisher, const void* data, const size_t* lengths,
+                                            size_t count, size_t* accepted, uint64_t* last_number) {
+    return send_each<bowline_publisher_send>(publisher, data, lengths, count, accepted, last_number);
 }

@@ -292,19 +292,22 @@ bowline_status bowline_message_hold(const bowline_message* message, bowline_held
     return guarded([&] {
         bowline_poller& poller = poller_of(*message);
         bowline_status status = check_owner(poller);
-        status = status == BOWLINE_OK ? check_running(*message->peer) : status;
+        if (status == BOWLINE_OK) {  // the owner also gets the topics of a peer that is in a group
+            status = poller.group == nullptr ? check_running(*poller.engine) : check_running(*message->peer);
+        }
         status = status == BOWLINE_OK ? check_current(*message, "hold the message") : status;
         if (status != BOWLINE_OK) {
             return status;
         }
-        std::optional<bowline::HeldMessage> kept = poller.current->hold();
+        const bowline::Message& current = *poller.current;
+        std::optional<bowline::HeldMessage> kept = current.hold();
         if (!kept) {
             const auto& engine = bowline::detail::Access::state(poller.engine->engine);
             const bool all = engine.holds.is_full();
             return all ? fail(BOWLINE_LIMIT_REACHED, "the held_max limit on held messages has been reached")
                        : fail(BOWLINE_NO_MEMORY);
         }
-        *held = new bowline_held_message{&poller, *std::move(kept)};
+        *held = new bowline_held_message{&poller, *std::move(kept), current.topic(), current.epoch(), current.key()};
         ++poller.held;
         return BOWLINE_OK;
     });

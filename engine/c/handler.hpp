@@ -65,7 +65,7 @@ public:
                                    .kind = static_cast<std::uint32_t>(event.kind),
                                    .certainty = static_cast<std::uint32_t>(event.certainty),
                                    .down = static_cast<std::uint32_t>(event.down),
-                                   .reserved = 0};
+                                   .reserved = event.topic_id};
         call([&] { handler_.on_event(handler_.context, &out); });
     }
 

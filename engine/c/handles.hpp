@@ -6,8 +6,10 @@
 #include <cstdint>
 #include <cstring>
 #include <exception>
+#include <list>
 #include <new>
 #include <optional>
+#include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -16,6 +18,7 @@
 
 #include "bowline/bowline.h"
 #include "bowline/bowline.hpp"
+#include "bowline/topic.h"
 #include "engine/api/ownership.hpp"
 
 // The state behind the handles of bowline.h, and helpers shared by its functions.
@@ -45,12 +48,27 @@ struct alignas(64) bowline_peer {
 };
 
 /// Thread: owner.
+struct bowline_publisher {
+    bowline_engine* engine = nullptr;
+    bowline::Publisher publisher;
+    std::optional<bowline::TopicClaim> claim;
+};
+
+/// Thread: owner.
+struct bowline_subscription {
+    bowline_engine* engine = nullptr;
+    bowline::Subscription subscription;
+};
+
+/// Thread: owner.
 struct bowline_engine {
     explicit bowline_engine(bowline::Engine e) : engine(std::move(e)) { owner.engine = this; }
 
     bowline::Engine engine;
     std::vector<bowline_peer> peers;  ///< by engine peer index; the last is this node
     bowline_poller owner;
+    std::list<bowline_publisher> publishers;
+    std::list<bowline_subscription> subscriptions;
     std::atomic<std::size_t> peer_groups{0};  ///< that are open
 };
 
@@ -68,6 +86,9 @@ struct bowline_group {
 struct bowline_held_message {
     bowline_poller* poller;
     bowline::HeldMessage message;
+    std::string_view topic;
+    std::uint64_t epoch;
+    std::optional<std::uint64_t> key;
 };
 
 struct bowline_sender {
@@ -91,6 +112,11 @@ bowline_status fail(bowline_status status) noexcept;
 bowline_status fail(const Error& error) noexcept;
 /// Reports that the argument `what` is NULL.
 bowline_status fail_null(const char* what) noexcept;
+/// Reports that options of that type have a `size` that no version has had.
+inline bowline_status fail_size(const char* type) {
+    return fail(BOWLINE_INVALID_ARGUMENT, std::string("options: `size` must be sizeof(") + type +
+                                              "), as in the topic.h of this library's version or an earlier one");
+}
 
 /// Runs the body of a C API function and lets no exception escape, but for the end of the thread in a callback.
 template <typename Body>
@@ -145,8 +171,9 @@ inline bowline_status status_of(SendStatus status) {
         case SendStatus::closed:
             return fail(BOWLINE_CLOSED);
         case SendStatus::too_large:
-        case SendStatus::too_many_keys:
             return fail(BOWLINE_TOO_LARGE);
+        case SendStatus::too_many_keys:
+            return fail(BOWLINE_TOO_MANY_KEYS);
         case SendStatus::wrong_process:
             return fail(BOWLINE_WRONG_PROCESS, detail::kInheritedEngine);
         case SendStatus::wrong_thread:

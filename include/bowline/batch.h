@@ -9,6 +9,7 @@
 
 /* NOLINTBEGIN(modernize-use-using): this is C */
 #include "bowline/bowline.h"
+#include "bowline/topic.h"
 
 #ifdef __cplusplus
 extern "C" {
@@ -17,7 +18,13 @@ extern "C" {
 /** A growing copy of messages and events. */
 typedef struct bowline_batch bowline_batch;
 
-/** A message or an event. Items lie in an array, so this struct has no `size` and never grows. */
+/**
+ * A message or an event. Items lie in an array, so this struct has no `size` and never grows.
+ *
+ * Only a node that publishes or subscribes gets items of topics. With T as the number for bowline_batch_topic(), a
+ * topic's message has the `kind` -4 - 256 * T, or -5 - 256 * T with its key in `last`. The low and the high half of its
+ * log's epoch are in `certainty` and `down`. A topic's event has T in `down`.
+ */
 typedef struct bowline_batch_item {
     bowline_peer* peer; /**< the sender, or the peer concerned */
     uint64_t first;     /**< a message's number, or as in bowline_event */
@@ -45,6 +52,8 @@ void bowline_batch_destroy(bowline_batch* batch);
 const bowline_handler* bowline_batch_handler(bowline_batch* batch);
 /** Gives what has been collected since the last call. */
 bowline_status bowline_batch_take(bowline_batch* batch, bowline_batch_content* content);
+/** The name of an item's topic, or NULL. The numbers begin at 1; they and the names last as long as the batch. */
+const char* bowline_batch_topic(const bowline_batch* batch, uint32_t number);
 
 /**
  * Like bowline_engine_poll() with the batch's handler, but the peers hear that these messages were handled only after
@@ -74,6 +83,9 @@ size_t bowline_group_put_back(bowline_group* group, size_t count);
  */
 bowline_status bowline_peer_send_batch(bowline_peer* peer, const void* data, const size_t* lengths, size_t count,
                                        size_t* accepted, uint64_t* last_number);
+/** The same into a topic, without keys. */
+bowline_status bowline_publisher_send_batch(bowline_publisher* publisher, const void* data, const size_t* lengths,
+                                            size_t count, size_t* accepted, uint64_t* last_number);
 
 /** Holds the log's lines for one thread of the binding, so that the engine's threads never wait for an interpreter. */
 typedef struct bowline_log_queue bowline_log_queue;

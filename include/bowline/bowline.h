@@ -6,7 +6,7 @@
  * Bowline's C API: reliable, ordered, exactly-once messaging between nodes, at device speed. See README.md.
  *
  * Mirrors the C++ API (bowline.hpp) for C and for language bindings: opaque handles, status codes, no exceptions and
- * no C++ types. The C++ API's rules on threads, ownership and units also apply here.
+ * no C++ types. The C++ API's rules on threads, ownership and units also apply here. Topics are in topic.h.
  *
  * Status: a call that can fail returns BOWLINE_OK or an error. A failed call changes nothing unless noted otherwise.
  * bowline_status_text() names the status; bowline_last_error() explains the calling thread's latest failure.
@@ -68,7 +68,8 @@ typedef enum bowline_status {
     BOWLINE_NO_MEMORY = 12,       /**< an allocation has failed */
     BOWLINE_INTERNAL = 13,        /**< an exception reached the C API; bowline_last_error() has its text */
     /* 14 stays unassigned: programs use it as a status that does not exist. */
-    BOWLINE_WRONG_PROCESS = 15 /**< called on the parent's engine in a forked child */
+    BOWLINE_WRONG_PROCESS = 15, /**< called on the parent's engine in a forked child */
+    BOWLINE_TOO_MANY_KEYS = 16  /**< a topic has `keys_max` keys, and this is a new one */
 } bowline_status;
 
 /** The status name, such as "back-pressured"; "unknown" for an undefined value. Static storage. Any thread. */
@@ -131,7 +132,7 @@ bowline_status bowline_config_set_log(bowline_config* config, bowline_on_log on_
 typedef struct bowline_message {
     size_t size;          /**< the library's sizeof(bowline_message) */
     bowline_peer* peer;   /**< the sender */
-    uint64_t number;      /**< position in the sender's stream, starting at 1 */
+    uint64_t number;      /**< position in the sender's stream or in a topic's log, starting at 1 */
     const void* data;     /**< the payload; do not read it if `length` is 0 */
     size_t length;        /**< payload size in bytes */
     const void* internal; /**< private to the library */
@@ -139,11 +140,18 @@ typedef struct bowline_message {
 
 /** What an event tells. */
 typedef enum bowline_event_kind {
-    BOWLINE_EVENT_PEER_UP = 0,     /**< associated: messages flow; `first` is the incarnation of the peer's process */
-    BOWLINE_EVENT_PEER_DOWN = 1,   /**< `down` gives the reason */
-    BOWLINE_EVENT_UNDELIVERED = 2, /**< messages first..last to this peer, with `certainty` */
-    BOWLINE_EVENT_GAP = 3,         /**< the peer gave up or withdrew its messages first..last */
-    BOWLINE_EVENT_VIEW_CHANGED = 4 /**< a view takes effect; `first` is its id, `peer` is this node */
+    BOWLINE_EVENT_PEER_UP = 0,      /**< associated: messages flow; `first` is the incarnation of the peer's process */
+    BOWLINE_EVENT_PEER_DOWN = 1,    /**< `down` gives the reason */
+    BOWLINE_EVENT_UNDELIVERED = 2,  /**< messages first..last to this peer, with `certainty` */
+    BOWLINE_EVENT_GAP = 3,          /**< the peer gave up or withdrew its messages first..last */
+    BOWLINE_EVENT_VIEW_CHANGED = 4, /**< a view takes effect; `first` is its id, `peer` is this node */
+    /* The rest concern the topic that bowline_event_topic() names. */
+    BOWLINE_EVENT_TOPIC_STARTED = 5, /**< reading of the peer's log begins with message `first`; `last` is its epoch */
+    BOWLINE_EVENT_TOPIC_GAP = 6,     /**< messages first..last of the peer's topic are skipped */
+    BOWLINE_EVENT_TOPIC_REFUSED = 7, /**< the peer's topic has `subscribers_max`; it starts when one has left */
+    BOWLINE_EVENT_SUBSCRIBER_JOINED = 8, /**< the peer reads this node's topic from message `first` */
+    BOWLINE_EVENT_SUBSCRIBER_LEFT = 9,   /**< the peer has cancelled or is down; it had handled all up to `last` */
+    BOWLINE_EVENT_HOLD_EXPIRED = 10 /**< the peer has blocked the topic for too long; it had handled up to `last` */
 } bowline_event_kind;
 
 /** What the sender knows about a reported message. */
@@ -171,7 +179,7 @@ typedef struct bowline_event {
     uint32_t kind;      /**< a bowline_event_kind; more may be added */
     uint32_t certainty; /**< a bowline_certainty, for BOWLINE_EVENT_UNDELIVERED */
     uint32_t down;      /**< a bowline_down, for BOWLINE_EVENT_PEER_DOWN */
-    uint32_t reserved;  /**< 0 */
+    uint32_t reserved;  /**< 0 without a topic, otherwise private to bowline_event_topic() */
 } bowline_event;
 
 /** The value's name, such as "PeerUp", "silent", "uncertain"; "unknown" for an undefined value. Static storage. */
@@ -429,10 +437,10 @@ bowline_status bowline_peer_get_status(const bowline_peer* peer, bowline_peer_st
 /* ---- messages that outlive their handler ---- */
 
 /**
- * Keeps a message's bytes after its handler returns, without a copy unless it was reassembled from fragments or is read
- * in the log of a process on this machine. Errors: BOWLINE_LIMIT_REACHED if held_max messages are held;
- * BOWLINE_WRONG_STATE outside the handler; BOWLINE_CLOSED while the engine is stopping. The owner must release the
- * message before stopping the engine.
+ * Keeps a message's bytes after its handler returns, without a copy unless it was reassembled from fragments, is a
+ * topic's, or is read in the log of a process on this machine. Errors: BOWLINE_LIMIT_REACHED if held_max messages are
+ * held; BOWLINE_WRONG_STATE outside the handler; BOWLINE_CLOSED while the engine is stopping. The owner must release
+ * the message before stopping the engine.
  */
 bowline_status bowline_message_hold(const bowline_message* message, bowline_held_message** held);
 /** Releases the message. On any thread but the owner, returns BOWLINE_WRONG_THREAD and leaves it held. */

@@ -23,7 +23,7 @@
 ///
 /// Both are ordinary messages with a header of 12 bytes: FF 'B' 'L', then 'Q' for a request or 'R' for a reply, then
 /// the request's id in 8 bytes, little-endian. Other messages can share the stream if they begin differently. Do not
-/// use Peer::deliver_fragments() on such a peer.
+/// use Peer::deliver_fragments() on such a peer. A topic's message is neither, however it begins.
 
 namespace bowline {
 
@@ -47,7 +47,7 @@ inline SendResult send_call(Peer peer, std::string_view mark, std::uint64_t id, 
 
 inline std::optional<std::uint64_t> call_id(const Message& message, std::string_view mark) {
     if (message.bytes().size() < kCallHeaderBytes || !message.text().starts_with(mark) || !message.is_first() ||
-        message.remaining() != 0) {
+        message.remaining() != 0 || !message.topic().empty()) {
         return std::nullopt;
     }
     std::uint64_t id = 0;

@@ -4,16 +4,20 @@ from ._claim import Claim
 from ._config import Change, Config
 from ._engine import Engine
 from ._errors import (BackPressured, Closed, ConfigurationError, Error, Excluded, RequestFailed, RequestTimedOut,
-                      TooLarge)
+                      TooLarge, TooManyKeys)
 from ._group import Group
-from ._items import Down, Event, EventKind, Fragment, Item, Message, Request
+from ._items import Down, Event, EventKind, Fragment, Item, Message, Request, TopicEvent, TopicMessage
 from ._library import library_path, version
 from ._members import Member, View, ViewMember
 from ._peer import Peer
+from ._positions import TopicPosition
+from ._publisher import Publisher, PublisherStatus, SubscriberStatus
 from ._sender import Report, Sender
 from ._status import PeerStatus
+from ._subscription import Subscription
 
 __all__ = ["BackPressured", "Change", "Claim", "Closed", "Config", "ConfigurationError", "Down", "Engine", "Error",
            "Event", "EventKind", "Excluded", "Fragment", "Group", "Item", "Member", "Message", "Peer", "PeerStatus",
-           "Report", "Request", "RequestFailed", "RequestTimedOut", "Sender", "TooLarge", "View", "ViewMember",
-           "library_path", "version"]
+           "Publisher", "PublisherStatus", "Report", "Request", "RequestFailed", "RequestTimedOut", "Sender",
+           "SubscriberStatus", "Subscription", "TooLarge", "TooManyKeys", "TopicEvent", "TopicMessage", "TopicPosition",
+           "View", "ViewMember", "library_path", "version"]

@@ -7,7 +7,7 @@ import itertools
 import os
 from collections.abc import Iterable, Mapping
 from ctypes import byref
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Literal
 
 from ._config import Change, Config, apply_config
 from ._deadline import Deadline
@@ -19,9 +19,13 @@ from ._library import c_strings, check, new_handle
 from ._log import default_logger
 from ._members import Member, View, read_members, read_view
 from ._node import LINGER
-from ._peer import Peer, Shared
+from ._outlet import Shared
+from ._peer import Peer
+from ._positions import TopicPosition
+from ._publisher import Publisher, publish_options
 from ._receiver import Peers, Receiver
 from ._status import PeerStatus
+from ._subscription import Subscription
 from ._waiting import reading_ahead
 
 if TYPE_CHECKING:
@@ -52,6 +56,7 @@ class Engine(Receiver):
         super().__init__(node, Peers(self._shared))
         self._handler = ctypes.c_void_p(node.library.bowline_batch_handler(node.inbox.batch))
         self._heeds_stop = False
+        self._publishers: list[Publisher] = []
         try:
             node.start(config, self._shared, logger or default_logger())
         except BaseException:
@@ -82,6 +87,30 @@ class Engine(Receiver):
         """All but this node itself."""
         at = map(self._node.library.bowline_engine_peer_at, itertools.repeat(self._node.enter()), itertools.count())
         return [self._peers[handle] for handle in itertools.takewhile(bool, at)]
+
+    def publish(self, topic: str, *, history_bytes: int | None = None, hold_for: Iterable[str] = (),
+                hold_for_all: bool = False, hold_limit: float | None = None, keys_max: int | None = None,
+                keyed_message_max: int | None = None, subscribers_max: int | None = None) -> Publisher:
+        """Opens a topic: a numbered log that any peer, and this node, may subscribe to. It lasts as long as the engine.
+
+        The nodes in `hold_for` hold the publisher back rather than miss a message, each time for up to `hold_limit`
+        seconds. None stands for the default, as in PublishOptions of bowline/topic.hpp.
+        """
+        options = publish_options(history_bytes, hold_for, hold_for_all, hold_limit, keys_max, keyed_message_max,
+                                  subscribers_max)
+        self._publishers.append(publisher := Publisher(self._shared, self._peers, topic, options))
+        return publisher
+
+    def subscribe(self, pattern: str, *, start: Literal["now", "first"] = "now",
+                  when_behind: Literal["gap", "latest"] = "gap",
+                  positions: Iterable[TopicPosition] = ()) -> Subscription:
+        """Has the messages of every topic that matches handed out, whoever publishes it, now or later.
+
+        In `pattern` a part `*` stands for one part, and a last part `>` for one or more. A log that is older than the
+        subscription is read from its place in `positions`, else from `start`. A reader that is too slow gets a
+        TOPIC_GAP; with "latest" it gets the newest message of each key too, also when it joins.
+        """
+        return Subscription(self._shared, pattern, start, when_behind, positions)
 
     def open_group(self, names: Iterable[str]) -> Group:
         """With mode="dedicated": gives these peers to another thread."""
@@ -149,8 +178,10 @@ class Engine(Receiver):
         node, deadline = self._node, Deadline(linger)
         while node.handle is not None and (left := deadline.left()):
             statuses = [peer._library_status() for peer in [*self._peers.values()] if peer._lane() is node]
-            if all(getattr(status, watermark) >= status.sent for status in statuses):
-                break
+            if all(getattr(status, watermark) >= status.sent for status in statuses) and all(
+                    publisher._is_drained() for publisher in self._publishers):
+                # What remains is the last word about topics, and the event loop stands still for that.
+                return min(left, LINGER) if self._publishers or node.readings else left
             await node.drive().sleeper().sleep(min(left, TICK))
         return deadline.left()
 

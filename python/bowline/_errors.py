@@ -21,6 +21,10 @@ class TooLarge(Error):
     """The message is longer than message_max."""
 
 
+class TooManyKeys(Error):
+    """The topic has `keys_max` keys, and this is a new one."""
+
+
 class ConfigurationError(Error):
     """A file, key, value or name is wrong."""
 
@@ -37,4 +41,5 @@ class RequestTimedOut(RequestFailed, TimeoutError):
     """No reply has come in time."""
 
 
-BY_STATUS: dict[int, type[Error]] = {1: BackPressured, 2: Excluded, 3: Closed, 4: TooLarge, 6: ConfigurationError}
+BY_STATUS: dict[int, type[Error]] = {1: BackPressured, 2: Excluded, 3: Closed, 4: TooLarge, 6: ConfigurationError,
+                                     16: TooManyKeys}

@@ -29,11 +29,21 @@ Found = tuple[Cursor, Parcel]
 _map: Callable[..., Iterator[Any]] = map  # mypy cannot follow generic functions through it
 
 _KIND_AT = 28  # in an item, of the low byte of its kind
+UNKEYED, KEYED = 0xfc, 0xfb  # that byte for a topic's message
 _ITEM_WEIGHT = 256  # bytes that an item is taken to cost beside its payload
 
 
 def has_only_messages(packed: bytes) -> bool:
     return not packed[_KIND_AT::BATCH_ITEM.size].strip(b"\xff")
+
+
+def kinds_of(packed: bytes) -> bytes:
+    """The low byte of each."""
+    return packed[_KIND_AT::BATCH_ITEM.size]
+
+
+def _has_no_events(packed: bytes) -> bool:
+    return not packed[_KIND_AT::BATCH_ITEM.size].strip(b"\xff\xfe\xfd\xfc\xfb")
 
 
 def may_hold(parcel: Parcel, mark: bytes) -> bool:
@@ -49,11 +59,22 @@ def _weight_of(parcel: Parcel) -> int:
     return len(parcel[1]) + len(parcel[0]) // BATCH_ITEM.size * _ITEM_WEIGHT
 
 
+class Topics(dict[int, str]):
+    """Their names, by the `down` of an event or the `kind` of a message."""
+
+    def __init__(self, batch: c_void_p) -> None:
+        self._batch = batch
+
+    def __missing__(self, code: int) -> str:
+        return self.setdefault(code, library().bowline_batch_topic(self._batch, max(code, -code >> 8)).decode())
+
+
 class Inbox:
     def __init__(self) -> None:
         lib, content = library(), BatchContent(ctypes.sizeof(BatchContent))
         self.batch = new_handle("batch_destroy")
         check(lib.bowline_batch_create(byref(self.batch)))
+        self.topics = Topics(self.batch)
         self.in_batch = c_size_t()  # not 0 while the batch may hold something
         self.fresh: dict[Cursor, Parcel] = {}  # until they are sorted
         self.parcels: OrderedDict[Cursor, Parcel] = OrderedDict()  # until the program has read them and come back
@@ -145,7 +166,7 @@ class Inbox:
 
     def _sort(self, found: Found) -> None:
         cursor, parcel = self.newest = found
-        if has_only_messages(parcel[0]) and not (self.calls.is_used and may_hold(parcel, REPLY_MARK)):
+        if _has_no_events(parcel[0]) and not (self.calls.is_used and may_hold(parcel, REPLY_MARK)):
             self._with_messages.add(cursor)
         else:
             parcel[2][:] = self._pass_to_calls(cursor, parcel)

@@ -19,7 +19,7 @@ from typing import TYPE_CHECKING
 
 from ._errors import Closed, Error
 from ._inbox import Found, Inbox, Parcel, item_at
-from ._library import UNDELIVERED, as_ns, check, library
+from ._library import LATER_FRAGMENT, UNDELIVERED, as_ns, check, library
 from ._log import warn
 
 if TYPE_CHECKING:
@@ -181,16 +181,18 @@ class Lane:
             if skipped is None or cursor is not skipped[0]])
 
     def _warn_of(self, what: str, parts: Iterable[tuple[Parcel, list[int]]]) -> None:
-        spans: dict[tuple[int, bool], tuple[int, int]] = {}
+        spans: dict[tuple[int, bool, str], tuple[int, int]] = {}
         for parcel, positions in parts:
             for peer, first, last, _, kind, _, _ in map(partial(item_at, parcel), positions):
                 if kind < 0 or kind == UNDELIVERED:
                     last = first if kind < 0 else last
-                    low, high = spans.get((peer, kind < 0), (first, last))
-                    spans[peer, kind < 0] = min(low, first), max(high, last)
-        for (peer, is_message), (first, last) in spans.items():
+                    stream = peer, kind < 0, f"of {self.inbox.topics[kind]!r} " if kind < LATER_FRAGMENT else ""
+                    low, high = spans.get(stream, (first, last))
+                    spans[stream] = min(low, first), max(high, last)
+        for (peer, is_message, of_topic), (first, last) in spans.items():
             name = self.name_of(peer)
-            warn(self.logger, f"{what}: messages {first} to {last} from {name!r}, which count as handled" if is_message
+            warn(self.logger,
+                 f"{what}: messages {first} to {last} {of_topic}from {name!r}, which count as handled" if is_message
                  else f"{what}: reports that messages between {first} and {last} for {name!r} may not have arrived")
 
     def _leave_lists(self) -> None:

@@ -1,19 +1,21 @@
-"""Loads libbowline and declares the parts of bowline.h and batch.h that the package uses."""
+"""Loads libbowline and declares the parts of bowline.h, topic.h and batch.h that the package uses."""
 
 from __future__ import annotations
 
 import ctypes
 import functools
+import operator
 import os
 import struct
 from collections.abc import Iterable
-from ctypes import c_char_p, c_int, c_int64, c_size_t, c_uint64, c_void_p
+from ctypes import c_char_p, c_int, c_int64, c_size_t, c_uint32, c_uint64, c_void_p
 from typing import Any
 
 from ._errors import BY_STATUS, Error
 
 BATCH_ITEM = struct.Struct("PQQIiII")
 MESSAGE, FIRST_FRAGMENT, PEER_DOWN, UNDELIVERED = -1, -2, 1, 2  # kinds of such items
+LATER_FRAGMENT, TOPIC_STARTED, TOPIC_GAP, HOLD_EXPIRED = -3, 5, 6, 10  # those below -3 are messages of topics
 PEER_STATUS = struct.Struct("N9QqQ8x")
 
 BACK_PRESSURED, CLOSED, WRONG_THREAD = 1, 3, 5  # statuses
@@ -98,6 +100,22 @@ SIGNATURES: dict[str, list[Any]] = {
     "sender_acknowledged": [c_uint64, c_void_p],
     "sender_handled": [c_uint64, c_void_p],
     "sender_close": [None, c_void_p],
+    "engine_publish": [c_int, c_void_p, c_char_p, c_void_p, c_void_p],
+    "publisher_send": [c_int, c_void_p, c_char_p, c_size_t, c_void_p],
+    "publisher_send_keyed": [c_int, c_void_p, c_uint64, c_char_p, c_size_t, c_void_p],
+    "publisher_send_batch": [c_int, c_void_p, c_char_p, c_void_p, c_size_t, c_void_p, c_void_p],
+    "publisher_try_claim": [c_int, c_void_p, c_size_t, c_void_p],
+    "publisher_try_claim_keyed": [c_int, c_void_p, c_uint64, c_size_t, c_void_p],
+    "publisher_commit": [c_int, c_void_p, c_void_p],
+    "publisher_abandon": [c_int, c_void_p],
+    "publisher_transmit": [c_int, c_void_p],
+    "publisher_epoch": [c_uint64, c_void_p],
+    "publisher_message_max": [c_size_t, c_void_p],
+    "publisher_get_status": [c_int, c_void_p, c_void_p],
+    "publisher_subscribers": [c_int, c_void_p, c_void_p, ctypes.py_object],
+    "engine_subscribe": [c_int, c_void_p, c_char_p, c_void_p, c_void_p],
+    "subscription_cancel": [c_int, c_void_p],
+    "subscription_positions": [c_int, c_void_p, c_void_p, ctypes.py_object],
     "log_queue_create": [c_int, c_void_p],
     "log_queue_take": [c_int, c_void_p, c_void_p, c_void_p],
     "log_queue_close": [None, c_void_p],
@@ -106,6 +124,7 @@ SIGNATURES: dict[str, list[Any]] = {
     "batch_destroy": [None, c_void_p],
     "batch_handler": [c_void_p, c_void_p],
     "batch_take": [c_int, c_void_p, c_void_p],
+    "batch_topic": [c_char_p, c_void_p, c_uint32],
 }
 # Each poll calls these, and passes nothing but objects of ctypes. Checking them would take as long as the call.
 UNCHECKED = {"engine_collect", "engine_confirm", "group_collect", "group_confirm", "batch_take"}
@@ -174,6 +193,13 @@ def as_bytes(data: Data) -> bytes:
 
 def as_ns(seconds: float) -> int:
     return int(min(max(seconds, 0), 1e9) * 1e9)
+
+
+def as_unsigned(what: str, value: int, bits: int = 64, least: int = 0) -> int:
+    """ctypes would wrap a number that does not fit."""
+    if not least <= (number := operator.index(value)) < 1 << bits:
+        raise ValueError(f"{what} must be from {least} to 2**{bits} - 1, not {number}")
+    return number
 
 
 def c_string(text: str | os.PathLike[str]) -> bytes:

@@ -3,12 +3,11 @@
 from __future__ import annotations
 
 import ctypes
-from collections.abc import Generator
 from ctypes import byref, c_char_p, c_int64, c_size_t, c_uint32, c_uint64, c_void_p
 from datetime import datetime, timezone
-from types import GeneratorType
-from typing import Any, NamedTuple
+from typing import NamedTuple
 
+from ._gather import gather
 from ._library import check, library, new_handle
 
 
@@ -65,31 +64,11 @@ def read_view(engine: c_void_p) -> View:
     return View(lib.bowline_view_id(view), _text(lib.bowline_view_self(view)), members)
 
 
-def _gather(members: list[Member], failures: list[BaseException]) -> Generator[None, Any, None]:
-    """The callback. ctypes swallows a KeyboardInterrupt, and only a generator is in its `try` from the first step."""
-    try:
-        while True:
-            known = (yield).contents
-            members.append(Member(
-                _text(known.name), _text(known.address), _text(known.source), _text(known.refusal), known.incarnation,
-                datetime.fromtimestamp(known.since_ns / 1e9, timezone.utc), bool(known.listed), bool(known.answers)))
-    except GeneratorExit:
-        raise
-    except BaseException as failure:
-        failures.append(failure)
-    while True:
-        yield
-
-
-_on_member = ctypes.CFUNCTYPE(None, ctypes.py_object, ctypes.POINTER(_MemberStatus))(GeneratorType.send)
+def _member_of(known: _MemberStatus) -> Member:
+    return Member(
+        _text(known.name), _text(known.address), _text(known.source), _text(known.refusal), known.incarnation,
+        datetime.fromtimestamp(known.since_ns / 1e9, timezone.utc), bool(known.listed), bool(known.answers))
 
 
 def read_members(engine: c_void_p) -> list[Member]:
-    members: list[Member] = []
-    failures: list[BaseException] = []
-    gatherer = _gather(members, failures)
-    next(gatherer)
-    check(library().bowline_engine_members(engine, _on_member, gatherer))
-    if failures:
-        raise failures[0]
-    return members
+    return gather(library().bowline_engine_members, engine, _MemberStatus, _member_of)

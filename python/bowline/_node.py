@@ -19,6 +19,7 @@ from ._inbox import Found
 from ._lane import Lane
 from ._library import as_ns, c_string, c_strings, check, new_handle
 from ._log import LogForwarder
+from ._positions import Reading, TopicPosition, first_unread
 
 if TYPE_CHECKING:
     import logging
@@ -41,6 +42,8 @@ class Node(Lane):
         # stops the engine cannot free what an interrupted call is about to use.
         self._peers: dict[int, _PeerHandle] = {}
         self.groups: dict[int, GroupLane] = {}  # by peer
+        self.readings: set[Reading] = set()  # of the subscriptions
+        self._unread: list[TopicPosition] = []  # where each log stood for the program, if it has ended without stop()
         self.user: weakref.ref[object] | None = None
         self.log: LogForwarder | None = None
         self._stops: list[Any] = []  # what the steps of stop() have returned: a 0 once the library has stopped
@@ -88,6 +91,11 @@ class Node(Lane):
             self._peers[peer] = handle
         return super().name_of(peer)
 
+    def add_publisher(self, publisher: int, topic: str) -> None:
+        """From here on enter_peer() and name_of() take it like a peer."""
+        self.names[publisher] = topic
+        self.name_of(publisher)
+
     def stop(self, handler: c_void_p | None, linger: float, is_finished: bool = False) -> None:
         """Without a handler, what is unread is not handed out any more. May be interrupted, and called again."""
         inbox = self.inbox
@@ -98,6 +106,7 @@ class Node(Lane):
                 self.end_driver()
                 if handler is None:
                     self._settle(engine, is_finished)
+                    self._unread = first_unread(self) if self.readings else []
                 unread = [] if handler else [positions for _, (_, _, positions) in inbox.unread()]
                 steps = [*(partial(positions.clear) for positions in unread),
                          partial(setattr, inbox.in_batch, "value", 1 if handler else 0),
@@ -106,6 +115,8 @@ class Node(Lane):
                 check(self._stops[-1])
             for peer, _, _ in inbox.unread_items():  # their names go with the engine
                 self.name_of(peer)
+            for reading in [*self.readings]:
+                reading.outlive(self._unread)
         self.handle = self.user = None
         self._peers.clear()
         inbox.calls.fail(self.has_ended_text)

@@ -2,13 +2,11 @@
 
 from __future__ import annotations
 
-import array
 import ctypes
 import operator
-from collections.abc import Collection, Iterable, Iterator
+from collections.abc import Callable, Iterable
 from ctypes import byref, c_size_t, c_uint64
 from functools import partial
-from itertools import islice
 from typing import Any, NoReturn
 
 from . import _waiting
@@ -16,36 +14,21 @@ from ._calls import Call
 from ._claim import Claim
 from ._deadline import Deadline
 from ._errors import BackPressured, Closed
-from ._lane import Lane
-from ._library import BACK_PRESSURED, PEER_STATUS, UNDELIVERED, Data, as_bytes, check
-from ._node import Node
+from ._library import BACK_PRESSURED, LATER_FRAGMENT, PEER_STATUS, UNDELIVERED, Data, as_bytes, check
+from ._outlet import Outlet, Shared
 from ._sender import Sender
-from ._source import Sources
 from ._status import PeerStatus
 
-_CHUNK = 512  # messages that send_all() copies for one call
 
-
-class Shared:
-    """What an Engine and its peers have in common. Only they refer to it, and the engine ends when it goes."""
-
-    def __init__(self) -> None:
-        self.node = Node()
-        self.sources = Sources()
-
-
-class Peer:
+class Peer(Outlet):
     """Another node. Engine.peer() and every message and event give the same object for it.
 
     A timeout is in seconds, and None means for ever. While a call waits, the engine goes on.
     """
 
     def __init__(self, shared: Shared, handle: int, name: str) -> None:
-        self._shared = shared
-        self._node = shared.node
-        self._handle = handle
+        super().__init__(shared, handle, name)
         self._flushed = 0
-        self.name = name
 
     def __repr__(self) -> str:
         return f"Peer({self.name!r})"
@@ -107,45 +90,10 @@ class Peer:
         """Like send(), with the pieces as one message."""
         return self.send(b"".join(pieces), timeout)
 
-    def send_many(self, messages: Iterable[Data]) -> range:
-        """Sends messages until one is refused, and returns their numbers. Raises as send() if the first is refused.
-
-        What is not sent stays in an iterator. The one message that was drawn from it and refused goes first when that
-        iterator is passed again.
-        """
-        if not isinstance(messages, (list, tuple)) and not _is_collection(messages):
-            return self._shared.sources.send(self._node.enter_peer(self._handle), messages)
-        payloads: Collection[Data] = messages  # type: ignore[assignment]
-        if {*map(type, payloads)} != {bytes}:
-            payloads = list(map(as_bytes, payloads))
-        lengths, accepted, last = array.array("Q", [*map(len, payloads)]), c_size_t(), c_uint64()
-        status = self._node.library.bowline_peer_send_batch(
-            self._node.enter_peer(self._handle), b"".join(payloads), *lengths.buffer_info(), byref(accepted),
-            byref(last))
-        if accepted.value == 0:
-            check(status)
-        return range(last.value + 1 - accepted.value, last.value + 1)
-
-    def send_all(self, messages: Iterable[Data], timeout: float | None = None) -> int:
-        """Like send_many(), but waits for room until all are sent. Returns the number of the last one, or 0.
-
-        If it raises, `status().sent` tells how far it got.
-        """
-        deadline, last, send = Deadline(timeout), 0, _Rest(self, messages).send
-        while numbers := _waiting.with_room(self._lane(), send, deadline):
-            last = numbers[-1]
-        return last
-
-    async def send_all_async(self, messages: Iterable[Data], timeout: float | None = None) -> int:
-        """The same, while other tasks run. Their messages may come in between."""
-        deadline, last, send = Deadline(timeout), 0, _Rest(self, messages).send
-        while numbers := await self._lane().drive().with_room(self._handle, send, deadline):
-            last = numbers[-1]
-        return last
-
     def claim(self, size: int) -> Claim:
         """For `with`: `size` bytes of the outgoing packet, to be filled in place. They are sent at its end."""
-        return Claim(self, size)
+        lib = self._node.library
+        return Claim(self, size, lib.bowline_peer_try_claim, lib.bowline_peer_commit, lib.bowline_peer_abandon)
 
     def claim_max(self) -> int:
         """The largest claim that is granted at present."""
@@ -189,7 +137,7 @@ class Peer:
         delivered, acknowledged, handled = status.delivered, status.acknowledged, status.handled
         has_events = inbox.has_unread_events()
         for peer, first, kind in inbox.unread_items():
-            if peer == self._handle and kind < 0:
+            if peer == self._handle and LATER_FRAGMENT <= kind < 0:
                 delivered = min(delivered, first - 1)
                 if not has_events:
                     break
@@ -214,8 +162,8 @@ class Peer:
         """Drops the association and all state of the peer's stream."""
         check(self._node.library.bowline_peer_forget(self._node.enter_peer(self._handle)))
 
-    def _lane(self) -> Lane:
-        return self._node.groups.get(self._handle, self._node)
+    def _senders(self) -> tuple[Callable[..., int], Callable[..., int]]:
+        return self._node.library.bowline_peer_send, self._node.library.bowline_peer_send_batch
 
     def _answer(self, request: int, data: Data) -> None:
         payload = as_bytes(data)
@@ -250,25 +198,3 @@ class UnpickledPeer(Peer):
         if attribute in ("_node", "_handle", "_shared"):
             raise Closed(f"{self!r} comes from a pickle and has no engine: use engine.peer({self.name!r})")
         raise AttributeError(attribute)
-
-
-def _is_collection(messages: Iterable[Data]) -> bool:
-    return isinstance(messages, Collection) and not isinstance(messages, Iterator)
-
-
-class _Rest:
-    """What send_all() has yet to send."""
-
-    def __init__(self, peer: Peer, messages: Iterable[Data]) -> None:
-        self._peer, self._iterator = peer, iter(messages)
-        # Drawing ahead from the caller's iterator would lose those messages if the sending ends early.
-        self._chunk: list[Data] | None = [] if _is_collection(messages) else None
-
-    def send(self) -> range:
-        """Empty at the end."""
-        if self._chunk is None:
-            return self._peer.send_many(self._iterator)
-        self._chunk = self._chunk or [*islice(self._iterator, _CHUNK)]
-        numbers = self._peer.send_many(self._chunk) if self._chunk else range(0)
-        del self._chunk[:len(numbers)]
-        return numbers

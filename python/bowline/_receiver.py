@@ -18,7 +18,8 @@ from ._inbox import Cursor, Found, Parcel, may_hold
 from ._items import Event, Item, Message, Request, unpack
 from ._lane import LOOP_LIMIT, Lane
 from ._library import check
-from ._peer import Peer, Shared
+from ._outlet import Shared
+from ._peer import Peer
 
 if TYPE_CHECKING:
     from ._driver import Driver
@@ -182,7 +183,7 @@ class Receiver:
         cursor, parcel = found
         known, items = self._unpacked
         if known is not cursor:
-            items = unpack(parcel, self._peers)
+            items = unpack(parcel, self._peers, self._lane.inbox.topics)
             if may_hold(parcel, REQUEST_MARK):
                 items = [Request.of(item) or item for item in items]
             self._unpacked = cursor, items
@@ -195,7 +196,7 @@ class Receiver:
 
     def _items_of(self, cursor: Cursor, parcel: Parcel) -> Iterator[Message | Event]:
         """Drawing an item from the result marks it as read."""
-        return map(unpack(parcel, self._peers).__getitem__, cursor)
+        return map(unpack(parcel, self._peers, self._lane.inbox.topics).__getitem__, cursor)
 
     def _all_unread(self) -> Iterator[Message | Event]:
         return chain.from_iterable([self._items_of(*found) for found in self._lane.inbox.unread()])

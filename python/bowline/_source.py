@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 import sys
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from ctypes import byref, c_uint64, c_void_p
 from itertools import chain
 
 from ._errors import TooLarge
-from ._library import Data, check, library
+from ._library import Data, check
 
 
 class _Source:
@@ -32,8 +32,8 @@ class Sources:
     def __init__(self) -> None:
         self._by_id: dict[int, _Source] = {}
 
-    def send(self, peer: c_void_p, messages: Iterable[Data]) -> range:
-        send, iterator = library().bowline_peer_send, iter(messages)
+    def send(self, send: Callable[..., int], to: c_void_p, messages: Iterable[Data]) -> range:
+        iterator = iter(messages)
         self._by_id = {key: source for key, source in self._by_id.items() if not source.is_abandoned()}
         source = self._by_id.setdefault(id(iterator), _Source(iterator))
         source.settle()
@@ -47,7 +47,7 @@ class Sources:
                 except (TypeError, ValueError):
                     drawn.clear()
                     raise
-            if status := send(peer, drawn[0], len(drawn[0]), to_number):
+            if status := send(to, drawn[0], len(drawn[0]), to_number):
                 if count == 0:
                     self._refuse(source, status)
                 break

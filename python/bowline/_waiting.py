@@ -94,6 +94,22 @@ def reading_ahead(lane: Lane) -> Iterator[None]:
         lane.flushes -= 1
 
 
+def until(lane: Lane, condition: Callable[[], bool], deadline: Deadline) -> bool:
+    """For what a poll changes. False after the deadline."""
+    with reading_ahead(lane):
+        while not (holds := condition()) and (left := deadline.left()):
+            lane.pause(left)
+    return holds
+
+
+async def until_async(lane: Lane, condition: Callable[[], bool], deadline: Deadline) -> bool:
+    sleeper = lane.drive().sleeper()
+    with reading_ahead(lane):
+        while not (holds := condition()) and (left := deadline.left()):
+            await sleeper.sleep(min(left, TICK))
+    return holds
+
+
 def _next_look(peer: Peer, last: int, deadline: Deadline) -> float:
     """In how many seconds, or 0 if all up to `last` is handled. Nothing wakes the program when a watermark moves."""
     handled = peer._library_status().handled

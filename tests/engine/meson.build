@@ -98,15 +98,18 @@ subdir('log')
 subdir('promise')
 subdir('topics')
 
-# Tests the shared library as a C program sees it: C11, with bowline.h only.
-c_api_test = executable('c-api-test', 'c_api_test.c',
-  link_with: shared_lib,
-  link_language: is_sanitized ? 'cpp' : 'c',  # for the sanitizer's part that checks C++
-  include_directories: public_include,
-  c_args: ['-D_XOPEN_SOURCE=700', '-Wstrict-prototypes', '-Wmissing-prototypes', '-Wconversion'],
-  dependencies: threads,
-  implicit_include_directories: false)
+# Tests the shared library as a C program sees it: C11, with its C headers only.
+as_c = {
+  'link_with': shared_lib,
+  'link_language': is_sanitized ? 'cpp' : 'c',  # for the sanitizer's part that checks C++
+  'include_directories': public_include,
+  'c_args': ['-D_XOPEN_SOURCE=700', '-Wstrict-prototypes', '-Wmissing-prototypes', '-Wconversion'],
+  'dependencies': threads,
+  'implicit_include_directories': false,
+}
+c_api_test = executable('c-api-test', 'c_api_test.c', kwargs: as_c)
 test('c-api', c_api_test, suite: api_suites + 'devices', timeout: 120)
+test('c-topics', executable('c-topic-test', 'c_topic_test.c', kwargs: as_c), suite: api_suites, timeout: 300)
 
 if not is_sanitized
   # MALLOC_PERTURB_ would touch all that is allocated.

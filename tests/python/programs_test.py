@@ -29,7 +29,7 @@ class Programs(Case):
 class Manual(Programs):
     def start_block(self, number):
         blocks = re.findall(r"```python\n(.*?)```", (ROOT / "docs/learn/PYTHON.md").read_text(), re.DOTALL)
-        self.assertEqual(len(blocks), 3, "each needs a test")
+        self.assertEqual(len(blocks), 5, "each needs a test")
         return self.start("-c", blocks[number].replace(
             'device="host"', f'device="host:{self.folder}/g", suspect_after="60s", control_socket="none"'))
 
@@ -37,6 +37,10 @@ class Manual(Programs):
         self.start_block(0)
         self.assertEqual(self.output_of(self.start_block(1)), "b'HELLO'\n")
         self.assertEqual(self.output_of(self.start_block(2)), "[b'ONE', b'TWO']\nb'three'\n")
+
+    def test_the_subscriber_gets_the_price(self):
+        self.assertEqual([*map(self.output_of, [self.start_block(3), self.start_block(4)])],
+                         ["", "md.xnas 1 7 b'ACME 101.25'\n"])
 
 
 class Examples(Programs):

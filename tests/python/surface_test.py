@@ -6,7 +6,11 @@ import re
 import unittest
 
 import bowline
+from bowline._errors import BY_STATUS
 from bowline._library import SIGNATURES
+from bowline._positions import PositionStruct
+from bowline._publisher import PublishOptions
+from bowline._subscription import SubscribeOptions
 
 ROOT = pathlib.Path(__file__).parents[2]
 
@@ -32,6 +36,11 @@ TWINS = {
     "Message.data": "message_hold held_message_release held_message_data held_message_length",
     "Message.number": "held_message_number",
     "Message.peer": "held_message_peer",
+    "TopicMessage.topic": "message_topic held_message_topic",
+    "TopicMessage.epoch": "message_epoch held_message_epoch",
+    "TopicMessage.key": "message_key held_message_key",
+    "TopicEvent.topic": "event_topic",
+    "Publisher.__repr__": "publisher_name",  # and the attribute `name`
     # Cancelling the task cancels the request.
     "Peer.request": "requests_create requests_destroy requests_send requests_cancel requests_on_message "
                     "requests_on_event requests_expire requests_time_left",
@@ -45,13 +54,16 @@ def header(name):
     return re.sub(r"/\*.*?\*/", "", (ROOT / "include/bowline" / name).read_text(), flags=re.DOTALL)
 
 
+HEADERS = header("bowline.h") + header("topic.h") + header("batch.h")
+
+
 def enumerators(prefix):
     return {name: int(value) for name, value in re.findall(rf"\b{prefix}(\w+) = (\d+)", header("bowline.h"))}
 
 
 class Surface(unittest.TestCase):
     def test_every_function_is_called_or_has_a_twin(self):
-        declared = set(re.findall(r"\bbowline_(\w+)\(", header("bowline.h") + header("batch.h")))
+        declared = set(re.findall(r"\bbowline_(\w+)\(", HEADERS))
         self.assertGreater(len(declared), 90)
         self.assertEqual(declared, {*SIGNATURES, *" ".join(TWINS.values()).split()},
                          "give a new function its Python in python/bowline/, or name its twin in this file")
@@ -66,7 +78,7 @@ class Surface(unittest.TestCase):
                           and not re.search(rf'\.bowline_{name}\b|new_handle\("{name}"\)', code)], [])
 
     def test_the_declarations_have_as_many_arguments_as_the_headers(self):
-        for name, arguments in re.findall(r"\bbowline_(\w+)\((.*?)\);", header("bowline.h") + header("batch.h"), re.S):
+        for name, arguments in re.findall(r"\bbowline_(\w+)\((.*?)\);", HEADERS, re.S):
             if name in SIGNATURES:
                 count = 0 if arguments == "void" else arguments.count(",") + 1
                 self.assertEqual(len(SIGNATURES[name]) - 1, count, name)
@@ -75,6 +87,13 @@ class Surface(unittest.TestCase):
         self.assertEqual({kind.name: kind.value for kind in bowline.EventKind},
                          {**enumerators("BOWLINE_EVENT_"), "UNKNOWN": -1})
         self.assertEqual({down.name: down.value for down in bowline.Down}, enumerators("BOWLINE_DOWN_"))
+        self.assertIs(BY_STATUS[enumerators("BOWLINE_")["TOO_MANY_KEYS"]], bowline.TooManyKeys)
+
+    def test_the_options_have_the_fields_of_the_headers(self):
+        for name, struct in [("publish_options", PublishOptions), ("subscribe_options", SubscribeOptions),
+                             ("topic_position", PositionStruct)]:
+            fields = re.search(rf"struct bowline_{name} {{(.*?)}}", HEADERS, re.S)[1]
+            self.assertEqual([field for field, _ in struct._fields_], re.findall(r"(\w+);", fields))
 
 
 if __name__ == "__main__":

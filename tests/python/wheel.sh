@@ -37,6 +37,7 @@ export LD_LIBRARY_PATH=$work/old # from here on it also hides a library that thi
 
 step "two programs talk, and one that wants a card learns what to do"
 "$python" "$source_root/tests/python/programs_test.py" Manual Examples.test_hello
+"$python" "$source_root/tests/python/topics_test.py" Sending.test_a_few_messages_and_their_events Reading.test_over_udp
 "$python" -c 'import bowline; bowline.Engine(name="a", device="null", address="10.0.0.1/24")' 2>"$work/card" &&
     fail "it has DPDK"
 grep -q 'install libbowline1' "$work/card" || fail "no advice: $(cat "$work/card")"

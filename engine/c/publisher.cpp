@@ -1,0 +1,227 @@
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <list>
+#include <optional>
+#include <span>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "bowline/topic.h"
+#include "bowline/topic.hpp"
+#include "engine/c/handler.hpp"
+#include "engine/c/handles.hpp"
+
+using bowline::c_abi::check_owner;
+using bowline::c_abi::check_running;
+using bowline::c_abi::fail;
+using bowline::c_abi::fail_null;
+using bowline::c_abi::guarded;
+using bowline::c_abi::set_number;
+using bowline::c_abi::status_of;
+
+namespace {
+
+bowline_status read_publish_options(const bowline_publish_options& given, bowline::PublishOptions& options) {
+    if (given.size != sizeof given) {
+        return bowline::c_abi::fail_size("bowline_publish_options");
+    }
+    if (given.hold_for == nullptr && given.hold_for_count > 0) {
+        return fail_null("hold_for");
+    }
+    const std::optional<std::vector<std::string_view>> names =
+        bowline::c_abi::read_names(given.hold_for, given.hold_for_count);
+    if (!names) {
+        return fail_null("a name in hold_for");
+    }
+    const auto set_unless_zero = []<typename T>(T& option, T value) { option = value != T() ? value : option; };
+    options.hold_for.assign(names->begin(), names->end());
+    options.hold_for_all = given.hold_for_all != 0;
+    set_unless_zero(options.history_bytes, given.history_bytes);
+    set_unless_zero(options.hold_limit, std::chrono::nanoseconds(given.hold_limit_ns));
+    set_unless_zero(options.keys_max, given.keys_max);
+    set_unless_zero(options.keyed_message_max, given.keyed_message_max);
+    set_unless_zero(options.subscribers_max, given.subscribers_max);
+    return BOWLINE_OK;
+}
+
+bowline_status publish_message(bowline_publisher* publisher, std::optional<std::uint64_t> key, const void* data,
+                               std::size_t length, std::uint64_t* number) {
+    set_number(number, 0);
+    if (publisher == nullptr || (data == nullptr && length > 0)) {
+        return fail_null(publisher == nullptr ? "publisher" : "data");
+    }
+    return guarded([&] {
+        const std::span bytes(static_cast<const std::byte*>(data), length);
+        const bowline::SendResult sent =
+            key ? publisher->publisher.send_keyed(*key, bytes) : publisher->publisher.send(bytes);
+        if (sent.status != bowline::SendStatus::wrong_thread) {  // otherwise the claim is another thread's
+            publisher->claim.reset();
+        }
+        set_number(number, sent.number);
+        return status_of(sent.status);
+    });
+}
+
+bowline_status claim_in_log(bowline_publisher* publisher, std::optional<std::uint64_t> key, std::size_t length,
+                            void** data) {
+    if (data == nullptr) {
+        return fail_null("data");
+    }
+    *data = nullptr;
+    if (publisher == nullptr) {
+        return fail_null("publisher");
+    }
+    return guarded([&] {
+        if (const bowline_status status = check_owner(*publisher->engine); status != BOWLINE_OK) {
+            return status;
+        }
+        bowline::SendStatus why = bowline::SendStatus::closed;
+        publisher->claim = key ? publisher->publisher.try_claim_keyed(*key, length, &why)
+                               : publisher->publisher.try_claim(length, &why);
+        if (!publisher->claim) {
+            return status_of(why);
+        }
+        *data = publisher->claim->bytes().data();
+        return BOWLINE_OK;
+    });
+}
+
+/// Runs `body` if the caller may use the publisher.
+template <typename Body>
+bowline_status while_publishing(const bowline_publisher* publisher, Body&& body) {
+    if (publisher == nullptr) {
+        return fail_null("publisher");
+    }
+    const bowline_status status = check_running(*publisher->engine);
+    return status == BOWLINE_OK ? guarded(body) : status;
+}
+
+}  // namespace
+
+extern "C" {
+
+bowline_status bowline_engine_publish(bowline_engine* engine, const char* name, const bowline_publish_options* options,
+                                      bowline_publisher** publisher) {
+    if (publisher == nullptr) {
+        return fail_null("publisher");
+    }
+    *publisher = nullptr;
+    if (engine == nullptr || name == nullptr) {
+        return fail_null(engine == nullptr ? "engine" : "name");
+    }
+    return guarded([&] {
+        bowline::PublishOptions wanted;
+        bowline_status status = check_running(*engine);
+        status = status == BOWLINE_OK && options != nullptr ? read_publish_options(*options, wanted) : status;
+        if (status != BOWLINE_OK) {
+            return status;
+        }
+        std::list<bowline_publisher> made(1);  // first, since a topic cannot be closed again if there is no memory
+        const bowline::Result<bowline::Publisher> opened = engine->engine.publish(name, wanted);
+        if (!opened) {
+            return fail(opened.error());
+        }
+        made.front().engine = engine;
+        made.front().publisher = *opened;
+        *publisher = &made.front();
+        engine->publishers.splice(engine->publishers.end(), made);
+        return BOWLINE_OK;
+    });
+}
+
+bowline_status bowline_publisher_send(bowline_publisher* publisher, const void* data, size_t length, uint64_t* number) {
+    return publish_message(publisher, std::nullopt, data, length, number);
+}
+
+bowline_status bowline_publisher_send_keyed(bowline_publisher* publisher, uint64_t key, const void* data, size_t length,
+                                            uint64_t* number) {
+    return publish_message(publisher, key, data, length, number);
+}
+
+bowline_status bowline_publisher_try_claim(bowline_publisher* publisher, size_t length, void** data) {
+    return claim_in_log(publisher, std::nullopt, length, data);
+}
+
+bowline_status bowline_publisher_try_claim_keyed(bowline_publisher* publisher, uint64_t key, size_t length,
+                                                 void** data) {
+    return claim_in_log(publisher, key, length, data);
+}
+
+bowline_status bowline_publisher_commit(bowline_publisher* publisher, uint64_t* number) {
+    set_number(number, 0);
+    return while_publishing(publisher, [&] {
+        if (!publisher->claim) {
+            return fail(BOWLINE_WRONG_STATE,
+                        "there is no claim: none was granted, or it has ended with a send or a claim on this topic");
+        }
+        const bowline::SendResult sent = publisher->claim->commit();
+        publisher->claim.reset();
+        set_number(number, sent.number);
+        return status_of(sent.status);
+    });
+}
+
+bowline_status bowline_publisher_abandon(bowline_publisher* publisher) {
+    if (publisher == nullptr) {
+        return fail_null("publisher");
+    }
+    const bowline_status status = check_owner(*publisher->engine);
+    if (status == BOWLINE_OK) {
+        publisher->claim.reset();
+    }
+    return status;
+}
+
+bowline_status bowline_publisher_transmit(bowline_publisher* publisher) {
+    return while_publishing(publisher, [&] {
+        publisher->publisher.transmit();
+        return BOWLINE_OK;
+    });
+}
+
+const char* bowline_publisher_name(const bowline_publisher* publisher) {
+    return publisher == nullptr ? nullptr : publisher->publisher.name().data();  // a whole std::string: NUL-terminated
+}
+
+uint64_t bowline_publisher_epoch(const bowline_publisher* publisher) {
+    return publisher == nullptr ? 0 : publisher->publisher.epoch();
+}
+
+size_t bowline_publisher_message_max(const bowline_publisher* publisher) {
+    return publisher == nullptr ? 0 : publisher->publisher.message_max();
+}
+
+bowline_status bowline_publisher_get_status(const bowline_publisher* publisher, bowline_publisher_status* status) {
+    if (publisher == nullptr || status == nullptr) {
+        return fail_null(publisher == nullptr ? "publisher" : "status");
+    }
+    if (bowline::detail::is_inherited()) {
+        return check_owner(*publisher->engine);
+    }
+    const bowline::PublisherStatus known = publisher->publisher.status();
+    return bowline::c_abi::fill(*status, {.size = 0, .oldest = known.oldest, .sent = known.sent});
+}
+
+bowline_status bowline_publisher_subscribers(const bowline_publisher* publisher, bowline_on_subscriber on_subscriber,
+                                             void* context) {
+    if (on_subscriber == nullptr) {
+        return fail_null("on_subscriber");
+    }
+    return while_publishing(publisher, [&] {
+        for (const bowline::SubscriberStatus& known : publisher->publisher.subscribers()) {
+            const bowline_subscriber_status out = {.size = sizeof(bowline_subscriber_status),
+                                                   .peer = bowline::c_abi::handle_of(*publisher->engine, known.peer),
+                                                   .handled = known.handled,
+                                                   .up = known.up ? 1U : 0U,
+                                                   .holds = known.holds ? 1U : 0U,
+                                                   .shares_log = known.shares_log ? 1U : 0U,
+                                                   .reserved = 0};
+            on_subscriber(context, &out);
+        }
+        return BOWLINE_OK;
+    });
+}
+
+}  // extern "C"

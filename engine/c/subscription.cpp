@@ -1,0 +1,166 @@
+#include <cstdint>
+#include <list>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+
+#include "bowline/topic.h"
+#include "bowline/topic.hpp"
+#include "engine/c/handles.hpp"
+
+using bowline::c_abi::check_owner;
+using bowline::c_abi::check_running;
+using bowline::c_abi::fail;
+using bowline::c_abi::fail_null;
+using bowline::c_abi::guarded;
+
+static_assert(BOWLINE_FROM_FIRST == static_cast<int>(bowline::From::first));
+static_assert(BOWLINE_BEHIND_LATEST == static_cast<int>(bowline::Behind::latest));
+
+namespace {
+
+bowline_status read_subscribe_options(const bowline_subscribe_options& given, bowline::SubscribeOptions& options) {
+    if (given.size != sizeof given) {
+        return bowline::c_abi::fail_size("bowline_subscribe_options");
+    }
+    if (given.from > BOWLINE_FROM_FIRST) {
+        return fail(BOWLINE_INVALID_ARGUMENT, "from: must be BOWLINE_FROM_NOW or BOWLINE_FROM_FIRST");
+    }
+    if (given.when_behind > BOWLINE_BEHIND_LATEST) {
+        return fail(BOWLINE_INVALID_ARGUMENT, "when_behind: must be BOWLINE_BEHIND_GAP or BOWLINE_BEHIND_LATEST");
+    }
+    if (given.positions == nullptr && given.position_count > 0) {
+        return fail_null("positions");
+    }
+    options.from = static_cast<bowline::From>(given.from);
+    options.when_behind = static_cast<bowline::Behind>(given.when_behind);
+    for (const bowline_topic_position& position : std::span(given.positions, given.position_count)) {
+        if (position.publisher == nullptr || position.topic == nullptr) {
+            return fail_null(position.topic == nullptr ? "a position's topic" : "a position's publisher");
+        }
+        options.positions.push_back({position.publisher, position.topic, position.epoch, position.next});
+    }
+    return BOWLINE_OK;
+}
+
+/// The C++ message behind `message`; nullptr, with the reason as the last error, unless its handler is running.
+const bowline::Message* message_in_handler(const bowline_message* message) {
+    const bowline_status status = guarded([&] {
+        if (message == nullptr || message->internal == nullptr) {
+            return fail_null("message");
+        }
+        const bowline_status owned = check_owner(bowline::c_abi::poller_of(*message));
+        return owned == BOWLINE_OK ? bowline::c_abi::check_current(*message, "ask") : owned;
+    });
+    return status == BOWLINE_OK ? bowline::c_abi::poller_of(*message).current : nullptr;
+}
+
+/// A topic's name is a whole std::string, and so NUL-terminated.
+const char* topic_or_null(std::string_view name) { return name.empty() ? nullptr : name.data(); }
+
+int store_key(std::optional<std::uint64_t> key, std::uint64_t* out) {
+    bowline::c_abi::set_number(out, key.value_or(0));
+    return key ? 1 : 0;
+}
+
+}  // namespace
+
+extern "C" {
+
+bowline_status bowline_engine_subscribe(bowline_engine* engine, const char* pattern,
+                                        const bowline_subscribe_options* options, bowline_subscription** subscription) {
+    if (subscription != nullptr) {
+        *subscription = nullptr;
+    }
+    if (engine == nullptr || pattern == nullptr) {
+        return fail_null(engine == nullptr ? "engine" : "pattern");
+    }
+    return guarded([&] {
+        bowline::SubscribeOptions wanted;
+        bowline_status status = check_running(*engine);
+        status = status == BOWLINE_OK && options != nullptr ? read_subscribe_options(*options, wanted) : status;
+        if (status != BOWLINE_OK) {
+            return status;
+        }
+        std::list<bowline_subscription> made(1);  // first, so that a failure changes nothing
+        const bowline::Result<bowline::Subscription> opened = engine->engine.subscribe(pattern, wanted);
+        if (!opened) {
+            return fail(opened.error());
+        }
+        if (subscription != nullptr) {
+            *subscription = &(made.front() = {.engine = engine, .subscription = *opened});
+            engine->subscriptions.splice(engine->subscriptions.end(), made);
+        }
+        return BOWLINE_OK;
+    });
+}
+
+bowline_status bowline_subscription_cancel(bowline_subscription* subscription) {
+    if (subscription == nullptr) {
+        return fail_null("subscription");
+    }
+    return guarded([&] {
+        bowline_engine& engine = *subscription->engine;
+        if (const bowline_status status = check_running(engine); status != BOWLINE_OK) {
+            return status;
+        }
+        if (const bowline::Result<void> cancelled = subscription->subscription.cancel(); !cancelled) {
+            return fail(cancelled.error());
+        }
+        engine.subscriptions.remove_if([&](const bowline_subscription& other) { return &other == subscription; });
+        return BOWLINE_OK;
+    });
+}
+
+bowline_status bowline_subscription_positions(const bowline_subscription* subscription, bowline_on_position on_position,
+                                              void* context) {
+    if (subscription == nullptr || on_position == nullptr) {
+        return fail_null(subscription == nullptr ? "subscription" : "on_position");
+    }
+    return guarded([&] {
+        if (const bowline_status status = check_owner(*subscription->engine); status != BOWLINE_OK) {
+            return status;
+        }
+        for (const bowline::TopicPosition& known : subscription->subscription.positions()) {
+            const bowline_topic_position out = {known.publisher.c_str(), known.topic.c_str(), known.epoch, known.next};
+            on_position(context, &out);
+        }
+        return BOWLINE_OK;
+    });
+}
+
+const char* bowline_message_topic(const bowline_message* message) {
+    const bowline::Message* const current = message_in_handler(message);
+    return current == nullptr ? nullptr : topic_or_null(current->topic());
+}
+
+uint64_t bowline_message_epoch(const bowline_message* message) {
+    const bowline::Message* const current = message_in_handler(message);
+    return current == nullptr ? 0 : current->epoch();
+}
+
+int bowline_message_key(const bowline_message* message, uint64_t* key) {
+    const bowline::Message* const current = message_in_handler(message);
+    return store_key(current == nullptr ? std::nullopt : current->key(), key);
+}
+
+const char* bowline_event_topic(const bowline_event* event) {
+    if (event == nullptr || event->peer == nullptr || event->reserved == 0 ||
+        check_owner(*event->peer->engine) != BOWLINE_OK) {
+        return nullptr;
+    }
+    return topic_or_null(bowline::Event{.peer = event->peer->peer, .topic_id = event->reserved}.topic());
+}
+
+const char* bowline_held_message_topic(const bowline_held_message* held) {
+    return held == nullptr ? nullptr : topic_or_null(held->topic);
+}
+
+uint64_t bowline_held_message_epoch(const bowline_held_message* held) { return held == nullptr ? 0 : held->epoch; }
+
+int bowline_held_message_key(const bowline_held_message* held, uint64_t* key) {
+    return store_key(held == nullptr ? std::nullopt : held->key, key);
+}
+
+}  // extern "C"

@@ -1,0 +1,95 @@
+"""The wish to read all topics that match a pattern."""
+
+from __future__ import annotations
+
+import ctypes
+from collections.abc import Iterable
+from ctypes import byref, c_size_t, c_uint32
+from functools import partial
+from typing import Any
+
+from ._library import as_unsigned, c_string, check
+from ._outlet import Shared
+from ._positions import PositionStruct, Reading, TopicPosition, first_unread
+
+
+class SubscribeOptions(ctypes.Structure):
+    _fields_ = [("size", c_size_t), ("from", c_uint32), ("when_behind", c_uint32),
+                ("positions", ctypes.POINTER(PositionStruct)), ("position_count", c_size_t)]
+
+
+def _choice(what: str, word: str, *words: str) -> int:
+    if word not in words:
+        raise ValueError(f"{what} must be {' or '.join(map(repr, words))}, not {word!r}")
+    return words.index(word)
+
+
+def _struct_of(position: TopicPosition) -> PositionStruct:
+    if isinstance(position, str) or len(position) != 4:
+        raise TypeError(f"give a list of positions as from Subscription.positions(), not one that has {position!r}")
+    publisher, topic, epoch, number = position
+    return PositionStruct(c_string(publisher), c_string(topic), as_unsigned("a position's epoch", epoch),
+                          as_unsigned("a position's next", number))
+
+
+class Subscription:
+    """From Engine.subscribe(). It lasts until cancel(), the end of its `with` or the stop, even without a reference."""
+
+    def __init__(self, shared: Shared, pattern: str, start: str, when_behind: str,
+                 positions: Iterable[TopicPosition]) -> None:
+        structs = [*map(_struct_of, positions)]
+        options = SubscribeOptions(
+            ctypes.sizeof(SubscribeOptions), _choice("start", start, "now", "first"),
+            _choice("when_behind", when_behind, "gap", "latest"), (PositionStruct * len(structs))(*structs),
+            len(structs))
+        self._shared, self._reading = shared, Reading()
+        self.pattern = pattern
+        node = shared.node
+        self._reading.engine = engine = node.enter()
+        try:
+            node.readings.add(self._reading)
+            check(node.library.bowline_engine_subscribe(
+                engine, c_string(pattern), byref(options), byref(self._reading)))
+        finally:
+            self._forget_if_ended()
+
+    def __repr__(self) -> str:
+        return f"Subscription({self.pattern!r})"
+
+    def __enter__(self) -> Subscription:
+        return self
+
+    def __exit__(self, *exception: object) -> None:
+        self.cancel()
+
+    def cancel(self) -> None:
+        """No more of its messages come, unless they were read ahead or another subscription matches them too.
+
+        Like a call that waits, it confirms the program's last list. It does nothing the second time, or after the stop.
+        """
+        node, reading = self._shared.node, self._reading
+        if reading:
+            node.pause(0)
+            node.put_back()
+            # In one bytecode. A call that a signal handler has interrupted then passes NULL, which is refused.
+            steps = [partial(node.library.bowline_subscription_cancel, reading),
+                     partial(setattr, reading, "value", None)]
+            results: list[Any] = [*map(partial.__call__, steps)]
+            check(results[0])
+        self._forget_if_ended()
+
+    def positions(self) -> list[TopicPosition]:
+        """For each log, the place behind the last message or gap that the program has been given.
+
+        Like a call that waits, it confirms the program's last list. Also after the stop; empty after cancel().
+        """
+        node, reading = self._shared.node, self._reading
+        if not reading:
+            return [*reading.last]
+        node.pause(0)
+        return reading.positions(first_unread(node))
+
+    def _forget_if_ended(self) -> None:
+        if not self._reading:
+            self._reading.engine = None
+            self._shared.node.readings.discard(self._reading)
