@@ -54,7 +54,11 @@ void Worker<P>::on_topic_packet(protocol::Time now, Peer& peer, const protocol::
 template <Port P>
 bool Worker<P>::has_topic_work(protocol::Time now) {
     while (const std::optional<PeerIndex> peer = topics_->take_changed()) {
-        topics_->set_carrier(now, *peer, carrier_of(*peers_[*peer]));
+        Peer& changed = *peers_[*peer];
+        topics_->set_carrier(now, *peer, carrier_of(changed));
+        if (!changed.associated && changed.in_view() && changed.addressee() != 0) {
+            ask_for_greeting(changed);  // it has been forgotten, and there may be no message to make it wanted
+        }
     }
     return topics_->begin_turn(now);
 }

@@ -138,7 +138,8 @@ TEST_P(Topics, ANewAssociationLosesNothing) {
     ASSERT_TRUE(join({.history_bytes = kSmallHistory, .hold_for_all = true, .hold_limit = kTopicPatience}));
     for (std::uint64_t round = 1; round <= 4; ++round) {
         ASSERT_TRUE(publish(500, 300));
-        ASSERT_TRUE(round % 2 == 0 ? a->engine.peer("b")->forget() : b->engine.peer("a")->forget());
+        ASSERT_TRUE(round == 1 || a->engine.peer("b")->forget());
+        ASSERT_TRUE(round == 2 || b->engine.peer("a")->forget());
     }
     ASSERT_TRUE(catch_up(*b));
     EXPECT_EQ(b->logs["a:md.x"].messages, 2000U);

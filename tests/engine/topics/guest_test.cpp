@@ -1,7 +1,10 @@
 // Topics in a program's hands: its handlers, its waiting, its stops and its mistakes.
+#include <array>
 #include <atomic>
 
 #include <poll.h>
+#include <sys/wait.h>
+#include <unistd.h>
 
 #include "tests/engine/topics/nodes.hpp"
 
@@ -106,6 +109,38 @@ TEST_P(Topics, ClaimsAndHeldMessages) {
     ASSERT_TRUE(publish(1000, 40) && catch_up(*b));
     EXPECT_TRUE(held && std::ranges::equal(held->bytes(), std::as_bytes(std::span(text))));
     EXPECT_EQ(b->logs["a:md.x"].newest.at(9), 1U);
+}
+
+TEST_P(Topics, ANodeMayBeginWithTopicsLongAfterItsPeer) {
+    topic = *a->engine.publish("md.x");
+    Peer peer = *a->engine.peer("b");
+    ASSERT_TRUE(publish(3, 64) && until([&] {
+                    static_cast<void>(peer.status().sent == b->unicasts &&
+                                      peer.send(numbered(peer.status().sent + 1, 16)));
+                    return b->unicasts >= 50;
+                }));
+    ASSERT_TRUE(b->engine.subscribe("md.x", {.from = From::first}) && catch_up(*b));
+    EXPECT_EQ(b->logs["a:md.x"].messages, 3U);
+}
+
+TEST_P(Topics, TheOwnerReadsThemWhicheverThreadHasThePeer) {
+    const std::array<std::string_view, 1> names{"a"};
+    const Result<PeerGroup> group = b->engine.open_group(names);
+    EXPECT_EQ(group.has_value(), std::get<Config::Mode>(GetParam()) == Config::Mode::dedicated);
+    ASSERT_TRUE(join() && publish(100, 64) && catch_up(*b));
+    EXPECT_EQ(b->logs["a:md.x"].messages, 100U);
+}
+
+TEST_P(Topics, AForkedChildCannotPublish) {
+    ASSERT_TRUE(join());
+    const pid_t child = fork();
+    if (child == 0) {
+        _exit(topic.send("x").status == SendStatus::wrong_process && !b->engine.subscribe("y") ? 0 : 1);
+    }
+    int status = -1;
+    waitpid(child, &status, 0);
+    EXPECT_EQ(status, 0);
+    ASSERT_TRUE(publish(3, 64) && catch_up(*b));
 }
 
 TEST_P(Topics, MistakesAreRefusedByName) {
