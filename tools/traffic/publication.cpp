@@ -19,8 +19,9 @@ namespace {
 constexpr const char* kHoldForAll = "all";
 constexpr std::uint64_t kHistoryOptionMin = std::uint64_t{64} << 10U;
 constexpr std::uint64_t kHistoryOptionMax = std::uint64_t{1} << 30U;
-/// What nodes that are already running get to meet this one and subscribe, however short the input is.
+/// What nodes that are already running get to meet this one and subscribe. Otherwise a file would be over before that.
 constexpr std::chrono::milliseconds kMeetingTime(250);
+constexpr std::chrono::seconds kMeetingTimeMax(1);
 
 bool is_among(const std::vector<std::string>& names, const std::string& name) {
     return std::ranges::find(names, name) != names.end();
@@ -109,6 +110,12 @@ Result<void> Publication::turn(std::chrono::nanoseconds length, pollfd other) {
 }
 
 Result<void> Publication::await_subscribers() {
+    const Clock::time_point latest = Clock::now() + kMeetingTimeMax;
+    while (options_->wait_for == 0 && Clock::now() < std::min(met_at_ + kMeetingTime, latest)) {
+        if (Result<void> well = turn(kNapMax); !well) {
+            return well;
+        }
+    }
     for (;;) {
         const auto there = std::ranges::count(publisher_.subscribers(), true, &SubscriberStatus::up);
         if (std::cmp_greater_equal(there, options_->wait_for)) {
@@ -149,7 +156,9 @@ void Publication::tell(const Event& event) const {
                                              {has_joined ? "first" : "last", has_joined ? event.first : event.last}};
         say("{}\n", line.dump());
     } else if (has_joined) {
-        say("'{}' reads from message {}\n", event.peer.name(), event.first);
+        const std::uint64_t oldest = publisher_.status().oldest;
+        say("'{}' reads from message {}{}\n", event.peer.name(), event.first,
+            event.first < oldest ? fmt::format(", but the oldest that is kept is {}", oldest) : "");
     } else {
         say("'{}' {} after message {}\n", event.peer.name(),
             event.kind == Event::Kind::hold_expired ? "holds no more" : "has left", event.last);
@@ -208,9 +217,8 @@ Result<void> Publication::finish() {
         moved_at = look() ? Clock::now() : moved_at;
         const std::string owed = first_owed();
         const bool has_given_up = (now - moved_at).count() > options_->hold_limit.ns();
-        const bool may_meet = options_->wait_for == 0 && now - met_at_ < kMeetingTime;
         const bool lingers =
-            (now - ended_at).count() < options_->linger.ns() && (may_meet || std::ranges::any_of(readers_, is_reading));
+            (now - ended_at).count() < options_->linger.ns() && std::ranges::any_of(readers_, is_reading);
         if (!owed.empty() && has_given_up && failure_.empty()) {
             const std::string limit = protocol::format_duration(options_->hold_limit);
             failure_ =

@@ -46,7 +46,7 @@ class Publication {
 public:
     static Result<Publication> open(Session& session, const PublicationOptions& options, bool json);
 
-    /// Waits for --wait-for.
+    /// Waits for --wait-for; without it, briefly for those who are already running.
     Result<void> await_subscribers();
     /// Sleeps for up to `length`, until the engine has work or `other` is ready, and polls once.
     Result<void> turn(std::chrono::nanoseconds length = {}, pollfd other = kNoDescriptor);
