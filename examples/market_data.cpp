@@ -1,21 +1,17 @@
 // Market data to any number of subscribers: run `market_data publish 2` in one terminal, which begins once two are
 // there, and `market_data subscribe NAME` in others.
 //
-// Each subscriber has its own stream, so a slow one delays no others. It also skips stale prices: under back-pressure
-// the publisher only records which instruments changed, and sends their latest prices once there is room (conflation).
-// Memory use is bounded however slow the subscriber is.
+// A price is published once, with its instrument as the key. A subscriber that is late or slow delays nobody: it skips
+// the stale prices, and gets the latest of each instrument.
 #include <array>
-#include <bitset>
 #include <chrono>
 #include <cstdint>
 #include <cstdio>
 #include <cstdlib>
 #include <cstring>
-#include <deque>
 #include <numeric>
 #include <span>
 #include <string>
-#include <unordered_map>
 
 #include "bowline/bowline.hpp"
 
@@ -23,114 +19,64 @@ namespace {
 
 constexpr std::uint32_t kInstruments = 200;
 constexpr std::uint32_t kTicks = 50'000;
+constexpr std::uint64_t kEndOfDay = kInstruments;  // a key of its own, so that it is never skipped
 
 using Prices = std::array<std::uint32_t, kInstruments>;
 
-// An empty message ends the day.
-struct Tick {
-    std::uint32_t instrument;
-    std::uint32_t price;
-};
-
 unsigned long long sum_of(const Prices& prices) { return std::accumulate(prices.begin(), prices.end(), 0ULL); }
 
-// What a subscriber has yet to be told.
-class Backlog {
-public:
-    void mark(std::uint32_t instrument) {
-        if (!is_marked_.test(instrument)) {
-            is_marked_.set(instrument);
-            changed_.push_back(instrument);
-        }
-    }
-    // Sends as many updates as fit. Returns true if none remain.
-    bool send(bowline::Peer to, const Prices& prices) {
-        for (; !changed_.empty(); changed_.pop_front()) {
-            const Tick tick{.instrument = changed_.front(), .price = prices.at(changed_.front())};
-            if (!to.send(std::as_bytes(std::span(&tick, 1)))) {
-                return false;
-            }
-            is_marked_.reset(tick.instrument);
-        }
-        return true;
-    }
-
-private:
-    std::deque<std::uint32_t> changed_;  // in order of first change, no duplicates
-    std::bitset<kInstruments> is_marked_;
-};
-
-struct Publisher {
-    void change(std::uint32_t instrument, std::uint32_t price) {
-        prices.at(instrument) = price;
-        for (auto& [peer, backlog] : subscribers) {
-            backlog.mark(instrument);
-            backlog.send(peer, prices);
-        }
-    }
-    // Returns true once every subscriber has been sent its last prices and the end.
-    bool end_day() {
-        for (auto next = subscribers.begin(); next != subscribers.end();) {
-            bowline::Peer peer = next->first;
-            next = next->second.send(peer, prices) && peer.send("") ? subscribers.erase(next) : ++next;
-        }
-        return subscribers.empty();
-    }
-
-    void on_message(const bowline::Message&) {}
-    void on_event(const bowline::Event& event) {
-        if (event.kind == bowline::Event::Kind::peer_up) {
-            std::printf("%s is there\n", std::string(event.peer.name()).c_str());
-            // Whether it is new, back or restarted, it may have missed any price.
-            for (std::uint32_t instrument = 0; instrument < kInstruments; ++instrument) {
-                subscribers[event.peer].mark(instrument);
-            }
-        } else if (event.kind == bowline::Event::Kind::peer_down && event.down != bowline::Event::Down::silent) {
-            subscribers.erase(event.peer);  // a silent one may only be slow
-        }
-    }
-
-    Prices prices{};
-    std::unordered_map<bowline::Peer, Backlog> subscribers;
-};
-
-void publish(bowline::Engine& engine, std::size_t subscribers) {
-    Publisher publisher;
-    while (publisher.subscribers.size() < subscribers && engine.wait()) {
-        engine.poll(publisher);
-    }
-    for (std::uint32_t tick = 1; tick <= kTicks; ++tick) {
-        publisher.change(tick * 7919 % kInstruments, tick);
-        engine.poll(publisher);
-    }
-    const auto closing_time = std::chrono::steady_clock::now() + std::chrono::minutes(1);
-    while (!publisher.end_day() && std::chrono::steady_clock::now() < closing_time) {
-        if (engine.wait_for(std::chrono::seconds(1))) {  // wakes when there is room again
-            engine.poll(publisher);
-        }
-    }
-    engine.stop(publisher, std::chrono::seconds(10));
-    std::printf("%u changes of price, sum of the last prices %llu\n", kTicks, sum_of(publisher.prices));
+int fail(const bowline::Error& error) {
+    std::fprintf(stderr, "market_data: %s\n", error.message.c_str());
+    return 1;
 }
 
-void subscribe(bowline::Engine& engine) {
+int publish(bowline::Engine& engine, std::size_t subscribers) {
+    auto topic = engine.publish("md.prices", {.history_bytes = 65'536});  // short, since a price ages there
+    if (!topic) {
+        return fail(topic.error());
+    }
+    const auto ignore = [](const bowline::Message&) {};
+    while (topic->subscribers().size() < subscribers && engine.wait()) {
+        engine.poll(ignore);
+    }
+    Prices prices{};
+    for (std::uint32_t price = 1; price <= kTicks; ++price) {
+        const std::uint32_t instrument = price * 7919 % kInstruments;
+        prices.at(instrument) = price;
+        topic->send_keyed(instrument, std::as_bytes(std::span(&price, 1)));
+        engine.poll(ignore);
+    }
+    topic->send_keyed(kEndOfDay, "");
+    engine.stop(ignore, std::chrono::seconds(10));
+    std::printf("%u changes of price, sum of the last prices %llu\n", kTicks, sum_of(prices));
+    return 0;
+}
+
+int subscribe(bowline::Engine& engine) {
+    if (const auto feed = engine.subscribe("md.*", {.when_behind = bowline::Behind::latest}); !feed) {
+        return fail(feed.error());
+    }
     Prices prices{};
     unsigned ticks = 0;
     bool has_ended = false;
-    const auto on_tick = [&](const bowline::Message& message) {
-        has_ended = message.bytes().empty();
-        if (Tick tick{}; message.bytes().size() == sizeof tick) {
-            std::memcpy(&tick, message.bytes().data(), sizeof tick);
-            if (tick.instrument < kInstruments) {
-                prices[tick.instrument] = tick.price;  // delivery is in order, so this is the latest
-                ++ticks;
-            }
+    const auto on_tick = [&](const bowline::Message& tick) {
+        const std::uint64_t key = tick.key().value_or(UINT64_MAX);
+        has_ended = key == kEndOfDay;
+        if (key < kInstruments && tick.bytes().size() == sizeof prices[key]) {
+            std::memcpy(&prices[key], tick.bytes().data(), sizeof prices[key]);
+            ++ticks;
+        }
+    };
+    const auto on_event = [](const bowline::Event& event) {
+        if (event.kind == bowline::Event::Kind::topic_started) {
+            std::fprintf(stderr, "reading %s\n", std::string(event.topic()).c_str());
         }
     };
     while (!has_ended && engine.wait()) {
-        engine.poll(on_tick);
+        engine.poll(on_tick, on_event);
     }
     std::printf("%u messages, sum of the last prices %llu\n", ticks, sum_of(prices));
+    return 0;
 }
 
 }  // namespace
@@ -143,14 +89,10 @@ int main(int argc, char** argv) {
                      "       market_data subscribe NAME [host:GROUP]\n");
         return 2;
     }
-    // A group of its own, since whoever joins it is a subscriber. Short queues, since a price ages in them.
-    auto engine = bowline::Engine::start({.name = role == "publish" ? "publisher" : argv[2],
-                                          .device = argc > 3 ? argv[3] : "host:market",
-                                          .window = 8,
-                                          .send_queue = 8});
+    auto engine = bowline::Engine::start(
+        {.name = role == "publish" ? "publisher" : argv[2], .device = argc > 3 ? argv[3] : "host:market"});
     if (!engine) {
-        std::fprintf(stderr, "market_data: %s\n", engine.error().message.c_str());
-        return 1;
+        return fail(engine.error());
     }
-    role == "publish" ? publish(*engine, std::strtoul(argv[2], nullptr, 10)) : subscribe(*engine);
+    return role == "publish" ? publish(*engine, std::strtoul(argv[2], nullptr, 10)) : subscribe(*engine);
 }

@@ -12,10 +12,10 @@ subscribe() {
         start "subscriber$i" "$program" subscribe "subscriber$i" "host:$work/market"
     done
 }
-start publisher stdbuf -oL "$program" publish 4 "host:$work/market"
+start publisher "$program" publish 4 "host:$work/market"
 subscribe 1 2 3
 for i in 1 2 3; do
-    wait_for 30 "subscriber $i" says publisher "^subscriber$i is there"
+    wait_for 30 "subscriber $i" says "subscriber$i" "^reading md.prices"
 done
 kill -STOP "${pids[subscriber3]}"
 # The publisher starts once all four are up.
