@@ -11,6 +11,7 @@ import sys
 from typing import NamedTuple
 
 from records import Life, Line, Run, load
+from topic_checker import check_topics
 
 SHOWN_PER_RULE = 5
 
@@ -105,6 +106,7 @@ class Checker:
             self.check_fates(series, ledger)
             self.check_marks(series, ledger)
         self.check_drain()
+        check_topics(self.run, self.flag)
         return self.violations
 
     def flag(self, rule: str, text: str) -> None:
@@ -308,7 +310,7 @@ def tally(run: Run) -> collections.Counter[str]:
                 seen[words[4]] += int(words[3]) - int(words[2]) + 1
             elif kind == "did" or kind == "ended" and not any(line.kind == "draining" for line in lines):
                 seen[words[0]] += 1
-            elif kind in ("sent", "gap"):
+            elif kind in ("sent", "gap", "read", "topic_gap", "hold_expired"):
                 seen[kind] += 1
             elif kind == "withdrew":
                 seen["withdraw"] += 1

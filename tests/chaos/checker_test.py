@@ -85,7 +85,7 @@ class CheckerTest(unittest.TestCase):
             return checker.judge(self.folder), said.getvalue()
 
 
-class Story(CheckerTest):
+class Told(CheckerTest):
     def setUp(self):
         super().setUp()
         for name, text in STORY.items():
@@ -97,6 +97,33 @@ class Story(CheckerTest):
         by_time = {int(line.split()[0]): line for line in path.read_text().splitlines() + list(lines)}
         path.write_text("".join(line + "\n" for _, line in sorted(by_time.items()) if " " in line))
 
+
+class TopicStory(Told):
+    """b.1 publishes three messages and b.2 one. a joins at 2, and misses that."""
+
+    def setUp(self):
+        super().setUp()
+        self.falsify("b.1", "12 topic t 71", "13 offered t 3")
+        self.falsify("b.2", "55 topic t 72", "63 offered t 1", "66 topic_started b t 1 72", "67 read b t 72 1 2 1 1 intact")
+        self.falsify("a.1", "20 topic_started b t 2 71", "21 topic_gap b t 2 2", "22 read b t 71 3 1 0 3 intact",
+                     "56 topic_started b t 1 72", "65 read b t 72 1 2 1 1 intact")
+
+    def test_the_true_story_passes(self):
+        self.assertEqual(self.rules(), set())
+
+    def test_each_falsification_is_named(self):
+        for line, rules in (("21", {"topic"}), ("20", {"topic"}), ("56", {"topic", "drain"}),
+                            ("23 read b t 71 3 1 0 3 intact", {"topic"}), ("21 topic_gap b t 2 3", {"topic"}),
+                            ("55 topic_started b t 4 71", {"topic"}), ("22 read b t 71 3 1 0 3 damaged", {"damage"}),
+                            ("22 read b t 71 3 1 0 2 intact", {"invented"}), ("23 topic_gap b t 4 4", {"invented"}),
+                            ("65 topic_gap b t 1 1", {"drain"})):
+            with self.subTest(line):
+                self.setUp()
+                self.falsify("a.1", line)
+                self.assertEqual(self.rules(), rules)
+
+
+class Story(Told):
     def test_the_true_story_passes(self):
         self.assertEqual(self.rules(), set())
         self.assertTrue(self.verdict()[0])

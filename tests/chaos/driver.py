@@ -117,6 +117,7 @@ def run_seed(options: argparse.Namespace, seed: int, folder: pathlib.Path) -> bo
     evidence = list(kinds)
     if not options.faults:
         evidence += ["inline", "dedicated", "group", "from_sender", "reload", "undelivered", "uncertain", "gap"]
+        evidence += ["read", "topic_gap"] if "topics" in offers else []
     print(f"seed {seed}: {'network' if options.network else 'host'}{', keys' * keys}{', expire_after' * expiry}",
           flush=True)
     with contextlib.ExitStack() as undo:

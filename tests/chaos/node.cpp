@@ -1,5 +1,5 @@
-// A node for driver.py: it sends to its peers, misbehaves as it is told on standard input, and keeps a record. It knows
-// only the public headers, and judges nothing but the content of a message.
+// A node for driver.py: it sends and publishes, misbehaves as it is told on standard input, and keeps a record. It
+// knows only the public headers, and judges nothing but the content of a message.
 
 #include <algorithm>
 #include <array>
@@ -31,6 +31,7 @@
 #include "lane.hpp"
 #include "payload.hpp"
 #include "record.hpp"
+#include "topics.hpp"
 
 namespace chaos {
 namespace {
@@ -74,10 +75,14 @@ struct Thrown : std::exception {};
 /// The application. An item is in the record before the handler can be slow or throw.
 class Handler {
 public:
-    Handler(Process& process, std::deque<Link>& links, std::uint32_t seed)
-        : process_(process), links_(links), dice_(seed) {}
+    /// `topics`: for the owner's handler only.
+    Handler(Process& process, std::deque<Link>& links, std::uint32_t seed, Topics* topics = nullptr)
+        : process_(process), links_(links), topics_(topics), dice_(seed) {}
 
     void on_message(const bowline::Message& message) {
+        if (topics_ != nullptr && topics_->on_message(message)) {
+            return misbehave();
+        }
         Link& link = link_of(message.peer());
         if (message.is_first()) {
             link.arriving.clear();
@@ -95,6 +100,9 @@ public:
         using Kind = bowline::Event::Kind;
         if (event.kind == Kind::view_changed) {
             return;
+        }
+        if (topics_ != nullptr && topics_->on_event(event)) {
+            return misbehave();
         }
         Link& link = link_of(event.peer);
         if (event.kind == Kind::undelivered) {
@@ -134,6 +142,10 @@ private:
         if (dice_.one_in(16)) {
             link.lane.watch(link.peer);  // in the middle of a batch, later reports of which are still to come
         }
+        misbehave();
+    }
+
+    void misbehave() {
         if (errand && dice_.one_in(4)) {
             std::exchange(errand, nullptr)();
         }
@@ -149,6 +161,7 @@ private:
 
     Process& process_;
     std::deque<Link>& links_;
+    Topics* topics_;
     Dice dice_;
 };
 
@@ -182,12 +195,14 @@ public:
         : process_(process),
           config_path_(std::move(config_path)),
           dice_(process.seed),
-          handler_(process, links_, dice_.below(1U << 30U)),
+          topics_(process, process.seed + 1),
+          handler_(process, links_, dice_.below(1U << 30U), &topics_),
           engine_(*must(process, bowline::Engine::start(config))) {
         for (bowline::Peer peer : engine_.peers()) {
             links_.emplace_back(process, peer, dice_.below(1U << 30U));
             std::ignore = must(process, peer.deliver_fragments(dice_.one_in(3)));
         }
+        std::ignore = must(process, topics_.open(engine_));
         for (std::uint32_t id = 1; id <= senders; ++id) {
             open_sender(id);
         }
@@ -205,7 +220,8 @@ public:
                     link.lane.step(link.peer);
                 }
             }
-            if (!has_drained_ && std::ranges::all_of(sender_lanes_, &Lane::is_drained) &&
+            topics_.step();
+            if (!has_drained_ && topics_.is_drained() && std::ranges::all_of(sender_lanes_, &Lane::is_drained) &&
                 std::ranges::all_of(links_, &Lane::is_drained, &Link::lane)) {
                 has_drained_ = true;
                 announce(process_, "drained");
@@ -348,6 +364,7 @@ private:
     Spell awaiting_item_;
     bool has_drained_ = false;
     std::deque<Link> links_;
+    Topics topics_;
     Handler handler_;
     std::deque<Lane> sender_lanes_;
     std::vector<std::jthread> sender_threads_;  ///< they outlive the engine, and send while it stops
@@ -364,6 +381,7 @@ int main(int argc, char** argv) {
     const std::vector<std::string> words(argv + 1, argv + argc);
     if (words == std::vector<std::string>{"--offers"}) {
         std::puts(chaos::Withdraws<bowline::Peer> ? "withdraw expire_after" : "");
+        std::puts(chaos::Topics::kAreOffered ? "topics" : "");
         return 0;
     }
     if (words.size() != 6) {

@@ -10,6 +10,10 @@ others are Senders, with numbers of their own. A serial counts the messages of a
     marks PEER LANE SENT ACKNOWLEDGED HANDLED       watermarks that were read; - for one that the library lacks
     got PEER NUMBER LIFE LANE SERIAL intact|damaged the handler was called with a message
     gap PEER FIRST LAST, up PEER INCARNATION, down PEER REASON
+    topic TOPIC EPOCH                               it has opened that topic
+    offered TOPIC NUMBER                            it is about to publish that message, unless it is held
+    read PEER TOPIC EPOCH NUMBER LIFE LANE SERIAL intact|damaged    a topic's message; lane 1: published while draining
+    EVENT PEER TOPIC FIRST LAST                     topic_started, topic_gap and the other events of topics
     did WHAT [PEER]                                 it misbehaved as told
     draining, drained                               it was told that the faults are over; all that it sent is handled
     ended stop|return                               its last words, after a stop with a handler or without
