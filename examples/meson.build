@@ -9,7 +9,7 @@ foreach source : ['hello.cpp', 'market_data.cpp', 'order_gateway.cpp', 'poll_loo
 endforeach
 # A test builds these with the tutorial's own commands. Here they are for editors and for clang-tidy.
 static_library('tutorial', 'tutorial/main.cpp', 'tutorial/step1.cpp', 'tutorial/step2.cpp', 'tutorial/step3.cpp',
-  'tutorial/step4.cpp',
+  'tutorial/step4.cpp', 'tutorial/step5.cpp',
   include_directories: public_include,
   build_by_default: false,
   implicit_include_directories: false)

@@ -1,11 +1,12 @@
 #!/usr/bin/env bash
-# `./run demo`: passes a real file through three processes of this machine and across a lossy network to a fourth, then
-# measures latency and message rate over shared memory.
+# `./run demo`: passes a real file through three processes of this machine and across a lossy network to a fourth, shows
+# a feed with three subscribers, and measures latency and message rate over shared memory.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 source tests/e2e/lib.sh
 source tests/e2e/netns.sh
 source tests/e2e/nodes.sh
+source tests/e2e/feed.sh
 source tools/tasks/deps.sh
 source tools/tasks/hugepages.sh
 
@@ -70,6 +71,43 @@ show_lossy_network() {
     ((dropped_a + dropped_b > 0)) || fail "the bridge dropped nothing: this demo shows nothing"
 }
 
+# The feed holds for `risk`. `screen` joins when half is over, and nobody reads the output of `slow` until the end.
+show_feed() {
+    local total=200000 name
+    printf '\nA feed of %d prices of 100 symbols, which keeps 1 MiB of history, and three subscribers:\n\n' "$total"
+    make_ticks "$work/ticks" "$total"
+    open_input feed
+    input=$work/feed.in start feed by_name feed pub md.xnas --lines --keyed --history 1MiB --rate 200k --stay \
+        --linger 0 --wait-for 2 --hold-for risk --hold-limit 1min
+    subscribe_slowly slow by_name slow sub 'md.>'
+    subscribe risk by_name risk sub md.xnas
+    wait_for 30 "slow to begin" says slow topic_started
+    pour feed head -n $((total / 2)) "$work/ticks"
+    await_number risk $((total / 2))
+    subscribe screen by_name screen sub 'md.*' --when-behind latest
+    await_number screen $((total / 2))
+    pour feed tail -n $((total / 2)) "$work/ticks"
+    await_number risk "$total"
+    close_input feed
+    wait_for 30 "the end of the feed" says feed '^published'
+    release slow
+    printf '  subscriber                        messages     missed    gaps   last prices\n'
+    local -A role=([risk]='the feed holds for it' [screen]='late, wants the latest' [slow]='output is not read')
+    for name in risk screen slow; do
+        await_number "$name" "$total"
+        end_subscriber "$name"
+        accounts_for "$work/ticks" "$name"
+        printf '  %-7s %-24s %9d  %9d  %6d   %s\n' "$name" "${role[$name]}" "$(figure "$name" messages)" \
+            "$(figure "$name" missed)" "$(figure "$name" gaps)" \
+            "$(has_last_prices "$work/ticks" "$name" && echo right || echo 'old, and it was told')"
+    done
+    printf '\n  Each has had every message from its first one, or a gap that names it.\n'
+    kill -TERM "${pids[feed]}"
+    finish_ok feed 10
+    (($(figure risk missed) == 0 && $(figure slow missed) > 0)) || fail "risk must miss nothing, and slow something"
+    has_last_prices "$work/ticks" screen || fail "screen has other last prices than the feed"
+}
+
 # row SIZE: prints one table row, from a ping run and a flood run between two processes.
 row() {
     local size=$1
@@ -104,5 +142,6 @@ if ((EUID == 0)); then
 else
     left_out="the transfer through a lossy network: it needs root (network namespaces, packet sockets). Try: sudo ./run demo"
 fi
+show_feed
 show_speed
 [[ -z $left_out ]] || printf '\nLeft out: %s\n' "$left_out"
