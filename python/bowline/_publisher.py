@@ -111,12 +111,12 @@ class Publisher(Outlet):
         """For `with`: `size` bytes of the log, to be filled in place. They are published at its end."""
         lib, number = self._node.library, None if key is None else as_unsigned("key", key)
 
-        def with_key(handle: c_void_p, length: int, address: object) -> int:
+        def try_claim(handle: c_void_p, length: int, address: object) -> int:
+            if number is None:
+                return int(lib.bowline_publisher_try_claim(handle, length, address))
             return int(lib.bowline_publisher_try_claim_keyed(handle, number, length, address))
 
-        without_key: Callable[..., int] = lib.bowline_publisher_try_claim
-        return Claim(self, size, without_key if key is None else with_key,
-                     lib.bowline_publisher_commit, lib.bowline_publisher_abandon)
+        return Claim(self, size, try_claim, lib.bowline_publisher_commit, lib.bowline_publisher_abandon)
 
     def transmit(self) -> None:
         """Puts what has been published on the device and wakes sleeping subscribers at once, not at the next poll."""
