@@ -1,6 +1,7 @@
 #include "control/topics/desk.hpp"
 
 #include <algorithm>
+#include <functional>
 #include <utility>
 
 namespace bowline::control::topics {
@@ -68,6 +69,9 @@ std::span<const Item> Desk::collect(Time now, std::size_t limit) {
     if (!has_items()) [[likely]] {
         release();
         refill(now);
+    } else if (publishing_.may_be_held()) [[unlikely]] {
+        answer_bells();
+        std::ranges::for_each(calling_, [this](PeerIndex peer) { skim_line(peer); });
     }
     if (deadline() <= now) [[unlikely]] {
         const std::lock_guard lock(mutex_);
@@ -151,6 +155,37 @@ void Desk::refill(Time now) {
     }
 }
 
+/// Takes only the words of progress, ahead of their turn. An application that waits for room in a topic may leave its
+/// items unread meanwhile, and a holder must not expire for that.
+void Desk::skim_line(PeerIndex peer) {
+    Line* const line = exchange_.line(peer);
+    if (line == nullptr) {
+        return;
+    }
+    Caller& caller = callers_[peer];
+    const std::less<const std::byte*> is_before;
+    const auto is_in_ring = [&](const Item& item) {
+        return !is_before(item.bytes, line->receive_buffer(0)) && is_before(item.bytes, line->send_buffer(0));
+    };
+    const bool is_lent =
+        line->consumed() != caller.read && std::ranges::any_of(std::span(items_).subspan(first_), is_in_ring);
+    const std::uint64_t end = line->published();
+    for (caller.skimmed = std::max(caller.skimmed, caller.read);
+         caller.skimmed != end && line->received(caller.skimmed).generation == post_.generation(peer);
+         ++caller.skimmed) {
+        std::span<const std::byte> frames = line->content(caller.skimmed);
+        bool is_done = true;
+        while (const std::optional<Frame> frame = protocol::topics::take_frame(frames)) {
+            is_done = frame->kind == FrameKind::progress && publishing_.on_progress(peer, *frame) && is_done;
+        }
+        // Such packets would otherwise close the window for those that follow.
+        if (is_done && frames.empty() && !is_lent && caller.read == caller.skimmed) {
+            line->release(++caller.read);
+            exchange_.ring_worker(peer);
+        }
+    }
+}
+
 /// Returns whether there may be more.
 bool Desk::read_line(Time now, PeerIndex peer, std::size_t packets) {
     Line* const line = exchange_.line(peer);
@@ -207,6 +242,9 @@ void Desk::follow_state(Time now, PeerIndex peer, Line::State state) {
     if (std::exchange(caller.is_up, state.is_up) != state.is_up) {
         publishing_.on_liveness(now, peer, state.is_up);
         subscribing_.on_liveness(peer, state.is_up);
+    }
+    if (state.has_stopped) {
+        subscribing_.on_stopped(peer);
     }
 }
 

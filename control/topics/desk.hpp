@@ -87,7 +87,8 @@ public:
 
 private:
     struct Caller {
-        std::uint64_t read = 0;  ///< a position in its line's ring
+        std::uint64_t read = 0;     ///< a position in its line's ring
+        std::uint64_t skimmed = 0;  ///< another, before which progress has been taken
         std::uint64_t incarnation = 0;
         bool is_up = false;
         bool is_listed = false;
@@ -95,6 +96,7 @@ private:
 
     void answer_bells();
     void refill(protocol::Time now);
+    void skim_line(PeerIndex peer);
     bool read_line(protocol::Time now, PeerIndex peer, std::size_t packets);
     void follow_state(protocol::Time now, PeerIndex peer, dataplane::topics::Line::State state);
     void read_own(protocol::Time now);

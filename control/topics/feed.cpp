@@ -1,15 +1,22 @@
 #include "control/topics/feed.hpp"
 
+#include "protocol/mutant.hpp"
+
 namespace bowline::control::topics {
 
 using protocol::topics::RecordWord;
 
 void Feed::skip_to(std::uint64_t number, std::vector<Item>& items) {
     if (number > next) {
-        items.push_back({.number = next, .second = number - 1, .label = label, .peer = peer, .kind = Item::Kind::gap});
+        if (!protocol::mutated(protocol::Mutant::r15_gap_untold)) {
+            items.push_back(
+                {.number = next, .second = number - 1, .label = label, .peer = peer, .kind = Item::Kind::gap});
+        }
         missed.store(missed + (number - next), std::memory_order_relaxed);
         next = number;
-        parts = {};
+        if (!protocol::mutated(protocol::Mutant::r15_part_survives_gap)) {
+            parts = {};
+        }
     }
 }
 
@@ -50,11 +57,12 @@ bool Feed::take_part(const protocol::topics::Frame& frame, std::vector<Item>& it
         return false;
     }
     skip_to(frame.a, items);
-    if (offset == 0) {
+    const bool takes_any = protocol::mutated(protocol::Mutant::r15_part_survives_gap);
+    if (offset == 0 && !takes_any) {
         parts.clear();
         parts_of = frame.a;
     }
-    if (frame.a != next || parts_of != next || offset != parts.size()) {
+    if ((frame.a != next || parts_of != next || offset != parts.size()) && !takes_any) {
         return true;  // of a cursor from before the latest opening
     }
     parts.insert(parts.end(), frame.bytes.begin(), frame.bytes.end());

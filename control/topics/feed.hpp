@@ -43,7 +43,7 @@ public:
 
 /// What this node reads, or has read, of one publisher under one name. It outlasts the publisher's epochs.
 ///
-/// Whatever frames it is given, the items that it makes of them cover each number once and in order.
+/// Whatever frames it is given, the items that it makes of them cover each number once and in order (R15).
 struct Feed {
     enum class State : std::uint8_t {
         closed,   ///< not wanted, not offered, or refused
@@ -53,8 +53,8 @@ struct Feed {
         away,  ///< its shared log has been read to the end and let go, because the publisher is down
     };
 
-    Feed(Label number, PeerIndex publisher, std::string topic)
-        : label(number), peer(publisher), name(std::move(topic)) {}
+    Feed(Label number, PeerIndex publisher, std::string called)
+        : label(number), peer(publisher), name(std::move(called)) {}
 
     /// Takes a `records` frame. False if it is malformed; what is left out then becomes a gap.
     bool take_records(std::uint64_t number, std::span<const std::byte> records, std::vector<Item>& items);
@@ -78,8 +78,9 @@ struct Feed {
     std::optional<SharedLog> shared;
 
     std::uint64_t serial = 0;
-    std::uint64_t from = 0;  ///< as in the `open` frame
-    std::uint64_t told = 0;  ///< `handled`, to the publisher
+    std::uint64_t from = 0;      ///< as in the `open` frame
+    std::uint64_t stops_at = 0;  ///< the number after the last, once the publisher has said that it is stopping
+    std::uint64_t told = 0;      ///< `handled`, to the publisher
     protocol::Time told_at;
     protocol::topics::TopicId topic = 0;
     bool is_offered = false;  ///< on the present stream

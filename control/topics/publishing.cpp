@@ -1,6 +1,9 @@
 #include "control/topics/publishing.hpp"
 
 #include <algorithm>
+#include <array>
+
+#include "protocol/mutant.hpp"
 
 namespace bowline::control::topics {
 
@@ -46,8 +49,8 @@ Refusal Publishing::make_any_room(Topic& topic, std::size_t size, std::optional<
     }
     bool is_held = false;
     for (auto& [peer, subscriber] : topic.subscribers) {
-        if (subscriber.holds && subscriber.handled + 1 < topic.writer.oldest_after_segment()) {
-            is_held = true;
+        if (subscriber.holds && subscriber.handled + 1 < topic.writer.oldest_after_segment()) {  // R17
+            is_held = !protocol::mutated(protocol::Mutant::r17_holder_overrun);
             if (!subscriber.blocks) {
                 subscriber.blocks = true;
                 tend_soon(topic);
@@ -63,7 +66,9 @@ Refusal Publishing::make_any_room(Topic& topic, std::size_t size, std::optional<
 }
 
 void Publishing::activate(Topic& topic) {
-    topic.writer.activate(board_, topic.id);
+    if (topic.next_at_last_look == 0 || !protocol::mutated(protocol::Mutant::r19_idle_stays_idle)) {
+        topic.writer.activate(board_, topic.id);
+    }
     topic.is_active = true;
     topic.next_at_last_look = 0;
     active_.push_back(&topic);
@@ -120,9 +125,11 @@ void Publishing::on_liveness(Time now, PeerIndex peer, bool is_up) {
 Reading Publishing::reading_for(const Topic& topic, const Frame& open) {
     const bool wants_latest = (open.flags & protocol::topics::kOpenLatest) != 0;
     const std::uint64_t next = topic.writer.next_number();
-    const std::uint64_t keyed = wants_latest ? topic.writer.oldest_keyed() : next;
+    const std::uint64_t keyed = wants_latest && !protocol::mutated(protocol::Mutant::r18_joins_without_keys)
+                                    ? topic.writer.oldest_keyed()
+                                    : next;
     if (open.b == protocol::topics::kFromNow) {
-        return {.first = keyed, .wants_latest = wants_latest, .is_snapshot = keyed != next};
+        return {.first = keyed, .wants_latest = wants_latest, .snapshot_end = keyed != next ? next : 0};
     }
     const std::uint64_t first =
         open.b == protocol::topics::kFromFirst ? std::min(keyed, topic.writer.view().oldest_number()) : open.b;
@@ -153,7 +160,7 @@ bool Publishing::on_open(Time now, PeerIndex peer, const Frame& frame) {
         found->second.reading = reading;
         found->second.handled = reading.first - 1;
         found->second.is_named =
-            topic.settings.hold_for_all ||
+            topic.settings.hold_for_all || protocol::mutated(protocol::Mutant::r17_anybody_holds) ||
             std::ranges::find(topic.settings.hold_for, name_of_(peer)) != topic.settings.hold_for.end();
     } else if (frame.b == protocol::topics::kFromNow || frame.b == protocol::topics::kFromFirst) {
         reading = found->second.reading;  // it has not heard the answer, but the application has
@@ -165,18 +172,24 @@ bool Publishing::on_open(Time now, PeerIndex peer, const Frame& frame) {
     take_progress(topic, subscriber, subscriber.handled);
     const auto flags =
         static_cast<std::uint8_t>((subscriber.is_named || is_stopping_ ? protocol::topics::kStartPrompt : 0) |
-                                  (reading.is_snapshot ? protocol::topics::kStartSnapshot : 0));
-    post_.send(peer, {.kind = FrameKind::start, .flags = flags, .topic = topic.id, .a = frame.a, .b = reading.first});
+                                  (reading.snapshot_end != 0 ? protocol::topics::kStartSnapshot : 0));
+    std::array<char, 8> end{};
+    protocol::wire::store_le64(std::as_writable_bytes(std::span(end)).data(), reading.snapshot_end);
+    post_.send(peer, {.kind = FrameKind::start, .flags = flags, .topic = topic.id, .a = frame.a, .b = reading.first},
+               {end.data(), reading.snapshot_end != 0 ? end.size() : 0});
     subscriber.shares_log ? post_.halt(peer, topic.id) : post_.run(peer, topic.id, topic.writer.view(), reading);
     return true;
 }
 
-/// Progress creates nothing, so that a late word cannot bring back a subscriber that has left.
+/// Progress creates nothing, so that a late word cannot bring back a subscriber that has left (R16).
 bool Publishing::on_progress(PeerIndex peer, const Frame& frame) {
     if (frame.topic >= topics_.size() || frame.b >= topics_[frame.topic].writer.next_number()) {
         return false;
     }
     Topic& topic = topics_[frame.topic];
+    if (protocol::mutated(protocol::Mutant::r16_progress_revives) && !topic.subscribers.contains(peer)) {
+        list(topic, peer, topic.subscribers[peer]);
+    }
     if (const auto found = topic.subscribers.find(peer);
         found != topic.subscribers.end() && found->second.serial == frame.a && frame.b > found->second.handled) {
         take_progress(topic, found->second, frame.b);
@@ -188,7 +201,7 @@ bool Publishing::on_progress(PeerIndex peer, const Frame& frame) {
 void Publishing::take_progress(const Topic& topic, Subscriber& subscriber, std::uint64_t handled) {
     subscriber.handled.store(handled, std::memory_order_relaxed);
     if (!subscriber.holds && subscriber.is_named && subscriber.is_listed &&
-        handled + 1 >= topic.writer.middle_number()) {
+        (handled + 1 >= topic.writer.middle_number() || protocol::mutated(protocol::Mutant::r17_holds_from_afar))) {
         subscriber.holds = true;
     }
     if (subscriber.blocks && handled + 1 >= topic.writer.oldest_after_segment()) {
@@ -207,7 +220,9 @@ bool Publishing::on_close(Time now, PeerIndex peer, const Frame& frame) {
     if (const auto found = topic.subscribers.find(peer); found != topic.subscribers.end()) {
         unlist(now, topic, peer, found->second);
         topic.subscribers.erase(found);
-        post_.halt(peer, topic.id);
+        if (!protocol::mutated(protocol::Mutant::r16_cursor_outlives_close)) {
+            post_.halt(peer, topic.id);
+        }
     }
     return true;
 }
@@ -259,7 +274,8 @@ void Publishing::tend_soon(Topic& topic) {
 bool Publishing::tend_holds(Time now, Topic& topic) {
     bool is_timed = false;
     for (auto& [peer, subscriber] : topic.subscribers) {
-        if (!subscriber.holds || (!subscriber.blocks && subscriber.is_up)) {
+        if (!subscriber.holds || (!subscriber.blocks && subscriber.is_up) ||
+            protocol::mutated(protocol::Mutant::r17_hold_never_ends)) {
             continue;
         }
         subscriber.hold_ends = earlier(subscriber.hold_ends, now + topic.settings.hold_limit);
@@ -294,7 +310,7 @@ void Publishing::begin_stop() {
     is_stopping_ = true;
     for (const Topic& topic : topics_) {
         for (const auto& [peer, subscriber] : topic.subscribers) {
-            post_.send(peer, {.kind = FrameKind::ask, .topic = topic.id});
+            post_.send(peer, {.kind = FrameKind::ask, .topic = topic.id, .a = topic.writer.next_number()});
         }
     }
 }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "protocol/mutant.hpp"
 #include "protocol/topics/names.hpp"
 
 namespace bowline::control::topics {
@@ -121,7 +122,9 @@ void Subscribing::consider(PeerIndex peer, TopicId topic) {
     const std::uint64_t subscription = has_left_ ? 0 : earliest_for(offer.name);
     auto named = source.by_name.find(offer.name);
     if (subscription == 0) {
-        if (const Feed* const feed = feed_of(peer, topic)) {  // its close may have gone down with the last stream
+        // Its close may have gone down with the last stream (R16).
+        if (const Feed* const feed = feed_of(peer, topic);
+            feed != nullptr && !protocol::mutated(protocol::Mutant::r16_closes_once)) {
             post_.send(peer, {.kind = FrameKind::close, .topic = topic, .a = feed->serial, .b = feed->handled});
         }
         return;
@@ -134,12 +137,18 @@ void Subscribing::consider(PeerIndex peer, TopicId topic) {
         named = source.by_name.emplace(offer.name, &made).first;
     }
     Feed& feed = *named->second;
+    if (feed.topic != topic && feed_of(peer, feed.topic) == &feed) {
+        return;  // the peer has offered one name under two numbers
+    }
     source.feeds.resize(std::max<std::size_t>(source.feeds.size(), topic + 1U));
     source.feeds[topic] = &feed;
     feed.topic = topic;
     feed.is_offered = true;
-    if (feed.subscription == 0 || feed.epoch != offer.epoch) {
+    if (feed.subscription == 0 ||
+        (feed.epoch != offer.epoch && !protocol::mutated(protocol::Mutant::r15_epoch_ignored))) {
         begin(feed, offer, subscription);
+    } else if (feed.has_started() && protocol::mutated(protocol::Mutant::r16_opens_once)) {
+        return;
     }
     open(feed);
 }
@@ -152,7 +161,8 @@ void Subscribing::begin(Feed& feed, const Offer& offer, std::uint64_t subscripti
     });
     if (given != interest.positions.end()) {
         feed.from = given->epoch == offer.epoch ? given->next : 1;
-    } else if (feed.subscription != 0 || offer.born >= made) {
+    } else if (feed.subscription != 0 ||
+               (offer.born >= made && !protocol::mutated(protocol::Mutant::r15_young_log_from_now))) {
         feed.from = 1;
     } else {
         feed.from = interest.from_first ? protocol::topics::kFromFirst : protocol::topics::kFromNow;
@@ -161,7 +171,7 @@ void Subscribing::begin(Feed& feed, const Offer& offer, std::uint64_t subscripti
     feed.epoch = offer.epoch;
     feed.serial = ++last_id_;
     feed.wants_latest = interest.wants_latest;
-    feed.next = feed.told = 0;
+    feed.next = feed.stops_at = feed.told = 0;
     feed.handled = 0;
     feed.shuns_sharing = feed.was_refused = false;
     feed.parts = {};
@@ -191,6 +201,7 @@ void Subscribing::open(Feed& feed) {
 bool Subscribing::on_answer(PeerIndex peer, const Frame& frame) {
     Feed* const feed = feed_of(peer, frame.topic);
     if (feed != nullptr && frame.kind == FrameKind::ask) {
+        feed->stops_at = std::min(frame.a, protocol::topics::kNumberLimit);
         feed->is_prompt = true;
         deadline_ = Time();
         return true;
@@ -206,13 +217,15 @@ bool Subscribing::on_answer(PeerIndex peer, const Frame& frame) {
         unshare(*feed);
         return true;
     }
-    if (frame.b == 0 || frame.b >= protocol::topics::kNumberLimit) {
+    const bool is_snapshot = (frame.flags & protocol::topics::kStartSnapshot) != 0;
+    if (frame.b == 0 || frame.b >= protocol::topics::kNumberLimit || (is_snapshot && frame.bytes.size() < 8)) {
         return false;
     }
     feed->state = Feed::State::open;
     feed->is_prompt = (frame.flags & protocol::topics::kStartPrompt) != 0;
     if (feed->has_started()) {
         feed->told = 0;  // the last word may have gone down with the last stream
+        feed->next = protocol::mutated(protocol::Mutant::r15_no_floor) ? 1 : feed->next;
         owe_progress(*feed);
     } else {
         feed->next = frame.b;
@@ -224,9 +237,9 @@ bool Subscribing::on_answer(PeerIndex peer, const Frame& frame) {
                           .kind = Item::Kind::started});
     }
     if (feed->shared && !feed->cursor) {
-        const bool is_snapshot = (frame.flags & protocol::topics::kStartSnapshot) != 0;
+        const std::uint64_t snapshot_end = is_snapshot ? protocol::wire::load_le64(frame.bytes.data()) : 0;
         feed->cursor.emplace(feed->shared->log, feed->topic,
-                             dataplane::topics::Reading{feed->next, feed->wants_latest, is_snapshot});
+                             dataplane::topics::Reading{feed->next, feed->wants_latest, snapshot_end});
         if (std::ranges::find(watches_, peer, &Watch::peer) == watches_.end()) {
             watches_.push_back({peer, dataplane::topics::BoardWatch(*feed->shared->board), feed->shared->keep});
         }
@@ -257,10 +270,12 @@ void Subscribing::unshare(Feed& feed) {
     }
 }
 
-/// Its publisher's process has ended. A shared log shows how many messages are left unread.
+/// Its publisher's process has ended. A shared log shows how many messages are left unread, and so does an `ask`.
 void Subscribing::end_log(Feed& feed) {
     if (feed.cursor) {
         feed.skip_to(std::min(feed.cursor->log().next_number(), protocol::topics::kNumberLimit), items_);
+    } else if (feed.state != Feed::State::closed && feed.has_started()) {
+        feed.skip_to(feed.stops_at, items_);
     }
     feed.state = Feed::State::closed;
     unshare(feed);
@@ -292,6 +307,14 @@ void Subscribing::on_liveness(PeerIndex peer, bool is_up) {
             open(*feed);
         } else if (feed != nullptr && feed->cursor) {
             watch(*feed);
+        }
+    }
+}
+
+void Subscribing::on_stopped(PeerIndex peer) {
+    for (Feed* const feed : sources_[peer].feeds) {
+        if (feed != nullptr && !feed->cursor) {  // a shared log is still read to its end
+            end_log(*feed);
         }
     }
 }

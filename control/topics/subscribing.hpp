@@ -60,6 +60,8 @@ public:
 
     void on_new_stream(PeerIndex peer, bool has_restarted);
     void on_liveness(PeerIndex peer, bool is_up);
+    /// The peer's process has said farewell.
+    void on_stopped(PeerIndex peer);
     bool on_offer(protocol::Time now, PeerIndex peer, const protocol::topics::Frame& frame);
     bool on_answer(PeerIndex peer, const protocol::topics::Frame& frame);
     /// `records` and `part`, whose bytes last until release().

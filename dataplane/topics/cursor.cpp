@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "dataplane/topics/racing_reads.hpp"
+#include "protocol/mutant.hpp"
 
 namespace bowline::dataplane::topics {
 namespace {
@@ -28,8 +29,8 @@ TopicCursor::TopicCursor(const LogView& log, TopicId topic, const Reading& readi
       topic_(topic),
       state_(State::seeking),
       wants_latest_(reading.wants_latest) {
-    if (reading.is_snapshot) {
-        begin_snapshot();
+    if (reading.snapshot_end > reading.first) {
+        begin_snapshot(reading.snapshot_end);
     }
 }
 
@@ -80,7 +81,7 @@ bool TopicCursor::read(std::span<std::byte>& out, std::size_t capacity) {
     } else if (is_record && (piece_at_ != 0 || kFrameHeaderBytes + word.size() > capacity)) {
         bytes = copy_piece(out, begin, word.size());
     }
-    if (!log_.has_kept(position_)) [[unlikely]] {
+    if (!log_.has_kept(position_) && !protocol::mutated(protocol::Mutant::r15_overrun_unchecked)) [[unlikely]] {
         // The next message may still be there, if the cursor stood at the very end of a segment.
         piece_at_ = 0;
         state_ = State::seeking;
@@ -127,10 +128,12 @@ bool TopicCursor::finish_piece(std::span<std::byte>& out, std::uint64_t number, 
 
 /// One that joins goes to the oldest message. One that has been overrun would only be overrun there again.
 void TopicCursor::fall_behind() {
-    if (wants_latest_) {
-        return begin_snapshot();
+    const std::uint64_t next =
+        std::max(number_, std::exchange(has_read_, true) ? log_.next_number() : log_.oldest_number());
+    if (wants_latest_ && !protocol::mutated(protocol::Mutant::r18_overrun_skips_keys)) {  // R18
+        return begin_snapshot(next);
     }
-    number_ = std::max(number_, std::exchange(has_read_, true) ? log_.next_number() : log_.oldest_number());
+    number_ = next;
     state_ = State::seeking;
 }
 
@@ -143,7 +146,8 @@ bool TopicCursor::seek(std::span<std::byte>& out) {
     }
     state_ = State::reading;
     has_read_ = true;
-    if (std::exchange(told_, number_) != number_) {  // the gap is told at once, even if nothing follows it
+    // The gap is told at once, even if nothing follows it (R19).
+    if (std::exchange(told_, number_) != number_ && !protocol::mutated(protocol::Mutant::r19_gap_waits)) {
         out = out.subspan(
             encode_frame_header({.kind = FrameKind::records, .topic = topic_, .a = number_}, 0, out.data()));
     }
@@ -175,9 +179,9 @@ bool TopicCursor::find() {
     return was_kept && number == number_;
 }
 
-void TopicCursor::begin_snapshot() {
+void TopicCursor::begin_snapshot(std::uint64_t end) {
     state_ = State::snapshot;
-    snapshot_end_ = std::max(number_, log_.next_number());
+    snapshot_end_ = end;
     slots_left_ = 0;
 }
 

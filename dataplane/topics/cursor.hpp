@@ -12,8 +12,8 @@ namespace bowline::dataplane::topics {
 /// Where and how a subscriber reads.
 struct Reading {
     std::uint64_t first = 1;
-    bool wants_latest = false;  ///< when behind, the newest of each key
-    bool is_snapshot = false;   ///< it begins with those
+    bool wants_latest = false;       ///< when behind, the newest of each key
+    std::uint64_t snapshot_end = 0;  ///< not 0: it begins with those, and goes on in the log with this number
 };
 
 /// One subscriber's place in a log. It turns what lies ahead into frames: a worker sends those, and a subscriber that
@@ -50,7 +50,7 @@ private:
     /// Finds `number_` in the ring. False if it is not there, or was overwritten meanwhile.
     bool find();
     void fall_behind();
-    void begin_snapshot();
+    void begin_snapshot(std::uint64_t end);
     void choose_slots();
     /// Copies the next piece of a record behind a frame header, and returns its length.
     std::size_t copy_piece(std::span<std::byte> out, const std::byte* record, std::size_t size) const;

@@ -44,6 +44,7 @@ public:
     struct State {
         std::uint32_t generation = 0;
         bool is_up = false;
+        bool has_stopped = false;  ///< the peer's process has said farewell
     };
     struct Received {
         std::uint32_t generation = 0;
@@ -61,7 +62,7 @@ public:
     /// Read this first: every packet of an earlier generation is then in the ring.
     [[nodiscard]] State state() const {
         const std::uint32_t state = state_.load(std::memory_order_acquire);
-        return {state >> 1U, (state & 1U) != 0};
+        return {state >> 2U, (state & 1U) != 0, (state & 2U) != 0};
     }
     /// Of the peer's process, in that generation or a later one.
     [[nodiscard]] std::uint64_t incarnation() const { return incarnation_.load(std::memory_order_relaxed); }
@@ -78,7 +79,8 @@ public:
 
     void set_state(State state, std::uint64_t incarnation) {
         incarnation_.store(incarnation, std::memory_order_relaxed);
-        state_.store(state.generation << 1U | (state.is_up ? 1U : 0U), std::memory_order_release);
+        state_.store(state.generation << 2U | (state.has_stopped ? 2U : 0U) | (state.is_up ? 1U : 0U),
+                     std::memory_order_release);
     }
     [[nodiscard]] std::size_t stride() const { return stride_; }
     [[nodiscard]] std::byte* receive_buffer(std::uint64_t position) const {

@@ -8,6 +8,7 @@
 
 #include "dataplane/topics/exchange.hpp"
 #include "dataplane/topics/stream.hpp"
+#include "protocol/check.hpp"
 
 namespace bowline::dataplane::topics {
 
@@ -141,7 +142,7 @@ void Pump::follow_carrier(Time now, Outlet& outlet) {
             outlet.stream.emplace(settings_, outlet.line, ++outlet.generation, now, next.rtt);
         }
     }
-    outlet.line.set_state({outlet.generation, outlet.is_open()},
+    outlet.line.set_state({outlet.generation, outlet.is_open(), next.has_stopped},
                           next.local_tag != 0 ? next.incarnation : outlet.line.incarnation());
     ring(outlet.peer);
     enlist(outlet);
@@ -261,7 +262,9 @@ Pump::Outgoing Pump::write_next(Time now, std::span<std::byte> out) {
 /// The outlet has nothing to send until something happens.
 void Pump::rest(Outlet& outlet) {
     const bool is_heard = outlet.is_open() && !outlet.stream->is_unwanted();
-    outlet.deadline = is_heard ? outlet.stream->deadline() : Time::never();
+    // A cursor that has only jumped so far goes on in the next turn.
+    const bool may_pack = is_heard && outlet.first_waiting != nullptr && outlet.stream->open_packet() != nullptr;
+    outlet.deadline = may_pack ? Time() : is_heard ? outlet.stream->deadline() : Time::never();
     deadline_ = earlier(deadline_, outlet.deadline);
     if (!outlet.deadline.is_never() && !std::exchange(outlet.is_timed, true)) {
         timed_.push(&outlet);
@@ -270,6 +273,19 @@ void Pump::rest(Outlet& outlet) {
         outlet.line.settle(outlet.line.orders.pushed());
     } else if (outlet.stream->is_acknowledged(outlet.last_ordered)) {
         outlet.line.settle(outlet.line.orders.popped());
+    }
+}
+
+void Pump::check_invariants() const {
+    for (const Place& place : places_) {
+        const Outlet* const outlet = place.outlet;
+        if (outlet == nullptr || outlet->is_busy || !outlet->is_open() || outlet->stream->is_unwanted()) {
+            continue;
+        }
+        const bool is_missing = outlet->first_waiting != nullptr || outlet->line.orders.has_any() ||
+                                !outlet->stream->is_acknowledged(outlet->stream->last_packet());
+        BOWLINE_DCHECK(!is_missing || !outlet->deadline.is_never());
+        BOWLINE_DCHECK(outlet->deadline.is_never() || (outlet->is_timed && deadline_ <= outlet->deadline));
     }
 }
 
@@ -306,8 +322,6 @@ void Pump::fill(Time now, Outlet& outlet) {
     }
     if (bytes != 0) {
         outlet.stream->close_packet(now, bytes);
-    } else if (outlet.first_waiting != nullptr) {
-        exchange_.worker_bells(worker_).ring(outlet.peer);  // a cursor has only jumped so far
     }
 }
 

@@ -29,6 +29,7 @@ struct Carrier {
     std::uint16_t remote_slot = 0;
     std::uint16_t packet_bytes_max = 0;
     bool is_up = false;
+    bool has_stopped = false;  ///< the peer has said farewell
     protocol::Duration rtt;
 };
 
@@ -75,6 +76,8 @@ public:
     /// Whether the application's doorbell has been rung since the last call.
     [[nodiscard]] bool take_has_rung() { return std::exchange(has_rung_, false); }
     [[nodiscard]] const Counters& counters() const { return counters_; }
+    /// After a turn: whatever is unacknowledged or waiting has a timer, or is being served (R19).
+    void check_invariants() const;
 
 private:
     struct Seat;

@@ -4,6 +4,7 @@
 #include <cstring>
 #include <utility>
 
+#include "protocol/mutant.hpp"
 #include "protocol/wire_clock.hpp"
 
 namespace bowline::dataplane::topics {
@@ -42,7 +43,7 @@ bool TopicStream::receive(Time now, const wire::Segment& segment) {
         return false;
     }
     has_heard_ = true;
-    if (std::exchange(is_unwanted_, false)) {
+    if (!protocol::mutated(protocol::Mutant::r19_unwanted_for_ever) && std::exchange(is_unwanted_, false)) {
         send_.open(now);  // what was sent has been thrown away
     }
     send_.on_ack(now,
@@ -105,7 +106,10 @@ void TopicStream::serve_timers(Time now) {
     }
 }
 
-Time TopicStream::deadline() { return is_unwanted_ ? Time::never() : earlier(send_.next_deadline(), ack_at_); }
+Time TopicStream::deadline() {
+    const Time repair = protocol::mutated(protocol::Mutant::r19_no_timer) ? Time::never() : send_.next_deadline();
+    return is_unwanted_ ? Time::never() : earlier(repair, ack_at_);
+}
 
 /// The peer also hears when the application has made room, if it is running out of it.
 bool TopicStream::owes_ack(Time now) const {

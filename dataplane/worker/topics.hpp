@@ -3,12 +3,13 @@
 // Part of Worker: lending its peers' associations to the stream of topics. The rest is in dataplane/topics/.
 #include "dataplane/topics/pump.hpp"
 #include "dataplane/worker/worker.hpp"
+#include "protocol/mutant.hpp"
 
 namespace bowline::dataplane {
 
 [[nodiscard]] inline topics::Carrier carrier_of(const Peer& peer) {
-    if (!peer.associated || !peer.takes_topics) {
-        return {};
+    if (!peer.associated || (!peer.takes_topics && !protocol::mutated(protocol::Mutant::r16_sent_to_old_peer))) {
+        return {.has_stopped = peer.has_stopped, .rtt = {}};
     }
     return {.incarnation = peer.association.peer_incarnation,
             .local_tag = peer.association.local_tag,
@@ -16,6 +17,7 @@ namespace bowline::dataplane {
             .remote_slot = peer.association.remote_slot,
             .packet_bytes_max = peer.association.packet_bytes_max,
             .is_up = peer.up && !peer.stopping,
+            .has_stopped = peer.has_stopped,
             .rtt = peer.send.rtt().srtt()};
 }
 

@@ -18,11 +18,11 @@ enum class FrameKind : std::uint8_t {
     hello = 1,  ///< first in each direction of a stream
     // From a publisher.
     offer = 2,    ///< a: epoch. b: the topic's age in ns. bytes: its name
-    start = 3,    ///< a: serial. b: the first number
+    start = 3,    ///< a: serial. b: the first number. bytes: with kStartSnapshot, the u64 with which the log goes on
     refuse = 4,   ///< a: serial
     records = 5,  ///< a: the number of the first. bytes: records; with none it only says that `a` comes next
     part = 6,     ///< a: number. b: the record's size << 32 | offset. bytes: that piece of the record
-    ask = 7,      ///< progress is wanted promptly from here on
+    ask = 7,      ///< the publisher is stopping, and wants progress promptly. a: the number after its last
     // From a subscriber.
     open = 8,      ///< a: serial. b: a number, kFromNow or kFromFirst
     progress = 9,  ///< a: serial. b: handled
