@@ -34,6 +34,8 @@ struct ExploreTotals {
     std::uint64_t delivered = 0;
     std::uint64_t reported = 0;
     std::uint64_t events = 0;
+    std::uint64_t topic_messages = 0;
+    std::uint64_t topic_gaps = 0;
 };
 
 /// Runs all seeds and calls `failed` for each failure, serially, on any thread. A failed internal assertion prints the

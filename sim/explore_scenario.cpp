@@ -10,6 +10,7 @@
 
 #include "protocol/random.hpp"
 #include "protocol/settings_text.hpp"
+#include "sim/topics/plan.hpp"
 
 namespace bowline::sim {
 
@@ -76,6 +77,7 @@ public:
         hurry_applications();
         set_stations();
         write_logs();
+        use_topics();
         mend();
         return std::move(scenario_);
     }
@@ -463,6 +465,16 @@ private:
         }
     }
 
+    void use_topics() {
+        TopicPlan plan = plan_topics(scenario_.seed, static_cast<NodeId>(scenario_.nodes.size()), planned_, kActive);
+        std::ranges::move(plan.settings, std::back_inserter(scenario_.settings));
+        for (Action& action : plan.actions) {
+            end_ = std::max(end_, action.time);
+            planned_.push_back(std::move(action));
+        }
+        finale_ = std::move(plan.finale);
+    }
+
     [[nodiscard]] bool has_setting(std::string_view key, std::string_view value) const {
         return std::ranges::any_of(
             scenario_.settings, [&](const Setting& setting) { return setting.key == key && setting.value == value; });
@@ -535,7 +547,7 @@ private:
                                            Action::Kind::delay, Action::Kind::hold}),
                             kNoNode);
         fault.link = {.from = node, .to = peer, .both = chance(random_, 30)};
-        // Each packet type, plus the wildcard.
+        // The wildcard, and each packet type but those of topics.
         fault.packet = static_cast<PacketKind>(random_.below(11));
         fault.nth = between(random_, 1, 3);
         fault.count = chance(random_, 20) ? kEvery : between(random_, 1, 12);
@@ -600,12 +612,14 @@ private:
                 }
             }
         }
+        std::ranges::for_each(finale_, [this](Action& action) { add(std::move(action)); });
         add_quiet(kLastQuietWithin);
     }
 
     Random random_;
     Scenario scenario_;
     std::vector<Action> planned_;
+    std::vector<Action> finale_;
     Duration end_;
     std::uint64_t held_ = 0;
 };

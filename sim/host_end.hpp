@@ -37,6 +37,9 @@ public:
 
     /// Links with `other`, which is our `peer` and knows us as `as`, unless the two are linked already.
     void link(dataplane::PeerIndex peer, HostEnd& other, dataplane::PeerIndex as);
+    [[nodiscard]] bool shares_logs(dataplane::PeerIndex peer) const {
+        return neighbours_[peer].end != nullptr && neighbours_[peer].connection->own_log;
+    }
     /// Both processes live on.
     void hang_up(dataplane::PeerIndex peer);
     void scribble(dataplane::PeerIndex peer, Scribble what, protocol::Random& random);

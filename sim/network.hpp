@@ -93,7 +93,7 @@ public:
     using Filter = std::function<FilterVerdict(const FrameInfo&)>;
     using Observer = std::function<void(const FrameInfo&, Outcome)>;
     static constexpr std::size_t kFrameBytesMax = 2048;
-    static constexpr std::size_t kTypes = 11;  ///< 0: not Bowline
+    static constexpr std::size_t kTypes = 14;  ///< 0: not Bowline
 
     Network(Clock& clock, protocol::Random random, std::size_t nodes);
 

@@ -8,6 +8,7 @@
 
 #include "protocol/check.hpp"
 #include "protocol/wire/kernel_mac.hpp"
+#include "sim/topics/topic_end.hpp"
 
 namespace bowline::sim {
 
@@ -252,6 +253,7 @@ void Node::crash() {
         process_->notices.pop();
     }
     process_.reset();
+    topics_.reset();
     port_.leave();
     host_.reset();
     port_.clear();
@@ -261,6 +263,9 @@ void Node::crash() {
 void Node::begin_stop(Duration linger, bool then_end) {
     BOWLINE_CHECK(alive());
     process_->worker.begin_stop();
+    if (topics_ != nullptr) {
+        topics_->begin_stop();
+    }
     glances_left_ = 0;
     stop_ = Stop::draining;
     stop_deadline_ = clock_.now() + linger;
@@ -314,6 +319,26 @@ void Node::withdraw(NodeId to, std::uint64_t number) {
         return order({.kind = Order::Kind::withdraw, .peer = to, .number = number});
     }
     application_.withdraw(to, number);
+    wake();
+}
+
+void Node::use_topics(const TopicDeed& deed) {
+    if (!config_.knows_topics || stop_ != Stop::none) {
+        return;
+    }
+    if (topics_ == nullptr) {
+        const TopicEnd::Options options{
+            .node = id_,
+            .packet_bytes = packet_bytes_of(config_),
+            .read_limit = config_.application.read_limit,
+            .throw_ppm = config_.application.throw_ppm,
+            .is_neighbour = [this](dataplane::PeerIndex peer) { return host_ != nullptr && host_->shares_logs(peer); },
+            .wake = [this] { wake(); }};
+        topics_ =
+            std::make_unique<TopicEnd>(*topic_world_, options, config_.settings, protocol::Random(random_.next()));
+        process_->worker.attach_topics(topics_->pump());
+    }
+    topics_->order(deed);
     wake();
 }
 
@@ -453,6 +478,9 @@ bool Node::take_whole_turn(Time local_now) {
         return false;
     }
     application_.let_send(worker, local_now);
+    if (topics_ != nullptr) {
+        run_topics(local_now);
+    }
     advance_stop(local_now);
     const bool may_glance =
         has_no_device() && !application_.has_batch() && stop_ == Stop::none && worker.allow_glances();
@@ -544,6 +572,10 @@ void Node::run_control(Time local_now) {
         if (!controller.poll_command(*command)) {
             break;
         }
+        if (command->association.peer_takes_topics && topic_world_ != nullptr) {
+            command->association.peer_takes_topics =
+                topic_world_->knows_topics[node_of_peer(id_, peers_.size() + 1, command->peer)];
+        }
         if (log_) {
             log_decision(*command);
         }
@@ -598,12 +630,23 @@ void Node::run_application(Time local_now) {
     }
 }
 
+void Node::run_topics(Time local_now) {
+    topics_->turn(local_now, polls_topics());
+    if (process_->worker.has_topic_work(local_now)) {
+        process_->worker.send_topics(local_now);
+    }
+    topics_->pump().check_invariants();
+}
+
 void Node::advance_stop(Time local_now) {
     SimWorker& worker = process_->worker;
     const bool reads = !application_.stalled();
     const bool has_read_all = !application_.has_batch() && (!reads || !worker.readable());
-    if (stop_ == Stop::draining &&
-        ((worker.drained() && (!reads || worker.all_handled())) || clock_.now() >= stop_deadline_)) {
+    const auto is_drained = [&] {
+        return worker.drained() && (!reads || worker.all_handled()) &&
+               (topics_ == nullptr || topics_->desk().is_drained());
+    };
+    if (stop_ == Stop::draining && (is_drained() || clock_.now() >= stop_deadline_)) {
         worker.stop_admitting();
         stop_ = Stop::handing_out;
     }
@@ -633,6 +676,9 @@ void Node::plan_next(bool more, bool moved) {
     }
     if (stop_ == Stop::draining) {
         next = protocol::earlier(next, local(stop_deadline_));
+    }
+    if (topics_ != nullptr) {
+        next = protocol::earlier(next, topics_->deadline(local(clock_.now()), polls_topics()));
     }
     if (host_ != nullptr) {
         // As in the engine: nobody signals room in a ring, and a neighbour may have wiped the request for a wake-up.
@@ -702,6 +748,9 @@ const char* Node::owes() const {
         }
         if (stop_ != Stop::none) {
             return "its stop";
+        }
+        if (topics_ != nullptr && polls_topics() && topics_->is_busy()) {
+            return "its topics";
         }
     }
     if (!application_.idle()) {

@@ -21,8 +21,12 @@
 #include "sim/oracle.hpp"
 #include "sim/scribble.hpp"
 #include "sim/sim_port.hpp"
+#include "sim/topics/deed.hpp"
 
 namespace bowline::sim {
+
+class TopicEnd;
+struct TopicWorld;
 
 /// A simulated node's configuration.
 struct NodeConfig {
@@ -47,6 +51,7 @@ struct NodeConfig {
     std::uint32_t log_segments = dataplane::WorkerConfig().log_segments;
     /// With `host`. Not 0: it has no device and never sleeps, and takes up to this many glances between two turns.
     std::uint32_t glances = 0;
+    bool knows_topics = true;  ///< otherwise its peers take it for a release from before those
 };
 
 /// Messages in a log that its reader had not admitted when it died.
@@ -113,6 +118,8 @@ public:
 
     void send(const SendJob& job);
     void withdraw(NodeId to, std::uint64_t number);
+    /// The process begins to use topics with the first of these. Needs set_topic_world().
+    void use_topics(const TopicDeed& deed);
     void set_stalled(bool stalled);
     /// See Application::read_one(), doom() and tear().
     void read_one();
@@ -139,6 +146,8 @@ public:
 
     [[nodiscard]] const SimWorker& worker() const { return process_->worker; }
     [[nodiscard]] const control::Controller& controller() const { return process_->controller; }
+    /// nullptr if it uses none.
+    [[nodiscard]] const TopicEnd* topics() const { return topics_.get(); }
     [[nodiscard]] dataplane::PeerIndex peer_of(NodeId node) const { return application_.peer_of(node); }
     /// True if associated with `node` and no handshake is in progress.
     [[nodiscard]] bool settled_with(NodeId node) const;
@@ -164,6 +173,8 @@ public:
     void set_log(control::LogSink log) { log_ = std::move(log); }
     /// Before start().
     void set_key_log(control::Controller::KeyLog log) { key_log_ = std::move(log); }
+    /// Before start(). It outlives this.
+    void set_topic_world(TopicWorld& world) { topic_world_ = &world; }
     void set_listener(Application::Listener listener) { application_.set_listener(std::move(listener)); }
 
 private:
@@ -210,6 +221,8 @@ private:
     void run_control(Time local);
     void log_decision(const dataplane::Command& command) const;
     void run_application(Time local);
+    void run_topics(Time local);
+    [[nodiscard]] bool polls_topics() const { return !application_.stalled() || stop_ != Stop::none; }
     void advance_stop(Time local);
     void plan_next(bool more, bool moved);
     void wake_at(Time at);
@@ -229,6 +242,8 @@ private:
     NodePort port_;
     Application application_;
     std::vector<control::PeerSpec> peers_;
+    TopicWorld* topic_world_ = nullptr;
+    std::unique_ptr<TopicEnd> topics_;
     std::unique_ptr<Process> process_;
     std::function<void(NodeId)> observer_;
     std::function<void(NodeId)> mourner_;

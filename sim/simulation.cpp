@@ -39,6 +39,7 @@ Simulation::Simulation(std::uint64_t seed, std::span<const NodeConfig> nodes, Ar
         arena.pools.push_back(std::make_unique<PacketPool>());
     }
     for (NodeId id = 0; id < nodes.size(); ++id) {
+        topics_.knows_topics.push_back(nodes[id].knows_topics);
         network_.stations().set(id, nodes[id].station);
         if (nodes[id].ipv6) {
             network_.enable_ipv6(id);
@@ -48,6 +49,7 @@ Simulation::Simulation(std::uint64_t seed, std::span<const NodeConfig> nodes, Ar
         nodes_.push_back(std::make_unique<Node>(nodes[id], id, names_, clock_, network_, oracle_, *arena.pools[id],
                                                 protocol::Random(random.next())));
         nodes_.back()->set_observer([this](NodeId node) { observe(node); });
+        nodes_.back()->set_topic_world(topics_);
         nodes_.back()->set_mourner([this](NodeId node) { mourn(node); });
         at(Time(), [this, id] {
             node(id).start();
@@ -90,6 +92,7 @@ void Simulation::set_trace(const Trace& trace) {
 void Simulation::set_origin(Time origin) {
     origin_ = origin;
     oracle_.set_words(names_, origin);
+    topics_.oracle.set_origin(origin);
 }
 
 void Simulation::at(Time at, std::function<void()> action) {
@@ -233,6 +236,9 @@ void Simulation::finish(bool owed) {
         for (NodeId to = 0; to < size(); ++to) {
             if (nodes_[from]->alive()) {
                 oracle_.on_end(from, to, owed || !nodes_[to]->alive());
+            }
+            if (!topics_.knows_topics[to] && network_.sent(from, to, static_cast<std::size_t>(Type::topic_data)) != 0) {
+                topics_.oracle.fail(from, fmt::format("it has sent topics to {}, which knows none", names_[to]));
             }
         }
     }

@@ -13,6 +13,7 @@
 #include "sim/node.hpp"
 #include "sim/oracle.hpp"
 #include "sim/packet_pool.hpp"
+#include "sim/topics/topic_end.hpp"
 #include "sim/trace.hpp"
 
 namespace bowline::sim {
@@ -39,6 +40,7 @@ public:
     [[nodiscard]] Network& network() { return network_; }
     [[nodiscard]] Oracle& oracle() { return oracle_; }
     [[nodiscard]] const Oracle& oracle() const { return oracle_; }
+    [[nodiscard]] TopicWorld& topics() { return topics_; }
     [[nodiscard]] Node& node(NodeId id) { return *nodes_[id]; }
     [[nodiscard]] const Node& node(NodeId id) const { return *nodes_[id]; }
     [[nodiscard]] std::size_t size() const { return nodes_.size(); }
@@ -76,7 +78,9 @@ public:
     [[nodiscard]] bool all_associated() const;
 
     /// The first failure, or empty.
-    [[nodiscard]] const std::string& failure() const { return oracle_.violated() ? oracle_.violation() : failure_; }
+    [[nodiscard]] const std::string& failure() const {
+        return oracle_.violated() ? oracle_.violation() : failure_.empty() ? topics_.oracle.violation() : failure_;
+    }
     [[nodiscard]] bool failed() const { return !failure().empty(); }
     [[nodiscard]] std::uint64_t events() const { return events_; }
 
@@ -100,6 +104,7 @@ private:
     Network network_;
     Oracle oracle_;
     std::vector<std::string> names_;
+    TopicWorld topics_{clock_, names_};
     std::vector<std::unique_ptr<Node>> nodes_;
     std::vector<std::function<void()>> actions_;
     std::vector<std::uint32_t> free_actions_;

@@ -156,6 +156,8 @@ constexpr std::array kKeys = {
             [](NodeSettings& settings, std::int64_t value) {
                 settings.config.glances = static_cast<std::uint32_t>(value);
             }),
+    Key{{.name = "topics", .kind = ValueKind::choice, .choices = kOffOn},
+        [](NodeSettings& settings, std::int64_t value) { settings.config.knows_topics = value != 0; }},
     Key{{.name = "ipv6", .kind = ValueKind::choice, .choices = kOffOn},
         [](NodeSettings& settings, std::int64_t value) { settings.config.ipv6 = value != 0; }},
     Key{{.name = "udp", .kind = ValueKind::choice, .choices = kUdpWords},

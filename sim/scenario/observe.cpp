@@ -72,6 +72,14 @@ NumberRange messages_of(const Node& sender, const FrameInfo& frame) {
     return messages;
 }
 
+AppEvent event_for(const control::topics::Item& item) {
+    using Kind = control::topics::Item::Kind;
+    static_assert(static_cast<int>(Kind::hold_expired) - static_cast<int>(Kind::started) ==
+                  static_cast<int>(AppEvent::hold_expired) - static_cast<int>(AppEvent::topic_started));
+    return static_cast<AppEvent>(static_cast<int>(AppEvent::topic_started) + static_cast<int>(item.kind) -
+                                 static_cast<int>(Kind::started));
+}
+
 std::string describe(const Scenario& scenario, NodeId peer, const PeerEvent& event) {
     const std::string text = fmt::format("{} {}", name_of(event_of(event.kind)), scenario.nodes[peer]);
     switch (event.kind) {
@@ -162,7 +170,38 @@ std::string ScenarioObserver::seen(const Expectation& expectation, bool& good) c
         good = false;
         return fmt::format("nothing, since {} does not run", scenario_.nodes[node]);
     }
-    return seen_number(expectation, good);
+    return expectation.kind >= Kind::read ? seen_in_topic(expectation, good) : seen_number(expectation, good);
+}
+
+std::string ScenarioObserver::seen_in_topic(const Expectation& expectation, bool& good) const {
+    using Kind = Expectation::Kind;
+    std::uint64_t number = 0;
+    if (expectation.kind <= Kind::reached) {
+        const TopicOracle::Reading& reading =
+            simulation_.topics().oracle.reading(expectation.node, expectation.peer, expectation.name);
+        if (expectation.kind != Kind::reached) {
+            const std::vector<NumberRange>& ranges = expectation.kind == Kind::read ? reading.messages : reading.gaps;
+            good = ranges == expectation.ranges;
+            return format(ranges);
+        }
+        number = std::max<std::uint64_t>(reading.next, 1) - 1;
+    } else {
+        const TopicEnd* const end = simulation_.node(expectation.node).topics();
+        const control::topics::Topic* const topic =
+            end != nullptr ? end->desk().publishing().find(expectation.name) : nullptr;
+        if (topic == nullptr) {
+            good = false;
+            return "no such topic";
+        }
+        const auto counts = [&](const auto& entry) {
+            return expectation.kind == Kind::holders ? entry.second.holds.load() : entry.second.is_listed;
+        };
+        number = expectation.kind == Kind::published
+                     ? topic->writer.next_number() - 1
+                     : static_cast<std::uint64_t>(std::ranges::count_if(topic->subscribers, counts));
+    }
+    good = holds(number, expectation.comparison, expectation.number);
+    return std::to_string(number);
 }
 
 /// For values read from a live node's worker and controller.
@@ -251,6 +290,17 @@ const char* ScenarioObserver::pair_unrest(NodeId node, NodeId peer) const {
     return !in_view && both_ways ? "a return to notice" : nullptr;
 }
 
+const char* ScenarioObserver::topic_unrest(NodeId node, NodeId publisher) const {
+    const auto serves = [this](NodeId from, NodeId to) {
+        const Node& it = simulation_.node(from);
+        return it.alive() && !it.paused() && !it.application().stalled() &&
+               (from == to || (reaches(from, to) && it.worker().peer(it.peer_of(to)).in_view()));
+    };
+    return simulation_.topics().ends[publisher] != nullptr && serves(node, publisher) && serves(publisher, node)
+               ? simulation_.topics().oracle.owed(node, publisher)
+               : nullptr;
+}
+
 bool ScenarioObserver::unrest_anywhere() const {
     if (simulation_.network().in_flight_beside_heartbeats() != 0) {
         return true;
@@ -263,7 +313,7 @@ bool ScenarioObserver::unrest_anywhere() const {
             return true;
         }
         for (NodeId peer = 0; peer < simulation_.size(); ++peer) {
-            if (peer != node && pair_unrest(node, peer) != nullptr) {
+            if ((peer != node && pair_unrest(node, peer) != nullptr) || topic_unrest(node, peer) != nullptr) {
                 return true;
             }
         }
@@ -286,6 +336,9 @@ std::string ScenarioObserver::unrest() const {
             const char* const pair = peer == node ? nullptr : pair_unrest(node, peer);
             if (pair != nullptr) {
                 add(fmt::format("{} is busy with {} of {}", name, pair, scenario_.nodes[peer]));
+            }
+            if (const char* const owed = topic_unrest(node, peer)) {
+                add(fmt::format("{} is busy with {} of {}", name, owed, scenario_.nodes[peer]));
             }
         }
     }

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "control/topics/item.hpp"
 #include "sim/scenario/scenario.hpp"
 #include "sim/simulation.hpp"
 
@@ -23,6 +24,7 @@ public:
     void begin();
     /// Records an event delivered to an application.
     void note(NodeId node, NodeId peer, const dataplane::PeerEvent& event);
+    void note(NodeId node, NodeId peer, AppEvent event) { seen_.push_back({node, event, peer}); }
 
     /// Describes the mismatch, or returns nullopt if the expectation holds.
     [[nodiscard]] std::optional<std::string> check(const Expectation& expectation) const;
@@ -48,11 +50,14 @@ private:
     [[nodiscard]] std::string seen(const Expectation& expectation, bool& good) const;
     [[nodiscard]] std::string seen_number(const Expectation& expectation, bool& good) const;
     [[nodiscard]] std::string seen_event(const Expectation& expectation, bool& good) const;
+    [[nodiscard]] std::string seen_in_topic(const Expectation& expectation, bool& good) const;
     [[nodiscard]] std::uint64_t count(const Expectation& expectation) const;
     [[nodiscard]] std::uint64_t packets(const LinkRef& link, PacketKind kind) const;
     [[nodiscard]] bool reaches(NodeId from, NodeId to) const;
     /// Why the pair is not quiescent, as seen by `node`; nullptr if it is.
     [[nodiscard]] const char* pair_unrest(NodeId node, NodeId peer) const;
+    /// The same for what `node` reads of the topics of `publisher`, which may be itself.
+    [[nodiscard]] const char* topic_unrest(NodeId node, NodeId publisher) const;
 
     const Scenario& scenario_;
     Simulation& simulation_;
@@ -63,6 +68,9 @@ private:
 
 /// The messages that an outgoing DATA packet of `sender` carries, wholly or in part; `first` is 0 if unknown.
 [[nodiscard]] NumberRange messages_of(const Node& sender, const FrameInfo& frame);
+
+/// Of an item that is no message.
+[[nodiscard]] AppEvent event_for(const control::topics::Item& item);
 
 /// `PeerDown A (silent)`, `Undelivered to A 3..4 (uncertain)`.
 [[nodiscard]] std::string describe(const Scenario& scenario, NodeId peer, const dataplane::PeerEvent& event);

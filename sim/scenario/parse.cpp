@@ -13,6 +13,7 @@
 #include "sim/node_counters.hpp"
 #include "sim/scenario/keys.hpp"
 #include "sim/scenario/lexer.hpp"
+#include "sim/topics/script.hpp"
 
 namespace bowline::sim {
 
@@ -53,6 +54,7 @@ private:
     void expect_number(Expectation& expectation);
     void expect_count(Expectation& expectation);
     void expect_event(Expectation& expectation);
+    void expect_topic(Expectation& expectation);
 
     NodeId node(std::string_view what = "a node");
     LinkRef link();
@@ -314,6 +316,9 @@ void Parser::action(Action& action) {
             return;
         default:
             action.node = node();
+            if (const std::optional<TopicDeed::Kind> deed = deed_of(action.kind)) {
+                action.topic = parse_deed(*deed, in_, [this] { return node(); });
+            }
     }
 }
 
@@ -441,8 +446,7 @@ void Parser::run() {
 
 void Parser::expect() {
     using Kind = Expectation::Kind;
-    static constexpr std::array words = {"delivered", "undelivered", "uncertain", "unacked", "refused", "window",
-                                         "conn",      "count",       "packets",   "event",   "handled"};
+    const auto& words = kExpectationWords;
     Expectation expectation;
     const bool no = in_.take("no");
     const std::string_view word = in_.word("what is expected");
@@ -493,6 +497,8 @@ void Parser::expect() {
             expectation.is = !no;
             expect_event(expectation);
             break;
+        default:
+            expect_topic(expectation);
     }
     add(std::move(expectation));
 }
@@ -531,6 +537,20 @@ void Parser::expect_count(Expectation& expectation) {
     expect_number(expectation);
 }
 
+void Parser::expect_topic(Expectation& expectation) {
+    expectation.node = node();
+    if (expectation.kind <= Expectation::Kind::reached) {
+        in_.keyword("from");
+        expectation.peer = node("the publisher");
+    }
+    expectation.name = parse_topic_name(in_);
+    if (expectation.kind >= Expectation::Kind::reached) {
+        return expect_number(expectation);
+    }
+    in_.keyword("=");
+    expectation.ranges = ranges();
+}
+
 void Parser::expect_event(Expectation& expectation) {
     expectation.node = node();
     std::vector<std::string_view> known;
@@ -538,8 +558,9 @@ void Parser::expect_event(Expectation& expectation) {
         known.emplace_back(name_of(static_cast<AppEvent>(i)));
     }
     const std::string_view word = in_.word("an event");
-    known.insert(known.end(), {"peer_up", "peer_down", "undelivered", "gap", "view_changed"});
-    static_assert(kAppEvents == 5, "each event has both spellings, in the same order");
+    known.insert(known.end(), {"peer_up", "peer_down", "undelivered", "gap", "view_changed", "topic_started",
+                               "topic_gap", "topic_refused", "subscriber_joined", "subscriber_left", "hold_expired"});
+    static_assert(kAppEvents == 11, "each event has both spellings, in the same order");
     const auto found = std::find(known.begin(), known.end(), word);
     if (found == known.end()) {
         return in_.fail_unknown("event", word, known);

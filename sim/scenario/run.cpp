@@ -119,6 +119,8 @@ ScenarioResult Runner::run() {
     result_.accepted = simulation_.oracle().accepted();
     result_.delivered = simulation_.oracle().delivered();
     result_.reported = simulation_.oracle().reported();
+    result_.topic_messages = simulation_.topics().oracle.delivered();
+    result_.topic_gaps = simulation_.topics().oracle.gaps();
     return std::move(result_);
 }
 
@@ -170,6 +172,15 @@ bool Runner::prepare() {
             }
         });
     }
+    simulation_.topics().listener = [this](NodeId id, NodeId peer, std::string_view topic,
+                                           const control::topics::Item& item) {
+        observed_.note(id, peer, event_for(item));
+        if (trace_) {
+            trace(scenario_.nodes[id],
+                  fmt::format("its application is told: {} {} {} first={} last={}", name_of(event_for(item)),
+                              scenario_.nodes[peer], topic, item.number, item.second));
+        }
+    };
     observed_.begin();
     return true;
 }
@@ -337,7 +348,8 @@ void Runner::perform_on_node(const Action& action, Node& node) {
         case Kind::stop:
             return node.begin_stop(action.time_by, true);
         default:
-            BOWLINE_CHECK(action.kind == Kind::send);  // perform() handles the other kinds
+            BOWLINE_CHECK(deed_of(action.kind).has_value());  // perform() handles the other kinds
+            return node.use_topics(action.topic);
     }
 }
 

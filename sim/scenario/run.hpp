@@ -18,7 +18,9 @@ struct ScenarioResult {
     std::uint64_t events = 0;
     std::uint64_t accepted = 0;  ///< messages accepted on all nodes
     std::uint64_t delivered = 0;
-    std::uint64_t reported = 0;  ///< messages reported undelivered or uncertain
+    std::uint64_t reported = 0;        ///< messages reported undelivered or uncertain
+    std::uint64_t topic_messages = 0;  ///< handed to subscribers
+    std::uint64_t topic_gaps = 0;
     [[nodiscard]] bool ok() const { return failure.empty(); }
 };
 

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "protocol/settings_text.hpp"
+#include "sim/topics/script.hpp"
 
 namespace bowline::sim {
 
@@ -100,7 +101,8 @@ std::string text_of(const Scenario& scenario, const Action& action) {
             return fmt::format("{} {}{}", name_of(action.kind), scenario.nodes[action.node],
                                action.time_by == kStopLinger ? "" : " linger=" + text_of(action.time_by));
         default:
-            return fmt::format("{} {}", name_of(action.kind), scenario.nodes[action.node]);
+            return fmt::format("{} {}{}", name_of(action.kind), scenario.nodes[action.node],
+                               deed_of(action.kind) ? ' ' + format(action.topic, scenario.nodes) : "");
     }
 }
 
@@ -114,8 +116,9 @@ std::string text_of(const Run& run) {
 }  // namespace
 
 const char* name_of_packet(PacketKind kind) {
-    static constexpr std::array names = {"*",          "HELLO", "HELLO_ACK", "HELLO_DONE", "DATA", "ACK",
-                                         "NEED_FIRST", "CLOSE", "PROBE",     "HEARTBEAT",  "RESET"};
+    static constexpr std::array names = {"*",     "HELLO",      "HELLO_ACK", "HELLO_DONE", "DATA",
+                                         "ACK",   "NEED_FIRST", "CLOSE",     "PROBE",      "HEARTBEAT",
+                                         "RESET", "TOPIC_DATA", "TOPIC_ACK", "TOPIC_PROBE"};
     static_assert(names.size() == Network::kTypes);
     return names[kind];
 }
@@ -142,7 +145,9 @@ bool holds(std::uint64_t seen, Comparison comparison, std::uint64_t number) {
 }
 
 const char* name_of(AppEvent event) {
-    static constexpr std::array names = {"PeerUp", "PeerDown", "Undelivered", "Gap", "ViewChanged"};
+    static constexpr std::array names = {"PeerUp",           "PeerDown",       "Undelivered", "Gap",
+                                         "ViewChanged",      "TopicStarted",   "TopicGap",    "TopicRefused",
+                                         "SubscriberJoined", "SubscriberLeft", "HoldExpired"};
     static_assert(names.size() == kAppEvents);
     return names[static_cast<std::size_t>(event)];
 }
@@ -220,6 +225,7 @@ std::string format(const Scenario& scenario, const Expectation& expectation) {
     const std::string node = name(expectation.node);
     const std::string peer = name(expectation.peer);
     const std::string number = fmt::format("{} {}", name_of(expectation.comparison), expectation.number);
+    const char* const word = kExpectationWords[static_cast<std::size_t>(expectation.kind)];
     switch (expectation.kind) {
         case Kind::delivered:
             return fmt::format("delivered {} from {} = {}", node, peer, format(expectation.ranges));
@@ -242,6 +248,15 @@ std::string format(const Scenario& scenario, const Expectation& expectation) {
         case Kind::packets:
             return fmt::format("packets {} {} {}", format(scenario, expectation.link),
                                name_of_packet(expectation.packet), number);
+        case Kind::read:
+        case Kind::missed:
+            return fmt::format("{} {} from {} {} = {}", word, node, peer, expectation.name, format(expectation.ranges));
+        case Kind::reached:
+            return fmt::format("reached {} from {} {} {}", node, peer, expectation.name, number);
+        case Kind::published:
+        case Kind::subscribers:
+        case Kind::holders:
+            return fmt::format("{} {} {} {}", word, node, expectation.name, number);
         case Kind::event:
             return fmt::format("{}event {} {} {}", expectation.is ? "" : "no ", node, name_of(expectation.event),
                                peer) +

@@ -12,6 +12,7 @@
 #include "sim/network.hpp"
 #include "sim/ranges.hpp"
 #include "sim/scribble.hpp"
+#include "sim/topics/deed.hpp"
 
 /// A scenario as plain data: the contents of a scenario file (docs/reference/SCENARIOS.md), and the form that an
 /// exploration generates, runs, shrinks and saves. parse_scenario(format(scenario)) round-trips.
@@ -115,6 +116,10 @@ struct Action {
         withdraw,  ///< node, peer, message
         remove,    ///< node, peer
         add,       ///< node, peer
+        topic,     ///< this and the next three: node, topic
+        publish,
+        subscribe,
+        unsubscribe,
     };
     When when = When::at;
     Duration time;
@@ -133,15 +138,22 @@ struct Action {
     std::vector<NodeId> members;
     LinkChange change;
     Scribble scribble = Scribble::rings;
+    TopicDeed topic;
     bool operator==(const Action&) const = default;
 };
 /// The action keywords in scenario files.
 inline constexpr std::array kActionWords = {
-    "send",  "drop",    "dup",    "corrupt", "delay",   "hold",     "release", "clear",    "cut",    "heal",  "link",
-    "view",  "close",   "forget", "rotate",  "rekey",   "scribble", "tear",    "pause",    "resume", "stall", "unstall",
-    "crash", "restart", "stop",   "exhaust", "restore", "exit",     "die",     "withdraw", "remove", "add"};
-static_assert(kActionWords.size() == static_cast<std::size_t>(Action::Kind::add) + 1);
+    "send",  "drop",   "dup",      "corrupt", "delay",  "hold",    "release", "clear",     "cut",
+    "heal",  "link",   "view",     "close",   "forget", "rotate",  "rekey",   "scribble",  "tear",
+    "pause", "resume", "stall",    "unstall", "crash",  "restart", "stop",    "exhaust",   "restore",
+    "exit",  "die",    "withdraw", "remove",  "add",    "topic",   "publish", "subscribe", "unsubscribe"};
+static_assert(kActionWords.size() == static_cast<std::size_t>(Action::Kind::unsubscribe) + 1);
 [[nodiscard]] inline const char* name_of(Action::Kind kind) { return kActionWords[static_cast<std::size_t>(kind)]; }
+/// Nothing for an action that does not concern topics.
+[[nodiscard]] inline std::optional<TopicDeed::Kind> deed_of(Action::Kind kind) {
+    const int deed = static_cast<int>(kind) - static_cast<int>(Action::Kind::topic);
+    return deed >= 0 ? std::optional(static_cast<TopicDeed::Kind>(deed)) : std::nullopt;
+}
 
 /// Default time that a stopping node waits for its messages to drain.
 inline constexpr Duration kStopLinger = Duration::s(1);
@@ -162,8 +174,20 @@ enum class Comparison : std::uint8_t { equal, less, less_equal, greater, greater
 [[nodiscard]] bool holds(std::uint64_t seen, Comparison comparison, std::uint64_t number);
 
 /// Application events, as named in expectations.
-enum class AppEvent : std::uint8_t { peer_up, peer_down, undelivered, gap, view_changed };
-inline constexpr std::size_t kAppEvents = 5;
+enum class AppEvent : std::uint8_t {
+    peer_up,
+    peer_down,
+    undelivered,
+    gap,
+    view_changed,
+    topic_started,
+    topic_gap,
+    topic_refused,
+    subscriber_joined,
+    subscriber_left,
+    hold_expired
+};
+inline constexpr std::size_t kAppEvents = 11;
 [[nodiscard]] const char* name_of(AppEvent event);
 
 /// A condition that must hold at its position in the script.
@@ -180,6 +204,12 @@ struct Expectation {
         packets,      ///< link, packet: comparison, number
         event,        ///< node, event, peer: is (false: it must not have been seen)
         handled,      ///< node to peer: comparison, number
+        read,         ///< node from peer, name: ranges, in order
+        missed,       ///< the same
+        reached,      ///< node from peer, name: comparison, number
+        published,    ///< this and the next two: node, name: comparison, number
+        subscribers,
+        holders,
     };
     Kind kind = Kind::delivered;
     NodeId node = kNoNode;
@@ -195,6 +225,12 @@ struct Expectation {
     AppEvent event = AppEvent::peer_up;
     bool operator==(const Expectation&) const = default;
 };
+
+/// The expectations' keywords in scenario files.
+inline constexpr std::array kExpectationWords = {
+    "delivered", "undelivered", "uncertain", "unacked", "refused", "window",    "conn",        "count",  "packets",
+    "event",     "handled",     "read",      "missed",  "reached", "published", "subscribers", "holders"};
+static_assert(kExpectationWords.size() == static_cast<std::size_t>(Expectation::Kind::holders) + 1);
 
 struct Statement {
     SourceLine line;

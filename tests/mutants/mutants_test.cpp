@@ -17,6 +17,7 @@
 #include "../sim/log_sequences.hpp"
 #include "../sim/members.hpp"
 #include "../sim/path_drills.hpp"
+#include "../sim/topic_sequences.hpp"
 #include "protocol/mutant.hpp"
 #include "sim/explore.hpp"
 #include "sim/isolated.hpp"
@@ -209,6 +210,17 @@ TEST(LogSequences, NoticeBrokenRulesByThemselves) {
             Duration::s(300));
         EXPECT_TRUE(run.end == Isolated::End::broken || (run.end == Isolated::End::returned && !run.text.empty()))
             << name_of(mutant);
+    }
+}
+
+// Guards R15, R16, R17, R18, R19.
+TEST(TopicSequences, AnyThreeStepsKeepTheContract) {
+    for (const std::string_view nodes : {"nodes A B", "nodes A B\nset host=log"}) {
+        const LogSequencesResult result = run_all_for_topics(nodes, 3);
+        EXPECT_EQ(result.failure, "");
+        EXPECT_EQ(result.runs, 1U + 16 + 16 * 16 + 16 * 16 * 16);
+        EXPECT_GT(result.topic_messages, 3 * result.runs);
+        EXPECT_GT(result.topic_gaps, result.runs / 200);
     }
 }
 

@@ -64,7 +64,7 @@ TEST(Explore, EveryActionAndFaultOfTheLanguageOccurs) {
         }
     }
     EXPECT_EQ(sizes, (std::set<std::size_t>{2, 3, 4, 5}));
-    EXPECT_EQ(packets.size(), 11U) << "any, and each of ten";
+    EXPECT_EQ(packets.size(), 14U) << "any, and each of thirteen";
     // `link` is unused, because random link faults are fixed at the start here, and `withdraw`, because the key of that
     // name picks the messages. `remove` and `add` change the configuration, as the tests of members do.
     EXPECT_EQ(kinds.size(), kActionWords.size() - 4);
@@ -103,6 +103,8 @@ void expect_contract_kept(std::uint64_t first, std::uint64_t seeds) {
     // The test is meaningful only if some messages were delivered and some were not.
     EXPECT_GT(totals.delivered, 50 * seeds);
     EXPECT_GT(totals.reported, seeds);
+    EXPECT_GT(totals.topic_messages, 10 * seeds);
+    EXPECT_GT(totals.topic_gaps, seeds / 20);
 }
 
 TEST(Explore, TwoThousandSeedsKeepTheContract) { expect_contract_kept(1, 2000); }

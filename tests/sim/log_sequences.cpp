@@ -95,18 +95,24 @@ bool next_sequence(std::vector<std::size_t>& sequence, std::size_t steps) {
 }  // namespace
 
 LogSequencesResult run_all(const LogSequences& sequences) {
+    return run_sequences(sequences.length, sequences.has_all_steps ? kLogSteps.size() : kCursorSteps,
+                         [&](std::span<const std::size_t> sequence) { return scenario_of(sequences.nodes, sequence); });
+}
+
+LogSequencesResult run_sequences(std::size_t longest, std::size_t steps,
+                                 const std::function<std::string(std::span<const std::size_t>)>& text_of) {
     const AbortNotes notes;
     Arena arena;
     LogSequencesResult result;
-    for (std::size_t length = 0; length <= sequences.length; ++length) {
+    for (std::size_t length = 0; length <= longest; ++length) {
         std::vector<std::size_t> sequence(length);
         do {
-            const std::string text = scenario_of(sequences.nodes, sequence);
+            const std::string text = text_of(sequence);
             std::string listed;
             for (const auto step : sequence) {
                 listed += fmt::format(" {}", step);
             }
-            const AbortNote note(fmt::format("the log's steps{} failed an assertion\n", listed));
+            const AbortNote note(fmt::format("the steps{} failed an assertion\n", listed));
             const ParsedScenario parsed = parse_scenario(text);
             const ScenarioResult run = parsed.error
                                            ? ScenarioResult{.failure = parsed.error->text, .last_trace = {}}
@@ -114,11 +120,13 @@ LogSequencesResult run_all(const LogSequences& sequences) {
             ++result.runs;
             result.delivered += run.delivered;
             result.reported += run.reported;
+            result.topic_messages += run.topic_messages;
+            result.topic_gaps += run.topic_gaps;
             if (!run.ok()) {
                 result.failure = fmt::format("{}\n{}", run.failure, text);
                 return result;
             }
-        } while (next_sequence(sequence, sequences.has_all_steps ? kLogSteps.size() : kCursorSteps));
+        } while (next_sequence(sequence, steps));
     }
     return result;
 }

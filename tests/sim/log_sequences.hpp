@@ -2,6 +2,8 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
+#include <span>
 #include <string>
 #include <string_view>
 
@@ -19,9 +21,14 @@ struct LogSequencesResult {
     std::uint64_t runs = 0;
     std::uint64_t delivered = 0;
     std::uint64_t reported = 0;
+    std::uint64_t topic_messages = 0;
+    std::uint64_t topic_gaps = 0;
     std::string failure;  ///< of a shortest sequence that fails, with its scenario; empty if none does
 };
 
+/// Runs the scenario of every sequence of up to `longest` numbers below `steps`.
+[[nodiscard]] LogSequencesResult run_sequences(std::size_t longest, std::size_t steps,
+                                               const std::function<std::string(std::span<const std::size_t>)>& text_of);
 [[nodiscard]] LogSequencesResult run_all(const LogSequences& sequences);
 
 }  // namespace bowline::sim

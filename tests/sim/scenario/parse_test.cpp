@@ -261,6 +261,11 @@ TEST(ScenarioParse, RefusesMissingAndSpareWords) {
     expect_line_refused("run", "what follows 'run'");
     expect_line_refused("expect window B from A = ajar", "expected 'open' or 'none', not 'ajar'");
     expect_line_refused("expect delivered B to A = 1", "expected 'from', not 'to'");
+    expect_line_refused("at 0us publish A md.* 1", "the topic 'md.*' has * or >");
+    expect_line_refused("at 0us publish A md 1 keys=257", "'keys' must be at most 256");
+    expect_line_refused("at 0us topic A md history=1000", "'history' must be a power of two");
+    expect_line_refused("at 0us subscribe A md..x", "the pattern 'md..x' has an empty part");
+    expect_line_refused("at 0us subscribe A md newest", "unknown word 'newest'");
     expect_line_refused("expect", "what is expected is missing");
 }
 
@@ -333,6 +338,30 @@ void fill_fault(Action& action) {
     }
 }
 
+TopicDeed any_deed(TopicDeed::Kind kind, NodeId node) {
+    TopicDeed deed{.kind = kind, .name = "md.x"};
+    if (kind == TopicDeed::Kind::open) {
+        deed.history_bytes <<= *any_of(0U, 8U);
+        deed.hold_for.resize(*any_of<std::size_t>(0, 2), node);
+        deed.hold_for_all = *rc::gen::arbitrary<bool>();
+        deed.hold_limit = *any_duration();
+        deed.subscribers_max = *any_of(1U, 1024U);
+    } else if (kind == TopicDeed::Kind::publish) {
+        deed.count = *any_of<std::uint64_t>(1, 60);
+        deed.size = *any_of(0U, 70'000U);
+        deed.keys = *any_of(0U, TopicDeed::kKeysMax);
+        deed.every = *any_duration();
+    } else {
+        deed.name = *rc::gen::element<std::string>("md.x", "*.x", "md.>", ">");
+    }
+    if (kind == TopicDeed::Kind::subscribe) {
+        deed.from_first = *rc::gen::arbitrary<bool>();
+        deed.wants_latest = *rc::gen::arbitrary<bool>();
+        deed.resumes = *rc::gen::arbitrary<bool>();
+    }
+    return deed;
+}
+
 Action any_action(bool first) {
     using Kind = Action::Kind;
     Action action;
@@ -397,6 +426,7 @@ Action any_action(bool first) {
             break;
         default:
             action.node = node;
+            action.topic = deed_of(action.kind) ? any_deed(*deed_of(action.kind), peer) : TopicDeed();
             break;
     }
     return action;
@@ -405,7 +435,7 @@ Action any_action(bool first) {
 Expectation any_expectation() {
     using Kind = Expectation::Kind;
     Expectation expectation;
-    expectation.kind = static_cast<Kind>(*any_of(0, static_cast<int>(Kind::handled)));
+    expectation.kind = static_cast<Kind>(*any_of(0, static_cast<int>(Kind::holders)));
     const auto node = *any_of<NodeId>(0, kNamedNodes - 1);
     if (expectation.kind == Kind::packets) {
         expectation.link = any_link();
@@ -414,7 +444,11 @@ Expectation any_expectation() {
         expectation.node = node;
         expectation.peer = static_cast<NodeId>((node + 1) % kNamedNodes);
     }
+    expectation.name = expectation.kind >= Kind::read ? "md.x" : "";
+    expectation.peer = expectation.kind >= Kind::published ? kNoNode : expectation.peer;
     switch (expectation.kind) {
+        case Kind::read:
+        case Kind::missed:
         case Kind::delivered:
         case Kind::undelivered:
         case Kind::uncertain:

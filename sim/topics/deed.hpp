@@ -1,0 +1,41 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "sim/clock.hpp"
+
+namespace bowline::sim {
+
+/// What a simulated application does with topics, beside the node and the kind of action. Plain data.
+struct TopicDeed {
+    enum class Kind : std::uint8_t { open, publish, subscribe, unsubscribe };
+    static constexpr std::uint32_t kKeysMax = 256;
+    static constexpr std::uint32_t kHistoryBytesMax = 16U << 20U;
+
+    Kind kind = Kind::open;
+    std::string name;  ///< or the pattern
+
+    // open
+    std::uint32_t history_bytes = 64U << 10U;
+    std::vector<NodeId> hold_for = {};
+    bool hold_for_all = false;
+    Duration hold_limit = Duration::s(10);
+    std::uint32_t subscribers_max = 1024;
+
+    // publish
+    std::uint64_t count = 1;
+    std::uint32_t size = 32;
+    std::uint32_t keys = 0;  ///< the messages have the keys from 1 to this, in turn
+    Duration every = {};     ///< 0: all at once
+
+    // subscribe
+    bool from_first = false;
+    bool wants_latest = false;
+    bool resumes = false;  ///< from where this node's earlier subscriptions ended, also in an earlier process
+
+    bool operator==(const TopicDeed&) const = default;
+};
+
+}  // namespace bowline::sim

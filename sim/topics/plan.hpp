@@ -1,0 +1,22 @@
+#pragma once
+
+#include <cstdint>
+#include <vector>
+
+#include "sim/clock.hpp"
+#include "sim/scenario/scenario.hpp"
+
+namespace bowline::sim {
+
+/// The part that topics play in a random scenario.
+struct TopicPlan {
+    std::vector<Setting> settings;
+    std::vector<Action> actions;  ///< to be sorted in behind the others of the same time
+    std::vector<Action> finale;   ///< for when all faults have been lifted
+};
+
+/// Empty for three seeds of four. `others`: the scenario's actions, whose faults lie within `active`.
+[[nodiscard]] TopicPlan plan_topics(std::uint64_t seed, NodeId nodes, const std::vector<Action>& others,
+                                    Duration active);
+
+}  // namespace bowline::sim

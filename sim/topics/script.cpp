@@ -1,0 +1,137 @@
+#include "sim/topics/script.hpp"
+
+#include <cstdint>
+
+#include <fmt/format.h>
+
+#include "dataplane/topics/layout.hpp"
+#include "protocol/printable.hpp"
+#include "protocol/settings_text.hpp"
+#include "protocol/topics/names.hpp"
+
+namespace bowline::sim {
+
+namespace {
+
+std::string parse_pattern(LineReader& in) {
+    std::string pattern(in.word("a pattern of topics"));
+    if (pattern.ends_with('.') && in.take(">")) {  // which is a word of its own
+        pattern += '>';
+    }
+    if (const char* const fault = protocol::topics::fault_of_pattern(pattern)) {
+        in.fail(fmt::format("the pattern '{}' {}", protocol::printable(pattern), fault));
+    }
+    return pattern;
+}
+
+std::uint32_t parse_bytes(LineReader& in, std::string_view key) {
+    const std::string text = in.quantity(fmt::format("the value of '{}'", key));
+    const auto size = protocol::parse_size(text);
+    if (!size || *size > TopicDeed::kHistoryBytesMax) {
+        in.fail(fmt::format("'{}' must be a size such as 32 or 64KiB, up to 16MiB, not '{}'", key, text));
+    }
+    return static_cast<std::uint32_t>(size.value_or(0));
+}
+
+std::uint32_t parse_up_to(LineReader& in, std::string_view key, std::uint32_t most) {
+    const std::uint64_t number = in.number(key, 1);
+    if (number > most) {
+        in.fail(fmt::format("'{}' must be at most {}, not {}", key, most, number));
+    }
+    return static_cast<std::uint32_t>(number);
+}
+
+void parse_topic_option(TopicDeed& deed, LineReader& in, const std::function<NodeId()>& node) {
+    const std::string_view key = in.next();
+    in.keyword("=");
+    if (key == "history") {
+        deed.history_bytes = parse_bytes(in, key);
+        if (!dataplane::topics::LogShape{.history_bytes = deed.history_bytes}.is_valid()) {
+            in.fail("'history' must be a power of two, at least 64KiB");
+        }
+    } else if (key == "hold_for" && in.take("*")) {
+        deed.hold_for_all = true;
+    } else if (key == "hold_for") {
+        deed.hold_for.push_back(node());
+    } else if (key == "hold_limit") {
+        deed.hold_limit = in.duration(key);
+    } else if (key == "subscribers") {
+        deed.subscribers_max = parse_up_to(in, key, 1024);
+    } else {
+        in.fail_unknown("key", key, {"history", "hold_for", "hold_limit", "subscribers"});
+    }
+}
+
+void parse_publish_option(TopicDeed& deed, LineReader& in) {
+    const std::string_view key = in.next();
+    in.keyword("=");
+    if (key == "size") {
+        deed.size = parse_bytes(in, key);
+    } else if (key == "keys") {
+        deed.keys = parse_up_to(in, key, TopicDeed::kKeysMax);
+    } else if (key == "every") {
+        deed.every = in.duration(key);
+    } else {
+        in.fail_unknown("key", key, {"size", "keys", "every"});
+    }
+}
+
+void parse_subscribe_option(TopicDeed& deed, LineReader& in) {
+    if (in.take("first")) {
+        deed.from_first = true;
+    } else if (in.take("latest")) {
+        deed.wants_latest = true;
+    } else if (in.take("resume")) {
+        deed.resumes = true;
+    } else {
+        in.fail_unknown("word", in.peek(), {"first", "latest", "resume"});
+    }
+}
+
+}  // namespace
+
+std::string parse_topic_name(LineReader& in) {
+    const std::string_view name = in.word("the name of a topic");
+    if (const char* const fault = protocol::topics::fault_of_name(name)) {
+        in.fail(fmt::format("the topic '{}' {}", protocol::printable(name), fault));
+    }
+    return std::string(name);
+}
+
+TopicDeed parse_deed(TopicDeed::Kind kind, LineReader& in, const std::function<NodeId()>& node) {
+    using Kind = TopicDeed::Kind;
+    const bool is_publishers = kind == Kind::open || kind == Kind::publish;
+    TopicDeed deed{.kind = kind, .name = is_publishers ? parse_topic_name(in) : parse_pattern(in)};
+    if (kind == Kind::publish) {
+        deed.count = in.number("the number of messages", 1);
+    }
+    while (kind != Kind::unsubscribe && !in.done() && !in.failed()) {
+        kind == Kind::open      ? parse_topic_option(deed, in, node)
+        : kind == Kind::publish ? parse_publish_option(deed, in)
+                                : parse_subscribe_option(deed, in);
+    }
+    return deed;
+}
+
+std::string format(const TopicDeed& deed, const std::vector<std::string>& nodes) {
+    const TopicDeed usual;
+    std::string text = deed.name;
+    const auto add = [&text](bool is_said, const std::string& words) { text += is_said ? ' ' + words : ""; };
+    add(deed.history_bytes != usual.history_bytes, "history=" + protocol::format_size(deed.history_bytes));
+    add(deed.hold_for_all, "hold_for=*");
+    for (const NodeId node : deed.hold_for) {
+        add(true, "hold_for=" + nodes[node]);
+    }
+    add(deed.hold_limit != usual.hold_limit, "hold_limit=" + protocol::format_duration(deed.hold_limit));
+    add(deed.subscribers_max != usual.subscribers_max, fmt::format("subscribers={}", deed.subscribers_max));
+    add(deed.kind == TopicDeed::Kind::publish, std::to_string(deed.count));
+    add(deed.size != usual.size, "size=" + protocol::format_size(deed.size));
+    add(deed.keys != usual.keys, fmt::format("keys={}", deed.keys));
+    add(deed.every != usual.every, "every=" + protocol::format_duration(deed.every));
+    add(deed.from_first, "first");
+    add(deed.wants_latest, "latest");
+    add(deed.resumes, "resume");
+    return text;
+}
+
+}  // namespace bowline::sim

@@ -1,0 +1,200 @@
+#include "sim/topics/topic_end.hpp"
+
+#include <algorithm>
+#include <optional>
+#include <span>
+#include <stdexcept>
+
+#include "sim/content.hpp"
+
+namespace bowline::sim {
+
+namespace topics = control::topics;
+
+TopicEnd::TopicEnd(TopicWorld& world, Options options, const protocol::Settings& settings, protocol::Random random)
+    : world_(world),
+      options_(std::move(options)),
+      random_(random),
+      exchange_(dataplane::Spread(1, static_cast<std::uint16_t>(world.names.size() - 1)), options_.packet_bytes,
+                memory_->board),
+      pump_(exchange_, 0, settings),
+      desk_(exchange_, *this,
+            [this](dataplane::PeerIndex peer) { return std::string_view(world_.names[node_of(peer)]); }) {
+    world_.ends[options_.node] = this;
+}
+
+TopicEnd::~TopicEnd() {
+    for (const auto& [pattern, id] : subscriptions_) {
+        store_positions(id);
+    }
+    world_.ends[options_.node] = nullptr;
+    world_.oracle.on_end(options_.node);
+}
+
+TopicEnd::Answer TopicEnd::share(dataplane::PeerIndex peer, protocol::topics::TopicId topic, std::uint64_t epoch) {
+    const TopicEnd* const other = world_.ends[node_of(peer)];
+    if (other == nullptr || (other != this && !options_.is_neighbour(peer))) {
+        return {};
+    }
+    if (other != this && random_.below(3) == 0) {
+        return {.shared = std::nullopt, .is_pending = true};
+    }
+    const std::shared_ptr<Memory>& memory = other->memory_;
+    const std::optional<dataplane::topics::LogView> log =
+        topic < memory->logs.size() ? dataplane::topics::LogView::of(memory->logs[topic].bytes(), epoch) : std::nullopt;
+    return {.shared = log ? std::optional(topics::SharedLog{*log, &memory->board, memory}) : std::nullopt};
+}
+
+// — what the application does —
+
+void TopicEnd::turn(Time local, bool polls) {
+    for (; !deeds_.empty(); deeds_.pop_front()) {
+        if (!is_stopping_) {
+            carry_out(local, deeds_.front());
+        }
+    }
+    if (polls) {
+        poll(local);
+    }
+    const bool has_room = desk_.publishing().take_room();
+    for (Job& job : jobs_) {
+        job.is_held = job.is_held && !has_room;
+        publish(local, job);
+    }
+    std::erase_if(jobs_, [](const Job& job) { return job.done == job.deed.count; });
+}
+
+void TopicEnd::carry_out(Time local, const TopicDeed& deed) {
+    switch (deed.kind) {
+        case TopicDeed::Kind::open:
+            open(local, deed);
+            return;
+        case TopicDeed::Kind::publish:
+            return jobs_.push_back({.topic = &open(local, deed), .deed = deed, .due = local});
+        case TopicDeed::Kind::subscribe:
+            return subscribe(local, deed);
+        case TopicDeed::Kind::unsubscribe:
+            while (const auto subscription = subscriptions_.extract(deed.name)) {
+                store_positions(subscription.mapped());
+                desk_.cancel(subscription.mapped());
+                world_.oracle.on_cancel(options_.node, subscription.mapped());
+            }
+    }
+}
+
+topics::Topic& TopicEnd::open(Time local, const TopicDeed& deed) {
+    if (const auto found = topics_.find(deed.name); found != topics_.end()) {
+        return *found->second;
+    }
+    topics::TopicSettings settings;
+    settings.shape = {.history_bytes = deed.history_bytes, .keys_max = TopicDeed::kKeysMax, .keyed_message_max = 4096};
+    for (const NodeId node : deed.hold_for) {
+        settings.hold_for.push_back(world_.names[node]);
+    }
+    settings.hold_for_all = deed.hold_for_all;
+    settings.hold_limit = deed.hold_limit;
+    settings.subscribers_max = deed.subscribers_max;
+    const std::span<std::byte> memory = memory_->logs.emplace_back(settings.shape.bytes()).bytes();
+    if (memory.empty() || topics_.size() == protocol::topics::kTopicsMax) {
+        throw std::runtime_error("no room for the simulated topic " + deed.name);
+    }
+    topics::Topic& topic = desk_.publish(local, deed.name, std::move(settings), memory, world_.oracle.next_epoch());
+    world_.oracle.on_open(options_.node, topic);
+    return *(topics_[deed.name] = &topic);
+}
+
+void TopicEnd::subscribe(Time local, const TopicDeed& deed) {
+    topics::Interest interest{
+        .pattern = deed.name, .from_first = deed.from_first, .wants_latest = deed.wants_latest, .positions = {}};
+    if (deed.resumes) {
+        for (const auto& [log, position] : world_.positions[options_.node]) {
+            interest.positions.push_back(position);
+        }
+    }
+    const std::uint64_t id = desk_.subscribe(local, interest);
+    world_.oracle.on_subscribe(options_.node, id, interest);
+    subscriptions_.emplace(deed.name, id);
+}
+
+void TopicEnd::store_positions(std::uint64_t subscription) {
+    for (const topics::Position& position : desk_.subscribing().positions(subscription)) {
+        world_.positions[options_.node][{position.publisher, position.topic}] = position;
+    }
+}
+
+void TopicEnd::publish(Time local, Job& job) {
+    topics::Topic& topic = *job.topic;
+    const TopicDeed& deed = job.deed;
+    const std::uint64_t before = job.done;
+    while (job.done != deed.count && !job.is_held && job.due <= local) {
+        const std::optional<std::uint64_t> key =
+            deed.keys != 0 ? std::optional(job.done % deed.keys + 1) : std::nullopt;
+        const topics::Refusal refusal = desk_.publishing().make_room(topic, deed.size, key);
+        if (refusal != topics::Refusal::none) {
+            job.is_held = refusal == topics::Refusal::held;
+            job.done = job.is_held ? job.done : deed.count;
+            break;
+        }
+        fill_content(
+            {.incarnation = topic.epoch, .number = topic.writer.next_number()},
+            {topic.writer.message_of(protocol::topics::RecordWord::of(deed.size, key.has_value())), deed.size});
+        world_.oracle.on_publish(topic.epoch, desk_.publishing().commit(topic, deed.size, key), deed.size, key);
+        ++job.done;
+        job.due = local + deed.every;
+    }
+    if (job.done != before) {
+        wake_neighbours();
+    }
+}
+
+void TopicEnd::wake_neighbours() const {
+    for (dataplane::PeerIndex peer = 0; peer < exchange_.spread.peers(); ++peer) {
+        // A log that has been shared is read on after its link has gone.
+        if (const TopicEnd* const other = world_.ends[node_of(peer)]; other != nullptr && memory_.use_count() > 1) {
+            other->options_.wake();
+        }
+    }
+}
+
+void TopicEnd::poll(Time local) {
+    std::size_t handled = 0;
+    const std::span<const topics::Item> items = desk_.collect(local, options_.read_limit);
+    for (const auto& [name, topic] : topics_) {
+        world_.oracle.on_holders(topic->epoch);
+    }
+    for (const topics::Item& item : items) {
+        if (item.label < topics::kOwnLabel) {
+            world_.oracle.on_item(options_.node, node_of(item.peer), desk_.subscribing().feeds().at(item.label - 1),
+                                  item);
+        }
+        if (!item.is_message() && world_.listener) {
+            world_.listener(options_.node, node_of(item.peer), desk_.name_of(item.label), item);
+        }
+        ++handled;
+        if (random_.below(1'000'000) < options_.throw_ppm) {
+            break;
+        }
+    }
+    desk_.confirm(local, handled);
+}
+
+void TopicEnd::begin_stop() {
+    is_stopping_ = true;
+    jobs_.clear();
+    desk_.begin_stop();
+    world_.oracle.on_stop(options_.node);
+}
+
+Time TopicEnd::deadline(Time local, bool polls) {
+    is_due_ = !deeds_.empty() || (polls && desk_.has_work());
+    if (is_due_) {
+        return local;
+    }
+    Time next = protocol::earlier(pump_.deadline(), polls ? desk_.deadline() : Time::never());
+    for (const Job& job : jobs_) {
+        next = job.is_held ? next : protocol::earlier(next, job.due);
+    }
+    return next;
+}
+
+}  // namespace bowline::sim

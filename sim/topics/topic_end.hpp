@@ -1,0 +1,113 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "control/topics/desk.hpp"
+#include "dataplane/large_buffer.hpp"
+#include "dataplane/topics/exchange.hpp"
+#include "dataplane/topics/pump.hpp"
+#include "protocol/random.hpp"
+#include "protocol/settings.hpp"
+#include "sim/clock.hpp"
+#include "sim/topics/deed.hpp"
+#include "sim/topics/topic_oracle.hpp"
+
+namespace bowline::sim {
+
+class TopicEnd;
+
+/// What the processes of a simulation that use topics have in common, and what outlasts them.
+struct TopicWorld {
+    TopicWorld(const Clock& clock, const std::vector<std::string>& node_names)
+        : names(node_names), oracle(clock, names), ends(names.size()), positions(names.size()) {}
+
+    const std::vector<std::string>& names;
+    TopicOracle oracle;
+    std::vector<bool> knows_topics;
+    std::vector<TopicEnd*> ends;  ///< nullptr: that process uses no topics
+    /// What each node has stored, by publisher and name.
+    std::vector<std::map<std::pair<std::string, std::string>, control::topics::Position>> positions;
+    /// Hears each event that an application is handed: node, peer, the topic's name.
+    std::function<void(NodeId, NodeId, std::string_view, const control::topics::Item&)> listener;
+};
+
+/// The topics of a simulated process: the shipping desk, pump and logs, and an application that publishes and reads
+/// under the oracle. Only the way in which a neighbour gets hold of a log is made up.
+class TopicEnd final : public control::topics::Neighbours {
+public:
+    struct Options {
+        NodeId node = kNoNode;
+        std::size_t packet_bytes = 0;
+        std::size_t read_limit = 0;
+        std::uint32_t throw_ppm = 0;
+        std::function<bool(dataplane::PeerIndex)> is_neighbour;  ///< over a link with logs
+        std::function<void()> wake;                              ///< gives the process a turn
+    };
+
+    TopicEnd(TopicWorld& world, Options options, const protocol::Settings& settings, protocol::Random random);
+    /// The end of the process.
+    ~TopicEnd() override;
+
+    [[nodiscard]] dataplane::topics::Pump& pump() { return pump_; }
+    [[nodiscard]] const control::topics::Desk& desk() const { return desk_; }
+
+    /// Done in the next turn.
+    void order(const TopicDeed& deed) { deeds_.push_back(deed); }
+    /// The application's part of a turn. One that is stalled still publishes.
+    void turn(Time local, bool polls);
+    void begin_stop();
+    /// When the next turn is due, unless something arrives.
+    [[nodiscard]] Time deadline(Time local, bool polls);
+    /// As of the last deadline(), or since.
+    [[nodiscard]] bool is_busy() const { return is_due_ || !deeds_.empty() || !jobs_.empty(); }
+
+private:
+    /// It stays while a neighbour reads it.
+    struct Memory {
+        dataplane::topics::Board board{};
+        std::vector<dataplane::LargeBuffer> logs;
+    };
+    struct Job {
+        control::topics::Topic* topic;
+        TopicDeed deed;
+        Time due;
+        std::uint64_t done = 0;
+        bool is_held = false;  ///< it goes on only when the desk says that there is room
+    };
+
+    Answer share(dataplane::PeerIndex peer, protocol::topics::TopicId topic, std::uint64_t epoch) override;
+    [[nodiscard]] NodeId node_of(dataplane::PeerIndex peer) const {
+        return node_of_peer(options_.node, world_.names.size(), peer);
+    }
+    void carry_out(Time local, const TopicDeed& deed);
+    control::topics::Topic& open(Time local, const TopicDeed& deed);
+    void subscribe(Time local, const TopicDeed& deed);
+    void store_positions(std::uint64_t subscription);
+    void publish(Time local, Job& job);
+    void poll(Time local);
+    void wake_neighbours() const;
+
+    TopicWorld& world_;
+    const Options options_;
+    protocol::Random random_;
+    const std::shared_ptr<Memory> memory_ = std::make_shared<Memory>();
+    dataplane::topics::Exchange exchange_;
+    dataplane::topics::Pump pump_;
+    control::topics::Desk desk_;
+    std::map<std::string, control::topics::Topic*> topics_;
+    std::multimap<std::string, std::uint64_t> subscriptions_;  ///< ids, by pattern
+    std::deque<TopicDeed> deeds_;
+    std::vector<Job> jobs_;
+    bool is_due_ = false;
+    bool is_stopping_ = false;
+};
+
+}  // namespace bowline::sim
