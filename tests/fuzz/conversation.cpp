@@ -68,6 +68,8 @@ enum class Option : std::uint8_t {
 /// Bounds the time of an input, also where a lie makes the nodes talk without end.
 constexpr std::size_t kScriptEventsMax = 1000;
 constexpr std::size_t kRecoveryEventsMax = 100'000;
+/// Behind the types that these nodes send. Topics have a script of their own.
+constexpr std::size_t kAnyType = static_cast<std::size_t>(wire::Type::topic_data);
 constexpr Duration kRecoveryTime = Duration::s(30);
 
 bool has(std::uint8_t options, Option option) { return (options & static_cast<std::uint8_t>(option)) != 0; }
@@ -165,7 +167,7 @@ Conversation::Conversation(Security level, Author author, std::uint8_t options, 
 sim::FilterVerdict Conversation::on_sent(const sim::FrameInfo& frame) {
     if (frame.from == victim_) {
         check_sent(frame.bytes);
-    } else if (awaited_ == sim::Network::kTypes || awaited_ == sim::bowline_type(frame.bytes)) {
+    } else if (awaited_ == kAnyType || awaited_ == sim::bowline_type(frame.bytes)) {
         awaited_.reset();
         draft_ = Draft(frame.bytes);
         if (insider_) {
@@ -201,7 +203,7 @@ void Conversation::step(Input& input) {
         case Step::run:
             return run_for(Duration::us(std::int64_t{1} << (input.u8() % 23U)));
         case Step::take:
-            return take(input.u8() % (sim::Network::kTypes + 1));
+            return take(input.u8() % (kAnyType + 1));
         case Step::deliver:
             return deliver(input.u8());
         case Step::add: {

@@ -25,7 +25,7 @@ fuzz_targets = {
     {'sources': files('../../engine/operate/ctl_call.cpp'), 'dependencies': [protocol, fmt, json]} :
     {'link_with': report_lib}),
   'envelopes': {'link_with': conversation_lib, 'dependencies': sim_dep},
-  'packets': {'link_with': conversation_lib, 'dependencies': sim_dep},
+  'packets': {'sources': files('topic_checks.cpp'), 'link_with': conversation_lib, 'dependencies': sim_dep},
   'scenarios': {'dependencies': sim_dep},
   'shared_memory': {'sources': files('greeting_checks.cpp', 'log_checks.cpp', 'neighbours.cpp'),
     'dependencies': [dataplane_dep, host_dep]},

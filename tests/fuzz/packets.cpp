@@ -4,12 +4,13 @@
 #include "draft.hpp"
 #include "input.hpp"
 #include "target.hpp"
+#include "topic_checks.hpp"
 #include "wire_checks.hpp"
 
 int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
     using namespace bowline::fuzz;
     // The decoders alone take a hundred inputs in the time of one conversation.
-    enum class Kind : std::uint8_t { payload, frame, script, count };
+    enum class Kind : std::uint8_t { payload, frame, script, topics, count };
     Input input(data, size);
     const auto kind = input.choice<Kind>();
     if (kind == Kind::payload) {
@@ -20,6 +21,8 @@ int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
         Draft mended(frame);
         mended.mend_checksums();
         check_frame(mended.frame());
+    } else if (kind == Kind::topics) {
+        use_topics(input);
     } else {
         converse(bowline::protocol::Security::none, Author::peer, input);
     }

@@ -55,6 +55,8 @@ std::byte* write_content(wire::Type type, ByteView content, std::byte* out) {
             return write(wire::decode_need_first(content), wire::encode_need_first);
         case wire::Type::close:
             return write(wire::decode_close(content), wire::encode_close);
+        case wire::Type::topic_data:
+            return std::ranges::copy(content, out).out;
         default:
             return out;
     }

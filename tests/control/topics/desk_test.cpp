@@ -1,0 +1,145 @@
+#include "control/topics/desk.hpp"
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <span>
+#include <string_view>
+#include <vector>
+
+#include <gtest/gtest.h>
+
+#include "lone_desk.hpp"
+
+namespace bowline::control::topics {
+namespace {
+
+using protocol::topics::Frame;
+using protocol::topics::FrameKind;
+using protocol::topics::RecordWord;
+
+std::span<const std::byte> name_bytes(std::string_view text) { return std::as_bytes(std::span(text)); }
+
+constexpr std::array kEmptyRecord = {RecordWord::of(0, false).value};
+
+/// It reads the peer's topic 0, "md", from number 1.
+class TopicDesk : public testing::Test {
+protected:
+    void SetUp() override {
+        node.poll();
+        node.desk.subscribe(node.now, {.pattern = "md", .positions = {}});
+        node.receive({.kind = FrameKind::hello});
+        node.receive({.kind = FrameKind::offer, .a = 7, .bytes = name_bytes("md")});
+        node.poll();
+        node.receive({.kind = FrameKind::start, .a = node.desk.subscribing().feeds().at(0).serial, .b = 1});
+        ASSERT_EQ(node.poll().size(), 1U);
+    }
+    void receive_message(std::uint64_t number) {
+        node.receive({.kind = FrameKind::records, .a = number, .bytes = std::as_bytes(std::span(kEmptyRecord))});
+    }
+    /// Returns how many messages the topic took.
+    int fill(Topic& topic) {
+        int taken = 0;
+        for (; node.desk.publishing().make_room(topic, 1000, {}) == Refusal::none; ++taken) {
+            node.desk.publishing().commit(topic, 1000, {});
+        }
+        return taken;
+    }
+
+    test::LoneDesk node;
+};
+
+TEST_F(TopicDesk, CountsBadFramesAndGoesOn) {
+    node.publish(false);
+    constexpr std::array kCutRecord = {RecordWord::of(8, false).value};
+    const std::vector<Frame> frames = {
+        {.kind = FrameKind::offer, .topic = 1, .bytes = name_bytes("a..b")},
+        {.kind = FrameKind::offer, .topic = 0, .a = 8, .bytes = name_bytes("md")},
+        {.kind = FrameKind::offer, .topic = 1, .a = 7, .bytes = name_bytes("md")},
+        {.kind = FrameKind::records, .a = 1, .bytes = std::as_bytes(std::span(kCutRecord))},
+        {.kind = FrameKind::records, .a = protocol::topics::kNumberLimit},
+        {.kind = FrameKind::part, .a = 1, .b = std::uint64_t{2} << 32U, .bytes = name_bytes("long")},
+        {.kind = FrameKind::part, .a = 1, .b = UINT64_MAX << 32U},
+        {.kind = FrameKind::open, .topic = 1},
+        {.kind = FrameKind::progress, .b = 1},
+        {.kind = FrameKind::close, .topic = 1}};
+    std::uint64_t malformed = 0;
+    for (const Frame& frame : frames) {
+        node.receive(frame);
+        EXPECT_TRUE(node.poll().empty()) << malformed;
+        EXPECT_EQ(node.desk.figures().malformed, ++malformed);
+    }
+    node.receive({.kind = static_cast<FrameKind>(99), .bytes = name_bytes("of a later version")});
+    receive_message(1);
+    EXPECT_EQ(node.poll().size(), 1U);
+    EXPECT_EQ(node.desk.figures().malformed, malformed);
+}
+
+// Guards R15.
+TEST_F(TopicDesk, HandsOutEachNumberOnceWhateverComes) {
+    for (const std::uint64_t number : {1U, 1U, 4U, 2U}) {
+        receive_message(number);
+    }
+    const std::vector<Item> items = node.poll();
+    ASSERT_EQ(items.size(), 3U);
+    EXPECT_EQ(items[1].kind, Item::Kind::gap);
+    EXPECT_EQ(items[1].number, 2U);
+    EXPECT_EQ(items[1].second, 3U);
+    EXPECT_EQ(items[2].number, 4U);
+}
+
+TEST_F(TopicDesk, ReadsANameOnceThatIsOfferedUnderTwoNumbers) {
+    node.receive({.kind = FrameKind::offer, .topic = 1, .a = 8, .bytes = name_bytes("twice")});
+    node.receive({.kind = FrameKind::offer, .topic = 2, .a = 9, .bytes = name_bytes("twice")});
+    node.poll();
+    node.desk.subscribe(node.now, {.pattern = "twice", .positions = {}});
+    EXPECT_EQ(node.desk.subscribing().feeds().at(1).epoch, 8U);
+}
+
+// Guards R16.
+TEST_F(TopicDesk, ProgressCreatesNoSubscriber) {
+    Topic& topic = node.publish(true);
+    node.receive({.kind = FrameKind::progress, .a = 1});
+    EXPECT_TRUE(node.poll().empty());
+    EXPECT_TRUE(topic.subscribers.empty());
+}
+
+// Guards R17.
+TEST_F(TopicDesk, HearsAHolderWhileItemsAreLeftUnread) {
+    Topic& topic = node.publish(true);
+    node.receive({.kind = FrameKind::open, .flags = protocol::topics::kOpenShared, .a = 1, .b = 1});
+    static_cast<void>(node.desk.collect(node.now, 0));
+    node.desk.confirm(node.now, 0);
+    ASSERT_TRUE(node.desk.has_items());  // that it has joined
+    EXPECT_EQ(fill(topic), 64);
+    for (std::uint64_t handled = 1; handled <= 2 * dataplane::topics::kStreamWindow; ++handled) {
+        node.receive({.kind = FrameKind::progress, .a = 1, .b = handled});
+        static_cast<void>(node.desk.collect(node.now, 0));
+        node.desk.confirm(node.now, 0);
+        ASSERT_EQ(fill(topic), 1) << handled;
+    }
+}
+
+TEST_F(TopicDesk, AsksForPacketsWhenASharedLogHoldsRubbish) {
+    const dataplane::LargeBuffer memory(test::LoneDesk::kShape.bytes());
+    dataplane::topics::TopicWriter writer(memory.bytes(), test::LoneDesk::kShape, 7);
+    const dataplane::topics::Board board{};
+    node.shared = SharedLog{writer.view(), &board, nullptr};
+    writer.commit(RecordWord::of(0, false));
+    writer.commit(RecordWord{0x1800'0000});
+    const Feed& feed = node.desk.subscribing().feeds().at(0);
+    node.associate(1);
+    node.poll();
+    node.receive({.kind = FrameKind::offer, .a = 7, .bytes = name_bytes("md")});
+    node.receive({.kind = FrameKind::start, .a = feed.serial, .b = 1});
+    EXPECT_EQ(node.poll().size(), 1U);
+    EXPECT_FALSE(feed.shared);
+    node.receive({.kind = FrameKind::start, .a = feed.serial, .b = 2});
+    receive_message(2);
+    const std::vector<Item> items = node.poll();
+    ASSERT_EQ(items.size(), 1U);
+    EXPECT_EQ(items[0].number, 2U);
+}
+
+}  // namespace
+}  // namespace bowline::control::topics

@@ -1,0 +1,110 @@
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string_view>
+#include <vector>
+
+#include "control/topics/desk.hpp"
+#include "dataplane/large_buffer.hpp"
+#include "dataplane/topics/exchange.hpp"
+#include "dataplane/topics/pump.hpp"
+#include "protocol/check.hpp"
+#include "protocol/settings.hpp"
+#include "protocol/topics/frames.hpp"
+#include "protocol/wire/decoded.hpp"
+#include "protocol/wire/header.hpp"
+
+namespace bowline::control::topics::test {
+
+/// A desk and its pump, with one peer, whose packets the caller makes up.
+class LoneDesk final : public Neighbours {
+public:
+    static constexpr std::uint16_t kPacketBytes = 1400;
+    static constexpr dataplane::topics::LogShape kShape{
+        .history_bytes = 64U << 10U, .keys_max = 8, .keyed_message_max = 1000};
+
+    LoneDesk() { associate(1); }
+
+    void associate(std::uint64_t incarnation) {
+        carrier = {.incarnation = incarnation,
+                   .local_tag = carrier.local_tag + 1,
+                   .remote_tag = 1,
+                   .packet_bytes_max = kPacketBytes,
+                   .is_up = true,
+                   .rtt = {}};
+        pump.set_carrier(now, 0, carrier);
+        seqno = cum_ack = 1;
+    }
+    /// The topic "own". Once only.
+    Topic& publish(bool holds) {
+        return desk.publish(now, "own", {.shape = kShape, .hold_for = {}, .hold_for_all = holds}, memory_.bytes(), 1);
+    }
+
+    /// The peer's next packet.
+    void receive(std::span<const std::byte> frames) {
+        protocol::wire::Segment segment{};
+        segment.header = {.type = protocol::wire::Type::topic_data};
+        segment.header.flags = protocol::wire::kFlagAck;
+        segment.header.seqno = seqno++;
+        segment.header.cum_ack = cum_ack;
+        segment.header.window = dataplane::topics::kStreamWindow;
+        segment.content = frames;
+        pump.receive(now, 0, carrier, segment);
+    }
+    void receive(const protocol::topics::Frame& frame) {
+        std::vector<std::byte> bytes(protocol::topics::kFrameHeaderBytes);
+        protocol::topics::encode_frame_header(frame, frame.bytes.size(), bytes.data());
+        bytes.insert(bytes.end(), frame.bytes.begin(), frame.bytes.end());
+        receive(bytes);
+    }
+
+    /// The worker's turn. All that it sends must be well-formed.
+    void send() {
+        std::array<std::byte, kPacketBytes> packet{};
+        pump.begin_turn(now);
+        while (const std::size_t bytes = pump.write_next(now, packet).bytes) {
+            const auto segment = protocol::wire::decode(std::span(packet).first(bytes));
+            BOWLINE_CHECK(static_cast<bool>(segment));
+            std::span<const std::byte> frames = segment->content;
+            cum_ack += !frames.empty() && segment->header.seqno == cum_ack ? 1U : 0U;
+            while (protocol::topics::take_frame(frames)) {
+            }
+            BOWLINE_CHECK(frames.empty());
+        }
+        pump.check_invariants();
+    }
+    /// A few turns of both threads. The bytes of the items are no longer valid.
+    std::vector<Item> poll() {
+        std::vector<Item> all;
+        for (int turn = 0; turn < 4; ++turn) {
+            const std::span<const Item> items = desk.collect(now, SIZE_MAX);
+            all.insert(all.end(), items.begin(), items.end());
+            desk.confirm(now, items.size());
+            send();
+        }
+        return all;
+    }
+
+    Answer share(PeerIndex /*peer*/, protocol::topics::TopicId /*topic*/, std::uint64_t /*epoch*/) override {
+        return {.shared = shared};
+    }
+
+    protocol::Time now = protocol::Time() + protocol::Duration::s(1);
+    std::optional<SharedLog> shared;  ///< for whichever topic is asked for
+    dataplane::topics::Carrier carrier;
+    std::uint32_t seqno = 1;
+    std::uint32_t cum_ack = 1;
+    dataplane::topics::Board board{};
+    dataplane::topics::Exchange exchange{dataplane::Spread(1, 1), kPacketBytes, board};
+    dataplane::topics::Pump pump{exchange, 0, protocol::Settings()};
+    Desk desk{exchange, *this, [](PeerIndex peer) { return std::string_view(peer == 0 ? "peer" : "self"); }};
+
+private:
+    dataplane::LargeBuffer memory_{kShape.bytes()};
+};
+
+}  // namespace bowline::control::topics::test

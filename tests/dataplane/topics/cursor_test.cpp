@@ -1,0 +1,211 @@
+#include "dataplane/topics/cursor.hpp"
+
+#include <algorithm>
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <cstring>
+#include <map>
+#include <optional>
+#include <span>
+#include <thread>
+#include <vector>
+
+#include <gtest/gtest.h>
+
+#include "dataplane/large_buffer.hpp"
+#include "dataplane/topics/board.hpp"
+#include "dataplane/topics/log_writer.hpp"
+#include "protocol/random.hpp"
+
+namespace bowline::dataplane::topics {
+namespace {
+
+using protocol::topics::Frame;
+using protocol::topics::FrameKind;
+
+constexpr LogShape kSmallLog{.history_bytes = 64U << 10U, .keys_max = 200, .keyed_message_max = 1000};
+
+/// Each byte of a message is the low byte of its number.
+struct NumberedLog {
+    void add(std::size_t size, std::optional<std::uint64_t> key = {}) {
+        const RecordWord word = RecordWord::of(size, key.has_value());
+        if (!writer.has_room(word)) {
+            writer.begin_segment();
+        }
+        std::memset(writer.message_of(word), static_cast<std::uint8_t>(writer.next_number()), size);
+        key ? writer.commit_keyed(word, *key) : writer.commit(word);
+    }
+
+    LargeBuffer memory{kSmallLog.bytes()};
+    TopicWriter writer{memory.bytes(), kSmallLog, 7};
+};
+
+/// Checks what a cursor packs, and notes the numbers.
+struct NumberReader {
+    void read(std::size_t capacity) {
+        std::vector<std::byte> out(capacity);
+        std::span<const std::byte> frames = std::span(out).first(cursor.pack(out, capacity));
+        while (const std::optional<Frame> frame = protocol::topics::take_frame(frames)) {
+            ASSERT_GE(frame->a, next);
+            next = frame->a;
+            if (frame->kind == FrameKind::records) {
+                take(frame->bytes);
+                continue;
+            }
+            ASSERT_LE(frame->b & UINT32_MAX, pieces.size());
+            pieces.resize(frame->b & UINT32_MAX);
+            pieces.insert(pieces.end(), frame->bytes.begin(), frame->bytes.end());
+            if (pieces.size() == frame->b >> 32U) {
+                take(pieces);
+            }
+        }
+        ASSERT_TRUE(frames.empty());
+    }
+    void read_all(std::size_t capacity = 1400) {
+        while (cursor.has_more() && !testing::Test::HasFailure()) {
+            read(capacity);
+        }
+    }
+    void take(std::span<const std::byte> records) {
+        for (; !records.empty(); ++next) {
+            const RecordWord word{protocol::wire::load_le32(records.data())};
+            ASSERT_TRUE(word.is_record() && word.size() <= records.size());
+            const auto message = records.subspan(word.message_offset(), word.length());
+            ASSERT_EQ(std::ranges::count(message, static_cast<std::byte>(next)), word.length()) << next;
+            if (word.is_keyed()) {
+                newest[protocol::wire::load_le64(&records[RecordWord::kBytes])] = next;
+            }
+            numbers.push_back(next);
+            records = records.subspan(word.size());
+        }
+    }
+
+    TopicCursor cursor;
+    std::uint64_t next = 1;
+    std::vector<std::uint64_t> numbers = {};
+    std::map<std::uint64_t, std::uint64_t> newest = {};
+    std::vector<std::byte> pieces = {};
+};
+
+// Guards R15.
+TEST(TopicCursor, GivesEverySizeWholeInPacketsOfAnySize) {
+    for (const std::size_t capacity : {TopicCursor::kRoomMin, std::size_t{221}, std::size_t{9000}}) {
+        NumberedLog log;
+        NumberReader reader{TopicCursor(log.writer.view(), 0, {})};
+        for (std::size_t size = 0; size <= kSmallLog.message_max(); ++size) {
+            log.add(size, size % 2 == 0 && size <= 1000 ? std::optional(1) : std::nullopt);
+            reader.read_all(capacity);
+        }
+        EXPECT_EQ(reader.numbers.size(), kSmallLog.message_max() + 1);
+        EXPECT_EQ(reader.next, log.writer.next_number());
+    }
+}
+
+// Guards R19.
+TEST(TopicCursor, JoinsAtTheOldestAndJumpsToTheEndWhenOverrun) {
+    NumberedLog log;
+    for (int i = 0; i < 100; ++i) {
+        log.add(1000);
+    }
+    NumberReader reader{TopicCursor(log.writer.view(), 0, {})};
+    reader.read(1400);
+    for (int i = 0; i < 100; ++i) {
+        log.add(1000);
+    }
+    reader.read_all();
+    EXPECT_EQ(reader.numbers, std::vector<std::uint64_t>{37});
+    EXPECT_EQ(reader.next, 201U);
+}
+
+// Guards R18.
+TEST(TopicCursor, SnapshotHasEveryKeyInTheOrderOfNumbers) {
+    NumberedLog log;
+    std::map<std::uint64_t, std::uint64_t> newest;
+    protocol::Random random(1);
+    for (int i = 0; i < 1000; ++i) {
+        const std::uint64_t key = random.below(kSmallLog.keys_max) << 40U;
+        newest[key] = log.writer.next_number();
+        log.add(300, key);
+    }
+    NumberReader reader{TopicCursor(log.writer.view(), 0, {.wants_latest = true, .snapshot_end = 1001})};
+    reader.read_all(200);
+    EXPECT_EQ(reader.newest, newest);
+    EXPECT_EQ(reader.numbers.size(), newest.size());
+}
+
+TEST(TopicWriter, FullTableTakesOnlyItsOwnKeys) {
+    NumberedLog log;
+    for (std::uint64_t key = 0; key < kSmallLog.keys_max; ++key) {
+        ASSERT_EQ(log.writer.slot_for(key), key);
+        log.add(1, key);
+    }
+    EXPECT_EQ(log.writer.slot_for(kSmallLog.keys_max), std::nullopt);
+    EXPECT_EQ(log.writer.slot_for(0), 0U);
+}
+
+TEST(TopicLogView, RefusesAnotherEpochOrTooLittleMemory) {
+    const NumberedLog log;
+    EXPECT_TRUE(LogView::of(log.memory.bytes(), 7));
+    EXPECT_FALSE(LogView::of(log.memory.bytes(), 8));
+    EXPECT_FALSE(LogView::of(log.memory.bytes().first(kSmallLog.bytes() - 1), 7));
+    EXPECT_FALSE(LogView::of(log.memory.bytes().first(8), 7));
+}
+
+TEST(TopicCursor, StopsAtAWordThatNoWriterWrites) {
+    NumberedLog log;
+    log.add(4);
+    NumberReader reader{TopicCursor(log.writer.view(), 0, {})};
+    reader.read_all();
+    protocol::wire::store_le32(&log.memory.bytes()[LogShape::kHeaderBytes + 8], RecordWord::of(1024, false).value);
+    reader.read_all();
+    EXPECT_TRUE(reader.cursor.is_broken());
+    EXPECT_EQ(reader.numbers.size(), 1U);
+}
+
+// Guards R15, R18.
+TEST(TopicCursor, HandsOutNothingTornWhileAnotherThreadLapsIt) {
+    constexpr std::uint64_t kMessages = 20'000;
+    constexpr std::uint64_t kKeys = 5;
+    NumberedLog log;
+    NumberReader plain{TopicCursor(log.writer.view(), 0, {})};
+    NumberReader latest{TopicCursor(log.writer.view(), 0, {.wants_latest = true})};
+    std::atomic<bool> is_done = false;
+    std::thread writer([&] {
+        for (std::uint64_t number = 1; number <= kMessages; ++number) {
+            log.add(number * 37 % 1000, number % kKeys);
+        }
+        is_done = true;
+    });
+    while (!is_done && !HasFailure()) {
+        plain.read(1400);
+        latest.read(300);
+    }
+    writer.join();
+    plain.read_all();
+    latest.read_all();
+    EXPECT_EQ(plain.next, kMessages + 1);
+    for (std::uint64_t number = kMessages + 1 - kKeys; number <= kMessages; ++number) {
+        EXPECT_EQ(latest.newest[number % kKeys], number);
+    }
+}
+
+TEST(TopicBoard, WatchThatHasMissedTooMuchLooksAtAll) {
+    Board board{};
+    BoardWatch watch(board);
+    std::vector<TopicId> seen;
+    const auto look = [&seen](TopicId topic) { seen.push_back(topic); };
+    board.announce(9);
+    watch.take_news(look);
+    watch.take_news(look);
+    EXPECT_EQ(seen, std::vector<TopicId>{9});
+    for (std::size_t i = 0; i < Board::kPlaces; ++i) {
+        board.announce(3);
+    }
+    watch.take_news(look);
+    EXPECT_EQ(seen.size(), 1 + Board::kPlaces);
+    EXPECT_EQ(seen.back(), Board::kPlaces - 1);
+}
+
+}  // namespace
+}  // namespace bowline::dataplane::topics
