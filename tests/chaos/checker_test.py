@@ -104,7 +104,8 @@ class TopicStory(Told):
     def setUp(self):
         super().setUp()
         self.falsify("b.1", "12 topic t 71", "13 offered t 3")
-        self.falsify("b.2", "55 topic t 72", "63 offered t 1", "66 topic_started b t 1 72", "67 read b t 72 1 2 1 1 intact")
+        self.falsify("b.2", "55 topic t 72", "63 offered t 1", "66 topic_started b t 1 72",
+                     "67 read b t 72 1 2 1 1 intact")
         self.falsify("a.1", "20 topic_started b t 2 71", "21 topic_gap b t 2 2", "22 read b t 71 3 1 0 3 intact",
                      "56 topic_started b t 1 72", "65 read b t 72 1 2 1 1 intact")
 
