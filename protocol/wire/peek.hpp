@@ -49,7 +49,7 @@ inline constexpr std::uint32_t kNoSlot = 0xFFFF'FFFF;
         const bool is_protected = bytes <= frame.size() - bowline_at && is_envelope({header, bytes});
         return is_protected ? 2U * nonce_of({header, bytes}).session.peer : kNoSlot;
     }
-    if (type < Type::hello_done || type >= Type::reset) {
+    if (type < Type::hello_done || type == Type::reset || type > Type::topic_probe) {
         return kNoSlot;
     }
     return load_le16(header + offset::kSlot);

@@ -122,7 +122,8 @@ struct Neighbour {
         }
         const wire::Header header = wire::load_header(packet.data());
         const bool has_slot = wire::load_u8(packet.data()) == wire::kMagicVersion &&
-                              header.type >= wire::Type::hello_done && header.type < wire::Type::reset;
+                              header.type >= wire::Type::hello_done && header.type != wire::Type::reset &&
+                              header.type <= wire::Type::topic_probe;
         return ours.headers.size() != 0 && has_slot && dataplane::peer_of_slot(header.slot) != ours.id;
     }
 

@@ -69,6 +69,9 @@ std::vector<Bytes> valid_packets() {
         packet(Type::probe, kFlagFirst, first_extension(1, 1)),
         packet(Type::heartbeat, kFlagAck, {}),
         packet(Type::reset, 0, {}),
+        packet(Type::topic_data, kFlagAck | kFlagEcho, Bytes(24)),
+        packet(Type::topic_ack, kFlagAck | kFlagEcho | kFlagSack, from_hex("0100 0000 0100000000000000")),
+        packet(Type::topic_probe, kFlagAck, {}),
     };
 }
 
@@ -156,7 +159,7 @@ TEST(Decode, TellsAnotherProtocolFromAnotherVersion) {
 }
 
 TEST(Decode, RefusesUnknownTypes) {
-    for (const unsigned type : {0U, 11U, 12U, 127U, 255U}) {
+    for (const unsigned type : {0U, 14U, 15U, 127U, 255U}) {
         Bytes bytes = packet(Type::reset, 0, {});
         store_u8(bytes.data() + offset::kType, static_cast<std::uint8_t>(type));
         EXPECT_EQ(decode(bytes).error(), DecodeError::bad_type) << type;
@@ -168,7 +171,7 @@ TEST(Decode, TakesAnAckDelayInAnAckThatEchoesAndNowhereElse) {
     for (Bytes bytes : valid_packets()) {
         const Header header = load_header(bytes.data());
         store_u8(bytes.data() + offset::kAckDelay, 7);
-        if (header.type == Type::ack && header.has(kFlagEcho)) {
+        if ((header.type == Type::ack || header.type == Type::topic_ack) && header.has(kFlagEcho)) {
             ++taken;
             ASSERT_TRUE(decode(bytes));
             EXPECT_EQ(decode(bytes)->header.ack_delay, 7);
@@ -176,7 +179,7 @@ TEST(Decode, TakesAnAckDelayInAnAckThatEchoesAndNowhereElse) {
             EXPECT_EQ(decode(bytes).error(), DecodeError::reserved_set);
         }
     }
-    EXPECT_EQ(taken, 1);
+    EXPECT_EQ(taken, 2);
 }
 
 TEST(WireHeader, AnAckDelayIsRoundedDownAndEndsWhereTheByteEnds) {
@@ -279,15 +282,18 @@ TEST(Decode, RefusesControlContentOfTheWrongSize) {
         std::size_t min;
         std::size_t max;
     };
-    const std::array<Case, 9> cases = {{{Type::hello, 100, 224},
-                                        {Type::hello_ack, 100, 224},
-                                        {Type::hello_done, 16, 16},
-                                        {Type::ack, 0, 0},
-                                        {Type::need_first, 8, 8},
-                                        {Type::close, 20, 20},
-                                        {Type::probe, 0, 0},
-                                        {Type::heartbeat, 0, 0},
-                                        {Type::reset, 0, 0}}};
+    const std::array<Case, 12> cases = {{{Type::hello, 100, 224},
+                                         {Type::hello_ack, 100, 224},
+                                         {Type::hello_done, 16, 16},
+                                         {Type::ack, 0, 0},
+                                         {Type::need_first, 8, 8},
+                                         {Type::close, 20, 20},
+                                         {Type::probe, 0, 0},
+                                         {Type::heartbeat, 0, 0},
+                                         {Type::reset, 0, 0},
+                                         {Type::topic_data, 24, UINT16_MAX},
+                                         {Type::topic_ack, 0, 0},
+                                         {Type::topic_probe, 0, 0}}};
     for (const Case& c : cases) {
         for (std::size_t size = 0; size < 300; ++size) {
             const DecodeError expected = size >= c.min && size <= c.max ? DecodeError::none : DecodeError::bad_body;
@@ -366,7 +372,7 @@ TEST(Decode, SurvivesGarbageBehindAPlausibleStart) {
     for (int round = 0; round < 50'000; ++round) {
         Bytes bytes = random_bytes(random, kHeaderBytes + random.below(64));
         store_u8(bytes.data(), kMagicVersion);
-        store_u8(bytes.data() + offset::kType, static_cast<std::uint8_t>(1 + random.below(10)));
+        store_u8(bytes.data() + offset::kType, static_cast<std::uint8_t>(1 + random.below(13)));
         store_u8(bytes.data() + offset::kAckDelay, 0);
         ASSERT_NO_FATAL_FAILURE(expect_contained(bytes)) << to_hex(bytes);
     }
@@ -380,8 +386,8 @@ TEST(DecodeErrors, HaveDistinctNames) {
 
 TEST(Types, HaveDistinctNames) {
     std::set<std::string> names;
-    for (unsigned i = 0; i <= 10; ++i) names.insert(name_of(static_cast<Type>(i)));
-    EXPECT_EQ(names.size(), 11U);
+    for (unsigned i = 0; i <= 13; ++i) names.insert(name_of(static_cast<Type>(i)));
+    EXPECT_EQ(names.size(), 14U);
     EXPECT_EQ(std::string(name_of(static_cast<Type>(0))), "unknown");
 }
 
