@@ -46,7 +46,7 @@ local flags_of = {
 local HEADER_BYTES, FIRST_BYTES, SACK_FIXED_BYTES, HELLO_FIXED_BYTES = 36, 16, 4, 98
 local MEMORY_FLAGS_KNOWN = 7
 local TOPIC_FRAME_BYTES, TOPICS_MAX, TOPIC_NAME_MAX, RECORD_BYTES_MAX = 24, 1024, 127, 0x1000000
-local RECORD_KEYED, RECORD_PRESENT = 0x80000000, 0x08000000
+local RECORD_KEYED, RECORD_PRESENT, START_SNAPSHOT = 0x80000000, 0x08000000, 2
 
 -- §10. UNSEALED exists only in files: `bowline capture --key-log` has decrypted the packet.
 local AUTHENTICATED, SEALED, UNSEALED, KEY_MESSAGE = 0xBA, 0xBC, 0xBD, 0xBE
@@ -117,7 +117,8 @@ local f = {
     topic_kind = ProtoField.uint8("bowline.topic.kind", "Kind", base.DEC, topic_kinds),
     topic_flags = ProtoField.uint8("bowline.topic.flags", "Flags", base.HEX),
     topic_prompt = ProtoField.bool("bowline.topic.flags.prompt", "Progress is wanted promptly", 8, nil, 1),
-    topic_snapshot = ProtoField.bool("bowline.topic.flags.snapshot", "Begins with the newest of each key", 8, nil, 2),
+    topic_snapshot = ProtoField.bool("bowline.topic.flags.snapshot", "Begins with the newest of each key", 8, nil,
+        START_SNAPSHOT),
     topic_latest = ProtoField.bool("bowline.topic.flags.latest", "Wants the newest of each key when behind", 8, nil, 1),
     topic_shared = ProtoField.bool("bowline.topic.flags.shared", "Reads the log in shared memory", 8, nil, 2),
     topic_id = ProtoField.uint16("bowline.topic.id", "Publisher's number for the topic", base.DEC),
@@ -128,6 +129,8 @@ local f = {
     topic_serial = ProtoField.uint64("bowline.topic.serial", "Serial of the opening", base.DEC),
     topic_from = ProtoField.uint64("bowline.topic.from", "From", base.DEC),
     topic_first = ProtoField.uint64("bowline.topic.first", "First message", base.DEC),
+    topic_snapshot_end = ProtoField.uint64("bowline.topic.snapshot_end", "First message after the snapshot", base.DEC),
+    topic_end = ProtoField.uint64("bowline.topic.end", "Number after the publisher's last", base.DEC),
     topic_handled = ProtoField.uint64("bowline.topic.handled", "Last message that the application has had", base.DEC),
     topic_message = ProtoField.uint64("bowline.topic.message", "Message number", base.DEC),
     topic_key = ProtoField.uint64("bowline.topic.key", "Key", base.DEC),
@@ -779,6 +782,11 @@ local function add_start(item, frame)
     item:add_le(f.topic_first, frame.b)
     if first == UInt64(0) or is_beyond_numbers(frame.b) then
         return "a first message that is 0, or 2^63 or more"
+    elseif flag(frame.flags, START_SNAPSHOT) then
+        if frame.length < 8 then
+            return "a snapshot without its end"
+        end
+        item:add_le(f.topic_snapshot_end, frame.tvb(frame.at, 8))
     end
     frame.detail = "at " .. tostring(first)
 end
@@ -802,11 +810,11 @@ local topic_bodies = {
     offer = add_offer, start = add_start, records = add_records, part = add_part,
     open = add_open, progress = add_progress, close = add_progress,
     refuse = function(item, frame) item:add_le(f.topic_serial, frame.a) end,
-    ask = function() end,
+    ask = function(item, frame) item:add_le(f.topic_end, frame.a) end,
 }
 local topic_flags = { [T_START] = { f.topic_prompt, f.topic_snapshot }, [T_OPEN] = { f.topic_latest, f.topic_shared } }
 
--- Dissects the frames of a TOPIC_DATA packet, and returns what is wrong with the first bad one, or nil. As at a
+-- Dissects the frames of a TOPIC_DATA packet (§12.2), and returns what is wrong with the first bad one, or nil. As at a
 -- receiver, those after it count if its length can be trusted, and unknown kinds are passed over.
 local function add_topic_frames(tvb, tree, at, packet)
     local size, fault = tvb:len(), nil
@@ -815,8 +823,9 @@ local function add_topic_frames(tvb, tree, at, packet)
         if size - at < TOPIC_FRAME_BYTES then
             return fault or "a frame is cut off"
         end
-        local frame = { tvb = tvb, at = at + TOPIC_FRAME_BYTES, kind = tvb(at, 1):uint(), id = tvb(at + 2, 2):le_uint(),
-            length = tvb(at + 4, 4):le_uint(), a = tvb(at + 8, 8), b = tvb(at + 16, 8), id_range = tvb(at + 2, 2) }
+        local frame = { tvb = tvb, at = at + TOPIC_FRAME_BYTES, kind = tvb(at, 1):uint(), flags = tvb(at + 1, 1):uint(),
+            id = tvb(at + 2, 2):le_uint(), id_range = tvb(at + 2, 2), length = tvb(at + 4, 4):le_uint(),
+            a = tvb(at + 8, 8), b = tvb(at + 16, 8) }
         if frame.length > size - frame.at then
             return fault or "a frame is longer than the packet"
         elseif frame.id >= TOPICS_MAX then

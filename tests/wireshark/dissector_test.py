@@ -84,9 +84,10 @@ class DissectorTest(unittest.TestCase):
 
     def test_the_frames_and_records_of_topics(self):
         names = ("name", "epoch", "age_ns", "serial", "from", "flags.latest", "flags.shared", "first", "flags.snapshot",
-                 "message", "key", "record.length", "data", "part.offset", "part.total", "handled")
+                 "message", "key", "record.length", "data", "part.offset", "part.total", "handled",
+                 "snapshot_end", "end")
         text = fields(self.capture, ["bowline.topic." + name for name in names], "-2",
-                      "-Y", "frame.number in {82,83,84,86,91}")
+                      "-Y", "frame.number in {82,83,84,86,89,91}")
         shown = [{name: value for name, value in zip(names, line.split("|")) if value} for line in text.splitlines()]
         name, first = 'md.{"%s"}', 2**53 + 1
         self.assertEqual(shown, [
@@ -94,8 +95,9 @@ class DissectorTest(unittest.TestCase):
             {"name": name, "serial": "9,10", "from": f"{2**64 - 1},0", "flags.latest": "1,0", "flags.shared": "0,1"},
             {"name": f"{name},{name}", "serial": "9,10", "first": f"{first},{first}", "flags.snapshot": "1",
              "message": f"{first},{first + 1},{first + 2}", "key": "77", "record.length": "3,0,5",
-             "data": f"{b'one'.hex()},{b'three'.hex()}"},
+             "data": f"{b'one'.hex()},{b'three'.hex()}", "snapshot_end": str(first + 3)},
             {"name": name, "message": str(first + 3), "part.offset": "8", "part.total": "16"},
+            {"name": ",".join([name] * 5), "first": str(first + 8), "end": ",".join([str(first + 8)] * 4)},
             {"name": f"{name},{name}", "serial": "9,9", "handled": "5,6"}])
 
     def test_a_greeting(self):

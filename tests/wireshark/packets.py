@@ -181,14 +181,15 @@ def topic_conversation():
     yield packet(True, 1, 2, topic_frame(T_HELLO))
     yield packet(True, 2, 2, topic_frame(T_OFFER, 3, 0xE1, 500, b'md.{"%s"}'))
     yield packet(False, 2, 3, topic_frame(T_OPEN, 3, 9, 2**64 - 1, flags=1), topic_frame(T_OPEN, 4, 10, 0, flags=2))
-    yield packet(True, 3, 3, topic_frame(T_START, 3, 9, 2**53 + 1, flags=2), topic_frame(T_REFUSE, 4, 10),
+    yield packet(True, 3, 3, topic_frame(T_START, 3, 9, 2**53 + 1, struct.pack("<Q", 2**53 + 4), flags=2),
+                 topic_frame(T_REFUSE, 4, 10),
                  topic_frame(T_RECORDS, 3, 2**53 + 1, 0, record(b"one") + record(b"") + record(b"three", key=77)))
     yield True, header(DATA, F_BOUNDARY, tag=0xB0B, seqno=3) + whole(b"the other stream")
     yield packet(True, 5, 3, topic_frame(T_PART, 3, 2**53 + 4, len(long) << 32 | 8, long[8:]))
     yield packet(False, 3, 4, sack(1), kind=TOPIC_ACK, flags=F_ACK | F_SACK | F_ECHO, ack_delay=3)
     yield packet(True, 4, 3, topic_frame(T_PART, 3, 2**53 + 4, len(long) << 32, long[:8]))
     yield packet(True, 6, 3, topic_frame(T_RECORDS, 3, 2**53 + 9), topic_frame(99, content=b"later"),
-                 *[topic_frame(T_ASK, 3)] * 4)
+                 *[topic_frame(T_ASK, 3, 2**53 + 9)] * 4)
     yield packet(True, 7, 3, kind=TOPIC_PROBE)
     yield packet(False, 3, 7, topic_frame(T_PROGRESS, 3, 9, 5), topic_frame(T_CLOSE, 3, 9, 6))
     yield packet(False, 4, 4, kind=TOPIC_ACK)                      # stale
@@ -209,6 +210,7 @@ def topic_faults():
         *(topic_frame(T_OFFER, 0, 1, 0, name) for name in names),
         topic_frame(T_START, 0, 1, 0),
         topic_frame(T_START, 0, 1, 2**63),
+        topic_frame(T_START, 0, 1, 1, bytes(7), flags=2),
         topic_frame(T_RECORDS, 0, 2**63),
         topic_frame(T_RECORDS, 0, 1, 0, record(b"one") + b"\1") + topic_frame(T_ASK),
         topic_frame(T_RECORDS, 0, 1, 0, bytes(4)),
