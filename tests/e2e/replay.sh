@@ -80,6 +80,28 @@ finish record 20
 ((status == 1)) || fail "record ended with status $status though nothing could be written"
 says record "/dev/full.*No space left" || fail "the reason is not said"
 
+# as_topic FILE OPTIONS…: like `replay`, to the file topic.pcapng.
+as_topic() {
+    start record on_host b record "$work/topic.pcapng" --topic 'md.*' --wait 20s --udp-port 5000 --json
+    start replay on_host a replay "$work/$1" --topic md.xnas --wait-for 1 --hold-for b --hold-limit 1h --json "${@:2}"
+    finish replay 60
+    local replayed=$status
+    finish_ok record 30
+    status=$replayed
+}
+
+step "as a topic, three times over, through a log that is smaller than that"
+as_topic feed.pcap --loops 3 --speed max --history 128KiB
+((status == 0)) || fail "status $status"
+payloads "$work/topic.pcapng" | cmp - <(cat "$work"/feed.expected{,,}) || fail "the record is not the capture three times"
+says replay '"count":1200,.*"at_end":1,.*"fragment":3,' || fail "replay says: $(cat "$work/replay.out")"
+
+step "as a topic at its own speed, up to where the file is cut off"
+as_topic cut.pcap --gap-max 100ms
+[[ $status == 1 && $(figure record messages) == 399 ]] || fail "what was whole was not published"
+: >"$work/replay.err" # its events would be taken for the result
+at_least "$(figure replay seconds)" 0.45 || fail "it took $(figure replay seconds) s, less than the capture"
+
 # refuses STATUS REGEX ARGUMENTS…: must fail before an engine starts.
 refuses() {
     local status=0
@@ -92,3 +114,6 @@ step "what is no capture, and no speed"
 refuses 1 "feed.expected.*unknown file format" "$work/feed.expected" --to b
 refuses 1 "absent.*no such file" "$work/absent" --to b
 refuses 2 "'10x'" "$work/feed.pcap" --to b --speed fast
+refuses 2 "read only once" - --to b --loops 2
+refuses 2 "topic 'md.\*' has" "$work/feed.pcap" --topic 'md.*'
+refuses 2 "--wait-for requires --topic" "$work/feed.pcap" --to b --wait-for 1

@@ -1,17 +1,25 @@
 #include <algorithm>
+#include <chrono>
+#include <cstdint>
 #include <optional>
+#include <span>
 #include <string>
+#include <unordered_map>
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
+#include "bowline/topic.hpp"
 #include "engine/config/address.hpp"
 #include "os/wall_clock.hpp"
 #include "protocol/printable.hpp"
+#include "protocol/topics/names.hpp"
 #include "protocol/wire/bytes.hpp"
 #include "tools/command.hpp"
+#include "tools/nap.hpp"
 #include "tools/progress.hpp"
 #include "tools/session.hpp"
+#include "tools/standard_error.hpp"
 #include "tools/traffic/capture_file.hpp"
 
 namespace bowline::tools {
@@ -22,6 +30,7 @@ struct RecordOptions {
     CommonOptions common;
     std::string file;
     std::string peer;
+    std::optional<std::string> pattern;  ///< instead of a peer
     Duration wait = Duration::s(5);
     std::uint16_t udp_port = 9;  // discard port: Wireshark does not dissect it
 };
@@ -34,19 +43,60 @@ void set_addresses(CaptureWriter::Flow& flow, const Config& config, const std::s
     flow.dst_ip = own.source_for(flow.src_ip);
 }
 
+/// The configuration does not have the address of a peer from etcd, or of a host name.
+void learn_addresses(CaptureWriter::Flow& flow, Session& session, Peer peer) {
+    for (const ViewMember& member : session.engine.view().members) {
+        if (member.name == peer.name()) {
+            set_addresses(flow, session.config, member.address);
+        }
+    }
+}
+
+/// What has gone into the file.
+struct Recording {
+    void write(const CaptureWriter::Flow& flow, std::span<const std::byte> message) {
+        writer.write(os::unix_time_ns(), flow, message);
+        ++messages;
+        bytes += message.size();
+        cut += message.size() > CaptureWriter::kPayloadMax ? 1U : 0U;
+    }
+
+    void print(const RecordOptions& options) const {
+        if (options.common.json) {
+            nlohmann::ordered_json line = {{"messages", messages}, {"bytes", bytes}, {"cut", cut}};
+            if (options.pattern) {
+                line["missed"] = missed;
+            }
+            fmt::print("{}\n", line.dump());
+            return;
+        }
+        fmt::print("{} messages of {} in total written to {}\n", messages, human_bytes(static_cast<double>(bytes)),
+                   protocol::printable(options.file));
+        if (cut != 0) {
+            fmt::print("{} of them were longer than a UDP datagram and were truncated\n", cut);
+        }
+    }
+
+    CaptureWriter& writer;
+    std::uint64_t messages = 0;
+    std::uint64_t bytes = 0;
+    std::uint64_t cut = 0;
+    std::uint64_t missed = 0;  ///< in gaps of topics
+};
+
 /// Records each message with its arrival time, and replies with its number.
 class Recorder {
 public:
-    Recorder(Session& session, Peer peer, CaptureWriter& writer, const CaptureWriter::Flow& flow, Duration patience)
-        : session_(session), peer_(peer), writer_(writer), flow_(flow), patience_(patience), watch_(peer) {}
+    Recorder(Session& session, Peer peer, Recording& recording, const CaptureWriter::Flow& flow, Duration patience)
+        : session_(session), peer_(peer), recording_(recording), flow_(flow), patience_(patience), watch_(peer) {}
 
     /// Runs until the peer stops, a stop is requested, or a write fails.
     Result<void> run() {
-        while (!stop_requested() && !ended_ && !writer_.is_full()) {
+        while (!stop_requested() && !ended_ && !recording_.writer.is_full()) {
             session_.engine.poll(*this);
             // The peer may have exited without its CLOSE reaching us.
-            ended_ = ended_ || (messages_ != 0 && watch_.silent_for().count() > patience_.ns());
-            while (answered_ < messages_ && !ended_) {
+            ended_ = ended_ || (recording_.messages != 0 && watch_.silent_for().count() > patience_.ns());
+            while (answered_ < recording_.messages && !ended_) {
                 std::byte number[8];
                 protocol::wire::store_le64(number, answered_ + 1);
                 const Result<bool> taken = offer(peer_, number);
@@ -65,53 +115,102 @@ public:
     void on_event(const Event& event) {
         watch_.on_event(event);
         if (event.kind == Event::Kind::peer_up && event.peer == peer_) {
-            // The configuration does not have the address of a peer from etcd, or of a host name.
-            for (const ViewMember& member : session_.engine.view().members) {
-                if (member.name == peer_.name()) {
-                    set_addresses(flow_, session_.config, member.address);
-                }
-            }
+            learn_addresses(flow_, session_, peer_);
         }
         // A stop or restart ends the stream; a silent peer may resume.
-        ended_ = ended_ || (messages_ != 0 && event.peer == peer_ && event.kind == Event::Kind::peer_down &&
+        ended_ = ended_ || (recording_.messages != 0 && event.peer == peer_ && event.kind == Event::Kind::peer_down &&
                             (event.down == Event::Down::stopped || event.down == Event::Down::restarted));
     }
 
     void on_message(const Message& message) {
-        if (!(message.peer() == peer_)) {
-            return;
-        }
-        writer_.write(os::unix_time_ns(), flow_, message.bytes());
-        ++messages_;
-        bytes_ += message.bytes().size();
-        cut_ += message.bytes().size() > CaptureWriter::kPayloadMax ? 1U : 0U;
-    }
-
-    void print(bool json, const std::string& file) const {
-        if (json) {
-            const nlohmann::ordered_json line = {{"messages", messages_}, {"bytes", bytes_}, {"cut", cut_}};
-            fmt::print("{}\n", line.dump());
-            return;
-        }
-        fmt::print("{} messages of {} in total written to {}\n", messages_, human_bytes(static_cast<double>(bytes_)),
-                   protocol::printable(file));
-        if (cut_ != 0) {
-            fmt::print("{} of them were longer than a UDP datagram and were truncated\n", cut_);
+        if (message.peer() == peer_) {
+            recording_.write(flow_, message.bytes());
         }
     }
 
 private:
     Session& session_;
     Peer peer_;
-    CaptureWriter& writer_;
+    Recording& recording_;
     CaptureWriter::Flow flow_;
     Duration patience_;
     PeerWatch watch_;
-    std::uint64_t messages_ = 0;
     std::uint64_t answered_ = 0;
-    std::uint64_t bytes_ = 0;
-    std::uint64_t cut_ = 0;
     bool ended_ = false;
+};
+
+/// Records the messages of topics, each as from its publisher's address.
+class TopicRecorder {
+public:
+    TopicRecorder(Session& session, Recording& recording, const CaptureWriter::Flow& flow, const RecordOptions& options)
+        : session_(session), recording_(recording), flow_(flow), options_(options) {}
+
+    /// Runs until the publishers have gone, a stop is requested, or a write fails.
+    Result<void> run() {
+        if (const Result<Subscription> subscription = session_.engine.subscribe(*options_.pattern); !subscription) {
+            return subscription.error();
+        }
+        const Result<int> descriptor = session_.engine.descriptor();
+        if (!descriptor) {
+            return descriptor.error();
+        }
+        while (!stop_requested() && !recording_.writer.is_full()) {
+            // The time is read before the poll, so that a pause of this process is not taken for a publisher's.
+            const Clock::time_point now = Clock::now();
+            if (session_.engine.poll(*this) != 0) {
+                continue;
+            }
+            const auto is_gone = [now](const auto& entry) { return entry.second.gone_at <= now; };
+            if (!publishers_.empty() && std::ranges::all_of(publishers_, is_gone)) {
+                break;
+            }
+            nap(*descriptor, kNoDescriptor, kNapMax);
+        }
+        return {};
+    }
+
+    void on_event(const Event& event) {
+        // A publisher's last messages may be handed out after the news that it has stopped.
+        constexpr std::chrono::nanoseconds kLastWords = std::chrono::milliseconds(100);
+        if (event.kind == Event::Kind::topic_started) {
+            learn_addresses(publishers_.try_emplace(event.peer, Source{flow_}).first->second.flow, session_,
+                            event.peer);
+        } else if (event.kind == Event::Kind::topic_gap) {
+            recording_.missed += event.last - event.first + 1;
+            say("bowline record: messages {}..{} of '{}' from '{}' were missed\n", event.first, event.last,
+                event.topic(), event.peer.name());
+        } else if (event.kind == Event::Kind::topic_refused) {
+            say("bowline record: '{}' has no room for another subscriber of '{}'; waiting for one to leave\n",
+                event.peer.name(), event.topic());
+        }
+        const auto source = publishers_.find(event.peer);
+        if (source != publishers_.end() && event.kind == Event::Kind::peer_up) {
+            source->second.gone_at = Clock::time_point::max();
+        } else if (source != publishers_.end() && event.kind == Event::Kind::peer_down) {
+            const std::chrono::nanoseconds patience(options_.wait.ns());
+            source->second.gone_at = Clock::now() + (event.down == Event::Down::stopped ? kLastWords : patience);
+        }
+    }
+
+    void on_message(const Message& message) {
+        if (!message.topic().empty()) {
+            recording_.write(publishers_.at(message.peer()).flow, message.bytes());
+        }
+    }
+
+private:
+    using Clock = std::chrono::steady_clock;
+
+    struct Source {
+        CaptureWriter::Flow flow;
+        Clock::time_point gone_at = Clock::time_point::max();
+    };
+
+    Session& session_;
+    Recording& recording_;
+    CaptureWriter::Flow flow_;  ///< of a publisher without an address
+    const RecordOptions& options_;
+    std::unordered_map<Peer, Source> publishers_;
 };
 
 CaptureWriter::Flow flow_of(const Config& config, const RecordOptions& options) {
@@ -123,7 +222,11 @@ CaptureWriter::Flow flow_of(const Config& config, const RecordOptions& options) 
 }
 
 Result<void> run(const RecordOptions& options) {
-    Result<Session> session = start_session(options.common, options.peer);
+    if (const char* const fault = options.pattern ? protocol::topics::fault_of_pattern(*options.pattern) : nullptr) {
+        return usage_error(fmt::format("pattern '{}' {}", protocol::excerpt(*options.pattern), fault));
+    }
+    Result<Session> session =
+        options.pattern ? start_session(options.common) : start_session(options.common, options.peer);
     if (!session) {
         return session.error();
     }
@@ -131,20 +234,34 @@ Result<void> run(const RecordOptions& options) {
     if (!writer) {
         return writer.error();
     }
-    Recorder recorder(*session, session->peer, *writer, flow_of(session->config, options), options.wait);
-    const Result<void> done = recorder.run();
-    // Record messages still in flight, too.
-    session->engine.stop(recorder);
+    const auto record = [&session](auto recorder) {
+        const Result<void> ran = recorder.run();
+        session->engine.stop(recorder);  // with the messages that are still in flight
+        return ran;
+    };
+    Recording recording{*writer};
+    const CaptureWriter::Flow flow = flow_of(session->config, options);
+    const Result<void> done = options.pattern
+                                  ? record(TopicRecorder(*session, recording, flow, options))
+                                  : record(Recorder(*session, session->peer, recording, flow, options.wait));
     if (const Result<void> closed = writer->close(); !closed) {
         return closed;
     }
-    recorder.print(options.common.json, options.file);
-    return done;
+    recording.print(options);
+    return done && recording.missed != 0 ? system_error(fmt::format("missed {} messages", recording.missed)) : done;
 }
 
 void bind(Command& command, RecordOptions& options) {
     command.add_option("FILE", options.file, "the pcapng file to write; overwritten if it exists").required();
-    command.add_option("--from", options.peer, "the peer whose messages to record").required().type_name("PEER");
+    Command source = command.add_option_group("Source", "one of them");
+    source.add_option("--from", options.peer, "the peer whose messages to record").type_name("PEER");
+    const auto take_pattern = [&options](const std::string& pattern) {
+        options.pattern = pattern;
+        return std::string();
+    };
+    source.add_option_function("--topic", take_pattern, "the topics to record, as for `bowline sub`")
+        .type_name("PATTERN");
+    source.require_option(1);
     bind_common(command, options.common);
     command
         .add_option("--udp-port", options.udp_port,
@@ -156,13 +273,15 @@ void bind(Command& command, RecordOptions& options) {
     command.footer(
         "Runs until the peer has stopped, or SIGINT or SIGTERM. Messages become UDP datagrams in the file, with the "
         "time\n"
-        "at which they arrived; `bowline replay` reads it. Each message is answered, so that `replay` can time it.");
+        "at which they arrived; `bowline replay` reads it. Each message is answered, so that `replay` can time it.\n"
+        "With --topic none is: it runs until the publishers have stopped, and exits with 1 if there was a gap.");
 }
 
 }  // namespace
 
 void add_record(Command& root, Run& chosen) {
-    add_command<RecordOptions>(root, chosen, "record", "write a peer's messages to a capture file", bind, run);
+    add_command<RecordOptions>(root, chosen, "record", "write a peer's or a topic's messages to a capture file", bind,
+                               run);
 }
 
 }  // namespace bowline::tools

@@ -1,5 +1,6 @@
 #include <algorithm>
 #include <charconv>
+#include <chrono>
 #include <cmath>
 #include <deque>
 #include <optional>
@@ -9,14 +10,18 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
+#include "bowline/topic.hpp"
 #include "os/cycle_clock.hpp"
 #include "protocol/settings_text.hpp"
 #include "tools/command.hpp"
+#include "tools/nap.hpp"
 #include "tools/progress.hpp"
 #include "tools/session.hpp"
 #include "tools/traffic/capture_file.hpp"
 #include "tools/traffic/capture_timeline.hpp"
 #include "tools/traffic/latency_report.hpp"
+#include "tools/traffic/looped_capture.hpp"
+#include "tools/traffic/publication.hpp"
 
 namespace bowline::tools {
 
@@ -30,6 +35,9 @@ struct ReplayOptions {
     CommonOptions common;
     std::string file;
     std::string peer;
+    bool is_topic = false;
+    PublicationOptions publication;
+    std::uint64_t loops = 1;
     double speed = 1;  ///< multiple of capture speed; 0: as fast as the engine accepts
     Duration gap_max = Duration::s(1);
     Duration wait = Duration::s(10);
@@ -59,9 +67,35 @@ private:
     std::uint64_t start_;
 };
 
+/// What every replay reports, besides its first line.
+void print_replayed(nlohmann::ordered_json json, const ReplayOptions& options, const LoopedCapture& capture,
+                    std::uint64_t shortened) {
+    const std::uint64_t others = capture.skipped(PacketSkip::other);
+    const std::uint64_t fragments = capture.skipped(PacketSkip::fragment);
+    const std::uint64_t truncated = capture.skipped(PacketSkip::truncated);
+    if (options.common.json) {
+        json["speed"] = options.speed;
+        json["silences_shortened"] = shortened;
+        json["skipped"] = {{"other", others}, {"fragment", fragments}, {"truncated", truncated}};
+        fmt::print("{}\n", json.dump());
+        return;
+    }
+    if (shortened != 0) {
+        fmt::print("{} silences were shortened to {} (--gap-max)\n", shortened,
+                   protocol::format_duration(options.gap_max));
+    }
+    if (others + fragments + truncated != 0) {
+        fmt::print("packets skipped: {} not UDP, {} fragments, {} not captured whole\n", others, fragments, truncated);
+    }
+}
+
+Error no_datagram_error(const ReplayOptions& options) {
+    return system_error(options.file + ": there is no whole UDP datagram in it");
+}
+
 class Replayer {
 public:
-    Replayer(Session& session, Peer peer, CaptureReader& capture, const ReplayOptions& options)
+    Replayer(Session& session, Peer peer, LoopedCapture& capture, const ReplayOptions& options)
         : session_(session),
           peer_(peer),
           capture_(capture),
@@ -103,8 +137,7 @@ public:
         if (damage) {
             return *damage;
         }
-        return histogram_.count() != 0 ? Result<void>()
-                                       : system_error(options_.file + ": there is no whole UDP datagram in it");
+        return histogram_.count() != 0 ? Result<void>() : no_datagram_error(options_);
     }
 
     void on_event(const Event& event) { watch_.on_event(event); }
@@ -167,7 +200,7 @@ private:
 
     Session& session_;
     Peer peer_;
-    CaptureReader& capture_;
+    LoopedCapture& capture_;
     const ReplayOptions& options_;
     PeerWatch watch_;
     os::CycleClock clock_;
@@ -182,30 +215,109 @@ private:
 };
 
 void Replayer::print() const {
-    const std::uint64_t others = capture_.skipped(PacketSkip::other);
-    const std::uint64_t fragments = capture_.skipped(PacketSkip::fragment);
-    const std::uint64_t truncated = capture_.skipped(PacketSkip::truncated);
-    if (options_.common.json) {
-        nlohmann::ordered_json json = {{"count", histogram_.count()}, {"bytes", bytes_}, {"seconds", seconds_}};
-        json["rtt_ns"] = percentiles(histogram_);
-        json["min_ns"] = histogram_.min();
-        json["speed"] = options_.speed;
-        json["silences_shortened"] = shortened_;
-        json["skipped"] = {{"other", others}, {"fragment", fragments}, {"truncated", truncated}};
-        json["retransmits"] = retransmits_;
-        fmt::print("{}\n", json.dump());
-        return;
+    if (!options_.common.json) {
+        fmt::print("{} messages ({}) with '{}' in {:.3f} s, timed from when each was due\n", histogram_.count(),
+                   human_bytes(static_cast<double>(bytes_)), options_.peer, seconds_);
+        fmt::print("{}\n", percentiles_text(histogram_));
     }
-    fmt::print("{} messages ({}) with '{}' in {:.3f} s, timed from when each was due\n", histogram_.count(),
-               human_bytes(static_cast<double>(bytes_)), options_.peer, seconds_);
-    fmt::print("{}\n", percentiles_text(histogram_));
-    if (shortened_ != 0) {
-        fmt::print("{} silences were shortened to {} (--gap-max)\n", shortened_,
-                   protocol::format_duration(options_.gap_max));
+    print_replayed({{"count", histogram_.count()},
+                    {"bytes", bytes_},
+                    {"seconds", seconds_},
+                    {"rtt_ns", percentiles(histogram_)},
+                    {"min_ns", histogram_.min()},
+                    {"retransmits", retransmits_}},
+                   options_, capture_, shortened_);
+}
+
+/// Publishes the payloads. Nobody answers, so nothing is timed.
+class TopicReplayer {
+public:
+    TopicReplayer(Publication& publication, LoopedCapture& capture, const ReplayOptions& options)
+        : publication_(publication), capture_(capture), options_(options), clock_(os::CycleClock::calibrate()) {}
+
+    Result<void> run() {
+        if (Result<void> there = publication_.await_subscribers(); !there) {
+            return there;
+        }
+        Timetable timetable(options_, clock_);
+        Result<void> well;
+        while (well) {
+            const Result<std::optional<CaptureReader::Datagram>> next = capture_.next();
+            if (next && !next->has_value()) {
+                break;
+            }
+            well = next ? publish((*next)->payload, timetable.due((*next)->time_ns)) : Result<void>(next.error());
+        }
+        const double seconds = timetable.seconds();
+        // What came before a failure is still owed to the subscribers.
+        const Result<void> finished = publication_.finish();
+        print(seconds, timetable.shortened());
+        return !well ? well : publication_.publisher().status().sent == 0 ? no_datagram_error(options_) : finished;
     }
-    if (others + fragments + truncated != 0) {
-        fmt::print("packets skipped: {} not UDP, {} fragments, {} not captured whole\n", others, fragments, truncated);
+
+private:
+    Result<void> publish(std::span<const std::byte> payload, std::uint64_t due) {
+        // A sleep may last longer than asked, so the end of each wait is spent polling.
+        constexpr std::chrono::nanoseconds kAwake = std::chrono::milliseconds(1);
+        for (std::uint64_t now = clock_.ticks(); now < due; now = clock_.ticks()) {
+            const std::chrono::nanoseconds left(clock_.to_ns(due - now));
+            if (Result<void> well = publication_.turn(std::min<std::chrono::nanoseconds>(left - kAwake, kNapMax));
+                !well) {
+                return well;
+            }
+        }
+        Publisher& publisher = publication_.publisher();
+        SendResult sent = publisher.send(payload);
+        for (; sent.status == SendStatus::back_pressured; sent = publisher.send(payload)) {
+            if (Result<void> well = publication_.turn(kNapMax); !well) {
+                return well;
+            }
+        }
+        if (!sent) {
+            return system_error(fmt::format("datagram {} has {} bytes, and a message may have {}; raise --history",
+                                            publisher.status().sent + 1, payload.size(), publisher.message_max()));
+        }
+        bytes_ += payload.size();
+        // Also one that is never early has to poll.
+        return sent.number % kWaitsPerCheck == 0 ? publication_.turn() : Result<void>();
     }
+
+    void print(double seconds, std::uint64_t shortened) const {
+        const Publisher& publisher = publication_.publisher();
+        if (!options_.common.json) {
+            fmt::print("{} messages ({}) on '{}' in {:.3f} s; {} of {} subscribers have reached the end\n",
+                       publisher.status().sent, human_bytes(static_cast<double>(bytes_)), publisher.name(), seconds,
+                       publication_.complete(), publication_.joined());
+        }
+        print_replayed({{"count", publisher.status().sent},
+                        {"bytes", bytes_},
+                        {"seconds", seconds},
+                        {"topic", publisher.name()},
+                        {"epoch", fmt::format("{:016x}", publisher.epoch())},
+                        {"subscribers", publication_.joined()},
+                        {"at_end", publication_.complete()}},
+                       options_, capture_, shortened);
+    }
+
+    Publication& publication_;
+    LoopedCapture& capture_;
+    const ReplayOptions& options_;
+    os::CycleClock clock_;
+    std::uint64_t bytes_ = 0;
+};
+
+Result<void> replay_as_topic(LoopedCapture& capture, const ReplayOptions& options) {
+    Result<Session> session = start_publishing(options.common, options.publication);
+    if (!session) {
+        return session.error();
+    }
+    Result<Publication> publication = Publication::open(*session, options.publication, options.common.json);
+    if (!publication) {
+        return publication.error();
+    }
+    const Result<void> done = TopicReplayer(*publication, capture, options).run();
+    publication->stop();
+    return done;
 }
 
 // `10x`, `0.5x` or `max`.
@@ -223,9 +335,12 @@ std::optional<double> parse_speed(const std::string& text) {
 
 Result<void> run(const ReplayOptions& options) {
     // Open the file before starting the engine: most errors occur here.
-    Result<CaptureReader> capture = CaptureReader::open(options.file);
+    Result<LoopedCapture> capture = LoopedCapture::open(options.file, options.loops);
     if (!capture) {
         return capture.error();
+    }
+    if (options.is_topic) {
+        return replay_as_topic(*capture, options);
     }
     Result<Session> session = start_session(options.common, options.peer);
     if (!session) {
@@ -240,10 +355,23 @@ Result<void> run(const ReplayOptions& options) {
 void bind(Command& command, ReplayOptions& options) {
     command.add_option("FILE", options.file, "the capture, pcap or pcapng, plain or gzip; -: standard input")
         .required();
-    command.add_option("--to", options.peer, "the peer, where `bowline record` or `echo` runs")
-        .required()
-        .type_name("PEER");
+    Command target = command.add_option_group("Destination", "one of them");
+    target.add_option("--to", options.peer, "the peer, where `bowline record` or `echo` runs").type_name("PEER");
+    const auto take_topic = [&options](const std::string& name) {
+        options.is_topic = true;
+        options.publication.topic = name;
+        return std::string();
+    };
+    const Option topic = target.add_option_function("--topic", take_topic, "the topic to publish").type_name("NAME");
+    target.require_option(1);
     bind_common(command, options.common);
+    for (Option option : bind_publication(command, options.publication)) {
+        option.needs(topic);
+    }
+    command.add_option("--loops", options.loops, "how often to send the capture")
+        .type_name("N")
+        .capture_default_str()
+        .positive();
     command
         .add_option_function(
             "--speed",
@@ -256,11 +384,12 @@ void bind(Command& command, ReplayOptions& options) {
         .type_name("1x|10x|max")
         .default_str("1x");
     add_duration(command, "--gap-max", options.gap_max, "longest gap; longer ones in the capture are shortened");
-    add_duration(command, "--wait", options.wait, "how long to wait for the peer and for an answer");
+    add_duration(command, "--wait", options.wait, "how long to wait for the peer and for an answer").excludes(topic);
     bind_json(command, options.common.json);
     command.footer(
         "Each UDP payload of the capture becomes a message. The latency is the time from when a message was due until\n"
-        "the peer's reply arrived, whatever delayed it.");
+        "the peer's reply arrived, whatever delayed it. With --topic nothing is timed, and it ends as `bowline pub` "
+        "does.");
 }
 
 }  // namespace
