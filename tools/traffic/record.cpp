@@ -160,8 +160,11 @@ public:
             if (session_.engine.poll(*this) != 0) {
                 continue;
             }
-            const auto is_gone = [now](const auto& entry) { return entry.second.gone_at <= now; };
-            if (!publishers_.empty() && std::ranges::all_of(publishers_, is_gone)) {
+            const auto is_gone = [&](const auto& entry) {
+                const auto gone = gone_at_.find(entry.first);
+                return gone != gone_at_.end() && gone->second <= now;
+            };
+            if (!flows_.empty() && std::ranges::all_of(flows_, is_gone)) {
                 break;
             }
             nap(*descriptor, kNoDescriptor, kNapMax);
@@ -173,8 +176,7 @@ public:
         // A publisher's last messages may be handed out after the news that it has stopped.
         constexpr std::chrono::nanoseconds kLastWords = std::chrono::milliseconds(100);
         if (event.kind == Event::Kind::topic_started) {
-            learn_addresses(publishers_.try_emplace(event.peer, Source{flow_}).first->second.flow, session_,
-                            event.peer);
+            learn_addresses(flows_.try_emplace(event.peer, flow_).first->second, session_, event.peer);
         } else if (event.kind == Event::Kind::topic_gap) {
             recording_.missed += event.last - event.first + 1;
             say("bowline record: messages {}..{} of '{}' from '{}' were missed\n", event.first, event.last,
@@ -182,35 +184,29 @@ public:
         } else if (event.kind == Event::Kind::topic_refused) {
             say("bowline record: '{}' has no room for another subscriber of '{}'; waiting for one to leave\n",
                 event.peer.name(), event.topic());
-        }
-        const auto source = publishers_.find(event.peer);
-        if (source != publishers_.end() && event.kind == Event::Kind::peer_up) {
-            source->second.gone_at = Clock::time_point::max();
-        } else if (source != publishers_.end() && event.kind == Event::Kind::peer_down) {
+        } else if (event.kind == Event::Kind::peer_up) {
+            gone_at_.erase(event.peer);
+        } else if (event.kind == Event::Kind::peer_down) {
             const std::chrono::nanoseconds patience(options_.wait.ns());
-            source->second.gone_at = Clock::now() + (event.down == Event::Down::stopped ? kLastWords : patience);
+            gone_at_[event.peer] = Clock::now() + (event.down == Event::Down::stopped ? kLastWords : patience);
         }
     }
 
     void on_message(const Message& message) {
         if (!message.topic().empty()) {
-            recording_.write(publishers_.at(message.peer()).flow, message.bytes());
+            recording_.write(flows_.at(message.peer()), message.bytes());
         }
     }
 
 private:
     using Clock = std::chrono::steady_clock;
 
-    struct Source {
-        CaptureWriter::Flow flow;
-        Clock::time_point gone_at = Clock::time_point::max();
-    };
-
     Session& session_;
     Recording& recording_;
     CaptureWriter::Flow flow_;  ///< of a publisher without an address
     const RecordOptions& options_;
-    std::unordered_map<Peer, Source> publishers_;
+    std::unordered_map<Peer, CaptureWriter::Flow> flows_;  ///< by publisher
+    std::unordered_map<Peer, Clock::time_point> gone_at_;  ///< of any peer that is down: its topic may start after that
 };
 
 CaptureWriter::Flow flow_of(const Config& config, const RecordOptions& options) {
