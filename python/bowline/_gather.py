@@ -36,8 +36,11 @@ def gather(function: Callable[..., int], handle: c_void_p, struct: type[S], conv
     results: list[T] = []
     failures: list[BaseException] = []
     callback = _callback(struct, convert, results, failures)
-    next(callback)
-    check(function(handle, _resume, callback))
+    try:
+        next(callback)
+        check(function(handle, _resume, callback))
+    finally:
+        callback.close()  # left to the collector, that would swallow a KeyboardInterrupt too
     if failures:
         raise failures[0]
     return results

@@ -8,6 +8,7 @@ from ctypes import byref, c_size_t, c_uint32
 from functools import partial
 from typing import Any
 
+from ._errors import Error
 from ._library import as_unsigned, c_string, check
 from ._outlet import Shared
 from ._positions import PositionStruct, Reading, TopicPosition, first_unread
@@ -72,10 +73,11 @@ class Subscription:
             node.pause(0)
             node.put_back()
             # In one bytecode. A call that a signal handler has interrupted then passes NULL, which is refused.
-            steps = [partial(node.library.bowline_subscription_cancel, reading),
+            steps = [partial(bool, reading), partial(node.library.bowline_subscription_cancel, reading),
                      partial(setattr, reading, "value", None)]
             results: list[Any] = [*map(partial.__call__, steps)]
-            check(results[0])
+            if results[0]:
+                check(results[1])
         self._forget_if_ended()
 
     def positions(self) -> list[TopicPosition]:
@@ -84,10 +86,14 @@ class Subscription:
         Like a call that waits, it confirms the program's last list. Also after the stop; empty after cancel().
         """
         node, reading = self._shared.node, self._reading
-        if not reading:
-            return [*reading.last]
-        node.pause(0)
-        return reading.positions(first_unread(node))
+        try:
+            if reading:
+                node.pause(0)
+                return reading.positions(first_unread(node))
+        except Error:
+            if reading:  # otherwise a signal handler has cancelled, or stopped the engine
+                raise
+        return [*reading.last]
 
     def _forget_if_ended(self) -> None:
         if not self._reading:

@@ -113,6 +113,17 @@ class Signals(unittest.TestCase):
                 moment.run(loop_and_wait, heard)
                 self.assertEqual(read_up_to(engine, sent[-1], heard), list(sent))
 
+    def test_an_interrupted_subscriber_loses_nothing(self):
+        with node() as engine:
+            publisher, subscription = engine.publish("x"), engine.subscribe("x", start="first")
+            self.assertEqual(read_up_to(engine, publisher.send(b"joined"), []), [1])
+            for moment in moments(interrupt):
+                sent = publisher.send_many([b"one", b"two", b"three"])
+                heard = numbers_in(engine.poll(30, limit=1))
+                moment.run(subscription.positions)
+                self.assertEqual([position.next for position in subscription.positions()], [sent[0] + len(heard)])
+                self.assertEqual(read_up_to(engine, sent[-1], heard), list(sent))
+
     def test_a_handler_may_poll(self):
         heard = []
         with node() as engine:

@@ -352,11 +352,16 @@ static void a_hold_expires(void) {
     publish_some(publisher, 100);
 }
 
-static bowline_batch_content collect(bowline_batch* batch) {
+/* Leaves out the news of peers and views, which comes first. `skipped` receives how many items that is. */
+static bowline_batch_content collect(bowline_batch* batch, size_t* skipped) {
     bowline_batch_content content = {.size = sizeof content};
     poll_node(&a);
     CHECK_OK(bowline_engine_collect(b.engine, batch, 256, NULL));
     CHECK_OK(bowline_batch_take(batch, &content));
+    for (*skipped = 0; content.count > 0 && (uint32_t)content.items->kind < BOWLINE_EVENT_TOPIC_STARTED; ++*skipped) {
+        ++content.items;
+        --content.count;
+    }
     return content;
 }
 
@@ -366,21 +371,24 @@ static void a_batch_has_topics_and_puts_them_back(void) {
     bowline_publisher* second = NULL;
     bowline_batch* batch = NULL;
     bowline_batch_content content = {0};
+    size_t skipped = 0;
     CHECK_OK(bowline_batch_create(&batch));
     CHECK_OK(bowline_publisher_send(first, "one", 3, NULL));
     CHECK_OK(bowline_publisher_send_keyed(first, 42, "two", 3, NULL));
-    REPEAT_UNTIL(content = collect(batch), content.count > 0 && content.items[0].kind < 0);
+    REPEAT_UNTIL(content = collect(batch, &skipped), content.count > 0);
     CHECK(content.count == 2 && content.length == 6 && memcmp(content.payloads, "onetwo", 6) == 0);
     CHECK(content.items[0].kind == -4 - 256 && content.items[0].peer == b.other && content.items[0].first == 1);
     CHECK(((uint64_t)content.items[0].down << 32 | content.items[0].certainty) == bowline_publisher_epoch(first));
     CHECK(position_of(subscription).next == 1);
-    CHECK(bowline_engine_put_back(b.engine, 1) == 1 && position_of(subscription).next == 2);
-    content = collect(batch);
+    CHECK(bowline_engine_put_back(b.engine, skipped + 1) == 1 && position_of(subscription).next == 2);
+    content = collect(batch, &skipped);
     CHECK(content.count == 1 && content.items[0].kind == -5 - 256 && content.items[0].last == 42);
     CHECK(bowline_engine_confirm(b.engine) == BOWLINE_OK && position_of(subscription).next == 3);
 
     CHECK_OK(bowline_engine_publish(a.engine, "md.y", NULL, &second));
-    REPEAT_UNTIL(content = collect(batch), content.count > 0 && content.items[0].kind == BOWLINE_EVENT_TOPIC_STARTED);
+    content.count = 0;
+    REPEAT_UNTIL(content = collect(batch, &skipped), content.count > 0);
+    CHECK(content.items[0].kind == BOWLINE_EVENT_TOPIC_STARTED);
     CHECK(content.items[0].down == 2 && same(bowline_batch_topic(batch, 2), "md.y"));
     CHECK(same(bowline_batch_topic(batch, 1), "md.x"));
     CHECK(bowline_batch_topic(batch, 0) == NULL && bowline_batch_topic(batch, 3) == NULL);

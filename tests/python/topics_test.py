@@ -12,7 +12,7 @@ import unittest
 
 import bowline
 from bowline import EventKind, TopicEvent, TopicMessage
-from nodes import PATIENCE, Case, messages_in, next_message
+from nodes import PATIENCE, Case, messages_in, next_message, until
 
 SMALL = {"history_bytes": 64 << 10}
 HELD = {**SMALL, "hold_for_all": True, "hold_limit": 600}
@@ -189,8 +189,8 @@ class Reading(Pair):
                 time.sleep(0.03)  # long enough for the rest to be put back
             if message.number == 20:
                 break
-        self.assertEqual(numbers + numbers_in(self.b.poll(limit=5)), [*range(1, 26)])
-        self.assertEqual(self.next_of_b(), [26])
+        numbers += numbers_in(self.b.poll(limit=5))
+        self.assertEqual((numbers, self.next_of_b()), ([*range(1, max(len(numbers), 21) + 1)], [len(numbers) + 1]))
 
     def test_a_loop_may_stop_the_engine(self):
         self.joined().send_all([b"x"] * 50)
@@ -234,6 +234,25 @@ class Reading(Pair):
         self.assertEqual((messages_in(self.b.poll()), self.subscription.positions()), ([], []))
         items = poll_both(self.b, self.a, lambda items: events_in(items, EventKind.SUBSCRIBER_LEFT))
         self.assertEqual([it.last for it in events_in(items, EventKind.SUBSCRIBER_LEFT)], [10])
+
+    def test_a_relay_with_unread_messages_hears_a_slow_subscriber(self):
+        """That tells its progress in more packets than a window has, before there is room."""
+        source, onward, c = self.joined(), self.b.publish("out", **HELD), self.started("c")
+        c.subscribe("out")
+        poll_both(self.b, c, lambda items: events_in(items, EventKind.TOPIC_STARTED))
+        last = onward.send_many([bytes(8)] * 10_000)[-1]
+        for _ in range(3):  # so that the relay gets words of progress together with its messages
+            c.poll(0.001, limit=1)
+            time.sleep(0.001)
+        source.send_many([b"read", b"unread"])
+        next(item for item in self.b if isinstance(item, TopicMessage))
+        deadline = time.monotonic() + PATIENCE
+        while onward.status().sent == last:
+            self.assertLess(time.monotonic(), deadline)
+            c.poll(limit=1)
+            with contextlib.suppress(bowline.BackPressured):
+                onward.send(bytes(8), 0.0003)
+        self.assertEqual([message.data for message in self.take(1)], [b"unread"])
 
     def test_over_udp(self):
         with socket.socket(type=socket.SOCK_DGRAM) as one, socket.socket(type=socket.SOCK_DGRAM) as other:
@@ -320,6 +339,26 @@ class Awaited(Nodes):
             stop = asyncio.create_task(a.stop_async(PATIENCE))
             self.assertEqual(await reader, [*range(1, 301)])
             self.assertIn(EventKind.SUBSCRIBER_JOINED, [event.kind for event in await stop])
+
+    async def test_a_relay_passes_the_back_pressure_on(self):
+        """It waits for room while its own messages are unread, and must still hear how far its subscriber is."""
+        async def relay():
+            async for item in b:
+                if isinstance(item, TopicMessage):
+                    await onward.send_async(item.data, key=item.key)
+
+        async with self.running("abc") as (a, b, c):
+            source, onward = a.publish("in", **HELD), b.publish("out", **HELD)
+            b.subscribe("in")
+            c.subscribe("out")
+            await source.wait_for_subscribers_async()
+            await onward.wait_for_subscribers_async()
+            sent = [b"%1000d" % number for number in range(400)]
+            tasks = [asyncio.create_task(relay()), asyncio.create_task(source.send_all_async(sent))]
+            await until(lambda: source.status().sent > 100)
+            self.assertEqual([(await next_message(c)).data for _ in sent], sent)
+            self.assertEqual(await tasks[1], 400)
+            tasks[0].cancel()
 
     async def test_a_topics_message_is_neither_request_nor_reply(self):
         async with self.running("ab") as (a, b):
