@@ -166,6 +166,21 @@ TEST_P(Topics, AllTopicsThatANodeMayHaveAreRead) {
     EXPECT_TRUE(until([&] { return b->logs.size() == count && std::ranges::all_of(b->logs, is_read); }));
 }
 
+TEST_P(Topics, EachWorkerServesItsOwnPeers) {
+    a->engine.stop(*a, {});
+    Config config = config_of("a");
+    config.workers = config.mode == Config::Mode::dedicated ? 2 : 1;
+    a.emplace(config);
+    c.emplace(config_of("c"));
+    ASSERT_TRUE(c->engine.subscribe("md.x") && a->engine.subscribe("back"));
+    ASSERT_TRUE(join({.history_bytes = kSmallHistory, .hold_for_all = true, .hold_limit = kTopicPatience}));
+    ASSERT_TRUE(until([&] { return topic.subscribers().size() == 2; }));
+    ASSERT_TRUE(b->engine.publish("back")->send(numbered(1, 8)) && c->engine.publish("back")->send(numbered(1, 8)));
+    ASSERT_TRUE(publish(1000, 300) && catch_up(*b) && catch_up(*c));
+    EXPECT_EQ(b->logs["a:md.x"].messages + c->logs["a:md.x"].messages, 2000U);
+    EXPECT_TRUE(until([&] { return a->logs["b:back"].messages + a->logs["c:back"].messages == 2; }));
+}
+
 TEST_P(Topics, UnicastAndTopicsDoNotStarveEachOther) {
     ASSERT_TRUE(join() && publish(500, 64));
     Peer peer = *a->engine.peer("b");
