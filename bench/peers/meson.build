@@ -16,6 +16,7 @@ peer_libraries = {
   'iceoryx': iceoryx,
   'log': [host_dep],
   'socket': [],
+  'topics': [engine_dep],
   'ucx': [dependency('ucx', required: get_option('bench_peers'))],
   'zeromq': [dependency('libzmq', required: get_option('bench_peers'))],
 }
@@ -27,7 +28,8 @@ peer_options = static_library('peer-options', 'options.cpp',
   implicit_include_directories: false,
   build_by_default: false)
 foreach name, libraries : peer_libraries
-  found = name in ['log', 'socket'] or not get_option('bench_peers').disabled()  # the raw limits of `host` and `udp`
+  # The raw limits of `host` and `udp`, and the engine's own topics, need no other library.
+  found = name in ['log', 'socket', 'topics'] or not get_option('bench_peers').disabled()
   foreach library : libraries
     found = found and library.found()
   endforeach

@@ -49,6 +49,13 @@ class BenchPage(unittest.TestCase):
                          ["| host round trip 64 B | near, 5 | 400 ns | 300 ns | 1.3 (1.2 to 1.4) | "
                           "new 280 ns, slow 6.4 µs |"])
 
+    def test_topics_have_a_table_of_their_own(self):
+        topic = {"samples": 4, "msgs_per_s": around(39e6), "ratio": around(0.75), "one_stopped_ratio": around(1)}
+        self.assertEqual(lines(case(flood(topic=topic), kind="one way"))[4:],
+                         ["| host one way 64 B | near, 4 | 39 M/s | 52 M/s | 0.75 (0.68 to 0.83) | no clear difference |"])
+        for without in (None, {**topic, "samples": 2}):
+            self.assertEqual(len(lines(case(flood(topic=without), kind="one way"))), 1)
+
     def test_a_figure_that_its_spread_swallows_is_left_out(self):
         self.assertEqual(lines(case(trips(engine=around(400, 0.5)))), ["", "Too noisy to show: host round trip 64 B."])
 

@@ -126,6 +126,12 @@ class BenchTest(unittest.TestCase):
         else:
             self.assertGreater(pair["engine"]["rtt_ns"]["p50"], 0)
             self.assertGreater(pair["raw"]["rtt_ns"]["p50"], 0)
+        has_topic = result["name"] in [f"{medium} {kind} 64 B" for medium in ("host", "memif")
+                                       for kind in ("round trip", "one way")]
+        self.assertEqual(pair["topic"] is not None, has_topic)
+        if has_topic:
+            self.assertGreater(pair["topic"]["topic"]["messages"], 0)
+            self.assertEqual("one_stopped" in pair["topic"], result["name"] == "host one way 64 B")
         self.assertEqual(pair["engine"].get("working_set", 0), result["working_set"])
         self.assertEqual(pair["raw"]["size"], result["raw_frame_bytes"])
 

@@ -140,6 +140,9 @@ Ground prepare_ground(const BenchOptions& options, BenchSetup& setup, std::vecto
     ground.extent.with_host = can_compare(Medium::host, setup.log, "peer-log");
     ground.extent.with_udp = can_compare(Medium::udp, setup.socket, "peer-socket");
     ground.extent.with_memif = kBuiltWithDpdk && options.wants(Medium::memif);
+    if (setup.topics.empty() && (ground.extent.with_host || ground.extent.with_memif)) {
+        warnings.emplace_back("left out: topics: the program 'peer-topics' was not found");
+    }
     if (!kBuiltWithDpdk && options.wants_dpdk()) {
         warnings.emplace_back("left out: veth, af_xdp, loss and memif: this command was built without DPDK");
     }
@@ -337,6 +340,7 @@ Result<void> run(const BenchOptions& options) {
     setup.limit = programs->limit;
     setup.log = programs->log;
     setup.socket = programs->socket;
+    setup.topics = programs->topics;
     return options.responder ? respond(setup.device, *programs, folder.path())
                              : measure(options, *programs, std::move(setup));
 }

@@ -183,6 +183,12 @@ BenchCommands peer_commands(const BenchPeer& peer, const BenchCase& bench_case, 
     return {command(1, "serve"), client};
 }
 
+BenchCommands topic_commands(const BenchCase& bench_case, const BenchSetup& setup) {
+    const CommandLine device = {"--provider", device_of(bench_case, setup)};
+    return peer_commands({.name = "", .program = setup.topics, .options = device, .shares_memory = true}, bench_case,
+                         setup);
+}
+
 std::string crowded_config_path(const std::string& folder, int end, std::uint32_t peers) {
     return fmt::format("{}/{}-{}.toml", folder, peers, end == 0 ? "a" : "b");
 }

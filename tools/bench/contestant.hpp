@@ -40,6 +40,7 @@ struct BenchSetup {
     std::string limit;             ///< bench/limit
     std::string log;               ///< bench/peers/log.cpp
     std::string socket;            ///< bench/peers/socket.cpp
+    std::string topics;            ///< bench/peers/topics.cpp; empty: topics are left out
     std::string folder;            ///< existing directory shared by both ends
     std::string namespaces;        ///< virtual wires: name prefix; the ends add "-a" and "-b". Empty: none
     std::uint16_t udp_port = 0;    ///< free at both ends
@@ -56,6 +57,8 @@ struct BenchCommands {
 [[nodiscard]] BenchCommands raw_commands(const BenchCase& bench_case, const BenchSetup& setup);
 [[nodiscard]] BenchCommands engine_commands(const BenchCase& bench_case, const BenchSetup& setup);
 [[nodiscard]] BenchCommands peer_commands(const BenchPeer& peer, const BenchCase& bench_case, const BenchSetup& setup);
+/// For a case that has_topic().
+[[nodiscard]] BenchCommands topic_commands(const BenchCase& bench_case, const BenchSetup& setup);
 /// Opens the raw device of a medium of DPDK's and closes it again, or fails and says why.
 [[nodiscard]] CommandLine trial_command(BenchCase::Medium medium, const BenchSetup& setup);
 

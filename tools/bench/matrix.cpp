@@ -116,6 +116,11 @@ bool BenchCase::is_one_packet() const { return kHeaderBytes + size <= mtu; }
 
 bool BenchCase::is_rare() const { return kind == Kind::offered_rate && rate <= kRareRate; }
 
+bool BenchCase::has_topic() const {
+    return (medium == Medium::host || medium == Medium::memif) &&
+           (*this == make(Kind::round_trip, medium, 64) || *this == make(Kind::one_way, medium, 64));
+}
+
 std::uint32_t BenchCase::datagram_bytes() const { return mtu - protocol::wire::ip_udp_bytes(true); }
 
 std::uint32_t BenchCase::raw_frame_bytes() const {

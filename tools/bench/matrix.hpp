@@ -39,6 +39,8 @@ struct BenchCase {
     [[nodiscard]] bool is_one_packet() const;
     /// Whether messages are so far apart that the caches forget them.
     [[nodiscard]] bool is_rare() const;
+    /// Whether a topic with one subscriber is measured too.
+    [[nodiscard]] bool has_topic() const;
     /// Size of the raw frame to compare with: enough for one message, or a full frame. For a bare socket, the size
     /// of its messages.
     [[nodiscard]] std::uint32_t raw_frame_bytes() const;

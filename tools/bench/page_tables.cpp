@@ -170,6 +170,31 @@ std::string cost_section(const Json& report) {
                               "</table>\n";
 }
 
+std::string topics_section(const Json& report) {
+    std::vector<const Json*> results;
+    for (const Json& result : report.at("results")) {
+        results.push_back(&result);
+    }
+    std::string rows;
+    for (const Json& result : by_class(results)) {
+        if (const Json& topic = result.at("topic"); !topic.is_null()) {
+            rows += row_begin(result);
+            for (const Json* figures : {&topic, &result.at("engine")}) {
+                rows += topic.contains("rtt_ns") ? number_cell(median(figures->at("rtt_ns").at("p50")), micro)
+                                                 : number_cell(median(figures->at("msgs_per_s")), human_count);
+            }
+            rows += ratio_cell(topic.at("ratio")) + ratio_cell(topic.at("one_stopped_ratio")) +
+                    cell(topic.at("samples").dump()) + "</tr>";
+        }
+    }
+    return rows.empty()
+               ? ""
+               : "<h2>Topics</h2><p>A topic with one subscriber against a stream to one peer: round trips at "
+                 "p50, or messages a second. <i>One stopped</i>: the rate when a second subscriber has stopped "
+                 "reading, over the rate without it.</p><table>" +
+                     head({"topic", "unicast", "ratio", "one stopped", "pairs"}) + rows + "</table>\n";
+}
+
 std::string scale_table(const Json& report) {
     if (!report.at("scale").is_object()) {
         return "";

@@ -21,6 +21,7 @@ struct Helper {
 constexpr Helper kLimit = {"limit", "bench/limit/limit"};
 constexpr Helper kLog = {"peer-log", "bench/peers/peer-log"};
 constexpr Helper kSocket = {"peer-socket", "bench/peers/peer-socket"};
+constexpr Helper kTopics = {"peer-topics", "bench/peers/peer-topics"};
 constexpr Helper kScale = {"scale", "bench/scale/scale"};
 
 struct PeerProgram {
@@ -92,6 +93,7 @@ Result<BenchPrograms> find_programs(const std::string& limit, bool needs_limit) 
     }
     programs.log = places.find(kLog);
     programs.socket = places.find(kSocket);
+    programs.topics = places.find(kTopics);
     programs.scale = places.find(kScale);
     for (const PeerProgram& peer : peer_programs()) {
         if (const std::string path = places.find(peer.helper); !path.empty()) {

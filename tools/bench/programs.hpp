@@ -14,6 +14,7 @@ struct BenchPrograms {
     std::string limit;             ///< measures the raw device; empty: not found
     std::string log;               ///< the same for `host`; empty: not found
     std::string socket;            ///< and for `udp`
+    std::string topics;            ///< measures topics; empty: not found
     std::string scale;             ///< workers without a device; empty: not found
     std::vector<BenchPeer> peers;  ///< the peer programs found
 };

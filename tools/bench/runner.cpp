@@ -38,6 +38,13 @@ Result<BenchPair> run_pair(const BenchSeries& series, const BenchSetup& setup) {
         pair.raw.figures["bits_per_s"] = pair.raw.figures.value("payload_bits_per_s", 0.0);
     }
     pair.engine = std::move(*engine);
+    if (bench_case.has_topic() && !setup.topics.empty()) {
+        Result<Sample> topic = take_sample(topic_commands(bench_case, setup), setup);
+        if (!topic) {
+            return because("topic", topic.error());
+        }
+        pair.topic = std::move(*topic);
+    }
     return pair;
 }
 

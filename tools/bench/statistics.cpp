@@ -120,10 +120,43 @@ Json peer_report(const BenchSeries& series, std::size_t index, CoreClass cores, 
     return report;
 }
 
+/// A topic against the engine's sample before it, where the cores stayed as they were. Null if there is none.
+Json topic_report(const Pairs& pairs, bool one_way) {
+    const Figure figure = one_way ? number("msgs_per_s") : percentile("p50");
+    std::vector<double> values;
+    std::vector<double> ratios;
+    std::vector<double> unicast;
+    std::vector<double> one_stopped;
+    for (const BenchPair* pair : pairs) {
+        if (!pair->topic || pair->topic->cores() != pair->cores()) {
+            continue;
+        }
+        const Json& ways = pair->topic->figures;
+        values.push_back(figure(ways.at("topic")));
+        if (const double alone = figure(pair->engine.figures); alone > 0) {
+            ratios.push_back(values.back() / alone);
+            unicast.push_back(figure(ways.at("unicast")) / alone);
+        }
+        if (ways.contains("one_stopped") && values.back() > 0) {
+            one_stopped.push_back(figure(ways.at("one_stopped")) / values.back());
+        }
+    }
+    if (values.empty()) {
+        return nullptr;
+    }
+    Json report = {{"samples", values.size()}};
+    (one_way ? report["msgs_per_s"] : report["rtt_ns"]["p50"]) = summary_of(values);
+    report["ratio"] = summary_of(ratios);
+    report["unicast_ratio"] = summary_of(unicast);
+    report["one_stopped_ratio"] = summary_of(one_stopped);
+    return report;
+}
+
 Json pair_report(const BenchPair& pair) {
     return {{"round", pair.round},
             {"raw", pair.raw.figures},
             {"engine", pair.engine.figures},
+            {"topic", pair.topic ? pair.topic->figures : Json()},
             {"core_distance_ns", pair.core_distances_ns()},
             {"cores", name_of(pair.cores())},
             {"discarded", !pair.is_valid()}};
@@ -159,6 +192,7 @@ Json class_report(const BenchSeries& series, const BenchSeries* baseline, CoreCl
     report["engine"] = std::move(engine);
     report["raw"] = std::move(raw);
     report["ratios"] = std::move(ratios);
+    report["topic"] = topic_report(valid, one_way);
     if (baseline != nullptr) {
         report["baseline"] = against(valid, *baseline, one_way);
     }
@@ -206,6 +240,16 @@ std::string figures_text(const Json& report, const Json& figures) {
     }
     return fmt::format("{} against {} raw: {}", human_bits_per_s(median(engine.at("payload_bits_per_s"))),
                        human_bits_per_s(median(raw.at("bits_per_s"))), ratio_text(ratios.at("bits")));
+}
+
+std::string topic_text(const Json& topic) {
+    const std::string text =
+        fmt::format("{} against unicast: {}",
+                    topic.contains("rtt_ns") ? "p50 " + human_ns(median(topic.at("rtt_ns").at("p50")))
+                                             : human_count(median(topic.at("msgs_per_s"))) + " msg/s",
+                    ratio_text(topic.at("ratio")));
+    const Json& stopped = topic.at("one_stopped_ratio");
+    return stopped.is_null() ? text : text + "; beside a stopped subscriber: " + ratio_text(stopped);
 }
 
 }  // namespace
@@ -290,6 +334,10 @@ std::string case_line(const Json& report) {
         if (figures.at("cores") != name_of(CoreClass::remote)) {
             lines += fmt::format(" [{} cores, n={}]", figures.at("cores").get<std::string>(),
                                  figures.at("class_pairs").get<int>());
+        }
+        if (const Json& topic = figures.at("topic"); !topic.is_null()) {
+            lines +=
+                fmt::format("\n{:38} {} [n={}]", "  as a topic", topic_text(topic), topic.at("samples").get<int>());
         }
     }
     return lines + discarded;

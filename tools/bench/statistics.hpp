@@ -16,6 +16,7 @@ struct BenchPair {
     std::size_t round = 0;
     Sample raw;
     Sample engine;
+    std::optional<Sample> topic;               ///< right after the engine
     std::vector<std::optional<Sample>> peers;  ///< parallel to BenchSeries::peers; nullopt: not run this round
 
     [[nodiscard]] std::vector<double> core_distances_ns() const;
@@ -51,7 +52,7 @@ struct BenchSeries {
 /// distance and, under `classes`, for each class. `baseline` is the series for BenchCase::baseline(), if any.
 [[nodiscard]] nlohmann::ordered_json case_report(const BenchSeries& series, const BenchSeries* baseline = nullptr);
 
-/// Summarizes a case_report() for the terminal, in one line for each class.
+/// Summarizes a case_report() for the terminal, in one line for each class, and one for its topic.
 [[nodiscard]] std::string case_line(const nlohmann::ordered_json& report);
 
 /// The median of a summary in a report; 0 if it has no samples.

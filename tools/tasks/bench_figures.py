@@ -107,6 +107,28 @@ def row_of(case: Json, figures: Json) -> Row:
                                ratio=None if row.is_time else figure_at(figures, ("baseline", "ratio"), pairs))
 
 
+@dataclasses.dataclass(frozen=True)
+class TopicRow:
+    """A case as a topic with one subscriber."""
+    unicast: Row
+    samples: int
+    topic: Figure
+    ratio: Optional[Figure]
+    one_stopped: Optional[Figure]
+
+
+def topic_row(case: Json) -> Optional[TopicRow]:
+    """At the distance that has most samples. Older reports have no topics."""
+    found = []
+    for figures in case["classes"]:
+        topic, row = figures.get("topic") or {"samples": 0}, row_of(case, figures)
+        samples = topic["samples"]
+        if own := figure_at(topic, ("rtt_ns", "p50") if row.is_time else ("msgs_per_s",), samples):
+            found.append(TopicRow(row, samples, own, figure_at(topic, ("ratio",), samples),
+                                  figure_at(topic, ("one_stopped_ratio",), samples)))
+    return max(found, key=lambda row: row.samples, default=None)
+
+
 def each_distance(case: Json) -> list[Row]:
     return [row_of(case, figures) for figures in case["classes"]]
 

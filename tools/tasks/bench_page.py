@@ -3,7 +3,7 @@
 import html
 from typing import Optional
 
-from bench_figures import Figure, Json, Row, each_distance, plain, rows, two_digits
+from bench_figures import Figure, Json, Row, each_distance, plain, rows, topic_row, two_digits
 
 NONE = "–"
 MEDIA = {
@@ -21,12 +21,23 @@ def machine(report: Json) -> str:
     return f"a {'virtual ' if facts['virtual_machine'] else ''}machine with {facts['cpus']} CPUs ({facts['cpu']})"
 
 
-def ratio_text(row: Row) -> str:
-    if not row.ratio:
+def ratio_text(ratio: Optional[Figure]) -> str:
+    if not ratio:
         return NONE
-    if row.ratio.least <= 1 <= row.ratio.most:
+    if ratio.least <= 1 <= ratio.most:
         return "no clear difference"
-    return f"{two_digits(row.ratio.median)} ({two_digits(row.ratio.least)} to {two_digits(row.ratio.most)})"
+    return f"{two_digits(ratio.median)} ({two_digits(ratio.least)} to {two_digits(ratio.most)})"
+
+
+def topic_lines(found: list[Row]) -> list[str]:
+    lines = []
+    for row in filter(None, (topic_row(each.case) for each in found)):
+        unicast = row.unicast
+        lines.append(f"| {unicast.case['name']} | {unicast.cores}, {row.samples} | {unicast.text(row.topic)} | "
+                     f"{unicast.text(unicast.engine) if unicast.engine else NONE} | {ratio_text(row.ratio)} | "
+                     f"{ratio_text(row.one_stopped)} |")
+    return lines and ["", "| as a topic | cores, pairs | topic | unicast | ratio | beside a stopped subscriber |",
+                      "|---|---|---|---|---|---|", *lines]
 
 
 def table(report: Json) -> str:
@@ -38,7 +49,8 @@ def table(report: Json) -> str:
         own, raw = (row.text(figure) if figure else NONE for figure in (row.engine, row.raw))
         others = ", ".join(f"{name} {row.text(figure)}" for name, figure in row.others)
         name = row.case["name"] + (", p99" if row.metric == "p99" else "")
-        lines.append(f"| {name} | {row.cores}, {row.pairs} | {own} | {raw} | {ratio_text(row)} | {others} |")
+        lines.append(f"| {name} | {row.cores}, {row.pairs} | {own} | {raw} | {ratio_text(row.ratio)} | {others} |")
+    lines += topic_lines(found)
     shown = {row.case["name"] for row in found}
     if left_out := [case["name"] for case in report["results"] if case["name"] not in shown]:
         lines += ["", f"Too noisy to show: {'; '.join(left_out)}."]

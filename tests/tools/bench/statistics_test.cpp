@@ -48,6 +48,26 @@ TEST(BenchStatistics, EachClassIsReportedApartAndTheLargestLeads) {
     EXPECT_TRUE(case_line(report).ends_with("1.10 (1.10 to 1.10) [far cores, n=2]"));
 }
 
+TEST(BenchStatistics, ATopicIsHeldAgainstTheEngineOfItsPairIfTheCoresStayed) {
+    BenchSeries series = series_of({}, {pair_of(900, 1000), pair_of(900, 2000), pair_of(900, 1000)});
+    EXPECT_TRUE(case_report(series).at("topic").is_null());
+    const auto ways = [](double topic) {
+        return Json{{"topic", round_trips(topic)}, {"unicast", round_trips(2000)}, {"one_stopped", round_trips(3000)}};
+    };
+    series.pairs[0].topic = Sample{ways(1500), {300, 300}};
+    series.pairs[1].topic = Sample{ways(2000), {300, 300}};
+    series.pairs[2].topic = Sample{ways(100), {50, 50}};
+    const Json report = case_report(series);
+    const Json& topic = report.at("topic");
+    EXPECT_EQ(topic.at("samples"), 2);
+    EXPECT_EQ(topic.at("rtt_ns").at("p50"), summary_of({1500, 2000}));
+    EXPECT_EQ(topic.at("ratio"), summary_of({1.5, 1}));
+    EXPECT_EQ(topic.at("unicast_ratio"), summary_of({2, 1}));
+    EXPECT_EQ(topic.at("one_stopped_ratio"), summary_of({2, 1.5}));
+    EXPECT_NE(case_line(report).find("against unicast: 1.25 (1.00 to 1.50); beside a stopped subscriber: 1.75"),
+              std::string::npos);
+}
+
 TEST(BenchStatistics, LatencyUnderLossIsTheP99BeyondTheLosslessMedian) {
     const BenchSeries lossless = series_of({}, {pair_of(9000, 10'000)});
     BenchCase lossy;
