@@ -236,6 +236,7 @@ private:
         association.peer_window_pkts = 1024;
         association.message_max = 1U << 20U;
         association.peer_takes_handled = true;
+        association.peer_takes_topics = true;
         association.peer_ack_delay = Duration::us(25);
         association.rtt = Duration::us(2);
         static_cast<void>(commands_[i].try_push(command));

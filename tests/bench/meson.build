@@ -14,6 +14,15 @@ if (cpp.get_id() == 'gcc' and cpp.version().startswith('12.') and get_option('bu
   through_the_api = {'dependencies': bowline_dep, 'include_directories': include_directories('../..'), 'cpp_args': isa_args}
   instructions += executable('instructions-host', 'instructions_host.cpp', kwargs: through_the_api)
   test('instructions', python, args: [files('instructions_test.py'), instructions], suite: ['dpdk', 'slow'], timeout: 600)
+  topic_instructions = [
+    executable('topics-host', 'topics_host.cpp', kwargs: through_the_api),
+    executable('topics-remote', 'topics_remote.cpp',
+      dependencies: [dataplane_dep, control_dep],
+      include_directories: bench_include,
+      cpp_args: dataplane_args + isa_args,
+      implicit_include_directories: false)]
+  test('topic-instructions', python, args: [files('topic_instructions_test.py'), topic_instructions],
+    suite: ['dpdk', 'slow'], timeout: 600)
   if dpdk.found()
     test('lone-message', python,
       args: [files('lone_message_test.py'), executable('lone-message', 'lone_message.cpp', kwargs: through_the_api)],

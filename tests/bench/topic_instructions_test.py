@@ -1,0 +1,45 @@
+"""Bounds what topics cost in instructions, for a 64-byte message. Callgrind counts what two cores cannot show, such as
+64 subscribers. Usage: topic_instructions_test.py TOPICS_HOST TOPICS_REMOTE
+"""
+
+import pathlib
+import re
+import subprocess
+import sys
+import tempfile
+
+
+def counts_of(program):
+    """The least of each pattern's rounds; see rounds.hpp."""
+    counts = {}
+    with tempfile.TemporaryDirectory(prefix="bowline-topics.") as folder:
+        subprocess.run(["valgrind", "-q", "--tool=callgrind", "--instr-atstart=no", "--collect-atstart=no",
+                        f"--callgrind-out-file={folder}/counts.%p", program, folder], check=True)
+        for path in pathlib.Path(folder).glob("counts.*.*"):
+            text = path.read_text(errors="replace")
+            messages, name = re.search(r"^desc: Trigger: Client Request: (\d+) (.*)", text, re.M).groups()
+            each = int(re.search(r"^totals: (\d+)", text, re.M).group(1)) / int(messages)
+            counts[name] = min(each, counts.get(name, each))
+    return counts
+
+
+def main(host, remote):
+    count = {**counts_of(host), **counts_of(remote)}
+    # For the release build of g++ 12, with some room for the C library's choice of memcpy. Lower them with every gain.
+    figures = [
+        *((name, count[name], bound) for name, bound in [
+            ("host round trip", 1), ("host flood", 1), ("publisher, 1 local", 1),
+            ("remote round trip", 1), ("remote flood", 1), ("publisher, 1 remote", 1)]),
+        ("each further remote subscriber", (count["publisher, 17 remote"] - count["publisher, 1 remote"]) / 16, 20),
+        *((f"{more} / {less}", count[more] / count[less], bound) for more, less, bound in [
+            ("publisher, 64 local", "publisher, 1 local", 1.1),
+            ("publisher, 1 remote and 1 stopped", "publisher, 1 remote", 1.02),
+            ("host round trip, idle topics", "host round trip", 1.02),
+            ("remote round trip, idle topics", "remote round trip", 1.02)])]
+    for name, figure, bound in figures:
+        print(f"{name}: {figure:.2f}, at most {bound}")
+    return not all(0 < figure <= bound for _, figure, bound in figures)
+
+
+if __name__ == "__main__":
+    sys.exit(main(*sys.argv[1:]))

@@ -1,0 +1,209 @@
+// Topics between two workers without a device, on a clock of their own, for topic_instructions_test.py to count.
+#include <cstddef>
+#include <cstdint>
+#include <cstring>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "bench/micro/worker_pair.hpp"
+#include "control/topics/desk.hpp"
+#include "dataplane/large_buffer.hpp"
+#include "dataplane/topics/exchange.hpp"
+#include "dataplane/topics/pump.hpp"
+#include "tests/bench/rounds.hpp"
+
+namespace bowline::tests {
+namespace {
+
+namespace topics = control::topics;
+using protocol::Duration;
+
+constexpr std::size_t kTrips = 512;
+constexpr std::size_t kPerTurn = 256;
+constexpr std::size_t kFlood = 16 * kPerTurn;
+constexpr auto kIgnore = [](std::span<const std::byte> /*message*/) {};
+
+struct NoNeighbours final : topics::Neighbours {
+    Answer share(dataplane::PeerIndex /*peer*/, protocol::topics::TopicId /*topic*/, std::uint64_t /*epoch*/) override {
+        return {};
+    }
+};
+
+/// One worker of the pair, with what an engine adds for topics.
+class Node {
+public:
+    Node(bench::WorkerPair& pair, std::size_t index, std::uint16_t peers)
+        : pair_(pair),
+          index_(index),
+          exchange_(dataplane::Spread(1, peers), 1472, *board_),
+          pump_(exchange_, 0, protocol::Settings()),
+          desk_(exchange_, neighbours_, [](dataplane::PeerIndex /*peer*/) { return std::string_view("peer"); }) {
+        pair.worker(index).attach_topics(pump_);
+    }
+
+    topics::Topic& publish(const std::string& name, std::uint32_t history_bytes = 16U << 20U) {
+        topics::TopicSettings settings;
+        settings.shape = {.history_bytes = history_bytes};
+        logs_.push_back(std::make_unique<dataplane::LargeBuffer>(settings.shape.bytes()));
+        return desk_.publish(pair_.tick(), name, settings, logs_.back()->bytes(), 1);
+    }
+    void subscribe(const std::string& pattern) {
+        desk_.subscribe(pair_.tick(), {.pattern = pattern, .from_first = true, .positions = {}});
+    }
+    void send(topics::Topic& topic, std::span<const std::byte> bytes) {
+        if (desk_.publishing().make_room(topic, bytes.size(), std::nullopt) == topics::Refusal::none) {
+            std::memcpy(topic.writer.message_of(protocol::topics::RecordWord::of(bytes.size(), false)), bytes.data(),
+                        bytes.size());
+            desk_.publishing().commit(topic, bytes.size(), std::nullopt);
+        }
+    }
+
+    /// From here on, what that peer sends is dropped, as if this end's process had been stopped.
+    void stop_hearing(dataplane::PeerIndex peer) { pump_.set_carrier(pair_.tick(), peer, {}); }
+
+    /// Returns the number of messages.
+    template <typename OnMessage>
+    std::size_t turn(OnMessage&& on_message) {
+        auto& worker = pair_.worker(index_);
+        const protocol::Time now = pair_.tick();
+        if (worker.fetch()) {
+            worker.receive(now);
+            worker.send(now);
+        }
+        std::size_t messages = 0;
+        const std::span<const topics::Item> items = desk_.collect(now, 1024);
+        for (const topics::Item& item : items) {
+            if (item.is_message()) {
+                on_message(std::span(item.bytes, item.size));
+                ++messages;
+            }
+        }
+        desk_.confirm(now, items.size());
+        if (worker.has_topic_work(now)) {
+            worker.send_topics(now);
+        }
+        return messages;
+    }
+
+private:
+    bench::WorkerPair& pair_;
+    std::size_t index_;
+    std::unique_ptr<dataplane::topics::Board> board_ = std::make_unique<dataplane::topics::Board>();
+    std::vector<std::unique_ptr<dataplane::LargeBuffer>> logs_;
+    dataplane::topics::Exchange exchange_;
+    dataplane::topics::Pump pump_;
+    NoNeighbours neighbours_;
+    topics::Desk desk_;
+};
+
+/// With several peers, `b` stands for as many subscribers, each with a stream of its own.
+class Ends {
+public:
+    explicit Ends(std::uint16_t peers)
+        : pair_(std::make_unique<bench::WorkerPair>(peers)),
+          a_(std::make_unique<Node>(*pair_, 0, peers)),
+          b_(std::make_unique<Node>(*pair_, 1, peers)),
+          questions_(a_->publish("a.questions")),
+          answers_(b_->publish("b.answers")),
+          readers_(peers) {
+        a_->subscribe("b.*");
+        b_->subscribe("a.*");
+        settle();
+    }
+
+    bool round_trips() {
+        std::size_t answers = 0;
+        const Counted counted;
+        for (std::size_t i = 0; i < kTrips; ++i) {
+            a_->send(questions_, message_);
+            a_->turn(kIgnore);
+            b_->turn([this](std::span<const std::byte> question) { b_->send(answers_, question); });
+            answers += a_->turn(kIgnore);
+        }
+        return answers == kTrips;
+    }
+
+    bool flood(bool subscribers_count) {
+        constexpr std::size_t kTurnsMax = 64;
+        std::size_t received = 0;
+        const auto on_message = [](std::span<const std::byte> message) { asm volatile("" : : "r"(message.front())); };
+        for (std::size_t sent = kPerTurn; sent <= kFlood; sent += kPerTurn) {
+            std::optional<Counted> counted(std::in_place);
+            for (std::size_t i = 0; i < kPerTurn; ++i) {
+                a_->send(questions_, message_);
+            }
+            for (std::size_t turn = 0; received != sent * readers_ && turn < kTurnsMax; ++turn) {
+                counted.emplace();
+                a_->turn(kIgnore);
+                if (!subscribers_count) {
+                    counted.reset();
+                }
+                for (std::size_t more = 1; more != 0; received += more) {
+                    more = b_->turn(on_message);
+                }
+            }
+        }
+        return received == kFlood * readers_;
+    }
+
+    /// Each has had a message, which its subscriber has read.
+    bool add_idle_topics(std::size_t count) {
+        for (std::size_t i = 0; i < count; ++i) {
+            a_->send(a_->publish("a." + std::to_string(i), 64U << 10U), message_);
+        }
+        return settle() == count;
+    }
+    void stop_one() { b_->stop_hearing(static_cast<dataplane::PeerIndex>(--readers_)); }
+
+private:
+    /// Lets a second pass, and returns how many messages `b` has had in it.
+    std::size_t settle() {
+        std::size_t received = 0;
+        for (int turn = 0; turn < 1000; ++turn) {
+            a_->turn(kIgnore);
+            received += b_->turn(kIgnore);
+            pair_->pass(turn < 500 ? Duration::us(1) : Duration::ms(2));
+        }
+        return received;
+    }
+
+    std::unique_ptr<bench::WorkerPair> pair_;
+    std::unique_ptr<Node> a_;
+    std::unique_ptr<Node> b_;
+    topics::Topic& questions_;
+    topics::Topic& answers_;
+    std::size_t readers_;
+    std::vector<std::byte> message_ = make_message();
+};
+
+bool count_publisher(const std::string& name, std::uint16_t peers, bool stops_one = false) {
+    Ends ends(peers);
+    if (stops_one) {
+        ends.stop_one();
+    }
+    return count_rounds(name, kFlood, [&] { return ends.flood(false); });
+}
+
+bool count_both() {
+    Ends ends(1);
+    const auto round_trips = [&] { return ends.round_trips(); };
+    return count_rounds("remote round trip", kTrips, round_trips) &&
+           ends.add_idle_topics(protocol::topics::kTopicsMax - 1) &&
+           count_rounds("remote round trip, idle topics", kTrips, round_trips) &&
+           count_rounds("remote flood", kFlood, [&] { return ends.flood(true); });
+}
+
+}  // namespace
+}  // namespace bowline::tests
+
+int main() {
+    namespace tests = bowline::tests;
+    const bool is_sound = tests::count_both() && tests::count_publisher("publisher, 1 remote", 1) &&
+                          tests::count_publisher("publisher, 17 remote", 17) &&
+                          tests::count_publisher("publisher, 1 remote and 1 stopped", 2, true);
+    return is_sound ? 0 : 1;
+}
