@@ -65,31 +65,37 @@ void Desk::apply_cancels() {
 
 // — a poll —
 
-std::span<const Item> Desk::collect(Time now, std::size_t limit) {
+[[gnu::flatten]] std::span<const Item> Desk::collect(Time now, std::size_t limit) {
     if (!has_items()) [[likely]] {
-        release();
+        if (is_lending()) [[unlikely]] {
+            release();
+        }
         refill(now);
     } else if (publishing_.may_be_held()) [[unlikely]] {
         answer_bells();
         std::ranges::for_each(calling_, [this](PeerIndex peer) { skim_line(peer); });
     }
     if (deadline() <= now) [[unlikely]] {
-        const std::lock_guard lock(mutex_);
-        if (publishing_.deadline() <= now) {
-            publishing_.on_deadline(now);
-        }
-        if (subscribing_.deadline() <= now) {
-            subscribing_.on_deadline(now);
-        }
+        serve_deadlines(now);
     }
     is_collected_ = true;
     return std::span(items_).subspan(first_, std::min(limit, items_.size() - first_));
 }
 
-void Desk::confirm(Time now, std::size_t count) {
-    is_collected_ = false;
+[[gnu::noinline]] void Desk::serve_deadlines(Time now) {
+    const std::lock_guard lock(mutex_);
+    if (publishing_.deadline() <= now) {
+        publishing_.on_deadline(now);
+    }
+    if (subscribing_.deadline() <= now) {
+        subscribing_.on_deadline(now);
+    }
+}
+
+void Desk::pass_items(Time now, std::size_t count) {
     const Item* const end = items_.data() + first_ + count;
     for (const Item* item = end - count; item != end; ++item) {
+        item += std::min<std::ptrdiff_t>(item->followers, end - item - 1);
         const bool ends_run = item + 1 == end || item[1].label != item->label || !item[1].is_message();
         if (ends_run && item->label != 0 && item->label < kOwnLabel) {
             subscribing_.on_handled(now, *item);
@@ -139,13 +145,7 @@ bool Desk::has_work() {
 void Desk::refill(Time now) {
     answer_bells();
     if (!calling_.empty()) {
-        const std::size_t packets = std::max<std::size_t>(kRefillPackets / calling_.size(), 1);
-        std::erase_if(calling_, [&](PeerIndex peer) {
-            return !(callers_[peer].is_listed = items_.size() >= kRefillItems || read_line(now, peer, packets));
-        });
-        if (calling_.size() > 1) {
-            std::rotate(calling_.begin(), calling_.begin() + 1, calling_.end());
-        }
+        read_lines(now);
     }
     if (post_.backlog(post_.self()) != 0) [[unlikely]] {
         read_own(now);
@@ -155,9 +155,19 @@ void Desk::refill(Time now) {
     }
 }
 
+[[gnu::noinline]] void Desk::read_lines(Time now) {
+    const std::size_t packets = std::max<std::size_t>(kRefillPackets / calling_.size(), 1);
+    std::erase_if(calling_, [&](PeerIndex peer) {
+        return !(callers_[peer].is_listed = items_.size() >= kRefillItems || read_line(now, peer, packets));
+    });
+    if (calling_.size() > 1) {
+        std::rotate(calling_.begin(), calling_.begin() + 1, calling_.end());
+    }
+}
+
 /// Takes only the words of progress, ahead of their turn. An application that waits for room in a topic may leave its
 /// items unread meanwhile, and a holder must not expire for that.
-void Desk::skim_line(PeerIndex peer) {
+[[gnu::noinline]] void Desk::skim_line(PeerIndex peer) {
     Line* const line = exchange_.line(peer);
     if (line == nullptr) {
         return;
@@ -248,7 +258,7 @@ void Desk::follow_state(Time now, PeerIndex peer, Line::State state) {
     }
 }
 
-void Desk::read_own(Time now) {
+[[gnu::noinline]] void Desk::read_own(Time now) {
     while (std::optional<Post::Order> order = post_.take_own()) {
         order->frame.bytes = std::as_bytes(std::span(order->name)).first(order->name_bytes);
         dispatch(now, post_.self(), order->frame);

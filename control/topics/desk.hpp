@@ -65,7 +65,12 @@ public:
     [[nodiscard]] std::span<const Item> collect(protocol::Time now, std::size_t limit);
     [[nodiscard]] const Item& collected(std::size_t index) const { return items_[first_ + index]; }
     /// The application has had the first `count` of them. The others come again.
-    void confirm(protocol::Time now, std::size_t count);
+    void confirm(protocol::Time now, std::size_t count) {
+        is_collected_ = false;
+        if (is_lending() || !cancelled_.empty()) {
+            pass_items(now, count);
+        }
+    }
     /// Items are waiting.
     [[nodiscard]] bool has_items() const { return first_ != items_.size(); }
     /// Whether collect() has something to do before deadline(). Work that it takes note of stays there.
@@ -94,7 +99,11 @@ private:
         bool is_listed = false;
     };
 
+    [[nodiscard]] bool is_lending() const { return !items_.empty() || !borrowed_.empty(); }
+    void pass_items(protocol::Time now, std::size_t count);
+    void serve_deadlines(protocol::Time now);
     void answer_bells();
+    void read_lines(protocol::Time now);
     void refill(protocol::Time now);
     void skim_line(PeerIndex peer);
     bool read_line(protocol::Time now, PeerIndex peer, std::size_t packets);

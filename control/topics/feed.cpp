@@ -6,7 +6,7 @@ namespace bowline::control::topics {
 
 using protocol::topics::RecordWord;
 
-void Feed::skip_to(std::uint64_t number, std::vector<Item>& items) {
+[[gnu::noinline]] void Feed::skip_to(std::uint64_t number, std::vector<Item>& items) {
     if (number > next) {
         if (!protocol::mutated(protocol::Mutant::r15_gap_untold)) {
             items.push_back(
@@ -24,32 +24,49 @@ bool Feed::take_records(std::uint64_t number, std::span<const std::byte> records
     if (number >= protocol::topics::kNumberLimit) [[unlikely]] {
         return false;
     }
-    skip_to(number, items);
+    if (number > next) [[unlikely]] {
+        skip_to(number, items);
+    }
     const std::uint64_t floor = next;  // a cursor that has been opened again may begin below it
     const std::byte* at = records.data();
     const std::byte* const end = at + records.size();
-    for (; end - at >= static_cast<std::ptrdiff_t>(RecordWord::kBytes); ++number) {
+    const std::size_t first = items.size();
+    const Label feed = label;
+    const PeerIndex publisher = peer;
+    while (end - at >= static_cast<std::ptrdiff_t>(RecordWord::kBytes)) {
         const RecordWord word{protocol::wire::load_le32(at)};
-        if (!word.is_record() || word.size() > static_cast<std::size_t>(end - at)) [[unlikely]] {
+        const std::size_t size = word.size();
+        if (!word.is_record() || size > static_cast<std::size_t>(end - at)) [[unlikely]] {
             break;
         }
-        if (number >= floor) [[likely]] {
-            items.push_back({.bytes = at + word.message_offset(),
-                             .number = number,
-                             .second = word.is_keyed() ? protocol::wire::load_le64(at + RecordWord::kBytes) : 0,
-                             .size = word.length(),
-                             .label = label,
-                             .peer = peer,
-                             .kind = word.is_keyed() ? Item::Kind::keyed_message : Item::Kind::message});
-        }
-        at += word.size();
+        // Records of one size are checked once, and the next one's place is known before its word.
+        const std::byte* const last = end - size;
+        do {
+            if (number >= floor) [[likely]] {
+                Item& item = items.emplace_back();  // in place: copying fields that were just stored would stall
+                item.bytes = at + word.message_offset();
+                item.number = number;
+                item.size = word.length();
+                item.label = feed;
+                item.peer = publisher;
+                if (word.is_keyed()) {
+                    item.second = protocol::wire::load_le64(at + RecordWord::kBytes);
+                    item.kind = Item::Kind::keyed_message;
+                }
+            }
+            ++number;
+            at += size;
+        } while (at <= last && protocol::wire::load_le32(at) == word.value);
+    }
+    if (items.size() != first) {
+        items[first].followers = static_cast<std::uint16_t>(items.size() - first - 1);
     }
     next = number > floor ? number : floor;
     return at == end;
 }
 
-bool Feed::take_part(const protocol::topics::Frame& frame, std::vector<Item>& items,
-                     std::vector<std::vector<std::byte>>& assembled) {
+[[gnu::noinline]] bool Feed::take_part(const protocol::topics::Frame& frame, std::vector<Item>& items,
+                                       std::vector<std::vector<std::byte>>& assembled) {
     const std::size_t size = frame.b >> 32U;
     const std::size_t offset = frame.b & UINT32_MAX;
     if (size > protocol::topics::kRecordBytesMax || offset + frame.bytes.size() > size ||

@@ -35,6 +35,7 @@ struct Item {
     Label label = 0;
     PeerIndex peer = 0;
     Kind kind = Kind::message;
+    std::uint16_t followers = 0;  ///< at least so many messages of its feed come right behind it
 };
 
 }  // namespace bowline::control::topics

@@ -177,7 +177,7 @@ void Subscribing::begin(Feed& feed, const Offer& offer, std::uint64_t subscripti
     feed.parts = {};
 }
 
-void Subscribing::open(Feed& feed) {
+[[gnu::noinline]] void Subscribing::open(Feed& feed) {
     if (!feed.shared && !feed.shuns_sharing) {
         Neighbours::Answer answer = neighbours_.share(feed.peer, feed.topic, feed.epoch);
         if (answer.is_pending) {
@@ -258,7 +258,7 @@ void Subscribing::close(Feed& feed) {
     unshare(feed);
 }
 
-void Subscribing::unshare(Feed& feed) {
+[[gnu::noinline]] void Subscribing::unshare(Feed& feed) {
     feed.cursor.reset();
     if (!std::exchange(feed.shared, std::nullopt)) {
         return;
@@ -331,7 +331,7 @@ bool Subscribing::take(Feed& feed, const Frame& frame) {
                                             : feed.take_part(frame, items_, assembled_);
 }
 
-void Subscribing::watch(Feed& feed) {
+[[gnu::noinline]] void Subscribing::watch(Feed& feed) {
     if (!std::exchange(feed.is_watched, true)) {
         watched_.push_back(&feed);
     }
@@ -345,13 +345,23 @@ bool Subscribing::has_shared_news() {
             }
         });
     }
-    return std::ranges::any_of(watched_, [this](const Feed* feed) {
-        return !feed->cursor || feed->cursor->has_more() || !feed->cursor->log().is_active() ||
-               !sources_[feed->peer].is_up;
-    });
+    for (const Feed* const feed : watched_) {
+        if (!feed->cursor || feed->cursor->has_more() || !feed->cursor->log().is_active() ||
+            !sources_[feed->peer].is_up) {
+            return true;
+        }
+    }
+    return false;
 }
 
-void Subscribing::read_shared(std::span<std::byte> buffer, std::mutex& lock) {
+[[gnu::flatten, gnu::noinline]] void Subscribing::read_shared(std::span<std::byte> buffer, std::mutex& lock) {
+    if (watched_.size() == 1) [[likely]] {
+        if (Feed& feed = *watched_.front(); !read(feed, buffer, buffer.size(), lock)) {
+            feed.is_watched = false;
+            watched_.clear();
+        }
+        return;
+    }
     constexpr std::size_t kShareMin = 2048;
     const std::size_t share = std::max(kShareMin, buffer.size() / std::max<std::size_t>(watched_.size(), 1));
     std::size_t served = 0;

@@ -20,6 +20,22 @@ RecordWord load_word(const std::byte* at) {
         static_cast<const std::atomic<std::uint32_t>*>(static_cast<const void*>(at))->load(std::memory_order_acquire)};
 }
 
+/// Adds the records from `begin` on, the first of which has `word`, while `bytes` stays within `most`. Returns the word
+/// behind them. Among records of one size no load waits for the one before, so their lines are fetched together.
+RecordWord pass_records(const std::byte* begin, RecordWord word, std::size_t most, std::size_t& bytes,
+                        std::uint64_t& count) {
+    while (word.value != 0 && bytes + word.size() <= most) {
+        const std::uint32_t same = word.value;
+        const std::size_t size = word.size();
+        do {
+            bytes += size;
+            ++count;
+            word = load_word(begin + bytes);
+        } while (word.value == same && bytes <= most - size);
+    }
+    return word;
+}
+
 }  // namespace
 
 TopicCursor::TopicCursor(const LogView& log, TopicId topic, const Reading& reading)
@@ -39,17 +55,18 @@ bool TopicCursor::has_more() const {
         return state_ != State::broken;
     }
     const RacingReads racing;
+    __builtin_prefetch(log_.ring(position_) + 64);  // so that the two lines of a short record travel together
     return load_word(log_.ring(position_)).value != 0 || !log_.has_kept(position_);
 }
 
-std::size_t TopicCursor::pack(std::span<std::byte> out, std::size_t capacity) {
+[[gnu::flatten]] std::size_t TopicCursor::pack(std::span<std::byte> out, std::size_t capacity, Stretch& known) {
     // A step that writes nothing is a jump. A writer that laps the cursor again and again must not keep it here.
     constexpr int kJumpsMax = 4 * kSnapshotBatch;
     const RacingReads racing;
     const std::size_t room = out.size();
     for (int jumps = 0; out.size() >= kRoomMin && jumps < kJumpsMax;) {
         const std::size_t before = out.size();
-        const bool goes_on = state_ == State::reading    ? read(out, capacity)
+        const bool goes_on = state_ == State::reading    ? read(out, capacity, known)
                              : state_ == State::seeking  ? seek(out)
                              : state_ == State::snapshot ? read_snapshot(out, capacity)
                                                          : false;
@@ -61,18 +78,17 @@ std::size_t TopicCursor::pack(std::span<std::byte> out, std::size_t capacity) {
     return room - out.size();
 }
 
-bool TopicCursor::read(std::span<std::byte>& out, std::size_t capacity) {
+bool TopicCursor::read(std::span<std::byte>& out, std::size_t capacity, Stretch& known) {
     const std::size_t segment_bytes = log_.shape().segment_bytes();
     const std::size_t left = segment_bytes - (position_ & (segment_bytes - 1));
     const std::byte* const begin = log_.ring(position_);
     const std::size_t most = std::min(left - RecordWord::kBytes, out.size() - kFrameHeaderBytes);
-    std::size_t bytes = 0;
-    std::uint64_t count = 0;
-    RecordWord word = load_word(begin);
+    const bool is_known = known.position == position_ && known.topic == topic_ && known.bytes <= most && piece_at_ == 0;
+    std::size_t bytes = is_known ? known.bytes : 0;
+    std::uint64_t count = is_known ? known.records : 0;
+    RecordWord word = load_word(begin + bytes);
     if (piece_at_ == 0) [[likely]] {
-        for (; word.value != 0 && bytes + word.size() <= most; word = load_word(begin + bytes), ++count) {
-            bytes += word.size();
-        }
+        word = pass_records(begin, word, most, bytes, count);
     }
     const bool is_whole = count != 0;
     const bool is_record = word.is_record() && word.size() < left && word.size() > piece_at_;
@@ -90,6 +106,7 @@ bool TopicCursor::read(std::span<std::byte>& out, std::size_t capacity) {
     if (is_whole) [[likely]] {
         out = out.subspan(
             encode_frame_header({.kind = FrameKind::records, .topic = topic_, .a = number_}, bytes, out.data()));
+        known = {.position = position_, .bytes = bytes, .records = count, .topic = topic_};
         position_ += bytes;
         told_ = number_ += count;
         return word.value != 0;
@@ -137,7 +154,7 @@ void TopicCursor::fall_behind() {
     state_ = State::seeking;
 }
 
-bool TopicCursor::seek(std::span<std::byte>& out) {
+[[gnu::noinline]] bool TopicCursor::seek(std::span<std::byte>& out) {
     if (!find()) {
         if (state_ != State::broken) {
             fall_behind();
@@ -206,7 +223,7 @@ void TopicCursor::choose_slots() {
 }
 
 /// A slot that changes meanwhile is left out: its new record comes after the snapshot.
-bool TopicCursor::read_snapshot(std::span<std::byte>& out, std::size_t capacity) {
+[[gnu::noinline]] bool TopicCursor::read_snapshot(std::span<std::byte>& out, std::size_t capacity) {
     if (slots_left_ == 0) {
         choose_slots();
     }

@@ -6,6 +6,7 @@
 #include <span>
 
 #include "dataplane/topics/layout.hpp"
+#include "dataplane/topics/stretch.hpp"
 
 namespace bowline::dataplane::topics {
 
@@ -31,7 +32,12 @@ public:
 
     /// Writes frames and returns their size. `capacity`: of an empty `out`, at most 65,535; a record that would fit
     /// there is not cut into parts.
-    std::size_t pack(std::span<std::byte> out, std::size_t capacity);
+    std::size_t pack(std::span<std::byte> out, std::size_t capacity) {
+        Stretch none;
+        return pack(out, capacity, none);
+    }
+    /// The same for one of several cursors, which pass `known` from one to the next.
+    std::size_t pack(std::span<std::byte> out, std::size_t capacity, Stretch& known);
     /// Whether pack() may have something to write.
     [[nodiscard]] bool has_more() const;
     /// The log holds something that no writer writes. The cursor stays where it is.
@@ -44,7 +50,7 @@ private:
 
     /// Each of these three takes one step, and returns false if it needs more room or more messages.
     bool seek(std::span<std::byte>& out);
-    bool read(std::span<std::byte>& out, std::size_t capacity);
+    bool read(std::span<std::byte>& out, std::size_t capacity, Stretch& known);
     bool read_snapshot(std::span<std::byte>& out, std::size_t capacity);
 
     /// Finds `number_` in the ring. False if it is not there, or was overwritten meanwhile.

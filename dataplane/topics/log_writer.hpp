@@ -6,6 +6,7 @@
 #include <optional>
 #include <span>
 
+#include "dataplane/prefetch_for_writing.hpp"
 #include "dataplane/topics/board.hpp"
 #include "dataplane/topics/layout.hpp"
 
@@ -32,11 +33,13 @@ public:
     /// Publishes the next record, and returns its number.
     std::uint64_t commit(RecordWord word) {
         std::byte* const record = at_;
-        at_ += word.size();
-        word_at(at_).store(0, std::memory_order_relaxed);
+        std::byte* const next = at_ += word.size();
+        const std::uint64_t number = next_number_++;
+        word_at(next).store(0, std::memory_order_relaxed);
         word_at(record).store(word.value, std::memory_order_release);
-        header_->next_number.store(next_number_ + 1, std::memory_order_release);
-        return next_number_++;
+        header_->next_number.store(number + 1, std::memory_order_release);
+        prefetch_for_writing(next + kPrefetchBytes);
+        return number;
     }
 
     /// The key's slot, which may be the next free one; nothing if there is none.
@@ -54,6 +57,9 @@ public:
     void retire() { header_->is_active.store(0, std::memory_order_release); }
 
 private:
+    /// The ring is larger than a core's cache, so every line is cold. This is beyond what a waiting reader looks at.
+    static constexpr std::size_t kPrefetchBytes = 1024;
+
     static std::atomic_ref<std::uint32_t> word_at(std::byte* at) {
         return std::atomic_ref(*static_cast<std::uint32_t*>(static_cast<void*>(at)));
     }

@@ -102,7 +102,7 @@ std::optional<PeerIndex> Pump::take_changed() {
     return peer;
 }
 
-void Pump::set_carrier(Time now, PeerIndex peer, const Carrier& carrier) {
+[[gnu::noinline]] void Pump::set_carrier(Time now, PeerIndex peer, const Carrier& carrier) {
     Place& place = places_[peer];
     place.carrier = carrier;
     if (place.outlet != nullptr) {
@@ -117,7 +117,7 @@ void Pump::ring(PeerIndex peer) {
     has_rung_ = true;
 }
 
-void Pump::adopt(Time now, PeerIndex peer) {
+[[gnu::noinline]] void Pump::adopt(Time now, PeerIndex peer) {
     Line& line = *exchange_.line(peer);
     places_[peer].outlet = new (line.worker_memory()) Outlet(line, peer);
     follow_carrier(now, *places_[peer].outlet);
@@ -148,7 +148,8 @@ void Pump::follow_carrier(Time now, Outlet& outlet) {
     enlist(outlet);
 }
 
-void Pump::receive(Time now, PeerIndex peer, const Carrier& carrier, const protocol::wire::Segment& segment) {
+[[gnu::flatten]] void Pump::receive(Time now, PeerIndex peer, const Carrier& carrier,
+                                    const protocol::wire::Segment& segment) {
     add(counters_.rx_packets, 1);
     if (places_[peer].has_changed) [[unlikely]] {
         set_carrier(now, peer, carrier);
@@ -164,7 +165,7 @@ void Pump::receive(Time now, PeerIndex peer, const Carrier& carrier, const proto
 
 // — a turn —
 
-bool Pump::begin_turn(Time now) {
+[[gnu::flatten]] bool Pump::begin_turn(Time now) {
     exchange_.worker_bells(worker_).answer([&](PeerIndex peer) {
         if (places_[peer].outlet == nullptr) {
             adopt(now, peer);
@@ -211,7 +212,7 @@ bool Pump::look_at(TopicId id) {
     return is_active;
 }
 
-void Pump::serve_timers(Time now) {
+[[gnu::noinline]] void Pump::serve_timers(Time now) {
     deadline_ = Time::never();
     timed_.keep_if([&](Outlet* outlet) {
         if (outlet->deadline <= now) {
@@ -234,7 +235,7 @@ void Pump::enlist(Outlet& outlet) {
     }
 }
 
-Pump::Outgoing Pump::write_next(Time now, std::span<std::byte> out) {
+[[gnu::flatten]] Pump::Outgoing Pump::write_next(Time now, std::span<std::byte> out) {
     while (first_busy_ != nullptr) {
         Outlet& outlet = *std::exchange(first_busy_, first_busy_->next_busy);
         outlet.is_busy = false;
@@ -304,7 +305,8 @@ void Pump::fill(Time now, Outlet& outlet) {
     for (const Seat* const last = outlet.last_waiting;
          outlet.first_waiting != nullptr && capacity - bytes >= TopicCursor::kRoomMin;) {
         Seat& seat = outlet.take_waiting();
-        const std::size_t packed = seat.is_seated ? seat.cursor.pack({packet + bytes, capacity - bytes}, capacity) : 0;
+        const std::size_t packed =
+            seat.is_seated ? seat.cursor.pack({packet + bytes, capacity - bytes}, capacity, last_packed_) : 0;
         const bool has_more = seat.is_seated && seat.cursor.has_more();
         bytes += packed;
         if (has_more && packed == 0 && bytes != 0) {  // it needs a packet of its own, and must not be passed again
@@ -325,7 +327,7 @@ void Pump::fill(Time now, Outlet& outlet) {
     }
 }
 
-std::size_t Pump::obey(Outlet& outlet, std::span<std::byte> out) {
+[[gnu::noinline]] std::size_t Pump::obey(Outlet& outlet, std::span<std::byte> out) {
     std::size_t bytes = 0;
     for (; const Order* const order = outlet.line.orders.front(); outlet.line.orders.pop()) {
         if (order->generation != outlet.generation) {

@@ -12,6 +12,7 @@
 #include "dataplane/control_messages.hpp"
 #include "dataplane/peer_list.hpp"
 #include "dataplane/topics/board.hpp"
+#include "dataplane/topics/stretch.hpp"
 #include "protocol/settings.hpp"
 #include "protocol/time.hpp"
 #include "protocol/wire/header.hpp"
@@ -118,6 +119,7 @@ private:
     BoardWatch board_;
     PeerList<protocol::topics::TopicId> watched_;
     std::array<Topic, protocol::topics::kTopicsMax> topics_{};
+    Stretch last_packed_;
     bool has_rung_ = false;
     Counters counters_;
 };

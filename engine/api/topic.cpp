@@ -155,6 +155,10 @@ std::string fault_of(const SubscribeOptions& options) {
     return commit_to(*state, bytes.size(), key);
 }
 
+[[gnu::flatten, gnu::noinline]] SendResult send_any_to(PublisherState* state, std::span<const std::byte> bytes) {
+    return send_to(state, bytes, std::nullopt);
+}
+
 const control::topics::Item* item_behind(const detail::PeerState& peer, const detail::Opaque* buffer) {
     const engine::Topics* const topics = peer.engine->topics.get();
     return topics != nullptr ? topics->item_of(buffer) : nullptr;
@@ -253,8 +257,21 @@ Result<Subscription> Engine::subscribe(std::string_view pattern, const Subscribe
 
 // — Publisher —
 
+/// A short message behind another makes no call but a tail call, and so saves no registers.
 [[gnu::flatten]] SendResult Publisher::send(std::span<const std::byte> bytes) {
-    return send_to(state_, bytes, std::nullopt);
+    const std::size_t size = bytes.size();
+    if (size < 32 || size > 128 || state_ == nullptr || !state_->engine.owner.is_caller() ||
+        state_->engine.stop.has_begun() || !state_->topics.expects_messages()) [[unlikely]] {
+        return send_any_to(state_, bytes);
+    }
+    control::topics::Topic& topic = state_->topic;
+    const auto word = protocol::topics::RecordWord::of(size, false);
+    if (!topic.is_active || !topic.writer.has_room(word)) [[unlikely]] {
+        return send_any_to(state_, bytes);
+    }
+    std::byte* const to = topic.writer.message_of(word);
+    size <= 64 ? dataplane::copy_32_to_64(to, bytes.data(), size) : dataplane::copy_65_to_128(to, bytes.data(), size);
+    return {.status = SendStatus::accepted, .number = topic.writer.commit(word)};
 }
 
 SendResult Publisher::send_keyed(std::uint64_t key, std::span<const std::byte> bytes) {

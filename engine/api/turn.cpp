@@ -14,18 +14,22 @@ namespace {
 }
 
 /// What a poll needs beyond the worker; see Owner::polls_plainly(). False if the caller may not poll.
-[[gnu::noinline]] bool prepare_full_turn(EngineState& engine) {
+[[gnu::always_inline]] inline bool prepare_full_turn(EngineState& engine) {
     Owner& owner = engine.owner;
     if (!owner.is_caller() || engine.stop.is_done() || owner.batch.is_in_handler()) {
         return false;
     }
-    confirm(engine);
+    if (owner.batch.phase == Batch::Phase::collected) {
+        confirm(engine);
+    }
     if (owner.waiter != nullptr) {
         owner.waiter->before_poll();
     }
     if (engine.stop.stage <= StopState::Stage::draining) {
         engine.answers.feed(*owner.poller);
-        owner.senders.feed();
+        if (!owner.senders.empty()) {
+            owner.senders.feed();
+        }
     }
     return true;
 }
@@ -56,7 +60,9 @@ void end_batch(EngineState& engine, EndPeers end_peers) {
     if (topics != nullptr) {
         topics->end_poll();
     }
-    engine.owner.senders.follow(engine.owner.batch.handed_out());
+    if (!engine.owner.senders.empty()) {
+        engine.owner.senders.follow(engine.owner.batch.handed_out());
+    }
 }
 
 [[gnu::noinline]] bool end_full_turn(EngineState& engine) {

@@ -96,6 +96,9 @@ void Topics::add_items(detail::Batch& batch, std::size_t limit) {
     const std::span<const TopicItem> items = desk_.collect(now_, room);
     was_starved_ = room == 0 && desk_.has_items();
     added_ = items.size();
+    if (items.empty()) {
+        return;
+    }
     std::byte* mark = marks_.data();
     for (const TopicItem& item : items) {
         if (item.is_message()) [[likely]] {
@@ -108,7 +111,7 @@ void Topics::add_items(detail::Batch& batch, std::size_t limit) {
     batch.begin_handing_out();
 }
 
-Event Topics::event_of(const TopicItem& item) const {
+[[gnu::noinline]] Event Topics::event_of(const TopicItem& item) const {
     Event event{.peer = detail::Access::handle(peers_[item.peer]),
                 .first = item.number,
                 .last = item.second,

@@ -73,6 +73,8 @@ public:
         }
         return std::exchange(has_published_, true);
     }
+    /// Whether on_published() would do nothing.
+    [[nodiscard]] bool expects_messages() const { return has_published_ && is_inline_; }
     void transmit();
 
     // — a poll: the peers' items are read, add_items(), the handler, take_back(), the peers' are ended, end_poll() —
