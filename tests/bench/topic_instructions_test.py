@@ -25,16 +25,18 @@ def counts_of(program):
 
 def main(host, remote):
     count = {**counts_of(host), **counts_of(remote)}
-    # For the release build of g++ 12, with some room for the C library's choice of memcpy. Lower them with every gain.
+    # For the release build of g++ 12, with room for the C library's choice of memcpy. Lower them with every gain.
+    # Those on `host` have more: the clock decides how many of its polls are whole turns. Looking at each idle topic, or
+    # writing for each local subscriber, would still multiply a count.
     figures = [
         *((name, count[name], bound) for name, bound in [
-            ("host round trip", 1), ("host flood", 1), ("publisher, 1 local", 1),
-            ("remote round trip", 1), ("remote flood", 1), ("publisher, 1 remote", 1)]),
-        ("each further remote subscriber", (count["publisher, 17 remote"] - count["publisher, 1 remote"]) / 16, 20),
+            ("host round trip", 3500), ("host flood", 185), ("publisher, 1 local", 77),
+            ("remote round trip", 6300), ("remote flood", 242), ("publisher, 1 remote", 134)]),
+        ("each further remote subscriber", (count["publisher, 17 remote"] - count["publisher, 1 remote"]) / 16, 62),
         *((f"{more} / {less}", count[more] / count[less], bound) for more, less, bound in [
-            ("publisher, 64 local", "publisher, 1 local", 1.1),
+            ("publisher, 64 local", "publisher, 1 local", 1.2),
             ("publisher, 1 remote and 1 stopped", "publisher, 1 remote", 1.02),
-            ("host round trip, idle topics", "host round trip", 1.02),
+            ("host round trip, idle topics", "host round trip", 1.2),
             ("remote round trip, idle topics", "remote round trip", 1.02)])]
     for name, figure, bound in figures:
         print(f"{name}: {figure:.2f}, at most {bound}")
