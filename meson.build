@@ -59,6 +59,9 @@ all_args = sim_args + layer_paths['engine']
 # DPDK's pkg-config selects an old instruction set. Ours overrides it and is the same for every target.
 isa_args = ['-march=' + get_option('isa')]
 
+# In position-independent code GCC otherwise inlines no exported function, not even within its own source.
+inlining_args = cpp.get_id() == 'gcc' ? ['-fno-semantic-interposition'] : []
+
 # Nearly all of a compile is spent on the same few headers, which a unity build reads once for many files.
 batched = get_option('batched') ? ['unity=on', 'unity_size=100'] : []
 # Optimizing instrumented code takes longer than running it, so sanitizer builds optimize only what simulates heavily

@@ -27,7 +27,7 @@ control_lib = static_library('bowline-control',
     'topics/subscribing.cpp',
   ),
   dependencies: [protocol, fmt],
-  cpp_args: control_args + isa_args,
+  cpp_args: control_args + isa_args + inlining_args,
   override_options: batched,
   implicit_include_directories: false)
 control_dep = declare_dependency(link_with: control_lib, dependencies: [dataplane_dep, protocol, fmt])

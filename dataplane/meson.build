@@ -24,7 +24,7 @@ dataplane_lib = static_library('bowline-dataplane',
     'worker/window_lender.cpp',
   ),
   include_directories: public_include,
-  cpp_args: dataplane_args + isa_args,
+  cpp_args: dataplane_args + isa_args + inlining_args,
   override_options: batched,
   implicit_include_directories: false,
   dependencies: [os_dep, protocol])
