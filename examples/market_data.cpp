@@ -10,6 +10,7 @@
 #include <cstdlib>
 #include <cstring>
 #include <numeric>
+#include <set>
 #include <span>
 #include <string>
 
@@ -36,8 +37,14 @@ int publish(bowline::Engine& engine, std::size_t subscribers) {
         return fail(topic.error());
     }
     const auto ignore = [](const bowline::Message&) {};
-    while (topic->subscribers().size() < subscribers && engine.wait()) {
-        engine.poll(ignore);
+    std::set<bowline::Peer> joined;
+    const auto on_event = [&](const bowline::Event& event) {
+        if (event.kind == bowline::Event::Kind::subscriber_joined) {
+            joined.insert(event.peer);
+        }
+    };
+    while (joined.size() < subscribers && engine.wait()) {
+        engine.poll(ignore, on_event);
     }
     Prices prices{};
     for (std::uint32_t price = 1; price <= kTicks; ++price) {

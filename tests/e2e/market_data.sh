@@ -18,7 +18,7 @@ for i in 1 2 3; do
     wait_for 30 "subscriber $i" says "subscriber$i" "^reading md.prices"
 done
 kill -STOP "${pids[subscriber3]}"
-# The publisher starts once all four are up.
+# The publisher starts once all four have joined.
 subscribe 4
 for i in 1 2 4; do
     finish_ok "subscriber$i" 60

@@ -43,7 +43,7 @@ for name in near b victim; do
     wait_for 120 "$name to begin" says "$name" topic_started
 done
 pour_quarter 1
-await_number victim 1
+await_number victim "$quarter"
 kill -STOP "${pids[victim]}"
 pour_quarter 2
 kill_hard victim
