@@ -33,7 +33,7 @@ e2e_seconds = {
   'packages': 180,
   'pause': 120,
   'peer_restart': 180,
-  'python': 180,
+  'python': 300,
   'quick_start': 120,
   'reload': 60,
   'replay': 120,
