@@ -52,7 +52,8 @@ class BenchPage(unittest.TestCase):
     def test_topics_have_a_table_of_their_own(self):
         topic = {"samples": 4, "msgs_per_s": around(39e6), "ratio": around(0.75), "one_stopped_ratio": around(1)}
         self.assertEqual(lines(case(flood(topic=topic), kind="one way"))[4:],
-                         ["| host one way 64 B | near, 4 | 39 M/s | 52 M/s | 0.75 (0.68 to 0.83) | no clear difference |"])
+                         ["| host one way 64 B | near, 4 | 39 M/s | 52 M/s | 0.75 (0.68 to 0.83) | "
+                          "no clear difference |"])
         for without in (None, {**topic, "samples": 2}):
             self.assertEqual(len(lines(case(flood(topic=without), kind="one way"))), 1)
 
