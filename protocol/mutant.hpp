@@ -141,6 +141,7 @@ enum class Mutant : std::uint8_t {
     r17_anybody_holds,    ///< every subscriber holds the publisher back
     r17_holder_overrun,   ///< the log drops what a holder has not had
     r17_holds_from_afar,  ///< a named subscriber holds before it has caught up
+    r17_restart_unholds,  ///< a hold ends when its subscriber restarts
     r17_hold_never_ends,  ///< `hold_limit` is ignored
     // R18: the newest of each key
     r18_overrun_skips_keys,  ///< a subscriber that has been overrun gets no snapshot
@@ -149,6 +150,7 @@ enum class Mutant : std::uint8_t {
     r19_no_timer,           ///< the stream of topics repeats a packet only when a later one shows its loss
     r19_gap_waits,          ///< a gap is told only with the next message
     r19_idle_stays_idle,    ///< readers are not told that an idle topic has a message again
+    r19_end_needs_window,   ///< a stopping publisher tells its last number only within the stream
     r19_unwanted_for_ever,  ///< a peer that began without topics never gets any
     // Membership (docs/operate/MEMBERSHIP.md)
     members_obey_source,       ///< a peer that answers is moved or removed on the source's word

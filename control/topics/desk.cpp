@@ -226,7 +226,8 @@ bool Desk::read_line(Time now, PeerIndex peer, std::size_t packets) {
         }
     }
     const bool is_stream_read = caller.read == end || line->received(caller.read).generation > generation;
-    const bool has_changed = state.generation != generation || state.is_up != caller.is_up;
+    const bool has_changed =
+        state.generation != generation || state.is_up != caller.is_up || state.has_stopped != caller.has_stopped;
     if (caller.read != begin) {
         borrowed_.push_back(peer);
         return caller.read != end || has_changed;  // the application has these items before the change
@@ -241,6 +242,8 @@ bool Desk::read_line(Time now, PeerIndex peer, std::size_t packets) {
 void Desk::follow_state(Time now, PeerIndex peer, Line::State state) {
     const std::lock_guard lock(mutex_);
     Caller& caller = callers_[peer];
+    subscribing_.take_ends(peer, *exchange_.line(peer), caller.incarnation);
+    caller.has_stopped = state.has_stopped;
     if (state.generation != post_.generation(peer)) {
         const std::uint64_t incarnation = exchange_.line(peer)->incarnation();
         const bool has_restarted = std::exchange(caller.incarnation, incarnation) != incarnation;

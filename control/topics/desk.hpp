@@ -96,6 +96,7 @@ private:
         std::uint64_t skimmed = 0;  ///< another, before which progress has been taken
         std::uint64_t incarnation = 0;
         bool is_up = false;
+        bool has_stopped = false;
         bool is_listed = false;
     };
 

@@ -92,12 +92,20 @@ void Publishing::on_hello(Time now, PeerIndex peer) {
     }
 }
 
-/// The same process goes on holding: it will open again where it was.
+/// A holder goes on holding, since it or its successor will open again where it was (R17).
 void Publishing::on_new_stream(Time now, PeerIndex peer, bool has_restarted) {
     greeted_.erase(peer);
     for (Topic& topic : topics_) {
         topic.refused.erase(peer);
-        if (const auto found = topic.subscribers.find(peer); has_restarted && found != topic.subscribers.end()) {
+        const auto found = topic.subscribers.find(peer);
+        if (!has_restarted || found == topic.subscribers.end()) {
+            continue;
+        }
+        if (found->second.holds && !protocol::mutated(protocol::Mutant::r17_restart_unholds)) {
+            found->second.has_died = true;
+            found->second.is_up = false;
+            tend_soon(topic);
+        } else {
             unlist(now, topic, peer, found->second);
             topic.subscribers.erase(found);
         }
@@ -107,7 +115,7 @@ void Publishing::on_new_stream(Time now, PeerIndex peer, bool has_restarted) {
 void Publishing::on_liveness(Time now, PeerIndex peer, bool is_up) {
     for (Topic& topic : topics_) {
         const auto found = topic.subscribers.find(peer);
-        if (found == topic.subscribers.end()) {
+        if (found == topic.subscribers.end() || found->second.has_died) {
             continue;
         }
         Subscriber& subscriber = found->second;
@@ -142,7 +150,8 @@ bool Publishing::on_open(Time now, PeerIndex peer, const Frame& frame) {
     }
     Topic& topic = topics_[frame.topic];
     auto found = topic.subscribers.find(peer);
-    if (found != topic.subscribers.end() && found->second.serial != frame.a) {
+    const bool succeeds_holder = found != topic.subscribers.end() && found->second.has_died && found->second.holds;
+    if (found != topic.subscribers.end() && (found->second.serial != frame.a || found->second.has_died)) {
         unlist(now, topic, peer, found->second);
         topic.subscribers.erase(found);
         found = topic.subscribers.end();
@@ -159,6 +168,7 @@ bool Publishing::on_open(Time now, PeerIndex peer, const Frame& frame) {
         found->second.serial = frame.a;
         found->second.reading = reading;
         found->second.handled = reading.first - 1;
+        found->second.holds = succeeds_holder && reading.first >= topic.writer.view().oldest_number();
         found->second.is_named =
             topic.settings.hold_for_all || protocol::mutated(protocol::Mutant::r17_anybody_holds) ||
             std::ranges::find(topic.settings.hold_for, name_of_(peer)) != topic.settings.hold_for.end();

@@ -311,6 +311,15 @@ void Subscribing::on_liveness(PeerIndex peer, bool is_up) {
     }
 }
 
+void Subscribing::take_ends(PeerIndex peer, const dataplane::topics::Line& line, std::uint64_t incarnation) {
+    for (Feed* const feed : sources_[peer].feeds) {
+        if (feed != nullptr) {
+            const std::uint64_t end = std::min(line.end_of(incarnation, feed->topic), protocol::topics::kNumberLimit);
+            feed->stops_at = std::max(feed->stops_at, end);
+        }
+    }
+}
+
 void Subscribing::on_stopped(PeerIndex peer) {
     for (Feed* const feed : sources_[peer].feeds) {
         if (feed != nullptr && !feed->cursor) {  // a shared log is still read to its end

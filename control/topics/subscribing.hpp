@@ -60,6 +60,8 @@ public:
 
     void on_new_stream(PeerIndex peer, bool has_restarted);
     void on_liveness(PeerIndex peer, bool is_up);
+    /// Takes note of where that process of the peer has said that its topics end.
+    void take_ends(PeerIndex peer, const dataplane::topics::Line& line, std::uint64_t incarnation);
     /// The peer's process has said farewell.
     void on_stopped(PeerIndex peer);
     bool on_offer(protocol::Time now, PeerIndex peer, const protocol::topics::Frame& frame);

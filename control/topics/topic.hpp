@@ -34,6 +34,7 @@ struct Subscriber {
     bool is_named = false;            ///< it holds once it has caught up
     bool shares_log = false;
     bool is_up = true;
+    bool has_died = false;   ///< it holds for the process that has taken its place
     bool is_listed = false;  ///< the application has been told that it has joined, and not that it has left
     protocol::Time hold_ends = protocol::Time::never();  ///< while it blocks or is down
 };

@@ -54,7 +54,7 @@ public:
     /// Reserves address space, also for the worker's own use. See has_memory().
     Line(std::size_t packet_bytes, std::size_t worker_bytes)
         : stride_((packet_bytes + kCacheLine - 1) / kCacheLine * kCacheLine),
-          memory_(worker_bytes + std::size_t{2} * kStreamWindow * stride_) {}
+          memory_(kEndsBytes + std::size_t{2} * kStreamWindow * stride_ + worker_bytes) {}
     [[nodiscard]] bool has_memory() const { return !memory_.bytes().empty(); }
 
     // — the application's thread —
@@ -71,12 +71,28 @@ public:
     [[nodiscard]] std::span<const std::byte> content(std::uint64_t position) const {
         return {receive_buffer(position), received(position).bytes};
     }
-    void release(std::uint64_t end) { consumed_.store(end, std::memory_order_release); }
+    void release(std::uint64_t position) { consumed_.store(position, std::memory_order_release); }
     /// Whether the peer has acknowledged all that was ordered, or never will.
     [[nodiscard]] bool is_settled() const { return settled_.load(std::memory_order_acquire) == orders.pushed(); }
 
+    /// The number after a topic's last, if that process of the peer has said so in its farewell; otherwise 0.
+    [[nodiscard]] std::uint64_t end_of(std::uint64_t incarnation, TopicId topic) const {
+        const std::uint64_t number = ends_of_ == incarnation ? end(topic).load() : 0;
+        return ends_of_ == incarnation ? number : 0;
+    }
+
     // — the worker —
 
+    void set_end(std::uint64_t incarnation, TopicId topic, std::uint64_t number) {
+        if (ends_of_ != incarnation) {
+            ends_of_ = 0;
+            for (TopicId other = 0; other < protocol::topics::kTopicsMax; ++other) {
+                end(other) = 0;
+            }
+            ends_of_ = incarnation;
+        }
+        end(topic) = number;
+    }
     void set_state(State state, std::uint64_t incarnation) {
         incarnation_.store(incarnation, std::memory_order_relaxed);
         state_.store(state.generation << 2U | (state.has_stopped ? 2U : 0U) | (state.is_up ? 1U : 0U),
@@ -84,7 +100,7 @@ public:
     }
     [[nodiscard]] std::size_t stride() const { return stride_; }
     [[nodiscard]] std::byte* receive_buffer(std::uint64_t position) const {
-        return memory_.bytes().data() + position % kStreamWindow * stride_;
+        return memory_.bytes().data() + kEndsBytes + position % kStreamWindow * stride_;
     }
     [[nodiscard]] std::byte* send_buffer(std::uint64_t seqno) const {
         return receive_buffer(seqno) + kStreamWindow * stride_;
@@ -92,7 +108,7 @@ public:
     /// Zeros at first, and aligned to a cache line.
     [[nodiscard]] std::byte* worker_memory() const { return send_buffer(0) + kStreamWindow * stride_; }
     void store(std::uint64_t position, Received received) { received_[position % kStreamWindow] = received; }
-    void publish(std::uint64_t end) { published_.store(end, std::memory_order_release); }
+    void publish(std::uint64_t position) { published_.store(position, std::memory_order_release); }
     [[nodiscard]] std::uint64_t consumed() const { return consumed_.load(std::memory_order_acquire); }
     void settle(std::uint64_t orders_done) { settled_.store(orders_done, std::memory_order_release); }
 
@@ -101,12 +117,19 @@ public:
     std::atomic<bool> wants_room{false};
 
 private:
+    static constexpr std::size_t kEndsBytes = protocol::topics::kTopicsMax * sizeof(std::uint64_t);
+
+    [[nodiscard]] std::atomic_ref<std::uint64_t> end(TopicId topic) const {
+        return std::atomic_ref(static_cast<std::uint64_t*>(static_cast<void*>(memory_.bytes().data()))[topic]);
+    }
+
     const std::size_t stride_;
     const LargeBuffer memory_;
     alignas(kCacheLine) std::atomic<std::uint64_t> consumed_{0};
     alignas(kCacheLine) std::atomic<std::uint64_t> published_{0};
     std::atomic<std::uint64_t> settled_{0};
     std::atomic<std::uint64_t> incarnation_{0};
+    std::atomic<std::uint64_t> ends_of_{0};  ///< an incarnation
     std::atomic<std::uint32_t> state_{0};
     std::array<Received, kStreamWindow> received_{};
 };

@@ -9,6 +9,7 @@
 #include "dataplane/topics/exchange.hpp"
 #include "dataplane/topics/stream.hpp"
 #include "protocol/check.hpp"
+#include "protocol/mutant.hpp"
 
 namespace bowline::dataplane::topics {
 
@@ -69,6 +70,14 @@ namespace {
 
 void add(std::atomic<std::uint64_t>& counter, std::uint64_t more) {
     counter.store(counter.load(std::memory_order_relaxed) + more, std::memory_order_relaxed);
+}
+
+[[gnu::noinline]] void take_farewell(Outlet* outlet, std::span<const std::byte> frames) {
+    while (const std::optional<protocol::topics::Frame> frame = protocol::topics::take_frame(frames)) {
+        if (outlet != nullptr && frame->kind == protocol::topics::FrameKind::ask) {
+            outlet->line.set_end(outlet->carrier.incarnation, frame->topic, frame->a);
+        }
+    }
 }
 
 }  // namespace
@@ -154,6 +163,10 @@ void Pump::follow_carrier(Time now, Outlet& outlet) {
     if (places_[peer].has_changed) [[unlikely]] {
         set_carrier(now, peer, carrier);
     }
+    if (segment.header.type == protocol::wire::Type::topic_data && !segment.header.has(protocol::wire::kFlagAck))
+        [[unlikely]] {
+        return take_farewell(places_[peer].outlet, segment.content);
+    }
     // Without an outlet the packet is dropped, and the peer repeats it.
     if (Outlet* const outlet = places_[peer].outlet; outlet != nullptr && outlet->is_open()) [[likely]] {
         if (outlet->stream->receive(now, segment)) {
@@ -161,6 +174,25 @@ void Pump::follow_carrier(Time now, Outlet& outlet) {
         }
         enlist(*outlet);
     }
+}
+
+std::size_t Pump::write_farewell(PeerIndex peer, TopicId& next, std::byte* out) const {
+    namespace wire = protocol::wire;
+    Outlet* const outlet = places_[peer].outlet;
+    if (outlet == nullptr || !outlet->stream || protocol::mutated(protocol::Mutant::r19_end_needs_window)) {
+        return 0;
+    }
+    const Carrier& carrier = outlet->carrier;
+    std::size_t bytes = wire::kHeaderBytes;
+    for (; next < kTopicsMax && bytes + protocol::topics::kFrameHeaderBytes <= carrier.packet_bytes_max; ++next) {
+        if (outlet->is_made[next] && outlet->seat(next).cursor.log()) {
+            const std::uint64_t end = outlet->seat(next).cursor.log().next_number();
+            bytes += protocol::topics::encode_frame_header(
+                {.kind = protocol::topics::FrameKind::ask, .topic = next, .a = end}, 0, out + bytes);
+        }
+    }
+    wire::encode({.type = wire::Type::topic_data, .slot = carrier.remote_slot, .tag = carrier.remote_tag}, out);
+    return bytes != wire::kHeaderBytes ? bytes : 0;
 }
 
 // — a turn —

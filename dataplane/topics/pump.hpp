@@ -70,6 +70,10 @@ public:
     /// Writes a whole packet, header first. Peers take turns, and so do a peer's topics.
     Outgoing write_next(protocol::Time now, std::span<std::byte> out);
 
+    /// Writes a packet that tells the peer where its topics end, from topic `next` on, and advances that. Returns its
+    /// size; 0 if none is left. It needs no window, so a subscriber that has stood still hears it too.
+    std::size_t write_farewell(PeerIndex peer, protocol::topics::TopicId& next, std::byte* out) const;
+
     /// When begin_turn() next has work, unless something is received, ordered or published.
     [[nodiscard]] protocol::Time deadline() const {
         return first_busy_ != nullptr || !changed_.empty() ? protocol::Time() : deadline_;

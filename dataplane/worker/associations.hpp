@@ -198,6 +198,9 @@ void Worker<P>::say_farewell(protocol::Time now, Peer& peer) {
     }
     // CLOSE is not acknowledged. A few copies make it unlikely that the peer has to time out.
     for (int copy = 0; copy < 3; ++copy) {
+        if (topics_ != nullptr && !admits_) {  // a peer that is merely removed may come back for more
+            end_topics(peer);
+        }
         send_close(now, peer, protocol::wire::CloseReason::orderly_stop);
     }
 }

@@ -54,6 +54,20 @@ void Worker<P>::on_topic_packet(protocol::Time now, Peer& peer, const protocol::
 }
 
 template <Port P>
+void Worker<P>::end_topics(Peer& peer) {
+    namespace wire = protocol::wire;
+    protocol::topics::TopicId next = 0;
+    while (Packet* const packet = peer.headers.size() != 0 ? port_.alloc() : nullptr) {
+        std::byte* const bowline = port_.payload(packet) - wire::kHeaderBytes;
+        const std::size_t bytes = topics_->write_farewell(peer.index, next, bowline);
+        if (bytes == 0) {
+            return port_.free(packet);
+        }
+        send_once(peer, packet, bowline, bytes);
+    }
+}
+
+template <Port P>
 bool Worker<P>::has_topic_work(protocol::Time now) {
     while (const std::optional<PeerIndex> peer = topics_->take_changed()) {
         Peer& changed = *peers_[*peer];

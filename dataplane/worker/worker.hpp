@@ -634,6 +634,7 @@ private:
 
     // topics.hpp
     [[gnu::noinline]] void note_carrier(const Peer& peer);
+    [[gnu::noinline]] void end_topics(Peer& peer);
     [[gnu::noinline]] void on_topic_packet(protocol::Time now, Peer& peer, const protocol::wire::Segment& segment);
 
     // snapshot.hpp

@@ -102,7 +102,7 @@ std::string fault_of(const SubscribeOptions& options) {
             return "the publisher " + in_quotes(position.publisher) + " of a position is no node's name";
         }
         if (position.next == 0 || position.next >= protocol::topics::kNumberLimit) {
-            return fmt::format("a position has the number {}: messages are numbered from 1", position.next);
+            return fmt::format("a position has the number {}: messages are numbered from 1 to 2^63 - 1", position.next);
         }
     }
     return "";

@@ -42,7 +42,7 @@ void TopicOracle::on_holders(std::uint64_t epoch) {
     const topics::TopicSettings& settings = log.topic->settings;
     std::map<NodeId, Hold> holds;
     for (const auto& [peer, subscriber] : log.topic->subscribers) {
-        if (!subscriber.holds) {
+        if (!subscriber.holds || subscriber.has_died) {
             continue;
         }
         const NodeId node = node_of_peer(log.node, names_.size(), peer);

@@ -154,6 +154,16 @@ fails feed 1 "'nobody' has not subscribed to 'md.xnas'"
 start feed by_name feed pub md.xnas --wait-for 2 --timeout 100ms
 fails feed 1 "0 of the 2 subscribers of --wait-for"
 
+step "pub fails if one that it holds for comes too late"
+subscribe witness by_name witness sub md.xnas --from 1
+input=$work/ticks start feed by_name feed pub md.xnas --lines --history 64KiB --hold-for tardy --hold-limit 5min \
+    --wait-for 1
+await_number witness "$total"
+subscribe tardy by_name tardy sub md.xnas --from 1
+fails feed 1 "subscriber 'tardy' came too late for messages 1 to"
+end_subscriber witness
+end_subscriber tardy
+
 step "input that does not fit"
 input=$work/mixed start feed by_name feed pub md.xnas --lines --history 64KiB --linger 0
 fails feed 1 "line 20003 of standard input is longer than the 1008 bytes .* raise --history"

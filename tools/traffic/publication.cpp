@@ -137,7 +137,13 @@ void Publication::on_event(const Event& event) {
         event.kind != Kind::hold_expired) {
         return;
     }
-    Reader& reader = readers_[std::string(event.peer.name())];
+    const std::string name(event.peer.name());
+    if (const std::uint64_t oldest = publisher_.status().oldest;
+        event.kind == Kind::subscriber_joined && event.first < oldest && is_among(options_->hold_for, name) &&
+        failure_.empty()) {
+        failure_ = fmt::format("subscriber '{}' came too late for messages {} to {}", name, event.first, oldest - 1);
+    }
+    Reader& reader = readers_[name];
     reader.handled = event.kind == Kind::subscriber_joined ? event.first - 1 : event.last;
     if (event.kind != Kind::hold_expired) {
         reader.is_up = reader.is_there = event.kind == Kind::subscriber_joined;

@@ -123,6 +123,17 @@ TEST_P(Topics, ARestartedPublisherHasANewEpoch) {
     EXPECT_EQ(b->logs["a:md.x"].messages, 5U);
 }
 
+TEST_P(Topics, WhatAStoppingPublisherHasNotSentIsAGap) {
+    ASSERT_TRUE(join());
+    b->limit = 0;
+    ASSERT_TRUE(publish(5000, 500));
+    int polls = 0;
+    ASSERT_TRUE(until([&] { return ++polls == 2000; }));  // closes the window, unless the machine is very slow
+    a->engine.stop(*a, {});
+    b->limit = 256;
+    EXPECT_TRUE(catch_up(*b));
+}
+
 TEST_P(Topics, ARestartedSubscriberGoesOnFromItsPositions) {
     ASSERT_TRUE(join() && publish(10, 64) && catch_up(*b));
     b->engine.stop(*b, {});
