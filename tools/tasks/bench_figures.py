@@ -126,7 +126,7 @@ def topic_row(case: Json) -> Optional[TopicRow]:
         if own := figure_at(topic, ("rtt_ns", "p50") if row.is_time else ("msgs_per_s",), samples):
             found.append(TopicRow(row, samples, own, figure_at(topic, ("ratio",), samples),
                                   figure_at(topic, ("one_stopped_ratio",), samples)))
-    return max(found, key=lambda each: each.samples) if found else None
+    return sorted(found, key=lambda each: -each.samples)[0] if found else None
 
 
 def each_distance(case: Json) -> list[Row]:
