@@ -159,7 +159,7 @@ subscribe witness by_name witness sub md.xnas --from 1
 input=$work/ticks start feed by_name feed pub md.xnas --lines --history 64KiB --hold-for tardy --hold-limit 5min \
     --wait-for 1
 await_number witness "$total"
-subscribe tardy by_name tardy sub md.xnas --from 1
+subscribe tardy by_name tardy sub md.xnas --from feed:md.xnas:1:1
 fails feed 1 "subscriber 'tardy' came too late for messages 1 to"
 end_subscriber witness
 end_subscriber tardy
