@@ -178,6 +178,23 @@ enum class Mutant : std::uint8_t {
     r23_position_trusted,    ///< a position beyond the end of its epoch is taken as it is
     r23_old_epoch_from_one,  ///< a position in an earlier epoch is opened at 1
     r23_only_last_epoch,     ///< a position is held against the newest epoch's start alone
+    // The journal's files (docs/JOURNAL_FORMAT.md)
+    store_synced_unsynced,    ///< `synced` moves without a sync
+    store_folder_unsynced,    ///< the folder is not synced after a new segment
+    store_roll_unsynced,      ///< a segment is left unsynced when the next one begins
+    store_recovery_unsynced,  ///< what recovery finds in the cache counts as durable
+    store_cache_believed,     ///< recovery reads the cache that a failed sync has left
+    store_sync_retried,       ///< PostgreSQL, 2018: a writer goes on after a failed sync
+    store_torn_is_damage,     ///< etcd 5230: a torn last batch is taken for damage
+    store_damage_is_torn,     ///< a damaged last batch is cut off, and its numbers are used again
+    store_marks_ignored,      ///< recovery cuts below the last synced mark
+    store_stale_revived,      ///< a batch behind a cut is read as part of the log
+    store_crc_unchecked,      ///< NATS 7549: a batch is handed out without being verified
+    store_gap_untold,         ///< Chronicle 1509: a reader passes over what it cannot read
+    store_retired_untold,     ///< a reader passes over what retention has removed
+    store_epoch_kept,         ///< an unclean end opens no epoch
+    store_full_is_final,      ///< etcd 2819: a full disk ends the writer
+    store_one_head,           ///< only one copy of the head is kept up
     // Membership (docs/operate/MEMBERSHIP.md)
     members_obey_source,       ///< a peer that answers is moved or removed on the source's word
     members_oldest_wins,       ///< the entry of a dead incarnation hides that of its successor
