@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "control/topics/item.hpp"
+#include "dataplane/topics/cursor.hpp"
 #include "dataplane/topics/log_writer.hpp"
 #include "protocol/time.hpp"
 

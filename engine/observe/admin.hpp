@@ -26,6 +26,8 @@ namespace bowline::engine {
 ///
 /// Thread: any, concurrently; each call blocks until answered. Valid for the Engine's lifetime; after a stop, calls
 /// report that the engine has stopped.
+///
+/// admin_of() gives an engine's. It is valid for the engine's lifetime, even if the engine is moved.
 class Admin {
 public:
     static constexpr protocol::Duration kPatience = protocol::Duration::s(1);
@@ -78,8 +80,5 @@ private:
     std::mutex mutex_;                              ///< guards the members below
     std::map<std::string, std::uint64_t> counted_;  ///< values at the last reset
 };
-
-/// Operator access to an engine. Valid for the engine's lifetime, even if the engine is moved.
-Admin& admin_of(Engine& engine);
 
 }  // namespace bowline::engine

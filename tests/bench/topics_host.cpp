@@ -143,7 +143,8 @@ int be_subscribers(const std::string& folder, std::size_t count) {
     std::size_t started = 0;
     std::size_t received = 0;
     const auto poll_until = [&](const std::size_t& figure, std::size_t wanted) {
-        for (; figure != wanted; usleep(200)) {
+        while (figure != wanted) {
+            usleep(200);
             for (Engine& engine : engines) {
                 engine.poll([&](const Message& /*message*/) { ++received; },
                             [&](const Event& event) { started += event.kind == Event::Kind::topic_started ? 1 : 0; });

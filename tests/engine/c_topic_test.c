@@ -58,7 +58,7 @@ struct node {
 static struct node a; /* publishes */
 static struct node b;
 static char folder[] = "/tmp/bowline-c-topics-XXXXXX";
-static const char filler[1000];
+static const char kFiller[1000];
 
 static time_t now_s(void) {
     struct timespec now;
@@ -138,7 +138,7 @@ static bowline_publisher* joined(const bowline_publish_options* options, bowline
 
 static void publish_some(bowline_publisher* publisher, int count) {
     while (count-- > 0) {
-        CHECK_OK(bowline_publisher_send(publisher, filler, sizeof filler, NULL));
+        CHECK_OK(bowline_publisher_send(publisher, kFiller, sizeof kFiller, NULL));
     }
 }
 
@@ -313,7 +313,7 @@ static void a_late_subscriber_gets_the_latest_of_each_key(void) {
     CHECK_OK(bowline_publisher_send_keyed(publisher, 1, "new", 3, NULL));
     CHECK_REFUSED(bowline_publisher_send_keyed(publisher, 3, "x", 1, NULL), BOWLINE_TOO_MANY_KEYS, "keys");
     CHECK(bowline_publisher_try_claim_keyed(publisher, 3, 1, &room) == BOWLINE_TOO_MANY_KEYS && room == NULL);
-    CHECK(bowline_publisher_send_keyed(publisher, 1, filler, 9, NULL) == BOWLINE_TOO_LARGE);
+    CHECK(bowline_publisher_send_keyed(publisher, 1, kFiller, 9, NULL) == BOWLINE_TOO_LARGE);
     publish_some(publisher, 100);
     CHECK_OK(bowline_engine_subscribe(b.engine, "md.x", &read, NULL));
     const bowline_event* gap = &b.events[BOWLINE_EVENT_TOPIC_GAP];
@@ -332,11 +332,11 @@ static void a_named_subscriber_holds_the_publisher(void) {
     bowline_publisher* publisher = joined(&options, NULL);
     size_t sent = 0;
     CHECK(subscriber_of(publisher).holds == 1);
-    while (bowline_publisher_send(publisher, filler, sizeof filler, NULL) == BOWLINE_OK) {
+    while (bowline_publisher_send(publisher, kFiller, sizeof kFiller, NULL) == BOWLINE_OK) {
         CHECK(++sent < 70);
     }
     CHECK(same(bowline_last_error(), bowline_status_text(BOWLINE_BACK_PRESSURED)));
-    POLL_UNTIL(bowline_publisher_send(publisher, filler, sizeof filler, NULL) == BOWLINE_OK);
+    POLL_UNTIL(bowline_publisher_send(publisher, kFiller, sizeof kFiller, NULL) == BOWLINE_OK);
     POLL_UNTIL(b.count > sent);
     check_in_order(sent + 1);
 }
@@ -345,7 +345,7 @@ static void a_hold_expires(void) {
     const bowline_publish_options options = {
         .size = sizeof options, .history_bytes = SMALLEST_LOG, .hold_limit_ns = 1000000, .hold_for_all = 1};
     bowline_publisher* publisher = joined(&options, NULL);
-    while (bowline_publisher_send(publisher, filler, sizeof filler, NULL) == BOWLINE_OK) {
+    while (bowline_publisher_send(publisher, kFiller, sizeof kFiller, NULL) == BOWLINE_OK) {
     }
     REPEAT_UNTIL(poll_node(&a), has_had(&a, BOWLINE_EVENT_HOLD_EXPIRED));
     CHECK(a.events[BOWLINE_EVENT_HOLD_EXPIRED].peer == a.other && subscriber_of(publisher).holds == 0);
