@@ -182,6 +182,7 @@ Result<bool> offer(Peer peer, std::span<const std::byte> bytes) {
         case SendStatus::wrong_thread:
         case SendStatus::wrong_process:
         case SendStatus::too_many_keys:
+        case SendStatus::journal_failed:
             break;
     }
     return system_error(

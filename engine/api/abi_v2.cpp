@@ -198,6 +198,11 @@ Result<OldConfig> narrow(Result<Config> config) {
             Error::Kind::configuration,
             "this program was compiled against Bowline 0.2.0, which has no key 'expire_after': compile it again"};
     }
+    if (!config->journal.empty() || !config->multicast.empty() || !config->multicast_b.empty()) {
+        return Error{Error::Kind::configuration,
+                     "this program was compiled against Bowline 0.2.0, which has no keys 'journal' and 'multicast': "
+                     "compile it again"};
+    }
     if (config->swift_queue_delay_ns != 0) {
         return Error{
             Error::Kind::configuration,

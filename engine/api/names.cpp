@@ -22,6 +22,8 @@ const char* to_string(SendStatus status) {
             return "wrong process";
         case SendStatus::too_many_keys:
             return "too many keys";
+        case SendStatus::journal_failed:
+            return "journal failed";
     }
     return "unknown";
 }
@@ -66,6 +68,16 @@ const char* to_string(Event::Kind kind) {
             return "SubscriberLeft";
         case Event::Kind::hold_expired:
             return "HoldExpired";
+        case Event::Kind::topic_rewound:
+            return "TopicRewound";
+        case Event::Kind::topic_deferred:
+            return "TopicDeferred";
+        case Event::Kind::journal_full:
+            return "JournalFull";
+        case Event::Kind::journal_gap:
+            return "JournalGap";
+        case Event::Kind::journal_failed:
+            return "JournalFailed";
     }
     return "unknown";
 }
@@ -114,6 +126,16 @@ const char* Event::name_of(Kind value) {
             return "subscriber_left";
         case Kind::hold_expired:
             return "hold_expired";
+        case Kind::topic_rewound:
+            return "topic_rewound";
+        case Kind::topic_deferred:
+            return "topic_deferred";
+        case Kind::journal_full:
+            return "journal_full";
+        case Kind::journal_gap:
+            return "journal_gap";
+        case Kind::journal_failed:
+            return "journal_failed";
     }
     return "unknown";
 }

@@ -331,6 +331,8 @@ PublisherStatus Publisher::status() const {
     return {.oldest = log.oldest_number(), .sent = log.next_number() - 1};
 }
 
+std::string Publisher::journal_error() const { return {}; }
+
 std::vector<SubscriberStatus> Publisher::subscribers() const try {
     std::vector<SubscriberStatus> all;
     if (state_ == nullptr || !state_->engine.owner.is_caller()) {

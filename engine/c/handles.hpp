@@ -169,6 +169,7 @@ inline bowline_status status_of(SendStatus status) {
         case SendStatus::excluded:
             return fail(BOWLINE_EXCLUDED);
         case SendStatus::closed:
+        case SendStatus::journal_failed:
             return fail(BOWLINE_CLOSED);
         case SendStatus::too_large:
             return fail(BOWLINE_TOO_LARGE);

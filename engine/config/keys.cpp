@@ -14,6 +14,7 @@
 #include "protocol/printable.hpp"
 #include "protocol/settings_text.hpp"
 #include "protocol/shared_keys.hpp"
+#include "protocol/topics/names.hpp"
 
 namespace bowline::engine {
 
@@ -34,6 +35,7 @@ constexpr std::array kCongestions = {"fixed"sv, "swift"sv, "auto"sv};
 constexpr std::array kAutoOn = {"auto"sv, "on"sv};
 constexpr std::array kHostReads = {"auto"sv, "in_place"sv, "copy"sv};
 constexpr std::array kHostSecurities = {"auto"sv, "none"sv};
+constexpr std::array kWhenFull = {"hold"sv, "gap"sv};
 constexpr std::array kLogFormats = {"plain"sv, "json"sv};
 constexpr std::array kLogLevels = {"error"sv, "warning"sv, "info"sv, "debug"sv};
 
@@ -73,7 +75,7 @@ constexpr Key text(std::string_view name, Field field, bool (*legal)(std::string
 constexpr Key number(std::string_view name, Field field, Range range, std::string_view help) {
     return {{.name = name, .kind = ValueKind::number, .min = range.min, .max = range.max}, field, help};
 }
-constexpr Key size(std::string_view name, std::uint32_t Config::*field, Range range, std::string_view help) {
+constexpr Key size(std::string_view name, Field field, Range range, std::string_view help) {
     return {{.name = name, .kind = ValueKind::size, .min = range.min, .max = range.max}, field, help};
 }
 constexpr Key duration(std::string_view name, std::int64_t Config::*field, Range range, std::string_view help) {
@@ -98,6 +100,7 @@ constexpr Key in_steps_of(std::int64_t unit, Key key) {
 }
 
 bool is_host_group(std::string_view text) { return text.empty() || dataplane::host::is_group(text); }
+bool is_topic_pattern(std::string_view text) { return protocol::topics::fault_of_pattern(text) == nullptr; }
 
 const std::array kKeys = {
     text("name", &Config::name, is_legal_name, "1 to 63 printable ASCII characters without space",
@@ -303,6 +306,33 @@ const std::array kKeys = {
            "The largest share by which the window shrinks in a round trip; also the decrease on a loss."),
     shared(keys::kSwiftMinCwnd, &Config::swift_min_cwnd_milli,
            "The smallest window in packets. Below 1, one packet is sent every few round trips."),
+    text("journal", &Config::journal, protocol::is_printable, "empty or a folder's path",
+         "The folder in which the topics that this node publishes are [kept](../operate/JOURNAL.md). It is made if it "
+         "is missing, and has one writer at a time. Empty: no journal."),
+    text("journal_topics", &Config::journal_topics, is_topic_pattern, "a list of up to 16 patterns such as 'orders.>'",
+         "The topics that the journal keeps. Empty: all. An array in a file; separated by commas with `-o`."),
+    size("journal_segment_bytes", &Config::journal_segment_bytes, {64 * 1024, 1024 * kMiB},
+         "The size of a journal's files, which are deleted whole."),
+    or_zero(size("journal_retain_bytes", &Config::journal_retain_bytes, {64 * 1024, kMiB << 30},
+                 "A topic's oldest files are deleted while the newer ones hold this much. 0: no limit.")),
+    or_zero(duration("journal_retain_age", &Config::journal_retain_age_ns, {1000 * kMs, 60 * kMinute * 1'000'000},
+                     "A file is deleted once its newest message is this old. 0: no limit.")),
+    choice("journal_when_full", &Config::journal_when_full, kWhenFull,
+           "What a topic does while the disk is full or after it has failed. `hold`: it refuses messages rather than "
+           "lose one; `gap`: it goes on, and the journal has a gap. A topic that delivers only what is synced holds."),
+    or_zero(size("journal_replay_rate", &Config::journal_replay_rate, {64 * 1024, kMiB << 20},
+                 "Bytes a second by which the subscribers that read from the journal, all together, gain on their "
+                 "publishers. 0: no limit.")),
+    text("multicast", &Config::multicast, protocol::is_printable, "empty or groups such as '239.9.0.0/24'",
+         "The [multicast](../operate/MULTICAST.md) groups among which topics are spread. Empty: unicast only."),
+    text("multicast_b", &Config::multicast_b, protocol::is_printable, "empty or groups such as '239.9.1.0/24'",
+         "The groups of line B, on which every first transmission leaves too. Empty: none."),
+    number("multicast_b_vlan", &Config::multicast_b_vlan, {0, 4094}, "802.1Q id of line B. 0: as `vlan`."),
+    number("multicast_ttl", &Config::multicast_ttl, {1, 255},
+           "The time to live or hop limit of packets to a group. 1: they pass no router."),
+    or_auto(number("multicast_port", &Config::multicast_port, {1, 65535}, "The UDP port of packets to a group.")),
+    or_auto(size("multicast_rate", &Config::multicast_rate, {64 * 1024, kMiB << 20},
+                 "Bytes a second at which a publisher sends to its groups at most.")),
 };
 
 // Reads a field of any of the Field types as a 64-bit number.
@@ -403,7 +433,7 @@ std::optional<std::string> assign_choice(Config& config, const Key& key, const V
 std::optional<std::string> assign_list(Config& config, const Key& key, std::string_view text) {
     constexpr std::size_t most = 16;
     // A URL with a password in it must not be quoted.
-    if (text.find('@') != std::string_view::npos) {
+    if (key.name == "etcd" && text.find('@') != std::string_view::npos) {
         return "must not contain credentials; use 'etcd_user' and 'etcd_password_file'";
     }
     std::vector<std::string> list;

@@ -14,8 +14,9 @@ std::string starting_directory() {
 }
 
 Config with_files_in(const std::string& directory, Config config) {
-    for (std::string* const path : {&config.key, &config.public_keys_file, &config.etcd_password_file,
-                                    &config.etcd_ca_file, &config.etcd_cert_file, &config.etcd_key_file}) {
+    for (std::string* const path :
+         {&config.key, &config.public_keys_file, &config.etcd_password_file, &config.etcd_ca_file,
+          &config.etcd_cert_file, &config.etcd_key_file, &config.journal}) {
         if (!path->empty()) {
             *path = (std::filesystem::path(directory) / *path).string();
         }

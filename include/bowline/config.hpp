@@ -134,6 +134,11 @@ struct [[gnu::abi_tag("v3")]] Config {
         auto_,  ///< "auto": `security`, as with every peer
         none,   ///< the rights of the group's folder, if the neighbour says so too
     };
+    /// What a journaled topic does while its journal takes nothing, because the disk is full or has failed.
+    enum class WhenFull {
+        hold,  ///< it refuses messages rather than lose one
+        gap,   ///< it goes on, and the journal has a gap
+    };
 
     std::string name = {};      ///< by which peers know this node
     std::string device = {};    ///< `host`, `udp`, `pci:ADDRESS`, ...
@@ -229,6 +234,23 @@ struct [[gnu::abi_tag("v3")]] Config {
 
     std::int64_t warm_every_ns = 50'000;  ///< how often an idle inline engine runs its path dry; 0: never
 
+    // See `docs/operate/JOURNAL.md`.
+    std::string journal = {};                          ///< the folder in which this node's topics are kept; empty: none
+    std::vector<std::string> journal_topics = {};      ///< patterns of those that are; empty: all
+    std::uint32_t journal_segment_bytes = 64U << 20U;  ///< the size of a file
+    std::int64_t journal_retain_bytes = 0;             ///< older files of a topic are deleted; 0: no limit
+    std::int64_t journal_retain_age_ns = 0;            ///< likewise
+    WhenFull journal_when_full = WhenFull::hold;       ///< for topics that deliver at once
+    std::int64_t journal_replay_rate = 256 << 20;      ///< bytes a second, for all who catch up; 0: no limit
+
+    // See `docs/operate/MULTICAST.md`.
+    std::string multicast = {};          ///< the groups for topics, such as `239.9.0.0/24`; empty: none
+    std::string multicast_b = {};        ///< those of line B; empty: none
+    std::uint16_t multicast_b_vlan = 0;  ///< 802.1Q id of line B; 0: as `vlan`
+    std::uint16_t multicast_ttl = 1;     ///< the time to live or hop limit of packets to a group
+    std::uint16_t multicast_port = 0;    ///< their UDP port; 0: "auto"
+    std::int64_t multicast_rate = 0;     ///< bytes a second at which a publisher sends to groups; 0: "auto"
+
     /// The file that load() has read, for Engine::reload_file() and `bowline ctl reload`. Reset it to forbid those.
     std::shared_ptr<const detail::ConfigOrigin> origin = {};
 
@@ -310,6 +332,12 @@ struct [[gnu::abi_tag("v3")]] Config {
     }
     /// Sets `swift_queue_delay_ns`.
     void set_swift_queue_delay(std::chrono::nanoseconds value) { swift_queue_delay_ns = value.count(); }
+    /// `journal_retain_age_ns` as a duration.
+    [[nodiscard]] std::chrono::nanoseconds journal_retain_age() const {
+        return std::chrono::nanoseconds(journal_retain_age_ns);
+    }
+    /// Sets `journal_retain_age_ns`.
+    void set_journal_retain_age(std::chrono::nanoseconds value) { journal_retain_age_ns = value.count(); }
 
     /// Reads a TOML file.
     static Result<Config> load(const std::string& path);

@@ -60,6 +60,7 @@ enum class SendStatus : std::uint8_t {
     wrong_thread,    ///< called from a thread that does not own this engine
     wrong_process,   ///< called in a forked child, on the engine of its parent
     too_many_keys,   ///< a topic has `keys_max` keys, and this is a new one
+    journal_failed,  ///< a topic's journal has failed, and the topic may not go on without it
 };
 /// The status in words, such as "back-pressured".
 const char* to_string(SendStatus status);
@@ -343,13 +344,24 @@ struct Event {
         gap,           ///< the peer gave up or withdrew its messages first..last
         view_changed,  ///< a view takes effect; `first` is its id, `peer` is this node; see Engine::view()
         /// Reading of the peer's topic() begins with message `first`; `last` is the log's epoch. Another one for the
-        /// same peer and topic, with another epoch, means that the old log has ended and the numbers start over.
+        /// same peer and topic, with another epoch, means that the publisher has restarted: its numbers start over,
+        /// unless it has a journal.
         topic_started,
         topic_gap,          ///< messages first..last of the peer's topic() are skipped
         topic_refused,      ///< the peer's topic() has `subscribers_max` subscribers; it starts when one has left
         subscriber_joined,  ///< the peer reads this node's topic() from message `first`
         subscriber_left,    ///< the peer has cancelled, stopped or gone down; it had handled all up to `last`
         hold_expired,       ///< the peer has blocked this node's topic() for `hold_limit`; it had handled up to `last`
+        /// Messages first..last of the peer's topic(), which this node has been told of, were not synced when the peer
+        /// crashed. Their numbers come again, in the epoch that starts next.
+        topic_rewound,
+        /// The peer has stopped before messages first..last of its topic() got here. They are in its journal, and come
+        /// when it is back.
+        topic_deferred,
+        journal_full,    ///< the disk has no room for message `first` of this node's topic(); see `journal_when_full`
+        journal_gap,     ///< messages first..last of this node's topic() are left out of the journal for lack of room
+        journal_failed,  ///< no message of this node's topic() from `first` on is synced; see
+                         ///< Publisher::journal_error()
     };
     /// Why a peer is down.
     enum class Down : std::uint8_t {
@@ -483,8 +495,9 @@ public:
 
     /// Opens a topic: a numbered log that any peer, and this node, may subscribe to. It lasts as long as the engine.
     /// `name` has up to 127 printable ASCII characters without space, `*` and `>`, in parts with dots between them.
-    /// Errors: a bad name or option; this node publishes that name already, or 1,024 topics; out of memory or
-    /// descriptors; wrong thread; engine stopping. Needs `bowline/topic.hpp`.
+    /// With a `journal` it reads the disk, and goes on where the topic ended.
+    /// Errors: the journal's; a bad name or option; this node publishes that name already, or 1,024 topics; out of
+    /// memory or descriptors; wrong thread; engine stopping. Needs `bowline/topic.hpp`.
     Result<Publisher> publish(std::string_view name, const PublishOptions& options);
     /// The same with the default options.
     Result<Publisher> publish(std::string_view name);

@@ -117,8 +117,9 @@ typedef enum bowline_from {
 
 /** What happens to a subscriber whose next message is no longer kept. */
 typedef enum bowline_behind {
-    BOWLINE_BEHIND_GAP = 0,   /**< it is told what it has missed, and goes on with the next message to be published */
-    BOWLINE_BEHIND_LATEST = 1 /**< the same, but it gets the newest missed message of each key; also when it joins */
+    BOWLINE_BEHIND_REPLAY = 0, /**< it is served from the journal until it has caught up; without one, as GAP */
+    BOWLINE_BEHIND_GAP = 1,    /**< it is told what it has missed, and goes on with the next message to be published */
+    BOWLINE_BEHIND_LATEST = 2  /**< the same, but it gets the newest missed message of each key; also when it joins */
 } bowline_behind;
 
 /** A place in one publisher's log, to go on from after a restart. It never grows, so it has no `size`. */

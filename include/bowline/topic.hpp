@@ -19,6 +19,12 @@ namespace detail {
 struct PublisherState;
 }
 
+/// When subscribers get a message.
+enum class Deliver : std::uint8_t {
+    at_once,  ///< while the journal, if any, writes it
+    synced,   ///< once the journal has synced it, so that nobody has what a crash could take back
+};
+
 /// How a topic is kept. See Engine::publish().
 struct PublishOptions {
     /// The size of its log, a power of two from 64 KiB to 1 GiB. It costs memory as it fills. A message may take a
@@ -32,16 +38,19 @@ struct PublishOptions {
     std::uint32_t keys_max = 4096;           ///< different keys, up to 65,536; the newest message of each is kept
     std::uint32_t keyed_message_max = 1024;  ///< bytes of a message with a key, up to 65,536
     std::uint32_t subscribers_max = 1024;    ///< further ones are told `topic_refused`
+    Deliver deliver = Deliver::at_once;      ///< `synced` needs a `journal`
 };
 
 /// Where a subscriber begins in a topic that is older than its subscription. A younger one is read from its beginning.
 enum class From : std::uint8_t {
     now,    ///< with the next message
-    first,  ///< with the oldest that is kept
+    first,  ///< with the oldest that is kept, for Behind::replay also in the journal
+    time,   ///< with the first that the journal took at or after `since`; without a journal, as `first`
 };
 
-/// What happens to a subscriber whose next message is no longer kept.
+/// What happens to a subscriber whose next message is no longer in the publisher's memory.
 enum class Behind : std::uint8_t {
+    replay,  ///< it is served from the journal until it has caught up; without a journal, as `gap`
     gap,     ///< it is told what it has missed, and goes on with the next message to be published
     latest,  ///< the same, but it gets the newest missed message of each key; also when it joins
 };
@@ -50,15 +59,16 @@ enum class Behind : std::uint8_t {
 struct TopicPosition {
     std::string publisher = {};  ///< the node's name
     std::string topic = {};      ///< the topic's name
-    std::uint64_t epoch = 0;     ///< a log with another epoch is read from its beginning
+    std::uint64_t epoch = 0;     ///< a log that has never had this epoch is read from its beginning
     std::uint64_t next = 1;      ///< the number of the first message that is wanted
 };
 
 /// How topics are read. See Engine::subscribe().
 struct SubscribeOptions {
-    From from = From::now;                      ///< for a log that is not among `positions`
-    Behind when_behind = Behind::gap;           ///< for a subscriber that is too slow
-    std::vector<TopicPosition> positions = {};  ///< as from Subscription::positions()
+    From from = From::now;                             ///< for a log that is not among `positions`
+    Behind when_behind = Behind::replay;               ///< for a subscriber that is too slow
+    std::vector<TopicPosition> positions = {};         ///< as from Subscription::positions()
+    std::chrono::system_clock::time_point since = {};  ///< for From::time, by the publisher's clock
 };
 
 /// A subscriber as its publisher sees it.
@@ -74,6 +84,12 @@ struct SubscriberStatus {
 struct PublisherStatus {
     std::uint64_t oldest = 1;  ///< the number of the oldest message that is kept
     std::uint64_t sent = 0;    ///< the number of the last message; 0: none yet
+    /// The journal has handed all up to this one to the kernel, so they outlast the process.
+    std::uint64_t written = 0;
+    /// The disk has confirmed all up to this one, so they outlast a power cut. Engine::wait() returns when it moves.
+    /// Both also pass what `journal_gap` reports.
+    std::uint64_t synced = 0;
+    bool is_journaled = false;  ///< otherwise those two stay 0
 };
 
 /// Space for one message in a topic's log, to be filled in place. Discarded unless committed.
@@ -118,7 +134,7 @@ public:
     Publisher() = default;
 
     /// Appends a message to the log and numbers it, or refuses it. Never blocks; copies `bytes` once. It is
-    /// `back_pressured` only by a subscriber that holds, and accepted also when there is no subscriber.
+    /// `back_pressured` only by the journal or a subscriber that holds, and accepted also when there is no subscriber.
     SendResult send(std::span<const std::byte> bytes);
     /// The same for text.
     SendResult send(std::string_view text) { return send(std::as_bytes(std::span(text.data(), text.size()))); }
@@ -139,12 +155,15 @@ public:
 
     /// The topic's name, valid for the engine's lifetime. Any thread.
     [[nodiscard]] std::string_view name() const;
-    /// What tells this log from those that other runs of the node have had under its name. Any thread.
+    /// What tells this log from those that other runs of the node have had under its name. With a journal, it stays the
+    /// same after an orderly stop. Any thread.
     [[nodiscard]] std::uint64_t epoch() const;
     /// The longest message without a key, in bytes. Any thread.
     [[nodiscard]] std::size_t message_max() const;
-    /// Which messages there are. Any thread.
+    /// Which messages there are. Any thread, and also after the stop, which syncs the journal.
     [[nodiscard]] PublisherStatus status() const;
+    /// Why the journal takes no messages: what, where and what to do. Empty while it does. Any thread.
+    [[nodiscard]] std::string journal_error() const;
     /// Who reads the topic, as of the last poll. Allocates. Empty on another thread.
     [[nodiscard]] std::vector<SubscriberStatus> subscribers() const;
 

@@ -102,7 +102,7 @@ class Engine(Receiver):
         return publisher
 
     def subscribe(self, pattern: str, *, start: Literal["now", "first"] = "now",
-                  when_behind: Literal["gap", "latest"] = "gap",
+                  when_behind: Literal["replay", "gap", "latest"] = "replay",
                   positions: Iterable[TopicPosition] = ()) -> Subscription:
         """Has the messages of every topic that matches handed out, whoever publishes it, now or later.
 

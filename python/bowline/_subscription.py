@@ -41,7 +41,7 @@ class Subscription:
         structs = [*map(_struct_of, positions)]
         options = SubscribeOptions(
             ctypes.sizeof(SubscribeOptions), _choice("start", start, "now", "first"),
-            _choice("when_behind", when_behind, "gap", "latest"), (PositionStruct * len(structs))(*structs),
+            _choice("when_behind", when_behind, "replay", "gap", "latest"), (PositionStruct * len(structs))(*structs),
             len(structs))
         self._shared, self._reading = shared, Reading()
         self.pattern = pattern
