@@ -195,6 +195,31 @@ enum class Mutant : std::uint8_t {
     store_epoch_kept,         ///< an unclean end opens no epoch
     store_full_is_final,      ///< etcd 2819: a full disk ends the writer
     store_one_head,           ///< only one copy of the head is kept up
+    // R24: one source at a time
+    r24_cast_before_caught_up,  ///< a subscriber is moved to the channel while the stream still owes it messages
+    r24_resumes_at_sent,        ///< the stream goes on at the channel's end, and not at the subscriber's ack
+    r24_resume_overrun,         ///< a subscriber whose ack is older than the log is taken for overrun
+    r24_hole_passed,            ///< a channel's packets are queued as they come
+    r24_overrun_is_cast,        ///< a channel that the log has overrun goes on without a break
+    r24_inbox_unordered,        ///< the packets of channel and stream are read in any order
+    r24_any_packet_size,        ///< a subscriber is put on a channel whose packets are too large for it
+    // R25: only what was announced
+    r25_any_source,       ///< a packet of another process is taken for the publisher's
+    r25_any_topic,        ///< a packet of another topic is taken for the subscribed one's
+    r25_any_report,       ///< a report from before the subscriber's last move counts
+    r25_casts_with_keys,  ///< a node with security uses multicast
+    // R26: missing multicast implies a timer
+    r26_no_beat,           ///< nothing follows a channel's last packet
+    r26_no_probe,          ///< a subscriber that does not acknowledge is not asked
+    r26_asks_once,         ///< a lost request or repair is not asked for again
+    r26_never_falls_back,  ///< a subscriber that hears no multicast stays on the channel
+    r26_never_returns,     ///< one that hears it again stays on the stream
+    // R27: multicast is bounded
+    r27_no_budget,       ///< a subscriber gets all the repairs that it asks for
+    r27_no_pace,         ///< `multicast_rate` is ignored
+    r27_slowest_holds,   ///< any subscriber closes the channel's window
+    r27_holder_unpaced,  ///< the channel leaves a holder behind
+    r27_asks_before_b,   ///< a packet that one line has lost is asked for without waiting for the other
     // Membership (docs/operate/MEMBERSHIP.md)
     members_obey_source,       ///< a peer that answers is moved or removed on the source's word
     members_oldest_wins,       ///< the entry of a dead incarnation hides that of its successor
