@@ -20,7 +20,8 @@ constexpr protocol::Duration kPeerAckDelayMax = protocol::Duration::s(1);
 static_assert(wire::HeaderTemplate::kWriteBytes + wire::kKeyMessageBytes + wire::kHeaderBytes + wire::kHelloBytesMax +
                   wire::kTrailerBytes <=
               ControlFrame::kBytesMax);
-static_assert(wire::kDiscoveryFrameMax <= ControlFrame::kBytesMax);
+static_assert(wire::kDiscoveryFrameMax <= ControlFrame::kBytesMax &&
+              wire::kListenerFrameMax <= ControlFrame::kBytesMax);
 
 /// Builds a complete frame; `write` writes the UDP payload and returns its size.
 template <typename Write>
@@ -105,7 +106,7 @@ ControlFrame make_arp_frame(const wire::Arp& arp, wire::MacAddress to, std::uint
     return frame;
 }
 
-ControlFrame make_listener_frame(wire::ListenerReport report, wire::MacAddress own_mac, wire::IpAddress own_ip,
+ControlFrame make_listener_frame(const wire::ListenerReport& report, wire::MacAddress own_mac, wire::IpAddress own_ip,
                                  std::uint16_t vlan) {
     ControlFrame frame;
     frame.length =

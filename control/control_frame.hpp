@@ -9,6 +9,7 @@
 #include "protocol/wire/ethernet.hpp"
 #include "protocol/wire/header_template.hpp"
 #include "protocol/wire/ipv6.hpp"
+#include "protocol/wire/listeners.hpp"
 
 /// Builds the frames that the worker sends for the control thread. Pure functions.
 namespace bowline::control {
@@ -39,8 +40,8 @@ namespace bowline::control {
 [[nodiscard]] dataplane::ControlFrame make_arp_frame(const protocol::wire::Arp& arp, protocol::wire::MacAddress to,
                                                      std::uint16_t vlan);
 
-/// Builds an MLD report for the solicited-node group of `own_ip`.
-[[nodiscard]] dataplane::ControlFrame make_listener_frame(protocol::wire::ListenerReport report,
+/// Builds an IGMP or MLD report. `own_ip` is of its family.
+[[nodiscard]] dataplane::ControlFrame make_listener_frame(const protocol::wire::ListenerReport& report,
                                                           protocol::wire::MacAddress own_mac,
                                                           protocol::wire::IpAddress own_ip, std::uint16_t vlan);
 

@@ -123,7 +123,7 @@ void Controller::on_link_back(Time now) {
 void Controller::begin_stop(Time now) {
     if (stopping_) return;
     stopping_ = true;
-    link_->begin_stop();
+    link_->begin_stop(now);
     for (std::size_t i = 0; i < peers_.size(); ++i) {
         Peer& peer = peers_[i];
         peer.handshake.stop();

@@ -33,6 +33,7 @@
 #include "protocol/ring_queue.hpp"
 #include "protocol/settings.hpp"
 #include "protocol/time.hpp"
+#include "protocol/wire/group.hpp"
 
 namespace bowline::control {
 
@@ -53,7 +54,7 @@ struct HostLink {
 ///
 /// Every packet in a notice is returned in exactly one command. The command queue is bounded: work that does not fit
 /// stays due, and next_deadline() stays in the past until it is issued. Allocates only on construction, on
-/// reconfiguration, for a host link, for key exchanges and for log messages.
+/// reconfiguration, for a host link, for groups, for key exchanges and for log messages.
 class Controller final : private LinkOwner {
 public:
     /// Command queue capacity (a power of two), and the most commands one notice can produce.
@@ -79,6 +80,10 @@ public:
     void set_own_mac(protocol::wire::MacAddress mac);
     /// The link is up again, and either end may have another MAC address. Needs takes_notice().
     void on_link_back(protocol::Time now);
+    /// The multicast groups that this node listens to from now on, until it stops. At any time.
+    void set_groups(protocol::Time now, std::span<const protocol::wire::Group> groups) {
+        link_->set_groups(now, groups);
+    }
     /// Sends CLOSE to every associated peer and stops starting or answering handshakes. stop_said() is true once the
     /// worker has all the commands.
     void begin_stop(protocol::Time now);

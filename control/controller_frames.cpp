@@ -38,13 +38,15 @@ bool Controller::parse_ours(const Notice& notice, Frame& frame) {
         counters_.add(frame.stray);
         return false;
     }
+    // Groups may be on other VLANs.
+    if (frame.kind == FrameClass::listener_query || frame.kind == FrameClass::listener_report) return true;
     // VLAN 0 means no VLAN: the tag carries only a priority (IEEE 802.1Q §6.9).
     const std::uint16_t vlan = frame.vlan == 0 ? wire::kNoVlan : frame.vlan;
     if (vlan != local_.vlan) {
         counters_.add(Counter::wrong_vlan);
         return false;
     }
-    if (frame.kind == FrameClass::arp || frame.kind == FrameClass::listener_query) return true;
+    if (frame.kind == FrameClass::arp) return true;
     const bool is_udp = frame.kind == FrameClass::udp;
     const bool ours = local_.address.takes(frame.dst_ip) && (!is_udp || frame.dst_port == local_.udp_port);
     if (!ours || link_->is_probing()) {

@@ -27,7 +27,8 @@ const char* name_of(Counter counter) {
         "key_stale",           "key_forged_hello",
         "key_refused",         "key_other_level",
         "key_unknown_address", "key_rate_limited",
-        "mld_reports_sent",    "warnings_suppressed",
+        "mld_reports_sent",    "igmp_reports_sent",
+        "warnings_suppressed",
     };
     static_assert(names.size() == kCounters);
     return names[static_cast<std::size_t>(counter)];

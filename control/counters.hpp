@@ -60,6 +60,7 @@ enum class Counter : std::uint8_t {
     key_unknown_address,
     key_rate_limited,
     mld_reports_sent,
+    igmp_reports_sent,
     warnings_suppressed,
 };
 inline constexpr std::size_t kCounters = static_cast<std::size_t>(Counter::warnings_suppressed) + 1;

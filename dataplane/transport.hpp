@@ -14,6 +14,7 @@
 #include "dataplane/frame_tap.hpp"
 #include "dataplane/routing.hpp"
 #include "protocol/wire/address.hpp"
+#include "protocol/wire/group.hpp"
 
 namespace bowline::dataplane {
 
@@ -115,6 +116,10 @@ public:
     virtual Result<void> set_tap(FrameTap* tap) = 0;
     /// Returns how many of the rules, from the front, hold. Other packets arrive on any queue.
     virtual std::size_t steer(std::uint16_t /*udp_port*/, std::span<const Steering> /*rules*/) { return 0; }
+    /// Has the packets of these multicast groups, and perhaps of others, arrive from soon on, also after the device has
+    /// been replaced. Telling the switches is the link layer's work, unless the kernel routes. What is refused is in
+    /// the news. One thread at a time; it waits for no driver.
+    virtual void set_groups(std::span<const protocol::wire::Group> /*groups*/) {}
     /// Gives back the memory of packets that have been idle since the previous call, if it can. One thread at a time.
     virtual void trim() {}
     /// Nullopt unless a card stamps the packets.

@@ -24,7 +24,8 @@ EthernetLink::EthernetLink(const LocalNode& local, const Options& options, const
       random_(random),
       counters_(counters),
       next_hops_(own_, options.peers, random, counters),
-      greeted_from_(options.peers) {}
+      greeted_from_(options.peers),
+      groups_(own_, vlan_, random, counters) {}
 
 // — peers —
 
@@ -91,7 +92,7 @@ void EthernetLink::on_hop_changed(Time now, NextHops::Hop hop) {
 
 std::size_t EthernetLink::on_frame(Time now, const wire::ParsedFrame& frame, std::span<std::byte> bytes) {
     if (frame.kind == wire::FrameClass::icmp_echo_request) return on_echo_request(now, bytes);
-    frame.kind == wire::FrameClass::arp ? on_arp(now, frame) : on_listener_query(now, frame);
+    frame.kind == wire::FrameClass::arp ? on_arp(now, frame) : groups_.on_frame(now, frame);
     return 0;
 }
 
@@ -118,7 +119,7 @@ void EthernetLink::on_arp(Time now, const wire::ParsedFrame& frame) {
 }
 
 void EthernetLink::tend_addresses(Time now) {
-    if (owner_.has_room_for_deadline()) report_listening(now);
+    report_groups(now);
     if (probe_ && owner_.has_room_for_deadline()) continue_probing(now);
 }
 
@@ -130,7 +131,7 @@ void EthernetLink::tend_routes(Time now) {
 }
 
 Time EthernetLink::next_deadline() const {
-    return earlier(probe_ ? probe_->next_deadline() : next_hops_.next_deadline(), listener_.next_deadline());
+    return earlier(probe_ ? probe_->next_deadline() : next_hops_.next_deadline(), groups_.next_deadline());
 }
 
 // — our addresses: probed before they are used, defended afterwards —
@@ -146,29 +147,25 @@ void EthernetLink::set_own_mac(wire::MacAddress mac) {
 }
 
 void EthernetLink::claim_addresses(Time now) {
-    if (own_.ipv6()) {
-        listener_.join(now);
-        report_listening(now);
-    }
+    groups_.join(now, !probe_);
+    report_groups(now);
     if (probe_) return probe_->start(now);
     for (const Subnet& subnet : own_.subnets) {
         broadcast(wire::make_arp_announcement(own_.mac, subnet.ip));
     }
 }
 
-void EthernetLink::on_listener_query(Time now, const wire::ParsedFrame& frame) {
-    const wire::ListenerQuery query = wire::parse_listener_query(frame);
-    const std::optional<wire::IpAddress> own = own_.ipv6();
-    if (!own || (!query.group.is_unspecified() && query.group != wire::solicited_node_group(*own))) {
-        return counters_.add(Counter::not_for_us);
-    }
-    listener_.on_query(now, query, random_);
+void EthernetLink::begin_stop(Time now) {
+    stopping_ = true;
+    groups_.begin_stop(now);
+    report_groups(now);
 }
 
-void EthernetLink::report_listening(Time now) {
-    if (const std::optional<wire::ListenerReport> report = listener_.poll(now)) {
-        counters_.add(Counter::mld_reports_sent);
-        owner_.transmit(make_listener_frame(*report, own_.mac, *own_.ipv6(), vlan_));
+void EthernetLink::report_groups(Time now) {
+    while (owner_.has_room_for_deadline()) {
+        const std::optional<dataplane::ControlFrame> report = groups_.poll(now);
+        if (!report) return;
+        owner_.transmit(*report);
     }
 }
 

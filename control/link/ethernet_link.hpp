@@ -9,8 +9,8 @@
 
 #include "control/counters.hpp"
 #include "control/link/address_probe.hpp"
+#include "control/link/group_reports.hpp"
 #include "control/link/link_layer.hpp"
-#include "control/link/multicast_listener.hpp"
 #include "control/link/next_hops.hpp"
 #include "control/local_node.hpp"
 #include "control/peer_addresses.hpp"
@@ -20,7 +20,7 @@
 namespace bowline::control {
 
 /// The link layer of a node that has a device to itself. It resolves next hops (ARP, neighbour discovery), probes and
-/// defends its addresses (RFC 5227, RFC 4862), reports its multicast address (MLD) and answers echo requests.
+/// defends its addresses (RFC 5227, RFC 4862), reports its multicast groups (IGMP, MLD) and answers echo requests.
 class EthernetLink final : public LinkLayer {
 public:
     struct Options {
@@ -37,7 +37,10 @@ public:
     void claim_addresses(protocol::Time now) override;
     void set_own_mac(protocol::wire::MacAddress mac) override;
     void doubt_routes(protocol::Time now) override { next_hops_.expire_all(now); }
-    void begin_stop() override { stopping_ = true; }
+    void set_groups(protocol::Time now, std::span<const protocol::wire::Group> groups) override {
+        groups_.set_groups(now, groups);
+    }
+    void begin_stop(protocol::Time now) override;
 
     void put_peer(dataplane::PeerIndex peer, protocol::wire::IpAddress ip,
                   std::optional<protocol::wire::MacAddress> static_mac) override;
@@ -63,8 +66,7 @@ private:
     void on_hop_changed(protocol::Time now, NextHops::Hop hop);
     [[nodiscard]] std::size_t on_echo_request(protocol::Time now, std::span<std::byte> bytes);
     void on_arp(protocol::Time now, const protocol::wire::ParsedFrame& frame);
-    void on_listener_query(protocol::Time now, const protocol::wire::ParsedFrame& frame);
-    void report_listening(protocol::Time now);
+    void report_groups(protocol::Time now);
     void continue_probing(protocol::Time now);
     void on_arp_while_probing(protocol::Time now, const protocol::wire::Arp& arp);
     void defend_address(protocol::Time now, const protocol::wire::Arp& arp);
@@ -83,7 +85,7 @@ private:
     std::vector<protocol::wire::MacAddress> greeted_from_;
     std::optional<AddressProbe> probe_;  ///< until the address is ours
     std::atomic<AddressStatus> status_{AddressStatus{}};
-    MulticastListener listener_;
+    GroupReports groups_;
     TokenBucket defences_{protocol::Duration::s(10), 1};  ///< DEFEND_INTERVAL of RFC 5227
     // Replies to any host. The limits bound the work that an unknown host can cause without throttling peers.
     TokenBucket echoes_{protocol::Duration::us(500), 256};

@@ -27,7 +27,8 @@ public:
     void claim_addresses(protocol::Time /*now*/) override {}
     void set_own_mac(protocol::wire::MacAddress /*mac*/) override {}
     void doubt_routes(protocol::Time /*now*/) override {}
-    void begin_stop() override {}
+    void set_groups(protocol::Time /*now*/, std::span<const protocol::wire::Group> /*groups*/) override {}
+    void begin_stop(protocol::Time /*now*/) override {}
 
     void put_peer(dataplane::PeerIndex peer, protocol::wire::IpAddress ip,
                   std::optional<protocol::wire::MacAddress> static_mac) override;

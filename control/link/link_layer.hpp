@@ -11,6 +11,7 @@
 #include "protocol/time.hpp"
 #include "protocol/wire/address.hpp"
 #include "protocol/wire/ethernet.hpp"
+#include "protocol/wire/group.hpp"
 
 namespace bowline::control {
 
@@ -64,7 +65,10 @@ public:
     virtual void set_own_mac(protocol::wire::MacAddress mac) = 0;
     /// The link has been down, so any next hop may have changed.
     virtual void doubt_routes(protocol::Time now) = 0;
-    virtual void begin_stop() = 0;
+    /// The multicast groups that we listen to from now on, also on a link that is new.
+    virtual void set_groups(protocol::Time now, std::span<const protocol::wire::Group> groups) = 0;
+    /// Leaves those groups.
+    virtual void begin_stop(protocol::Time now) = 0;
 
     // — peers —
 
@@ -98,7 +102,7 @@ public:
     /// Takes a frame that is not UDP. Returns the length of a reply that it has written over `bytes`, or 0.
     [[nodiscard]] virtual std::size_t on_frame(protocol::Time now, const protocol::wire::ParsedFrame& frame,
                                                std::span<std::byte> bytes) = 0;
-    /// What is due for our addresses. It goes before the peers' work, which waits for it.
+    /// What is due for our addresses and groups. It goes before the peers' work, which waits for it.
     virtual void tend_addresses(protocol::Time now) = 0;
     /// What is due for routes. It goes after the peers' work, which asks for them.
     virtual void tend_routes(protocol::Time now) = 0;

@@ -2,32 +2,136 @@
 
 #include <algorithm>
 
+#include "protocol/wire/group.hpp"
+#include "protocol/wire/ipv6.hpp"
+
 namespace bowline::control {
 
+namespace wire = protocol::wire;
 using protocol::Duration;
 using protocol::Time;
-using protocol::wire::ListenerReport;
+using wire::ListenerRecord;
+using wire::ListenerReport;
+using wire::ListenerVersion;
 
-void MulticastListener::join(Time now) {
-    joins_left_ = 2;  // the Robustness Variable
-    deadline_ = now;
+namespace {
+
+constexpr std::uint32_t kUnsolicitedReportMs = 1'000;
+constexpr Duration kQueryResponseInterval = Duration::s(10);
+
+}  // namespace
+
+void MulticastListener::set_groups(Time now, std::span<const wire::IpAddress> groups) {
+    for (auto& [group, entry] : groups_) {
+        if (entry.is_joined && !std::ranges::binary_search(groups, group)) entry = {.change_at = now};
+    }
+    for (const wire::IpAddress group : groups) {
+        if (group == wire::kAllSystems || group == wire::kAllNodes) continue;  // every host listens, and none says so
+        if (Entry& entry = groups_[group]; !entry.is_joined) entry = {.is_joined = true, .change_at = now};
+    }
+    find_deadline();
 }
 
-void MulticastListener::on_query(Time now, const protocol::wire::ListenerQuery& query, protocol::Random& random) {
-    querier_is_version_1_ = query.is_version_1;
-    // Random, so that the hosts of a link do not answer together. The least delay bounds the rate of answers.
-    const std::uint64_t delay_ms = 1 + random.below(std::max(query.max_delay_ms / 2U, 1U));
-    deadline_ = earlier(deadline_, now + Duration::ms(static_cast<std::int64_t>(delay_ms)));
+void MulticastListener::join_again(Time now) {
+    for (auto& [group, entry] : groups_) entry = {.is_joined = entry.is_joined, .change_at = now};
+    find_deadline();
+}
+
+// A query about certain sources is answered for the whole group, which says as much and more.
+bool MulticastListener::on_query(Time now, const wire::ListenerQuery& query) {
+    follow_querier(now, query);
+    // The current version answers for all groups together, and the older ones for each at a time of its own.
+    const bool is_together = version(now) == ListenerVersion::current;
+    const Time together_at = now + delay_within(query.max_delay_ms);
+    bool is_ours = false;
+    for (auto& [group, entry] : groups_) {
+        if (!entry.is_joined || (!query.group.is_unspecified() && query.group != group)) continue;
+        is_ours = true;
+        entry.answer_at = earlier(entry.answer_at, is_together ? together_at : now + delay_within(query.max_delay_ms));
+    }
+    find_deadline();
+    return is_ours;
+}
+
+bool MulticastListener::on_others_report(Time now, wire::IpAddress group) {
+    const auto found = groups_.find(group);
+    if (found == groups_.end() || !found->second.is_joined) return false;
+    // A current querier, or the switches before it, may keep track of each host.
+    if (version(now) != ListenerVersion::current) found->second.answer_at = Time::never();
+    find_deadline();
+    return true;
+}
+
+ListenerVersion MulticastListener::version(Time now) const {
+    if (igmp_1_until_ && now < *igmp_1_until_) return ListenerVersion::igmp_1;
+    return older_until_ && now < *older_until_ ? ListenerVersion::older : ListenerVersion::current;
+}
+
+/// What is pending stays so when the version changes: the querier may not have understood the join.
+void MulticastListener::follow_querier(Time now, const wire::ListenerQuery& query) {
+    if (query.robustness != 0) robustness_ = query.robustness;
+    if (query.interval_s != 0) query_interval_s_ = query.interval_s;
+    const Time until = now + Duration::s(std::int64_t{robustness_} * query_interval_s_) + kQueryResponseInterval;
+    if (query.version == ListenerVersion::igmp_1) igmp_1_until_ = until;
+    if (query.version == ListenerVersion::older) older_until_ = until;
+}
+
+/// Random, so that the hosts of a link do not speak together. The least delay bounds the rate of answers, and the
+/// second half is left to a thread that is late.
+Duration MulticastListener::delay_within(std::uint32_t most_ms) {
+    return Duration::ms(1 + static_cast<std::int64_t>(random_.below(std::max(most_ms / 2U, 1U))));
 }
 
 std::optional<ListenerReport> MulticastListener::poll(Time now) {
-    constexpr Duration repeat_after = Duration::ms(500);  // within the Unsolicited Report Interval
     if (now < deadline_) return std::nullopt;
-    const bool joins = joins_left_ > 0;
-    if (joins) --joins_left_;
-    deadline_ = joins_left_ > 0 ? now + repeat_after : Time::never();
-    if (querier_is_version_1_) return ListenerReport::version_1;
-    return joins ? ListenerReport::joined : ListenerReport::listening;
+    std::optional<ListenerReport> report = poll_joined(now);
+    if (!report) report = poll_leave(now);
+    find_deadline();
+    return report;
+}
+
+std::optional<ListenerReport> MulticastListener::poll_joined(Time now) {
+    ListenerReport report{.version = version(now)};
+    const std::size_t most = report.version == ListenerVersion::current ? ListenerReport::kRecordsMax : 1;
+    const Duration repeat_after = delay_within(kUnsolicitedReportMs);
+    for (auto& [group, entry] : groups_) {
+        const bool joins = entry.change_at <= now;
+        if (!entry.is_joined || (!joins && now < entry.answer_at)) continue;
+        report.records[report.count++] = {group,
+                                          joins ? ListenerRecord::Kind::joined : ListenerRecord::Kind::listening};
+        if (joins) {
+            // A solicited-node group is one host's, so there is no crowd to keep apart.
+            const bool is_alone = group == wire::solicited_node_group(group);
+            entry.change_at = ++entry.changes_told >= robustness_
+                                  ? Time::never()
+                                  : now + (is_alone ? Duration::ms(kUnsolicitedReportMs / 2) : repeat_after);
+        }
+        if (entry.answer_at <= now) entry.answer_at = Time::never();
+        if (report.count == most) break;
+    }
+    return report.count != 0 ? std::optional(report) : std::nullopt;
+}
+
+/// The older versions let a host leave in silence if another has reported last. `bowline share` needs to hear it.
+std::optional<ListenerReport> MulticastListener::poll_leave(Time now) {
+    const ListenerVersion spoken = version(now);
+    const auto is_due = [now](const auto& group) { return !group.second.is_joined && group.second.change_at <= now; };
+    if (spoken == ListenerVersion::igmp_1) std::erase_if(groups_, is_due);
+    const auto due = std::ranges::find_if(groups_, is_due);
+    if (due == groups_.end()) return std::nullopt;
+    const ListenerReport report = ListenerReport::of({due->first, ListenerRecord::Kind::left}, spoken);
+    if (spoken == ListenerVersion::current && ++due->second.changes_told < robustness_) {
+        due->second.change_at = now + delay_within(kUnsolicitedReportMs);
+    } else {
+        groups_.erase(due);
+    }
+    return report;
+}
+
+void MulticastListener::find_deadline() {
+    deadline_ = Time::never();
+    for (const auto& [group, entry] : groups_)
+        deadline_ = earlier(deadline_, earlier(entry.change_at, entry.answer_at));
 }
 
 }  // namespace bowline::control

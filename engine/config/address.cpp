@@ -7,6 +7,7 @@
 #include "engine/config/device.hpp"
 #include "protocol/settings_text.hpp"
 #include "protocol/wire/ethernet.hpp"
+#include "protocol/wire/group.hpp"
 #include "protocol/wire/ipv6.hpp"
 
 namespace bowline::engine {

@@ -4,6 +4,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "engine/members/discovery.hpp"
 #include "engine/members/host_group.hpp"
@@ -68,6 +69,11 @@ bool ControlThread::step(Time now) {
     if (tend_at_ <= now) {
         follow_link(now);
         watchdog_.look(now);
+    }
+    if (groups_.has_changed()) {
+        const std::vector<protocol::wire::Group> groups = groups_.take();
+        transport_.set_groups(groups);
+        controller_.set_groups(now, groups);
     }
     if (trim_at_ <= now) {
         trim_at_ = now + kTrimEvery;
@@ -146,7 +152,7 @@ void ControlThread::follow_members(Time now) {
 void ControlThread::sleep(Time now) {
     alarm_.arm();
     const bool awaits_farewell = stopping_ && controller_.stop_said() && !farewell_said();
-    const bool asked = end_.load(std::memory_order_seq_cst) || inbox_.has_posted() ||
+    const bool asked = end_.load(std::memory_order_seq_cst) || inbox_.has_posted() || groups_.has_changed() ||
                        (host_ != nullptr && host_->has_news()) ||
                        (!stopping_ && stop_asked_.load(std::memory_order_seq_cst));
     if (has_command_ || awaits_farewell) {

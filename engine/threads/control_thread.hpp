@@ -20,8 +20,10 @@
 #include "engine/threads/clock.hpp"
 #include "engine/threads/control_inbox.hpp"
 #include "engine/threads/futex_alarm.hpp"
+#include "engine/threads/joined_groups.hpp"
 #include "engine/threads/worker_link.hpp"
 #include "os/threads.hpp"
+#include "protocol/wire/group.hpp"
 
 namespace bowline::engine {
 
@@ -100,6 +102,18 @@ public:
         }
         return posted;
     }
+    /// Any thread: has the group's packets arrive from soon on, if device and network allow, until it has been left as
+    /// often as it has been joined.
+    void join_group(const protocol::wire::Group& group) {
+        if (groups_.join(group)) {
+            alarm_.ring();
+        }
+    }
+    void leave_group(const protocol::wire::Group& group) {
+        if (groups_.leave(group)) {
+            alarm_.ring();
+        }
+    }
     [[nodiscard]] std::uint64_t peer_stalls() const { return watchdog_.stalls(); }
     [[nodiscard]] std::uint64_t requests_refused() const { return inbox_.refused(); }
     /// Any thread: what is wrong with the device, as of a moment ago; empty: nothing known.
@@ -147,6 +161,7 @@ private:
     Clock clock_;
     FutexAlarm alarm_;
     ControlInbox inbox_;
+    JoinedGroups groups_;
     dataplane::WorkerSnapshot snapshot_;  ///< owner: this thread and the workers in turn
     SnapshotTaker snapshots_;
     ResumeGuard resume_guard_;

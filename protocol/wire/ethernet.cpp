@@ -4,6 +4,7 @@
 #include <array>
 
 #include "protocol/check.hpp"
+#include "protocol/wire/group.hpp"
 #include "protocol/wire/ipv6.hpp"
 
 namespace bowline::protocol::wire {

@@ -29,6 +29,7 @@ inline constexpr std::uint16_t kEtherTypeIpv6 = 0x86DD;
 inline constexpr std::uint16_t kEtherTypeArp = 0x0806;
 inline constexpr std::uint16_t kEtherTypeVlan = 0x8100;
 inline constexpr std::uint8_t kIpProtocolIcmp = 1;
+inline constexpr std::uint8_t kIpProtocolIgmp = 2;
 inline constexpr std::uint8_t kIpProtocolUdp = 17;
 inline constexpr std::uint8_t kIpProtocolIcmpv6 = 58;
 inline constexpr std::uint16_t kVlanIdMax = 4094;
@@ -45,7 +46,8 @@ enum class FrameClass : std::uint8_t {
     udp,                ///< a complete UDP datagram
     arp,                ///< well-formed ARP, or a neighbour solicitation or advertisement: see parse_arp()
     icmp_echo_request,  ///< a complete echo request with a valid checksum; see turn_into_echo_reply()
-    listener_query,     ///< a well-formed MLD query: parse_listener_query() reads it
+    listener_query,     ///< a well-formed IGMP or MLD query: parse_listener_query() reads it
+    listener_report,    ///< a report of their older versions, which other hosts heed: see read_report()
 };
 
 /// Why a frame is dropped. Each kind has its own counter.
@@ -95,7 +97,7 @@ struct ParsedFrame {
     std::uint16_t udp_checksum = 0;       ///< as received; 0: omitted by the sender
     std::span<const std::byte> ip;        ///< IP header, with IPv4 options
     std::span<const std::byte> datagram;  ///< UDP header and payload; checksummed with the pseudo-header
-    std::span<const std::byte> payload;   ///< UDP payload, ARP packet or ICMP message, depending on kind
+    std::span<const std::byte> payload;   ///< UDP payload, ARP packet, ICMP or IGMP message, by kind
 };
 
 /// The pseudo-header sum for a UDP or ICMPv6 checksum (RFC 768, RFC 8200 §8.1). `ip` is the IP header, and `bytes` the
@@ -129,6 +131,7 @@ namespace detail {
 /// The parts of parse_frame() that are not inlined.
 void classify_arp(ParsedFrame& frame);
 void classify_icmp(ParsedFrame& frame);
+void classify_igmp(ParsedFrame& frame);
 void classify_ipv6(ParsedFrame& frame, std::span<const std::byte> ip, Verify verify);
 
 inline void stray(ParsedFrame& frame, Stray why) {
@@ -169,9 +172,9 @@ inline void classify_ipv4(ParsedFrame& frame, std::span<const std::byte> ip, Ver
     const std::span<const std::byte> body = ip.subspan(header_bytes, total_bytes - header_bytes);
     const std::uint8_t protocol = load_u8(header + 9);
     if (protocol != kIpProtocolUdp) {
-        if (protocol != kIpProtocolIcmp) return stray(frame, Stray::other_protocol);
+        if (protocol != kIpProtocolIcmp && protocol != kIpProtocolIgmp) return stray(frame, Stray::other_protocol);
         frame.payload = body;
-        return classify_icmp(frame);
+        return protocol == kIpProtocolIcmp ? classify_icmp(frame) : classify_igmp(frame);
     }
     classify_udp(frame, body, verify);
 }

@@ -16,15 +16,18 @@ HeaderTemplate::HeaderTemplate(const Endpoints& endpoints) : stays_on_host_(is_h
     std::byte* const ip = encode_ethernet(endpoints.dst_mac, endpoints.src_mac, endpoints.vlan,
                                           ipv6 ? kEtherTypeIpv6 : kEtherTypeIpv4, &bytes_[kWriteBytes - size_]);
     if (ipv6) {
-        encode_ipv6(
-            {.src = endpoints.src_ip, .dst = endpoints.dst_ip, .next_header = kIpProtocolUdp, .dscp = endpoints.dscp},
-            ip);
+        encode_ipv6({.src = endpoints.src_ip,
+                     .dst = endpoints.dst_ip,
+                     .next_header = kIpProtocolUdp,
+                     .hop_limit = endpoints.hop_limit,
+                     .dscp = endpoints.dscp},
+                    ip);
     } else {
         constexpr std::uint16_t dont_fragment = 0x4000;
         store_u8(ip, 0x45);
         store_u8(ip + 1, static_cast<std::uint8_t>(endpoints.dscp << 2U));
         store_be16(ip + 6, dont_fragment);
-        store_u8(ip + 8, kHopLimit);
+        store_u8(ip + 8, endpoints.hop_limit);
         store_u8(ip + 9, kIpProtocolUdp);
         endpoints.src_ip.store(ip + 12);
         endpoints.dst_ip.store(ip + 16);

@@ -22,8 +22,9 @@ struct Endpoints {
     IpAddress dst_ip;  ///< of the same family
     std::uint16_t src_port = 0;
     std::uint16_t dst_port = 0;
-    std::uint16_t vlan = kNoVlan;  ///< VLAN id or kNoVlan
-    std::uint8_t dscp = 0;         ///< differentiated services code point (RFC 2474), 0..63
+    std::uint16_t vlan = kNoVlan;        ///< VLAN id or kNoVlan
+    std::uint8_t dscp = 0;               ///< differentiated services code point (RFC 2474), 0..63
+    std::uint8_t hop_limit = kHopLimit;  ///< or TTL
 };
 
 /// Prebuilt Ethernet, 802.1Q (if any), IP and UDP headers for one peer. They are copied in front of each packet,

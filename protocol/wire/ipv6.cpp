@@ -1,17 +1,16 @@
 #include "protocol/wire/ipv6.hpp"
 
 #include <algorithm>
-#include <array>
 
 #include "protocol/check.hpp"
+#include "protocol/wire/group.hpp"
+#include "protocol/wire/listeners.hpp"
 
 namespace bowline::protocol::wire {
 
 namespace {
 
-constexpr std::uint8_t kNextHopByHop = 0;
 constexpr std::uint8_t kNextFragment = 44;
-constexpr std::size_t kHopLimitAt = 7;
 constexpr std::size_t kOptionUnit = 8;  // of extension headers and of discovery options
 constexpr std::size_t kIcmpv6Bytes = 8;
 
@@ -24,37 +23,17 @@ constexpr std::uint8_t kOverrideFlag = 0x20;
 constexpr std::uint8_t kSourceMacOption = 1;
 constexpr std::uint8_t kTargetMacOption = 2;
 
-constexpr std::uint8_t kMldQuery = 130;
-constexpr std::uint8_t kMld1Report = 131;
-constexpr std::uint8_t kMld2Report = 143;
-constexpr std::size_t kMld1Bytes = 24;
-constexpr std::size_t kMld2Bytes = 28;  // a query, or a report of one multicast group, without sources
-constexpr IpAddress kMld2Routers = IpAddress::from_words({0xFF02'0000, 0, 0, 0x16});
-
-std::uint16_t icmpv6_checksum(const std::byte* ip, std::span<const std::byte> message) {
-    const std::uint64_t pseudo = pseudo_header_sum(ip, message.size(), kIpProtocolIcmpv6);
-    return static_cast<std::uint16_t>(~checksum_fold(checksum_add(pseudo, message)));
-}
-
-/// RFC 3810 §6.2, §8.1.
-bool is_valid_query(const ParsedFrame& frame) {
-    return frame.src_ip.is_link_local() && load_u8(frame.ip.data() + kHopLimitAt) == 1 &&
-           (frame.payload.size() == kMld1Bytes || frame.payload.size() >= kMld2Bytes);
-}
-
 /// MLD comes behind a hop-by-hop header, and nothing else that we take does.
 void classify_icmpv6(ParsedFrame& frame, bool has_hop_by_hop) {
     if (frame.payload.size() < kIcmpv6Bytes) return detail::stray(frame, Stray::truncated);
+    if (has_hop_by_hop) return detail::classify_mld(frame);
     const std::uint8_t type = load_u8(frame.payload.data());
     const bool is_discovery = type == kSolicitation || type == kAdvertisement;
-    const bool is_taken =
-        has_hop_by_hop ? type == kMldQuery && is_valid_query(frame) : is_discovery || type == kIcmpv6EchoRequest;
+    const bool is_taken = is_discovery || type == kIcmpv6EchoRequest;
     if (!is_taken || load_u8(frame.payload.data() + 1) != 0) return detail::stray(frame, Stray::other_protocol);
     if (icmpv6_checksum(frame.ip.data(), frame.payload) != 0) return detail::stray(frame, Stray::bad_icmp_checksum);
     if (is_discovery && !parse_neighbour_discovery(frame)) return detail::stray(frame, Stray::bad_arp);
-    frame.kind = is_discovery     ? FrameClass::arp
-                 : has_hop_by_hop ? FrameClass::listener_query
-                                  : FrameClass::icmp_echo_request;
+    frame.kind = is_discovery ? FrameClass::arp : FrameClass::icmp_echo_request;
 }
 
 /// Looks for the link-layer address option of this type. Returns false if the options are malformed.
@@ -66,14 +45,6 @@ bool read_mac_option(std::span<const std::byte> options, std::uint8_t type, std:
         options = options.subspan(bytes);
     }
     return options.empty();
-}
-
-/// fe80::/64 with the modified EUI-64 of RFC 4291, appendix A.
-IpAddress link_local_of(MacAddress mac) {
-    std::array<std::byte, 6> bytes{};
-    mac.store(bytes.data());
-    return IpAddress::from_words({0xFE80'0000, 0, (load_be32(bytes.data()) | 0xFFU) ^ 0x0200'0000U,
-                                  0xFE00'0000U | (load_be32(bytes.data() + 2) & 0x00FF'FFFFU)});
 }
 
 }  // namespace
@@ -105,12 +76,6 @@ void detail::classify_ipv6(ParsedFrame& frame, std::span<const std::byte> ip, Ve
     classify_icmpv6(frame, has_hop_by_hop);
 }
 
-MacAddress multicast_mac(IpAddress group) {
-    std::array<std::byte, 6> bytes = {std::byte{0x33}, std::byte{0x33}};
-    store_be32(bytes.data() + 2, group.words()[3]);
-    return MacAddress::load(bytes.data());
-}
-
 std::byte* encode_ipv6(const Ipv6Header& header, std::byte* out) {
     store_be32(out, 6U << 28U | std::uint32_t{header.dscp} << 22U);
     store_be16(out + 4, static_cast<std::uint16_t>(header.payload_bytes));
@@ -119,6 +84,11 @@ std::byte* encode_ipv6(const Ipv6Header& header, std::byte* out) {
     header.src.store(out + 8);
     header.dst.store(out + 24);
     return out + kIpv6Bytes;
+}
+
+std::uint16_t icmpv6_checksum(const std::byte* ip, std::span<const std::byte> message) {
+    const std::uint64_t pseudo = pseudo_header_sum(ip, message.size(), kIpProtocolIcmpv6);
+    return static_cast<std::uint16_t>(~checksum_fold(checksum_add(pseudo, message)));
 }
 
 void fill_icmpv6_checksum(const std::byte* ip, std::span<std::byte> message) {
@@ -185,47 +155,6 @@ std::size_t encode_neighbour_discovery(const Arp& arp, MacAddress to, std::uint1
         store_u8(message + kDiscoveryBytes + 1, 1);
         arp.sender_mac.store(message + kDiscoveryBytes + 2);
     }
-    fill_icmpv6_checksum(ip, {message, bytes});
-    return static_cast<std::size_t>(message - out) + bytes;
-}
-
-// — multicast listener discovery —
-
-ListenerQuery parse_listener_query(const ParsedFrame& frame) {
-    return {.group = IpAddress::load_v6(frame.payload.data() + 8),
-            .max_delay_ms = load_be16(frame.payload.data() + 4),
-            .is_version_1 = frame.payload.size() == kMld1Bytes};
-}
-
-std::size_t encode_listener_report(ListenerReport report, MacAddress own_mac, IpAddress own_ip, std::uint16_t vlan,
-                                   std::byte* out) {
-    const bool is_version_1 = report == ListenerReport::version_1;
-    const IpAddress group = solicited_node_group(own_ip);
-    const IpAddress dst = is_version_1 ? group : kMld2Routers;
-    const std::size_t bytes = is_version_1 ? kMld1Bytes : kMld2Bytes;
-    std::byte* const ip = encode_ethernet(multicast_mac(dst), own_mac, vlan, kEtherTypeIpv6, out);
-    // Routers drop reports that do not come from a link-local address (RFC 3810 §5.2.13).
-    std::byte* const options = encode_ipv6({.src = link_local_of(own_mac),
-                                            .dst = dst,
-                                            .next_header = kNextHopByHop,
-                                            .payload_bytes = kOptionUnit + bytes,
-                                            .hop_limit = 1},
-                                           ip);
-    constexpr std::array<std::uint8_t, kOptionUnit> router_alert = {
-        kIpProtocolIcmpv6, 0, 5, 2, 0, 0, 1, 0};  // RFC 2711
-    std::memcpy(options, router_alert.data(), router_alert.size());
-
-    std::byte* const message = options + kOptionUnit;
-    std::fill_n(message, bytes, std::byte{0});
-    store_u8(message, is_version_1 ? kMld1Report : kMld2Report);
-    if (!is_version_1) {
-        // One record, which excludes no source.
-        constexpr std::uint8_t mode_is_exclude = 2;
-        constexpr std::uint8_t change_to_exclude = 4;
-        store_be16(message + 6, 1);
-        store_u8(message + 8, report == ListenerReport::joined ? change_to_exclude : mode_is_exclude);
-    }
-    group.store(message + bytes - 16);
     fill_icmpv6_checksum(ip, {message, bytes});
     return static_cast<std::size_t>(message - out) + bytes;
 }

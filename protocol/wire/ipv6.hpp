@@ -8,22 +8,22 @@
 #include "protocol/wire/address.hpp"
 #include "protocol/wire/ethernet.hpp"
 
-/// What a host needs of IPv6 beside UDP: neighbour discovery (RFC 4861), multicast listener discovery (RFC 2710,
-/// RFC 3810) and echo (RFC 4443). Pure; any thread.
+/// What a host needs of IPv6 beside UDP: neighbour discovery (RFC 4861) and echo (RFC 4443). listeners.hpp has MLD.
+/// Pure; any thread.
 namespace bowline::protocol::wire {
 
 inline constexpr IpAddress kAllNodes = IpAddress::from_words({0xFF02'0000, 0, 0, 1});
+inline constexpr std::size_t kHopLimitAt = 7;  ///< in the header
+inline constexpr std::uint8_t kNextHopByHop = 0;
 inline constexpr std::uint8_t kIcmpv6EchoRequest = 128;
 inline constexpr std::uint8_t kIcmpv6EchoReply = 129;
-/// The most that encode_neighbour_discovery() and encode_listener_report() write.
+/// The most that encode_neighbour_discovery() writes.
 inline constexpr std::size_t kDiscoveryFrameMax = 94;
 
 /// The multicast group in which an address is asked for (RFC 4291 §2.7.1).
 [[nodiscard]] constexpr IpAddress solicited_node_group(IpAddress address) {
     return IpAddress::from_words({0xFF02'0000, 0, 1, 0xFF00'0000 | address.words()[3]});
 }
-/// The Ethernet address of a multicast group (RFC 2464 §7).
-[[nodiscard]] MacAddress multicast_mac(IpAddress group);
 
 struct Ipv6Header {
     IpAddress src;
@@ -35,6 +35,8 @@ struct Ipv6Header {
 };
 /// Writes kIpv6Bytes at `out`, with flow label 0, and returns their end.
 std::byte* encode_ipv6(const Ipv6Header& header, std::byte* out);
+/// Of a message under the IPv6 header at `ip`; as internet_checksum().
+[[nodiscard]] std::uint16_t icmpv6_checksum(const std::byte* ip, std::span<const std::byte> message);
 /// Completes a message under the IPv6 header at `ip`.
 void fill_icmpv6_checksum(const std::byte* ip, std::span<std::byte> message);
 /// The IPv6 part of turn_into_echo_reply(). Returns the packet's length.
@@ -44,19 +46,5 @@ std::size_t turn_into_icmpv6_echo_reply(std::span<std::byte> packet);
 [[nodiscard]] std::optional<Arp> parse_neighbour_discovery(const ParsedFrame& frame);
 /// Writes a frame at `out` and returns its size. If `to` is not unicast, the frame goes to the proper multicast group.
 std::size_t encode_neighbour_discovery(const Arp& arp, MacAddress to, std::uint16_t vlan, std::byte* out);
-
-/// A router or snooping switch asks who listens to a multicast group.
-struct ListenerQuery {
-    IpAddress group;                 ///< unspecified: any
-    std::uint16_t max_delay_ms = 0;  ///< understated above 32 s, where version 2 has an exponent
-    bool is_version_1 = false;
-};
-/// Reads a frame of kind listener_query.
-[[nodiscard]] ListenerQuery parse_listener_query(const ParsedFrame& frame);
-
-enum class ListenerReport : std::uint8_t { joined, listening, version_1 };
-/// Writes a frame at `out` that reports the solicited-node group of `own_ip`, and returns its size.
-std::size_t encode_listener_report(ListenerReport report, MacAddress own_mac, IpAddress own_ip, std::uint16_t vlan,
-                                   std::byte* out);
 
 }  // namespace bowline::protocol::wire

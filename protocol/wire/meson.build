@@ -6,4 +6,5 @@ wire_sources = files(
   'header.cpp',
   'header_template.cpp',
   'ipv6.cpp',
+  'listeners.cpp',
 )

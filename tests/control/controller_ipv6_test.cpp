@@ -29,8 +29,9 @@ protected:
     }
     /// A version 1 report has the layout of a query for its group.
     void hear_query_for_group_of(const char* address) {
-        Bytes frame =
-            bytes_of(make_listener_frame(wire::ListenerReport::version_1, mac(9), ip(address), wire::kNoVlan));
+        const auto report =
+            wire::ListenerReport::of({wire::solicited_node_group(ip(address))}, wire::ListenerVersion::older);
+        Bytes frame = bytes_of(make_listener_frame(report, mac(9), ip(address), wire::kNoVlan));
         const std::span<std::byte> message = std::span(frame).last(24);
         wire::store_u8(message.data(), 130);
         wire::store_be16(message.data() + 4, 1'000);

@@ -2,12 +2,14 @@
 
 #include <algorithm>
 #include <array>
+#include <optional>
 
 #include "protocol/check.hpp"
 #include "protocol/printable.hpp"
 #include "protocol/security/key_message.hpp"
 #include "protocol/wire/control_body.hpp"
 #include "protocol/wire/ipv6.hpp"
+#include "protocol/wire/listeners.hpp"
 #include "protocol/wire/peek.hpp"
 #include "protocol/wire/plain_packet.hpp"
 
@@ -192,8 +194,12 @@ void check_frame(ByteView bytes) {
         case wire::FrameClass::listener_query:
             BOWLINE_CHECK(protocol::is_printable(wire::parse_listener_query(parsed).group.to_string()));
             return;
+        case wire::FrameClass::listener_report:
         case wire::FrameClass::stray:
             BOWLINE_CHECK(static_cast<std::size_t>(parsed.stray) < wire::kStrays);
+            if (const std::optional<wire::ListenerReport> report = wire::read_report(parsed)) {
+                BOWLINE_CHECK(report->count != 0 && report->said().back().group.is_multicast());
+            }
     }
 }
 

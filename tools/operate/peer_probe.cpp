@@ -83,8 +83,8 @@ bool PeerProbe::may_go_on() const { return !holder_ && !stop_requested(); }
 // A probe has no sender IP address, so it changes no neighbour's cache.
 void PeerProbe::probe_own_address() {
     if (const std::optional<wire::IpAddress> ip = context_.own.ipv6()) {
-        const dataplane::ControlFrame report =
-            control::make_listener_frame(wire::ListenerReport::joined, context_.own.mac, *ip, context_.vlan);
+        const dataplane::ControlFrame report = control::make_listener_frame(
+            wire::ListenerReport::of({wire::solicited_node_group(*ip)}), context_.own.mac, *ip, context_.vlan);
         send({report.bytes.data(), report.length});
     }
     Time next = clock_.now();

@@ -6,6 +6,7 @@
 #include <gtest/gtest.h>
 
 #include "protocol/wire/header_template.hpp"
+#include "protocol/wire/listeners.hpp"
 #include "protocol/wire/peek.hpp"
 #include "protocol/wire/plain_packet.hpp"
 
@@ -86,8 +87,9 @@ TEST(Ipv6, TheChecksumCoversAddressesAndDatagramOnBothPaths) {
 }
 
 TEST(Ipv6, NoLengthLeadsOutOfTheFrame) {
-    Frame report(kDiscoveryFrameMax);
-    report.resize(encode_listener_report(ListenerReport::joined, kOurMac, kOurIp, kNoVlan, report.data()));
+    Frame report(kListenerFrameMax);
+    report.resize(encode_listener_report(ListenerReport::of({solicited_node_group(kOurIp)}), kOurMac, kOurIp, kNoVlan,
+                                         report.data()));
     for (const Frame& good : {datagram(), discovery(make_arp_request(kOurMac, kOurIp, kTheirIp)), report}) {
         for (std::size_t size = 0; size < good.size(); ++size) {
             Frame cut(good.data(), good.data() + size);

@@ -1,0 +1,85 @@
+#include "control/link/group_reports.hpp"
+
+#include <algorithm>
+
+#include "control/control_frame.hpp"
+#include "protocol/wire/ipv6.hpp"
+#include "protocol/wire/listeners.hpp"
+
+namespace bowline::control {
+
+namespace wire = protocol::wire;
+using protocol::Time;
+
+void GroupReports::set_groups(Time now, std::span<const wire::Group> groups) {
+    if (stopping_) return;
+    groups_.assign(groups.begin(), groups.end());
+    tell_listeners(now);
+}
+
+void GroupReports::join(Time now, bool has_addresses) {
+    has_link_ = true;
+    has_addresses_ = has_addresses;
+    tell_listeners(now);
+    for (auto& [segment, listener] : listeners_) listener.join_again(now);
+}
+
+void GroupReports::begin_stop(Time now) {
+    set_groups(now, {});
+    stopping_ = true;
+}
+
+void GroupReports::tell_listeners(Time now) {
+    if (!has_link_) return;
+    std::map<Segment, std::vector<wire::IpAddress>> wanted;
+    // A querier's version is worth knowing before the first join.
+    for (const Subnet& subnet : own_.subnets) {
+        std::vector<wire::IpAddress>& groups = wanted[{vlan_, subnet.ip.is_v6()}];
+        if (subnet.ip.is_v6()) groups.push_back(wire::solicited_node_group(subnet.ip));
+    }
+    for (const wire::Group& group : groups_) {
+        if (has_addresses_ && own_.subnet_for(group.ip) != nullptr) {
+            wanted[{group.vlan, group.ip.is_v6()}].push_back(group.ip);
+        }
+    }
+    for (const auto& [segment, groups] : wanted) listeners_.try_emplace(segment, protocol::Random(random_.next()));
+    for (auto& [segment, listener] : listeners_) {
+        std::vector<wire::IpAddress>& groups = wanted[segment];
+        std::ranges::sort(groups);
+        listener.set_groups(now, groups);
+    }
+}
+
+void GroupReports::on_frame(Time now, const wire::ParsedFrame& frame) {
+    const std::uint16_t vlan = frame.vlan == 0 ? wire::kNoVlan : frame.vlan;  // such a tag carries only a priority
+    const auto found = listeners_.find({vlan, frame.dst_ip.is_v6()});
+    if (found == listeners_.end()) return counters_.add(vlan == vlan_ ? Counter::not_for_us : Counter::wrong_vlan);
+    MulticastListener& listener = found->second;
+    bool is_ours = false;
+    if (frame.kind == wire::FrameClass::listener_query) {
+        is_ours = listener.on_query(now, wire::parse_listener_query(frame));
+    } else if (frame.src_mac == own_.mac) {
+        return counters_.add(Counter::own_frame);
+    } else if (const std::optional<wire::ListenerReport> report = wire::read_report(frame)) {
+        is_ours = listener.on_others_report(now, report->records.front().group);
+    }
+    if (!is_ours) counters_.add(Counter::not_for_us);
+}
+
+std::optional<dataplane::ControlFrame> GroupReports::poll(Time now) {
+    for (auto& [segment, listener] : listeners_) {
+        if (const std::optional<wire::ListenerReport> report = listener.poll(now)) {
+            counters_.add(segment.is_v6 ? Counter::mld_reports_sent : Counter::igmp_reports_sent);
+            return make_listener_frame(*report, own_.mac, own_.source_for(report->records.front().group), segment.vlan);
+        }
+    }
+    return std::nullopt;
+}
+
+Time GroupReports::next_deadline() const {
+    Time next = Time::never();
+    for (const auto& [segment, listener] : listeners_) next = earlier(next, listener.next_deadline());
+    return next;
+}
+
+}  // namespace bowline::control
