@@ -120,6 +120,12 @@ Result<void> Device::take_from_kernel(std::vector<UdpEndpoint> endpoints) {
     return *taken;
 }
 
+void Device::set_groups(std::span<const protocol::wire::Group> groups) {
+    if (state_->keeper->want_groups(groups)) {
+        state_->thread.call([keeper = state_->keeper] { keeper->join_groups(); }, seconds(0));
+    }
+}
+
 Result<void> Device::set_tap(FrameTap* tap) {
     const std::shared_ptr<DeviceKeeper> keeper = state_->keeper;
     const auto set = std::make_shared<Result<void>>();

@@ -14,6 +14,7 @@
 #include "dataplane/dpdk/memif/memif_rings.hpp"
 #include "dataplane/frame_tap.hpp"
 #include "dataplane/transport.hpp"
+#include "protocol/wire/group.hpp"
 
 struct rte_mempool;
 
@@ -40,7 +41,8 @@ struct DeviceOptions {
     std::uint16_t vlan = 0;                ///< for a card's filter; 0: none
     std::vector<MacBytes> multicast = {};  ///< to receive; a device that cannot list multicast groups gets all
     bool all_multicast = false;
-    std::vector<UdpEndpoint> endpoints = {};  ///< at first; see Device::take_from_kernel()
+    std::vector<protocol::wire::Group> groups = {};  ///< at first; see Device::set_groups()
+    std::vector<UdpEndpoint> endpoints = {};         ///< at first; see Device::take_from_kernel()
 };
 
 /// The properties of an opened device.
@@ -145,6 +147,9 @@ public:
     /// no packet. ARP, ICMP and ICMPv6 reach both. Other devices receive everything anyway, and only heed `queue`. Any
     /// thread; waits for the driver. After an error, only the endpoints that the card has refused are missing.
     Result<void> take_from_kernel(std::vector<UdpEndpoint> endpoints);
+    /// See Transport::set_groups(). They are received beside `DeviceOptions::multicast`, which is where the queries'
+    /// own group belongs.
+    void set_groups(std::span<const protocol::wire::Group> groups);
     /// See Transport::set_tap(). The tap stays when the port is reopened. While the driver is stuck it takes effect
     /// late.
     Result<void> set_tap(FrameTap* tap);

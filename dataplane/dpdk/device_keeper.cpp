@@ -196,6 +196,33 @@ Result<void> DeviceKeeper::take_from_kernel(const std::vector<UdpEndpoint>& endp
     return port_->take_from_kernel(endpoints);
 }
 
+bool DeviceKeeper::want_groups(std::span<const protocol::wire::Group> groups) {
+    const std::lock_guard lock(mutex_);
+    return !std::exchange(wanted_groups_, std::vector(groups.begin(), groups.end())).has_value();
+}
+
+void DeviceKeeper::join_groups() {
+    {
+        const std::lock_guard lock(mutex_);
+        port_->options.groups = *std::exchange(wanted_groups_, std::nullopt);
+    }
+    // A port that is closed, or about to be, joins them when it comes back.
+    if (port_->have_port && !retiring_) {
+        const DpdkLogCapture capture;
+        tell_refusals(port_->join_groups());
+    }
+}
+
+void DeviceKeeper::tell_refusals(std::vector<std::string> refusals) {
+    const std::lock_guard lock(mutex_);
+    for (const std::string& line : refusals) {
+        if (std::ranges::count(refusals_, line) == 0 && news_.size() < kNewsKept) {
+            news_.push_back("it " + line);
+        }
+    }
+    refusals_ = std::move(refusals);
+}
+
 LinkStatus DeviceKeeper::status() const {
     const std::lock_guard lock(mutex_);
     return published_;

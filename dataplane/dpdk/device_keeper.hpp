@@ -4,10 +4,12 @@
 #include <cstdint>
 #include <mutex>
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
 #include "dataplane/dpdk/driver_port.hpp"
+#include "protocol/wire/group.hpp"
 
 namespace bowline::dataplane::dpdk {
 
@@ -24,6 +26,8 @@ public:
     /// The rules are installed again on every new port.
     std::size_t sort_by_sender(std::uint16_t udp_port, std::vector<FlowRule> rules);
     Result<void> take_from_kernel(const std::vector<UdpEndpoint>& endpoints);
+    /// Follows want_groups().
+    void join_groups();
     Result<void> set_tap(FrameTap* tap) { return port_->set_tap(tap); }
     [[nodiscard]] const DriverPort& port() const { return *port_; }
 
@@ -31,6 +35,8 @@ public:
     [[nodiscard]] LinkStatus status() const;
     [[nodiscard]] DeviceStats stats() const;
     [[nodiscard]] std::vector<std::string> take_news();
+    /// True if join_groups() is to be called. False: a call is still outstanding, which will see these.
+    [[nodiscard]] bool want_groups(std::span<const protocol::wire::Group> groups);
 
 private:
     void look_at_card();
@@ -40,6 +46,7 @@ private:
     void reopen_port();
     void resume();
     void publish();
+    void tell_refusals(std::vector<std::string> refusals);
 
     std::optional<DriverPort> port_;
     LinkStatus link_;
@@ -47,10 +54,12 @@ private:
     std::chrono::steady_clock::time_point retry_at_;
     std::uint16_t udp_port_ = 0;
     std::vector<FlowRule> rules_;
+    std::vector<std::string> refusals_;  ///< at the last change of groups
 
     mutable std::mutex mutex_;  ///< guards the rest
     LinkStatus published_;
     std::vector<std::string> news_;
+    std::optional<std::vector<protocol::wire::Group>> wanted_groups_;
     DeviceStats earlier_;                     ///< of the ports that have been closed
     std::optional<std::uint16_t> open_port_;  ///< whose counters may be read
 };

@@ -30,6 +30,7 @@ public:
     [[nodiscard]] std::unique_ptr<PortThread> enter_thread() override;
     Result<void> set_tap(FrameTap* tap) override { return device_->set_tap(tap); }
     std::size_t steer(std::uint16_t udp_port, std::span<const Steering> rules) override;
+    void set_groups(std::span<const protocol::wire::Group> groups) override { device_->set_groups(groups); }
     [[nodiscard]] std::optional<CardTime> card_time() const override;
 
 private:

@@ -174,7 +174,7 @@ Result<void> DriverPort::try_open() {
         }
     }
     if (done) {
-        join_multicast_groups();  // after attach(), which would take the socket for the driver's
+        open_filters();  // after attach(), which would take the socket for the driver's
     } else {
         // After such a failure the driver writes to the UMEM record that it has just freed, and DPDK relies on free
         // memory being zero. This takes the record's place, and is cleared when it is freed.
@@ -242,20 +242,31 @@ Result<void> DriverPort::set_tap(FrameTap* tap) {
                : failed(std::string("cannot capture on its queues: ") + rte_strerror(rte_errno));
 }
 
-void DriverPort::join_multicast_groups() {
+/// Of a port that has just been started.
+void DriverPort::open_filters() {
+    filters_.emplace(port_id);
+    for (const std::string& missing : join_groups()) {
+        info.warnings.push_back("device '" + spec.text + "' " + missing);
+    }
+}
+
+std::vector<std::string> DriverPort::join_groups() {
     if (isolation_) {
-        return;  // the filters are the kernel's
+        return isolation_->join(options);  // the filters are the kernel's
     }
-    const std::string device = "device '" + spec.text + "' ";
     if (spec.on_pci() || spec.kind == DeviceKind::vdev || spec.kind == DeviceKind::tap) {
-        for (const std::string& missing : open_receive_filters(port_id, options)) {
-            info.warnings.push_back(device + missing);
-        }
-    } else if (spec.on_interface() && (options.promiscuous || options.all_multicast || !options.multicast.empty()) &&
-               !multicast_socket_.emplace(spec.target).join(options)) {
-        info.warnings.push_back(device + "cannot join multicast groups (" + std::strerror(errno) +
-                                "): if IPv6 peers do not find this node, give them its 'mac'");
+        return filters_->open(options);
     }
+    const bool is_asked = options.promiscuous || options.all_multicast || !multicast_macs(options).empty();
+    if (spec.on_interface() && is_asked && !multicast_socket_) {
+        multicast_socket_.emplace(spec.target);
+    }
+    if (!multicast_socket_ || multicast_socket_->join(options)) {
+        return {};
+    }
+    return {std::string("cannot join multicast groups (") + std::strerror(errno) + "): " +
+            (options.groups.empty() ? "if IPv6 peers do not find this node, give them its 'mac'"
+                                    : "their topics come by unicast")};
 }
 
 Result<void> DriverPort::check() {
@@ -462,7 +473,7 @@ Result<void> DriverPort::start() {
     // DPDK would set the interface's address anew and end its promiscuous mode, which takes CAP_NET_ADMIN.
     std::optional<os::InterfaceUntouched> untouched;
     if (spec.kind == DeviceKind::af_packet) {
-        untouched.emplace();  // join_multicast_groups() asks for promiscuous mode
+        untouched.emplace();  // open_filters() asks for promiscuous mode
     }
     if (const int result = rte_eth_dev_start(port_id); result != 0) {
         return failed_with_log("failed to start", result);

@@ -10,6 +10,7 @@
 #include "dataplane/dpdk/cards/card_events.hpp"
 #include "dataplane/dpdk/cards/card_traits.hpp"
 #include "dataplane/dpdk/cards/flow_isolation.hpp"
+#include "dataplane/dpdk/cards/receive_filters.hpp"
 #include "dataplane/dpdk/cards/rx_timestamps.hpp"
 #include "dataplane/dpdk/device.hpp"
 #include "dataplane/dpdk/eal/eal.hpp"
@@ -46,6 +47,9 @@ struct DriverPort {
     void tend();
     /// See Device::take_from_kernel().
     Result<void> take_from_kernel(const std::vector<UdpEndpoint>& endpoints);
+    /// Has an open port receive the multicast groups of `options`. Returns what it will not receive all the same, as
+    /// the rest of a sentence about the device.
+    [[nodiscard]] std::vector<std::string> join_groups();
     /// See Device::set_tap().
     Result<void> set_tap(FrameTap* tap);
 
@@ -81,7 +85,7 @@ private:
     Result<void> identify();
     Result<void> start();
     void hook_tap();
-    void join_multicast_groups();
+    void open_filters();
 
     Result<void> prepare_card(const rte_eth_dev_info& dev);
     Result<void> isolate_from(const std::string& name);
@@ -96,6 +100,7 @@ private:
     bool offloads_tx_checksums_ = false;
     std::optional<WorkerThread> timer_thread_;
     std::optional<FlowIsolation> isolation_;
+    std::optional<ReceiveFilters> filters_;
     std::optional<EndpointRules> own_queues_;  ///< without isolation
     std::optional<QueueHooks> hooks_;
     FrameTap* tap_ = nullptr;

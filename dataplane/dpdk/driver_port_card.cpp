@@ -179,7 +179,7 @@ bool DriverPort::reset() {
     if (!configure() || !start() || !identify()) {
         return false;
     }
-    join_multicast_groups();
+    open_filters();
     return true;
 }
 

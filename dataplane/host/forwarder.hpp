@@ -1,10 +1,14 @@
 #pragma once
 
 #include <array>
+#include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <span>
+#include <vector>
 
 #include "dataplane/host/courier.hpp"
+#include "dataplane/host/listeners.hpp"
 #include "dataplane/host/routes.hpp"
 #include "dataplane/spsc_ring.hpp"
 
@@ -30,6 +34,10 @@ public:
     /// The control thread: before the link is attached, and after it has been released.
     void add_route(const Routes::Route& route) { post({route, true}); }
     void remove_routes(std::uint32_t link) { post({{.ip = {}, .link = link}, false}); }
+    /// The control thread; see Listeners::take_changed().
+    [[nodiscard]] std::optional<std::vector<Listeners::Listener>> take_listeners() {
+        return routes_.listeners().take_changed();
+    }
 
     /// True if a frame has moved.
     bool turn() {
@@ -38,6 +46,7 @@ public:
         for (P& queue : queues_) {
             moved = from_network(queue) || moved;
         }
+        routes_.listeners().publish();
         return moved;
     }
     /// Frames wait for room, which nobody signals.
@@ -66,13 +75,30 @@ private:
         }
     }
 
+    std::span<Packet*> from_members() {
+        std::uint32_t held_back = 0;  // a bit for each place in the burst
+        std::uint32_t accepted = 0;
+        const auto may_send = [&](const Link& link, const std::byte* frame, std::uint32_t length) {
+            apply_changes();  // the link may have been attached within this turn
+            if (!routes_.may_send(link.id, {frame, length})) {
+                return false;
+            }
+            held_back |= (routes_.listeners().on_sent(link.id, {frame, length}) ? 0U : 1U) << accepted++;
+            return true;
+        };
+        std::size_t count = courier_.receive(burst_.data(), kBurst, may_send);
+        if (held_back != 0) [[unlikely]] {
+            count = 0;
+            for (std::uint32_t i = 0; i < accepted; ++i) {
+                (held_back >> i & 1U) != 0 ? port_.free(burst_[i]) : void(burst_[count++] = burst_[i]);
+            }
+        }
+        return {burst_.data(), count};
+    }
+
     bool to_network() {
         if (outgoing_.empty()) {
-            const auto may_send = [this](const Link& link, const std::byte* frame, std::uint32_t length) {
-                apply_changes();  // the link may have been attached within this turn
-                return routes_.may_send(link.id, {frame, length});
-            };
-            outgoing_ = {burst_.data(), courier_.receive(burst_.data(), kBurst, may_send)};
+            outgoing_ = from_members();
             if (outgoing_.empty()) {
                 return false;
             }

@@ -3,6 +3,7 @@ host_lib = static_library('bowline-host',
   files(
     'greeting.cpp',
     'group_folder.cpp',
+    'listeners.cpp',
     'mesh.cpp',
     'mesh_topics.cpp',
     'ring_copier.cpp',

@@ -12,7 +12,7 @@ namespace wire = protocol::wire;
 
 /// Who a frame is from and for. Checking the rest is the receiver's business.
 struct Parties {
-    enum class Kind : std::uint8_t { udp, icmp, arp };
+    enum class Kind : std::uint8_t { udp, icmp, arp };  ///< IGMP counts as ICMP, as MLD is
     Kind kind;
     wire::IpAddress from;
     wire::IpAddress to;
@@ -45,7 +45,7 @@ std::optional<Parties> parties_of(std::span<const std::byte> frame) {
     }
     // MLD comes behind a hop-by-hop header.
     const bool is_icmp = is_v6 ? (next == 0 ? wire::load_u8(ip + next_at) : next) == wire::kIpProtocolIcmpv6
-                               : next == wire::kIpProtocolIcmp;
+                               : next == wire::kIpProtocolIcmp || next == wire::kIpProtocolIgmp;
     return is_icmp ? std::optional(Parties{Parties::Kind::icmp, from, to}) : std::nullopt;
 }
 
@@ -66,6 +66,7 @@ void Routes::add(const Route& route) {
 
 void Routes::remove(std::uint32_t link) {
     std::erase_if(routes_, [link](const Route& route) { return route.link == link; });
+    listeners_.remove(link);
 }
 
 std::span<const std::uint32_t> Routes::receivers(std::span<const std::byte> frame) {
@@ -73,6 +74,15 @@ std::span<const std::uint32_t> Routes::receivers(std::span<const std::byte> fram
     const std::optional<Parties> parties = parties_of(frame);
     if (!parties) {
         return {};
+    }
+    if (parties->kind == Parties::Kind::udp && parties->to.is_multicast()) {
+        const bool is_tagged = wire::ip_offset(frame.data()) != wire::kEthernetBytes;
+        const auto vlan =
+            static_cast<std::uint16_t>(is_tagged ? wire::load_be16(&frame[wire::kEthernetBytes]) & 0x0FFFU : 0U);
+        for (const Listeners::Listener& listener : listeners_.of(parties->to, vlan == 0 ? wire::kNoVlan : vlan)) {
+            receivers_.push_back(listener.link);
+        }
+        return receivers_;
     }
     const auto add_receivers = [&](std::span<const Route> candidates) {
         for (const Route& route : candidates) {

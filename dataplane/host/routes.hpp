@@ -5,6 +5,7 @@
 #include <span>
 #include <vector>
 
+#include "dataplane/host/listeners.hpp"
 #include "protocol/wire/address.hpp"
 
 namespace bowline::dataplane::host {
@@ -20,7 +21,8 @@ public:
         std::uint32_t link = 0;
     };
 
-    explicit Routes(std::size_t capacity) {
+    /// `capacity` is for the routes, and a multiple of it for the groups that their links listen to.
+    explicit Routes(std::size_t capacity) : listeners_(kGroupsPerRoute * capacity) {
         routes_.reserve(capacity);
         receivers_.reserve(capacity);
     }
@@ -31,14 +33,19 @@ public:
 
     /// The links for a frame from the network; valid until the next call.
     [[nodiscard]] std::span<const std::uint32_t> receivers(std::span<const std::byte> frame);
-    /// True for UDP, ICMP and neighbour discovery in the link's own name.
+    /// True for UDP, ICMP, IGMP and neighbour discovery in the link's own name.
     [[nodiscard]] bool may_send(std::uint32_t link, std::span<const std::byte> frame) const;
+    /// They decide who gets the datagrams of a multicast group.
+    [[nodiscard]] Listeners& listeners() { return listeners_; }
 
 private:
+    static constexpr std::size_t kGroupsPerRoute = 8;
+
     [[nodiscard]] std::span<const Route> holders(const protocol::wire::IpAddress& ip) const;
 
     std::vector<Route> routes_;  ///< by address
     std::vector<std::uint32_t> receivers_;
+    Listeners listeners_;
 };
 
 }  // namespace bowline::dataplane::host

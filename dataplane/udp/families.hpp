@@ -4,6 +4,7 @@
 #include <span>
 
 #include "dataplane/udp/address_set.hpp"
+#include "dataplane/udp/group_routes.hpp"
 #include "dataplane/udp/hotline.hpp"
 #include "dataplane/udp/socket.hpp"
 #include "protocol/wire/address.hpp"
@@ -15,13 +16,16 @@ struct Families {
     struct Family {
         const Socket* socket = nullptr;  ///< none if the node has no such address
         Hotline hotline;
+        const Socket* groups = nullptr;  ///< where it hears multicast, if it does
     };
 
-    /// The sockets outlive this object.
-    explicit Families(std::span<const Socket> sockets) {
+    /// The sockets and the routes, which may be nullptr, outlive this object.
+    Families(std::span<const Socket> sockets, const GroupRoutes* routes) : group_routes(routes) {
         for (const Socket& socket : sockets) {
             if (socket.is_spare) {
                 of(socket.address).hotline = Hotline(socket);
+            } else if (socket.is_for_groups) {
+                of(socket.address).groups = &socket;
             } else {
                 of(socket.address).socket = &socket;
             }
@@ -31,6 +35,7 @@ struct Families {
 
     std::array<Family, 2> both;
     AddressSet heard;  ///< where datagrams have come from
+    const GroupRoutes* group_routes;
 };
 
 }  // namespace bowline::dataplane::udp

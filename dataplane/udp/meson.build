@@ -1,7 +1,9 @@
 # The transport of kernel sockets. It needs no DPDK, so the sanitizers run it too.
 udp_lib = static_library('bowline-udp',
   files(
+    'group_routes.cpp',
     'hotline.cpp',
+    'memberships.cpp',
     'queue.cpp',
     'receiver.cpp',
     'send_news.cpp',

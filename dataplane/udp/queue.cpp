@@ -1,8 +1,23 @@
 #include "dataplane/udp/queue.hpp"
 
 #include <cstddef>
+#include <string>
+
+#include <sys/mman.h>
+
+#include "os/memory_limit.hpp"
 
 namespace bowline::dataplane::udp {
+
+Result<std::unique_ptr<Queue>> Queue::make(std::vector<Socket> sockets, const GroupRoutes* routes) {
+    LargeBuffer sidings(Receiver::kReadsMax * Receiver::kSidingBytes);
+    if (sidings.bytes().empty()) {
+        return Error{Error::Kind::system,
+                     std::string("cannot reserve address space for received packets: ") + os::kRaiseMemoryLimit};
+    }
+    madvise(sidings.bytes().data(), sidings.bytes().size(), MADV_NOHUGEPAGE);
+    return std::make_unique<Queue>(std::move(sockets), routes, std::move(sidings));
+}
 
 std::uint16_t Queue::rx_burst(PoolCache& pool, Packet** packets, std::uint16_t count) {
     const std::size_t received = receiver_.receive(pool, {packets, count});

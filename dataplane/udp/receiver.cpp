@@ -56,6 +56,9 @@ Receiver::Receiver(Families& families, LargeBuffer sidings) : sidings_(std::move
         if (family.socket != nullptr) {
             add_inlet(*family.socket, family.hotline, family.socket->address);
         }
+        if (family.groups != nullptr) {
+            add_inlet(*family.groups, family.hotline, family.groups->address);
+        }
     }
     for (std::size_t i = 0; i < kReadsMax; ++i) {
         messages_[i].msg_hdr.msg_name = &reads_[i].source;
@@ -154,6 +157,9 @@ void Receiver::tend_hotline(Inlet& inlet, std::size_t got) {
     Hotline& hotline = *inlet.hotline;
     bool has_switched = false;
     inlet.heard_at = got != 0 ? now_ : inlet.heard_at;
+    if (inlet.socket->is_for_groups) {
+        return;
+    }
     if (inlet.is_hotline()) {
         has_switched = got != 0 && hotline.on_datagrams(now_, got);
         if (was_empty_) {

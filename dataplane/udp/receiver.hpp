@@ -88,7 +88,7 @@ private:
     void make_frame(const MadeUpHeaders& headers, Packet* packet, std::size_t bytes);
     [[nodiscard]] std::byte* siding(std::size_t index) const { return &sidings_.bytes()[index * kSidingBytes]; }
 
-    std::array<Inlet, 4> inlets_;  ///< the main sockets, then the hotlines that have been used
+    std::array<Inlet, 6> inlets_;  ///< the main sockets and those for groups, then the hotlines that have been used
     std::size_t inlet_count_ = 0;
     std::size_t latest_ = 0;           ///< the inlet that has delivered last
     std::size_t latest_in_a_row_ = 0;  ///< and how often

@@ -28,6 +28,18 @@ void add_control(msghdr& message, int level, int type, const T& value) {
     message.msg_controllen += CMSG_SPACE(sizeof value);
 }
 
+/// The kernel chooses an unspecified source, and the interface 0.
+void add_origin(msghdr& message, wire::IpAddress source, int interface) {
+    if (source.is_v6()) {
+        in6_pktinfo from{};
+        source.store(bytes_of(from.ipi6_addr));
+        from.ipi6_ifindex = static_cast<unsigned>(interface);
+        add_control(message, SOL_IPV6, IPV6_PKTINFO, from);
+    } else {
+        add_control(message, SOL_IP, IP_PKTINFO, in_pktinfo{interface, {htonl(source.v4().value)}, {}});
+    }
+}
+
 bool is_full(int error) { return error == EAGAIN || error == EINTR; }
 
 /// What kernels answer for a route through IPsec or a device without checksum offload.
@@ -39,7 +51,7 @@ bool may_be_about_trains(int error) {
 
 /// All datagrams of a way take the same socket, since a card may give each socket another of its queues.
 const Socket* Sender::socket_for(const wire::ParsedFrame& frame) const {
-    const auto& [socket, hotline] = families_.of(frame.dst_ip);
+    const auto& [socket, hotline, groups] = families_.of(frame.dst_ip);
     const Way& way = hotline.way();
     const bool is_its_way = hotline.is_up() && frame.dst_ip == way.peer && frame.dst_port == way.peer_port &&
                             (frame.src_ip == way.own || socket->address == way.own);
@@ -102,6 +114,7 @@ std::span<Sender::Train> Sender::gather(std::span<Packet* const> packets) {
             train.source = frame.src_ip;
             train.destination = frame.dst_ip;
             train.port = frame.dst_port;
+            train.hop_limit = wire::load_u8(frame.ip.data() + (frame.dst_ip.is_v6() ? 7 : 8));
             train.datagrams = {&datagrams_[i], 0};
             train.bytes = 0;
         }
@@ -127,7 +140,8 @@ bool Sender::may_send(const Socket* socket, const wire::ParsedFrame& frame, cons
         }
         return false;
     }
-    return wire::peek_slot({bytes.data, bytes.length}) != wire::kNoSlot || may_knock(*socket, frame.dst_ip);
+    return wire::peek_slot({bytes.data, bytes.length}) != wire::kNoSlot || frame.dst_ip.is_multicast() ||
+           may_knock(*socket, frame.dst_ip);
 }
 
 /// A datagram for a machine that is off waits for ARP, and counts against the socket's buffer for seconds. The kernel
@@ -154,14 +168,13 @@ void Sender::address(Train& train, msghdr& message) const {
     message.msg_iovlen = train.datagrams.size();
     message.msg_control = train.control.data();
     message.msg_controllen = 0;
-    if (!is_connected && !train.source.is_unspecified() && socket_->address.is_unspecified()) {
-        if (train.source.is_v6()) {
-            in6_pktinfo from{};
-            train.source.store(bytes_of(from.ipi6_addr));
-            add_control(message, SOL_IPV6, IPV6_PKTINFO, from);
-        } else {
-            add_control(message, SOL_IP, IP_PKTINFO, in_pktinfo{0, {htonl(train.source.v4().value)}, {}});
-        }
+    if (train.destination.is_multicast()) [[unlikely]] {
+        const GroupRoutes* const routes = families_.group_routes;
+        add_origin(message, train.source, routes != nullptr ? routes->interface_of(train.destination) : 0);
+        const bool is_v6 = train.destination.is_v6();
+        add_control(message, is_v6 ? SOL_IPV6 : SOL_IP, is_v6 ? IPV6_HOPLIMIT : IP_TTL, int{train.hop_limit});
+    } else if (!is_connected && !train.source.is_unspecified() && socket_->address.is_unspecified()) {
+        add_origin(message, train.source, 0);
     }
     if (train.datagrams.size() > 1) {
         add_control(message, SOL_UDP, UDP_SEGMENT, static_cast<std::uint16_t>(train.datagrams.front().iov_len));

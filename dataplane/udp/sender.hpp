@@ -56,10 +56,11 @@ private:
         protocol::wire::IpAddress source;
         protocol::wire::IpAddress destination;
         std::uint16_t port;
+        std::uint8_t hop_limit;  ///< heeded for a multicast group
         std::span<iovec> datagrams;
         std::size_t bytes;
         SocketAddress to;
-        alignas(cmsghdr) std::array<std::byte, CMSG_SPACE(sizeof(in6_pktinfo)) + CMSG_SPACE(sizeof(int))> control;
+        alignas(cmsghdr) std::array<std::byte, CMSG_SPACE(sizeof(in6_pktinfo)) + 2 * CMSG_SPACE(sizeof(int))> control;
     };
 
     std::span<Train> gather(std::span<Packet* const> packets);

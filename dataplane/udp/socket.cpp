@@ -169,6 +169,24 @@ Result<std::vector<std::vector<Socket>>> open_sockets(const SocketOptions& optio
     }
 }
 
+Result<Socket> open_group_socket(IpAddress any, const SocketOptions& options) {
+    Socket socket;
+    socket.address = any;
+    socket.port = options.port;
+    socket.is_for_groups = true;
+    const SocketAddress own = SocketAddress::of(any, options.port);
+    if (create(socket, options) && set_option(socket.fd, SOL_SOCKET, SO_REUSEADDR, 1) &&
+        bind(socket.fd.get(), &own.any, own.size()) == 0) {
+        return socket;
+    }
+    const int error = errno;
+    return Error{
+        Error::Kind::system,
+        "cannot open UDP port " + std::to_string(options.port) + " for multicast groups (" +
+            std::generic_category().message(error) + "), so topics come by unicast" +
+            (error == EADDRINUSE ? "; ss -ulpn shows who has it: give all nodes another `multicast_port`" : "")};
+}
+
 std::optional<bool> machine_has(IpAddress address) {
     const os::Descriptor probe = new_socket(address);
     if (!probe) {

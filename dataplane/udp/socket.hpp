@@ -25,7 +25,8 @@ struct Socket {
     Offloads offloads;             ///< those that were wanted and granted
     std::uint32_t rmem_bytes = 0;  ///< as granted, in the terms of socket_buffer.hpp
     std::uint32_t wmem_bytes = 0;
-    bool is_spare = false;  ///< not bound, but it may share the port: for a Hotline
+    bool is_spare = false;       ///< not bound, but it may share the port: for a Hotline
+    bool is_for_groups = false;  ///< only receives: see Memberships
 };
 
 struct SocketOptions {
@@ -40,6 +41,10 @@ struct SocketOptions {
 /// not exist yet. `::` beside another address is left out if the kernel has no IPv6. An only queue also gets a spare
 /// for each, after them, if the kernel allows.
 [[nodiscard]] Result<std::vector<std::vector<Socket>>> open_sockets(const SocketOptions& options);
+
+/// A socket for what multicast groups of the family of `any`, a wildcard, get at `options.port`. Every process of the
+/// machine may have one, and gets its own copies.
+[[nodiscard]] Result<Socket> open_group_socket(protocol::wire::IpAddress any, const SocketOptions& options);
 
 /// Whether an interface has this address, ready for use. Nullopt if the kernel cannot be asked.
 [[nodiscard]] std::optional<bool> machine_has(protocol::wire::IpAddress address);

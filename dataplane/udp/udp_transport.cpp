@@ -4,19 +4,17 @@
 #include <array>
 #include <cstddef>
 #include <optional>
+#include <set>
 #include <string_view>
 #include <utility>
 
 #include <linux/sock_diag.h>
 #include <sys/epoll.h>
-#include <sys/mman.h>
 #include <sys/socket.h>
 
-#include "dataplane/large_buffer.hpp"
 #include "dataplane/udp/socket.hpp"
 #include "dataplane/udp/socket_buffer.hpp"
 #include "dataplane/udp/udp_port.hpp"
-#include "os/memory_limit.hpp"
 #include "protocol/check.hpp"
 #include "protocol/wire/kernel_mac.hpp"
 
@@ -28,6 +26,7 @@ constexpr std::uint64_t kWindowsInBuffer = 8;
 /// Even with small windows, the send buffer must hold more than the kernel lets wait for one silent neighbour.
 constexpr std::uint64_t kBufferBytesMin = 1U << 20U;
 constexpr std::chrono::milliseconds kAddressesStaleAfter{100};
+constexpr std::chrono::seconds kGroupRoutesStaleAfter{1};
 
 class SocketAlarm final : public DeviceAlarm {
 public:
@@ -75,16 +74,20 @@ std::uint32_t drops_of(const Socket& socket) {
 
 }  // namespace
 
+SocketOptions socket_options(const DeviceSpec& spec, const Options& options) {
+    return {
+        .addresses = options.addresses,
+        .port = options.port,
+        .queues = options.queues,
+        .buffer_bytes = std::max(rmem_bytes_for(kWindowsInBuffer * options.window_pkts, options.mtu), kBufferBytesMin),
+        .offloads = {.gso = is_wanted(spec, "gso"), .gro = is_wanted(spec, "gro")}};
+}
+
 Result<std::unique_ptr<UdpTransport>> UdpTransport::open(const DeviceSpec& spec, const Options& options) {
     const std::vector<protocol::wire::IpAddress>& addresses = options.addresses;
     BOWLINE_CHECK(addresses.size() == 1 || (addresses.size() == 2 && addresses[0].is_v6() != addresses[1].is_v6()));
     BOWLINE_CHECK(options.queues != 0 && options.mtu <= 0xFFFF);
-    auto sockets = open_sockets(
-        {.addresses = addresses,
-         .port = options.port,
-         .queues = options.queues,
-         .buffer_bytes = std::max(rmem_bytes_for(kWindowsInBuffer * options.window_pkts, options.mtu), kBufferBytesMin),
-         .offloads = {.gso = is_wanted(spec, "gso"), .gro = is_wanted(spec, "gro")}});
+    auto sockets = open_sockets(socket_options(spec, options));
     if (!sockets) {
         return sockets.error();
     }
@@ -93,24 +96,69 @@ Result<std::unique_ptr<UdpTransport>> UdpTransport::open(const DeviceSpec& spec,
     if (!pool) {
         return pool.error();
     }
-    std::unique_ptr<UdpTransport> transport(new UdpTransport);
+    std::unique_ptr<UdpTransport> transport(new UdpTransport(options));
     transport->pool_ = std::move(*pool);
+    if (options.group_port != 0) {
+        transport->add_group_sockets(sockets->front(), socket_options(spec, options), options.group_port);
+    }
     for (std::vector<Socket>& of_queue : *sockets) {
-        LargeBuffer sidings(Receiver::kReadsMax * Receiver::kSidingBytes);
-        if (sidings.bytes().empty()) {
-            return Error{Error::Kind::system,
-                         std::string("cannot reserve address space for received packets: ") + os::kRaiseMemoryLimit};
+        Result<std::unique_ptr<Queue>> queue = Queue::make(std::move(of_queue), &transport->group_routes_);
+        if (!queue) {
+            return queue.error();
         }
-        madvise(sidings.bytes().data(), sidings.bytes().size(), MADV_NOHUGEPAGE);
-        transport->queues_.push_back(std::make_unique<Queue>(std::move(of_queue), std::move(sidings)));
+        transport->queues_.push_back(*std::move(queue));
     }
     for (const Socket& socket : transport->queues_.front()->sockets()) {
-        if (!socket.is_spare) {
+        if (socket.is_for_groups) {
+            transport->memberships_.emplace_back(socket);
+        } else if (!socket.is_spare) {
             transport->known_.addresses.push_back({.address = socket.address});
         }
     }
     transport->describe(spec, options);
     return transport;
+}
+
+void UdpTransport::add_group_sockets(std::vector<Socket>& sockets, SocketOptions options, std::uint16_t port) {
+    options.port = port;
+    std::set<protocol::wire::IpAddress> wildcards;
+    for (const GroupRange& range : group_routes_.ranges()) {
+        wildcards.insert(range.first.unspecified());
+    }
+    for (const protocol::wire::IpAddress any : wildcards) {
+        Result<Socket> socket = open_group_socket(any, options);
+        socket ? sockets.push_back(*std::move(socket)) : info_.warnings.push_back(socket.error().message);
+    }
+}
+
+void UdpTransport::set_groups(std::span<const protocol::wire::Group> groups) {
+    const std::lock_guard lock(mutex_);
+    groups_.assign(groups.begin(), groups.end());
+    join_groups(groups_);
+}
+
+void UdpTransport::join_groups(std::span<const protocol::wire::Group> groups) {
+    std::set<Membership> wanted;
+    for (const protocol::wire::Group& group : groups) {
+        wanted.insert({group.ip, group_routes_.interface_of(group.ip)});
+    }
+    for (Memberships& memberships : memberships_) {
+        if (std::optional<std::string> line = memberships.set(wanted)) {
+            group_news_.push_back(*std::move(line));
+        }
+    }
+}
+
+void UdpTransport::follow_group_routes() {
+    const auto now = std::chrono::steady_clock::now();
+    if (std::exchange(group_epoch_, known_.epoch) != known_.epoch) {
+        join_groups({});  // the address may be back on a new interface that has the old one's index
+    } else if (now - group_routes_at_ < kGroupRoutesStaleAfter) {
+        return;
+    }
+    group_routes_at_ = now;
+    group_routes_.refresh();
+    join_groups(groups_);
 }
 
 void UdpTransport::describe(const DeviceSpec& spec, const Options& options) {
@@ -167,7 +215,8 @@ LinkStatus UdpTransport::link() const {
 std::vector<std::string> UdpTransport::take_news() {
     const std::lock_guard lock(mutex_);
     look_for_addresses();
-    std::vector<std::string> news;
+    follow_group_routes();
+    std::vector<std::string> news = std::exchange(group_news_, {});
     for (OwnAddress& own : known_.addresses) {
         if (std::exchange(own.told_is_there, own.is_there) != own.is_there) {
             news.push_back(own.is_there ? "this machine has the address " + own.address.to_string() + " now"

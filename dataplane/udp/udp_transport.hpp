@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <memory>
 #include <mutex>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -13,9 +14,13 @@
 #include "dataplane/frame_tap.hpp"
 #include "dataplane/pool/packet_pool.hpp"
 #include "dataplane/transport.hpp"
+#include "dataplane/udp/group_routes.hpp"
+#include "dataplane/udp/memberships.hpp"
 #include "dataplane/udp/queue.hpp"
 #include "dataplane/udp/send_news.hpp"
+#include "dataplane/udp/socket.hpp"
 #include "protocol/wire/address.hpp"
+#include "protocol/wire/group.hpp"
 
 namespace bowline::dataplane::udp {
 
@@ -25,8 +30,13 @@ struct Options {
     std::uint32_t mtu = 1500;
     std::uint16_t queues = 1;
     std::uint32_t pool_packets = 0;
-    std::uint32_t window_pkts = 0;  ///< of one peer; the sockets' buffers are sized for it
+    std::uint32_t window_pkts = 0;              ///< of one peer; the sockets' buffers are sized for it
+    std::vector<GroupRange> group_ranges = {};  ///< the multicast groups that it may send to, or join
+    std::uint16_t group_port = 0;               ///< at which it hears those that it joins; 0: it joins none
 };
+
+/// What the sockets of a transport are opened with.
+[[nodiscard]] SocketOptions socket_options(const DeviceSpec& spec, const Options& options);
 
 /// Device `udp`: kernel sockets, which need no privilege. The kernel routes and resolves, so a frame's Ethernet, IP and
 /// UDP headers only carry addresses between the worker and its UdpPort.
@@ -47,6 +57,9 @@ public:
     [[nodiscard]] std::unique_ptr<AnyPort> make_port(std::uint16_t queue) override;
     [[nodiscard]] std::unique_ptr<DeviceAlarm> make_alarm(int epoll) override;
     Result<void> set_tap(FrameTap* tap) override;
+    /// Their packets arrive on the first queue, if they come to `group_port`. take_news() keeps them joined.
+    void set_groups(std::span<const protocol::wire::Group> groups) override;
+    [[nodiscard]] const GroupRoutes& group_routes() const { return group_routes_; }
 
 private:
     struct OwnAddress {
@@ -62,17 +75,27 @@ private:
         std::uint64_t drops = 0;
     };
 
-    UdpTransport() = default;
+    explicit UdpTransport(const Options& options) : group_routes_(options.group_ranges, options.addresses) {}
+    void add_group_sockets(std::vector<Socket>& sockets, SocketOptions options, std::uint16_t port);
     void describe(const DeviceSpec& spec, const Options& options);
     /// Needs `mutex_`.
     void look_for_addresses() const;
+    /// Likewise, as the next.
+    void follow_group_routes();
+    void join_groups(std::span<const protocol::wire::Group> groups);
 
     TransportInfo info_;
     std::unique_ptr<PacketPool> pool_;
+    GroupRoutes group_routes_;
     std::vector<std::unique_ptr<Queue>> queues_;
     SendNews send_news_;
     mutable std::mutex mutex_;
     mutable Known known_;
+    std::vector<protocol::wire::Group> groups_;
+    std::vector<Memberships> memberships_;  ///< for each socket that hears groups
+    std::vector<std::string> group_news_;
+    std::chrono::steady_clock::time_point group_routes_at_;
+    std::uint64_t group_epoch_ = 1;  ///< in which the groups were joined
 };
 
 }  // namespace bowline::dataplane::udp

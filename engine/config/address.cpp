@@ -169,11 +169,14 @@ control::OwnAddress own_address(const Config& config, protocol::wire::MacAddress
 
 std::vector<std::array<std::uint8_t, 6>> multicast_groups(const Config& config) {
     namespace wire = protocol::wire;
-    const std::optional<IpAddress> ip = own_address(config).ipv6();
-    if (!ip) {
-        return {};
+    std::vector<std::array<std::uint8_t, 6>> macs;
+    if (const std::optional<IpAddress> ip = own_address(config).ipv6()) {
+        macs = {wire::multicast_mac(wire::kAllNodes).bytes, wire::multicast_mac(wire::solicited_node_group(*ip)).bytes};
     }
-    return {wire::multicast_mac(wire::kAllNodes).bytes, wire::multicast_mac(wire::solicited_node_group(*ip)).bytes};
+    if (!config.multicast.empty()) {
+        macs.push_back(wire::multicast_mac(wire::kAllSystems).bytes);
+    }
+    return macs;
 }
 
 std::string canonical_address(const std::string& text, std::uint16_t own_port) {

@@ -46,7 +46,8 @@ std::optional<PeerAddress> parse_peer_address(std::string_view text);
 /// Combines `address` and `gateway`, which must be well-formed. On `udp`, no address means the wildcard of each family.
 /// On `host` it means a made-up one.
 control::OwnAddress own_address(const Config& config, protocol::wire::MacAddress mac = {});
-/// The multicast MACs that a node's device must receive: those of neighbour discovery, if it has IPv6.
+/// The multicast MACs that a node's device always receives: those of neighbour discovery, if it has IPv6, and that of
+/// IGMP's queries, if it may join groups.
 std::vector<std::array<std::uint8_t, 6>> multicast_groups(const Config& config);
 /// The one spelling of a peer's address, so that texts can be compared: without the port if that is `own_port`. Other
 /// text is returned as it is.

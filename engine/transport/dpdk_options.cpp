@@ -40,16 +40,6 @@ dpdk::EalOptions eal_options(const Config& config, const Sizing& sizing) {
     return options;
 }
 
-dataplane::dpdk::UdpEndpoint udp_endpoint(protocol::wire::IpAddress ip, std::uint16_t port) {
-    dataplane::dpdk::UdpEndpoint endpoint{.port = port};
-    if (ip.is_v6()) {
-        ip.store(reinterpret_cast<std::byte*>(endpoint.ip6.emplace().data()));
-    } else {
-        endpoint.ip = ip.v4().value;
-    }
-    return endpoint;
-}
-
 dataplane::dpdk::DeviceOptions device_options(const Config& config, const Sizing& sizing) {
     dataplane::dpdk::DeviceOptions options;
     options.mtu = dataplane::choose_mtu(config.device, config.mtu);
@@ -64,7 +54,7 @@ dataplane::dpdk::DeviceOptions device_options(const Config& config, const Sizing
                                 : config.rx_timestamps == Config::RxTimestamps::on;
     options.multicast = multicast_groups(config);
     for (const control::Subnet& subnet : parse_subnets(config.address)) {
-        options.endpoints.push_back(udp_endpoint(subnet.ip, config.port));
+        options.endpoints.push_back(dpdk::UdpEndpoint::of(subnet.ip, config.port));
     }
     return options;
 }

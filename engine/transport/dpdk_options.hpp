@@ -4,11 +4,8 @@
 #include "dataplane/dpdk/device.hpp"
 #include "dataplane/dpdk/eal/eal.hpp"
 #include "engine/lifecycle/sizing.hpp"
-#include "protocol/wire/address.hpp"
 
 namespace bowline::engine {
-
-dataplane::dpdk::UdpEndpoint udp_endpoint(protocol::wire::IpAddress ip, std::uint16_t port);
 
 /// What an engine with this validated configuration asks of its device.
 dataplane::dpdk::DeviceOptions device_options(const Config& config, const Sizing& sizing);

@@ -1,16 +1,19 @@
 #include "engine/transport/factory.hpp"
 
+#include <string>
 #include <utility>
 
 #include "dataplane/device/device_check.hpp"
 #include "dataplane/device/device_spec.hpp"
 #include "dataplane/udp/udp_transport.hpp"
 #include "engine/config/address.hpp"
+#include "engine/config/security.hpp"
 #include "engine/transport/driver.hpp"
 #include "engine/transport/host_transport.hpp"
 #include "engine/transport/pool_workers.hpp"
 #include "os/entropy.hpp"
 #include "protocol/printable.hpp"
+#include "protocol/wire/group.hpp"
 
 namespace bowline::engine {
 
@@ -60,6 +63,14 @@ Result<OpenedTransport> open_udp(const Config& config, const dataplane::DeviceSp
     options.queues = config.workers;
     options.pool_packets = sizing.shares.pool_pkts + sizing.host_pkts;
     options.window_pkts = sizing.shares.window_pkts;
+    if (!config.multicast.empty() && security_of(config) == protocol::Security::none) {
+        options.group_port = config.multicast_port != 0 ? config.multicast_port : protocol::wire::kGroupPort;
+        for (const std::string& prefix : {config.multicast, config.multicast_b}) {
+            for (const control::Subnet& groups : parse_subnets(prefix)) {
+                options.group_ranges.push_back({groups.ip, groups.prefix_bits});
+            }
+        }
+    }
     auto udp = dataplane::udp::UdpTransport::open(spec, options);
     if (!udp) {
         return udp.error();

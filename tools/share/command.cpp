@@ -128,6 +128,10 @@ void bind(Command& command, ShareOptions& options) {
         .type_name("N")
         .range(1U, 16U)
         .capture_default_str();
+    command.add_option("--multicast-port", options.multicast_port, "the members' `multicast_port`")
+        .type_name("PORT")
+        .range(1U, 65535U)
+        .capture_default_str();
     command.add_option("--hugepages", options.hugepages, "auto, on or off, as a node's `hugepages`")
         .type_name("WHEN")
         .capture_default_str();

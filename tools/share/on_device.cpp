@@ -12,9 +12,10 @@
 #include "dataplane/dpdk/dpdk_port.hpp"
 #include "dataplane/dpdk/dpdk_transport.hpp"
 #include "dataplane/dpdk/eal/eal.hpp"
+#include "dataplane/host/listeners.hpp"
 #include "dataplane/host/routes.hpp"
 #include "dataplane/pool_shares.hpp"
-#include "engine/transport/dpdk_options.hpp"
+#include "protocol/wire/group.hpp"
 #include "tools/share/options.hpp"
 #include "tools/share/sharer.hpp"
 
@@ -29,7 +30,8 @@ class DeviceUplink {
 public:
     using Port = dpdk::DpdkPort;
 
-    explicit DeviceUplink(dpdk::DpdkTransport& transport) : transport_(transport) {
+    DeviceUplink(dpdk::DpdkTransport& transport, std::uint16_t group_port)
+        : transport_(transport), group_port_(group_port) {
         for (std::uint16_t queue = 0; queue < transport.device().info().queue_pairs; ++queue) {
             ports_.emplace_back(transport.device(), queue);
         }
@@ -43,12 +45,20 @@ public:
     [[nodiscard]] static std::uint64_t unsent() { return 0; }
 
     void add(const dataplane::host::Routes::Route& route) {
-        dpdk::UdpEndpoint endpoint = engine::udp_endpoint(route.ip, route.port);
+        dpdk::UdpEndpoint endpoint = dpdk::UdpEndpoint::of(route.ip, route.port);
         endpoint.queue = ports_.size() > 1 ? static_cast<std::uint16_t>(1 + route.link % (ports_.size() - 1)) : 0;
         endpoints_.emplace(route.link, endpoint);
         endpoints_changed_ = true;
     }
     void remove(std::uint32_t link) { endpoints_changed_ = endpoints_.erase(link) != 0 || endpoints_changed_; }
+    void listen(const std::vector<dataplane::host::Listeners::Listener>& listeners) {
+        std::vector<protocol::wire::Group> groups;
+        for (const dataplane::host::Listeners::Listener& listener : listeners) {
+            groups.push_back({listener.group, group_port_, listener.vlan});
+        }
+        groups.erase(std::unique(groups.begin(), groups.end()), groups.end());
+        transport_.set_groups(groups);
+    }
 
     std::vector<std::string> tend() {
         std::vector<std::string> warnings;
@@ -69,6 +79,7 @@ public:
 
 private:
     dpdk::DpdkTransport& transport_;
+    std::uint16_t group_port_;
     std::vector<Port> ports_;
     std::multimap<std::uint32_t, dpdk::UdpEndpoint> endpoints_;  ///< by link
     bool endpoints_changed_ = false;
@@ -107,7 +118,7 @@ Result<void> share_device(const ShareOptions& options, const dataplane::DeviceSp
     for (const std::vector<std::string>& warnings : {started->warnings, (*transport)->info().warnings}) {
         std::ranges::for_each(warnings, [&](const std::string& line) { print_share_event(options, "warning", line); });
     }
-    DeviceUplink uplink(**transport);
+    DeviceUplink uplink(**transport, static_cast<std::uint16_t>(options.multicast_port));
     return Sharer<DeviceUplink>::run(uplink, options);
 }
 

@@ -13,11 +13,13 @@
 #include <sys/epoll.h>
 
 #include "dataplane/host/greeting.hpp"
+#include "dataplane/host/listeners.hpp"
 #include "dataplane/host/routes.hpp"
 #include "dataplane/udp/udp_transport.hpp"
 #include "os/descriptor.hpp"
 #include "protocol/wire/kernel_mac.hpp"
 #include "tools/errors.hpp"
+#include "tools/share/group_sockets.hpp"
 #include "tools/share/member_sockets.hpp"
 #include "tools/share/options.hpp"
 #include "tools/share/sharer.hpp"
@@ -47,9 +49,12 @@ class SocketUplink {
 public:
     using Port = MemberSockets;
 
-    SocketUplink(const dataplane::DeviceSpec& spec, std::uint32_t mtu, dataplane::PacketPool& pool,
+    SocketUplink(const dataplane::DeviceSpec& spec, const ShareOptions& options, dataplane::PacketPool& pool,
                  os::Descriptor epoll)
-        : spec_(spec), mtu_(mtu), port_(pool, std::move(epoll)) {}
+        : spec_(spec),
+          mtu_(options.mtu),
+          port_(pool, std::move(epoll)),
+          groups_(port_, socket_options(spec, options_at({}, static_cast<std::uint16_t>(options.multicast_port)))) {}
 
     [[nodiscard]] std::span<Port> ports() { return {&port_, 1}; }
     [[nodiscard]] std::uint32_t mtu() const { return mtu_; }
@@ -82,6 +87,11 @@ public:
         }
     }
 
+    void listen(std::vector<dataplane::host::Listeners::Listener> listeners) {
+        listeners_ = std::move(listeners);
+        join_groups();
+    }
+
     std::vector<std::string> tend() {
         if (const auto now = std::chrono::steady_clock::now(); now - tended_at_ >= std::chrono::seconds(1)) {
             tended_at_ = now;
@@ -89,6 +99,7 @@ public:
                 member.socket != nullptr ? take_news(endpoint, member) : open(endpoint, member);
                 count_refused(member);
             }
+            join_groups();
         }
         return std::exchange(warnings_, {});
     }
@@ -101,14 +112,42 @@ private:
         std::uint64_t refused = 0;  ///< the socket's part of `refused_`
     };
 
+    /// Its packets come from the port's pool, not its own.
+    [[nodiscard]] dataplane::udp::Options options_at(protocol::wire::IpAddress address, std::uint16_t port) const {
+        return {.addresses = {address},
+                .port = port,
+                .mtu = mtu_,
+                .queues = 1,
+                .pool_packets = 1,
+                .window_pkts = Config().window,
+                .group_ranges = {dataplane::udp::GroupRange::all_like(address)}};
+    }
+
+    /// Each on the interface through which its member would send to it.
+    void join_groups() {
+        std::multimap<std::uint32_t, const dataplane::udp::GroupRoutes*> routes;  // by link
+        for (const auto& [endpoint, member] : members_) {
+            for (const std::uint32_t link : member.links) {
+                if (member.socket != nullptr) {
+                    routes.emplace(link, &member.socket->group_routes());
+                }
+            }
+        }
+        std::set<dataplane::udp::Membership> wanted;
+        for (const dataplane::host::Listeners::Listener& listener : listeners_) {
+            for (auto [at, end] = routes.equal_range(listener.link); at != end; ++at) {
+                if (const int interface = at->second->interface_of(listener.group); interface != 0) {
+                    wanted.insert({listener.group, interface});
+                }
+            }
+        }
+        for (std::string& line : groups_.set(wanted)) {
+            warnings_.push_back(std::move(line));
+        }
+    }
+
     void open(const Port::Endpoint& endpoint, Member& member) {
-        // Its packets come from the port's pool, not its own.
-        auto opened = dataplane::udp::UdpTransport::open(spec_, {.addresses = {endpoint.first},
-                                                                 .port = endpoint.second,
-                                                                 .mtu = mtu_,
-                                                                 .queues = 1,
-                                                                 .pool_packets = 1,
-                                                                 .window_pkts = Config().window});
+        auto opened = dataplane::udp::UdpTransport::open(spec_, options_at(endpoint.first, endpoint.second));
         const bool is_set = port_.set(endpoint, opened ? (*opened)->queue(0) : nullptr);
         if (opened && is_set) {
             member.socket = *std::move(opened);
@@ -139,6 +178,8 @@ private:
     std::uint32_t mtu_;
     std::map<Port::Endpoint, Member> members_;
     Port port_;
+    GroupSockets groups_;
+    std::vector<dataplane::host::Listeners::Listener> listeners_;
     std::vector<std::string> warnings_;
     std::chrono::steady_clock::time_point tended_at_;
     std::uint64_t refused_ = 0;  ///< datagrams that the kernel would not send
@@ -158,7 +199,7 @@ Result<void> share_sockets(const ShareOptions& options, const dataplane::DeviceS
     if (!epoll) {
         return system_error(os::explain_errno(errno));
     }
-    SocketUplink uplink(spec, options.mtu, **pool, std::move(epoll));
+    SocketUplink uplink(spec, options, **pool, std::move(epoll));
     return Sharer<SocketUplink>::run(uplink, options);
 }
 

@@ -10,6 +10,7 @@
 #include "dataplane/device/device_spec.hpp"
 #include "dataplane/host/group_name.hpp"
 #include "protocol/time.hpp"
+#include "protocol/wire/group.hpp"
 
 namespace bowline::tools {
 
@@ -22,6 +23,7 @@ struct ShareOptions {
     unsigned mtu = 1500;
     unsigned vlan = 0;
     unsigned queues = 1;
+    unsigned multicast_port = protocol::wire::kGroupPort;
     std::optional<int> cpu;
     protocol::Duration sleep_after;  ///< how long to keep polling without a frame; 0: for ever
     bool json = false;

@@ -4,6 +4,7 @@
 #include <cstring>
 #include <filesystem>
 #include <memory>
+#include <utility>
 
 #include <ifaddrs.h>
 #include <netinet/in.h>
@@ -64,9 +65,53 @@ Result<void> FlowIsolation::start(const DeviceOptions& options, QueueHooks& hook
 }
 
 Result<void> FlowIsolation::take(std::span<const UdpEndpoint> endpoints) {
-    const Result<void> taken = rules_->replace(endpoints);
-    return taken ? taken
-                 : Error{Error::Kind::system, taken.error().message + ": use its interface with af_xdp: or af_packet:"};
+    endpoints_.assign(endpoints.begin(), endpoints.end());
+    const Result<void> taken = install();
+    if (taken || std::ranges::all_of(endpoints, [this](const UdpEndpoint& one) { return rules_->has(one); })) {
+        return {};
+    }
+    return Error{Error::Kind::system, taken.error().message + ": use its interface with af_xdp: or af_packet:"};
+}
+
+std::vector<std::string> FlowIsolation::join(const DeviceOptions& options) {
+    const bool has_changed = std::exchange(groups_, options.groups) != options.groups;
+    if (has_changed && !install() && !groups_.empty()) {
+        return {
+            "refuses flow rules for more multicast groups, so their topics come by unicast: use its interface with "
+            "af_xdp: or af_packet:"};
+    }
+    if (!socket_.join(options)) {
+        return {std::string("cannot join multicast groups (") + std::strerror(errno) +
+                "): their topics come by unicast"};
+    }
+    return {};
+}
+
+Result<void> FlowIsolation::install() {
+    const std::size_t rules = endpoints_.size() + groups_.size();
+    if (groups_.empty() || rules < rules_refused_) {
+        if (Result<void> taken = install_with(true); taken || groups_.empty()) {
+            return taken;
+        }
+        rules_refused_ = rules;
+    }
+    if (install_with(false)) {
+        return {};
+    }
+    return install_with(true);  // it matches only whole addresses, so as many as fit
+}
+
+/// The endpoints come first, and so get the room that the groups' rules leave.
+Result<void> FlowIsolation::install_with(bool has_rule_for_each_group) {
+    namespace wire = protocol::wire;
+    std::vector<UdpEndpoint> all = endpoints_;
+    for (const wire::Group& group : groups_) {
+        const wire::IpAddress first =
+            group.ip.is_v6() ? wire::IpAddress::from_words({0xFF00'0000, 0, 0, 0}) : wire::Ipv4Address{0xE000'0000};
+        all.push_back(UdpEndpoint::of(has_rule_for_each_group ? group.ip : first, group.port));
+        all.back().is_any_group = !has_rule_for_each_group;
+    }
+    return rules_->replace(all);
 }
 
 void FlowIsolation::pass_copies() {

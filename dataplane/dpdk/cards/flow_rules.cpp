@@ -26,13 +26,14 @@ Result<rte_flow*> add_rule(std::uint16_t port_id, MatchedAddress which, const Ud
     rte_flow_item_ipv6 ip6_mask{};
     if (match.ip6) {
         std::memcpy(by_source ? &ip6.hdr.src_addr : &ip6.hdr.dst_addr, match.ip6->data(), match.ip6->size());
-        std::memset(by_source ? &ip6_mask.hdr.src_addr : &ip6_mask.hdr.dst_addr, UINT8_MAX, match.ip6->size());
+        std::memset(by_source ? &ip6_mask.hdr.src_addr : &ip6_mask.hdr.dst_addr, UINT8_MAX,
+                    match.is_any_group ? 1 : match.ip6->size());
     } else if (by_source) {
         ip.hdr.src_addr = rte_cpu_to_be_32(match.ip);
         ip_mask.hdr.src_addr = UINT32_MAX;
     } else {
         ip.hdr.dst_addr = rte_cpu_to_be_32(match.ip);
-        ip_mask.hdr.dst_addr = UINT32_MAX;
+        ip_mask.hdr.dst_addr = match.is_any_group ? rte_cpu_to_be_32(0xF000'0000U) : UINT32_MAX;
     }
     rte_flow_item_udp udp{};
     rte_flow_item_udp udp_mask{};
@@ -54,6 +55,16 @@ Result<rte_flow*> add_rule(std::uint16_t port_id, MatchedAddress which, const Ud
 }
 
 }  // namespace
+
+UdpEndpoint UdpEndpoint::of(protocol::wire::IpAddress address, std::uint16_t udp_port) {
+    UdpEndpoint endpoint{.port = udp_port};
+    if (address.is_v6()) {
+        address.store(reinterpret_cast<std::byte*>(endpoint.ip6.emplace().data()));
+    } else {
+        endpoint.ip = address.v4().value;
+    }
+    return endpoint;
+}
 
 std::size_t add_flow_rules(std::uint16_t port_id, std::uint16_t udp_port, std::span<const FlowRule> rules) {
     std::size_t taken = 0;
@@ -85,6 +96,10 @@ Result<rte_flow*> EndpointRules::add(const UdpEndpoint& endpoint) const {
     return add_rule(port_id_, MatchedAddress::destination, endpoint, {RTE_FLOW_ACTION_TYPE_QUEUE, &queue});
 }
 
+bool EndpointRules::has(const UdpEndpoint& endpoint) const {
+    return std::ranges::count(taken_, endpoint, &Taken::endpoint) != 0;
+}
+
 Result<void> EndpointRules::replace(std::span<const UdpEndpoint> endpoints) {
     std::erase_if(taken_, [&](const Taken& taken) {
         rte_flow_error error{};
@@ -93,7 +108,7 @@ Result<void> EndpointRules::replace(std::span<const UdpEndpoint> endpoints) {
     });
     Result<void> result;
     for (const UdpEndpoint& endpoint : endpoints) {
-        if (std::ranges::count(taken_, endpoint, &Taken::endpoint) != 0) {
+        if (has(endpoint)) {
             continue;
         }
         if (const Result<rte_flow*> rule = add(endpoint)) {

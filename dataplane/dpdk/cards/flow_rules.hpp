@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "bowline/result.hpp"
+#include "protocol/wire/address.hpp"
 
 struct rte_flow;
 
@@ -25,8 +26,10 @@ struct UdpEndpoint {
     std::uint32_t ip = 0;                                  ///< IPv4, host byte order
     std::optional<std::array<std::uint8_t, 16>> ip6 = {};  ///< replaces `ip`
     std::uint16_t port = 0;
-    std::uint16_t queue = 0;  ///< that is to receive it; 0: any
+    std::uint16_t queue = 0;    ///< that is to receive it; 0: any
+    bool is_any_group = false;  ///< the address is a multicast group, and stands for all of its family
 
+    [[nodiscard]] static UdpEndpoint of(protocol::wire::IpAddress address, std::uint16_t udp_port);
     bool operator==(const UdpEndpoint&) const = default;
 };
 
@@ -45,6 +48,7 @@ public:
 
     /// Leaves the rules that stay untouched. After an error, only the refused ones are missing.
     Result<void> replace(std::span<const UdpEndpoint> endpoints);
+    [[nodiscard]] bool has(const UdpEndpoint& endpoint) const;
 
 private:
     struct Taken {

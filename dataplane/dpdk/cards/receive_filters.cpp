@@ -1,40 +1,94 @@
 #include "dataplane/dpdk/cards/receive_filters.hpp"
 
+#include <algorithm>
 #include <bit>
+#include <cerrno>
+#include <cstddef>
+#include <utility>
 
 #include <rte_ethdev.h>
 
-namespace bowline::dataplane::dpdk {
-namespace {
+#include "protocol/wire/group.hpp"
 
-bool accept_multicast(std::uint16_t port_id, const DeviceOptions& options) {
-    std::vector<rte_ether_addr> groups;
-    for (const MacBytes& mac : options.multicast) {
-        groups.push_back(std::bit_cast<rte_ether_addr>(mac));
+namespace bowline::dataplane::dpdk {
+
+std::vector<MacBytes> multicast_macs(const DeviceOptions& options) {
+    std::vector<MacBytes> macs = options.multicast;
+    for (const protocol::wire::Group& group : options.groups) {
+        if (const MacBytes mac = protocol::wire::multicast_mac(group.ip).bytes; std::ranges::count(macs, mac) == 0) {
+            macs.push_back(mac);
+        }
     }
-    const auto count = static_cast<std::uint32_t>(groups.size());
-    if (!options.all_multicast && (count == 0 || rte_eth_dev_set_mc_addr_list(port_id, groups.data(), count) == 0)) {
-        return true;
-    }
-    return rte_eth_allmulticast_enable(port_id) == 0 || rte_eth_promiscuous_enable(port_id) == 0;
+    return macs;
 }
 
-bool accept_vlan(std::uint16_t port_id, std::uint16_t vlan) {
-    const int result = vlan != 0 ? rte_eth_dev_vlan_filter(port_id, vlan, 1) : 0;
+bool ReceiveFilters::list(std::span<const MacBytes> macs) const {
+    std::vector<rte_ether_addr> addresses;
+    for (const MacBytes& mac : macs) {
+        addresses.push_back(std::bit_cast<rte_ether_addr>(mac));
+    }
+    return rte_eth_dev_set_mc_addr_list(port_id_, addresses.data(), static_cast<std::uint32_t>(macs.size())) == 0;
+}
+
+bool ReceiveFilters::accept_multicast(const DeviceOptions& options) {
+    const std::vector<MacBytes> macs = multicast_macs(options);
+    const bool had_none = std::exchange(has_none_, macs.empty());
+    if (!options.all_multicast && had_none && has_none_) {
+        return true;  // the driver is left alone
+    }
+    if (!options.all_multicast && (list(macs) || macs.empty())) {
+        // There is room again. If the wider filter stays, the worker drops what it lets in.
+        if (width_ == Width::all_multicast) {
+            static_cast<void>(rte_eth_allmulticast_disable(port_id_));
+        } else if (width_ == Width::promiscuous && !options.promiscuous) {
+            static_cast<void>(rte_eth_promiscuous_disable(port_id_));
+        }
+        width_ = Width::list;
+        return true;
+    }
+    if (width_ == Width::list) {
+        width_ = rte_eth_allmulticast_enable(port_id_) == 0  ? Width::all_multicast
+                 : rte_eth_promiscuous_enable(port_id_) == 0 ? Width::promiscuous
+                                                             : Width::list;
+    }
+    if (width_ != Width::list) {
+        return true;
+    }
+    // A driver may have dropped the old list before it refused the new one. Those of neighbour discovery come first.
+    std::size_t fit = 0;
+    for (std::size_t refused = macs.size(); fit + 1 < refused;) {
+        const std::size_t tried = (fit + refused) / 2;
+        (list(std::span(macs).first(tried)) ? fit : refused) = tried;
+    }
+    static_cast<void>(list(std::span(macs).first(fit)));
+    return false;
+}
+
+/// A VLAN is asked for once, and stays.
+bool ReceiveFilters::accept_vlan(std::uint16_t vlan) {
+    const bool is_new = vlan != 0 && vlan != protocol::wire::kNoVlan && vlans_.insert(vlan).second;
+    const int result = is_new ? rte_eth_dev_vlan_filter(port_id_, vlan, 1) : 0;
     return result == 0 || result == -ENOSYS || result == -ENOTSUP;  // without a filter, every VLAN passes
 }
 
-}  // namespace
-
-std::vector<std::string> open_receive_filters(std::uint16_t port_id, const DeviceOptions& options) {
+std::vector<std::string> ReceiveFilters::open(const DeviceOptions& options) {
     std::vector<std::string> missing;
-    if (!accept_multicast(port_id, options)) {
+    if (!accept_multicast(options)) {
         missing.emplace_back(
-            "has no multicast filter to open: if IPv6 peers do not find this node, give them its 'mac'");
+            options.groups.empty()
+                ? "has no multicast filter to open: if IPv6 peers do not find this node, give them its 'mac'"
+                : "refuses to receive more multicast groups, so their topics come by unicast: if it is a virtual "
+                  "function, have its host trust it");
     }
-    if (!accept_vlan(port_id, options.vlan)) {
-        missing.push_back("refuses vlan = " + std::to_string(options.vlan) +
-                          ": if it is a virtual function, allow that VLAN on its host");
+    const auto accept = [&](std::uint16_t vlan, const char* key) {
+        if (!accept_vlan(vlan)) {
+            missing.push_back(std::string("refuses ") + key + " = " + std::to_string(vlan) +
+                              ": if it is a virtual function, allow that VLAN on its host");
+        }
+    };
+    accept(options.vlan, "vlan");
+    for (const protocol::wire::Group& group : options.groups) {
+        accept(group.vlan, "multicast_b_vlan");
     }
     return missing;
 }

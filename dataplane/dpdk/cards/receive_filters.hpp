@@ -1,6 +1,8 @@
 #pragma once
 
 #include <cstdint>
+#include <set>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -8,10 +10,31 @@
 
 namespace bowline::dataplane::dpdk {
 
-/// Has a started card accept the VLAN and the multicast groups of `options`. Where it refuses a filter, a wider one is
-/// tried. Returns what it will not receive all the same, as the rest of a sentence about the device.
+/// The Ethernet addresses of `options.multicast` and `options.groups`, each once.
+[[nodiscard]] std::vector<MacBytes> multicast_macs(const DeviceOptions& options);
+
+/// What a started card accepts beside its own address. Where it refuses a filter, a wider one is tried.
 ///
 /// Thread: the device's.
-std::vector<std::string> open_receive_filters(std::uint16_t port_id, const DeviceOptions& options);
+class ReceiveFilters {
+public:
+    explicit ReceiveFilters(std::uint16_t port_id) : port_id_(port_id) {}
+
+    /// Has the card accept the VLANs and the multicast groups of `options`, instead of the groups of the last call.
+    /// Returns what it will not receive all the same, as the rest of a sentence about the device.
+    std::vector<std::string> open(const DeviceOptions& options);
+
+private:
+    enum class Width : std::uint8_t { list, all_multicast, promiscuous };
+
+    [[nodiscard]] bool list(std::span<const MacBytes> macs) const;
+    bool accept_multicast(const DeviceOptions& options);
+    bool accept_vlan(std::uint16_t vlan);
+
+    std::uint16_t port_id_;
+    Width width_ = Width::list;
+    bool has_none_ = true;  ///< no group was wanted at the last call
+    std::set<std::uint16_t> vlans_;
+};
 
 }  // namespace bowline::dataplane::dpdk

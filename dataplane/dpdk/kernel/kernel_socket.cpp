@@ -10,36 +10,60 @@
 #include <netinet/in.h>
 #include <sys/socket.h>
 
+#include "dataplane/dpdk/cards/receive_filters.hpp"
+
 namespace bowline::dataplane::dpdk {
 
 KernelSocket::KernelSocket(const std::string& interface)
     : index_(static_cast<int>(if_nametoindex(interface.c_str()))),
       socket_(index_ != 0 ? socket(AF_PACKET, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, 0) : -1) {}
 
-bool KernelSocket::join(const DeviceOptions& options) const {
-    const auto add = [this](unsigned short type, const MacBytes& mac) {
-        packet_mreq request{.mr_ifindex = index_, .mr_type = type, .mr_alen = ETH_ALEN, .mr_address = {}};
-        std::ranges::copy(mac, request.mr_address);
-        return setsockopt(socket_.get(), SOL_PACKET, PACKET_ADD_MEMBERSHIP, &request, sizeof request) == 0;
-    };
-    const auto add_multicast = [&](const MacBytes& mac) { return add(PACKET_MR_MULTICAST, mac); };
-    if (!socket_ || (options.promiscuous && !add(PACKET_MR_PROMISC, {}))) {
+bool KernelSocket::change(int option, unsigned short type, const MacBytes& mac) const {
+    packet_mreq request{.mr_ifindex = index_, .mr_type = type, .mr_alen = ETH_ALEN, .mr_address = {}};
+    std::ranges::copy(mac, request.mr_address);
+    return setsockopt(socket_.get(), SOL_PACKET, option, &request, sizeof request) == 0;
+}
+
+// A kernel driver whose card has no room for a group opens the filter for all by itself.
+bool KernelSocket::join(const DeviceOptions& options) {
+    if (!socket_ || (options.promiscuous && !is_promiscuous_ && !change(PACKET_ADD_MEMBERSHIP, PACKET_MR_PROMISC))) {
         return false;
     }
-    return (!options.all_multicast && std::ranges::all_of(options.multicast, add_multicast)) ||
-           add(PACKET_MR_ALLMULTI, {});
+    is_promiscuous_ = is_promiscuous_ || options.promiscuous;
+    const std::vector<MacBytes> wanted = multicast_macs(options);
+    std::erase_if(joined_, [&](const MacBytes& mac) {
+        return std::ranges::count(wanted, mac) == 0 && change(PACKET_DROP_MEMBERSHIP, PACKET_MR_MULTICAST, mac);
+    });
+    const auto add = [this](const MacBytes& mac) {
+        if (std::ranges::count(joined_, mac) == 0) {
+            if (!change(PACKET_ADD_MEMBERSHIP, PACKET_MR_MULTICAST, mac)) {
+                return false;
+            }
+            joined_.push_back(mac);
+        }
+        return true;
+    };
+    if (takes_all_multicast_ || (!options.all_multicast && std::ranges::all_of(wanted, add))) {
+        return true;
+    }
+    takes_all_multicast_ = change(PACKET_ADD_MEMBERSHIP, PACKET_MR_ALLMULTI);
+    return takes_all_multicast_;
 }
 
 bool KernelSocket::listen() const {
-    // "arp or icmp or icmp6". The kernel has taken a VLAN tag out by the time this runs.
+    // "arp or icmp or igmp or icmp6", the last also behind the hop-by-hop header of MLD. The kernel has taken a VLAN
+    // tag out by the time this runs.
     sock_filter code[] = {
         BPF_STMT(BPF_LD | BPF_H | BPF_ABS, 12),
-        BPF_JUMP(BPF_JMP | BPF_JEQ, ETH_P_ARP, 6, 0),
-        BPF_JUMP(BPF_JMP | BPF_JEQ, ETH_P_IP, 0, 2),
+        BPF_JUMP(BPF_JMP | BPF_JEQ, ETH_P_ARP, 9, 0),
+        BPF_JUMP(BPF_JMP | BPF_JEQ, ETH_P_IP, 0, 3),
         BPF_STMT(BPF_LD | BPF_B | BPF_ABS, ETH_HLEN + 9),
-        BPF_JUMP(BPF_JMP | BPF_JEQ, IPPROTO_ICMP, 3, 4),
-        BPF_JUMP(BPF_JMP | BPF_JEQ, ETH_P_IPV6, 0, 3),
+        BPF_JUMP(BPF_JMP | BPF_JEQ, IPPROTO_ICMP, 6, 0),
+        BPF_JUMP(BPF_JMP | BPF_JEQ, IPPROTO_IGMP, 5, 6),
+        BPF_JUMP(BPF_JMP | BPF_JEQ, ETH_P_IPV6, 0, 5),
         BPF_STMT(BPF_LD | BPF_B | BPF_ABS, ETH_HLEN + 6),
+        BPF_JUMP(BPF_JMP | BPF_JEQ, IPPROTO_HOPOPTS, 0, 1),
+        BPF_STMT(BPF_LD | BPF_B | BPF_ABS, ETH_HLEN + 40),
         BPF_JUMP(BPF_JMP | BPF_JEQ, IPPROTO_ICMPV6, 0, 1),
         BPF_STMT(BPF_RET, UINT16_MAX),
         BPF_STMT(BPF_RET, 0),

@@ -227,6 +227,45 @@ TEST_F(Card, FiltersFallBackOrWarn) {
     EXPECT_PRED_FORMAT2(IsSubstring, "no promiscuous mode", device->info().warnings.at(0));
 }
 
+TEST_F(Card, TakesAllGroupsWhileItHasNoRoomForEach) {
+    groups_max = 4;
+    ASSERT_EQ(open(), "");
+    EXPECT_EQ(join(4), "");
+    EXPECT_EQ(groups, 4U);
+    EXPECT_FALSE(all_multicast);
+    EXPECT_EQ(join(5), "");
+    EXPECT_TRUE(all_multicast);
+    EXPECT_EQ(join(2), "");
+    EXPECT_EQ(groups, 2U);
+    EXPECT_FALSE(all_multicast);
+    EXPECT_EQ(join(0), "");
+    EXPECT_EQ(groups, 0U);
+}
+
+TEST_F(Card, ThatRefusesEveryWiderFilterKeepsWhatFitsAndSaysSoOnce) {
+    groups_max = 4;
+    can_take_all_groups = false;
+    options.multicast = {{0x33, 0x33, 0, 0, 0, 1}};
+    ASSERT_EQ(open(), "");
+    EXPECT_EQ(join(2), "");
+    EXPECT_PRED_FORMAT2(IsSubstring, "their topics come by unicast", join(5));
+    EXPECT_EQ(groups, 4U) << "neighbour discovery must go on";
+    EXPECT_EQ(join(6), "");
+    EXPECT_EQ(groups, 4U);
+}
+
+TEST_F(Card, GroupsAndTheirVlanOutlastAReset) {
+    rx_offloads |= RTE_ETH_RX_OFFLOAD_VLAN_FILTER;
+    options.vlan = 10;
+    ASSERT_EQ(open(), "");
+    EXPECT_EQ(join(3, 20), "");
+    EXPECT_EQ(vlan, 20);
+    raise(RTE_ETH_EVENT_INTR_RESET);
+    ASSERT_TRUE(poll_until([&] { return device->link().reopened == 1; }));
+    EXPECT_EQ(groups, 3U);
+    EXPECT_EQ(vlan, 20);
+}
+
 TEST_F(Card, GvnicGetsItsOwnMtuAndIsRefusedWithDqoUnlessDpdkDrivesThat) {
     driver = "net_gve";
     max_mtu = 1460;

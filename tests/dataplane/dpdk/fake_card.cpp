@@ -136,6 +136,20 @@ Frame FakeCard::receive() {
     return frame;
 }
 
+std::string FakeCard::join(std::uint32_t count, std::uint16_t on_vlan) {
+    std::vector<protocol::wire::Group> wanted;
+    for (std::uint32_t i = 1; i <= count; ++i) {
+        wanted.push_back({protocol::wire::Ipv4Address{0xEF09'0000 + i}, protocol::wire::kGroupPort, on_vlan});
+    }
+    device->set_groups(wanted);
+    EXPECT_EQ(device->sort_by_sender(0, {}), 0U);  // waits for the device's thread, which works in order
+    std::string news;
+    for (const std::string& line : device->take_news()) {
+        news += line;
+    }
+    return news;
+}
+
 bool FakeCard::poll_until(const std::function<bool()>& condition) {
     const std::chrono::steady_clock::time_point end = std::chrono::steady_clock::now() + std::chrono::seconds(20);
     while (!condition()) {
@@ -221,6 +235,8 @@ int __wrap_rte_eth_dev_stop(std::uint16_t port) {
     card->on_stop();
     card->rules.clear();
     card->vlan = 0;
+    card->groups = 0;
+    card->all_multicast = false;
     return __real_rte_eth_dev_stop(port);
 }
 
@@ -241,12 +257,17 @@ int __wrap_rte_eth_dev_vlan_filter(std::uint16_t, std::uint16_t vlan, int) {
 }
 
 int __wrap_rte_eth_dev_set_mc_addr_list(std::uint16_t, rte_ether_addr*, std::uint32_t count) {
-    card->groups = count;
-    return card->can_list_groups ? 0 : -ENOTSUP;
+    card->groups = count <= card->groups_max ? count : 0;  // as some drivers, it has dropped the old list by then
+    return !card->can_list_groups ? -ENOTSUP : count <= card->groups_max ? 0 : -ENOSPC;
 }
 
 int __wrap_rte_eth_allmulticast_enable(std::uint16_t) {
-    card->all_multicast = true;
+    card->all_multicast = card->can_take_all_groups;
+    return card->all_multicast ? 0 : -EPERM;
+}
+
+int __wrap_rte_eth_allmulticast_disable(std::uint16_t) {
+    card->all_multicast = false;
     return 0;
 }
 
@@ -275,12 +296,18 @@ rte_flow* __wrap_rte_flow_create(std::uint16_t, const rte_flow_attr*, const rte_
     for (; pattern->type != RTE_FLOW_ITEM_TYPE_END; ++pattern) {
         if (pattern->type == RTE_FLOW_ITEM_TYPE_IPV4) {
             rule.ip = rte_be_to_cpu_32(static_cast<const rte_flow_item_ipv4*>(pattern->spec)->hdr.dst_addr);
+            rule.is_any_group =
+                static_cast<const rte_flow_item_ipv4*>(pattern->mask)->hdr.dst_addr == rte_cpu_to_be_32(0xF000'0000U);
         } else if (pattern->type == RTE_FLOW_ITEM_TYPE_IPV6) {
             rule.ip6 = std::bit_cast<std::array<std::uint8_t, 16>>(
                 static_cast<const rte_flow_item_ipv6*>(pattern->spec)->hdr.dst_addr);
         } else if (pattern->type == RTE_FLOW_ITEM_TYPE_UDP) {
             rule.port = rte_be_to_cpu_16(static_cast<const rte_flow_item_udp*>(pattern->spec)->hdr.dst_port);
         }
+    }
+    if (rule.is_any_group && !card->can_mask_addresses) {
+        card->rules.pop_back();
+        return nullptr;
     }
     return reinterpret_cast<rte_flow*>(&rule);
 }

@@ -43,6 +43,9 @@ struct FakeCard {
     /// Polls until the condition holds. False after 20 s.
     bool poll_until(const std::function<bool()>& condition);
 
+    /// Device::set_groups() for so many from 239.9.0.1 on, until the driver has been told. Returns the news.
+    std::string join(std::uint32_t count, std::uint16_t on_vlan = protocol::wire::kNoVlan);
+
     // How it behaves.
     std::string driver = "net_fake";
     std::string probe_error;
@@ -54,6 +57,9 @@ struct FakeCard {
     bool can_reset = true;
     bool can_isolate = true;
     bool can_list_groups = true;
+    bool can_take_all_groups = true;
+    bool can_mask_addresses = true;
+    std::size_t groups_max = 100;
     bool can_read_clock = true;
     std::size_t rules_max = 100;
     std::function<std::uint32_t(std::uint32_t)> used_of_buffer = [](std::uint32_t bytes) { return bytes; };

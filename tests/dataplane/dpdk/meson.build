@@ -30,7 +30,8 @@ if get_option('b_sanitize') == 'none'
   # fake_card.cpp stands between our code and these functions of DPDK.
   faked = []
   foreach name : [
-    'dev_name', 'dev_probe', 'eth_allmulticast_enable', 'eth_dev_configure', 'eth_dev_info_get', 'eth_dev_reset',
+    'dev_name', 'dev_probe', 'eth_allmulticast_disable', 'eth_allmulticast_enable', 'eth_dev_configure',
+    'eth_dev_info_get', 'eth_dev_reset',
     'eth_dev_set_mc_addr_list', 'eth_dev_set_mtu', 'eth_dev_start', 'eth_dev_stop', 'eth_dev_vlan_filter',
     'eth_promiscuous_enable', 'eth_read_clock', 'eth_rx_queue_setup', 'eth_tx_queue_setup', 'flow_create',
     'flow_destroy', 'flow_isolate', 'hypervisor_get',

@@ -1,5 +1,6 @@
 #include <algorithm>
 #include <cstdlib>
+#include <string>
 
 #include <fcntl.h>
 #include <gtest/gtest.h>
@@ -73,13 +74,16 @@ TEST_F(SharedCard, TakesOnlyItsEndpointsAndLeavesTheKernelsMtu) {
     EXPECT_PRED_FORMAT2(IsSubstring, "ip link set dev card0 mtu 9000", open());
 }
 
-TEST_F(SharedCard, GetsCopiesOfArpAndIcmpAndOfNothingElse) {
+TEST_F(SharedCard, GetsCopiesOfArpIcmpAndIgmpAndOfNothingElse) {
     ASSERT_EQ(open(), "");
     ASSERT_TRUE(poll_until([] { return interface_state("wire").running; }));
     const auto ipv4 = [](std::uint8_t protocol) { return broadcast({8, 0, 0x45, 0, 0, 0, 0, 0, 0, 0, 1, protocol}); };
     const auto ipv6 = [](std::uint8_t protocol) { return broadcast({0x86, 0xDD, 0x60, 0, 0, 0, 0, 0, protocol}); };
-    for (const Frame& wanted :
-         {broadcast({8, 6}), broadcast({0x81, 0, 0, 5, 8, 6}), ipv4(IPPROTO_ICMP), ipv6(IPPROTO_ICMPV6)}) {
+    Frame mld = ipv6(IPPROTO_HOPOPTS);
+    mld[54] = IPPROTO_ICMPV6;
+    for (const Frame& wanted : {broadcast({8, 6}), broadcast({0x81, 0, 0, 5, 8, 6}), ipv4(IPPROTO_ICMP),
+                                ipv4(IPPROTO_IGMP), ipv6(IPPROTO_ICMPV6), mld}) {
+        put_on_wire(ipv6(IPPROTO_HOPOPTS));
         put_on_wire(ipv4(IPPROTO_TCP));
         put_on_wire(ipv6(IPPROTO_UDP));
         put_on_wire(wanted);
@@ -117,14 +121,43 @@ TEST_F(SharedCard, ManaIsUsedOnlyIfTheKernelHasNoAddressOnIt) {
 }
 
 TEST_F(SharedCard, TheKernelJoinsOurGroupsWhileItIsOpen) {
-    const auto joined = [] { return std::system("ip maddress show card0 | grep -q 33:33:ff:00:00:07") == 0; };
+    const auto joined = [](const std::string& mac = "33:33:ff:00:00:07") {
+        return std::system(("ip maddress show card0 | grep -q " + mac).c_str()) == 0;
+    };
     options.multicast = {{0x33, 0x33, 0xFF, 0, 0, 7}};
     for (const char* text : {kAddress, "af_packet:card0"}) {
         ASSERT_EQ(open(text), "");
         EXPECT_TRUE(joined()) << text;
+        EXPECT_EQ(join(2), "");
+        EXPECT_TRUE(joined("01:00:5e:09:00:02")) << text;
+        EXPECT_EQ(join(1), "");
+        EXPECT_FALSE(joined("01:00:5e:09:00:02")) << text;
+        EXPECT_TRUE(joined()) << text;
         device.reset();
         EXPECT_FALSE(joined()) << text;
     }
+}
+
+TEST_F(SharedCard, HasARuleForEachGroupOrElseOneForAll) {
+    const auto group = [](std::uint32_t number) { return UdpEndpoint{.ip = 0xEF09'0000 + number, .port = 7726}; };
+    constexpr UdpEndpoint any{.ip = 0xE000'0000, .port = 7726, .is_any_group = true};
+    rules_max = 4;
+    ASSERT_EQ(open(), "");
+    EXPECT_EQ(join(2), "");
+    EXPECT_EQ(rules, (std::list{kOurs, kOurs6, group(1), group(2)}));
+    ASSERT_TRUE(device->take_from_kernel({kOurs, kOurs6, kAnother})) << "the groups make room";
+    EXPECT_EQ(rules, (std::list{kOurs, kOurs6, kAnother, any}));
+    ASSERT_TRUE(device->take_from_kernel({kOurs}));
+    EXPECT_EQ(join(9), "");
+    EXPECT_EQ(rules, (std::list{kOurs, any}));
+    raise(RTE_ETH_EVENT_INTR_RMV);
+    ASSERT_TRUE(poll_until([&] { return device->link().reopened == 1; }));
+    EXPECT_EQ(rules, (std::list{kOurs, any}));
+
+    can_mask_addresses = false;
+    ASSERT_EQ(open(), "");
+    EXPECT_PRED_FORMAT2(IsSubstring, "their topics come by unicast", join(3));
+    EXPECT_EQ(rules, (std::list{kOurs, kOurs6, group(1), group(2)}));
 }
 
 }  // namespace

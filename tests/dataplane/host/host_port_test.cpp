@@ -8,6 +8,8 @@
 
 #include "dataplane/host/routes.hpp"
 #include "protocol/random.hpp"
+#include "protocol/wire/group.hpp"
+#include "protocol/wire/listeners.hpp"
 #include "station.hpp"
 
 namespace bowline::dataplane::host {
@@ -295,6 +297,42 @@ TEST_F(Sharing, AMemberSendsInItsOwnNameOnly) {
     EXPECT_FALSE(routes.may_send(20, udp(1, 9, 7727)));
     EXPECT_TRUE(routes.may_send(20, arp(2, 9)));
     EXPECT_FALSE(routes.may_send(20, arp(1, 9)));
+}
+
+TEST_F(Sharing, AGroupReachesThoseWhoHaveReportedItAndIsLeftWithTheLast) {
+    using Kind = wire::ListenerRecord::Kind;
+    const wire::Group group{wire::Ipv4Address{0xEF09'0001}, wire::kGroupPort, 7};
+    const auto passes = [&](std::uint32_t link, Kind kind,
+                            wire::ListenerVersion version = wire::ListenerVersion::current) {
+        Frame frame(wire::kListenerFrameMax);
+        frame.resize(wire::encode_listener_report(wire::ListenerReport::of({group.ip, kind}, version), {},
+                                                  address_of(link / 10), group.vlan, frame.data()));
+        return routes.may_send(link, frame) && routes.listeners().on_sent(link, frame);
+    };
+    const auto hearers = [&](std::uint16_t vlan) {
+        Frame bytes(128);
+        const wire::HeaderTemplate headers(
+            wire::endpoints_to_group({}, {address_of(9), 7727}, {group.ip, group.port, vlan}, 1));
+        return receivers({headers.write(&bytes[100], 0), &bytes[100]});
+    };
+    EXPECT_EQ(hearers(7), Links{});
+    EXPECT_TRUE(passes(20, Kind::joined));
+    EXPECT_TRUE(passes(20, Kind::listening));
+    EXPECT_TRUE(passes(10, Kind::joined, wire::ListenerVersion::older));
+    EXPECT_TRUE(passes(12, Kind::joined));
+    EXPECT_EQ(hearers(7), (Links{10, 12, 20}));
+    EXPECT_EQ(hearers(8), Links{});
+    routes.listeners().publish();
+    EXPECT_EQ(routes.listeners().take_changed().value().size(), 3U);
+    EXPECT_FALSE(routes.listeners().take_changed());
+
+    EXPECT_FALSE(passes(10, Kind::left, wire::ListenerVersion::older)) << "the switch would cut the others off";
+    routes.remove(12);
+    EXPECT_EQ(hearers(7), Links{20});
+    EXPECT_TRUE(passes(20, Kind::left));
+    EXPECT_EQ(hearers(7), Links{});
+    routes.listeners().publish();
+    EXPECT_TRUE(routes.listeners().take_changed().value().empty());
 }
 
 TEST_F(Sharing, TruncatedFramesGoNowhere) {

@@ -8,6 +8,7 @@ wire_tests = files(
   'header_template_test.cpp',
   'header_test.cpp',
   'ipv6_test.cpp',
+  'listeners_test.cpp',
   'peek_test.cpp',
   'plain_packet_test.cpp',
   'prepared_header_test.cpp',

@@ -1,0 +1,69 @@
+#pragma once
+
+#include <compare>
+#include <cstddef>
+#include <cstdint>
+#include <mutex>
+#include <optional>
+#include <span>
+#include <vector>
+
+#include "protocol/wire/address.hpp"
+#include "protocol/wire/bytes.hpp"
+#include "protocol/wire/ethernet.hpp"
+
+namespace bowline::dataplane::host {
+
+/// Which of the processes behind `bowline share` listen to which multicast groups. It reads their IGMP and MLD reports,
+/// as a snooping switch does. A process joins again on each new link, so nothing expires.
+///
+/// Thread: the forwarder's, unless noted. Safe on any frame; allocates there only in the constructor.
+class Listeners {
+public:
+    struct Listener {
+        protocol::wire::IpAddress group;
+        std::uint16_t vlan = protocol::wire::kNoVlan;
+        std::uint32_t link = 0;
+
+        auto operator<=>(const Listener&) const = default;
+    };
+
+    /// Joins beyond `capacity` are not noted, and whoever has asked hears nothing.
+    explicit Listeners(std::size_t capacity) {
+        listeners_.reserve(capacity);
+        published_.reserve(capacity);
+    }
+
+    /// Takes a frame that the link may send. False if the network must not see it: to the switch, all processes are one
+    /// host, which has not left a group while any of them listens.
+    [[nodiscard]] bool on_sent(std::uint32_t link, std::span<const std::byte> frame) {
+        const bool is_for_many = !frame.empty() && (protocol::wire::load_u8(frame.data()) & 1U) != 0;
+        return !is_for_many || on_multicast(link, frame);
+    }
+    void remove(std::uint32_t link);
+    /// Valid until the next change.
+    [[nodiscard]] std::span<const Listener> of(protocol::wire::IpAddress group, std::uint16_t vlan) const;
+
+    /// Offers what has changed to take_changed(). It never waits, so it is called in every turn.
+    void publish() {
+        if (has_changed_) [[unlikely]] {
+            try_publish();
+        }
+    }
+    /// The control thread: all listeners, sorted, unless they are as at the last call.
+    [[nodiscard]] std::optional<std::vector<Listener>> take_changed();
+
+private:
+    bool on_multicast(std::uint32_t link, std::span<const std::byte> frame);
+    void set(const Listener& listener, bool listens);
+    void try_publish();
+
+    std::vector<Listener> listeners_;  ///< sorted
+    bool has_changed_ = false;
+
+    std::mutex mutex_;  ///< guards the rest
+    std::vector<Listener> published_;
+    bool is_taken_ = true;
+};
+
+}  // namespace bowline::dataplane::host
