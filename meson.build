@@ -42,7 +42,7 @@ endif
 # Enforce layering: each layer has its own include path, with one symlink per layer it may use. Any other include fails
 # to resolve.
 layer_paths = {}
-foreach layer : ['os', 'protocol', 'dataplane', 'control', 'sim', 'engine']
+foreach layer : ['os', 'protocol', 'journal', 'dataplane', 'control', 'sim', 'engine']
   dir = meson.current_build_dir() / 'layers' / layer
   run_command('sh', '-c', 'mkdir -p "$1" && ln -sfn "$2" "$1/$3"', 'sh', dir, meson.current_source_dir() / layer, layer,
     check: true)
@@ -50,8 +50,9 @@ foreach layer : ['os', 'protocol', 'dataplane', 'control', 'sim', 'engine']
 endforeach
 os_args = layer_paths['os']
 protocol_args = layer_paths['protocol']
+journal_args = os_args + protocol_args + layer_paths['journal']
 dataplane_args = os_args + protocol_args + layer_paths['dataplane']
-control_args = dataplane_args + layer_paths['control']
+control_args = dataplane_args + layer_paths['journal'] + layer_paths['control']
 sim_args = control_args + layer_paths['sim']
 engine_args = control_args + layer_paths['engine']
 all_args = sim_args + layer_paths['engine']
@@ -85,6 +86,7 @@ json = dependency('nlohmann_json')
 curl = dependency('libcurl', version: '>=7.76', required: get_option('etcd'))
 crypto = dependency('libcrypto')
 ipsec_mb = cpp.find_library('IPSec_MB', has_headers: 'intel-ipsec-mb.h')
+isal = dependency('libisal')
 prometheus = dependency('prometheus-cpp-pull', required: get_option('metrics'))
 foreach name, library : {'DPDK': dpdk, 'ETCD': curl, 'METRICS': prometheus}
   if library.found()
@@ -95,6 +97,7 @@ endforeach
 subdir('include')
 subdir('os')
 subdir('protocol')
+subdir('journal')
 subdir('dataplane')
 subdir('control')
 subdir('engine')

@@ -31,4 +31,4 @@ control_lib = static_library('bowline-control',
   cpp_args: control_args + isa_args + inlining_args,
   override_options: batched,
   implicit_include_directories: false)
-control_dep = declare_dependency(link_with: control_lib, dependencies: [dataplane_dep, protocol, fmt])
+control_dep = declare_dependency(link_with: control_lib, dependencies: [dataplane_dep, journal_dep, protocol, fmt])

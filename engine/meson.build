@@ -152,8 +152,8 @@ engine_dep = declare_dependency(link_with: engine_lib, include_directories: publ
 soversion = '1'
 library_map = meson.current_source_dir() / 'bowline.map'
 library_parts = [engine_lib, keeping_lib, workers_lib, report_lib, config_lib, control_lib, bowline_dpdk_lib, udp_lib, device_lib, host_lib,
-  os_lib, dataplane_lib, protocol_lib]
-library_deps = [dpdk, dpdk_drivers, fmt, crypto, curl, ipsec_mb, prometheus, spdlog, threads]
+  journal_lib, os_lib, dataplane_lib, protocol_lib]
+library_deps = [dpdk, dpdk_drivers, fmt, crypto, curl, ipsec_mb, isal, prometheus, spdlog, threads]
 shared_lib = shared_library('bowline', 'api/abi_v1.cpp', 'api/abi_v2.cpp',
   include_directories: public_include,
   cpp_args: engine_args + isa_args,

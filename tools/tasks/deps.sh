@@ -13,7 +13,7 @@ deps_to_compile_tests="libgtest-dev libgmock-dev librapidcheck-dev libbenchmark-
 declare -gA deps=(
     [build]="g++ meson ninja-build pkg-config python3 libdpdk-dev libtbb-dev libtomlplusplus-dev libcli11-dev
              libspdlog-dev libfmt-dev nlohmann-json3-dev libcurl4-openssl-dev libssl-dev libipsec-mb-dev
-             libncurses-dev prometheus-cpp-dev libpcap-dev zlib1g-dev dpkg-dev"
+             libisal-dev libncurses-dev prometheus-cpp-dev libpcap-dev zlib1g-dev dpkg-dev"
     [demo]="iproute2 nftables ethtool"
     [test]="$deps_to_compile_tests clang-N libclang-rt-N-dev mold iputils-ping tshark dpdk-dev curl man-db systemd
             etcd-server openssl libfaketime make cmake mypy python3-pip python3-setuptools python3-wheel

@@ -19,6 +19,7 @@ declare -gA upstream=(
     [libcurl4-openssl-dev]="pkg-config libcurl 7.76 libcurl"
     [libssl-dev]="pkg-config libcrypto - OpenSSL"
     [libipsec-mb-dev]="header intel-ipsec-mb.h - Intel Multi-Buffer Crypto for IPsec"
+    [libisal-dev]="pkg-config libisal - Intel ISA-L"
     [libncurses-dev]="pkg-config ncurses - ncurses"
     [prometheus-cpp-dev]="pkg-config prometheus-cpp-pull - prometheus-cpp"
     [libpcap-dev]="pkg-config libpcap - libpcap"

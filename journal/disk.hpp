@@ -1,0 +1,72 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "journal/fault.hpp"
+
+namespace bowline::journal {
+
+using Bytes = std::span<const std::byte>;
+
+/// An open file. It stays readable after its name is removed. Thread: one at a time.
+class File {
+public:
+    virtual ~File() = default;
+
+    /// Fills `into` and then `rest`, in one system call. Returns the bytes read: fewer only at the file's end.
+    virtual Outcome<std::size_t> read(std::uint64_t offset, std::span<std::byte> into, std::span<std::byte> rest) = 0;
+    /// Writes all pieces, one behind the other. After a fault any part of them may have been written.
+    virtual Outcome<void> write(std::uint64_t offset, std::span<const Bytes> pieces) = 0;
+    /// Makes content and size durable. After a fault, what was written may be readable and still never become durable.
+    virtual Outcome<void> sync() = 0;
+    /// Reserves room for the first `bytes`. What is added reads as zeros.
+    virtual Outcome<void> allocate(std::uint64_t bytes) = 0;
+    virtual Outcome<void> truncate(std::uint64_t bytes) = 0;
+    virtual Outcome<std::uint64_t> size() = 0;
+    /// An offset from which on there are only zeros. It need not be the least.
+    virtual Outcome<std::uint64_t> zeros_from() = 0;
+    /// After sync(): has later reads come from the disk itself.
+    virtual void drop_cache() = 0;
+};
+
+/// Held until it is destroyed, or its process ends.
+class Lock {
+public:
+    virtual ~Lock() = default;
+};
+
+/// All that the journal needs of a file system. A new or changed name is durable once its folder is synced.
+///
+/// Thread: PosixDisk, any; the simulated one, one.
+class Disk {
+public:
+    enum class Mode : std::uint8_t {
+        read,
+        write,   ///< and read
+        create,  ///< and write. A file of that name is emptied
+    };
+
+    virtual ~Disk() = default;
+
+    virtual Outcome<std::unique_ptr<File>> open(const std::string& path, Mode mode) = 0;
+    /// The names in a folder, sorted.
+    virtual Outcome<std::vector<std::string>> list(const std::string& folder) = 0;
+    /// Its parent must exist. That it exists itself is no fault.
+    virtual Outcome<void> make_folder(const std::string& folder) = 0;
+    virtual Outcome<void> sync_folder(const std::string& folder) = 0;
+    /// Of a file or a folder, within one folder; atomic.
+    virtual Outcome<void> rename(const std::string& from, const std::string& to) = 0;
+    /// Of a file or an empty folder.
+    virtual Outcome<void> remove(const std::string& path) = 0;
+    /// Makes the file if need be. Fault::Kind::locked if anybody holds it, also in this process.
+    virtual Outcome<std::unique_ptr<Lock>> lock(const std::string& path) = 0;
+    /// Takes nothing, and needs no right to write.
+    virtual bool is_locked(const std::string& path) = 0;
+};
+
+}  // namespace bowline::journal

@@ -1,0 +1,69 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <utility>
+
+namespace bowline::journal {
+
+/// Why a call has failed.
+struct Fault {
+    enum class Kind : std::uint8_t {
+        full,           ///< no room for a new file. Nothing is harmed, and the call may be repeated
+        locked,         ///< the folder has another writer
+        absent,         ///< no such folder, log or file
+        refused,        ///< no permission, a read-only file system, or a path that is no folder
+        foreign,        ///< a file that belongs to another log, or is not a journal's
+        later_version,  ///< written by a later Bowline
+        damaged,        ///< too little is left of a log to say what it holds
+        io,             ///< the disk or the system has failed
+    };
+    Kind kind = Kind::io;
+    std::string message;  ///< one printable line: what, where, and what to do
+};
+
+/// A value or a Fault.
+template <typename T>
+class [[nodiscard]] Outcome {
+public:
+    Outcome(T value) : value_(std::move(value)) {}      // NOLINT(google-explicit-constructor): reads as the value
+    Outcome(Fault fault) : fault_(std::move(fault)) {}  // NOLINT(google-explicit-constructor): reads as the fault
+
+    explicit operator bool() const { return value_.has_value(); }
+    T& operator*() & { return *value_; }
+    const T& operator*() const& { return *value_; }
+    T&& operator*() && { return std::move(*value_); }
+    T* operator->() { return &*value_; }
+    const T* operator->() const { return &*value_; }
+    [[nodiscard]] const Fault& fault() const { return fault_; }
+    [[nodiscard]] bool is(Fault::Kind kind) const { return !value_ && fault_.kind == kind; }
+
+private:
+    std::optional<T> value_;
+    Fault fault_;
+};
+
+template <>
+class [[nodiscard]] Outcome<void> {
+public:
+    Outcome() = default;
+    Outcome(Fault fault) : fault_(std::move(fault)) {}  // NOLINT(google-explicit-constructor): reads as the fault
+
+    explicit operator bool() const { return !fault_; }
+    [[nodiscard]] const Fault& fault() const { return *fault_; }
+    [[nodiscard]] bool is(Fault::Kind kind) const { return fault_ && fault_->kind == kind; }
+
+private:
+    std::optional<Fault> fault_;
+};
+
+}  // namespace bowline::journal
+
+/// Leaves the function with the fault of an Outcome that has one. Nearly every line of this layer can fail.
+#define BOWLINE_TRY(outcome)                         \
+    do {                                             \
+        if (const auto& tried = (outcome); !tried) { \
+            return tried.fault();                    \
+        }                                            \
+    } while (false)

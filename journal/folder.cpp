@@ -1,0 +1,40 @@
+#include "journal/folder.hpp"
+
+#include <cstddef>
+
+#include "journal/paths.hpp"
+
+namespace bowline::journal {
+
+Outcome<std::unique_ptr<Folder>> Folder::open(Disk& disk, const std::string& path) {
+    const std::string folder = path.substr(0, path.find_last_not_of('/') + 1);
+    if (folder.empty()) {
+        return Fault{Fault::Kind::refused, "a journal needs a folder of its own: name one"};
+    }
+    for (std::size_t end = 0; end != std::string::npos;) {
+        end = folder.find('/', end + 1);
+        const std::string part = folder.substr(0, end);
+        BOWLINE_TRY(disk.make_folder(part));
+        // Also if it was there: its maker may have been killed. What this user cannot read, it has not made.
+        if (const auto synced = disk.sync_folder(parent_of(part)); !synced.is(Fault::Kind::refused)) {
+            BOWLINE_TRY(synced);
+        }
+    }
+    auto lock = disk.lock(lock_path(folder));
+    if (lock.is(Fault::Kind::locked)) {
+        return fault_at(Fault::Kind::locked, folder,
+                        "has another writer: stop that one, or give each node a folder of its own");
+    }
+    BOWLINE_TRY(lock);
+    return std::make_unique<Folder>(disk, folder, std::move(*lock));
+}
+
+Folder::Seat Folder::take_seat() {
+    Seat seat(this);
+    if (seated_.fetch_add(1) >= kSeats) {
+        seat.reset();
+    }
+    return seat;
+}
+
+}  // namespace bowline::journal

@@ -1,0 +1,42 @@
+#pragma once
+
+#include <atomic>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "journal/disk.hpp"
+#include "journal/fault.hpp"
+
+namespace bowline::journal {
+
+/// The right to write the logs of a folder. It must outlive its Writers, which may be on different threads.
+class Folder {
+public:
+    /// So many Writers keep their two descriptors between calls. Any other syncs whenever it writes, and keeps none.
+    static constexpr unsigned kSeats = 64;
+
+    /// Makes the folder and its parents if need be, and locks it.
+    static Outcome<std::unique_ptr<Folder>> open(Disk& disk, const std::string& path);
+
+    Folder(Disk& disk, std::string path, std::unique_ptr<Lock> lock)
+        : disk_(disk), path_(std::move(path)), lock_(std::move(lock)) {}
+
+    [[nodiscard]] Disk& disk() const { return disk_; }
+    [[nodiscard]] const std::string& path() const { return path_; }
+
+    struct LeaveSeat {
+        void operator()(Folder* folder) const { folder->seated_.fetch_sub(1); }
+    };
+    using Seat = std::unique_ptr<Folder, LeaveSeat>;
+    /// Empty if all are taken.
+    [[nodiscard]] Seat take_seat();
+
+private:
+    Disk& disk_;
+    std::string path_;
+    std::unique_ptr<Lock> lock_;
+    std::atomic<unsigned> seated_ = 0;
+};
+
+}  // namespace bowline::journal

@@ -1,0 +1,177 @@
+#include "journal/listing.hpp"
+
+#include <algorithm>
+#include <cstddef>
+#include <tuple>
+#include <utility>
+
+#include "journal/format.hpp"
+#include "journal/head_file.hpp"
+#include "journal/log_view.hpp"
+#include "journal/paths.hpp"
+#include "journal/reader.hpp"
+#include "journal/segment.hpp"
+
+namespace bowline::journal {
+namespace {
+
+/// Moves `info.end` over the whole batches that are written and not synced.
+Outcome<void> add_unsynced(Disk& disk, const LogView& view, LogInfo& info) {
+    auto segment = Segment::open(disk, view.path(), view.head(), view.head().newest);
+    BOWLINE_TRY(segment);
+    std::vector<std::byte> records;
+    for (std::uint64_t offset = view.synced().offset; !segment->harm();) {
+        const auto batch = segment->probe(offset);
+        BOWLINE_TRY(batch);
+        if (batch->shape != Shape::whole || batch->header.first != info.end) {
+            break;
+        }
+        records.resize(batch->header.length);
+        const auto shape = segment->read_records(*batch, records);
+        BOWLINE_TRY(shape);
+        if (*shape != Shape::whole) {
+            break;
+        }
+        info.end = batch->header.end();
+        info.last_time_ns = batch->header.time_ns;
+        offset += batch_bytes(batch->header.length);
+    }
+    return {};
+}
+
+Outcome<std::uint64_t> time_of_oldest_batch(Disk& disk, const LogView& view) {
+    const Head& head = view.head();
+    for (std::uint64_t from = head.oldest;;) {
+        auto segment = first_readable(disk, view.path(), head, from, head.newest);
+        BOWLINE_TRY(segment);
+        if (!*segment) {
+            return std::uint64_t{0};
+        }
+        const auto batch = (*segment)->find(kSegmentHeaderBytes, kSegmentBytesMax);
+        BOWLINE_TRY(batch);
+        if (*batch) {
+            return (*batch)->header.time_ns;
+        }
+        from = (*segment)->header().segment + 1;
+    }
+}
+
+Outcome<void> remark_on_files(Disk& disk, const std::string& path, std::vector<std::string>& remarks) {
+    HeadFile head_file(disk, path);
+    for (const unsigned copy : {0U, 1U}) {
+        // One copy is torn while it is written, and after a crash at that time.
+        if (const auto head = head_file.load_copy(copy); !head && !head_file.load_copy(copy)) {
+            remarks.push_back(head.fault().message + "; the other copy serves, and the next writer mends this one");
+        }
+    }
+    const auto names = disk.list(path);
+    BOWLINE_TRY(names);
+    // After the listing, so that it knows every segment but one that is being made.
+    const auto head = head_file.load();
+    BOWLINE_TRY(head);
+    for (const std::string& name : *names) {
+        const std::string file = path + '/' + name;
+        const auto remark = [&](const char* text) {
+            remarks.push_back(fault_at(Fault::Kind::foreign, file, text).message);
+        };
+        if (const auto number = segment_in_name(name)) {
+            const auto segment = Segment::open(disk, path, *head, *number);
+            BOWLINE_TRY(segment);
+            if (segment->harm() == GapCause::foreign || (*number > head->newest + 1)) {
+                remark("is not a segment of this log: move it away");
+            } else if (segment->is_mended() || (segment->harm() && segment->harm() != GapCause::missing)) {
+                remark("has a damaged header: restore it from a copy");
+            }
+        } else if (file != head_path(path, 0) && file != head_path(path, 1) && file != mark_path(path) &&
+                   file != draft_path(path)) {
+            remark("is not a file of this log: move it away");
+        }
+    }
+    return {};
+}
+
+}  // namespace
+
+Outcome<LogInfo> describe(Disk& disk, const std::string& path) {
+    const auto view = LogView::open(disk, path);
+    BOWLINE_TRY(view);
+    const Head& head = view->head();
+    LogInfo info;
+    info.path = path;
+    info.name = head.name;
+    info.id = head.id;
+    info.state = view->is_crashed() ? LogState::crashed : head.is_open ? LogState::writing : LogState::closed;
+    info.is_recorded = head.is_recorded;
+    info.epochs = head.epochs;
+    info.first = head.first;
+    info.end = view->end();
+    info.synced = view->is_crashed() ? view->synced().number : view->end();
+    info.created_ns = head.created_ns;
+    info.last_time_ns = std::max(head.end.time_ns, view->synced().time_ns);
+    info.segments = head.newest + 1 - head.oldest;
+    info.bytes = head.total_bytes - head.retired_bytes;
+    if (head.is_growing()) {
+        BOWLINE_TRY(add_unsynced(disk, *view, info));
+    }
+    const auto first_time = time_of_oldest_batch(disk, *view);
+    BOWLINE_TRY(first_time);
+    info.first_time_ns = *first_time;
+    return info;
+}
+
+Outcome<std::vector<LogInfo>> list(Disk& disk, const std::string& folder) {
+    const auto names = disk.list(folder);
+    BOWLINE_TRY(names);
+    std::vector<LogInfo> logs;
+    for (const std::string& name : *names) {
+        if (!id_in_name(name)) {
+            continue;
+        }
+        const std::string path = folder + (folder.ends_with('/') ? "" : "/") + name;
+        auto info = describe(disk, path);
+        logs.push_back(info ? std::move(*info) : LogInfo());
+        if (!info) {
+            logs.back().path = path;
+            logs.back().fault = info.fault();
+        }
+    }
+    std::sort(logs.begin(), logs.end(), [](const LogInfo& a, const LogInfo& b) {
+        return std::tie(a.name.topic, a.name.publisher, a.created_ns, a.path) <
+               std::tie(b.name.topic, b.name.publisher, b.created_ns, b.path);
+    });
+    return logs;
+}
+
+bool Verdict::is_sound() const {
+    return remarks.empty() && std::none_of(gaps.begin(), gaps.end(), [](const Gap& gap) { return is_harm(gap.cause); });
+}
+
+Outcome<Verdict> verify(Disk& disk, const std::string& path) {
+    const auto info = describe(disk, path);
+    BOWLINE_TRY(info);
+    const auto reader = Reader::open(disk, path);
+    BOWLINE_TRY(reader);
+    Verdict verdict;
+    std::vector<std::byte> buffer;
+    while ((*reader)->position() < info->end) {
+        const auto item = (*reader)->next_growing(buffer);
+        BOWLINE_TRY(item);
+        if (item->kind == Item::Kind::batch) {
+            verdict.messages += item->count;
+            ++verdict.batches;
+            verdict.bytes += item->records.size();
+        } else if (item->kind != Item::Kind::gap) {
+            break;
+        } else if (Gap* const last = verdict.gaps.empty() ? nullptr : &verdict.gaps.back();
+                   last != nullptr && last->end == item->first && last->cause == item->cause &&
+                   last->file == item->file) {
+            last->end += item->count;
+        } else {
+            verdict.gaps.push_back({item->first, item->first + item->count, item->cause, item->file});
+        }
+    }
+    BOWLINE_TRY(remark_on_files(disk, path, verdict.remarks));
+    return verdict;
+}
+
+}  // namespace bowline::journal

@@ -1,0 +1,59 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "journal/disk.hpp"
+#include "journal/fault.hpp"
+#include "journal/log.hpp"
+
+/// What a folder holds. Nothing here locks or writes, and all of it works while the logs are written. Any thread.
+namespace bowline::journal {
+
+enum class LogState : std::uint8_t {
+    closed,   ///< its last writer has ended cleanly
+    writing,  ///< it is open, and the folder has a writer
+    crashed,  ///< it is open, and the folder has none: the next one will recover it
+};
+
+struct LogInfo {
+    std::string path;            ///< of the log's own folder, for Reader::open()
+    std::optional<Fault> fault;  ///< if the log cannot be read; only `path` is valid then
+    LogName name;
+    std::uint64_t id = 0;
+    LogState state = LogState::closed;
+    bool is_recorded = false;  ///< its last writer was a recorder
+    std::vector<Epoch> epochs;
+    std::uint64_t first = 0;
+    std::uint64_t end = 0;     ///< as a Reader finds it
+    std::uint64_t synced = 0;  ///< the numbers below this are known to be durable
+    std::uint64_t created_ns = 0;
+    std::uint64_t first_time_ns = 0;  ///< of the oldest batch; 0 without one
+    std::uint64_t last_time_ns = 0;   ///< of the newest
+    std::uint64_t segments = 0;
+    std::uint64_t bytes = 0;  ///< of all segments, with the room that they reserve
+};
+
+/// Sorted by topic, publisher and age. One name has several logs if a recorder has seen its publisher begin anew.
+[[nodiscard]] Outcome<std::vector<LogInfo>> list(Disk& disk, const std::string& folder);
+/// `path`: a log's own folder.
+[[nodiscard]] Outcome<LogInfo> describe(Disk& disk, const std::string& path);
+
+struct Verdict {
+    std::uint64_t messages = 0;
+    std::uint64_t batches = 0;
+    std::uint64_t bytes = 0;  ///< of the records
+    std::vector<Gap> gaps;
+    /// Harm that has cost no message, and files that do not belong: a printable line each.
+    std::vector<std::string> remarks;
+
+    /// No gap with is_harm(), and no remark.
+    [[nodiscard]] bool is_sound() const;
+};
+
+/// Reads all that the log at `path` held when the call began.
+[[nodiscard]] Outcome<Verdict> verify(Disk& disk, const std::string& path);
+
+}  // namespace bowline::journal

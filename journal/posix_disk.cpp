@@ -1,0 +1,318 @@
+#include "journal/posix_disk.hpp"
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <cstddef>
+#include <cstdint>
+#include <cstdio>
+#include <span>
+#include <system_error>
+#include <utility>
+
+#include <dirent.h>
+#include <fcntl.h>
+#include <sys/resource.h>
+#include <sys/stat.h>
+#include <sys/uio.h>
+#include <unistd.h>
+
+#include "os/descriptor.hpp"
+#include "protocol/printable.hpp"
+
+namespace bowline::journal {
+namespace {
+
+/// Whether a lack of room has harmed nothing, so that the call may be repeated.
+enum class NoRoom : std::uint8_t { is_harmless, is_final };
+
+Fault system_fault(const char* verb, const std::string& path, int error, NoRoom no_room = NoRoom::is_final) {
+    const Fault::Kind lack = no_room == NoRoom::is_harmless ? Fault::Kind::full : Fault::Kind::io;
+    const auto fault = [&](Fault::Kind kind, const char* remedy) {
+        return Fault{kind, std::string("cannot ") + verb + " the journal's " + protocol::printable(path) + ": " +
+                               std::generic_category().message(error) + "; " + remedy};
+    };
+    switch (error) {
+        case ENOSPC:
+        case EDQUOT:
+            return fault(lack, "make room on that disk, or keep less with journal_retain_bytes");
+        case EFBIG:
+            return fault(lack, "raise the limit on a file's size (ulimit -f)");
+        case ENOENT:
+            return fault(Fault::Kind::absent, "check the path");
+        case EACCES:
+        case EPERM:
+        case EROFS:
+            return fault(Fault::Kind::refused, "give this user that right, or choose another folder");
+        case ENOTDIR:
+        case EISDIR:
+        case ELOOP:
+        case ENAMETOOLONG:
+            return fault(Fault::Kind::refused, "check the path");
+        case EMFILE:
+        case ENFILE:
+            return fault(Fault::Kind::io, "raise the limit on descriptors (ulimit -n)");
+        default:
+            return fault(Fault::Kind::io, "check the disk and the kernel's log");
+    }
+}
+
+template <typename Call>
+auto without_interruption(Call call) {
+    auto result = call();
+    while (result < 0 && errno == EINTR) {
+        result = call();
+    }
+    return result;
+}
+
+os::Descriptor open_descriptor(const std::string& path, int flags) {
+    // O_NONBLOCK: a pipe in a file's place must not hang the caller.
+    const int fd = without_interruption([&] { return ::open(path.c_str(), flags | O_CLOEXEC | O_NONBLOCK, 0666); });
+    return os::Descriptor(fd);
+}
+
+/// Beyond the limit the kernel raises SIGXFSZ, which would end the host program.
+bool exceeds_file_limit(std::uint64_t bytes) {
+    rlimit limit{};
+    return getrlimit(RLIMIT_FSIZE, &limit) == 0 && limit.rlim_cur != RLIM_INFINITY && bytes > limit.rlim_cur;
+}
+
+/// Moves all of `pieces` with `call`, or as much as comes before the file's end. -1 and errno on failure.
+template <typename Call>
+ssize_t transfer(std::span<iovec> pieces, std::uint64_t offset, Call call) {
+    constexpr std::size_t kPiecesMax = 1024;
+    std::size_t total = 0;
+    for (std::size_t done = 0;;) {
+        for (; !pieces.empty() && done >= pieces.front().iov_len; pieces = pieces.subspan(1)) {
+            done -= pieces.front().iov_len;
+        }
+        if (pieces.empty()) {
+            break;
+        }
+        pieces.front() = {static_cast<std::byte*>(pieces.front().iov_base) + done, pieces.front().iov_len - done};
+        const ssize_t moved = without_interruption([&] {
+            return call(pieces.data(), static_cast<int>(std::min(pieces.size(), kPiecesMax)),
+                        static_cast<off_t>(offset + total));
+        });
+        if (moved < 0) {
+            return moved;
+        }
+        if (moved == 0) {
+            break;
+        }
+        done = static_cast<std::size_t>(moved);
+        total += done;
+    }
+    return static_cast<ssize_t>(total);
+}
+
+class PosixFile final : public File {
+public:
+    PosixFile(os::Descriptor fd, std::string path) : fd_(std::move(fd)), path_(std::move(path)) {}
+
+    Outcome<std::size_t> read(std::uint64_t offset, std::span<std::byte> into, std::span<std::byte> rest) override {
+        std::array<iovec, 2> pieces = {{{into.data(), into.size()}, {rest.data(), rest.size()}}};
+        const ssize_t got = transfer(
+            pieces, offset, [&](const iovec* from, int count, off_t at) { return preadv(fd_.get(), from, count, at); });
+        if (got < 0) {
+            return system_fault("read", path_, errno);
+        }
+        return static_cast<std::size_t>(got);
+    }
+
+    Outcome<void> write(std::uint64_t offset, std::span<const Bytes> pieces) override {
+        pieces_.clear();
+        std::size_t bytes = 0;
+        for (const Bytes piece : pieces) {
+            pieces_.push_back({const_cast<std::byte*>(piece.data()), piece.size()});
+            bytes += piece.size();
+        }
+        if (exceeds_file_limit(offset + bytes)) {
+            return system_fault("write", path_, EFBIG);
+        }
+        const ssize_t put = transfer(pieces_, offset, [&](const iovec* from, int count, off_t at) {
+            return pwritev(fd_.get(), from, count, at);
+        });
+        if (put != static_cast<ssize_t>(bytes)) {
+            return system_fault("write", path_, put < 0 ? errno : EIO);
+        }
+        return {};
+    }
+
+    Outcome<void> sync() override {
+        if (without_interruption([&] { return fdatasync(fd_.get()); }) != 0) {
+            return system_fault("sync", path_, errno);
+        }
+        return {};
+    }
+
+    Outcome<void> allocate(std::uint64_t bytes) override {
+        int error = exceeds_file_limit(bytes) ? EFBIG : EINTR;
+        while (error == EINTR) {
+            error = posix_fallocate(fd_.get(), 0, static_cast<off_t>(bytes));
+        }
+        if (error != 0) {
+            return system_fault("reserve room for", path_, error, NoRoom::is_harmless);
+        }
+        return {};
+    }
+
+    Outcome<void> truncate(std::uint64_t bytes) override {
+        if (without_interruption([&] { return ftruncate(fd_.get(), static_cast<off_t>(bytes)); }) != 0) {
+            return system_fault("shorten", path_, errno);
+        }
+        return {};
+    }
+
+    Outcome<std::uint64_t> size() override {
+        struct stat status {};
+        if (fstat(fd_.get(), &status) != 0) {
+            return system_fault("examine", path_, errno);
+        }
+        return static_cast<std::uint64_t>(status.st_size);
+    }
+
+    Outcome<std::uint64_t> zeros_from() override {
+        for (off_t end = 0;;) {
+            const off_t data = lseek(fd_.get(), end, SEEK_DATA);
+            if (data < 0 && errno == ENXIO) {
+                return static_cast<std::uint64_t>(end);
+            }
+            end = data < 0 ? data : lseek(fd_.get(), data, SEEK_HOLE);
+            if (end <= data) {
+                return size();
+            }
+        }
+    }
+
+    void drop_cache() override { posix_fadvise(fd_.get(), 0, 0, POSIX_FADV_DONTNEED); }
+
+private:
+    os::Descriptor fd_;
+    std::string path_;
+    std::vector<iovec> pieces_;
+};
+
+/// A lock of the open file, not of the process: closing another descriptor does not lose it, and a second engine in the
+/// same process is refused.
+struct flock whole_file(short type) {
+    struct flock range {};
+    range.l_type = type;
+    range.l_whence = SEEK_SET;
+    return range;
+}
+
+class PosixLock final : public Lock {
+public:
+    explicit PosixLock(os::Descriptor fd) : fd_(std::move(fd)) {}
+    ~PosixLock() override {
+        // A child that has not reached its exec yet still has a copy, so closing is not enough.
+        if (getpid() == owner_) {
+            const struct flock range = whole_file(F_UNLCK);
+            fcntl(fd_.get(), F_OFD_SETLK, &range);
+        }
+    }
+
+private:
+    os::Descriptor fd_;
+    pid_t owner_ = getpid();
+};
+
+}  // namespace
+
+Outcome<std::unique_ptr<File>> PosixDisk::open(const std::string& path, Mode mode) {
+    os::Descriptor fd = open_descriptor(path, mode == Mode::read    ? O_RDONLY
+                                              : mode == Mode::write ? O_RDWR
+                                                                    : O_RDWR | O_CREAT | O_TRUNC);
+    if (!fd) {
+        return system_fault(mode == Mode::read ? "read" : "write", path, errno,
+                            mode == Mode::create ? NoRoom::is_harmless : NoRoom::is_final);
+    }
+    return std::unique_ptr<File>(std::make_unique<PosixFile>(std::move(fd), path));
+}
+
+Outcome<std::vector<std::string>> PosixDisk::list(const std::string& folder) {
+    DIR* const listing = opendir(folder.c_str());
+    if (listing == nullptr) {
+        return system_fault("read", folder, errno);
+    }
+    const std::unique_ptr<DIR, void (*)(DIR*)> closer(listing, [](DIR* open) { closedir(open); });
+    std::vector<std::string> names;
+    for (;;) {
+        errno = 0;
+        const dirent* const entry = readdir(listing);
+        if (entry == nullptr) {
+            break;
+        }
+        if (std::string name = entry->d_name; name != "." && name != "..") {
+            names.push_back(std::move(name));
+        }
+    }
+    if (errno != 0) {
+        return system_fault("read", folder, errno);
+    }
+    std::sort(names.begin(), names.end());
+    return names;
+}
+
+Outcome<void> PosixDisk::make_folder(const std::string& folder) {
+    if (mkdir(folder.c_str(), 0777) == 0) {
+        return {};
+    }
+    const int error = errno;
+    struct stat status {};
+    if (stat(folder.c_str(), &status) == 0 && S_ISDIR(status.st_mode)) {
+        return {};
+    }
+    return system_fault("make", folder, error == EEXIST ? ENOTDIR : error, NoRoom::is_harmless);
+}
+
+Outcome<void> PosixDisk::sync_folder(const std::string& folder) {
+    const os::Descriptor fd = open_descriptor(folder, O_RDONLY | O_DIRECTORY);
+    // EINVAL: this file system has nothing to sync in a folder.
+    if (!fd || (without_interruption([&] { return fsync(fd.get()); }) != 0 && errno != EINVAL)) {
+        return system_fault("sync", folder, errno);
+    }
+    return {};
+}
+
+Outcome<void> PosixDisk::rename(const std::string& from, const std::string& to) {
+    if (std::rename(from.c_str(), to.c_str()) != 0) {
+        return system_fault("make", to, errno, NoRoom::is_harmless);
+    }
+    return {};
+}
+
+Outcome<void> PosixDisk::remove(const std::string& path) {
+    if (std::remove(path.c_str()) != 0) {
+        return system_fault("remove", path, errno);
+    }
+    return {};
+}
+
+Outcome<std::unique_ptr<Lock>> PosixDisk::lock(const std::string& path) {
+    os::Descriptor fd = open_descriptor(path, O_RDWR | O_CREAT);
+    if (!fd) {
+        return system_fault("write", path, errno, NoRoom::is_harmless);
+    }
+    const struct flock range = whole_file(F_WRLCK);
+    if (fcntl(fd.get(), F_OFD_SETLK, &range) != 0) {
+        const int error = errno;
+        Fault fault = system_fault("lock", path, error);
+        fault.kind = error == EAGAIN || error == EACCES ? Fault::Kind::locked : Fault::Kind::io;
+        return fault;
+    }
+    return std::unique_ptr<Lock>(std::make_unique<PosixLock>(std::move(fd)));
+}
+
+bool PosixDisk::is_locked(const std::string& path) {
+    const os::Descriptor fd = open_descriptor(path, O_RDONLY);
+    if (!fd) {
+        return errno != ENOENT;  // on doubt there is a writer, whose unfinished write must not be called damage
+    }
+    struct flock range = whole_file(F_WRLCK);
+    return fcntl(fd.get(), F_OFD_GETLK, &range) != 0 || range.l_type != F_UNLCK;
+}
+
+}  // namespace bowline::journal

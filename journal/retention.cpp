@@ -1,0 +1,79 @@
+#include "journal/retention.hpp"
+
+#include <algorithm>
+
+#include "journal/log_view.hpp"
+#include "journal/paths.hpp"
+#include "journal/segment.hpp"
+
+namespace bowline::journal {
+namespace {
+
+/// The header of the next readable segment after the oldest. Nothing without one.
+Outcome<std::optional<SegmentHeader>> read_second(Disk& disk, const std::string& log, const Head& head) {
+    const auto second = first_readable(disk, log, head, head.oldest + 1, head.newest);
+    BOWLINE_TRY(second);
+    if (!*second) {
+        return std::optional<SegmentHeader>();
+    }
+    SegmentHeader header = (*second)->header();
+    if ((*second)->is_mended()) {
+        header.bytes_before = head.retired_bytes;
+        if (const auto oldest = disk.open(segment_path(log, head.oldest), Disk::Mode::read)) {
+            const auto size = (*oldest)->size();
+            BOWLINE_TRY(size);
+            header.bytes_before += *size;
+        }
+    }
+    return std::optional(header);
+}
+
+}  // namespace
+
+Outcome<bool> Retention::retire_one(Disk& disk, const std::string& log, Head& head, std::uint64_t now_ns,
+                                    std::uint64_t keep_from) {
+    const bool is_large = bytes_ != 0 && head.total_bytes - head.retired_bytes > bytes_ && head.oldest < head.newest;
+    if (head.oldest > head.newest || (!is_large && age_ns_ == 0)) {
+        return false;
+    }
+    if (!second_ && head.oldest < head.newest) {
+        const auto second = read_second(disk, log, head);
+        BOWLINE_TRY(second);
+        second_ = *second;
+    }
+    if (!second_ && !head.is_sealed) {
+        return false;
+    }
+    const SegmentHeader after = second_.value_or(SegmentHeader{.segment = head.newest + 1,
+                                                               .gap_from = head.end.number,
+                                                               .time_before_ns = head.end.time_ns,
+                                                               .bytes_before = head.total_bytes});
+    const bool is_old = age_ns_ != 0 && now_ns > after.time_before_ns && now_ns - after.time_before_ns > age_ns_;
+    const std::uint64_t first =
+        std::max(head.first, std::min({after.gap_from, replaced_from(head, after.segment), head.end.number}));
+    if ((!is_large && !is_old) || (first > keep_from && first > head.first)) {
+        return false;
+    }
+    head.first = first;
+    head.oldest = after.segment;
+    head.retired_bytes = std::clamp(after.bytes_before, head.retired_bytes, head.total_bytes);
+    second_.reset();
+    return true;
+}
+
+Outcome<std::uint64_t> remove_retired(Disk& disk, const std::string& log, const Head& head) {
+    const auto names = disk.list(log);
+    BOWLINE_TRY(names);
+    std::uint64_t removed = 0;
+    for (const std::string& name : *names) {
+        if (const auto number = segment_in_name(name); number && *number < head.oldest) {
+            if (const auto segment = Segment::open(disk, log, head, *number); segment && !segment->harm()) {
+                BOWLINE_TRY(disk.remove(segment_path(log, *number)));
+                ++removed;
+            }
+        }
+    }
+    return removed;
+}
+
+}  // namespace bowline::journal

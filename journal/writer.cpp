@@ -1,0 +1,353 @@
+#include "journal/writer.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "journal/paths.hpp"
+#include "journal/segment.hpp"
+#include "protocol/check.hpp"
+#include "protocol/mutant.hpp"
+#include "protocol/topics/frames.hpp"
+
+namespace bowline::journal {
+namespace {
+
+constexpr std::uint64_t kFirstSegmentBytes = 65536;
+constexpr std::uint64_t kSegmentGrowth = 4;
+/// A batch is three pieces, and a system call takes 1,024. Split within a batch, a torn write could look like damage.
+constexpr std::size_t kRunBatchesMax = 256;
+constexpr std::uint64_t kIdleNs = 1'000'000'000;
+
+}  // namespace
+
+Writer::Writer(Folder& folder, WriterOptions options, HeadFile head_file, Head head)
+    : folder_(folder),
+      options_(std::move(options)),
+      head_file_(std::move(head_file)),
+      head_(std::move(head)),
+      end_(head_.next),
+      written_{head_.end.offset, head_.next, head_.end.time_ns},
+      synced_(written_),
+      retention_(options_.retain_bytes, options_.retain_age_ns) {}
+
+WriterFigures Writer::figures() const {
+    WriterFigures figures = figures_;
+    figures.first = head_.first;
+    figures.segments = head_.newest + 1 - head_.oldest;
+    figures.bytes = head_.total_bytes - head_.retired_bytes;
+    figures.last_time_ns = written_.time_ns;
+    return figures;
+}
+
+void Writer::append(std::uint64_t first, std::uint64_t count, Bytes records, std::uint64_t time_ns) {
+    BOWLINE_CHECK(first >= end_ && count > 0 && !records.empty() && records.size() <= kBatchBytesMax);
+    BOWLINE_DCHECK(bytes_of_records(records, count) == records.size());
+    skip_to(first);
+    queue_.push_back({.first = first, .count = count, .time_ns = time_ns, .records = records});
+    end_ = first + count;
+}
+
+void Writer::skip_to(std::uint64_t number) {
+    if (number > end_) {
+        queue_.push_back({.first = end_, .count = number - end_, .time_ns = 0, .records = {}});
+        end_ = number;
+    }
+}
+
+Outcome<void> Writer::note(Outcome<void> outcome) {
+    if (!outcome && (!outcome.is(Fault::Kind::full) || protocol::mutated(protocol::Mutant::store_full_is_final)) &&
+        !protocol::mutated(protocol::Mutant::store_sync_retried)) {
+        fault_ = outcome.fault();
+        close_files();
+    }
+    return outcome;
+}
+
+Outcome<void> Writer::write() {
+    Outcome<void> outcome = fault_ ? Outcome<void>(*fault_) : note(write_queue());
+    queue_.clear();
+    end_ = written_.number;
+    if (segment_ && !seat_) {
+        BOWLINE_TRY(sync());
+        close_files();
+    }
+    return outcome;
+}
+
+Outcome<void> Writer::write_queue() {
+    if (!head_.is_open && !queue_.empty()) {
+        return fault_at(Fault::Kind::io, path(), "is closed: open it again");
+    }
+    if (end_ >= protocol::topics::kNumberLimit) {
+        return fault_at(Fault::Kind::io, path(), "has run out of numbers: move that folder away to begin a new log");
+    }
+    for (std::span<Queued> rest = queue_; !rest.empty();) {
+        const auto count = write_run(rest);
+        BOWLINE_TRY(count);
+        if (*count > 0) {
+            rest = rest.subspan(*count);
+        } else if (!rest.front().records.empty()) {
+            BOWLINE_TRY(roll(rest));
+        } else {
+            // The head takes a gap for which no segment has room.
+            BOWLINE_TRY(seal(written_.offset));
+            written_.number += rest.front().count;
+            has_unsynced_gap_ = true;
+            rest = rest.subspan(1);
+        }
+    }
+    return {};
+}
+
+Outcome<std::size_t> Writer::write_run(std::span<Queued> batches) {
+    Point after = written_;
+    std::size_t count = 0;
+    pieces_.clear();
+    for (Queued& batch : batches.first(std::min(batches.size(), kRunBatchesMax))) {
+        const std::uint64_t bytes = batch_bytes(batch.records.size());
+        if (head_.is_sealed || after.offset + bytes > head_.newest_bytes) {
+            break;
+        }
+        BatchHeader header = {.length = static_cast<std::uint32_t>(batch.records.size()),
+                              .epoch = epoch(),
+                              .first = batch.first,
+                              .count = batch.count,
+                              .time_ns = std::max(after.time_ns, batch.time_ns),
+                              .synced = static_cast<std::uint32_t>(synced_.offset)};
+        pieces_.emplace_back(batch.header);
+        if (batch.records.empty()) {
+            has_unsynced_gap_ = true;
+        } else {
+            header.records_crc = crc32c(batch.records);
+            header.blank_sectors = count_blank_sectors(batch.records, after.offset);
+            pieces_.push_back(batch.records);
+            pieces_.emplace_back(kBatchTrailer);
+        }
+        batch.header = encode(header, {head_.id, head_.salt, head_.newest, after.offset});
+        if (after.offset == kSegmentHeaderBytes) {
+            newest_since_ns_ = header.time_ns;
+        }
+        after = {after.offset + bytes, header.end(), header.time_ns};
+        ++count;
+    }
+    if (count > 0) {
+        BOWLINE_TRY(open_files());
+        BOWLINE_TRY(segment_->write(written_.offset, pieces_));
+        figures_.batches += count;
+        figures_.bytes_written += after.offset - written_.offset;
+        ++figures_.writes;
+        written_ = after;
+        was_written_ = true;
+    }
+    return count;
+}
+
+Outcome<void> Writer::sync() { return fault_ ? Outcome<void>(*fault_) : note(sync_written()); }
+
+Outcome<void> Writer::sync_written() {
+    if (written_.offset != synced_.offset) {
+        if (!protocol::mutated(protocol::Mutant::store_synced_unsynced)) {
+            BOWLINE_TRY(segment_->sync());
+        }
+        ++figures_.syncs;
+        // No batch vouches for the last ones. This does, as soon as the kernel writes it back, and at once after a
+        // kill.
+        const auto mark = encode(Mark{head_.id, head_.newest, written_});
+        const Bytes piece = mark;
+        BOWLINE_TRY(mark_->write(0, {&piece, 1}));
+    }
+    // Recovery bounds the numbers of unreadable bytes by their length, which a gap would defeat.
+    if (has_unsynced_gap_) {
+        BOWLINE_TRY(store_head());
+    }
+    synced_ = written_;
+    return {};
+}
+
+Outcome<void> Writer::store_head() {
+    if (!head_.is_sealed) {
+        head_.end = written_;
+    }
+    head_.next = written_.number;
+    has_unsynced_gap_ = false;
+    return head_file_.store(head_);
+}
+
+Outcome<void> Writer::seal(std::optional<std::uint64_t> used_bytes) {
+    if (head_.is_sealed) {
+        return {};
+    }
+    BOWLINE_TRY(sync_written());
+    close_files();
+    head_.end = written_;
+    head_.is_sealed = true;
+    if (!used_bytes || *used_bytes >= head_.newest_bytes) {
+        return store_head();
+    }
+    head_.total_bytes -= std::min(head_.newest_bytes - *used_bytes, head_.total_bytes - head_.retired_bytes);
+    head_.newest_bytes = *used_bytes;
+    BOWLINE_TRY(store_head());
+    const auto file = folder_.disk().open(segment_path(path(), head_.newest), Disk::Mode::write);
+    BOWLINE_TRY(file);
+    const auto size = (*file)->size();
+    BOWLINE_TRY(size);
+    return *size > *used_bytes ? (*file)->truncate(*used_bytes) : Outcome<void>();
+}
+
+Outcome<std::uint64_t> Writer::make_draft(std::uint64_t least, std::uint64_t wanted) {
+    for (std::uint64_t bytes = wanted;; bytes = std::max(least, bytes / kSegmentGrowth)) {
+        const auto file = folder_.disk().open(draft_path(path()), Disk::Mode::create);
+        BOWLINE_TRY(file);
+        const auto allocated = (*file)->allocate(bytes);
+        if (allocated.is(Fault::Kind::full) && bytes > least) {
+            continue;
+        }
+        BOWLINE_TRY(allocated);
+        const auto header = encode(SegmentHeader{.id = head_.id,
+                                                 .segment = head_.newest + 1,
+                                                 .epoch = epoch(),
+                                                 .first = written_.number,
+                                                 .gap_from = head_.is_sealed ? head_.end.number : written_.number,
+                                                 .time_before_ns = written_.time_ns,
+                                                 .bytes_before = head_.total_bytes,
+                                                 .bytes = bytes});
+        const Bytes piece = header;
+        BOWLINE_TRY((*file)->write(0, {&piece, 1}));
+        BOWLINE_TRY((*file)->sync());
+        return bytes;
+    }
+}
+
+Outcome<void> Writer::roll(std::span<const Queued> batches) {
+    // Only the newest segment is ever recovered.
+    if (!protocol::mutated(protocol::Mutant::store_roll_unsynced)) {
+        BOWLINE_TRY(sync_written());
+    }
+    Disk& disk = folder_.disk();
+    const std::string name = segment_path(path(), head_.newest + 1);
+    if (const auto other = Segment::open(disk, path(), head_, head_.newest + 1);
+        !other || (other->harm() != GapCause::missing && other->harm() != GapCause::damaged)) {
+        return other ? fault_at(Fault::Kind::foreign, name, "is in the way of the next segment: move it away")
+                     : other.fault();
+    }
+    BOWLINE_TRY(head_file_.reserve(head_));
+
+    std::uint64_t most = std::min(options_.segment_bytes, kSegmentBytesMax);
+    if (options_.retain_bytes != 0) {
+        most = std::min(most, std::max(options_.retain_bytes / 4, kFirstSegmentBytes));
+    }
+    std::uint64_t queued = kSegmentHeaderBytes;
+    for (const Queued& batch : batches) {
+        queued += batch_bytes(batch.records.size());
+    }
+    const std::uint64_t least = kSegmentHeaderBytes + batch_bytes(batches.front().records.size());
+    const std::uint64_t wanted = std::max(kFirstSegmentBytes, std::max(written_.offset, queued) * kSegmentGrowth);
+    const auto bytes = make_draft(least, std::max(least, std::min(most, wanted)));
+    const auto made = bytes ? disk.rename(draft_path(path()), name) : bytes.fault();
+    if (!made) {
+        static_cast<void>(disk.remove(draft_path(path())));  // it may hold a part of the room
+        return made;
+    }
+    if (!protocol::mutated(protocol::Mutant::store_folder_unsynced)) {
+        BOWLINE_TRY(disk.sync_folder(path()));
+    }
+    segment_.reset();
+    ++head_.newest;
+    head_.is_sealed = false;
+    head_.newest_bytes = *bytes;
+    head_.total_bytes += *bytes;
+    written_.offset = synced_.offset = kSegmentHeaderBytes;
+    // Before the first batch, so that the segment cannot go missing unnoticed.
+    return store_head();
+}
+
+Outcome<void> Writer::open_files() {
+    if (!seat_) {
+        seat_ = folder_.take_seat();
+    }
+    if (!segment_) {
+        auto file = folder_.disk().open(segment_path(path(), head_.newest), Disk::Mode::write);
+        BOWLINE_TRY(file);
+        segment_ = std::move(*file);
+    }
+    if (!mark_) {
+        auto file = folder_.disk().open(mark_path(path()), Disk::Mode::write);
+        BOWLINE_TRY(file);
+        mark_ = std::move(*file);
+    }
+    return {};
+}
+
+void Writer::close_files() {
+    segment_.reset();
+    mark_.reset();
+    seat_.reset();
+}
+
+void Writer::add_epoch(std::uint64_t epoch, std::uint64_t first) {
+    head_.epochs.push_back({epoch, first, head_.newest + 1, head_.serial + 1});
+}
+
+Outcome<void> Writer::begin_epoch(std::uint64_t epoch, std::uint64_t first) {
+    skip_to(first);
+    BOWLINE_TRY(write());
+    BOWLINE_TRY(sync());
+    if (epoch == this->epoch() && first == end_) {
+        return {};
+    }
+    BOWLINE_TRY(note(seal(written_.offset)));
+    add_epoch(epoch, first);
+    head_.first = std::min(head_.first, first);
+    head_.end.number = std::min(head_.end.number, first);
+    end_ = written_.number = synced_.number = first;
+    return note(store_head());
+}
+
+Outcome<void> Writer::retain(std::uint64_t now_ns, std::uint64_t keep_from) {
+    if (fault_) {
+        return *fault_;
+    }
+    if (!head_.is_open) {
+        return {};
+    }
+    if (std::exchange(was_written_, false)) {
+        active_ns_ = now_ns;
+    } else if (now_ns - active_ns_ >= kIdleNs && written_.offset == synced_.offset) {
+        close_files();
+    }
+    return note(apply_retention(now_ns, keep_from));
+}
+
+Outcome<void> Writer::apply_retention(std::uint64_t now_ns, std::uint64_t keep_from) {
+    if (written_.offset > kSegmentHeaderBytes && retention_.should_seal(newest_since_ns_, now_ns)) {
+        BOWLINE_TRY(seal(written_.offset));
+    }
+    const std::uint64_t oldest = head_.oldest;
+    for (bool has_retired = true; has_retired;) {
+        const auto retired = retention_.retire_one(folder_.disk(), path(), head_, now_ns, keep_from);
+        BOWLINE_TRY(retired);
+        has_retired = *retired;
+    }
+    if (head_.oldest == oldest) {
+        return {};
+    }
+    BOWLINE_TRY(sync_written());
+    BOWLINE_TRY(store_head());
+    const auto removed = remove_retired(folder_.disk(), path(), head_);
+    BOWLINE_TRY(removed);
+    figures_.segments_retired += *removed;
+    return {};
+}
+
+Outcome<void> Writer::close() {
+    if (!head_.is_open && !fault_) {
+        return {};
+    }
+    BOWLINE_TRY(write());
+    BOWLINE_TRY(sync());
+    close_files();
+    head_.is_open = false;
+    return note(store_head());
+}
+
+}  // namespace bowline::journal

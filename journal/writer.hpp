@@ -1,0 +1,163 @@
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "journal/disk.hpp"
+#include "journal/fault.hpp"
+#include "journal/folder.hpp"
+#include "journal/format.hpp"
+#include "journal/head_file.hpp"
+#include "journal/log.hpp"
+#include "journal/retention.hpp"
+
+namespace bowline::journal {
+
+struct WriterOptions {
+    LogName name;
+    /// 0: the newest log of that name, or a new one with a random id. Otherwise that very log, or a new one with this
+    /// id.
+    std::uint64_t id = 0;
+    /// The epoch of a new log, and the one that a publisher opens if it has to. 0: a random one.
+    std::uint64_t epoch = 0;
+    std::uint64_t first = 1;  ///< of a new log
+    /// A recorder's epochs are its publisher's: it opens none but by begin_epoch().
+    bool is_recorder = false;
+    std::uint64_t seed = 0;  ///< fresh entropy, for what is random
+    std::uint64_t now_ns = 0;
+    /// Segments begin at 64 KiB and grow to this, up to kSegmentBytesMax. A longer batch gets one that fits it.
+    std::uint64_t segment_bytes = std::uint64_t{64} << 20U;
+    std::uint64_t retain_bytes = 0;   ///< 0: no limit
+    std::uint64_t retain_age_ns = 0;  ///< 0: no limit
+};
+
+/// What Writer::open() has found.
+struct Recovery {
+    bool is_new = false;
+    bool was_unclean = false;
+    bool has_new_epoch = false;   ///< of a log that is not new
+    std::uint64_t cut_bytes = 0;  ///< written, never synced, and not whole
+    /// Harm at the log's end. Those numbers may have been synced, so they are not used again.
+    std::optional<Gap> gap;
+};
+
+struct WriterFigures {
+    std::uint64_t first = 0;  ///< the oldest number that retention has left
+    std::uint64_t segments = 0;
+    std::uint64_t bytes = 0;  ///< of all segments, with the room that they reserve
+    std::uint64_t last_time_ns = 0;
+    // Since open().
+    std::uint64_t batches = 0;
+    std::uint64_t bytes_written = 0;
+    std::uint64_t writes = 0;
+    std::uint64_t syncs = 0;
+    std::uint64_t segments_retired = 0;
+};
+
+/// Appends to one log; at most one Writer may have it. Fault::Kind::full leaves it usable. Any other fault ends it:
+/// every later call returns that fault, and written() and synced() stay. To destroy it without close() is an unclean
+/// end.
+///
+/// Thread: one at a time.
+class Writer {
+public:
+    /// Makes the log, or recovers it; only the former needs room. All that it holds is then synced.
+    static Outcome<std::unique_ptr<Writer>> open(Folder& folder, const WriterOptions& options);
+
+    Writer(Folder& folder, WriterOptions options, HeadFile head_file, Head head);
+
+    /// Queues a batch of `count` > 0 whole records, of at most kBatchBytesMax, whose bytes last until write(). `first`
+    /// is at least end(); the numbers between are a recorded gap. An earlier time than the last counts as that.
+    void append(std::uint64_t first, std::uint64_t count, Bytes records, std::uint64_t time_ns);
+    /// Queues a recorded gap up to `number`, if that is beyond end(). A gap by itself never needs room.
+    void skip_to(std::uint64_t number);
+    /// Writes the queue, and empties it in any case. With Fault::Kind::full a part may have been written, and end() is
+    /// written() again: append the rest later, or skip it.
+    Outcome<void> write();
+    /// Makes what is written durable. Costs nothing if it is.
+    Outcome<void> sync();
+    /// For a recorder: writes, syncs, and durably goes on in another epoch at `first`. Below end(), the messages from
+    /// there on leave the log; beyond it, the numbers between are a recorded gap.
+    Outcome<void> begin_epoch(std::uint64_t epoch, std::uint64_t first);
+    /// Removes the oldest segments while the log is too large or they are too old, but none with a number from
+    /// `keep_from` on. A log that has not been written for a second gives up its descriptors. To be called often,
+    /// and when the disk is full; it costs no system call if there is nothing to do.
+    Outcome<void> retain(std::uint64_t now_ns, std::uint64_t keep_from = UINT64_MAX);
+    /// Writes, syncs, and marks the end as clean. A publisher must first append or skip every number that it has given
+    /// out, since the next writer goes on at end() in the same epoch. With Fault::Kind::full it is still open.
+    Outcome<void> close();
+
+    /// The number after the last that is queued, written, synced.
+    [[nodiscard]] std::uint64_t end() const { return end_; }
+    [[nodiscard]] std::uint64_t written() const { return written_.number; }
+    [[nodiscard]] std::uint64_t synced() const { return synced_.number; }
+
+    [[nodiscard]] std::uint64_t id() const { return head_.id; }
+    [[nodiscard]] std::uint64_t epoch() const { return head_.epochs.back().id; }
+    /// Oldest first; valid until the next call that is not const.
+    [[nodiscard]] std::span<const Epoch> epochs() const { return head_.epochs; }
+    /// Of the log's own folder, for Reader::open().
+    [[nodiscard]] const std::string& path() const { return head_file_.path(); }
+    [[nodiscard]] const Recovery& recovery() const { return recovery_; }
+    [[nodiscard]] WriterFigures figures() const;
+    /// What has ended it.
+    [[nodiscard]] const std::optional<Fault>& fault() const { return fault_; }
+
+private:
+    struct Queued {
+        std::uint64_t first = 0;
+        std::uint64_t count = 0;
+        std::uint64_t time_ns = 0;
+        Bytes records;  ///< none: a gap
+        std::array<std::byte, kBatchHeaderBytes> header = {};
+    };
+
+    // writer_open.cpp
+    Outcome<void> recover();
+    Outcome<bool> can_go_on_in_newest();
+
+    Outcome<void> note(Outcome<void> outcome);
+    Outcome<void> write_queue();
+    Outcome<std::size_t> write_run(std::span<Queued> batches);
+    Outcome<void> sync_written();
+    /// Durably ends the newest segment, and gives back the room beyond `used_bytes`.
+    Outcome<void> seal(std::optional<std::uint64_t> used_bytes);
+    void add_epoch(std::uint64_t epoch, std::uint64_t first);
+    Outcome<void> roll(std::span<const Queued> batches);
+    Outcome<std::uint64_t> make_draft(std::uint64_t least, std::uint64_t wanted);
+    Outcome<void> store_head();
+    Outcome<void> open_files();
+    void close_files();
+    Outcome<void> apply_retention(std::uint64_t now_ns, std::uint64_t keep_from);
+
+    Folder& folder_;
+    WriterOptions options_;
+    HeadFile head_file_;
+    Head head_;
+    Recovery recovery_;
+    std::optional<Fault> fault_;
+    WriterFigures figures_;
+
+    std::uint64_t end_ = 0;
+    Point written_;
+    Point synced_;
+    std::vector<Queued> queue_;
+    std::vector<Bytes> pieces_;
+
+    Folder::Seat seat_;
+    std::unique_ptr<File> segment_;
+    std::unique_ptr<File> mark_;
+    bool has_unsynced_gap_ = false;
+    bool was_written_ = false;     ///< since the last retain()
+    std::uint64_t active_ns_ = 0;  ///< of the last retain() that found it so
+    Retention retention_;
+    std::uint64_t newest_since_ns_ = 0;  ///< the time of the newest segment's first batch
+};
+
+}  // namespace bowline::journal

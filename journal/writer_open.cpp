@@ -1,0 +1,194 @@
+// How a Writer finds, makes or recovers its log.
+#include <algorithm>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "journal/disk.hpp"
+#include "journal/fault.hpp"
+#include "journal/folder.hpp"
+#include "journal/format.hpp"
+#include "journal/head_file.hpp"
+#include "journal/log.hpp"
+#include "journal/paths.hpp"
+#include "journal/retention.hpp"
+#include "journal/segment.hpp"
+#include "journal/tail.hpp"
+#include "journal/writer.hpp"
+#include "protocol/mutant.hpp"
+#include "protocol/random.hpp"
+#include "protocol/topics/frames.hpp"
+
+namespace bowline::journal {
+namespace {
+
+struct Namesakes {
+    std::optional<std::string> chosen;
+    std::uint64_t newest_created_ns = 0;
+};
+
+Outcome<Namesakes> find_namesakes(const Folder& folder, const WriterOptions& options) {
+    const auto names = folder.disk().list(folder.path());
+    BOWLINE_TRY(names);
+    const std::string stem = log_stem(options.name);
+    Namesakes found;
+    for (const std::string& name : *names) {
+        if (!name.starts_with(stem) || !id_in_name(name) || name.rfind('.') + 1 != stem.size()) {
+            continue;
+        }
+        const std::string path = folder.path() + '/' + name;
+        const auto head = HeadFile(folder.disk(), path).load();
+        const bool is_asked_for = options.id != 0 && id_in_name(name) == options.id;
+        if (!head && options.id != 0 && !is_asked_for) {
+            continue;
+        }
+        // One that cannot be read may be the one: to begin anew beside it would use its numbers again.
+        BOWLINE_TRY(head);
+        if (is_asked_for && (head->id != options.id || head->name != options.name)) {
+            return fault_at(Fault::Kind::foreign, path, "holds another log than its name says: move it away");
+        }
+        if (head->name == options.name) {
+            if (is_asked_for || (options.id == 0 && head->created_ns >= found.newest_created_ns)) {
+                found.chosen = path;
+            }
+            found.newest_created_ns = std::max(found.newest_created_ns, head->created_ns);
+        }
+    }
+    return found;
+}
+
+/// `wish`, unless that is 0 or one of the log's.
+std::uint64_t unused_epoch(const Head& head, std::uint64_t wish, protocol::Random& random) {
+    while (wish == 0 || end_of_epoch(head.epochs, wish)) {
+        wish = random.next();
+    }
+    return wish;
+}
+
+Head new_head(const WriterOptions& options, std::uint64_t created_ns) {
+    protocol::Random random(options.seed);
+    Head head;
+    head.is_open = true;
+    head.is_recorded = options.is_recorder;
+    head.id = options.id != 0 ? options.id : std::max<std::uint64_t>(random.next(), 1);
+    head.serial = 1;
+    // Not the generator's next value, which the id would betray.
+    head.salt = protocol::Random(options.seed ^ created_ns ^ 0x73616C74U).next();
+    head.created_ns = created_ns;
+    head.first = head.next = head.end.number = options.first;
+    head.name = options.name;
+    head.epochs.push_back({unused_epoch(head, options.epoch, random), options.first, 1, 1});
+    return head;
+}
+
+/// What a killed writer has left in the cache becomes durable, and what a failed sync has left there is not believed.
+Outcome<void> make_durable(Disk& disk, const std::string& log, std::uint64_t segment) {
+    const auto file = disk.open(segment_path(log, segment), Disk::Mode::write);
+    if (file.is(Fault::Kind::absent) || protocol::mutated(protocol::Mutant::store_recovery_unsynced)) {
+        return {};
+    }
+    BOWLINE_TRY(file);
+    BOWLINE_TRY((*file)->sync());
+    if (!protocol::mutated(protocol::Mutant::store_cache_believed)) {
+        (*file)->drop_cache();
+    }
+    return {};
+}
+
+}  // namespace
+
+Outcome<std::unique_ptr<Writer>> Writer::open(Folder& folder, const WriterOptions& options) {
+    const auto namesakes = find_namesakes(folder, options);
+    BOWLINE_TRY(namesakes);
+    if (!namesakes->chosen) {
+        if (options.first >= protocol::topics::kNumberLimit) {
+            return fault_at(Fault::Kind::io, folder.path(), "cannot begin a log at a number of 2^63 or more");
+        }
+        Head head = new_head(options, std::max(options.now_ns, namesakes->newest_created_ns + 1));
+        auto file = HeadFile::create(folder.disk(), folder.path(), head);
+        BOWLINE_TRY(file);
+        auto writer = std::make_unique<Writer>(folder, options, std::move(*file), std::move(head));
+        writer->recovery_.is_new = true;
+        return writer;
+    }
+    HeadFile file(folder.disk(), *namesakes->chosen);
+    BOWLINE_TRY(file.prepare());
+    auto head = file.load();
+    BOWLINE_TRY(head);
+    BOWLINE_TRY(adopt_segments(folder.disk(), file.path(), *head));
+    auto writer = std::make_unique<Writer>(folder, options, std::move(file), std::move(*head));
+    BOWLINE_TRY(writer->recover());
+    return writer;
+}
+
+Outcome<bool> Writer::can_go_on_in_newest() {
+    auto segment = Segment::open(folder_.disk(), path(), head_, head_.newest);
+    BOWLINE_TRY(segment);
+    if (segment->harm()) {
+        return false;
+    }
+    const auto after = segment->probe(head_.end.offset);
+    BOWLINE_TRY(after);
+    if (after->shape == Shape::whole) {
+        head_.is_open = true;  // the head is older than the segment, as in a copy of a folder that was being written
+        return false;
+    }
+    const auto first = segment->probe(kSegmentHeaderBytes);
+    BOWLINE_TRY(first);
+    newest_since_ns_ = first->header.time_ns;
+    const auto file = folder_.disk().open(segment_path(path(), head_.newest), Disk::Mode::write);
+    BOWLINE_TRY(file);
+    const auto size = (*file)->size();
+    BOWLINE_TRY(size);
+    // A copy may have holes where the original had room.
+    return *size == head_.newest_bytes && static_cast<bool>((*file)->allocate(*size));
+}
+
+Outcome<void> Writer::recover() {
+    Disk& disk = folder_.disk();
+    bool goes_on = false;
+    if (!head_.is_open && !head_.is_sealed) {
+        const auto can = can_go_on_in_newest();
+        BOWLINE_TRY(can);
+        goes_on = *can;
+    }
+    recovery_.was_unclean = head_.is_open;
+    std::optional<std::uint64_t> used_bytes;
+    if (recovery_.was_unclean) {
+        BOWLINE_TRY(disk.sync_folder(folder_.path()));
+        BOWLINE_TRY(disk.sync_folder(path()));
+        static_cast<void>(disk.remove(draft_path(path())));  // there seldom is one
+    }
+    if (head_.is_growing()) {
+        BOWLINE_TRY(make_durable(disk, path(), head_.newest));
+        const auto tail = find_tail(disk, path(), head_);
+        BOWLINE_TRY(tail);
+        written_ = synced_ = tail->end;
+        end_ = tail->end.number;
+        used_bytes = tail->used_bytes;
+        recovery_.cut_bytes = used_bytes.value_or(tail->end.offset) - tail->end.offset;
+        recovery_.gap = tail->gap;
+    } else if (goes_on) {
+        used_bytes = head_.end.offset;
+    }
+    recovery_.has_new_epoch =
+        !options_.is_recorder &&
+        (head_.is_recorded || (recovery_.was_unclean && !protocol::mutated(protocol::Mutant::store_epoch_kept)));
+    if (recovery_.has_new_epoch) {
+        protocol::Random random(options_.seed);
+        add_epoch(unused_epoch(head_, options_.epoch, random), end_);
+    }
+    head_.is_open = true;
+    head_.is_recorded = options_.is_recorder;
+    // A segment is never written again after an unclean end: whatever lies behind the cut stays, and stays dead.
+    const bool must_seal = !head_.is_sealed && (!goes_on || recovery_.has_new_epoch);
+    BOWLINE_TRY(must_seal ? seal(used_bytes) : store_head());
+    if (head_.oldest > 1) {
+        BOWLINE_TRY(remove_retired(disk, path(), head_));
+    }
+    return {};
+}
+
+}  // namespace bowline::journal

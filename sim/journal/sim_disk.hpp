@@ -1,0 +1,98 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "journal/disk.hpp"
+#include "journal/fault.hpp"
+#include "protocol/random.hpp"
+
+namespace bowline::sim {
+
+/// One machine's file system, in memory and determined by its seed. In a power cut each sector that is not synced keeps
+/// any one of the contents that it has had since, and each change of a name whose folder is not synced may be lost: so
+/// writes are torn, lost and reordered. Paths are absolute, and "/" exists. It must outlive its files and locks.
+class SimDisk final : public journal::Disk {
+public:
+    enum class Crash : std::uint8_t {
+        kill,       ///< the processes end; the cache stays, and stays unsynced
+        power_cut,  ///< the cache is lost too
+    };
+
+    explicit SimDisk(std::uint64_t seed);
+
+    /// Every open file fails from here on and every lock is free; new ones work.
+    void crash(Crash how);
+    /// Crashes in the midst of a change (a write, a sync, a new name...), after `changes` more have succeeded. All
+    /// calls then fail until restart().
+    void crash_after(std::uint64_t changes, Crash how);
+    [[nodiscard]] bool is_down() const { return is_down_; }
+    /// Also calls off a crash that has not happened.
+    void restart();
+    /// How many there have been.
+    [[nodiscard]] std::uint64_t changes() const { return changes_; }
+
+    /// After `writes` more, one writes only a part and fails.
+    void fail_write_after(std::uint64_t writes) { failing_write_ = writes; }
+    /// After `syncs` more, one fails as Linux does: the bytes stay readable, some never reach the disk, and the next
+    /// sync succeeds.
+    void fail_sync_after(std::uint64_t syncs) { failing_sync_ = syncs; }
+    /// Files cannot grow, nor be made, once their sizes add up to this. 0 fills the disk, and UINT64_MAX is the
+    /// default.
+    void set_capacity(std::uint64_t bytes) { capacity_ = bytes; }
+    [[nodiscard]] std::uint64_t used() const;
+    /// Whether a power cut may also fill a sector that was being written with noise, its synced bytes included.
+    void set_garbling(bool is_garbling) { is_garbling_ = is_garbling; }
+
+    /// In the cache and on the disk alike.
+    void flip_bit(const std::string& path, std::uint64_t bit);
+    /// Flips one in the written part of a file whose path ends with `suffix`. Returns that path; nothing without one.
+    std::optional<std::string> flip_random_bit(const std::string& suffix = ".seg");
+    /// The paths of all files, sorted.
+    [[nodiscard]] std::vector<std::string> files() const;
+    /// As a reader sees it. The file must exist.
+    [[nodiscard]] const std::vector<std::byte>& content(const std::string& path) const;
+    /// Makes or replaces a file, and its folders, durably.
+    void put(const std::string& path, std::vector<std::byte> content);
+
+    journal::Outcome<std::unique_ptr<journal::File>> open(const std::string& path, Mode mode) override;
+    journal::Outcome<std::vector<std::string>> list(const std::string& folder) override;
+    journal::Outcome<void> make_folder(const std::string& folder) override;
+    journal::Outcome<void> sync_folder(const std::string& folder) override;
+    journal::Outcome<void> rename(const std::string& from, const std::string& to) override;
+    journal::Outcome<void> remove(const std::string& path) override;
+    journal::Outcome<std::unique_ptr<journal::Lock>> lock(const std::string& path) override;
+    bool is_locked(const std::string& path) override;
+
+private:
+    struct Inode;
+    class OpenFile;
+    class HeldLock;
+
+    [[nodiscard]] std::shared_ptr<Inode> find(const std::string& path) const;
+    journal::Outcome<std::shared_ptr<Inode>> make(const std::string& path, bool is_folder);
+    /// Counts a change. True if the crash falls into it: the caller does a part of its work, and returns go_down().
+    bool is_last_change();
+    journal::Fault go_down();
+    void lose_cache(Inode& inode);
+
+    protocol::Random random_;
+    std::shared_ptr<Inode> root_;
+    std::set<std::string> locks_;
+    std::uint64_t boot_ = 0;
+    std::uint64_t changes_ = 0;
+    std::uint64_t capacity_ = UINT64_MAX;
+    std::optional<std::uint64_t> crashing_change_;
+    std::optional<std::uint64_t> failing_write_;
+    std::optional<std::uint64_t> failing_sync_;
+    Crash crash_ = Crash::kill;
+    bool is_down_ = false;
+    bool is_garbling_ = false;
+};
+
+}  // namespace bowline::sim
