@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "engine/config/device.hpp"
+#include "engine/journal/journal_threads.hpp"
 
 namespace bowline::detail {
 

@@ -34,6 +34,10 @@ namespace spdlog {
 class logger;
 }
 
+namespace bowline::engine {
+class JournalThreads;
+}
+
 namespace bowline::detail {
 
 /// What is behind an Engine handle, in the order in which it is made. Only engine/api/, engine/c/ and
@@ -83,6 +87,7 @@ struct EngineState : std::enable_shared_from_this<EngineState> {
     Reloading reloading{config};
     Answers answers;
     engine::TopicsSlot topics;
+    std::unique_ptr<engine::JournalThreads> journal;  ///< nullptr without one. Its threads read the topics' logs
     std::unique_ptr<engine::ControlThread> control;
     std::unique_ptr<engine::Admin> admin;
 

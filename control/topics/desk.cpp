@@ -36,9 +36,9 @@ Desk::Desk(dataplane::topics::Exchange& exchange, Neighbours& neighbours, const 
 }
 
 Topic& Desk::publish(Time now, std::string name, TopicSettings settings, std::span<std::byte> memory,
-                     std::uint64_t epoch) {
+                     std::uint64_t epoch, const Journaling& journaling) {
     const std::lock_guard lock(mutex_);
-    return publishing_.add(now, std::move(name), std::move(settings), memory, epoch);
+    return publishing_.add(now, std::move(name), std::move(settings), memory, epoch, journaling);
 }
 
 std::uint64_t Desk::subscribe(Time now, Interest interest) {
@@ -66,6 +66,9 @@ void Desk::apply_cancels() {
 // — a poll —
 
 [[gnu::flatten]] std::span<const Item> Desk::collect(Time now, std::size_t limit) {
+    if (publishing_.has_journal_news()) [[unlikely]] {
+        serve_journal(now);
+    }
     if (!has_items()) [[likely]] {
         if (is_lending()) [[unlikely]] {
             release();
@@ -80,6 +83,11 @@ void Desk::apply_cancels() {
     }
     is_collected_ = true;
     return std::span(items_).subspan(first_, std::min(limit, items_.size() - first_));
+}
+
+[[gnu::noinline]] void Desk::serve_journal(Time now) {
+    const std::lock_guard lock(mutex_);
+    publishing_.on_journal_news(now);
 }
 
 [[gnu::noinline]] void Desk::serve_deadlines(Time now) {
@@ -139,7 +147,8 @@ void Desk::answer_bells() {
 
 bool Desk::has_work() {
     answer_bells();
-    return has_items() || !calling_.empty() || post_.backlog(post_.self()) != 0 || subscribing_.has_shared_news();
+    return has_items() || !calling_.empty() || post_.backlog(post_.self()) != 0 || publishing_.has_journal_news() ||
+           subscribing_.has_shared_news();
 }
 
 void Desk::refill(Time now) {
@@ -333,13 +342,16 @@ Desk::Figures Desk::figures() const {
         std::vector<Figures::Subscriber> subscribers;
         for (const auto& [peer, it] : topic.subscribers) {
             if (it.is_listed) {
-                subscribers.push_back({peer, it.handled, it.is_up, it.holds, it.blocks, it.shares_log});
+                subscribers.push_back({peer, it.handled, it.is_up, it.holds, it.blocks, it.shares_log,
+                                       topic.journal != nullptr && topic.journal->is_replaying(peer)});
             }
         }
-        const dataplane::topics::LogView& log = topic.writer.view();
-        const std::uint64_t oldest = log.oldest_number();  // the end is read last, so that no lag is negative
+        const dataplane::topics::LogView& log = topic.front().writer.view();
+        const std::uint64_t oldest =
+            topic.writer.view().oldest_number();  // the end is read last, so that no lag is negative
         figures.published.push_back({topic.name, topic.epoch, oldest, log.next_number() - 1, log.shape().history_bytes,
-                                     log.keys(), topic.back_pressured, std::move(subscribers)});
+                                     log.keys(), topic.front().back_pressured, std::move(subscribers), topic.journal,
+                                     topic.stage != nullptr});
     }
     for (const auto& [id, subscription] : subscribing_.subscriptions()) {
         figures.patterns.push_back(subscription.first.pattern);
@@ -347,7 +359,8 @@ Desk::Figures Desk::figures() const {
     for (const Feed& feed : subscribing_.feeds()) {
         if (feed.subscription != 0) {
             figures.read.push_back({feed.name, feed.peer, feed.epoch, feed.handled, feed.missed, feed.state,
-                                    feed.shared.has_value(), feed.peer == post_.self() || callers_[feed.peer].is_up});
+                                    feed.shared && !feed.is_replaying,
+                                    feed.peer == post_.self() || callers_[feed.peer].is_up});
         }
     }
     return figures;

@@ -28,11 +28,14 @@ public:
             PeerIndex peer;
             std::uint64_t handled;
             bool is_up, holds, blocks, shares_log;
+            bool replays = false;  ///< it is being served from the journal
         };
         struct Published {
             std::string name;
             std::uint64_t epoch, oldest, sent, history_bytes, keys, back_pressured;
             std::vector<Subscriber> subscribers;
+            const JournalLink* journal = nullptr;  ///< valid as long as the desk, and read on any thread
+            bool delivers_synced = false;
         };
         struct Read {
             std::string name;
@@ -53,7 +56,7 @@ public:
 
     /// See Publishing::add().
     Topic& publish(protocol::Time now, std::string name, TopicSettings settings, std::span<std::byte> memory,
-                   std::uint64_t epoch);
+                   std::uint64_t epoch, const Journaling& journaling = {});
     std::uint64_t subscribe(protocol::Time now, Interest interest);
     /// Between collect() and confirm(), it takes effect at the latter.
     void cancel(std::uint64_t subscription);
@@ -103,6 +106,7 @@ private:
     [[nodiscard]] bool is_lending() const { return !items_.empty() || !borrowed_.empty(); }
     void pass_items(protocol::Time now, std::size_t count);
     void serve_deadlines(protocol::Time now);
+    void serve_journal(protocol::Time now);
     void answer_bells();
     void read_lines(protocol::Time now);
     void refill(protocol::Time now);

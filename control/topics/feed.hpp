@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "control/topics/item.hpp"
+#include "control/topics/journal_link.hpp"
 #include "dataplane/topics/board.hpp"
 #include "dataplane/topics/cursor.hpp"
 #include "protocol/time.hpp"
@@ -22,6 +23,7 @@ struct SharedLog {
     dataplane::topics::LogView log;
     const dataplane::topics::Board* board = nullptr;  ///< the same for all logs of a process that are kept
     std::shared_ptr<const void> keep;                 ///< both are valid while this lives
+    JournalLink* journal = nullptr;                   ///< if it is this node's own, and has one
 };
 
 /// Gets the logs of publishers on this machine.
@@ -76,7 +78,12 @@ struct Feed {
     std::uint64_t subscription = 0;  ///< that it follows; 0: none
     State state = State::closed;
     std::optional<SharedLog> shared;
+    bool is_replaying = false;  ///< it is behind `shared`, so the publisher sends
 
+    /// Where it stood in an earlier epoch of a journal, until the application has been told how this one goes on.
+    std::uint64_t known_epoch = 0;
+    std::uint64_t known_next = 0;
+    std::int64_t since = 0;  ///< with kFromTime
     std::uint64_t serial = 0;
     std::uint64_t from = 0;      ///< as in the `open` frame
     std::uint64_t stops_at = 0;  ///< the number after the last, once the publisher has said that it is stopping
@@ -85,6 +92,8 @@ struct Feed {
     protocol::topics::TopicId topic = 0;
     bool is_offered = false;  ///< on the present stream
     bool wants_latest = false;
+    bool wants_replay = false;
+    bool is_journaled = false;  ///< as last offered
     bool is_prompt = false;
     bool owes_progress = false;  ///< in Subscribing's list of those
     bool is_watched = false;     ///< likewise

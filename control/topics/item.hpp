@@ -24,6 +24,11 @@ struct Item {
         joined,
         left,          ///< `second`: handled
         hold_expired,  ///< the same
+        rewound,       ///< up to `second`
+        deferred,      ///< the same
+        journal_full,
+        journal_gap,  ///< up to `second`
+        journal_failed,
     };
 
     [[nodiscard]] bool is_message() const { return kind <= Kind::keyed_message; }

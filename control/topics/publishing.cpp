@@ -25,10 +25,18 @@ const Topic* Publishing::find(std::string_view name) const {
 }
 
 Topic& Publishing::add(Time now, std::string name, TopicSettings settings, std::span<std::byte> memory,
-                       std::uint64_t epoch) {
+                       std::uint64_t epoch, const Journaling& journaling) {
     active_.reserve(protocol::topics::kTopicsMax);
     Topic& topic = topics_.emplace_back(static_cast<protocol::topics::TopicId>(topics_.size()), std::move(name),
-                                        std::move(settings), memory, epoch, now);
+                                        std::move(settings), memory, epoch, now, journaling.link);
+    if (journaling.link != nullptr) {
+        journaled_.push_back(&topic);
+        if (journaling.stage.empty()) {
+            topic.taken = &journaling.link->taken;
+        } else {
+            topic.stage = std::make_unique<Stage>(topic, journaling.stage);
+        }
+    }
     for (const PeerIndex peer : greeted_) {
         offer(now, topic, peer);
     }
@@ -47,10 +55,13 @@ Refusal Publishing::make_any_room(Topic& topic, std::size_t size, std::optional<
     if (topic.writer.has_room(RecordWord::of(size, key.has_value()))) {
         return Refusal::none;
     }
-    bool is_held = false;
+    if (topic.taken != nullptr && !topic.journal->may_skip && topic.journal->state == JournalLink::State::failed) {
+        return Refusal::journal_failed;
+    }
+    bool is_held = topic.taken != nullptr && *topic.taken < topic.writer.oldest_after_segment() - 1;
     for (auto& [peer, subscriber] : topic.subscribers) {
         if (subscriber.holds && subscriber.handled + 1 < topic.writer.oldest_after_segment()) {  // R17
-            is_held = !protocol::mutated(protocol::Mutant::r17_holder_overrun);
+            is_held = is_held || !protocol::mutated(protocol::Mutant::r17_holder_overrun);
             if (!subscriber.blocks) {
                 subscriber.blocks = true;
                 tend_soon(topic);
@@ -81,7 +92,13 @@ void Publishing::activate(Topic& topic) {
 
 void Publishing::offer(Time now, const Topic& topic, PeerIndex peer) {
     const auto age = static_cast<std::uint64_t>(std::max<std::int64_t>((now - topic.born).ns(), 0));
-    post_.send(peer, {.kind = FrameKind::offer, .topic = topic.id, .a = topic.epoch, .b = age}, topic.name);
+    post_.send(peer,
+               {.kind = FrameKind::offer,
+                .flags = topic.journal != nullptr ? protocol::topics::kOfferJournaled : std::uint8_t{0},
+                .topic = topic.id,
+                .a = topic.epoch,
+                .b = age},
+               topic.name);
 }
 
 void Publishing::on_hello(Time now, PeerIndex peer) {
@@ -95,6 +112,7 @@ void Publishing::on_hello(Time now, PeerIndex peer) {
 /// A holder goes on holding, since it or its successor will open again where it was (R17).
 void Publishing::on_new_stream(Time now, PeerIndex peer, bool has_restarted) {
     greeted_.erase(peer);
+    std::erase_if(searches_, [peer](const auto& entry) { return entry.first.first == peer; });
     for (Topic& topic : topics_) {
         topic.refused.erase(peer);
         const auto found = topic.subscribers.find(peer);
@@ -136,19 +154,33 @@ Reading Publishing::reading_for(const Topic& topic, const Frame& open) {
     const std::uint64_t keyed = wants_latest && !protocol::mutated(protocol::Mutant::r18_joins_without_keys)
                                     ? topic.writer.oldest_keyed()
                                     : next;
+    const bool wants_replay = topic.journal != nullptr && (open.flags & protocol::topics::kOpenReplay) != 0;
     if (open.b == protocol::topics::kFromNow) {
-        return {.first = keyed, .wants_latest = wants_latest, .snapshot_end = keyed != next ? next : 0};
+        return {.first = keyed,
+                .wants_latest = wants_latest,
+                .snapshot_end = keyed != next ? next : 0,
+                .wants_replay = wants_replay};
     }
-    const std::uint64_t first =
-        open.b == protocol::topics::kFromFirst ? std::min(keyed, topic.writer.view().oldest_number()) : open.b;
-    return {.first = std::min(first, next), .wants_latest = wants_latest};
+    const std::uint64_t oldest =
+        std::min({keyed, topic.writer.view().oldest_number(), wants_replay ? topic.journal->oldest.load() : next});
+    const std::uint64_t first = open.b == protocol::topics::kFromFirst ? oldest : open.b;
+    return {.first = std::min(first, next), .wants_latest = wants_latest, .wants_replay = wants_replay};
 }
 
-bool Publishing::on_open(Time now, PeerIndex peer, const Frame& frame) {
-    if (frame.topic >= topics_.size()) {
+bool Publishing::on_open(Time now, PeerIndex peer, const Frame& asked) {
+    const bool has_word = asked.b == protocol::topics::kFromTime || (asked.flags & protocol::topics::kOpenEpoch) != 0;
+    if (asked.topic >= topics_.size() ||
+        (has_word && (asked.bytes.size() < 8 || topics_[asked.topic].journal == nullptr))) {
         return false;
     }
-    Topic& topic = topics_[frame.topic];
+    Topic& topic = topics_[asked.topic];
+    searches_.erase({peer, topic.id});
+    if (asked.b == protocol::topics::kFromTime) {
+        search(topic, peer, asked);
+        return true;
+    }
+    Frame frame = asked;
+    const std::uint8_t rewound = topic.journal != nullptr ? place_in_journal(topic, frame) : 0;
     auto found = topic.subscribers.find(peer);
     const bool succeeds_holder = found != topic.subscribers.end() && found->second.has_died && found->second.holds;
     if (found != topic.subscribers.end() && (found->second.serial != frame.a || found->second.has_died)) {
@@ -181,12 +213,15 @@ bool Publishing::on_open(Time now, PeerIndex peer, const Frame& frame) {
     list(topic, peer, subscriber);
     take_progress(topic, subscriber, subscriber.handled);
     const auto flags =
-        static_cast<std::uint8_t>((subscriber.is_named || is_stopping_ ? protocol::topics::kStartPrompt : 0) |
+        static_cast<std::uint8_t>(rewound | (subscriber.is_named || is_stopping_ ? protocol::topics::kStartPrompt : 0) |
                                   (reading.snapshot_end != 0 ? protocol::topics::kStartSnapshot : 0));
     std::array<char, 8> end{};
     protocol::wire::store_le64(std::as_writable_bytes(std::span(end)).data(), reading.snapshot_end);
     post_.send(peer, {.kind = FrameKind::start, .flags = flags, .topic = topic.id, .a = frame.a, .b = reading.first},
                {end.data(), reading.snapshot_end != 0 ? end.size() : 0});
+    if (reading.wants_replay && !subscriber.shares_log) {
+        reading.replay = &topic.journal->reader(peer).queue;
+    }
     subscriber.shares_log ? post_.halt(peer, topic.id) : post_.run(peer, topic.id, topic.writer.view(), reading);
     return true;
 }
@@ -217,7 +252,14 @@ void Publishing::take_progress(const Topic& topic, Subscriber& subscriber, std::
     if (subscriber.blocks && handled + 1 >= topic.writer.oldest_after_segment()) {
         subscriber.blocks = false;
         subscriber.hold_ends = subscriber.is_up ? Time::never() : subscriber.hold_ends;
-        has_room_ = true;
+        note_room();
+    }
+}
+
+void Publishing::note_room() {
+    has_room_ = true;
+    if (!journaled_.empty()) {
+        bells_.has_news = true;  // a stage may have been waiting for it
     }
 }
 
@@ -227,6 +269,7 @@ bool Publishing::on_close(Time now, PeerIndex peer, const Frame& frame) {
     }
     Topic& topic = topics_[frame.topic];
     topic.refused.erase(peer);
+    searches_.erase({peer, topic.id});
     if (const auto found = topic.subscribers.find(peer); found != topic.subscribers.end()) {
         unlist(now, topic, peer, found->second);
         topic.subscribers.erase(found);
@@ -269,7 +312,9 @@ void Publishing::unlist(Time now, Topic& topic, PeerIndex peer, Subscriber& subs
 // — time —
 
 void Publishing::end_hold(Subscriber& subscriber) {
-    has_room_ = subscriber.blocks.exchange(false) || has_room_;
+    if (subscriber.blocks.exchange(false)) {
+        note_room();
+    }
     subscriber.holds = false;
     subscriber.hold_ends = Time::never();
 }
@@ -327,9 +372,13 @@ void Publishing::begin_stop() {
 
 bool Publishing::is_drained() const {
     return std::ranges::all_of(topics_, [](const Topic& topic) {
-        return std::ranges::all_of(topic.subscribers, [&](const auto& entry) {
-            return !entry.second.is_up || entry.second.handled + 1 == topic.writer.next_number();
-        });
+        const std::uint64_t synced = topic.journal != nullptr ? topic.journal->synced.load() : 0;
+        const bool is_syncing = topic.journal != nullptr && topic.journal->state != JournalLink::State::failed &&
+                                synced + 1 != topic.front().writer.next_number();
+        return !is_syncing && synced < topic.writer.next_number() &&
+               std::ranges::all_of(topic.subscribers, [&](const auto& entry) {
+                   return !entry.second.is_up || entry.second.handled + 1 == topic.writer.next_number();
+               });
     });
 }
 

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <map>
 #include <optional>
 #include <set>
 #include <span>
@@ -20,7 +21,7 @@
 namespace bowline::control::topics {
 
 /// Why a topic takes no message.
-enum class Refusal : std::uint8_t { none, held, too_large, too_many_keys };
+enum class Refusal : std::uint8_t { none, held, too_large, too_many_keys, journal_failed };
 
 /// The publisher's side: this node's topics, who reads them, and who holds them back. It alone states where a
 /// subscriber begins. Thread: the application's. Pure.
@@ -36,7 +37,7 @@ public:
     [[nodiscard]] const Topic* find(std::string_view name) const;
     /// The caller has checked name, settings and limit. `memory`: see TopicWriter.
     Topic& add(protocol::Time now, std::string name, TopicSettings settings, std::span<std::byte> memory,
-               std::uint64_t epoch);
+               std::uint64_t epoch, const Journaling& journaling = {});
 
     // — a message: make_room(), write it at writer.message_of(), commit() —
 
@@ -70,22 +71,39 @@ public:
     bool on_progress(PeerIndex peer, const protocol::topics::Frame& frame);
     bool on_close(protocol::Time now, PeerIndex peer, const protocol::topics::Frame& frame);
 
+    // — the journal: publishing_journal.cpp —
+
+    /// For every JournalLink of this node.
+    [[nodiscard]] JournalBells& journal_bells() { return bells_; }
+    [[nodiscard]] bool has_journal_news() const { return bells_.has_news.load(std::memory_order_relaxed); }
+    void on_journal_news(protocol::Time now);
+
     [[nodiscard]] protocol::Time deadline() const { return deadline_; }
     void on_deadline(protocol::Time now);
 
     /// Asks every subscriber to tell its progress promptly.
     void begin_stop();
-    /// Whether every subscriber that is up has handled everything.
+    /// Whether every subscriber that is up has handled everything, and every journal that can has synced it.
     [[nodiscard]] bool is_drained() const;
 
 private:
     using RecordWord = protocol::topics::RecordWord;
+    /// An opening from a time, until the journal has found the number.
+    struct Search {
+        protocol::topics::Frame open;
+        const JournalLink::Reader* reader;
+    };
 
     [[gnu::noinline]] Refusal make_any_room(Topic& topic, std::size_t size, std::optional<std::uint64_t> key);
     [[gnu::noinline]] void activate(Topic& topic);
     void offer(protocol::Time now, const Topic& topic, PeerIndex peer);
     [[nodiscard]] static dataplane::topics::Reading reading_for(const Topic& topic,
                                                                 const protocol::topics::Frame& open);
+    /// Turns what an opening asks of a journal into a number. Returns the flags that this adds to the start.
+    static std::uint8_t place_in_journal(const Topic& topic, protocol::topics::Frame& open);
+    void search(Topic& topic, PeerIndex peer, const protocol::topics::Frame& open);
+    void release_synced(Topic& topic);
+    void note_room();
     void tell(Item::Kind kind, const Topic& topic, PeerIndex peer, const Subscriber& subscriber);
     void list(Topic& topic, PeerIndex peer, Subscriber& subscriber);
     void unlist(protocol::Time now, Topic& topic, PeerIndex peer, Subscriber& subscriber);
@@ -106,6 +124,9 @@ private:
     protocol::Time deadline_ = protocol::Time::never();
     bool has_room_ = false;
     bool is_stopping_ = false;
+    std::vector<Topic*> journaled_;
+    std::map<std::pair<PeerIndex, protocol::topics::TopicId>, Search> searches_;
+    alignas(dataplane::kCacheLine) JournalBells bells_;
 };
 
 }  // namespace bowline::control::topics

@@ -1,6 +1,7 @@
 #include "control/topics/subscribing.hpp"
 
 #include <algorithm>
+#include <array>
 
 #include "protocol/mutant.hpp"
 #include "protocol/topics/names.hpp"
@@ -75,9 +76,12 @@ std::vector<Position> Subscribing::positions(std::uint64_t id) const {
         known[{given.publisher, given.topic}] = given;
     }
     for (const Feed& feed : feeds_) {
-        if (feed.subscription != 0 && feed.has_started() && protocol::topics::matches(interest.pattern, feed.name)) {
+        if (feed.subscription != 0 && (feed.has_started() || feed.known_epoch != 0) &&
+            protocol::topics::matches(interest.pattern, feed.name)) {
             const std::string publisher(name_of_(feed.peer));
-            known[{publisher, feed.name}] = {publisher, feed.name, feed.epoch, feed.handled + 1};
+            known[{publisher, feed.name}] = feed.known_epoch != 0
+                                                ? Position{publisher, feed.name, feed.known_epoch, feed.known_next}
+                                                : Position{publisher, feed.name, feed.epoch, feed.handled + 1};
         }
     }
     std::vector<Position> positions;
@@ -110,7 +114,8 @@ bool Subscribing::on_offer(Time now, PeerIndex peer, const Frame& frame) {
     }
     source.offers.resize(std::max<std::size_t>(source.offers.size(), frame.topic + 1U));
     const Duration age = Duration::ns(static_cast<std::int64_t>(std::min(frame.b, std::uint64_t{1} << 62U)));
-    source.offers[frame.topic] = {std::string(name), frame.a, now - age};
+    source.offers[frame.topic] = {std::string(name), frame.a, now - age,
+                                  (frame.flags & protocol::topics::kOfferJournaled) != 0};
     consider(peer, frame.topic);
     return true;
 }
@@ -144,6 +149,7 @@ void Subscribing::consider(PeerIndex peer, TopicId topic) {
     source.feeds[topic] = &feed;
     feed.topic = topic;
     feed.is_offered = true;
+    feed.is_journaled = offer.is_journaled;
     if (feed.subscription == 0 ||
         (feed.epoch != offer.epoch && !protocol::mutated(protocol::Mutant::r15_epoch_ignored))) {
         begin(feed, offer, subscription);
@@ -159,11 +165,26 @@ void Subscribing::begin(Feed& feed, const Offer& offer, std::uint64_t subscripti
     const auto given = std::ranges::find_if(interest.positions, [&](const Position& position) {
         return position.topic == feed.name && position.publisher == name_of_(feed.peer);
     });
-    if (given != interest.positions.end()) {
+    // A journal may go on from an earlier epoch. Only its publisher knows how far.
+    if (!offer.is_journaled || feed.subscription == 0) {
+        const bool is_given = offer.is_journaled && given != interest.positions.end();
+        feed.known_epoch = is_given ? given->epoch : 0;
+        feed.known_next = is_given ? given->next : 0;
+    } else if (feed.has_started()) {
+        feed.known_epoch = feed.epoch;
+        feed.known_next = feed.next;
+    }
+    const bool is_young =
+        feed.subscription != 0 || (offer.born >= made && !protocol::mutated(protocol::Mutant::r15_young_log_from_now));
+    if (feed.known_epoch != 0) {
+        feed.from = feed.known_next;
+    } else if (given != interest.positions.end()) {
         feed.from = given->epoch == offer.epoch ? given->next : 1;
-    } else if (feed.subscription != 0 ||
-               (offer.born >= made && !protocol::mutated(protocol::Mutant::r15_young_log_from_now))) {
-        feed.from = 1;
+    } else if (offer.is_journaled && interest.since) {
+        feed.from = protocol::topics::kFromTime;
+        feed.since = *interest.since;
+    } else if (is_young && !(offer.is_journaled && interest.from_first)) {
+        feed.from = offer.is_journaled ? protocol::topics::kFromBirth : 1;
     } else {
         feed.from = interest.from_first ? protocol::topics::kFromFirst : protocol::topics::kFromNow;
     }
@@ -171,6 +192,7 @@ void Subscribing::begin(Feed& feed, const Offer& offer, std::uint64_t subscripti
     feed.epoch = offer.epoch;
     feed.serial = ++last_id_;
     feed.wants_latest = interest.wants_latest;
+    feed.wants_replay = interest.wants_replay;
     feed.next = feed.stops_at = feed.told = 0;
     feed.handled = 0;
     feed.shuns_sharing = feed.was_refused = false;
@@ -189,13 +211,17 @@ void Subscribing::begin(Feed& feed, const Offer& offer, std::uint64_t subscripti
         feed.shared = std::move(answer.shared);
     }
     feed.state = Feed::State::opening;
-    const auto flags = static_cast<std::uint8_t>((feed.wants_latest ? protocol::topics::kOpenLatest : 0) |
-                                                 (feed.shared ? protocol::topics::kOpenShared : 0));
-    post_.send(feed.peer, {.kind = FrameKind::open,
-                           .flags = flags,
-                           .topic = feed.topic,
-                           .a = feed.serial,
-                           .b = feed.has_started() ? feed.next : feed.from});
+    const std::uint64_t from = feed.has_started() ? feed.next : feed.from;
+    const bool names_epoch = !feed.has_started() && feed.known_epoch != 0;
+    const auto flags = static_cast<std::uint8_t>(
+        (feed.wants_latest ? protocol::topics::kOpenLatest : 0) |
+        (feed.shared && !feed.is_replaying ? protocol::topics::kOpenShared : 0) |
+        (feed.wants_replay ? protocol::topics::kOpenReplay : 0) | (names_epoch ? protocol::topics::kOpenEpoch : 0));
+    std::array<char, 8> word{};
+    protocol::wire::store_le64(std::as_writable_bytes(std::span(word)).data(),
+                               names_epoch ? feed.known_epoch : static_cast<std::uint64_t>(feed.since));
+    post_.send(feed.peer, {.kind = FrameKind::open, .flags = flags, .topic = feed.topic, .a = feed.serial, .b = from},
+               {word.data(), names_epoch || from == protocol::topics::kFromTime ? word.size() : 0});
 }
 
 bool Subscribing::on_answer(PeerIndex peer, const Frame& frame) {
@@ -221,31 +247,50 @@ bool Subscribing::on_answer(PeerIndex peer, const Frame& frame) {
     if (frame.b == 0 || frame.b >= protocol::topics::kNumberLimit || (is_snapshot && frame.bytes.size() < 8)) {
         return false;
     }
-    feed->state = Feed::State::open;
-    feed->is_prompt = (frame.flags & protocol::topics::kStartPrompt) != 0;
-    if (feed->has_started()) {
-        feed->told = 0;  // the last word may have gone down with the last stream
-        feed->next = protocol::mutated(protocol::Mutant::r15_no_floor) ? 1 : feed->next;
-        owe_progress(*feed);
-    } else {
-        feed->next = frame.b;
-        feed->handled = feed->told = frame.b - 1;
-        items_.push_back({.number = frame.b,
-                          .second = feed->epoch,
-                          .label = feed->label,
-                          .peer = peer,
-                          .kind = Item::Kind::started});
-    }
-    if (feed->shared && !feed->cursor) {
-        const std::uint64_t snapshot_end = is_snapshot ? protocol::wire::load_le64(frame.bytes.data()) : 0;
-        feed->cursor.emplace(feed->shared->log, feed->topic,
-                             dataplane::topics::Reading{feed->next, feed->wants_latest, snapshot_end});
-        if (std::ranges::find(watches_, peer, &Watch::peer) == watches_.end()) {
-            watches_.push_back({peer, dataplane::topics::BoardWatch(*feed->shared->board), feed->shared->keep});
-        }
-        watch(*feed);
+    start(*feed, frame);
+    if (feed->shared && !feed->cursor && !feed->is_replaying) {
+        share(*feed, is_snapshot ? protocol::wire::load_le64(frame.bytes.data()) : 0);
     }
     return true;
+}
+
+void Subscribing::start(Feed& feed, const Frame& frame) {
+    feed.state = Feed::State::open;
+    feed.is_prompt = (frame.flags & protocol::topics::kStartPrompt) != 0;
+    // Within one epoch that takes a journal that was put back from a copy.
+    if (const std::uint64_t had = feed.has_started() ? feed.next : feed.known_next;
+        (frame.flags & protocol::topics::kStartRewound) != 0 && frame.b < had) {
+        items_.push_back({.number = frame.b,
+                          .second = had - 1,
+                          .label = feed.label,
+                          .peer = feed.peer,
+                          .kind = Item::Kind::rewound});
+        feed.next = 0;
+        feed.parts = {};
+        feed.cursor.reset();
+    }
+    if (feed.has_started()) {
+        feed.told = 0;  // the last word may have gone down with the last stream
+        feed.next = protocol::mutated(protocol::Mutant::r15_no_floor) ? 1 : feed.next;
+        return owe_progress(feed);
+    }
+    feed.next = frame.b;
+    feed.handled = feed.told = frame.b - 1;
+    items_.push_back(
+        {.number = frame.b, .second = feed.epoch, .label = feed.label, .peer = feed.peer, .kind = Item::Kind::started});
+}
+
+/// Begins to read the log itself.
+void Subscribing::share(Feed& feed, std::uint64_t snapshot_end) {
+    const bool wants_replay = feed.wants_replay && feed.is_journaled;
+    JournalLink* const own = wants_replay ? feed.shared->journal : nullptr;
+    feed.cursor.emplace(feed.shared->log, feed.topic,
+                        dataplane::topics::Reading{feed.next, feed.wants_latest, snapshot_end, wants_replay,
+                                                   own != nullptr ? &own->reader(feed.peer).queue : nullptr});
+    if (std::ranges::find(watches_, feed.peer, &Watch::peer) == watches_.end()) {
+        watches_.push_back({feed.peer, dataplane::topics::BoardWatch(*feed.shared->board), feed.shared->keep});
+    }
+    watch(feed);
 }
 
 void Subscribing::close(Feed& feed) {
@@ -259,7 +304,11 @@ void Subscribing::close(Feed& feed) {
 }
 
 [[gnu::noinline]] void Subscribing::unshare(Feed& feed) {
+    if (feed.cursor) {
+        feed.cursor->end_replay();
+    }
     feed.cursor.reset();
+    feed.is_replaying = false;
     if (!std::exchange(feed.shared, std::nullopt)) {
         return;
     }
@@ -270,13 +319,26 @@ void Subscribing::close(Feed& feed) {
     }
 }
 
-/// Its publisher's process has ended. A shared log shows how many messages are left unread, and so does an `ask`.
+/// Its publisher's process has ended. A shared log shows how many messages are left unread, and so does an `ask`. Those
+/// in a journal are not lost.
 void Subscribing::end_log(Feed& feed) {
-    if (feed.cursor) {
+    if (feed.is_journaled && feed.wants_replay) {
+        const std::uint64_t end = std::min(std::max(feed.stops_at, feed.shared ? feed.shared->log.next_number() : 0),
+                                           protocol::topics::kNumberLimit);
+        if (sources_[feed.peer].has_stopped && feed.state != Feed::State::closed && feed.has_started() &&
+            end > feed.next) {
+            items_.push_back({.number = feed.next,
+                              .second = end - 1,
+                              .label = feed.label,
+                              .peer = feed.peer,
+                              .kind = Item::Kind::deferred});
+        }
+    } else if (feed.cursor) {
         feed.skip_to(std::min(feed.cursor->log().next_number(), protocol::topics::kNumberLimit), items_);
     } else if (feed.state != Feed::State::closed && feed.has_started()) {
         feed.skip_to(feed.stops_at, items_);
     }
+    feed.stops_at = 0;  // a journal goes on in the same epoch
     feed.state = Feed::State::closed;
     unshare(feed);
 }
@@ -297,6 +359,7 @@ void Subscribing::on_new_stream(PeerIndex peer, bool has_restarted) {
     }
     if (has_restarted) {
         source.feeds.clear();
+        source.has_stopped = false;
     }
 }
 
@@ -321,6 +384,7 @@ void Subscribing::take_ends(PeerIndex peer, const dataplane::topics::Line& line,
 }
 
 void Subscribing::on_stopped(PeerIndex peer) {
+    sources_[peer].has_stopped = true;
     for (Feed* const feed : sources_[peer].feeds) {
         if (feed != nullptr && !feed->cursor) {  // a shared log is still read to its end
             end_log(*feed);
@@ -332,7 +396,19 @@ void Subscribing::on_stopped(PeerIndex peer) {
 
 bool Subscribing::on_data(PeerIndex peer, const Frame& frame) {
     Feed* const feed = feed_of(peer, frame.topic);
-    return feed == nullptr || feed->state != Feed::State::open || feed->shared || take(*feed, frame);
+    if (feed == nullptr || feed->state != Feed::State::open) {
+        return true;
+    }
+    if (feed->shared) [[unlikely]] {
+        if (!feed->is_replaying) {
+            return true;
+        }
+        if (frame.a >= feed->shared->log.middle_number() && std::ranges::find(caught_up_, feed) == caught_up_.end()) {
+            caught_up_.push_back(feed);
+            deadline_ = Time();
+        }
+    }
+    return take(*feed, frame);
 }
 
 bool Subscribing::take(Feed& feed, const Frame& frame) {
@@ -355,8 +431,8 @@ bool Subscribing::has_shared_news() {
         });
     }
     for (const Feed* const feed : watched_) {
-        if (!feed->cursor || feed->cursor->has_more() || !feed->cursor->log().is_active() ||
-            !sources_[feed->peer].is_up) {
+        if (!feed->cursor || feed->cursor->has_more() ||
+            (!feed->cursor->log().is_active() && !feed->cursor->is_replaying()) || !sources_[feed->peer].is_up) {
             return true;
         }
     }
@@ -403,11 +479,21 @@ bool Subscribing::read(Feed& feed, std::span<std::byte>& buffer, std::size_t sha
     if (is_sound && (!was_empty || feed.cursor->has_more())) [[likely]] {
         return true;
     }
-    if (is_sound && sources_[feed.peer].is_up) {
-        return is_active;
+    const bool is_stranded = is_sound && feed.cursor->is_stranded();
+    if (is_sound && !is_stranded && sources_[feed.peer].is_up) {
+        return is_active || feed.cursor->is_replaying();
     }
     const std::lock_guard changing(lock);
-    unshare(feed);
+    if (is_stranded && sources_[feed.peer].has_stopped) {
+        end_log(feed);
+        return false;
+    }
+    if (is_stranded) {  // the log stays mapped, to show when it has caught up
+        feed.cursor.reset();
+        feed.is_replaying = true;
+    } else {
+        unshare(feed);
+    }
     feed.shuns_sharing = !is_sound;
     feed.state = Feed::State::away;
     if (sources_[feed.peer].is_up && feed.is_offered) {
@@ -420,7 +506,11 @@ bool Subscribing::read(Feed& feed, std::span<std::byte>& buffer, std::size_t sha
 
 void Subscribing::on_handled(Time now, const Item& item) {
     Feed& feed = feeds_[item.label - 1];
-    if (item.kind == Item::Kind::started || item.kind == Item::Kind::refused) {
+    if (item.kind > Item::Kind::gap) {
+        return;
+    }
+    feed.known_epoch = 0;
+    if (item.kind == Item::Kind::started) {
         return;
     }
     feed.handled.store(item.kind == Item::Kind::gap ? item.second : item.number, std::memory_order_relaxed);
@@ -458,6 +548,11 @@ bool Subscribing::tell_progress(Time now, Feed& feed) {
 void Subscribing::on_deadline(Time now) {
     for (Feed* const feed : std::exchange(sharing_, {})) {
         if (feed->state == Feed::State::sharing) {
+            open(*feed);
+        }
+    }
+    for (Feed* const feed : std::exchange(caught_up_, {})) {
+        if (feed->state == Feed::State::open && std::exchange(feed->is_replaying, false)) {
             open(*feed);
         }
     }

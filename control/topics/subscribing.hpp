@@ -7,6 +7,7 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -30,6 +31,8 @@ struct Interest {
     bool from_first = false;
     bool wants_latest = false;
     std::vector<Position> positions;
+    bool wants_replay = false;
+    std::optional<std::int64_t> since = {};  ///< in ns since 1970; instead of `from_first`, where there is a journal
 };
 
 /// The subscriber's side: what peers offer, what the application wants, and a Feed wherever the two meet. On each new
@@ -88,6 +91,7 @@ private:
         std::string name;  ///< empty: none
         std::uint64_t epoch = 0;
         protocol::Time born;  ///< on our clock, and not before the truth
+        bool is_journaled = false;
     };
     /// A peer that has offered something.
     struct Source {
@@ -95,6 +99,7 @@ private:
         std::vector<Feed*> feeds;   ///< of the present process, by topic
         std::map<std::string, Feed*, std::less<>> by_name;
         bool is_up = true;
+        bool has_stopped = false;
     };
     /// A Board of a peer with shared logs.
     struct Watch {
@@ -108,6 +113,8 @@ private:
     void consider(PeerIndex peer, protocol::topics::TopicId topic);
     void begin(Feed& feed, const Offer& offer, std::uint64_t subscription);
     void open(Feed& feed);
+    void start(Feed& feed, const protocol::topics::Frame& frame);
+    void share(Feed& feed, std::uint64_t snapshot_end);
     void close(Feed& feed);
     void end_log(Feed& feed);
     void unshare(Feed& feed);
@@ -126,9 +133,10 @@ private:
     std::vector<Source> sources_ = std::vector<Source>(post_.self() + 1U);
     std::deque<Feed> feeds_;
     std::vector<Watch> watches_;
-    std::vector<Feed*> watched_;  ///< their shared logs may have more
-    std::vector<Feed*> sharing_;  ///< they wait for the Neighbours
-    std::vector<Feed*> owing_;    ///< they have progress to tell
+    std::vector<Feed*> watched_;    ///< their shared logs may have more
+    std::vector<Feed*> sharing_;    ///< they wait for the Neighbours
+    std::vector<Feed*> caught_up_;  ///< they have replayed, and may go back to their shared logs
+    std::vector<Feed*> owing_;      ///< they have progress to tell
     std::vector<std::vector<std::byte>> assembled_;
     protocol::Time deadline_ = protocol::Time::never();
     bool has_left_ = false;

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <set>
 #include <span>
 #include <string>
@@ -11,11 +12,16 @@
 #include <vector>
 
 #include "control/topics/item.hpp"
+#include "control/topics/journal_link.hpp"
 #include "dataplane/topics/cursor.hpp"
+#include "dataplane/topics/held_cursor.hpp"
 #include "dataplane/topics/log_writer.hpp"
 #include "protocol/time.hpp"
 
 namespace bowline::control::topics {
+
+/// An epoch has 53 bits, so that it survives a reader of JSON that knows only doubles.
+[[nodiscard]] constexpr std::uint64_t epoch_from(std::uint64_t entropy) { return entropy >> 11U | 1U; }
 
 struct TopicSettings {
     dataplane::topics::LogShape shape{.history_bytes = 16U << 20U, .keys_max = 4096, .keyed_message_max = 1024};
@@ -40,17 +46,31 @@ struct Subscriber {
     protocol::Time hold_ends = protocol::Time::never();  ///< while it blocks or is down
 };
 
+/// A topic's journal, as the topic is made with it.
+struct Journaling {
+    JournalLink* link = nullptr;  ///< nullptr: it has none
+    /// Memory for a second log of the same shape, in which messages wait until they are synced. Empty: they do not.
+    std::span<std::byte> stage = {};
+};
+
+struct Stage;
+
 /// One of this node's topics.
 struct Topic {
     Topic(protocol::topics::TopicId number, std::string called, TopicSettings wanted, std::span<std::byte> memory,
-          std::uint64_t log_epoch, protocol::Time now)
-        : writer(memory, wanted.shape, log_epoch),
+          std::uint64_t log_epoch, protocol::Time now, JournalLink* link = nullptr)
+        : writer(memory, wanted.shape, log_epoch, link != nullptr ? link->first : 1),
           message_max(wanted.shape.message_max()),
           id(number),
           name(std::move(called)),
           settings(std::move(wanted)),
           epoch(log_epoch),
-          born(now) {}
+          born(now),
+          journal(link) {}
+
+    /// The topic to which the application sends: this one, or its stage.
+    [[nodiscard]] Topic& front();
+    [[nodiscard]] const Topic& front() const;
 
     dataplane::topics::TopicWriter writer;
     const std::size_t message_max;
@@ -64,6 +84,28 @@ struct Topic {
     std::atomic<std::uint64_t> back_pressured{0};  ///< refused sends
     std::map<PeerIndex, Subscriber> subscribers;
     std::set<PeerIndex> refused;  ///< they are offered the topic again when there is room
+    JournalLink* const journal;
+    const std::atomic<std::uint64_t>* taken = nullptr;  ///< no later message may be dropped; nullptr: any may
+    std::unique_ptr<Stage> stage;
 };
+
+/// The private log of a topic that delivers only what is synced. The journal reads this one. The topic's own log gets
+/// each message later, so nothing that reads that, or its keys, needs to know.
+struct Stage {
+    Stage(const Topic& shown, std::span<std::byte> memory)
+        : topic(shown.id, shown.name, shown.settings, memory, shown.epoch, shown.born, shown.journal),
+          cursor(topic.writer.view()),
+          released(cursor.number() - 1) {
+        topic.is_active = true;  // nobody is to be told of it
+        topic.taken = &released;
+    }
+
+    Topic topic;
+    dataplane::topics::HeldCursor cursor;
+    std::atomic<std::uint64_t> released;
+};
+
+inline Topic& Topic::front() { return stage != nullptr ? stage->topic : *this; }
+inline const Topic& Topic::front() const { return stage != nullptr ? stage->topic : *this; }
 
 }  // namespace bowline::control::topics

@@ -40,11 +40,13 @@ RecordWord pass_records(const std::byte* begin, RecordWord word, std::size_t mos
 
 TopicCursor::TopicCursor(const LogView& log, TopicId topic, const Reading& reading)
     : log_(log),
+      replay_(reading.replay),
       number_(reading.first),
       told_(reading.first),
       topic_(topic),
       state_(State::seeking),
-      wants_latest_(reading.wants_latest) {
+      wants_latest_(reading.wants_latest),
+      wants_replay_(reading.wants_replay) {
     if (reading.snapshot_end > reading.first) {
         begin_snapshot(reading.snapshot_end);
     }
@@ -52,7 +54,7 @@ TopicCursor::TopicCursor(const LogView& log, TopicId topic, const Reading& readi
 
 bool TopicCursor::has_more() const {
     if (state_ != State::reading) [[unlikely]] {
-        return state_ != State::broken;
+        return state_ == State::replaying ? replay_->has_any() : state_ < State::stranded;
     }
     const RacingReads racing;
     __builtin_prefetch(log_.ring(position_) + 64);  // so that the two lines of a short record travel together
@@ -66,10 +68,11 @@ bool TopicCursor::has_more() const {
     const std::size_t room = out.size();
     for (int jumps = 0; out.size() >= kRoomMin && jumps < kJumpsMax;) {
         const std::size_t before = out.size();
-        const bool goes_on = state_ == State::reading    ? read(out, capacity, known)
-                             : state_ == State::seeking  ? seek(out)
-                             : state_ == State::snapshot ? read_snapshot(out, capacity)
-                                                         : false;
+        const bool goes_on = state_ == State::reading     ? read(out, capacity, known)
+                             : state_ == State::seeking   ? seek(out)
+                             : state_ == State::snapshot  ? read_snapshot(out, capacity)
+                             : state_ == State::replaying ? read_replay(out, capacity)
+                                                          : false;
         if (!goes_on) {
             break;
         }
@@ -145,6 +148,11 @@ bool TopicCursor::finish_piece(std::span<std::byte>& out, std::uint64_t number, 
 
 /// One that joins goes to the oldest message. One that has been overrun would only be overrun there again.
 void TopicCursor::fall_behind() {
+    if (wants_replay_) {
+        state_ = replay_ != nullptr ? State::replaying : State::stranded;
+        position_ = 0;
+        return replay_ != nullptr ? replay_->request(number_) : void();
+    }
     const std::uint64_t next =
         std::max(number_, std::exchange(has_read_, true) ? log_.next_number() : log_.oldest_number());
     if (wants_latest_ && !protocol::mutated(protocol::Mutant::r18_overrun_skips_keys)) {  // R18
@@ -163,12 +171,16 @@ void TopicCursor::fall_behind() {
     }
     state_ = State::reading;
     has_read_ = true;
-    // The gap is told at once, even if nothing follows it (R19).
+    tell_gap(out);
+    return true;
+}
+
+/// At once, even if nothing follows it (R19).
+void TopicCursor::tell_gap(std::span<std::byte>& out) {
     if (std::exchange(told_, number_) != number_ && !protocol::mutated(protocol::Mutant::r19_gap_waits)) {
         out = out.subspan(
             encode_frame_header({.kind = FrameKind::records, .topic = topic_, .a = number_}, 0, out.data()));
     }
-    return true;
 }
 
 bool TopicCursor::find() {
@@ -250,6 +262,66 @@ void TopicCursor::choose_slots() {
         state_ = State::broken;
     } else if (finish_piece(out, number, word.size(), length)) {
         --slots_left_;
+    }
+    return true;
+}
+
+void TopicCursor::end_replay() {
+    if (state_ == State::replaying) {
+        replay_->request(0);
+        state_ = State::seeking;
+    }
+}
+
+/// It goes back to the ring by number, so there is no seam. At the ring's very end it would be overrun again, so it
+/// reads on to the middle as long as the queue has something.
+[[gnu::noinline]] bool TopicCursor::read_replay(std::span<std::byte>& out, std::size_t capacity) {
+    const ReplayQueue::Run* const run = replay_->front();
+    if (piece_at_ == 0 && number_ >= (run != nullptr ? log_.middle_number() : log_.oldest_number())) {
+        end_replay();
+        return true;
+    }
+    if (run == nullptr) {
+        return false;
+    }
+    // The files may be ahead of the log, and have what is not to be delivered yet.
+    const std::uint64_t end = log_.next_number();
+    if (position_ == 0 && run->first > number_) {
+        number_ = std::min(run->first, end);
+        tell_gap(out);
+        return true;
+    }
+    const std::span<const std::byte> records = run->records.subspan(position_);
+    const std::size_t most = std::min(records.size(), out.size() - kFrameHeaderBytes);
+    std::size_t bytes = 0;
+    std::uint64_t count = 0;
+    while (piece_at_ == 0 && bytes != most && count != end - number_) {
+        const RecordWord word{protocol::wire::load_le32(&records[bytes])};
+        const std::size_t size = word.size();
+        if (bytes + size > most) {
+            break;
+        }
+        do {
+            bytes += size;
+        } while (++count != end - number_ && bytes + size <= most &&
+                 protocol::wire::load_le32(&records[bytes]) == word.value);
+    }
+    if (count != 0) {
+        std::memcpy(out.data() + kFrameHeaderBytes, records.data(), bytes);
+        out = out.subspan(
+            encode_frame_header({.kind = FrameKind::records, .topic = topic_, .a = number_}, bytes, out.data()));
+        position_ += bytes;
+        told_ = number_ += count;
+    } else if (!records.empty()) {
+        const std::size_t size = RecordWord{protocol::wire::load_le32(records.data())}.size();
+        if (piece_at_ == 0 && kFrameHeaderBytes + size <= capacity) {
+            return false;
+        }
+        position_ += finish_piece(out, number_, size, copy_piece(out, records.data(), size)) ? size : 0;
+    }
+    if (position_ == run->records.size()) {
+        replay_->pop();
+        position_ = 0;
     }
     return true;
 }

@@ -6,6 +6,7 @@
 #include <span>
 
 #include "dataplane/topics/layout.hpp"
+#include "dataplane/topics/replay_queue.hpp"
 #include "dataplane/topics/stretch.hpp"
 
 namespace bowline::dataplane::topics {
@@ -15,6 +16,8 @@ struct Reading {
     std::uint64_t first = 1;
     bool wants_latest = false;       ///< when behind, the newest of each key
     std::uint64_t snapshot_end = 0;  ///< not 0: it begins with those, and goes on in the log with this number
+    bool wants_replay = false;       ///< when behind, it skips nothing: it reads `replay`, or else stops
+    ReplayQueue* replay = nullptr;
 };
 
 /// One subscriber's place in a log. It turns what lies ahead into frames: a worker sends those, and a subscriber that
@@ -42,20 +45,30 @@ public:
     [[nodiscard]] bool has_more() const;
     /// The log holds something that no writer writes. The cursor stays where it is.
     [[nodiscard]] bool is_broken() const { return state_ == State::broken; }
+    /// Its next message is only in a journal that it cannot reach. It stays where it is.
+    [[nodiscard]] bool is_stranded() const { return state_ == State::stranded; }
+    /// It reads the journal, so there may be more although the log has nothing new.
+    [[nodiscard]] bool is_replaying() const { return state_ == State::replaying; }
+    /// Call before it is dropped or replaced, so that nothing more is read for it.
+    void end_replay();
+    /// The number that the subscriber expects after what has been packed.
+    [[nodiscard]] std::uint64_t told() const { return told_; }
     [[nodiscard]] const LogView& log() const { return log_; }
 
 private:
-    enum class State : std::uint8_t { seeking, reading, snapshot, broken };
+    enum class State : std::uint8_t { seeking, reading, snapshot, replaying, stranded, broken };
     static constexpr std::size_t kSnapshotBatch = 64;
 
-    /// Each of these three takes one step, and returns false if it needs more room or more messages.
+    /// Each of these four takes one step, and returns false if it needs more room or more messages.
     bool seek(std::span<std::byte>& out);
     bool read(std::span<std::byte>& out, std::size_t capacity, Stretch& known);
     bool read_snapshot(std::span<std::byte>& out, std::size_t capacity);
+    bool read_replay(std::span<std::byte>& out, std::size_t capacity);
 
     /// Finds `number_` in the ring. False if it is not there, or was overwritten meanwhile.
     bool find();
     void fall_behind();
+    void tell_gap(std::span<std::byte>& out);
     void begin_snapshot(std::uint64_t end);
     void choose_slots();
     /// Copies the next piece of a record behind a frame header, and returns its length.
@@ -64,7 +77,8 @@ private:
     bool finish_piece(std::span<std::byte>& out, std::uint64_t number, std::size_t size, std::size_t length);
 
     LogView log_;
-    std::uint64_t position_ = 0;
+    ReplayQueue* replay_ = nullptr;
+    std::uint64_t position_ = 0;      ///< in the ring; while it replays, in the queue's first run
     std::uint64_t number_ = 1;        ///< of the next record
     std::uint64_t told_ = 1;          ///< the number that the subscriber expects next
     std::uint64_t snapshot_end_ = 0;  ///< the log goes on with this number
@@ -72,6 +86,7 @@ private:
     TopicId topic_ = 0;
     State state_ = State::broken;
     bool wants_latest_ = false;
+    bool wants_replay_ = false;
     bool has_read_ = false;
     std::uint8_t slots_left_ = 0;
     std::array<std::uint16_t, kSnapshotBatch> slots_{};  ///< the next of a snapshot, by falling number

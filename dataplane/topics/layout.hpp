@@ -100,6 +100,11 @@ public:
     [[nodiscard]] std::uint64_t oldest_number() const {
         return first_number(header().tail.load(std::memory_order_acquire) / shape_.segment_bytes());
     }
+    /// Likewise the first number in the newer half of the ring.
+    [[nodiscard]] std::uint64_t middle_number() const {
+        const std::uint64_t segment = header().segment.load(std::memory_order_acquire);
+        return first_number(segment < kSegments / 2 ? 0 : segment + 1 - kSegments / 2);
+    }
     /// Read this before finding that there is no more, to know that the Board will tell of more.
     [[nodiscard]] bool is_active() const { return header().is_active.load(std::memory_order_acquire) != 0; }
 

@@ -7,16 +7,17 @@
 
 namespace bowline::dataplane::topics {
 
-TopicWriter::TopicWriter(std::span<std::byte> memory, const LogShape& shape, std::uint64_t epoch)
+TopicWriter::TopicWriter(std::span<std::byte> memory, const LogShape& shape, std::uint64_t epoch, std::uint64_t first)
     : at_(memory.data() + LogShape::kHeaderBytes),
       end_(at_ + shape.segment_bytes()),
+      next_number_(first),
       header_(static_cast<LogHeader*>(static_cast<void*>(memory.data()))),
       memory_(memory.data()) {
     header_->magic = LogHeader::kMagic;
     header_->epoch = epoch;
     header_->shape = shape;
-    header_->first_numbers[0].store(1, std::memory_order_relaxed);
-    header_->next_number.store(1, std::memory_order_release);
+    header_->first_numbers[0].store(first, std::memory_order_relaxed);
+    header_->next_number.store(first, std::memory_order_release);
     view_ = LogView::of(memory, epoch).value_or(LogView());
     BOWLINE_CHECK(static_cast<bool>(view_));
 }

@@ -16,17 +16,18 @@ namespace bowline::dataplane::topics {
 class TopicWriter {
 public:
     /// `memory`: shape.bytes() of zeros, aligned to 128.
-    TopicWriter(std::span<std::byte> memory, const LogShape& shape, std::uint64_t epoch);
+    TopicWriter(std::span<std::byte> memory, const LogShape& shape, std::uint64_t epoch, std::uint64_t first = 1);
 
     [[nodiscard]] const LogView& view() const { return view_; }
     [[nodiscard]] std::uint64_t next_number() const { return next_number_; }
 
-    [[nodiscard]] bool has_room(RecordWord word) const { return word.size() < static_cast<std::size_t>(end_ - at_); }
+    [[nodiscard]] bool has_room(RecordWord word) const { return static_cast<std::ptrdiff_t>(word.size()) < end_ - at_; }
     /// Every number below this one is gone after the next begin_segment().
     [[nodiscard]] std::uint64_t oldest_after_segment() const { return first_of_last(kSegments - 1); }
-    /// The first number in the newer half of the log.
-    [[nodiscard]] std::uint64_t middle_number() const { return first_of_last(kSegments / 2); }
+    [[nodiscard]] std::uint64_t middle_number() const { return view_.middle_number(); }
     void begin_segment();
+    /// Nothing has room until the next begin_segment().
+    void end_segment() { end_ = at_; }
 
     /// Where the message of the next record goes. There must be room.
     [[nodiscard]] std::byte* message_of(RecordWord word) const { return at_ + word.message_offset(); }
@@ -71,7 +72,7 @@ private:
 
     std::byte* at_;
     std::byte* end_;
-    std::uint64_t next_number_ = 1;
+    std::uint64_t next_number_;
     LogHeader* header_;
     std::byte* memory_;
     std::uint64_t segment_ = 0;

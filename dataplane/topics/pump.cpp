@@ -23,6 +23,8 @@ struct Pump::Seat {
     TopicId topic;
     Seat* next_in_topic;
     Seat* next_waiting;
+    Seat* next_starved;
+    bool is_starved;  ///< in its outlet's list of those that wait for the journal
     bool is_seated;
     bool is_waiting;  ///< in its outlet's queue, seated or not
 };
@@ -56,6 +58,7 @@ struct alignas(kCacheLine) Outlet {
     std::bitset<kTopicsMax> is_made;  ///< its seat, whose page is left alone until then
     Pump::Seat* first_waiting = nullptr;
     Pump::Seat* last_waiting = nullptr;
+    Pump::Seat* first_starved = nullptr;
     Outlet* next_busy = nullptr;
     std::uint64_t last_ordered = 0;  ///< the packet with the latest order's frame
     Time deadline = Time::never();
@@ -202,7 +205,12 @@ std::size_t Pump::write_farewell(PeerIndex peer, TopicId& next, std::byte* out) 
         if (places_[peer].outlet == nullptr) {
             adopt(now, peer);
         }
-        enlist(*places_[peer].outlet);
+        Outlet& outlet = *places_[peer].outlet;
+        for (; outlet.first_starved != nullptr; outlet.first_starved = outlet.first_starved->next_starved) {
+            outlet.first_starved->is_starved = false;
+            outlet.queue(*outlet.first_starved);
+        }
+        enlist(outlet);
     });
     board_.take_news([this](TopicId topic) { watch(topic); });
     watched_.keep_if([this](TopicId topic) { return topics_[topic].is_watched = look_at(topic); });
@@ -349,6 +357,10 @@ void Pump::fill(Time now, Outlet& outlet) {
         }
         if (has_more) {
             outlet.queue(seat);
+        } else if (seat.cursor.is_replaying() && !std::exchange(seat.is_starved, true)) [[unlikely]] {
+            // The application's thread wakes the journal's, which rings for this peer when it has read more.
+            seat.next_starved = std::exchange(outlet.first_starved, &seat);
+            ring(outlet.peer);
         }
         if (&seat == last) {
             break;
@@ -376,7 +388,7 @@ void Pump::fill(Time now, Outlet& outlet) {
         }
         const TopicId id = order->frame.topic;
         if (!outlet.is_made[id]) {
-            new (&outlet.seat(id)) Seat{{}, &outlet, id, nullptr, nullptr, false, false};
+            new (&outlet.seat(id)) Seat{{}, &outlet, id, nullptr, nullptr, nullptr, false, false, false};
             outlet.is_made[id] = true;
         }
         Seat& seat = outlet.seat(id);
@@ -397,6 +409,7 @@ void Pump::fill(Time now, Outlet& outlet) {
 
 void Pump::unseat(Seat& seat) {
     if (std::exchange(seat.is_seated, false)) {
+        seat.cursor.end_replay();
         Seat** link = &topics_[seat.topic].first;
         for (; *link != &seat; link = &(*link)->next_in_topic) {
         }

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <bit>
+#include <chrono>
 #include <new>
 
 #include <fmt/format.h>
@@ -82,6 +83,9 @@ std::string fault_of(const PublishOptions& options) {
     if (options.hold_limit.count() <= 0) {
         return "hold_limit is not above 0: give a time, or leave out hold_for";
     }
+    if (options.deliver > Deliver::synced) {
+        return "deliver is none of its enumerators";
+    }
     const auto bad = std::ranges::find_if_not(options.hold_for, [](const std::string& name) {
         return static_cast<bool>(protocol::wire::NodeName::make(name));
     });
@@ -91,7 +95,7 @@ std::string fault_of(const PublishOptions& options) {
 }
 
 std::string fault_of(const SubscribeOptions& options) {
-    if (options.from > From::first || options.when_behind > Behind::latest) {
+    if (options.from > From::time || options.when_behind > Behind::latest) {
         return "from or when_behind is none of its enumerators";
     }
     for (const TopicPosition& position : options.positions) {
@@ -109,11 +113,17 @@ std::string fault_of(const SubscribeOptions& options) {
 }
 
 [[gnu::noinline]] SendStatus status_of_refusal(PublisherState& state, control::topics::Refusal refusal) {
+    if (refusal == control::topics::Refusal::journal_failed) {
+        return SendStatus::journal_failed;
+    }
     if (refusal != control::topics::Refusal::held) {
         return refusal == control::topics::Refusal::too_large ? SendStatus::too_large : SendStatus::too_many_keys;
     }
     if (state.topics.desk().deadline() == protocol::Time()) {
         wake_for_topics(state.engine);  // to time the hold
+    }
+    if (state.topic.journal != nullptr) {
+        state.engine.journal->on_published();  // the program may not have polled since it began to send
     }
     return SendStatus::back_pressured;
 }
@@ -205,7 +215,8 @@ Result<Publisher> Engine::publish(std::string_view name, const PublishOptions& o
                             .hold_for = options.hold_for,
                             .hold_for_all = options.hold_for_all,
                             .hold_limit = protocol::Duration::ns(options.hold_limit.count()),
-                            .subscribers_max = options.subscribers_max});
+                            .subscribers_max = options.subscribers_max},
+                           options.deliver == Deliver::synced);
     if (!made) {
         return failure(made.error().kind, made.error().message);
     }
@@ -242,9 +253,13 @@ Result<Subscription> Engine::subscribe(std::string_view pattern, const Subscribe
         return failure(Error::Kind::misuse, "a node has at most 1024 subscriptions; cancel one, or use a wildcard");
     }
     control::topics::Interest interest{.pattern = std::string(pattern),
-                                       .from_first = options.from == From::first,
+                                       .from_first = options.from != From::now,
                                        .wants_latest = options.when_behind == Behind::latest,
-                                       .positions = {}};
+                                       .positions = {},
+                                       .wants_replay = options.when_behind == Behind::replay};
+    if (options.from == From::time) {
+        interest.since = std::chrono::nanoseconds(options.since.time_since_epoch()).count();
+    }
     for (const TopicPosition& it : options.positions) {
         interest.positions.push_back({it.publisher, it.topic, it.epoch, it.next});
     }
@@ -327,18 +342,32 @@ PublisherStatus Publisher::status() const {
     if (state_ == nullptr || detail::is_inherited()) {
         return {};
     }
-    const dataplane::topics::LogView& log = state_->topic.writer.view();
-    return {.oldest = log.oldest_number(), .sent = log.next_number() - 1};
+    PublisherStatus status{.oldest = state_->shown.writer.view().oldest_number()};
+    // In this order, so that none is seen to be ahead of the next.
+    if (const control::topics::JournalLink* const journal = state_->topic.journal) {
+        status.is_journaled = true;
+        status.has_journal_failed = journal->state == control::topics::JournalLink::State::failed;
+        status.oldest = std::min(status.oldest, journal->oldest.load());
+        status.synced = journal->synced;
+        status.written = journal->written;
+    }
+    status.sent = state_->topic.writer.view().next_number() - 1;
+    return status;
 }
 
-std::string Publisher::journal_error() const { return {}; }
+std::string Publisher::journal_error() const try {
+    const bool is_there = state_ != nullptr && state_->topic.journal != nullptr && !detail::is_inherited();
+    return is_there ? state_->topic.journal->error() : std::string();
+} catch (const std::bad_alloc&) {
+    return "no memory";
+}
 
 std::vector<SubscriberStatus> Publisher::subscribers() const try {
     std::vector<SubscriberStatus> all;
     if (state_ == nullptr || !state_->engine.owner.is_caller()) {
         return all;
     }
-    for (const auto& [peer, it] : state_->topic.subscribers) {
+    for (const auto& [peer, it] : state_->shown.subscribers) {
         if (it.is_listed) {
             all.push_back(
                 {detail::Access::handle(state_->engine.peers[peer]), it.handled, it.is_up, it.holds, it.shares_log});

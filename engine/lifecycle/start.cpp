@@ -12,10 +12,12 @@
 #include "dataplane/device/device_check.hpp"
 #include "dataplane/device/device_spec.hpp"
 #include "engine/config/device.hpp"
+#include "engine/config/paths.hpp"
 #include "engine/config/peer.hpp"
 #include "engine/config/security.hpp"
 #include "engine/etcd/credentials.hpp"
 #include "engine/etcd/http.hpp"
+#include "engine/journal/journal_threads.hpp"
 #include "engine/lifecycle/address_check.hpp"
 #include "engine/lifecycle/node_setup.hpp"
 #include "engine/lifecycle/trim.hpp"
@@ -69,7 +71,7 @@ public:
     }
 
     Result<void> run() {
-        for (const auto step : {&Start::read_secrets, &Start::listen, &Start::size, &Start::open,
+        for (const auto step : {&Start::read_secrets, &Start::listen, &Start::open_journal, &Start::size, &Start::open,
                                 &Start::join_host_group, &Start::make_records, &Start::make_workers,
                                 &Start::make_observers, &Start::start_threads, &Start::serve}) {
             if (Result<void> done = (this->*step)(); !done) {
@@ -82,6 +84,7 @@ public:
 private:
     Result<void> read_secrets();
     Result<void> listen();
+    Result<void> open_journal();
     Result<void> size();
     Result<void> open();
     Result<void> join_host_group();
@@ -118,6 +121,19 @@ Result<void> Start::listen() {
     }
     state_.services = std::make_unique<Services>(config_, serving_, log_, state_.stop_request, *state_.owner.alarm);
     return state_.services->listen();
+}
+
+Result<void> Start::open_journal() {
+    if (config_.journal.empty()) {
+        return {};
+    }
+    Result<std::unique_ptr<JournalThreads>> opened =
+        JournalThreads::open(with_files_in(starting_directory(), config_), state_.clock, *state_.owner.alarm, log_);
+    if (!opened) {
+        return opened.error();
+    }
+    state_.journal = *std::move(opened);
+    return {};
 }
 
 Result<void> Start::size() {

@@ -7,6 +7,7 @@
 
 #include <spdlog/logger.h>
 
+#include "engine/journal/journal_threads.hpp"
 #include "engine/observe/log.hpp"
 #include "engine/state.hpp"
 #include "engine/topics/topics.hpp"
@@ -228,6 +229,9 @@ void end_threads(EngineState& engine) {
     }
     if (engine.runtime->workers != nullptr) {
         engine.runtime->workers->end();
+    }
+    if (engine.journal != nullptr) {
+        engine.journal->close();
     }
     if (engine.control != nullptr) {
         engine.control->join();

@@ -11,6 +11,7 @@
 #include "engine/state.hpp"
 #include "os/entropy.hpp"
 #include "os/epoll_wait.hpp"
+#include "os/wall_clock.hpp"
 
 namespace bowline::engine {
 
@@ -49,11 +50,11 @@ Topics::Topics(const Setup& setup, std::unique_ptr<OwnLogs> logs, os::Descriptor
       epoll_(std::move(epoll)),
       timer_(std::move(timer)),
       logs_(std::move(logs)),
-      borrowed_(
-          setup.mesh, epoll_.get(), setup.spread.peers(),
-          [this](protocol::topics::TopicId id) {
-              return control::topics::SharedLog{desk_.publishing().topics()[id].writer.view(), &logs_->board(), {}};
-          }),
+      borrowed_(setup.mesh, epoll_.get(), setup.spread.peers(),
+                [this](protocol::topics::TopicId id) {
+                    const control::topics::Topic& own = desk_.publishing().topics()[id];
+                    return control::topics::SharedLog{own.writer.view(), &logs_->board(), {}, own.journal};
+                }),
       exchange_(setup.spread, setup.packet_bytes_max, logs_->board()),
       desk_(exchange_, borrowed_, setup.name_of) {
     for (std::uint16_t worker = 0; worker < setup.spread.workers(); ++worker) {
@@ -62,16 +63,56 @@ Topics::Topics(const Setup& setup, std::unique_ptr<OwnLogs> logs, os::Descriptor
 }
 
 Result<detail::PublisherState*> Topics::publish(detail::EngineState& engine, std::string name,
-                                                control::topics::TopicSettings settings) {
-    const auto id = static_cast<protocol::topics::TopicId>(desk_.publishing().topics().size());
-    const Result<std::span<std::byte>> memory = logs_->add(id, settings.shape.bytes());
+                                                control::topics::TopicSettings settings, bool delivers_synced) {
+    const auto handle_of = [&](control::topics::Topic& topic) {
+        return &publishers_.emplace_back(detail::PublisherState{engine, *this, topic.front(), topic});
+    };
+    if (engine.journal != nullptr && engine.journal->journal().keeps(name)) {
+        const Result<control::topics::Topic*> topic =
+            publish_journaled(*engine.journal, std::move(name), std::move(settings), delivers_synced);
+        return topic ? Result<detail::PublisherState*>(handle_of(**topic)) : topic.error();
+    }
+    if (delivers_synced) {
+        return Error{Error::Kind::configuration,
+                     engine.journal == nullptr
+                         ? "it is to deliver what is synced, but this node has no journal: set the key 'journal'"
+                         : "it is to deliver what is synced, but no pattern of 'journal_topics' matches it: add one"};
+    }
+    const Result<std::span<std::byte>> memory = add_log(settings.shape);
     if (!memory) {
         return memory.error();
     }
-    // 53 bits, so that it survives a reader of JSON that knows only doubles.
-    const std::uint64_t epoch = std::max<std::uint64_t>(os::entropy() >> 11U, 1);
-    control::topics::Topic& topic = desk_.publish(clock_.now(), std::move(name), std::move(settings), *memory, epoch);
-    return &publishers_.emplace_back(detail::PublisherState{engine, *this, topic});
+    return handle_of(desk_.publish(clock_.now(), std::move(name), std::move(settings), *memory,
+                                   control::topics::epoch_from(os::entropy())));
+}
+
+Result<std::span<std::byte>> Topics::add_log(const dataplane::topics::LogShape& shape) {
+    return logs_->add(static_cast<protocol::topics::TopicId>(desk_.publishing().topics().size()), shape.bytes());
+}
+
+Result<control::topics::Topic*> Topics::publish_journaled(JournalThreads& journal, std::string name,
+                                                          control::topics::TopicSettings settings,
+                                                          bool delivers_synced) {
+    if (const Result<void> started = journal.start(exchange_, desk_.publishing().journal_bells()); !started) {
+        return started.error();
+    }
+    journal_ = &journal;
+    dataplane::LargeBuffer stage =
+        delivers_synced ? dataplane::LargeBuffer(settings.shape.bytes()) : dataplane::LargeBuffer();
+    if (delivers_synced && stage.bytes().empty()) {
+        return Error{Error::Kind::system, "no address space: " + os::explain_errno(ENOMEM)};
+    }
+    auto log = journal.journal().open(desk_, name, delivers_synced, os::entropy(),
+                                      static_cast<std::uint64_t>(os::unix_time_ns()));
+    if (!log) {
+        return error_of(log.fault());
+    }
+    const Result<std::span<std::byte>> memory = add_log(settings.shape);
+    if (!memory) {
+        return memory.error();
+    }
+    return &journal.journal().publish(clock_.now(), desk_, *std::move(log), std::move(name), std::move(settings),
+                                      *memory, stages_.emplace_back(std::move(stage)).bytes());
 }
 
 void Topics::transmit() {
@@ -85,7 +126,10 @@ void Topics::transmit() {
 void Topics::serve() {
     is_blocked_ = !poller_.choose([this](auto path) { return decltype(path)::serve_topics(poller_); });
     if (std::exchange(has_published_, false) && is_inline_) {
-        logs_->wake_readers();
+        wake_readers();
+    }
+    if (journal_ != nullptr) {
+        journal_->pass_on_requests();
     }
 }
 
@@ -132,6 +176,21 @@ void Topics::add_items(detail::Batch& batch, std::size_t limit) {
         case TopicItem::Kind::hold_expired:
             event.kind = Event::Kind::hold_expired;
             break;
+        case TopicItem::Kind::rewound:
+            event.kind = Event::Kind::topic_rewound;
+            break;
+        case TopicItem::Kind::deferred:
+            event.kind = Event::Kind::topic_deferred;
+            break;
+        case TopicItem::Kind::journal_full:
+            event.kind = Event::Kind::journal_full;
+            break;
+        case TopicItem::Kind::journal_gap:
+            event.kind = Event::Kind::journal_gap;
+            break;
+        case TopicItem::Kind::journal_failed:
+            event.kind = Event::Kind::journal_failed;
+            break;
         default:
             event.kind = Event::Kind::topic_gap;
     }
@@ -144,6 +203,7 @@ void Topics::end_poll() {
     desk_.confirm(now_, std::exchange(had_, 0));
     if (desk_.publishing().take_room()) {
         alarm_.note_room();
+        logs_->wake_readers();  // for what has left a stage
     }
     serve();
 }

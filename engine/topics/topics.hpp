@@ -14,6 +14,7 @@
 #include "control/topics/desk.hpp"
 #include "dataplane/topics/pump.hpp"
 #include "engine/api/batch.hpp"
+#include "engine/journal/journal_threads.hpp"
 #include "engine/threads/alarm.hpp"
 #include "engine/threads/clock.hpp"
 #include "engine/threads/poller.hpp"
@@ -29,7 +30,8 @@ namespace bowline::detail {
 struct PublisherState {
     EngineState& engine;
     engine::Topics& topics;
-    control::topics::Topic& topic;
+    control::topics::Topic& topic;        ///< to which it sends
+    const control::topics::Topic& shown;  ///< that subscribers read: the same, unless that is a stage
     // The open claim.
     std::uint64_t ticket = 0;
     std::uint64_t claimed_number = 0;
@@ -65,11 +67,11 @@ public:
     [[nodiscard]] control::topics::Desk& desk() { return desk_; }
     /// Name, settings and limit have been checked.
     Result<detail::PublisherState*> publish(detail::EngineState& engine, std::string name,
-                                            control::topics::TopicSettings settings);
+                                            control::topics::TopicSettings settings, bool delivers_synced);
     /// Call after each message. False if it is the first that needs a poll.
     [[nodiscard]] bool on_published() {
         if (!is_inline_) [[unlikely]] {
-            logs_->wake_readers();
+            wake_readers();
         }
         return std::exchange(has_published_, true);
     }
@@ -104,6 +106,16 @@ public:
 private:
     Topics(const Setup& setup, std::unique_ptr<OwnLogs> logs, os::Descriptor epoll, os::Descriptor timer);
     [[nodiscard]] protocol::Time poll_time() const { return is_inline_ ? poller_.now : clock_.now(); }
+    void wake_readers() {
+        logs_->wake_readers();
+        if (journal_ != nullptr) {
+            journal_->on_published();
+        }
+    }
+    /// For the next topic.
+    Result<std::span<std::byte>> add_log(const dataplane::topics::LogShape& shape);
+    Result<control::topics::Topic*> publish_journaled(JournalThreads& journal, std::string name,
+                                                      control::topics::TopicSettings settings, bool delivers_synced);
     [[nodiscard]] Event event_of(const control::topics::Item& item) const;
 
     const bool is_inline_;
@@ -122,6 +134,8 @@ private:
     os::Descriptor timer_;
     protocol::Time timer_at_ = protocol::Time::never();
     std::unique_ptr<OwnLogs> logs_;
+    JournalThreads* journal_ = nullptr;  ///< once a topic has one
+    std::vector<dataplane::LargeBuffer> stages_;
     BorrowedLogs borrowed_;
     dataplane::topics::Exchange exchange_;
     std::vector<std::unique_ptr<dataplane::topics::Pump>> pumps_;

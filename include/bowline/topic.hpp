@@ -89,7 +89,8 @@ struct PublisherStatus {
     /// The disk has confirmed all up to this one, so they outlast a power cut. Engine::wait() returns when it moves.
     /// Both also pass what `journal_gap` reports.
     std::uint64_t synced = 0;
-    bool is_journaled = false;  ///< otherwise those two stay 0
+    bool is_journaled = false;        ///< otherwise those two stay 0
+    bool has_journal_failed = false;  ///< then they never move again; see Publisher::journal_error()
 };
 
 /// Space for one message in a topic's log, to be filled in place. Discarded unless committed.

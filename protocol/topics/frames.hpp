@@ -24,17 +24,24 @@ enum class FrameKind : std::uint8_t {
     part = 6,     ///< a: number. b: the record's size << 32 | offset. bytes: that piece of the record
     ask = 7,      ///< the publisher is stopping, and wants progress promptly. a: the number after its last
     // From a subscriber.
-    open = 8,      ///< a: serial. b: a number, kFromNow or kFromFirst
+    open = 8,      ///< a: serial. b: a number, or one of kFrom.... bytes: with kFromTime or kOpenEpoch, a u64
     progress = 9,  ///< a: serial. b: handled
     close = 10,    ///< a: serial. b: handled
 };
 
-inline constexpr std::uint8_t kOpenLatest = 1;     ///< the newest of each key, when behind
-inline constexpr std::uint8_t kOpenShared = 2;     ///< the subscriber reads the log itself: send no records
+inline constexpr std::uint8_t kOpenLatest = 1;  ///< the newest of each key, when behind
+inline constexpr std::uint8_t kOpenShared = 2;  ///< the subscriber reads the log itself: send no records
+inline constexpr std::uint8_t kOpenReplay = 4;  ///< from the journal, when behind
+inline constexpr std::uint8_t kOpenEpoch = 8;   ///< the number is one of an earlier epoch, which the bytes name
+inline constexpr std::uint8_t kOfferJournaled = 1;
 inline constexpr std::uint8_t kStartPrompt = 1;    ///< as by `ask`
 inline constexpr std::uint8_t kStartSnapshot = 2;  ///< reading begins with the newest of each key
+inline constexpr std::uint8_t kStartRewound = 4;   ///< the log has lost what lay between `b` and the number asked for
 inline constexpr std::uint64_t kFromNow = 0;
 inline constexpr std::uint64_t kFromFirst = UINT64_MAX;
+/// These two only for a topic with a journal: the first of the publisher's present process, and the first from a time.
+inline constexpr std::uint64_t kFromBirth = UINT64_MAX - 1;
+inline constexpr std::uint64_t kFromTime = UINT64_MAX - 2;
 /// Numbers lie below this, so that counting on from one never wraps.
 inline constexpr std::uint64_t kNumberLimit = std::uint64_t{1} << 63U;
 

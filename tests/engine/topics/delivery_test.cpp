@@ -1,16 +1,8 @@
 // What subscribers get.
-#include <array>
-
 #include "tests/engine/topics/nodes.hpp"
 
 namespace bowline::tests {
 namespace {
-
-std::string name_of_way(const testing::TestParamInfo<Topics::ParamType>& way) {
-    constexpr std::array kNames{"SharedLog", "HostStream", "Udp"};
-    return std::string(std::get<Config::Mode>(way.param) == Config::Mode::inline_ ? "Inline" : "Dedicated") +
-           kNames.at(static_cast<std::size_t>(std::get<TopicWay>(way.param)));
-}
 
 INSTANTIATE_TEST_SUITE_P(Ways, Topics,
                          testing::Combine(testing::Values(Config::Mode::inline_, Config::Mode::dedicated),

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <algorithm>
+#include <array>
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
@@ -180,6 +181,12 @@ protected:
     Publisher topic;
     Subscription subscription;
 };
+
+inline std::string name_of_way(const testing::TestParamInfo<Topics::ParamType>& way) {
+    constexpr std::array kNames{"SharedLog", "HostStream", "Udp"};
+    return std::string(std::get<Config::Mode>(way.param) == Config::Mode::inline_ ? "Inline" : "Dedicated") +
+           kNames.at(static_cast<std::size_t>(std::get<TopicWay>(way.param)));
+}
 
 inline constexpr std::size_t kSmallHistory = 64U << 10U;
 

@@ -1,0 +1,99 @@
+#include "control/journal/journal.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "protocol/topics/names.hpp"
+
+namespace bowline::control::journaling {
+
+Journal::Journal(std::unique_ptr<journal::Folder> folder, JournalSettings settings, LogSink report)
+    : folder_(std::move(folder)),
+      settings_(std::move(settings)),
+      report_(std::move(report)),
+      budget_(settings_.replay_rate) {}
+
+bool Journal::keeps(std::string_view topic) const {
+    const auto fits = [topic](const std::string& pattern) { return protocol::topics::matches(pattern, topic); };
+    return settings_.patterns.empty() || std::ranges::any_of(settings_.patterns, fits);
+}
+
+journal::Outcome<std::unique_ptr<Journal::Log>> Journal::open(topics::Desk& desk, const std::string& topic,
+                                                              bool delivers_synced, std::uint64_t entropy,
+                                                              std::uint64_t wall_ns) {
+    journal::Outcome<std::unique_ptr<journal::Writer>> writer =
+        journal::Writer::open(*folder_, {.name = {topic, settings_.publisher},
+                                         .epoch = topics::epoch_from(entropy),
+                                         .seed = entropy,
+                                         .now_ns = wall_ns,
+                                         .segment_bytes = settings_.segment_bytes,
+                                         .retain_bytes = settings_.retain_bytes,
+                                         .retain_age_ns = settings_.retain_age_ns});
+    if (!writer) {
+        return writer.fault();
+    }
+    auto log = std::make_unique<Log>();
+    log->writer = *std::move(writer);
+    report_recovery(topic, *log->writer);
+    std::vector<topics::JournalLink::Epoch> epochs;
+    for (const journal::Epoch& epoch : log->writer->epochs()) {
+        epochs.push_back({epoch.id, epoch.first});
+    }
+    log->link =
+        std::make_unique<topics::JournalLink>(desk.publishing().journal_bells(), std::move(epochs), log->writer->end(),
+                                              settings_.skips_when_full && !delivers_synced);
+    return log;
+}
+
+void Journal::report_recovery(const std::string& topic, const journal::Writer& writer) const {
+    const journal::Recovery& recovery = writer.recovery();
+    if (recovery.gap) {
+        report_(LogLevel::error, fmt::format("topic '{}': messages {} to {} are lost, if there were any: {} is {}",
+                                             topic, recovery.gap->first, recovery.gap->end - 1, recovery.gap->file,
+                                             name_of(recovery.gap->cause)));
+    }
+    if (recovery.has_new_epoch) {
+        report_(LogLevel::warning,
+                fmt::format("topic '{}': its journal was not closed by its publisher; the old epoch ends with message "
+                            "{}, and epoch {} goes on from there",
+                            topic, writer.end() - 1, writer.epoch()));
+    }
+}
+
+topics::Topic& Journal::publish(protocol::Time now, topics::Desk& desk, std::unique_ptr<Log> log, std::string name,
+                                topics::TopicSettings settings, std::span<std::byte> memory,
+                                std::span<std::byte> stage) {
+    Log& kept = *(logs_[count_] = std::move(log));  // before the topic points at it, and whatever throws
+    topics::Topic& topic =
+        desk.publish(now, std::move(name), std::move(settings), memory, kept.writer->epoch(), {kept.link.get(), stage});
+    kept.replayer.emplace(folder_->disk(), kept.writer->path(), *kept.link, topic.writer.view(), report_);
+    kept.appender.emplace(std::move(kept.writer), *kept.link, topic.front().writer.view(), report_);
+    ++count_;
+    return topic;
+}
+
+Replayer::Progress Journal::replay(protocol::Time now, const Replayer::Ring& ring) {
+    Replayer::Progress progress;
+    const std::span<const std::unique_ptr<Log>> all = logs();
+    for (std::size_t index = turn_, end = turn_ + all.size(); index != end; ++index) {
+        const protocol::Time before = budget_.opens_at();
+        all[index % all.size()]->replayer->serve(now, budget_, ring, progress);
+        turn_ = budget_.opens_at() != before ? (index + 1) % all.size() : turn_;
+    }
+    return progress;
+}
+
+void Journal::close(std::uint64_t wall_ns) {
+    for (const std::unique_ptr<Log>& log : logs()) {
+        if (log->appender) {
+            log->appender->close(wall_ns);
+        }
+        log->appender.reset();
+        log->replayer.reset();
+    }
+    folder_.reset();
+}
+
+}  // namespace bowline::control::journaling

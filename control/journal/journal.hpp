@@ -1,0 +1,83 @@
+#pragma once
+
+#include <array>
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "control/journal/appender.hpp"
+#include "control/journal/replayer.hpp"
+#include "control/topics/desk.hpp"
+#include "journal/folder.hpp"
+
+namespace bowline::control::journaling {
+
+struct JournalSettings {
+    std::string publisher;              ///< the node's name
+    std::vector<std::string> patterns;  ///< of the topics that are kept; empty: all
+    std::uint64_t segment_bytes = std::uint64_t{64} << 20U;
+    std::uint64_t retain_bytes = 0;
+    std::uint64_t retain_age_ns = 0;
+    std::int64_t replay_rate = 0;
+    bool skips_when_full = false;
+};
+
+/// A node's journal: for each topic that it keeps, a log in the folder, an Appender and a Replayer. Three threads use
+/// it, and none waits for another. Pure: disk, time and entropy come from outside.
+class Journal {
+public:
+    /// One topic's part.
+    struct Log {
+        std::unique_ptr<journal::Writer> writer;  ///< until the Appender has it
+        std::unique_ptr<topics::JournalLink> link;
+        std::optional<Appender> appender;
+        std::optional<Replayer> replayer;
+    };
+
+    /// `report` is called on each of the threads.
+    Journal(std::unique_ptr<journal::Folder> folder, JournalSettings settings, LogSink report);
+
+    // — the application's thread —
+
+    [[nodiscard]] bool keeps(std::string_view topic) const;
+    /// Recovers the topic's log, or makes it. This is the one time that this thread waits for the disk.
+    journal::Outcome<std::unique_ptr<Log>> open(topics::Desk& desk, const std::string& topic, bool delivers_synced,
+                                                std::uint64_t entropy, std::uint64_t wall_ns);
+    /// Desk::publish() for what open() has returned. `stage`: as much memory again, if it delivers what is synced.
+    topics::Topic& publish(protocol::Time now, topics::Desk& desk, std::unique_ptr<Log> log, std::string name,
+                           topics::TopicSettings settings, std::span<std::byte> memory, std::span<std::byte> stage);
+
+    // — any thread —
+
+    /// The writing thread drives their Appenders.
+    [[nodiscard]] std::span<const std::unique_ptr<Log>> logs() const {
+        return std::span(logs_).first(count_.load(std::memory_order_acquire));
+    }
+
+    // — the reading thread —
+
+    /// Clear the bell `is_awaited` first.
+    Replayer::Progress replay(protocol::Time now, const Replayer::Ring& ring);
+
+    /// Once both threads have ended: Appender::close() for each log. Lets go of the folder, and keeps the links.
+    void close(std::uint64_t wall_ns);
+
+private:
+    void report_recovery(const std::string& topic, const journal::Writer& writer) const;
+
+    std::unique_ptr<journal::Folder> folder_;
+    const JournalSettings settings_;
+    const LogSink report_;
+    std::array<std::unique_ptr<Log>, protocol::topics::kTopicsMax> logs_;
+    std::atomic<std::size_t> count_{0};
+    ReplayBudget budget_;
+    std::size_t turn_ = 0;  ///< of the log after the last that has spent of the budget
+};
+
+}  // namespace bowline::control::journaling

@@ -1,0 +1,159 @@
+#include "control/journal/replayer.hpp"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+namespace bowline::control::journaling {
+
+using protocol::Duration;
+using protocol::Time;
+
+namespace {
+
+/// What is read ahead for one cursor, beside one batch of any size.
+constexpr std::size_t kAheadBytes = std::size_t{1} << 20U;
+/// The most that a reader gets for free at once.
+constexpr std::uint64_t kCreditMax = std::uint64_t{16} << 20U;
+/// A lack of descriptors or memory may pass. An error that stays for all these tries becomes a gap.
+constexpr Duration kTryReadAfter = Duration::ms(100);
+constexpr unsigned kReadTries = 50;
+
+}  // namespace
+
+void ReplayBudget::spend(Time now, std::size_t bytes) {
+    constexpr Duration kSavedUp = Duration::ms(1);  // so that a thread that wakes late loses nothing
+    if (rate_ != 0) {
+        opens_at_ = std::max(opens_at_, now - kSavedUp) +
+                    Duration::ns(static_cast<std::int64_t>(bytes) * 1'000'000'000 / rate_);
+    }
+}
+
+void Replayer::serve(Time now, ReplayBudget& budget, const Ring& ring, Progress& progress) {
+    if (clients_.size() != link_.reader_count.load(std::memory_order_acquire)) {
+        for (topics::JournalLink::Reader* const shared : link_.readers()) {
+            if (std::ranges::find(clients_, shared, &Client::shared) == clients_.end()) {
+                clients_.push_back({shared, nullptr});
+            }
+        }
+    }
+    for (std::size_t index = turn_, end = turn_ + clients_.size(); index != end; ++index) {
+        auto& [shared, session] = clients_[index % clients_.size()];
+        if (shared->asked != shared->answered) {
+            find_time(*shared);
+        }
+        const Queue::Request wanted = shared->queue.wanted();
+        if (wanted.from == 0) {
+            session.reset();
+            continue;
+        }
+        if (session == nullptr || session->serial != wanted.serial) {
+            session = std::make_unique<Session>();
+            session->serial = wanted.serial;
+            session->next = wanted.from;
+            session->paid_to = link_.appended_bytes;
+        }
+        if (!has_room(shared->queue, *session)) {
+            continue;
+        }
+        const bool is_free = session->paid_to < link_.appended_bytes;
+        const Time may_at = std::max(session->rests_until, is_free ? now : budget.opens_at());
+        if (may_at > now) {
+            progress.deadline = earlier(progress.deadline, may_at);
+        } else if (read(now, shared->queue, *session, budget)) {
+            ring(shared->peer);
+            progress.has_read = true;
+            turn_ = (index + 1) % clients_.size();
+        } else if (session->rests_until > now) {
+            progress.deadline = earlier(progress.deadline, session->rests_until);
+        }
+    }
+}
+
+/// If the files cannot say, the subscriber gets too much rather than too little.
+void Replayer::find_time(topics::JournalLink::Reader& shared) {
+    const std::uint64_t asked = shared.asked;
+    const auto since = static_cast<std::uint64_t>(std::max<std::int64_t>(shared.since, 0));
+    const journal::Outcome<std::unique_ptr<journal::Reader>> reader = journal::Reader::open(disk_, path_);
+    const journal::Outcome<std::uint64_t> found = reader ? (*reader)->number_at(since) : reader.fault();
+    if (!found) {
+        ++link_.unreadable;
+        report_(LogLevel::error, found.fault().message);
+    }
+    shared.found = std::max<std::uint64_t>(found ? *found : link_.oldest.load(), 1);
+    shared.answered = asked;
+    link_.bells.has_news = true;
+}
+
+bool Replayer::has_room(const Queue& queue, const Session& session) {
+    const std::uint64_t popped = queue.popped();
+    std::size_t bytes = 0;
+    for (std::uint64_t run = popped; run != queue.pushed(); ++run) {
+        bytes += session.bytes[run % Queue::kRuns];
+    }
+    return queue.pushed() - popped < Queue::kRuns && bytes < kAheadBytes;
+}
+
+journal::Outcome<journal::Item> Replayer::next_item(Session& session, std::vector<std::byte>& buffer) {
+    if (session.reader == nullptr) {
+        journal::Outcome<std::unique_ptr<journal::Reader>> opened = journal::Reader::open(disk_, path_);
+        if (!opened) {
+            return opened.fault();
+        }
+        session.reader = *std::move(opened);
+    }
+    if (session.reader->position() != session.next) {
+        session.reader->seek(session.next);
+    }
+    return session.reader->next_growing(buffer);
+}
+
+bool Replayer::read(Time now, Queue& queue, Session& session, ReplayBudget& budget) {
+    const std::size_t place = queue.pushed() % Queue::kRuns;
+    // The buffer of a long message goes from place to place, so that there is not one in each.
+    for (std::uint64_t run = queue.pushed() + 1; run < queue.popped() + Queue::kRuns; ++run) {
+        if (std::vector<std::byte>& spare = session.buffers[run % Queue::kRuns]; spare.size() > kAheadBytes) {
+            session.buffers[place] = std::exchange(spare, {});
+        }
+    }
+    // Before the read: what has left the log by now is in the files, or never will be.
+    const std::uint64_t oldest = log_.oldest_number();
+    const journal::Outcome<journal::Item> item = next_item(session, session.buffers[place]);
+    session.faults = item ? 0 : session.faults + 1;
+    if (!item && session.faults < kReadTries) {
+        if (session.faults == 1) {
+            ++link_.unreadable;
+            report_(LogLevel::error, item.fault().message);
+        }
+        session.rests_until = now + kTryReadAfter;
+        return false;
+    }
+    Queue::Run run{.serial = session.serial, .first = oldest, .records = {}};
+    if (item && item->kind == journal::Item::Kind::batch) {
+        run = {.serial = session.serial, .first = item->first, .records = item->records};
+        session.next = item->first + item->count;
+    } else if (item && item->kind == journal::Item::Kind::gap) {
+        run.first = session.next = item->first + item->count;
+        if (journal::is_harm(item->cause)) {
+            ++link_.unreadable;
+            report_(LogLevel::error, fmt::format("messages {} to {} cannot be replayed, since {} is {}: see `bowline "
+                                                 "journal verify`, and put back a copy if there is one",
+                                                 item->first, run.first - 1, item->file, name_of(item->cause)));
+        }
+    } else if (session.next < oldest) {
+        session.next = oldest;
+    } else {
+        return false;  // the cursor goes back to the log, or rings
+    }
+    const std::size_t bytes = session.bytes[place] = run.records.size();
+    queue.push(run);
+    link_.replayed_bytes += bytes;
+    if (const std::uint64_t appended = link_.appended_bytes; session.paid_to < appended) {
+        session.paid_to = std::max(session.paid_to + kCreditMax, appended) - kCreditMax + bytes;
+    } else {
+        budget.spend(now, bytes);
+    }
+    return true;
+}
+
+}  // namespace bowline::control::journaling

@@ -1,0 +1,96 @@
+// Part of Publishing: topics that have a journal.
+#include <algorithm>
+#include <cstring>
+
+#include "control/topics/publishing.hpp"
+
+namespace bowline::control::topics {
+
+std::uint8_t Publishing::place_in_journal(const Topic& topic, protocol::topics::Frame& open) {
+    if (open.b == protocol::topics::kFromBirth) {
+        open.b = topic.journal->first;
+    }
+    if (open.b == protocol::topics::kFromNow || open.b == protocol::topics::kFromFirst) {
+        return 0;
+    }
+    std::uint64_t end = topic.writer.next_number();
+    if ((open.flags & protocol::topics::kOpenEpoch) != 0) {
+        const std::vector<JournalLink::Epoch>& epochs = topic.journal->epochs;
+        auto known =
+            std::ranges::find(epochs, protocol::wire::load_le64(open.bytes.data()), &JournalLink::Epoch::epoch);
+        if (known == epochs.end()) {
+            open.b = 1;  // another log, so all of this one is new
+            return 0;
+        }
+        while (++known != epochs.end()) {
+            end = std::min(end, known->first);
+        }
+    }
+    if (open.b <= end) {
+        return 0;
+    }
+    open.b = end;
+    return protocol::topics::kStartRewound;
+}
+
+void Publishing::search(Topic& topic, PeerIndex peer, const protocol::topics::Frame& open) {
+    JournalLink::Reader& reader = topic.journal->reader(peer);
+    reader.since = static_cast<std::int64_t>(protocol::wire::load_le64(open.bytes.data()));
+    ++reader.asked;
+    bells_.is_awaited = true;
+    const auto flags = static_cast<std::uint8_t>(open.flags & ~protocol::topics::kOpenEpoch);
+    searches_[{peer, topic.id}] = {{.kind = open.kind, .flags = flags, .topic = open.topic, .a = open.a}, &reader};
+}
+
+void Publishing::on_journal_news(protocol::Time now) {
+    bells_.has_news.exchange(false);
+    has_room_ = true;
+    for (Topic* const topic : journaled_) {
+        for (Item event : topic->journal->take_events()) {
+            event.label = kOwnLabel | topic->id;
+            event.peer = post_.self();
+            items_.push_back(event);
+            if (event.kind == Item::Kind::journal_failed && !topic->journal->may_skip) {
+                topic->front().writer.end_segment();  // so that the next send looks at the journal
+            }
+        }
+        if (topic->stage != nullptr) {
+            release_synced(*topic);
+        }
+    }
+    for (auto next = searches_.begin(); next != searches_.end();) {
+        auto [key, found] = *next++;  // a copy, since the opening erases it
+        if (found.reader->answered == found.reader->asked) {
+            found.open.b = std::min(found.reader->found.load(), topics_[key.second].writer.next_number());
+            on_open(now, key.first, found.open);
+        }
+    }
+}
+
+/// A poll copies only so much, so that one long sync does not become one long poll.
+void Publishing::release_synced(Topic& topic) {
+    constexpr std::size_t kBytesMax = 32'768;
+    Stage& stage = *topic.stage;
+    const std::uint64_t end = topic.journal->synced + 1;
+    for (std::size_t bytes = 0; stage.cursor.number() < end;) {
+        if (bytes >= std::min(kBytesMax, topic.settings.shape.history_bytes / std::size_t{4})) {
+            bells_.has_news = true;
+            break;
+        }
+        dataplane::topics::HeldCursor ahead = stage.cursor;
+        const std::span<const std::byte> record = ahead.take(end, 0).records;
+        const RecordWord word{protocol::wire::load_le32(record.data())};
+        const std::optional<std::uint64_t> key =
+            word.is_keyed() ? std::optional(protocol::wire::load_le64(&record[RecordWord::kBytes])) : std::nullopt;
+        if (make_room(topic, word.length(), key) != Refusal::none) {
+            break;  // by a subscriber that holds; see note_room()
+        }
+        std::memcpy(topic.writer.message_of(word), record.data() + word.message_offset(), word.length());
+        commit(topic, word.length(), key);
+        stage.cursor = ahead;
+        bytes += record.size();
+    }
+    stage.released.store(stage.cursor.number() - 1, std::memory_order_relaxed);
+}
+
+}  // namespace bowline::control::topics

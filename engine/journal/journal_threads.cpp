@@ -1,0 +1,196 @@
+#include "engine/journal/journal_threads.hpp"
+
+#include <algorithm>
+#include <cerrno>
+#include <new>
+#include <stdexcept>
+#include <utility>
+
+#include <poll.h>
+#include <pthread.h>
+#include <sys/prctl.h>
+
+#include "os/epoll_wait.hpp"
+#include "os/threads.hpp"
+#include "os/wall_clock.hpp"
+
+namespace bowline::engine {
+
+namespace {
+
+std::uint64_t wall_time_ns() { return static_cast<std::uint64_t>(std::max<std::int64_t>(os::unix_time_ns(), 0)); }
+
+/// How a thread of the journal waits. Right after work it naps, which spares the owner the system call of waking it.
+/// After a while it arms its alarm, looks for work once more, and sleeps.
+class Drowse {
+public:
+    Drowse(const char* name, Alarm& alarm) : alarm_(alarm) {
+        ::pthread_setname_np(::pthread_self(), name);
+        ::prctl(PR_SET_TIMERSLACK, 1000UL);  // this thread's own
+    }
+
+    /// After each look for work.
+    void after(bool has_worked, protocol::Time now, protocol::Time deadline) {
+        if (has_worked) {
+            naps_until_ = now + kNapsFor;
+            is_armed_ = false;
+        } else if (now < naps_until_) {
+            wait(std::min(kNap, deadline - now), 0);
+        } else if (std::exchange(is_armed_, !is_armed_)) {
+            wait(earlier(deadline, now + kLongestSleep) - now, 1);
+        } else {
+            alarm_.arm();
+        }
+    }
+    /// What could not be done for lack of memory is tried again later.
+    void after_shortage() const { wait(kLongestSleep / 10, 0); }
+
+private:
+    static constexpr protocol::Duration kNap = protocol::Duration::us(50);
+    static constexpr protocol::Duration kNapsFor = protocol::Duration::ms(10);
+    static constexpr protocol::Duration kLongestSleep = protocol::Duration::s(1);
+
+    void wait(protocol::Duration time, nfds_t alarms) const {
+        pollfd alarm{.fd = alarm_.fd(), .events = POLLIN, .revents = 0};
+        const timespec limit = os::timespec_of(std::max<std::int64_t>(time.ns(), 0));
+        ::ppoll(&alarm, alarms, &limit, nullptr);
+    }
+
+    Alarm& alarm_;
+    protocol::Time naps_until_;
+    bool is_armed_ = false;
+};
+
+}  // namespace
+
+Error error_of(const journal::Fault& fault) { return {Error::Kind::system, fault.message}; }
+
+Result<std::unique_ptr<JournalThreads>> JournalThreads::open(const Config& config, const Clock& clock, Alarm& owner,
+                                                             control::LogSink log) {
+    std::unique_ptr<JournalThreads> made(new JournalThreads(clock, owner));
+    if (!made->writer_alarm_.open() || !made->reader_alarm_.open()) {
+        return Error{Error::Kind::system, "no descriptor for the journal: " + os::explain_errno(errno)};
+    }
+    journal::Outcome<std::unique_ptr<journal::Folder>> folder = journal::Folder::open(made->disk_, config.journal);
+    if (!folder) {
+        return error_of(folder.fault());
+    }
+    made->journal_ = std::make_unique<control::journaling::Journal>(
+        *std::move(folder),
+        control::journaling::JournalSettings{.publisher = config.name,
+                                             .patterns = config.journal_topics,
+                                             .segment_bytes = config.journal_segment_bytes,
+                                             .retain_bytes = static_cast<std::uint64_t>(config.journal_retain_bytes),
+                                             .retain_age_ns = static_cast<std::uint64_t>(config.journal_retain_age_ns),
+                                             .replay_rate = config.journal_replay_rate,
+                                             .skips_when_full = config.journal_when_full == Config::WhenFull::gap},
+        std::move(log));
+    return made;
+}
+
+Result<void> JournalThreads::start(dataplane::topics::Exchange& exchange, control::topics::JournalBells& bells) try {
+    if (!writer_.joinable()) {
+        bells_ = &bells;
+        writer_ = os::start_thread([this] { write(); });
+    }
+    if (!reader_.joinable()) {
+        reader_ = os::start_thread([this, &exchange] { read(exchange); });
+    }
+    return {};
+} catch (const std::runtime_error& refusal) {
+    return Error{Error::Kind::system, refusal.what()};
+}
+
+void JournalThreads::close() {
+    if (is_ending_.exchange(true)) {
+        return;
+    }
+    writer_alarm_.ring();
+    reader_alarm_.ring();
+    for (std::thread* const thread : {&writer_, &reader_}) {
+        if (thread->joinable()) {
+            thread->join();
+        }
+    }
+    if (journal_ != nullptr) {
+        journal_->close(wall_time_ns());
+    }
+}
+
+void JournalThreads::tell_owner() {
+    if (bells_->has_news) {
+        owner_.ring();
+    }
+}
+
+void JournalThreads::write() {
+    constexpr protocol::Duration kTendEvery = protocol::Duration::s(1);
+    Drowse drowse("bowline-journal", writer_alarm_);
+    for (protocol::Time tend_at; !is_ending_;) {
+        try {
+            if (const protocol::Time now = clock_.now(); tend_at <= now) {
+                tend_at = now + kTendEvery;
+                for (const auto& log : journal_->logs()) {
+                    log->appender->tend(wall_time_ns());
+                }
+                tell_owner();
+            }
+            protocol::Time deadline = tend_at;
+            const bool has_worked = append(deadline);
+            drowse.after(has_worked, clock_.now(), deadline);
+        } catch (const std::bad_alloc&) {
+            drowse.after_shortage();
+        }
+    }
+}
+
+/// All are written before any is synced, so that the disk works on them together.
+bool JournalThreads::append(protocol::Time& deadline) {
+    const protocol::Time now = clock_.now();
+    bool has_worked = false;
+    for (const auto& log : journal_->logs()) {
+        if (log->appender->has_work(now)) {
+            if (log->link->state == control::topics::JournalLink::State::writing) {
+                log->link->unsynced_since_ns = os::unix_time_ns();
+            }
+            log->appender->write(now, wall_time_ns());
+            has_worked = true;
+        }
+        deadline = earlier(deadline, log->appender->deadline());
+    }
+    if (!has_worked) {
+        return false;
+    }
+    tell_owner();
+    for (const auto& log : journal_->logs()) {
+        const protocol::Time before = clock_.now();
+        if (log->appender->sync()) {
+            tell_owner();
+            log->link->last_sync_ns = (clock_.now() - before).ns();
+            log->link->sync_ns += log->link->last_sync_ns;
+        }
+    }
+    return true;
+}
+
+void JournalThreads::read(dataplane::topics::Exchange& exchange) {
+    Drowse drowse("bowline-replay", reader_alarm_);
+    const control::journaling::Replayer::Ring ring = [&](dataplane::PeerIndex peer) {
+        if (peer < exchange.spread.peers()) {
+            exchange.ring_worker(peer);
+        }
+        owner_.ring();
+    };
+    while (!is_ending_) {
+        try {
+            bells_->is_awaited.exchange(false);
+            const control::journaling::Replayer::Progress progress = journal_->replay(clock_.now(), ring);
+            tell_owner();
+            drowse.after(progress.has_read, clock_.now(), progress.deadline);
+        } catch (const std::bad_alloc&) {
+            drowse.after_shortage();
+        }
+    }
+}
+
+}  // namespace bowline::engine

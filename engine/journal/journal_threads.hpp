@@ -1,0 +1,66 @@
+#pragma once
+
+#include <atomic>
+#include <memory>
+#include <thread>
+
+#include "bowline/config.hpp"
+#include "bowline/result.hpp"
+#include "control/journal/journal.hpp"
+#include "engine/threads/alarm.hpp"
+#include "engine/threads/clock.hpp"
+#include "journal/posix_disk.hpp"
+
+namespace bowline::engine {
+
+/// An engine's journal on a real disk, with one thread that writes and one that reads, so that a sync holds up no
+/// replay. While there is traffic they take short naps, and nobody has to wake them.
+///
+/// Thread: the owner.
+class JournalThreads {
+public:
+    /// Makes and locks the folder. `clock` and `owner` outlive this.
+    static Result<std::unique_ptr<JournalThreads>> open(const Config& config, const Clock& clock, Alarm& owner,
+                                                        control::LogSink log);
+    ~JournalThreads() { close(); }
+    JournalThreads(const JournalThreads&) = delete;
+    JournalThreads& operator=(const JournalThreads&) = delete;
+
+    [[nodiscard]] control::journaling::Journal& journal() { return *journal_; }
+    /// Before the first topic is published; later calls do nothing. Both last until close().
+    Result<void> start(dataplane::topics::Exchange& exchange, control::topics::JournalBells& bells);
+    /// A system call only after a pause in the traffic.
+    void on_published() { writer_alarm_.ring(); }
+    /// Call after a poll.
+    void pass_on_requests() {
+        if (bells_->is_awaited.load(std::memory_order_relaxed)) [[unlikely]] {
+            reader_alarm_.ring();
+        }
+    }
+    /// Ends the threads, syncs all that was published, and lets go of the folder. The figures stay.
+    void close();
+
+private:
+    JournalThreads(const Clock& clock, Alarm& owner) : clock_(clock), owner_(owner) {}
+    void write();
+    /// Returns whether there was something to do.
+    bool append(protocol::Time& deadline);
+    void read(dataplane::topics::Exchange& exchange);
+    void tell_owner();
+
+    const Clock& clock_;
+    Alarm& owner_;
+    journal::PosixDisk disk_;
+    std::unique_ptr<control::journaling::Journal> journal_;
+    control::topics::JournalBells* bells_ = nullptr;
+    Alarm writer_alarm_;
+    Alarm reader_alarm_;
+    std::atomic<bool> is_ending_{false};
+    std::thread writer_;
+    std::thread reader_;
+};
+
+/// For a fault of the journal's files.
+[[nodiscard]] Error error_of(const journal::Fault& fault);
+
+}  // namespace bowline::engine
