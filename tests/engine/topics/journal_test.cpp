@@ -1,0 +1,287 @@
+// Topics with a journal, on real files. A crash is a copy of the folder that is taken while its publisher runs.
+#include <chrono>
+#include <filesystem>
+#include <stdexcept>
+#include <string>
+#include <vector>
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "tests/engine/topics/nodes.hpp"
+
+namespace bowline::tests {
+namespace {
+
+using testing::HasSubstr;
+
+class JournaledTopics : public Topics {
+protected:
+    void SetUp() override {
+        Topics::SetUp();
+        restart("journal");
+    }
+    [[nodiscard]] std::string path_of(const std::string& name) const { return disk.path() + "/" + name; }
+    [[nodiscard]] Config journaling(const std::string& name) const {
+        Config config = config_of("a");
+        config.journal = path_of(name);
+        config.journal_segment_bytes = 256U << 10U;
+        return config;
+    }
+    void restart(const Config& config) {
+        a->engine.stop([](const Message& /*message*/) {}, {});
+        a.reset();
+        a.emplace(config);
+    }
+    void restart(const std::string& name) { restart(journaling(name)); }
+    [[nodiscard]] bool open(PublishOptions options = {}) {
+        options.history_bytes = kSmallHistory;
+        const Result<Publisher> opened = a->engine.publish("md.x", options);
+        EXPECT_TRUE(opened) << opened.error().message;
+        topic = opened ? *opened : Publisher();
+        return opened.has_value();
+    }
+    [[nodiscard]] bool sync() {
+        return until([&] { return topic.status().synced == topic.status().sent; });
+    }
+    void copy_journal_to(const std::string& name) const {
+        std::filesystem::copy(path_of("journal"), path_of(name), std::filesystem::copy_options::recursive);
+    }
+    /// Takes the log's folder away, so that no further file can be made in it.
+    void break_journal() const { std::filesystem::rename(path_of("journal"), path_of("elsewhere")); }
+    [[nodiscard]] const TopicNode::Log& read() { return b->logs["a:md.x"]; }
+
+    tools::ScratchFolder disk;
+};
+
+INSTANTIATE_TEST_SUITE_P(Ways, JournaledTopics,
+                         testing::Values(std::tuple(Config::Mode::inline_, TopicWay::shared_log),
+                                         std::tuple(Config::Mode::dedicated, TopicWay::udp)),
+                         name_of_way);
+
+TEST_P(JournaledTopics, HistoryOfEverySizeRunsIntoLiveMessages) {
+    ASSERT_TRUE(open());
+    for (const std::size_t size : {0UL, 1UL, 64UL, topic.message_max()}) {
+        ASSERT_TRUE(publish(500, size));
+    }
+    ASSERT_TRUE(b->engine.subscribe("md.x", {.from = From::first}));
+    ASSERT_TRUE(a->engine.subscribe("md.x", {.from = From::first}));
+    ASSERT_TRUE(until([&] { return send(100), read().messages > 2100; }));
+    ASSERT_TRUE(catch_up(*b) && catch_up(*a));
+    EXPECT_EQ(read().messages, topic.status().sent);
+    EXPECT_EQ(a->logs["a:md.x"].messages, topic.status().sent);
+    EXPECT_EQ(topic.status().oldest, 1U);
+    // A neighbour goes back to reading the log itself.
+    ASSERT_TRUE(until([&] {
+        const std::vector<SubscriberStatus> all = topic.subscribers();
+        const auto sharing = std::ranges::count(all, true, &SubscriberStatus::shares_log);
+        return sharing == (shares_logs() ? 2 : 1);
+    }));
+}
+
+TEST_P(JournaledTopics, MessagesLongerThanAPacketAreReplayedAlsoIntoASmallerLog) {
+    topic = *a->engine.publish("md.x");
+    ASSERT_TRUE(publish(4, topic.message_max()) && publish(4, 1500));
+    restart("journal");
+    ASSERT_TRUE(open() && publish(1, 10));
+    ASSERT_TRUE(b->engine.subscribe("md.x", {.from = From::first}));
+    ASSERT_TRUE(catch_up(*b));
+    EXPECT_EQ(read().messages, 9U);
+}
+
+TEST_P(JournaledTopics, ASlowSubscriberFallsBackOnTheFilesUnlessItWantsGaps) {
+    c.emplace(config_of("c"));
+    ASSERT_TRUE(c->engine.subscribe("md.x", {.when_behind = Behind::gap}));
+    ASSERT_TRUE(join({.history_bytes = kSmallHistory}));
+    for (int round = 0; round < 3; ++round) {
+        b->limit = c->limit = 0;
+        ASSERT_TRUE(publish(1000, 900));
+        b->limit = c->limit = 256;
+        ASSERT_TRUE(catch_up(*b) && catch_up(*c));
+    }
+    EXPECT_EQ(read().messages, 3000U);
+    EXPECT_GT(c->logs["a:md.x"].missed, 0U);
+}
+
+TEST_P(JournaledTopics, AfterAnOrderlyStopNumbersAndEpochGoOn) {
+    ASSERT_TRUE(join({.history_bytes = kSmallHistory}) && publish(10, 20) && catch_up(*b));
+    const std::uint64_t epoch = topic.epoch();
+    b->limit = 0;
+    ASSERT_TRUE(publish(1000, 900));
+    a->engine.stop([](const Message& /*message*/) {}, {});
+    EXPECT_EQ(topic.status().synced, 1010U);
+    b->limit = 256;
+    ASSERT_TRUE(until([&] { return b->has_heard("topic_deferred a:md.x"); }));
+    EXPECT_EQ(b->news.back(), "topic_deferred a:md.x " + std::to_string(read().next + 1010));
+
+    restart("journal");
+    ASSERT_TRUE(open());
+    EXPECT_EQ(topic.epoch(), epoch);
+    EXPECT_EQ(topic.send(numbered(1011, 20)).number, 1011U);
+    ASSERT_TRUE(catch_up(*b));
+    EXPECT_EQ(read().messages, 1011U);
+}
+
+TEST_P(JournaledTopics, ACrashTakesBackWhatWasNotSyncedAndSaysSo) {
+    ASSERT_TRUE(join({.history_bytes = kSmallHistory}) && publish(100, 20) && sync());
+    copy_journal_to("crashed");
+    ASSERT_TRUE(publish(50, 20) && catch_up(*b));
+    const std::uint64_t epoch = topic.epoch();
+
+    restart("crashed");
+    ASSERT_TRUE(open());
+    EXPECT_NE(topic.epoch(), epoch);
+    EXPECT_EQ(topic.status().synced, 100U);
+    ASSERT_TRUE(publish(70, 30) && catch_up(*b));
+    EXPECT_THAT(b->news, testing::ElementsAre("topic_rewound a:md.x " + std::to_string(101 + 150)));
+    EXPECT_EQ(read().first, 101U);
+    EXPECT_EQ(read().epoch, topic.epoch());
+
+    // A position of the old epoch holds as far as that epoch does, and one of another log not at all.
+    for (const auto& [known, next, first] : {std::tuple(epoch, 40U, 40U), {epoch, 140U, 101U}, {epoch + 2, 40U, 1U}}) {
+        ASSERT_TRUE(subscription.cancel());
+        b->logs.clear();
+        subscription = *b->engine.subscribe("md.x", {.positions = {{"a", "md.x", known, next}}});
+        ASSERT_TRUE(catch_up(*b));
+        EXPECT_EQ(read().first, first);
+        EXPECT_EQ(read().missed, 0U);
+    }
+}
+
+TEST_P(JournaledTopics, AJournalThatIsPutBackFromACopyRewindsWithinItsEpoch) {
+    ASSERT_TRUE(join({.history_bytes = kSmallHistory}) && publish(10, 20));
+    a->engine.stop([](const Message& /*message*/) {}, {});
+    copy_journal_to("copy");
+    restart("journal");
+    ASSERT_TRUE(open() && publish(5, 20) && catch_up(*b));
+    restart("copy");
+    ASSERT_TRUE(open());
+    ASSERT_TRUE(until([&] { return b->has_heard("topic_rewound a:md.x " + std::to_string(11 + 15)); }));
+    ASSERT_TRUE(publish(2, 30) && catch_up(*b));
+    EXPECT_EQ(read().first, 11U);
+}
+
+TEST_P(JournaledTopics, ASubscriberFromNowGetsThisRunAndOneFromATimeWhatCameSince) {
+    ASSERT_TRUE(open() && publish(300, 900) && sync());
+    const auto between = std::chrono::system_clock::now();
+    ASSERT_TRUE(publish(300, 900));
+    restart("journal");
+    ASSERT_TRUE(b->engine.subscribe("md.x") && open() && publish(5, 20) && catch_up(*b));
+    EXPECT_EQ(read().first, 601U);
+
+    c.emplace(config_of("c"));
+    ASSERT_TRUE(c->engine.subscribe("md.x", {.from = From::time, .since = between}));
+    ASSERT_TRUE(catch_up(*c));
+    EXPECT_EQ(c->logs["a:md.x"].first, 301U);
+    EXPECT_EQ(c->logs["a:md.x"].messages, 305U);
+}
+
+TEST_P(JournaledTopics, WhatIsNotSyncedIsNotDeliveredAndAFailedJournalRefuses) {
+    ASSERT_TRUE(join(
+        {.history_bytes = kSmallHistory, .hold_for = {"b"}, .hold_limit = kTopicPatience, .deliver = Deliver::synced},
+        {.when_behind = Behind::latest}));
+    ASSERT_TRUE(topic.send_keyed(7, numbered(1, 20)) && publish(500, 900) && catch_up(*b));
+    EXPECT_EQ(read().messages, 501U);
+    EXPECT_EQ(read().newest.at(7), 1U);
+
+    break_journal();
+    ASSERT_TRUE(until([&] {
+        EXPECT_LE(read().next - 1, topic.status().synced);
+        return send(900), a->has_heard("journal_failed a:md.x");
+    }));
+    const PublisherStatus status = topic.status();
+    EXPECT_TRUE(status.has_journal_failed);
+    EXPECT_LT(status.synced, status.sent);
+    EXPECT_EQ(a->news.back(), "journal_failed a:md.x " + std::to_string(status.synced + 1));
+    EXPECT_THAT(topic.journal_error(), HasSubstr(path_of("journal")));
+    EXPECT_EQ(topic.send("x").status, SendStatus::journal_failed);
+    ASSERT_TRUE(until([&] { return read().next == status.synced + 1; }));
+}
+
+TEST_P(JournaledTopics, ATopicThatMayHaveGapsGoesOnWithoutItsJournal) {
+    Config config = journaling("journal");
+    config.journal_when_full = Config::WhenFull::gap;
+    restart(config);
+    ASSERT_TRUE(join({.history_bytes = kSmallHistory, .hold_for = {"b"}, .hold_limit = kTopicPatience}));
+    break_journal();
+    ASSERT_TRUE(publish(1000, 900) && catch_up(*b));
+    EXPECT_TRUE(topic.status().has_journal_failed);
+    EXPECT_EQ(read().messages, 1000U);
+}
+
+TEST_P(JournaledTopics, WhatRetentionHasRemovedIsAGap) {
+    Config config = journaling("journal");
+    config.journal_retain_bytes = 512U << 10U;
+    restart(config);
+    ASSERT_TRUE(open() && publish(2000, 900));
+    ASSERT_TRUE(until([&] { return topic.status().oldest > 500; }));
+    ASSERT_TRUE(b->engine.subscribe("md.x", {.positions = {{"a", "md.x", topic.epoch(), 1}}}));
+    ASSERT_TRUE(catch_up(*b));
+    EXPECT_GE(read().missed, 500U);
+    EXPECT_GE(read().messages, 300U);
+}
+
+TEST_P(JournaledTopics, ReplayKeepsToItsRate) {
+    Config config = journaling("journal");
+    config.journal_replay_rate = 2'000'000;
+    restart(config);
+    ASSERT_TRUE(open() && publish(600, 1000) && sync());
+    const auto begun = std::chrono::steady_clock::now();
+    ASSERT_TRUE(b->engine.subscribe("md.x", {.from = From::first}) && catch_up(*b));
+    EXPECT_GT(std::chrono::steady_clock::now() - begun, std::chrono::milliseconds(200));
+}
+
+TEST_P(JournaledTopics, AWaitEndsWhenAMessageIsSynced) {
+    ASSERT_TRUE(open() && send(20));
+    while (topic.status().synced == 0) {
+        ASSERT_TRUE(a->engine.wait(kTopicPatience).value());
+        a->engine.poll(*a);
+    }
+    EXPECT_EQ(topic.status().written, 1U);
+}
+
+TEST_P(JournaledTopics, AHandlerThatThrowsOrStopsLosesNothingOfAReplay) {
+    ASSERT_TRUE(open() && publish(1000, 900));
+    subscription = *b->engine.subscribe("md.x", {.from = From::first});
+    b->limit = 0;
+    const auto on_message = [&](const Message& message) {
+        b->on_message(message);
+        if (message.number() == 600) {
+            b->engine.stop();
+        } else if (message.number() % 50 == 0 && message.number() < 600) {
+            throw std::runtime_error("the handler's own");
+        }
+    };
+    ASSERT_TRUE(until([&] {
+        try {
+            b->engine.poll(
+                on_message, [&](const Event& event) { b->on_event(event); }, 1);
+        } catch (const std::runtime_error&) {  // NOLINT(bugprone-empty-catch): its message counts as handled
+        }
+        return read().next > 600;
+    }));
+    const std::vector<TopicPosition> positions = subscription.positions();
+    b.emplace(config_of("b"));
+    ASSERT_TRUE(b->engine.subscribe("md.x", {.positions = positions}) && catch_up(*b));
+    EXPECT_EQ(read().first, 601U);
+    EXPECT_EQ(read().messages, 400U);
+}
+
+TEST_P(JournaledTopics, OnlyChosenTopicsAreKeptAndMistakesAreNamed) {
+    Config second = config_of("c");
+    second.journal = path_of("journal");
+    const Result<Engine> refused = Engine::start(second);
+    ASSERT_FALSE(refused);
+    EXPECT_THAT(refused.error().message, HasSubstr(second.journal));
+
+    EXPECT_THAT(b->engine.publish("x", {.deliver = Deliver::synced}).error().message, HasSubstr("key 'journal'"));
+    Config config = journaling("journal");
+    config.journal_topics = {"orders.>"};
+    restart(config);
+    EXPECT_THAT(a->engine.publish("x", {.deliver = Deliver::synced}).error().message, HasSubstr("'journal_topics'"));
+    EXPECT_FALSE(a->engine.publish("x")->status().is_journaled);
+    EXPECT_TRUE(a->engine.publish("orders.new")->status().is_journaled);
+}
+
+}  // namespace
+}  // namespace bowline::tests
