@@ -16,7 +16,6 @@ namespace {
 
 using journal::Fault;
 using journal::kSectorBytes;
-using journal::Outcome;
 
 Fault disk_is_down() { return {Fault::Kind::io, "the simulated machine has crashed"}; }
 Fault disk_lacks(const std::string& path) { return {Fault::Kind::absent, "the simulated disk has no " + path}; }
@@ -79,7 +78,8 @@ class SimDisk::OpenFile final : public journal::File {
 public:
     OpenFile(SimDisk& disk, std::shared_ptr<Inode> inode) : disk_(disk), inode_(std::move(inode)), boot_(disk.boot_) {}
 
-    Outcome<std::size_t> read(std::uint64_t offset, std::span<std::byte> into, std::span<std::byte> rest) override {
+    journal::Outcome<std::size_t> read(std::uint64_t offset, std::span<std::byte> into,
+                                       std::span<std::byte> rest) override {
         BOWLINE_TRY(check());
         std::size_t got = 0;
         for (const std::span<std::byte> piece : {into, rest}) {
@@ -92,7 +92,7 @@ public:
         return got;
     }
 
-    Outcome<void> write(std::uint64_t offset, std::span<const journal::Bytes> pieces) override {
+    journal::Outcome<void> write(std::uint64_t offset, std::span<const journal::Bytes> pieces) override {
         BOWLINE_TRY(check());
         std::vector<std::byte> bytes;
         for (const journal::Bytes piece : pieces) {
@@ -119,10 +119,10 @@ public:
         if (is_last) {
             return disk_.go_down();
         }
-        return fails ? Fault{Fault::Kind::io, "a simulated write has failed"} : Outcome<void>();
+        return fails ? Fault{Fault::Kind::io, "a simulated write has failed"} : journal::Outcome<void>();
     }
 
-    Outcome<void> sync() override {
+    journal::Outcome<void> sync() override {
         BOWLINE_TRY(check());
         if (disk_.is_last_change()) {
             return disk_.go_down();
@@ -135,15 +135,15 @@ public:
             }
         }
         inode_->dirty.clear();
-        return fails ? Fault{Fault::Kind::io, "a simulated sync has failed"} : Outcome<void>();
+        return fails ? Fault{Fault::Kind::io, "a simulated sync has failed"} : journal::Outcome<void>();
     }
 
-    Outcome<void> allocate(std::uint64_t bytes) override {
+    journal::Outcome<void> allocate(std::uint64_t bytes) override {
         BOWLINE_TRY(check());
         return has_room(bytes) ? truncate(std::max(bytes, inode_->cached.size())) : disk_is_full();
     }
 
-    Outcome<void> truncate(std::uint64_t bytes) override {
+    journal::Outcome<void> truncate(std::uint64_t bytes) override {
         BOWLINE_TRY(check());
         if (disk_.is_last_change()) {
             return disk_.go_down();
@@ -155,12 +155,12 @@ public:
         return {};
     }
 
-    Outcome<std::uint64_t> size() override {
+    journal::Outcome<std::uint64_t> size() override {
         BOWLINE_TRY(check());
         return inode_->cached.size();
     }
 
-    Outcome<std::uint64_t> zeros_from() override { return size(); }
+    journal::Outcome<std::uint64_t> zeros_from() override { return size(); }
 
     void drop_cache() override {
         if (check() && inode_->dirty.empty() && inode_->cached.size() == inode_->durable.size()) {
@@ -169,7 +169,9 @@ public:
     }
 
 private:
-    [[nodiscard]] Outcome<void> check() const { return boot_ == disk_.boot_ ? Outcome<void>() : disk_is_down(); }
+    [[nodiscard]] journal::Outcome<void> check() const {
+        return boot_ == disk_.boot_ ? journal::Outcome<void>() : disk_is_down();
+    }
     [[nodiscard]] bool has_room(std::uint64_t bytes) const {
         return bytes <= inode_->cached.size() || disk_.capacity_ == UINT64_MAX ||
                disk_.used() + bytes - inode_->cached.size() <= disk_.capacity_;
@@ -270,7 +272,7 @@ std::shared_ptr<SimDisk::Inode> SimDisk::find(const std::string& path) const {
     return inode;
 }
 
-Outcome<std::shared_ptr<SimDisk::Inode>> SimDisk::make(const std::string& path, bool is_folder) {
+journal::Outcome<std::shared_ptr<SimDisk::Inode>> SimDisk::make(const std::string& path, bool is_folder) {
     if (is_down_) {
         return disk_is_down();
     }
@@ -368,7 +370,7 @@ std::optional<std::string> SimDisk::flip_random_bit(const std::string& suffix) {
     return path;
 }
 
-Outcome<std::unique_ptr<journal::File>> SimDisk::open(const std::string& path, Mode mode) {
+journal::Outcome<std::unique_ptr<journal::File>> SimDisk::open(const std::string& path, Mode mode) {
     if (is_down_) {
         return disk_is_down();
     }
@@ -386,7 +388,7 @@ Outcome<std::unique_ptr<journal::File>> SimDisk::open(const std::string& path, M
     return file;
 }
 
-Outcome<std::vector<std::string>> SimDisk::list(const std::string& folder) {
+journal::Outcome<std::vector<std::string>> SimDisk::list(const std::string& folder) {
     const auto inode = find(folder);
     if (is_down_ || !inode) {
         return is_down_ ? disk_is_down() : disk_lacks(folder);
@@ -398,12 +400,12 @@ Outcome<std::vector<std::string>> SimDisk::list(const std::string& folder) {
     return names;
 }
 
-Outcome<void> SimDisk::make_folder(const std::string& folder) {
+journal::Outcome<void> SimDisk::make_folder(const std::string& folder) {
     BOWLINE_TRY(make(folder, true));
     return {};
 }
 
-Outcome<void> SimDisk::sync_folder(const std::string& folder) {
+journal::Outcome<void> SimDisk::sync_folder(const std::string& folder) {
     const auto inode = find(folder);
     if (is_down_ || !inode) {
         return is_down_ ? disk_is_down() : disk_lacks(folder);
@@ -419,7 +421,7 @@ Outcome<void> SimDisk::sync_folder(const std::string& folder) {
     return {};
 }
 
-Outcome<void> SimDisk::rename(const std::string& from, const std::string& to) {
+journal::Outcome<void> SimDisk::rename(const std::string& from, const std::string& to) {
     const auto inode = find(from);
     if (is_down_ || !inode) {
         return is_down_ ? disk_is_down() : disk_lacks(from);
@@ -432,7 +434,7 @@ Outcome<void> SimDisk::rename(const std::string& from, const std::string& to) {
     return {};
 }
 
-Outcome<void> SimDisk::remove(const std::string& path) {
+journal::Outcome<void> SimDisk::remove(const std::string& path) {
     if (is_down_ || !find(path)) {
         return is_down_ ? disk_is_down() : disk_lacks(path);
     }
@@ -443,7 +445,7 @@ Outcome<void> SimDisk::remove(const std::string& path) {
     return {};
 }
 
-Outcome<std::unique_ptr<journal::Lock>> SimDisk::lock(const std::string& path) {
+journal::Outcome<std::unique_ptr<journal::Lock>> SimDisk::lock(const std::string& path) {
     BOWLINE_TRY(make(path, false));
     if (!locks_.insert(path).second) {
         return Fault{Fault::Kind::locked, path + " is locked"};
