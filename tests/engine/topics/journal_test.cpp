@@ -234,7 +234,7 @@ TEST_P(JournaledTopics, ReplayKeepsToItsRate) {
 TEST_P(JournaledTopics, AWaitEndsWhenAMessageIsSynced) {
     ASSERT_TRUE(open() && send(20));
     while (topic.status().synced == 0) {
-        ASSERT_TRUE(a->engine.wait(kTopicPatience).value());
+        ASSERT_TRUE(a->engine.wait_for(kTopicPatience));
         a->engine.poll(*a);
     }
     EXPECT_EQ(topic.status().written, 1U);
