@@ -6,12 +6,15 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <utility>
 #include <vector>
 
+#include "dataplane/multicast/sources.hpp"
 #include "dataplane/port.hpp"
 #include "dataplane/spread.hpp"
 #include "dataplane/spsc_ring.hpp"
+#include "protocol/multicast/packets.hpp"
 #include "protocol/wire/peek.hpp"
 
 namespace bowline::dataplane {
@@ -105,6 +108,9 @@ public:
     }
     [[nodiscard]] bool was_cut_short() const { return was_cut_short_ || dataplane::was_cut_short<P>(*this); }
 
+    /// From now on a packet to a group goes to the owner of its publisher. `sources` outlives the port.
+    void steer_groups_by(const multicast::Sources& sources) { sources_ = &sources; }
+
     [[nodiscard]] const SteeringCounters& steering() const { return counters_; }
 
 private:
@@ -119,7 +125,17 @@ private:
         const std::uint32_t slot = protocol::wire::peek_slot({frame.data, frame.length});
         // Any worker can handle an unknown slot: the tag check fails and control answers.
         return slot / 2 < ways_.spread().peers() ? ways_.spread().owner(peer_of_slot(static_cast<std::uint16_t>(slot)))
+               : sources_ != nullptr             ? owner_of_source(frame)
                                                  : self_;
+    }
+    [[nodiscard, gnu::noinline]] std::uint16_t owner_of_source(const RxFrame& frame) const {
+        namespace wire = protocol::wire;
+        const std::size_t at = wire::peek_payload({frame.data, frame.length});
+        const wire::Header header = at != 0 ? wire::load_header(frame.data + at) : wire::Header();
+        const std::optional<PeerIndex> publisher = header.type == wire::Type::cast_data
+                                                       ? sources_->find(protocol::multicast::source_of(header))
+                                                       : std::nullopt;
+        return publisher ? ways_.spread().owner(*publisher) : self_;
     }
     void hand_over(std::uint16_t owner, Packet* packet) {
         add(counters_.handed_over, 1);
@@ -152,6 +168,7 @@ private:
     }
 
     HandOver& ways_;
+    const multicast::Sources* sources_ = nullptr;
     std::uint16_t self_;
     std::uint16_t next_ = 0;
     bool was_cut_short_ = false;

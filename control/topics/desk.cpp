@@ -4,6 +4,8 @@
 #include <functional>
 #include <utility>
 
+#include "protocol/mutant.hpp"
+
 namespace bowline::control::topics {
 
 using dataplane::topics::Line;
@@ -125,6 +127,9 @@ void Desk::release() {
         constexpr std::uint64_t kStep = dataplane::topics::kStreamWindow / 8;
         const bool is_news = line.consumed() / kStep != callers_[peer].read / kStep;
         line.release(callers_[peer].read);
+        if (exchange_.station != nullptr) [[unlikely]] {
+            exchange_.station->party(peer)->inbox.release(callers_[peer].cast_read);
+        }
         if (is_news) {
             exchange_.ring_worker(peer);
         }
@@ -216,7 +221,11 @@ bool Desk::read_line(Time now, PeerIndex peer, std::size_t packets) {
     Caller& caller = callers_[peer];
     const Line::State state = line->state();
     const std::uint64_t begin = caller.read;
-    const std::uint64_t end = line->published();
+    std::uint64_t end = line->published();
+    if (exchange_.station != nullptr && read_inbox(peer, packets, end)) [[unlikely]] {
+        borrowed_.push_back(peer);
+        return true;
+    }
     const std::uint32_t generation = post_.generation(peer);
     // What a stream has delivered comes before its end. A stream that began and ended unseen has only said hello.
     for (; caller.read != end && caller.read - begin < packets && post_.backlog(peer) < kBacklogMax; ++caller.read) {
@@ -239,13 +248,39 @@ bool Desk::read_line(Time now, PeerIndex peer, std::size_t packets) {
         state.generation != generation || state.is_up != caller.is_up || state.has_stopped != caller.has_stopped;
     if (caller.read != begin) {
         borrowed_.push_back(peer);
-        return caller.read != end || has_changed;  // the application has these items before the change
+        return caller.read != end || has_changed ||
+               exchange_.station != nullptr;  // the application has these items before the change
     }
     if (has_changed && is_stream_read) {
         follow_state(now, peer, state);
         return true;
     }
     return caller.read != end && post_.backlog(peer) < kBacklogMax;
+}
+
+/// Reads those packets of the peer's channels whose turn it is, and returns whether there were any. Lowers `end`, a
+/// position that its line had reached before the call, to where the next of them lies in the stream (R24).
+[[gnu::noinline]] bool Desk::read_inbox(PeerIndex peer, std::size_t packets, std::uint64_t& end) {
+    const dataplane::multicast::Inbox& inbox = exchange_.station->party(peer)->inbox;
+    Caller& caller = callers_[peer];
+    const std::uint64_t begin = caller.cast_read;
+    for (const std::uint64_t last = std::min(inbox.published(), begin + packets); caller.cast_read != last;
+         ++caller.cast_read) {
+        const dataplane::multicast::Inbox::Entry& entry = inbox.entry(caller.cast_read);
+        if (entry.after > caller.read && !protocol::mutated(protocol::Mutant::r24_inbox_unordered)) {
+            end = std::min(end, entry.after);
+            break;
+        }
+        std::span<const std::byte> frames = inbox.content(entry.slot);
+        bool is_sound = true;
+        while (const std::optional<Frame> frame = protocol::topics::take_frame(frames)) {
+            is_sound = subscribing_.on_cast_data(peer, *frame) && is_sound;
+        }
+        if (!is_sound || !frames.empty()) [[unlikely]] {
+            ++malformed_;
+        }
+    }
+    return caller.cast_read != begin;
 }
 
 void Desk::follow_state(Time now, PeerIndex peer, Line::State state) {
@@ -299,6 +334,11 @@ bool Desk::dispatch(Time now, PeerIndex peer, const Frame& frame) {
             return publishing_.on_open(now, peer, frame);
         case FrameKind::close:
             return publishing_.on_close(now, peer, frame);
+        case FrameKind::source:
+        case FrameKind::cast:
+        case FrameKind::uncast:
+            subscribing_.on_channel_frame(peer, frame);
+            return true;
         default:
             return true;  // of a later version
     }
@@ -363,7 +403,32 @@ Desk::Figures Desk::figures() const {
                                     feed.peer == post_.self() || callers_[feed.peer].is_up});
         }
     }
+    if (exchange_.station != nullptr) {
+        add_ways(figures);
+    }
     return figures;
+}
+
+void Desk::add_ways(Figures& figures) const {
+    const dataplane::multicast::Station& station = *exchange_.station;
+    for (const Topic& topic : publishing_.topics()) {
+        Figures::Published& published = figures.published[topic.id];
+        published.group = station.setup.group_of(0, topic.name).ip.to_string();
+        for (Figures::Subscriber& subscriber : published.subscribers) {
+            if (subscriber.peer != post_.self()) {
+                subscriber.way = station.party(subscriber.peer)->ways_out[topic.id];
+                subscriber.repairs = station.party(subscriber.peer)->repairs[topic.id].get();
+            }
+        }
+    }
+    auto read = figures.read.begin();
+    for (const Feed& feed : subscribing_.feeds()) {
+        if (feed.subscription != 0 && feed.is_tuned) {
+            read->way = station.party(feed.peer)->ways_in[feed.topic];
+            read->group = station.setup.group_of(0, feed.name).ip.to_string();
+        }
+        read += feed.subscription != 0 ? 1 : 0;
+    }
 }
 
 }  // namespace bowline::control::topics

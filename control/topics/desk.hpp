@@ -29,6 +29,8 @@ public:
             std::uint64_t handled;
             bool is_up, holds, blocks, shares_log;
             bool replays = false;  ///< it is being served from the journal
+            dataplane::multicast::Way way = {};
+            std::uint64_t repairs = 0;  ///< of the channel's packets
         };
         struct Published {
             std::string name;
@@ -36,6 +38,7 @@ public:
             std::vector<Subscriber> subscribers;
             const JournalLink* journal = nullptr;  ///< valid as long as the desk, and read on any thread
             bool delivers_synced = false;
+            std::string group = {};  ///< of line A; empty without multicast
         };
         struct Read {
             std::string name;
@@ -44,6 +47,8 @@ public:
             Feed::State state;
             bool shares_log;
             bool is_up;  ///< its publisher
+            dataplane::multicast::Way way = {};
+            std::string group = {};  ///< of line A; empty unless it has been joined
         };
         std::vector<Published> published;
         std::vector<std::string> patterns;
@@ -95,8 +100,9 @@ public:
 
 private:
     struct Caller {
-        std::uint64_t read = 0;     ///< a position in its line's ring
-        std::uint64_t skimmed = 0;  ///< another, before which progress has been taken
+        std::uint64_t read = 0;       ///< a position in its line's ring
+        std::uint64_t skimmed = 0;    ///< another, before which progress has been taken
+        std::uint64_t cast_read = 0;  ///< a position in its inbox
         std::uint64_t incarnation = 0;
         bool is_up = false;
         bool has_stopped = false;
@@ -112,6 +118,8 @@ private:
     void refill(protocol::Time now);
     void skim_line(PeerIndex peer);
     bool read_line(protocol::Time now, PeerIndex peer, std::size_t packets);
+    bool read_inbox(PeerIndex peer, std::size_t packets, std::uint64_t& end);
+    void add_ways(Figures& figures) const;
     void follow_state(protocol::Time now, PeerIndex peer, dataplane::topics::Line::State state);
     void read_own(protocol::Time now);
     bool dispatch(protocol::Time now, PeerIndex peer, const protocol::topics::Frame& frame);

@@ -26,6 +26,14 @@ void Post::halt(PeerIndex peer, protocol::topics::TopicId topic) {
     give(peer, {.kind = Order::Kind::halt, .frame = {.topic = topic}, .log = {}, .reading = {}});
 }
 
+void Post::cast(PeerIndex peer, protocol::topics::TopicId topic, bool holds) {
+    give(peer, {.kind = Order::Kind::cast, .frame = {.topic = topic, .a = holds ? 1U : 0U}, .log = {}, .reading = {}});
+}
+
+void Post::tune(PeerIndex peer, protocol::topics::TopicId topic, std::uint64_t source) {
+    give(peer, {.kind = Order::Kind::tune, .frame = {.topic = topic, .a = source}, .log = {}, .reading = {}});
+}
+
 void Post::give(PeerIndex peer, Order order) {
     order.generation = generations_[peer];
     if (peer == self()) {

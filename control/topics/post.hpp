@@ -30,6 +30,11 @@ public:
     void run(PeerIndex peer, protocol::topics::TopicId topic, const dataplane::topics::LogView& log,
              const dataplane::topics::Reading& reading);
     void halt(PeerIndex peer, protocol::topics::TopicId topic);
+    /// nullptr without multicast.
+    [[nodiscard]] dataplane::multicast::Station* station() const { return exchange_.station.get(); }
+    /// See Order::Kind.
+    void cast(PeerIndex peer, protocol::topics::TopicId topic, bool holds);
+    void tune(PeerIndex peer, protocol::topics::TopicId topic, std::uint64_t source);
     /// Call when the worker has rung for the peer.
     void retry(PeerIndex peer);
 

@@ -209,6 +209,7 @@ bool Publishing::on_open(Time now, PeerIndex peer, const Frame& asked) {
     }
     Subscriber& subscriber = found->second;
     subscriber.shares_log = (frame.flags & protocol::topics::kOpenShared) != 0;
+    subscriber.listens_as.reset();
     subscriber.is_up = true;
     list(topic, peer, subscriber);
     take_progress(topic, subscriber, subscriber.handled);
@@ -223,7 +224,31 @@ bool Publishing::on_open(Time now, PeerIndex peer, const Frame& asked) {
         reading.replay = &topic.journal->reader(peer).queue;
     }
     subscriber.shares_log ? post_.halt(peer, topic.id) : post_.run(peer, topic.id, topic.writer.view(), reading);
+    if ((frame.flags & protocol::topics::kOpenMulticast) != 0) {
+        offer_channel(topic, peer, subscriber);
+    }
     return true;
+}
+
+/// Without memory for the channel, the subscriber simply stays on its stream.
+void Publishing::offer_channel(const Topic& topic, PeerIndex peer, Subscriber& subscriber) {
+    dataplane::multicast::Station* const station = post_.station();
+    if (station != nullptr && !subscriber.shares_log && peer != post_.self() &&
+        station->open_channel(topic.id, topic.name, topic.writer.view())) {
+        subscriber.listens_as = peer;
+        post_.cast(peer, topic.id, subscriber.holds);
+        post_.send(peer, {.kind = FrameKind::source,
+                          .topic = topic.id,
+                          .a = station->setup.source,
+                          .b = topic.settings.shape.history_bytes});
+    }
+}
+
+/// A channel waits for those who hold.
+void Publishing::set_hold(const Topic& topic, Subscriber& subscriber, bool holds) {
+    if (subscriber.holds.exchange(holds) != holds && subscriber.listens_as) {
+        post_.cast(*subscriber.listens_as, topic.id, holds);
+    }
 }
 
 /// Progress creates nothing, so that a late word cannot bring back a subscriber that has left (R16).
@@ -247,7 +272,7 @@ void Publishing::take_progress(const Topic& topic, Subscriber& subscriber, std::
     subscriber.handled.store(handled, std::memory_order_relaxed);
     if (!subscriber.holds && subscriber.is_named && subscriber.is_listed &&
         (handled + 1 >= topic.writer.middle_number() || protocol::mutated(protocol::Mutant::r17_holds_from_afar))) {
-        subscriber.holds = true;
+        set_hold(topic, subscriber, true);
     }
     if (subscriber.blocks && handled + 1 >= topic.writer.oldest_after_segment()) {
         subscriber.blocks = false;
@@ -300,7 +325,7 @@ void Publishing::list(Topic& topic, PeerIndex peer, Subscriber& subscriber) {
 }
 
 void Publishing::unlist(Time now, Topic& topic, PeerIndex peer, Subscriber& subscriber) {
-    end_hold(subscriber);
+    end_hold(topic, subscriber);
     if (std::exchange(subscriber.is_listed, false)) {
         tell(Item::Kind::left, topic, peer, subscriber);
         for (const PeerIndex refused : std::exchange(topic.refused, {})) {
@@ -311,11 +336,11 @@ void Publishing::unlist(Time now, Topic& topic, PeerIndex peer, Subscriber& subs
 
 // — time —
 
-void Publishing::end_hold(Subscriber& subscriber) {
+void Publishing::end_hold(const Topic& topic, Subscriber& subscriber) {
     if (subscriber.blocks.exchange(false)) {
         note_room();
     }
-    subscriber.holds = false;
+    set_hold(topic, subscriber, false);
     subscriber.hold_ends = Time::never();
 }
 
@@ -340,7 +365,7 @@ bool Publishing::tend_holds(Time now, Topic& topic) {
             continue;
         }
         tell(Item::Kind::hold_expired, topic, peer, subscriber);
-        subscriber.is_up ? end_hold(subscriber) : unlist(now, topic, peer, subscriber);
+        subscriber.is_up ? end_hold(topic, subscriber) : unlist(now, topic, peer, subscriber);
     }
     return is_timed;
 }

@@ -108,7 +108,9 @@ private:
     void list(Topic& topic, PeerIndex peer, Subscriber& subscriber);
     void unlist(protocol::Time now, Topic& topic, PeerIndex peer, Subscriber& subscriber);
     void take_progress(const Topic& topic, Subscriber& subscriber, std::uint64_t handled);
-    void end_hold(Subscriber& subscriber);
+    void offer_channel(const Topic& topic, PeerIndex peer, Subscriber& subscriber);
+    void set_hold(const Topic& topic, Subscriber& subscriber, bool holds);
+    void end_hold(const Topic& topic, Subscriber& subscriber);
     bool tend_holds(protocol::Time now, Topic& topic);
     void tend_soon(Topic& topic);
 

@@ -200,6 +200,7 @@ void Subscribing::begin(Feed& feed, const Offer& offer, std::uint64_t subscripti
 }
 
 [[gnu::noinline]] void Subscribing::open(Feed& feed) {
+    untune(feed);
     if (!feed.shared && !feed.shuns_sharing) {
         Neighbours::Answer answer = neighbours_.share(feed.peer, feed.topic, feed.epoch);
         if (answer.is_pending) {
@@ -215,6 +216,7 @@ void Subscribing::begin(Feed& feed, const Offer& offer, std::uint64_t subscripti
     const bool names_epoch = !feed.has_started() && feed.known_epoch != 0;
     const auto flags = static_cast<std::uint8_t>(
         (feed.wants_latest ? protocol::topics::kOpenLatest : 0) |
+        (post_.station() != nullptr && !feed.shared ? protocol::topics::kOpenMulticast : 0) |
         (feed.shared && !feed.is_replaying ? protocol::topics::kOpenShared : 0) |
         (feed.wants_replay ? protocol::topics::kOpenReplay : 0) | (names_epoch ? protocol::topics::kOpenEpoch : 0));
     std::array<char, 8> word{};
@@ -294,6 +296,7 @@ void Subscribing::share(Feed& feed, std::uint64_t snapshot_end) {
 }
 
 void Subscribing::close(Feed& feed) {
+    untune(feed);
     if (feed.is_offered) {
         post_.send(feed.peer, {.kind = FrameKind::close, .topic = feed.topic, .a = feed.serial, .b = feed.handled});
     }
@@ -322,6 +325,7 @@ void Subscribing::close(Feed& feed) {
 /// Its publisher's process has ended. A shared log shows how many messages are left unread, and so does an `ask`. Those
 /// in a journal are not lost.
 void Subscribing::end_log(Feed& feed) {
+    untune(feed);
     if (feed.is_journaled && feed.wants_replay) {
         const std::uint64_t end = std::min(std::max(feed.stops_at, feed.shared ? feed.shared->log.next_number() : 0),
                                            protocol::topics::kNumberLimit);
@@ -351,6 +355,7 @@ void Subscribing::on_new_stream(PeerIndex peer, bool has_restarted) {
             continue;
         }
         feed->is_offered = false;
+        untune(*feed);
         if (has_restarted) {
             end_log(*feed);
         } else if (feed->state != Feed::State::closed) {
@@ -532,7 +537,9 @@ bool Subscribing::tell_progress(Time now, Feed& feed) {
     if (feed.state != Feed::State::open || feed.handled == feed.told) {
         return true;
     }
-    const Duration pause = feed.is_prompt ? kPromptProgress : kLazyProgress;
+    // The publisher acknowledges each word, which would soon cost it more than a channel's packets do.
+    const bool may_wait = feed.is_cast && feed.stops_at == 0 && feed.untold_bytes < feed.prompt_bytes;
+    const Duration pause = feed.is_prompt && !may_wait ? kPromptProgress : kLazyProgress;
     // Behind a line that is stuck, only the last word would count.
     if (const bool is_stuck = post_.backlog(feed.peer) != 0 && feed.peer != post_.self();
         is_stuck || now < feed.told_at + pause) {
@@ -541,6 +548,7 @@ bool Subscribing::tell_progress(Time now, Feed& feed) {
     }
     feed.told = feed.handled;
     feed.told_at = now;
+    feed.untold_bytes = 0;
     post_.send(feed.peer, {.kind = FrameKind::progress, .topic = feed.topic, .a = feed.serial, .b = feed.told});
     return true;
 }

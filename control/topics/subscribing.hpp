@@ -71,6 +71,10 @@ public:
     bool on_answer(PeerIndex peer, const protocol::topics::Frame& frame);
     /// `records` and `part`, whose bytes last until release().
     bool on_data(PeerIndex peer, const protocol::topics::Frame& frame);
+    /// `source`, `cast` and `uncast`.
+    void on_channel_frame(PeerIndex peer, const protocol::topics::Frame& frame);
+    /// on_data() for a frame that has come by a channel.
+    bool on_cast_data(PeerIndex peer, const protocol::topics::Frame& frame);
 
     // — each poll —
 
@@ -118,6 +122,7 @@ private:
     void close(Feed& feed);
     void end_log(Feed& feed);
     void unshare(Feed& feed);
+    void untune(Feed& feed);
     void watch(Feed& feed);
     bool read(Feed& feed, std::span<std::byte>& buffer, std::size_t share, std::mutex& lock);
     bool take(Feed& feed, const protocol::topics::Frame& frame);

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <span>
 #include <string>
@@ -40,6 +41,7 @@ struct Subscriber {
     std::atomic<bool> blocks{false};  ///< a send has been refused for its sake
     bool is_named = false;            ///< it holds once it has caught up
     bool shares_log = false;
+    std::optional<PeerIndex> listens_as;  ///< itself, if its worker knows that it may take the topic's channel
     bool is_up = true;
     bool has_died = false;   ///< it holds for the process that has taken its place
     bool is_listed = false;  ///< the application has been told that it has joined, and not that it has left

@@ -266,6 +266,13 @@ void TopicCursor::choose_slots() {
     return true;
 }
 
+void TopicCursor::resume_at(std::uint64_t number) {
+    told_ = number_ = number;
+    piece_at_ = 0;
+    state_ = State::seeking;
+    has_read_ = protocol::mutated(protocol::Mutant::r24_resume_overrun);
+}
+
 void TopicCursor::end_replay() {
     if (state_ == State::replaying) {
         replay_->request(0);

@@ -51,6 +51,11 @@ public:
     [[nodiscard]] bool is_replaying() const { return state_ == State::replaying; }
     /// Call before it is dropped or replaced, so that nothing more is read for it.
     void end_replay();
+    /// It has found its place in the ring, and has not fallen out since.
+    [[nodiscard]] bool is_in_log() const { return state_ == State::reading; }
+    /// The subscriber has had all before `number` by another way, and perhaps more. So if that is no longer kept, it
+    /// goes on with the oldest, like one that joins. Only while is_in_log().
+    void resume_at(std::uint64_t number);
     /// The number that the subscriber expects after what has been packed.
     [[nodiscard]] std::uint64_t told() const { return told_; }
     [[nodiscard]] const LogView& log() const { return log_; }

@@ -8,7 +8,7 @@ namespace bowline::dataplane::topics {
 
 Line* Exchange::open_line(PeerIndex peer) {
     std::unique_ptr<Line> line = std::make_unique<Line>(packet_bytes_, Pump::kWorkerBytes);
-    if (!line->has_memory()) {
+    if (!line->has_memory() || (station != nullptr && !station->open_party(peer))) {
         return nullptr;
     }
     owned_[peer] = std::move(line);

@@ -4,9 +4,12 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
+#include <utility>
 #include <vector>
 
 #include "dataplane/doorbells.hpp"
+#include "dataplane/multicast/station.hpp"
 #include "dataplane/spread.hpp"
 #include "dataplane/topics/board.hpp"
 #include "dataplane/topics/line.hpp"
@@ -18,9 +21,11 @@ namespace bowline::dataplane::topics {
 class Exchange {
 public:
     /// `packet_bytes`: the device's largest UDP payload. `news` outlives this.
-    Exchange(Spread shares, std::size_t packet_bytes, Board& news)
+    Exchange(Spread shares, std::size_t packet_bytes, Board& news,
+             std::optional<multicast::Setup> groups = std::nullopt)
         : spread(shares),
           board(news),
+          station(groups ? std::make_unique<multicast::Station>(*std::move(groups), shares, packet_bytes) : nullptr),
           application(shares.peers()),
           packet_bytes_(packet_bytes),
           lines_(shares.peers()),
@@ -40,7 +45,8 @@ public:
 
     const Spread spread;
     Board& board;
-    Doorbells application;  ///< rung for a peer whose line has news, or that needs one
+    const std::unique_ptr<multicast::Station> station;  ///< nullptr without multicast
+    Doorbells application;                              ///< rung for a peer whose line has news, or that needs one
 
 private:
     std::size_t packet_bytes_;

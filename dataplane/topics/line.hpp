@@ -23,6 +23,8 @@ struct Order {
         send,  ///< `frame`, with `name` as its bytes
         run,   ///< a cursor in `log`, which is topic `frame.topic`
         halt,  ///< that cursor
+        cast,  ///< it may give way to the topic's channel. `frame.a`: 1 if its subscriber holds
+        tune,  ///< the peer's topic `frame.topic` is read, and has a channel from source `frame.a`; 0: no longer
     };
 
     Kind kind = Kind::send;

@@ -1,13 +1,11 @@
 #include "dataplane/topics/pump.hpp"
 
 #include <algorithm>
-#include <bitset>
 #include <cstring>
 #include <new>
-#include <type_traits>
 
 #include "dataplane/topics/exchange.hpp"
-#include "dataplane/topics/stream.hpp"
+#include "dataplane/topics/outlet.hpp"
 #include "protocol/check.hpp"
 #include "protocol/mutant.hpp"
 
@@ -15,57 +13,6 @@ namespace bowline::dataplane::topics {
 
 using protocol::Time;
 using protocol::topics::kTopicsMax;
-
-/// A peer's cursor in one topic.
-struct Pump::Seat {
-    TopicCursor cursor;
-    Outlet* outlet;
-    TopicId topic;
-    Seat* next_in_topic;
-    Seat* next_waiting;
-    Seat* next_starved;
-    bool is_starved;  ///< in its outlet's list of those that wait for the journal
-    bool is_seated;
-    bool is_waiting;  ///< in its outlet's queue, seated or not
-};
-
-/// The worker's own state for one peer. It lies in the memory of the peer's Line, and its seats behind it.
-struct alignas(kCacheLine) Outlet {
-    Outlet(Line& shared, PeerIndex index) : line(shared), peer(index) {}
-
-    [[nodiscard]] Pump::Seat& seat(TopicId topic) {
-        return static_cast<Pump::Seat*>(static_cast<void*>(this + 1))[topic];
-    }
-    void queue(Pump::Seat& seat) {
-        if (!std::exchange(seat.is_waiting, true)) {
-            seat.next_waiting = nullptr;
-            (first_waiting == nullptr ? first_waiting : last_waiting->next_waiting) = &seat;
-            last_waiting = &seat;
-        }
-    }
-    Pump::Seat& take_waiting() {
-        Pump::Seat& seat = *std::exchange(first_waiting, first_waiting->next_waiting);
-        seat.is_waiting = false;
-        return seat;
-    }
-    [[nodiscard]] bool is_open() const { return stream && carrier.is_up; }
-
-    Line& line;
-    const PeerIndex peer;
-    Carrier carrier;
-    std::uint32_t generation = 0;
-    std::optional<TopicStream> stream;
-    std::bitset<kTopicsMax> is_made;  ///< its seat, whose page is left alone until then
-    Pump::Seat* first_waiting = nullptr;
-    Pump::Seat* last_waiting = nullptr;
-    Pump::Seat* first_starved = nullptr;
-    Outlet* next_busy = nullptr;
-    std::uint64_t last_ordered = 0;  ///< the packet with the latest order's frame
-    Time deadline = Time::never();
-    bool is_busy = false;
-    bool is_timed = false;
-};
-static_assert(std::is_trivially_destructible_v<Outlet>);
 
 const std::size_t Pump::kWorkerBytes = sizeof(Outlet) + kTopicsMax * sizeof(Seat);
 
@@ -75,10 +22,10 @@ void add(std::atomic<std::uint64_t>& counter, std::uint64_t more) {
     counter.store(counter.load(std::memory_order_relaxed) + more, std::memory_order_relaxed);
 }
 
-[[gnu::noinline]] void take_farewell(Outlet* outlet, std::span<const std::byte> frames) {
+void take_farewell(Outlet& outlet, std::span<const std::byte> frames) {
     while (const std::optional<protocol::topics::Frame> frame = protocol::topics::take_frame(frames)) {
-        if (outlet != nullptr && frame->kind == protocol::topics::FrameKind::ask) {
-            outlet->line.set_end(outlet->carrier.incarnation, frame->topic, frame->a);
+        if (frame->kind == protocol::topics::FrameKind::ask) {
+            outlet.line.set_end(outlet.carrier.incarnation, frame->topic, frame->a);
         }
     }
 }
@@ -92,7 +39,9 @@ Pump::Pump(Exchange& exchange, std::uint16_t worker, const protocol::Settings& s
       places_(exchange.spread.peers()),
       timed_(exchange.spread.peers()),
       board_(exchange.board),
-      watched_(kTopicsMax) {
+      watched_(kTopicsMax),
+      radio_(exchange.station != nullptr ? std::make_unique<multicast::Radio>(*exchange.station, worker, exchange.board)
+                                         : nullptr) {
     changed_.reserve(places_.size());
 }
 
@@ -154,6 +103,9 @@ void Pump::follow_carrier(Time now, Outlet& outlet) {
             outlet.stream.emplace(settings_, outlet.line, ++outlet.generation, now, next.rtt);
         }
     }
+    if (radio_ != nullptr) {
+        tell_radio(now, outlet, is_same);
+    }
     outlet.line.set_state({outlet.generation, outlet.is_open(), next.has_stopped},
                           next.local_tag != 0 ? next.incarnation : outlet.line.incarnation());
     ring(outlet.peer);
@@ -166,16 +118,34 @@ void Pump::follow_carrier(Time now, Outlet& outlet) {
     if (places_[peer].has_changed) [[unlikely]] {
         set_carrier(now, peer, carrier);
     }
-    if (segment.header.type == protocol::wire::Type::topic_data && !segment.header.has(protocol::wire::kFlagAck))
-        [[unlikely]] {
-        return take_farewell(places_[peer].outlet, segment.content);
+    if (!segment.header.has(protocol::wire::kFlagAck) && segment.header.type != protocol::wire::Type::topic_ack &&
+        segment.header.type != protocol::wire::Type::topic_probe) [[unlikely]] {
+        return receive_unnumbered(now, places_[peer].outlet, segment);
     }
     // Without an outlet the packet is dropped, and the peer repeats it.
     if (Outlet* const outlet = places_[peer].outlet; outlet != nullptr && outlet->is_open()) [[likely]] {
         if (outlet->stream->receive(now, segment)) {
+            if (radio_ != nullptr) [[unlikely]] {
+                radio_->tuner.follow(now, *radio_->station.party(peer), outlet->line);
+            }
             ring(peer);
         }
         enlist(*outlet);
+    }
+}
+
+/// A packet that lies outside the stream.
+[[gnu::noinline]] void Pump::receive_unnumbered(Time now, Outlet* outlet, const protocol::wire::Segment& segment) {
+    using protocol::wire::Type;
+    if (outlet != nullptr && segment.header.type == Type::topic_data) {
+        take_farewell(*outlet, segment.content);
+    } else if (outlet != nullptr && outlet->is_open() && radio_ != nullptr) {
+        multicast::Party& party = *radio_->station.party(outlet->peer);
+        if (segment.header.type == Type::cast_report) {
+            radio_->audience.on_report(now, party, segment);
+        } else if (segment.header.type == Type::cast_repair && radio_->tuner.on_repair(now, party, segment)) {
+            ring(outlet->peer);
+        }
     }
 }
 
@@ -217,7 +187,7 @@ std::size_t Pump::write_farewell(PeerIndex peer, TopicId& next, std::byte* out) 
     if (deadline_ <= now) {
         serve_timers(now);
     }
-    return first_busy_ != nullptr;
+    return radio_ == nullptr ? first_busy_ != nullptr : begin_radio_turn(now);
 }
 
 void Pump::watch(TopicId id) {
@@ -275,7 +245,7 @@ void Pump::enlist(Outlet& outlet) {
     }
 }
 
-[[gnu::flatten]] Pump::Outgoing Pump::write_next(Time now, std::span<std::byte> out) {
+[[gnu::flatten]] Pump::Outgoing Pump::write_stream(Time now, std::span<std::byte> out) {
     while (first_busy_ != nullptr) {
         Outlet& outlet = *std::exchange(first_busy_, first_busy_->next_busy);
         outlet.is_busy = false;
@@ -318,6 +288,10 @@ void Pump::rest(Outlet& outlet) {
 }
 
 void Pump::check_invariants() const {
+    if (radio_ != nullptr) {
+        radio_->audience.check_invariants();
+        radio_->tuner.check_invariants();
+    }
     for (const Place& place : places_) {
         const Outlet* const outlet = place.outlet;
         if (outlet == nullptr || outlet->is_busy || !outlet->is_open() || outlet->stream->is_unwanted()) {
@@ -345,9 +319,11 @@ void Pump::fill(Time now, Outlet& outlet) {
     for (const Seat* const last = outlet.last_waiting;
          outlet.first_waiting != nullptr && capacity - bytes >= TopicCursor::kRoomMin;) {
         Seat& seat = outlet.take_waiting();
-        const std::size_t packed =
-            seat.is_seated ? seat.cursor.pack({packet + bytes, capacity - bytes}, capacity, last_packed_) : 0;
-        const bool has_more = seat.is_seated && seat.cursor.has_more();
+        const std::span<std::byte> room(packet + bytes, capacity - bytes);
+        const std::size_t packed = seat.listener != nullptr ? pack_for_listener(now, seat, room, capacity)
+                                   : seat.is_seated         ? seat.cursor.pack(room, capacity, last_packed_)
+                                                            : 0;
+        const bool has_more = seat.is_linked && seat.cursor.has_more();
         bytes += packed;
         if (has_more && packed == 0 && bytes != 0) {  // it needs a packet of its own, and must not be passed again
             seat.is_waiting = true;
@@ -386,9 +362,14 @@ void Pump::fill(Time now, Outlet& outlet) {
             outlet.last_ordered = outlet.stream->last_packet() + 1;
             continue;
         }
+        if (order->kind == Order::Kind::cast || order->kind == Order::Kind::tune) {
+            obey_on_radio(outlet, *order);
+            continue;
+        }
         const TopicId id = order->frame.topic;
         if (!outlet.is_made[id]) {
-            new (&outlet.seat(id)) Seat{{}, &outlet, id, nullptr, nullptr, nullptr, false, false, false};
+            new (&outlet.seat(id))
+                Seat{{}, &outlet, id, nullptr, nullptr, nullptr, nullptr, false, false, false, false};
             outlet.is_made[id] = true;
         }
         Seat& seat = outlet.seat(id);
@@ -396,9 +377,8 @@ void Pump::fill(Time now, Outlet& outlet) {
         if (order->kind == Order::Kind::run) {
             seat.cursor = TopicCursor(order->log, id, order->reading);
             seat.is_seated = true;
-            seat.next_in_topic = std::exchange(topics_[id].first, &seat);
+            link(seat);
             outlet.queue(seat);
-            watch(id);
         }
     }
     if (outlet.line.wants_room.exchange(false, std::memory_order_acq_rel)) {
@@ -407,13 +387,29 @@ void Pump::fill(Time now, Outlet& outlet) {
     return bytes;
 }
 
-void Pump::unseat(Seat& seat) {
-    if (std::exchange(seat.is_seated, false)) {
-        seat.cursor.end_replay();
+void Pump::link(Seat& seat) {
+    if (!std::exchange(seat.is_linked, true)) {
+        seat.next_in_topic = std::exchange(topics_[seat.topic].first, &seat);
+        watch(seat.topic);
+    }
+}
+
+void Pump::unlink(Seat& seat) {
+    if (std::exchange(seat.is_linked, false)) {
         Seat** link = &topics_[seat.topic].first;
         for (; *link != &seat; link = &(*link)->next_in_topic) {
         }
         *link = seat.next_in_topic;
+    }
+}
+
+void Pump::unseat(Seat& seat) {
+    if (std::exchange(seat.is_seated, false)) {
+        seat.cursor.end_replay();
+        unlink(seat);
+    }
+    if (seat.listener != nullptr) {
+        radio_->audience.dismiss(*std::exchange(seat.listener, nullptr));
     }
 }
 

@@ -4,12 +4,14 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <span>
 #include <utility>
 #include <vector>
 
 #include "dataplane/control_messages.hpp"
+#include "dataplane/multicast/radio.hpp"
 #include "dataplane/peer_list.hpp"
 #include "dataplane/topics/board.hpp"
 #include "dataplane/topics/stretch.hpp"
@@ -20,6 +22,7 @@
 namespace bowline::dataplane::topics {
 
 class Exchange;
+struct Order;
 struct Outlet;
 
 /// A peer's association, as far as a stream on it needs to know.
@@ -46,10 +49,7 @@ public:
         std::atomic<std::uint64_t> rx_packets{0};
         std::atomic<std::uint64_t> retransmits{0};
     };
-    struct Outgoing {
-        PeerIndex peer = 0;
-        std::size_t bytes = 0;  ///< 0: there is nothing more to send
-    };
+    using Outgoing = multicast::Outgoing;
     /// What a Line has to reserve for its worker.
     static const std::size_t kWorkerBytes;
 
@@ -64,11 +64,15 @@ public:
     void set_carrier(protocol::Time now, PeerIndex peer, const Carrier& carrier);
     /// A packet of the stream, which has come on `carrier`.
     void receive(protocol::Time now, PeerIndex peer, const Carrier& carrier, const protocol::wire::Segment& segment);
+    /// A datagram to the port of groups. Needs a radio().
+    void receive_from_group(protocol::Time now, std::span<const std::byte> payload);
 
     /// Looks at orders, logs and timers. Returns whether write_next() is worth calling.
     bool begin_turn(protocol::Time now);
     /// Writes a whole packet, header first. Peers take turns, and so do a peer's topics.
-    Outgoing write_next(protocol::Time now, std::span<std::byte> out);
+    Outgoing write_next(protocol::Time now, std::span<std::byte> out) {
+        return radio_ == nullptr ? write_stream(now, out) : write_any(now, out);
+    }
 
     /// Writes a packet that tells the peer where its topics end, from topic `next` on, and advances that. Returns its
     /// size; 0 if none is left. It needs no window, so a subscriber that has stood still hears it too.
@@ -76,11 +80,14 @@ public:
 
     /// When begin_turn() next has work, unless something is received, ordered or published.
     [[nodiscard]] protocol::Time deadline() const {
-        return first_busy_ != nullptr || !changed_.empty() ? protocol::Time() : deadline_;
+        const protocol::Time streams = first_busy_ != nullptr || !changed_.empty() ? protocol::Time() : deadline_;
+        return radio_ == nullptr ? streams : earlier(streams, radio_->deadline());
     }
     /// Whether the application's doorbell has been rung since the last call.
     [[nodiscard]] bool take_has_rung() { return std::exchange(has_rung_, false); }
     [[nodiscard]] const Counters& counters() const { return counters_; }
+    /// nullptr without multicast.
+    [[nodiscard]] multicast::Radio* radio() const { return radio_.get(); }
     /// After a turn: whatever is unacknowledged or waiting has a timer, or is being served (R19).
     void check_invariants() const;
 
@@ -109,7 +116,18 @@ private:
     bool look_at(protocol::topics::TopicId id);
     void fill(protocol::Time now, Outlet& outlet);
     [[nodiscard]] std::size_t obey(Outlet& outlet, std::span<std::byte> out);
+    void link(Seat& seat);
+    void unlink(Seat& seat);
     void unseat(Seat& seat);
+    Outgoing write_stream(protocol::Time now, std::span<std::byte> out);
+
+    // With a radio.
+    void tell_radio(protocol::Time now, Outlet& outlet, bool is_same);
+    void obey_on_radio(Outlet& outlet, const Order& order);
+    void receive_unnumbered(protocol::Time now, Outlet* outlet, const protocol::wire::Segment& segment);
+    bool begin_radio_turn(protocol::Time now);
+    Outgoing write_any(protocol::Time now, std::span<std::byte> out);
+    std::size_t pack_for_listener(protocol::Time now, Seat& seat, std::span<std::byte> out, std::size_t capacity);
 
     Exchange& exchange_;
     const std::uint16_t worker_;
@@ -124,6 +142,7 @@ private:
     PeerList<protocol::topics::TopicId> watched_;
     std::array<Topic, protocol::topics::kTopicsMax> topics_{};
     Stretch last_packed_;
+    const std::unique_ptr<multicast::Radio> radio_;
     bool has_rung_ = false;
     Counters counters_;
 };

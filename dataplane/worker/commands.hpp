@@ -43,6 +43,7 @@ void Worker<P>::apply(protocol::Time now, Command& command) {
             break;
         case Command::Kind::set_endpoints:
             peer->headers = protocol::wire::HeaderTemplate(command.endpoints);
+            note_own_mac(command.endpoints.src_mac);
             if (peer->log != nullptr) {
                 mark_dirty(*peer);
             }

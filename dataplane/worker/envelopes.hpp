@@ -21,7 +21,7 @@ void Worker<P>::send_protected(Peer& peer, Packet* packet, std::span<std::byte> 
     if (!protect(peer.index, plain, out)) [[unlikely]] {
         return port_.free(envelope);
     }
-    finish_as(finish_of_device_, peer, envelope, out, plain.size() + protocol::wire::kTrailerBytes);
+    finish_as(finish_of_device_, peer.headers, envelope, out, plain.size() + protocol::wire::kTrailerBytes);
     tx_.push_or_drop(envelope);
 }
 

@@ -105,7 +105,9 @@ template <Port P>
     namespace wire = protocol::wire;
     if (parsed.kind == wire::FrameClass::udp) [[likely]] {
         if (parsed.dst_port != config_.udp_port || !config_.has_address(parsed.dst_ip)) {
-            ++counters_.rx_other_address;
+            if (!parsed.dst_ip.is_multicast() || !on_group_datagram(parsed.dst_port, parsed.vlan, parsed.payload)) {
+                ++counters_.rx_other_address;
+            }
         } else if ((parsed.vlan == 0 ? wire::kNoVlan : parsed.vlan) != config_.vlan) {
             ++counters_.rx_wrong_vlan;  // a tag with id 0 carries a priority and no VLAN (IEEE 802.1Q)
         } else [[likely]] {

@@ -1,6 +1,9 @@
 #pragma once
 
 // Part of Worker: lending its peers' associations to the stream of topics. The rest is in dataplane/topics/.
+#include <array>
+#include <bit>
+
 #include "dataplane/topics/pump.hpp"
 #include "dataplane/worker/worker.hpp"
 #include "protocol/mutant.hpp"
@@ -27,6 +30,49 @@ void Worker<P>::attach_topics(topics::Pump& pump) {
     for (const Peer* const peer : own_peers_) {
         note_carrier(*peer);
     }
+    if (own_mac_) {
+        note_own_mac(*own_mac_);
+    }
+    if constexpr (requires { &P::steer_groups_by; }) {
+        if (pump.radio() != nullptr) {
+            port_.steer_groups_by(pump.radio()->station.sources);
+        }
+    }
+}
+
+/// The first worker sends to groups, and may have no peer of its own that would tell it.
+template <Port P>
+void Worker<P>::note_own_mac(protocol::wire::MacAddress mac) {
+    own_mac_ = mac;
+    if (topics_ != nullptr && topics_->radio() != nullptr) {
+        std::array<std::byte, 8> bytes{};
+        mac.store(bytes.data());
+        topics_->radio()->station.own_mac.store(std::bit_cast<std::uint64_t>(bytes), std::memory_order_relaxed);
+    }
+}
+
+/// False if this node has no groups at that port.
+template <Port P>
+bool Worker<P>::on_group_datagram(std::uint16_t port, std::uint16_t vlan, std::span<const std::byte> payload) {
+    const multicast::Radio* const radio = topics_ != nullptr ? topics_->radio() : nullptr;
+    if (radio == nullptr || port != radio->station.setup.port) {
+        return false;
+    }
+    const auto& lines = radio->station.setup.lines;
+    vlan = vlan == 0 ? protocol::wire::kNoVlan : vlan;
+    if (vlan == lines.front().vlan || vlan == lines.back().vlan) {
+        topics_->receive_from_group(turn_at_, payload);
+    } else {
+        ++counters_.rx_wrong_vlan;
+    }
+    return true;
+}
+
+/// There are no envelopes with multicast.
+template <Port P>
+void Worker<P>::send_to_group(Packet* packet, std::byte* bowline, std::size_t bowline_bytes) {
+    finish_as(finish_, topics_->radio()->sender->headers(), packet, bowline, bowline_bytes) ? tx_.push_or_drop(packet)
+                                                                                            : port_.free(packet);
 }
 
 template <Port P>
@@ -102,8 +148,12 @@ bool Worker<P>::send_topics(protocol::Time now) {
             port_.free(packet);
             break;
         }
-        Peer& peer = *peers_[next.peer];
-        peer.headers.size() != 0 ? send_once(peer, packet, bowline, next.bytes) : port_.free(packet);
+        if (next.peer == kNoPeer) [[unlikely]] {
+            send_to_group(packet, bowline, next.bytes);
+        } else {
+            Peer& peer = *peers_[next.peer];
+            peer.headers.size() != 0 ? send_once(peer, packet, bowline, next.bytes) : port_.free(packet);
+        }
         if (sent == 0 && !tx_.empty()) {
             tx_.flush();  // a lone message does not wait for the look at what else there is
         }

@@ -297,7 +297,7 @@ void Worker<P>::transmit_frame(protocol::Time now, const ControlFrame& frame) {
 /// For a packet of a send window. Returns true if the caller is to queue it, false if an envelope went in its place.
 template <Port P>
 bool Worker<P>::finish_data(Peer& peer, Packet* packet, std::byte* bowline, std::size_t bowline_bytes) {
-    if (finish_as(finish_, peer, packet, bowline, bowline_bytes)) [[likely]] {
+    if (finish_as(finish_, peer.headers, packet, bowline, bowline_bytes)) [[likely]] {
         return true;
     }
     send_protected(peer, packet, {bowline, bowline_bytes}, true);
@@ -307,7 +307,7 @@ bool Worker<P>::finish_data(Peer& peer, Packet* packet, std::byte* bowline, std:
 /// Finishes and queues a packet that nobody keeps.
 template <Port P>
 void Worker<P>::send_once(Peer& peer, Packet* packet, std::byte* bowline, std::size_t bowline_bytes) {
-    if (finish_as(finish_, peer, packet, bowline, bowline_bytes)) [[likely]] {
+    if (finish_as(finish_, peer.headers, packet, bowline, bowline_bytes)) [[likely]] {
         return tx_.push_or_drop(packet);
     }
     send_protected(peer, packet, {bowline, bowline_bytes}, false);
@@ -316,25 +316,25 @@ void Worker<P>::send_once(Peer& peer, Packet* packet, std::byte* bowline, std::s
 /// Writes the outer headers and checksums. False for an envelope, which comes last so that others never test for
 /// it.
 template <Port P>
-bool Worker<P>::finish_as(const Finish& finish, Peer& peer, Packet* packet, std::byte* bowline,
-                          std::size_t bowline_bytes) {
+bool Worker<P>::finish_as(const Finish& finish, const protocol::wire::HeaderTemplate& headers, Packet* packet,
+                          std::byte* bowline, std::size_t bowline_bytes) {
     const auto header_bytes = static_cast<std::size_t>(port_.payload(packet) - bowline);
-    const auto before = static_cast<std::uint32_t>(peer.headers.size() + header_bytes);
+    const auto before = static_cast<std::uint32_t>(headers.size() + header_bytes);
     const auto after = static_cast<std::uint32_t>(bowline_bytes - header_bytes);
-    if (finish.no_checksum || (peer.headers.stays_on_host() && finish.is_final)) [[likely]] {
-        peer.headers.write(bowline, bowline_bytes);
+    if (finish.no_checksum || (headers.stays_on_host() && finish.is_final)) [[likely]] {
+        headers.write(bowline, bowline_bytes);
         port_.seal(packet, before, after);
         return true;
     }
     if (!finish.device_checksum && !finish.is_final) {
         return false;
     }
-    peer.headers.write(bowline, bowline_bytes);
+    headers.write(bowline, bowline_bytes);
     if (finish.device_checksum) {
-        peer.headers.fill_pseudo_header_sum(bowline, bowline_bytes);
+        headers.fill_pseudo_header_sum(bowline, bowline_bytes);
         port_.seal_with_checksum(packet, before, after);
     } else {
-        peer.headers.fill_udp_checksum(bowline, bowline_bytes);
+        headers.fill_udp_checksum(bowline, bowline_bytes);
         port_.seal(packet, before, after);
     }
     return true;

@@ -620,7 +620,8 @@ private:
                       std::uint32_t about_conn_id = 0, bool with_handled = false);
     bool send_heartbeat(protocol::Time now, Peer& peer);
     void transmit_frame(protocol::Time now, const ControlFrame& frame);
-    bool finish_as(const Finish& finish, Peer& peer, Packet* packet, std::byte* bowline, std::size_t bowline_bytes);
+    bool finish_as(const Finish& finish, const protocol::wire::HeaderTemplate& headers, Packet* packet,
+                   std::byte* bowline, std::size_t bowline_bytes);
     [[nodiscard]] bool finish_data(Peer& peer, Packet* packet, std::byte* bowline, std::size_t bowline_bytes);
     void send_once(Peer& peer, Packet* packet, std::byte* bowline, std::size_t bowline_bytes);
     [[gnu::flatten, gnu::noinline]] std::size_t send_queued(protocol::Time now, Peer& peer, std::size_t most);
@@ -635,6 +636,10 @@ private:
     // topics.hpp
     [[gnu::noinline]] void note_carrier(const Peer& peer);
     [[gnu::noinline]] void end_topics(Peer& peer);
+    [[gnu::noinline]] void note_own_mac(protocol::wire::MacAddress mac);
+    [[gnu::noinline]] bool on_group_datagram(std::uint16_t port, std::uint16_t vlan,
+                                             std::span<const std::byte> payload);
+    [[gnu::noinline]] void send_to_group(Packet* packet, std::byte* bowline, std::size_t bowline_bytes);
     [[gnu::noinline]] void on_topic_packet(protocol::Time now, Peer& peer, const protocol::wire::Segment& segment);
 
     // snapshot.hpp
@@ -764,6 +769,7 @@ private:
     std::unique_ptr<KeyTable> keys_;  ///< with security on
     protocol::wire::PlainMatcher envelope_matcher_ = make_matcher();
     topics::Pump* topics_ = nullptr;
+    std::optional<protocol::wire::MacAddress> own_mac_;  ///< for packets to groups
 };
 
 }  // namespace bowline::dataplane

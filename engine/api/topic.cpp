@@ -9,6 +9,7 @@
 #include <fmt/format.h>
 
 #include "dataplane/copy_message.hpp"
+#include "engine/multicast/setup.hpp"
 #include "engine/state.hpp"
 #include "engine/topics/topics.hpp"
 #include "os/memory_limit.hpp"
@@ -42,7 +43,8 @@ Result<engine::Topics*> topics_of(detail::EngineState& engine) {
          .peers = engine.peers,
          .poller = *engine.owner.poller,
          .alarm = *engine.owner.alarm,
-         .clock = engine.clock});
+         .clock = engine.clock,
+         .multicast = engine::multicast_setup(engine)});
     if (!opened) {
         return opened.error();
     }

@@ -9,6 +9,7 @@
 #include "engine/config/device.hpp"
 #include "engine/config/etcd.hpp"
 #include "engine/config/keys.hpp"
+#include "engine/config/multicast.hpp"
 #include "engine/config/security.hpp"
 #include "engine/members/roster.hpp"
 #include "protocol/printable.hpp"
@@ -127,6 +128,9 @@ Problem check_config(const Config& config) {
         return wrong;
     }
     if (Problem wrong = engine::check_security_keys(config)) {
+        return wrong;
+    }
+    if (Problem wrong = engine::check_multicast_keys(config)) {
         return wrong;
     }
     return check_times(config);

@@ -21,6 +21,7 @@
 #include "engine/lifecycle/address_check.hpp"
 #include "engine/lifecycle/node_setup.hpp"
 #include "engine/lifecycle/trim.hpp"
+#include "engine/multicast/setup.hpp"
 #include "engine/observe/log.hpp"
 #include "engine/observe/telemetry.hpp"
 #include "engine/state.hpp"
@@ -270,6 +271,11 @@ Result<void> Start::make_observers() {
         state_.roster);
     state_.description = describe();
     log_(control::LogLevel::info, state_.description);
+    if (!config_.multicast.empty() && state_.secrets) {
+        log_(
+            control::LogLevel::warning,
+            "'multicast' is not used: with keys topics stay unicast, since a group's key would let every reader forge");
+    }
     return {};
 }
 
@@ -280,7 +286,8 @@ std::string Start::describe() const {
         text += "shared memory with the processes in " + protocol::printable(runtime_.host->folder()) + ", ";
     }
     text += "window " + std::to_string(state_.sizing.shares.window_pkts) + " packets";
-    return text + (state_.secrets ? ", " + std::string(word_of(security_of(config_))) : "") + ")";
+    text += state_.secrets ? ", " + std::string(word_of(security_of(config_))) : "";
+    return text + (config_.multicast.empty() ? "" : ", ") + describe_multicast(config_) + ")";
 }
 
 Result<void> Start::start_threads() {

@@ -2,6 +2,8 @@
 
 #include <cstdint>
 
+#include "dataplane/multicast/counters.hpp"
+
 namespace bowline::engine {
 
 /// Of a node's streams of topics, over all workers.
@@ -11,6 +13,7 @@ struct TopicCounters {
     std::uint64_t rx_packets = 0;
     std::uint64_t retransmits = 0;
     std::uint64_t malformed = 0;  ///< packets with a bad frame
+    dataplane::multicast::Figures multicast = {};
 };
 
 }  // namespace bowline::engine

@@ -55,7 +55,7 @@ Topics::Topics(const Setup& setup, std::unique_ptr<OwnLogs> logs, os::Descriptor
                     const control::topics::Topic& own = desk_.publishing().topics()[id];
                     return control::topics::SharedLog{own.writer.view(), &logs_->board(), {}, own.journal};
                 }),
-      exchange_(setup.spread, setup.packet_bytes_max, logs_->board()),
+      exchange_(setup.spread, setup.packet_bytes_max, logs_->board(), setup.multicast),
       desk_(exchange_, borrowed_, setup.name_of) {
     for (std::uint16_t worker = 0; worker < setup.spread.workers(); ++worker) {
         pumps_.push_back(std::make_unique<dataplane::topics::Pump>(exchange_, worker, setup.settings));
@@ -231,6 +231,9 @@ TopicCounters Topics::counters() const {
         sum.tx_bytes += pump->counters().tx_bytes;
         sum.rx_packets += pump->counters().rx_packets;
         sum.retransmits += pump->counters().retransmits;
+        if (pump->radio() != nullptr) {
+            sum.multicast.add(pump->radio()->counters);
+        }
     }
     return sum;
 }

@@ -58,6 +58,7 @@ public:
         Poller& poller;  ///< not used after the stop
         Alarm& alarm;
         const Clock& clock;
+        std::optional<dataplane::multicast::Setup> multicast;
     };
 
     static Result<std::unique_ptr<Topics>> open(const Setup& setup);

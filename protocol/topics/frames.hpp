@@ -27,12 +27,17 @@ enum class FrameKind : std::uint8_t {
     open = 8,      ///< a: serial. b: a number, or one of kFrom.... bytes: with kFromTime or kOpenEpoch, a u64
     progress = 9,  ///< a: serial. b: handled
     close = 10,    ///< a: serial. b: handled
+    // From a publisher, after kOpenMulticast.
+    source = 16,  ///< the topic has a channel. a: what its packets name as their source. b: the log's size in bytes
+    cast = 17,    ///< the channel goes on from here. a: with this packet
+    uncast = 18,  ///< the stream does
 };
 
-inline constexpr std::uint8_t kOpenLatest = 1;  ///< the newest of each key, when behind
-inline constexpr std::uint8_t kOpenShared = 2;  ///< the subscriber reads the log itself: send no records
-inline constexpr std::uint8_t kOpenReplay = 4;  ///< from the journal, when behind
-inline constexpr std::uint8_t kOpenEpoch = 8;   ///< the number is one of an earlier epoch, which the bytes name
+inline constexpr std::uint8_t kOpenLatest = 1;      ///< the newest of each key, when behind
+inline constexpr std::uint8_t kOpenShared = 2;      ///< the subscriber reads the log itself: send no records
+inline constexpr std::uint8_t kOpenReplay = 4;      ///< from the journal, when behind
+inline constexpr std::uint8_t kOpenEpoch = 8;       ///< the number is one of an earlier epoch, which the bytes name
+inline constexpr std::uint8_t kOpenMulticast = 16;  ///< the subscriber can join a group
 inline constexpr std::uint8_t kOfferJournaled = 1;
 inline constexpr std::uint8_t kStartPrompt = 1;    ///< as by `ask`
 inline constexpr std::uint8_t kStartSnapshot = 2;  ///< reading begins with the newest of each key

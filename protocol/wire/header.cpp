@@ -30,6 +30,12 @@ const char* name_of(Type type) {
             return "topic_ack";
         case Type::topic_probe:
             return "topic_probe";
+        case Type::cast_data:
+            return "cast_data";
+        case Type::cast_repair:
+            return "cast_repair";
+        case Type::cast_report:
+            return "cast_report";
     }
     return "unknown";
 }

@@ -31,6 +31,10 @@ enum class Type : std::uint8_t {
     topic_data = 11,
     topic_ack = 12,
     topic_probe = 13,
+    // Topics by multicast: protocol/multicast/packets.hpp. The last two go only to a peer that has agreed to that.
+    cast_data = 14,
+    cast_repair = 15,
+    cast_report = 16,
 };
 
 /// The name of a type, such as "hello_ack", or "unknown"; static storage.
@@ -200,7 +204,7 @@ inline std::size_t encode_handled_extension(std::uint64_t handled, std::byte* ou
 
 namespace detail {
 
-inline constexpr std::size_t kTypes = 14;  // 0 is not a valid type
+inline constexpr std::size_t kTypes = 17;  // 0 is not a valid type
 
 /// The flags that each type may carry.
 inline constexpr std::array<std::uint8_t, kTypes> kFlagsAllowed = [] {
@@ -238,6 +242,9 @@ inline constexpr std::array<ContentBytes, kTypes> kControlContent = [] {
     bytes[static_cast<std::size_t>(Type::need_first)] = {8, 8};
     bytes[static_cast<std::size_t>(Type::close)] = {20, 20};
     bytes[static_cast<std::size_t>(Type::topic_data)] = {24, UINT16_MAX};  // protocol/topics/frames.hpp
+    bytes[static_cast<std::size_t>(Type::cast_data)] = {0, UINT16_MAX};
+    bytes[static_cast<std::size_t>(Type::cast_repair)] = {0, UINT16_MAX};
+    bytes[static_cast<std::size_t>(Type::cast_report)] = {0, 128};
     return bytes;
 }();
 

@@ -14,16 +14,11 @@ namespace bowline::protocol::wire {
 /// Returned for a frame without a slot.
 inline constexpr std::uint32_t kNoSlot = 0xFFFF'FFFF;
 
-/// Returns the receiver's slot, which every Bowline packet in an association carries. Returns kNoSlot for HELLO,
-/// HELLO_ACK, RESET and non-Bowline frames. For a protected packet of any type it returns a slot of the peer whose keys
-/// it names.
-///
-/// Reads only enough to locate the slot and validates nothing else, so the frame must still be parsed. Agrees with
-/// parse_frame() and decode() on every frame they accept. Safe on any input; any thread.
-[[nodiscard]] inline std::uint32_t peek_slot(std::span<const std::byte> frame) {
+/// Where the UDP payload of a frame begins, if that is long enough for a header; otherwise 0. Validates nothing else.
+[[nodiscard]] inline std::size_t peek_payload(std::span<const std::byte> frame) {
     std::size_t ip_at = kEthernetBytes;
     if (frame.size() < kEthernetBytes + kIpv4Bytes + kUdpBytes + kHeaderBytes) {
-        return kNoSlot;
+        return 0;
     }
     std::uint16_t ether_type = load_be16(frame.data() + ip_at - 2);
     if (ether_type == kEtherTypeVlan) {
@@ -37,9 +32,20 @@ inline constexpr std::uint32_t kNoSlot = 0xFFFF'FFFF;
     } else if (ether_type == kEtherTypeIpv6 && load_u8(ip + 6) == kIpProtocolUdp) {
         bowline_at += kIpv6Bytes;
     } else {
-        return kNoSlot;
+        return 0;
     }
-    if (frame.size() < bowline_at + kHeaderBytes) {
+    return frame.size() < bowline_at + kHeaderBytes ? 0 : bowline_at;
+}
+
+/// Returns the receiver's slot, which every Bowline packet in an association carries. Returns kNoSlot for HELLO,
+/// HELLO_ACK, RESET, CAST_DATA and non-Bowline frames. For a protected packet of any type it returns a slot of the peer
+/// whose keys it names.
+///
+/// Reads only enough to locate the slot and validates nothing else, so the frame must still be parsed. Agrees with
+/// parse_frame() and decode() on every frame they accept. Safe on any input; any thread.
+[[nodiscard]] inline std::uint32_t peek_slot(std::span<const std::byte> frame) {
+    const std::size_t bowline_at = peek_payload(frame);
+    if (bowline_at == 0) {
         return kNoSlot;
     }
     const std::byte* const header = frame.data() + bowline_at;
@@ -49,7 +55,7 @@ inline constexpr std::uint32_t kNoSlot = 0xFFFF'FFFF;
         const bool is_protected = bytes <= frame.size() - bowline_at && is_envelope({header, bytes});
         return is_protected ? 2U * nonce_of({header, bytes}).session.peer : kNoSlot;
     }
-    if (type < Type::hello_done || type == Type::reset || type > Type::topic_probe) {
+    if (type < Type::hello_done || type == Type::reset || type == Type::cast_data || type > Type::cast_report) {
         return kNoSlot;
     }
     return load_le16(header + offset::kSlot);

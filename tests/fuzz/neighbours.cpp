@@ -123,7 +123,7 @@ struct Neighbour {
         const wire::Header header = wire::load_header(packet.data());
         const bool has_slot = wire::load_u8(packet.data()) == wire::kMagicVersion &&
                               header.type >= wire::Type::hello_done && header.type != wire::Type::reset &&
-                              header.type <= wire::Type::topic_probe;
+                              header.type != wire::Type::cast_data && header.type <= wire::Type::cast_report;
         return ours.headers.size() != 0 && has_slot && dataplane::peer_of_slot(header.slot) != ours.id;
     }
 

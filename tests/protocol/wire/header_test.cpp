@@ -159,7 +159,7 @@ TEST(Decode, TellsAnotherProtocolFromAnotherVersion) {
 }
 
 TEST(Decode, RefusesUnknownTypes) {
-    for (const unsigned type : {0U, 14U, 15U, 127U, 255U}) {
+    for (const unsigned type : {0U, 17U, 18U, 127U, 255U}) {
         Bytes bytes = packet(Type::reset, 0, {});
         store_u8(bytes.data() + offset::kType, static_cast<std::uint8_t>(type));
         EXPECT_EQ(decode(bytes).error(), DecodeError::bad_type) << type;

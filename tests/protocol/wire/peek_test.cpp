@@ -39,8 +39,9 @@ Frame make_frame(Type type, std::uint16_t slot, std::uint16_t vlan = kNoVlan) {
 }
 
 TEST(PeekSlot, FindsItInEveryPacketOfAnAssociation) {
-    for (const Type type : {Type::hello_done, Type::data, Type::ack, Type::need_first, Type::close, Type::probe,
-                            Type::heartbeat, Type::topic_data, Type::topic_ack, Type::topic_probe}) {
+    for (const Type type :
+         {Type::hello_done, Type::data, Type::ack, Type::need_first, Type::close, Type::probe, Type::heartbeat,
+          Type::topic_data, Type::topic_ack, Type::topic_probe, Type::cast_repair, Type::cast_report}) {
         EXPECT_EQ(peek_slot(make_frame(type, 0xBEEF)), 0xBEEFU) << name_of(type);
         EXPECT_EQ(peek_slot(make_frame(type, 7, 100)), 7U) << name_of(type) << " with a VLAN tag";
     }
@@ -54,7 +55,7 @@ TEST(PeekSlot, FindsItBehindIpOptions) {
 }
 
 TEST(PeekSlot, SaysNoneWhereThereIsNone) {
-    for (const Type type : {Type::hello, Type::hello_ack, Type::reset, Type{0}, Type{14}, Type{255}}) {
+    for (const Type type : {Type::hello, Type::hello_ack, Type::reset, Type::cast_data, Type{0}, Type{17}, Type{255}}) {
         EXPECT_EQ(peek_slot(make_frame(type, 3)), kNoSlot) << static_cast<int>(type);
     }
     const auto changed = [](std::size_t at, int value) {

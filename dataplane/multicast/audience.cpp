@@ -1,0 +1,391 @@
+#include "dataplane/multicast/audience.hpp"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include "protocol/check.hpp"
+#include "protocol/mutant.hpp"
+
+namespace bowline::dataplane::multicast {
+
+using protocol::Duration;
+using protocol::Mutant;
+using protocol::Time;
+using protocol::multicast::expand;
+using protocol::multicast::kHistory;
+using protocol::multicast::kWindow;
+using protocol::multicast::Reception;
+using protocol::topics::FrameKind;
+
+namespace {
+
+/// Longer than a subscriber delays its report.
+constexpr Duration kTick = Duration::ms(25);
+constexpr int kStallsMax = 8;
+/// Before one that has fallen out may return. It doubles unless it has stayed for longer than the most.
+constexpr Duration kPauseMin = Duration::ms(100);
+constexpr Duration kPauseMax = Duration::ms(1600);
+constexpr std::size_t kRepairsBurst = 64;  // packets
+/// How far a channel may run on when a holder begins to catch up with it.
+constexpr PacketNumber kHeadStart = 32;
+
+std::size_t bit_of(PacketNumber packet) { return static_cast<std::size_t>(packet & (kHistory - 1)); }
+
+/// Moves on to the first packet that is still wanted, and returns whether there is one.
+bool find_asked(Listener::State& state) {
+    for (; state.asked_first < state.asked_end; state.asked[bit_of(state.asked_first++)] = false) {
+        if (state.asked_first >= state.acked && state.asked[bit_of(state.asked_first)]) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void write_change(const protocol::topics::Frame& frame, std::span<std::byte>& out) {
+    out = out.subspan(protocol::topics::encode_frame_header(frame, 0, out.data()));
+}
+
+}  // namespace
+
+Audience::Audience(Station& station, std::uint16_t worker, const topics::Board& board, Counters& counters)
+    : station_(station),
+      worker_(worker),
+      counters_(counters),
+      board_(board),
+      budget_(std::max<std::uint64_t>(station.setup.rate / station.spread.workers(), 1),
+              kRepairsBurst * station.setup.packet_bytes) {}
+
+// — coming and going —
+
+void Audience::set_way(Listener& listener, Way way) {
+    listener.state.way = way;
+    listener.party.ways_out[listener.channel.topic].store(way, std::memory_order_relaxed);
+    changed_.push(circle_of(listener));
+}
+
+void Audience::ask_for_beats(Listener& listener) {
+    listener.channel.wants_beats.store(true, std::memory_order_relaxed);
+    changed_.push(circle_of(listener));
+}
+
+Listener& Audience::admit(Party& party, TopicId topic, bool holds) {
+    Listener& listener = party.listeners.find_or_make(topic, party, *station_.channel(topic));
+    Circle& circle = circles_[topic];
+    if (listener.state.way == Way::unicast) {
+        circle.channel = &listener.channel;
+        circle.listeners.push(listener);
+        set_way(listener, Way::unheard);
+        ask_for_beats(listener);
+    }
+    listener.state.holds = holds;
+    changed_.push(circle);
+    return listener;
+}
+
+void Audience::dismiss(Listener& listener) {
+    listener.state = {};
+    set_way(listener, Way::unicast);
+}
+
+void Audience::on_liveness(Time now, Party& party) {
+    party.listeners.for_each([&](Listener& listener) {
+        if (listener.state.way == Way::unheard) {
+            ask_for_beats(listener);
+        } else if (listener.state.way != Way::unicast) {
+            fall_back(now, listener);
+        }
+    });
+}
+
+// — between stream and channel (R24) —
+
+std::size_t Audience::pack(Time now, Listener& listener, topics::TopicCursor& cursor, std::span<std::byte> out,
+                           std::size_t capacity, topics::Stretch& known) {
+    const std::size_t room = out.size();
+    if (std::exchange(listener.state.owes_uncast, false)) {
+        cursor.resume_at(listener.state.number);
+        write_change({.kind = FrameKind::uncast, .topic = listener.channel.topic}, out);
+    }
+    if (listener.state.way != Way::multicast && !try_cast(now, listener, cursor, out)) {
+        const std::size_t bytes = cursor.pack(out, capacity, known);
+        out = out.subspan(bytes);
+        if (!try_cast(now, listener, cursor, out) && bytes != 0) {
+            lead(now, listener, cursor);
+        }
+    }
+    return room - out.size();
+}
+
+bool Audience::try_cast(Time now, Listener& listener, const topics::TopicCursor& cursor, std::span<std::byte>& out) {
+    Listener::State& state = listener.state;
+    Channel& channel = listener.channel;
+    if (state.way != Way::catching_up || now < state.returns_at || !cursor.is_in_log() ||
+        out.size() < protocol::topics::kFrameHeaderBytes) {
+        return false;
+    }
+    if (channel.is_parked.load(std::memory_order_acquire)) {
+        channel.wanted_number.store(cursor.told(), std::memory_order_relaxed);
+        changed_.push(circle_of(listener));
+        return false;
+    }
+    const PacketNumber next = channel.next();
+    const std::optional<Channel::Place> place = channel.place_of(next);
+    if (!place || (cursor.told() < place->number + (place->is_inside ? 1 : 0) &&
+                   !protocol::mutated(Mutant::r24_cast_before_caught_up))) {
+        return false;
+    }
+    write_change({.kind = FrameKind::cast, .topic = channel.topic, .a = static_cast<std::uint64_t>(next)}, out);
+    state.acked = state.asked_first = state.asked_end = next;
+    state.limit = next + kWindow;
+    state.number = cursor.told();
+    state.stalls = 0;
+    state.cast_at = now;
+    set_way(listener, Way::multicast);
+    keep_ticking(now, circle_of(listener));
+    counters_.returns.add();
+    return true;
+}
+
+/// In a flood, a holder that is behind the channel would stay a whole log behind it, and the publisher would send
+/// everything twice for good. So the channel gets one packet for every two of the holder's.
+void Audience::lead(Time now, Listener& listener, const topics::TopicCursor& cursor) {
+    Listener::State& state = listener.state;
+    if (state.way == Way::catching_up && state.holds && now >= state.returns_at && cursor.is_in_log() &&
+        !protocol::mutated(Mutant::r27_holder_unpaced)) {
+        const PacketNumber most = listener.channel.next() + kHeadStart;
+        state.is_half_step = !state.is_half_step;
+        state.limit = state.limit == 0 ? most : std::min(most, state.limit + (state.is_half_step ? 0 : 1));
+        changed_.push(circle_of(listener));
+    }
+}
+
+void Audience::fall_back(Time now, Listener& listener) {
+    Listener::State& state = listener.state;
+    const bool was_on_channel = state.way == Way::multicast;
+    if (was_on_channel) {
+        if (protocol::mutated(Mutant::r24_resumes_at_sent)) {
+            state.number = listener.channel.place_of(listener.channel.next()).value_or(Channel::Place()).number;
+        }
+        state.owes_uncast = true;
+        woken_.push(listener);
+        counters_.fallbacks.add();
+    }
+    const bool has_stayed = was_on_channel && now - state.cast_at > kPauseMax;
+    state.pause = std::clamp(has_stayed ? Duration() : state.pause * 2, kPauseMin, kPauseMax);
+    state.returns_at = protocol::mutated(Mutant::r26_never_returns) ? Time::never() : now + state.pause;
+    state.limit = state.asked_first = state.asked_end = 0;
+    state.asked.reset();
+    state.stalls = 0;
+    state.owes_probe = false;
+    set_way(listener, Way::unheard);
+    ask_for_beats(listener);
+}
+
+// — reports and repairs —
+
+/// A report that comes late says nothing wrong: a subscriber returns to the channel beyond all that it had (R24).
+void Audience::on_report(Time now, Party& party, const protocol::wire::Segment& segment) {
+    const protocol::wire::Header& header = segment.header;
+    Listener* const listener = party.listeners.find(protocol::multicast::topic_of(header));
+    counters_.rx_reports.add();
+    if (listener == nullptr || protocol::multicast::source_of(header) != station_.setup.source) {
+        return;
+    }
+    Listener::State& state = listener->state;
+    const auto reception = static_cast<Reception>(header.echo);
+    if (reception == Reception::hears && state.way == Way::unheard) {
+        set_way(*listener, Way::catching_up);
+        woken_.push(*listener);
+        keep_ticking(now, circle_of(*listener));
+    }
+    const PacketNumber next = listener->channel.next();
+    const PacketNumber acked = expand(header.seqno, next);
+    if (reception == Reception::hears || state.way != Way::multicast || acked < state.acked || acked > next) {
+        return;
+    }
+    const std::optional<Channel::Place> place = listener->channel.place_of(acked);
+    state.number = std::max(state.number, place ? place->number : 0);
+    if (!place || (reception == Reception::deaf && !protocol::mutated(Mutant::r26_never_falls_back))) {
+        return fall_back(now, *listener);
+    }
+    state.acked = acked;
+    state.limit = std::clamp(expand(header.cum_ack, acked), acked, acked + kWindow);
+    changed_.push(circle_of(*listener));
+    if (!segment.content.empty()) {
+        take_ranges(*listener, segment.content, next);
+    }
+}
+
+/// A packet that is asked for again before it has been repaired is repaired once.
+void Audience::take_ranges(Listener& listener, std::span<const std::byte> ranges, PacketNumber end) {
+    using protocol::multicast::kRangeBytes;
+    Listener::State& state = listener.state;
+    if (!find_asked(state)) {
+        state.asked_first = end;
+        state.asked_end = state.acked;
+    }
+    for (PacketNumber at = state.acked; ranges.size() >= kRangeBytes; ranges = ranges.subspan(kRangeBytes)) {
+        const protocol::multicast::Range range = protocol::multicast::load_range(ranges.data());
+        const PacketNumber first = expand(range.first, state.acked);
+        for (at = std::max(at, first); at < std::min(first + range.count, end); ++at) {
+            state.asked[bit_of(at)] = true;
+            state.asked_first = std::min(state.asked_first, at);
+            state.asked_end = std::max(state.asked_end, at + 1);
+        }
+    }
+    owe(listener);
+}
+
+void Audience::owe(Listener& listener) {
+    owed_.push(listener);
+    owed_at_ = Time();
+}
+
+Outgoing Audience::write_next(Time now, std::span<std::byte> out) {
+    if (owed_at_ > now) [[likely]] {
+        return {};
+    }
+    owed_at_ = Time::never();
+    for (const Listener* first_waiting = nullptr; !owed_.empty();) {
+        Listener& listener = owed_.pop();
+        const Time free_at = std::max(listener.party.budget.free_at(), budget_.free_at());
+        if (!listener.state.owes_probe && !find_asked(listener.state)) {
+            continue;
+        }
+        if (!listener.state.owes_probe && free_at > now) {
+            owed_.push(listener);
+            owed_at_ = earlier(owed_at_, free_at);
+            if (&listener == first_waiting) {
+                break;
+            }
+            first_waiting = first_waiting != nullptr ? first_waiting : &listener;
+        } else if (const std::size_t bytes = write_repair(now, listener, out.data()); bytes != 0) {
+            owe(listener);
+            counters_.tx_bytes.add(bytes);
+            return {listener.party.peer, bytes};
+        }
+    }
+    return {};
+}
+
+/// Or the probe. Returns 0 if the packet is gone.
+std::size_t Audience::write_repair(Time now, Listener& listener, std::byte* out) {
+    namespace wire = protocol::wire;
+    Listener::State& state = listener.state;
+    const Channel& channel = listener.channel;
+    const bool is_probe = std::exchange(state.owes_probe, false);
+    const PacketNumber packet = is_probe ? channel.next() : state.asked_first;
+    const std::size_t bytes = wire::kHeaderBytes + (is_probe ? 0 : channel.copy(packet, out + wire::kHeaderBytes));
+    if (is_probe) {
+        counters_.tx_probes.add();
+    } else if (bytes == wire::kHeaderBytes) {
+        fall_back(now, listener);
+        return 0;
+    } else {
+        state.asked[bit_of(packet)] = false;
+        if (!protocol::mutated(Mutant::r27_no_budget)) {
+            listener.party.budget.spend(now, bytes);
+            budget_.spend(now, bytes);
+        }
+        const bool is_used_up = std::max(listener.party.budget.free_at(), budget_.free_at()) > now;
+        counters_.repairs_put_off.add(is_used_up && find_asked(state) ? 1 : 0);
+        counters_.tx_repairs.add();
+        listener.party.repairs[channel.topic].add();
+    }
+    wire::encode(listener.party.address(protocol::multicast::make_header(wire::Type::cast_repair, station_.setup.source,
+                                                                         channel.topic, packet)),
+                 out);
+    return bytes;
+}
+
+// — time —
+
+void Audience::begin_turn(Time now) {
+    board_.take_news([&](TopicId topic) {
+        if (!circles_[topic].listeners.empty()) {
+            keep_ticking(now, circles_[topic]);
+        }
+    });
+    if (tick_at_ <= now) {
+        ticking_.keep_if([&](Circle& circle) { return tick(now, circle); });
+        tick_at_ = ticking_.empty() ? Time::never() : now + kTick;
+    }
+    while (!changed_.empty()) {
+        state_demand(changed_.pop());
+    }
+}
+
+void Audience::keep_ticking(Time now, Circle& circle) {
+    ticking_.push(circle);
+    tick_at_ = earlier(tick_at_, now + kTick);
+}
+
+/// Returns whether another is needed. If not, the board tells when the topic wakes up.
+bool Audience::tick(Time now, Circle& circle) {
+    const bool is_active = circle.channel->log.is_active();
+    const PacketNumber next = circle.channel->next();
+    const PacketNumber sent_before = std::exchange(circle.next_at_tick, next);
+    bool is_waiting = false;
+    circle.listeners.for_each(
+        [&](Listener& listener) { is_waiting = tick(now, listener, sent_before, next) || is_waiting; });
+    return is_active || is_waiting;
+}
+
+bool Audience::tick(Time now, Listener& listener, PacketNumber sent_before, PacketNumber next) {
+    Listener::State& state = listener.state;
+    const bool is_on_channel = state.way == Way::multicast;
+    if (state.way == Way::catching_up) {
+        woken_.push(listener);  // its pause may be over, or the channel may have been moved for it
+    } else if (!is_on_channel) {
+        return false;
+    }
+    const bool is_late = (is_on_channel && state.acked < sent_before) || (state.limit != 0 && state.limit <= next);
+    const bool has_acked = std::exchange(state.acked_at_tick, state.acked) != state.acked;
+    const bool has_granted = std::exchange(state.limit_at_tick, state.limit) != state.limit;
+    state.stalls = is_late && !has_acked && !has_granted ? state.stalls + 1 : 0;
+    if (protocol::mutated(Mutant::r26_no_probe)) {
+        return false;
+    }
+    if (state.stalls >= kStallsMax && !protocol::mutated(Mutant::r26_never_falls_back)) {
+        fall_back(now, listener);
+    } else if (is_late && is_on_channel) {
+        state.owes_probe = true;
+        owe(listener);
+        ask_for_beats(listener);  // one that hears none of these is deaf
+    }
+    return !is_on_channel || state.acked < next || state.number < listener.channel.log.next_number();
+}
+
+/// A subscriber that does not hold can keep the channel waiting only if it is the fastest (R27).
+void Audience::state_demand(Circle& circle) {
+    PacketNumber fastest = 0;
+    PacketNumber holders = protocol::multicast::kPacketNumberLimit;
+    bool has_unheard = false;
+    circle.listeners.keep_if([&](const Listener& listener) {
+        const Listener::State& state = listener.state;
+        fastest = std::max(fastest, state.way == Way::multicast ? state.limit : 0);
+        if (state.limit != 0 && (state.holds || protocol::mutated(Mutant::r27_slowest_holds))) {
+            holders = std::min(holders, state.limit);
+        }
+        has_unheard = has_unheard || (state.way == Way::unheard && listener.party.is_up);
+        return state.way != Way::unicast;
+    });
+    Channel::Demand& demand = circle.channel->demands[worker_];
+    demand.fastest.store(fastest, std::memory_order_relaxed);
+    demand.holders.store(holders, std::memory_order_relaxed);
+    demand.has_unheard.store(has_unheard, std::memory_order_relaxed);
+    station_.sender_bells.ring(circle.channel->topic);
+}
+
+void Audience::check_invariants() const {
+    for (const Circle& circle : circles_) {
+        circle.listeners.for_each([&](const Listener& listener) {
+            [[maybe_unused]] const bool is_waited_for =
+                listener.state.way == Way::multicast && listener.state.acked < listener.channel.next();
+            BOWLINE_DCHECK(!is_waited_for || (circle.ticking.is_in && !tick_at_.is_never()));
+        });
+    }
+}
+
+}  // namespace bowline::dataplane::multicast

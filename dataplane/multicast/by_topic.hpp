@@ -1,0 +1,50 @@
+#pragma once
+
+#include <bitset>
+#include <cstddef>
+#include <new>
+#include <type_traits>
+
+#include "dataplane/large_buffer.hpp"
+#include "protocol/topics/frames.hpp"
+
+namespace bowline::dataplane::multicast {
+
+/// An item for each topic, which costs no memory until it is made and then stays where it is. No heap after the
+/// constructor.
+template <typename Item>
+class ByTopic {
+public:
+    static_assert(std::is_trivially_destructible_v<Item>);
+    using TopicId = protocol::topics::TopicId;
+
+    [[nodiscard]] bool has_memory() const { return !memory_.bytes().empty(); }
+    /// `topic` may be anything.
+    [[nodiscard]] Item* find(TopicId topic) const {
+        return topic < is_made_.size() && is_made_[topic] ? place_of(topic) : nullptr;
+    }
+    template <typename... Args>
+    Item& find_or_make(TopicId topic, Args&... args) {
+        Item* const found = find(topic);
+        is_made_[topic] = true;
+        return found != nullptr ? *found : *new (place_of(topic)) Item(args...);
+    }
+    template <typename Visit>
+    void for_each(Visit&& visit) const {
+        for (TopicId topic = 0, end = is_made_.any() ? protocol::topics::kTopicsMax : 0; topic < end; ++topic) {
+            if (is_made_[topic]) {
+                visit(*place_of(topic));
+            }
+        }
+    }
+
+private:
+    [[nodiscard]] Item* place_of(TopicId topic) const {
+        return static_cast<Item*>(static_cast<void*>(memory_.bytes().data())) + topic;
+    }
+
+    const LargeBuffer memory_{protocol::topics::kTopicsMax * sizeof(Item)};
+    std::bitset<protocol::topics::kTopicsMax> is_made_;
+};
+
+}  // namespace bowline::dataplane::multicast

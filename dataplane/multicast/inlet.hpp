@@ -1,0 +1,100 @@
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <span>
+
+#include "dataplane/multicast/chain.hpp"
+#include "dataplane/multicast/counters.hpp"
+#include "dataplane/multicast/inbox.hpp"
+#include "protocol/multicast/packets.hpp"
+#include "protocol/time.hpp"
+
+namespace bowline::dataplane::multicast {
+
+struct Party;
+
+/// A subscriber's end of one channel. It queues each packet once and in order, from whichever line or repair brings it
+/// first, and reports what it has, what it lacks and how much more it can take (R24, R26).
+///
+/// Thread: the worker's. Pure.
+class Inlet {
+public:
+    using PacketNumber = protocol::multicast::PacketNumber;
+    /// In place of a line.
+    static constexpr std::size_t kByUnicast = protocol::multicast::kLines;
+
+    Inlet(Party& of, protocol::topics::TopicId id, std::size_t lines, Counters& counters)
+        : party(of), topic(id), lines_(lines), counters_(counters) {}
+
+    /// 0 while the topic is not read.
+    [[nodiscard]] std::uint64_t source() const { return source_; }
+    void tune(std::uint64_t source);
+    /// The stream has said that the channel goes on from here with that packet, or that it does so itself.
+    void on_cast(protocol::Time now, PacketNumber first);
+    void on_uncast();
+    /// Data, a beat, a repair or a probe.
+    void receive(protocol::Time now, std::size_t line, std::uint32_t seqno, std::span<const std::byte> content);
+
+    [[nodiscard]] protocol::Time deadline() const;
+    /// Call at the deadline. Writes a report, if one is due, and returns its size.
+    std::size_t write_report(protocol::Time now, std::byte* out);
+    /// Whatever is known to be missing has a timer.
+    void check_invariants() const;
+
+    Party& party;
+    const protocol::topics::TopicId topic;
+    ChainLink<Inlet> timed;
+    ChainLink<Inlet> due;
+
+private:
+    struct Line {
+        PacketNumber end = 0;  ///< it has brought or lost all before this
+        bool is_heard = false;
+    };
+    /// What lasts from a `cast` to an `uncast`.
+    struct Run {
+        PacketNumber next = 0;       ///< to be queued; 0: there is no run
+        PacketNumber seen = 0;       ///< all before this are known to have been sent
+        PacketNumber asked_end = 0;  ///< the holes before this have been asked for
+        PacketNumber reported = 0;   ///< `next`, in the last report
+        PacketNumber granted = 0;
+        PacketNumber overdue = 0;  ///< at `overdue_at`, a line that has not brought those before this has lost them
+        std::size_t held = 0;
+        int probes = 0;  ///< since the group was last heard
+        int retries = 0;
+        protocol::Time probed_at;
+        protocol::Time asked_at = protocol::Time::never();  ///< of the repair that is being timed
+        protocol::Time report_at = protocol::Time::never();
+        protocol::Time ask_at = protocol::Time::never();
+        protocol::Time retry_at = protocol::Time::never();
+        protocol::Time room_at = protocol::Time::never();
+        protocol::Time overdue_at = protocol::Time::never();
+    };
+
+    [[nodiscard]] Inbox::Slot& slot_of(PacketNumber packet) {
+        return slots_[static_cast<std::size_t>(packet) % slots_.size()];
+    }
+    void show(Way way);
+    void on_line(protocol::Time now, std::size_t line, std::uint32_t seqno, bool has_data);
+    void on_probe(protocol::Time now);
+    void on_repair(protocol::Time now);
+    bool admit(protocol::Time now, PacketNumber packet, std::span<const std::byte> content);
+    [[nodiscard]] PacketNumber limit();
+    [[nodiscard]] PacketNumber passed() const;
+    [[nodiscard]] protocol::Time retry_time(protocol::Time now) const;
+    void plan(protocol::Time now);
+    void charge_lines();
+    std::size_t write_ranges(protocol::Time now, PacketNumber end, std::byte* out);
+
+    const std::size_t lines_;
+    Counters& counters_;
+    std::uint64_t source_ = 0;
+    std::array<Line, protocol::multicast::kLines> heard_{};
+    protocol::Time quiet_until_;  ///< it does not say again that it hears
+    Run run_;
+    std::array<Inbox::Slot, protocol::multicast::kHistory> slots_{};  ///< of held packets, by remainder
+};
+
+}  // namespace bowline::dataplane::multicast

@@ -1,0 +1,48 @@
+#pragma once
+
+#include <bitset>
+
+#include "dataplane/multicast/chain.hpp"
+#include "dataplane/multicast/channel.hpp"
+#include "dataplane/multicast/counters.hpp"
+#include "protocol/multicast/packets.hpp"
+#include "protocol/time.hpp"
+
+namespace bowline::dataplane::multicast {
+
+struct Party;
+
+/// What a publisher knows of one subscriber that can take one topic by multicast. The Audience works on it.
+struct Listener {
+    /// Begins anew with each opening.
+    struct State {
+        Way way = Way::unicast;  ///< that: there is no such subscriber any more
+        bool holds = false;
+        bool owes_uncast = false;
+        bool owes_probe = false;
+        bool is_half_step = false;  ///< see Audience::lead()
+        int stalls = 0;             ///< ticks in which it has been waited for, and has not moved
+        PacketNumber acked = 0;     ///< it has all before this
+        PacketNumber limit = 0;     ///< it has room for those before this; 0: it has no say
+        PacketNumber acked_at_tick = 0;
+        PacketNumber limit_at_tick = 0;
+        std::uint64_t number = 0;  ///< it has all messages before this
+        protocol::Time cast_at;
+        protocol::Time returns_at;  ///< the earliest
+        protocol::Duration pause;   ///< before that
+        PacketNumber asked_first = 0;
+        PacketNumber asked_end = 0;
+        std::bitset<protocol::multicast::kHistory> asked;  ///< between those two, by remainder
+    };
+
+    Listener(Party& of, Channel& on) : party(of), channel(on) {}
+
+    Party& party;
+    Channel& channel;
+    State state;
+    ChainLink<Listener> in_topic;
+    ChainLink<Listener> owed;
+    ChainLink<Listener> woken;
+};
+
+}  // namespace bowline::dataplane::multicast

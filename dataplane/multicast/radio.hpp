@@ -1,0 +1,71 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <span>
+
+#include "dataplane/multicast/audience.hpp"
+#include "dataplane/multicast/counters.hpp"
+#include "dataplane/multicast/sender.hpp"
+#include "dataplane/multicast/station.hpp"
+#include "dataplane/multicast/tuner.hpp"
+#include "dataplane/topics/board.hpp"
+#include "protocol/time.hpp"
+
+namespace bowline::dataplane::multicast {
+
+/// A worker's part in multicast, which its Pump has if the node uses any.
+///
+/// Thread: the worker's, but for `counters`. Pure, and without heap.
+class Radio {
+public:
+    Radio(Station& shared, std::uint16_t worker, const topics::Board& board)
+        : station(shared), audience(shared, worker, board, counters), tuner(shared, worker, counters) {
+        if (worker == 0) {
+            sender.emplace(shared, board, counters);
+        }
+    }
+
+    void begin_turn(protocol::Time now) {
+        audience.begin_turn(now);
+        if (sender) {
+            sender->begin_turn(now);
+        }
+        whose_turn_ = 0;
+    }
+    [[nodiscard]] protocol::Time deadline() const {
+        return earlier(earlier(audience.deadline(), tuner.deadline()),
+                       sender ? sender->deadline() : protocol::Time::never());
+    }
+
+    /// Groups, reports, repairs and the streams take turns, so that none of them can starve another (R27). Groups come
+    /// first. `write_stream()` returns an Outgoing.
+    template <typename WriteStream>
+    Outgoing write_next(protocol::Time now, std::span<std::byte> out, WriteStream&& write_stream) {
+        constexpr unsigned kWriters = 4;
+        if (sender && sender->owes_copy()) {
+            return {kNoPeer, sender->write_next(now, out)};
+        }
+        Outgoing next;
+        for (unsigned tries = 0; tries < kWriters && next.bytes == 0; ++tries) {
+            const unsigned writer = whose_turn_++ % kWriters;
+            next = writer == 0   ? Outgoing{kNoPeer, sender ? sender->write_next(now, out) : 0}
+                   : writer == 1 ? tuner.write_next(now, out)
+                   : writer == 2 ? audience.write_next(now, out)
+                                 : write_stream();
+        }
+        return next;
+    }
+
+    Station& station;
+    Counters counters;
+    Audience audience;
+    Tuner tuner;
+    std::optional<Sender> sender;  ///< the first worker's
+
+private:
+    unsigned whose_turn_ = 0;
+};
+
+}  // namespace bowline::dataplane::multicast

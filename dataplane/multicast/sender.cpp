@@ -1,0 +1,197 @@
+#include "dataplane/multicast/sender.hpp"
+
+#include <algorithm>
+#include <array>
+#include <bit>
+#include <optional>
+#include <utility>
+
+#include "protocol/mutant.hpp"
+
+namespace bowline::dataplane::multicast {
+
+using protocol::Duration;
+using protocol::Mutant;
+using protocol::Time;
+
+namespace {
+
+constexpr std::size_t kPaceBurst = 32;  // packets
+/// Two beats fall within a millisecond, in case the first is lost too.
+constexpr Duration kFirstBeat = Duration::us(200);
+constexpr std::int64_t kBeatGrowth = 3;
+constexpr Duration kLastBeatGap = Duration::ms(10);
+constexpr Duration kBeatGapForUnheard = Duration::ms(500);
+
+}  // namespace
+
+Sender::Sender(Station& station, const topics::Board& board, Counters& counters)
+    : station_(station),
+      counters_(counters),
+      board_(board),
+      pace_(station.setup.rate, kPaceBurst * station.setup.packet_bytes) {}
+
+void Sender::begin_turn(Time now) {
+    station_.sender_bells.answer([&](TopicId topic) { reconsider(now, *station_.channel(topic)); });
+    board_.take_news([this](TopicId topic) {
+        if (Channel* const channel = station_.channel(topic)) {
+            watched_.push(*channel);
+        }
+    });
+    watched_.keep_if([this](Channel& channel) {
+        const bool is_active = channel.log.is_active();
+        if (may_send(channel)) {
+            ready_.push(channel);
+        }
+        return is_active && channel.sending.has_listeners;
+    });
+    if (beats_at_ <= now) {
+        beats_at_ = Time::never();
+        timed_.keep_if([&](Channel& channel) {
+            const Time at = channel.sending.beat_at;
+            if (at <= now) {
+                ready_.push(channel);
+                return false;
+            }
+            beats_at_ = earlier(beats_at_, at);
+            return !at.is_never();
+        });
+    }
+}
+
+/// Gathers what the workers need.
+void Sender::reconsider(Time now, Channel& channel) {
+    Channel::Sending& sending = channel.sending;
+    PacketNumber fastest = 0;
+    PacketNumber holders = protocol::multicast::kPacketNumberLimit;
+    sending.has_unheard = false;
+    for (const Channel::Demand& demand : channel.demands) {
+        fastest = std::max(fastest, demand.fastest.load(std::memory_order_relaxed));
+        holders = std::min(holders, demand.holders.load(std::memory_order_relaxed));
+        sending.has_unheard = sending.has_unheard || demand.has_unheard.load(std::memory_order_relaxed);
+    }
+    sending.limit = std::min(fastest, holders);
+    const bool had_listeners = std::exchange(sending.has_listeners, fastest != 0);
+    const std::uint64_t wanted = channel.wanted_number.exchange(0, std::memory_order_relaxed);
+    if (sending.has_listeners) {
+        channel.is_parked.store(false, std::memory_order_relaxed);
+        watched_.push(channel);
+    } else if (wanted != 0 && channel.is_parked.load(std::memory_order_relaxed)) {
+        move(channel, wanted);
+        channel.is_parked.store(false, std::memory_order_release);
+    } else if (had_listeners) {
+        channel.is_parked.store(true, std::memory_order_relaxed);
+    }
+    if (channel.wants_beats.exchange(false, std::memory_order_relaxed)) {
+        const Time planned = sending.beat_at;
+        beat_after(now, channel, kFirstBeat);
+        sending.beat_at = earlier(sending.beat_at, planned);
+    }
+}
+
+void Sender::move(Channel& channel, std::uint64_t number) {
+    channel.sending.cursor = topics::TopicCursor(channel.log, channel.topic, {.first = number});
+    channel.keep({}, {.number = number});
+}
+
+bool Sender::may_send(const Channel& channel) {
+    return channel.next() < channel.sending.limit && channel.sending.cursor.has_more();
+}
+
+/// Only a stream may tell of a gap, since each subscriber has its own way across one (R24).
+std::size_t Sender::pack(Channel& channel, std::span<std::byte> out) {
+    using protocol::topics::FrameKind;
+    topics::TopicCursor& cursor = channel.sending.cursor;
+    const std::span<const std::byte> content = out.first(cursor.pack(out, out.size()));
+    bool is_inside = false;
+    std::span<const std::byte> rest = content;
+    while (const std::optional<protocol::topics::Frame> frame = protocol::topics::take_frame(rest)) {
+        if (frame->bytes.empty() && !protocol::mutated(Mutant::r24_overrun_is_cast)) [[unlikely]] {
+            counters_.breaks.add();
+            move(channel, channel.log.next_number());
+            return 0;
+        }
+        is_inside = frame->kind == FrameKind::part && frame->a == cursor.told();
+    }
+    if (!content.empty()) {
+        channel.keep(content, {cursor.told(), is_inside});
+    }
+    return content.size();
+}
+
+void Sender::beat_after(Time now, Channel& channel, Duration gap) {
+    channel.sending.beat_gap = gap;
+    channel.sending.beat_at = now + gap;
+    beats_at_ = earlier(beats_at_, channel.sending.beat_at);
+    timed_.push(channel);
+}
+
+void Sender::on_beat(Time now, Channel& channel) {
+    const Duration gap = channel.sending.beat_gap * kBeatGrowth;
+    channel.sending.beat_at = Time::never();
+    if (gap <= kLastBeatGap || channel.sending.has_unheard) {
+        beat_after(now, channel, std::min(gap, kBeatGapForUnheard));
+    }
+}
+
+std::size_t Sender::write_next(Time now, std::span<std::byte> out) {
+    using protocol::wire::kHeaderBytes;
+    const std::span<std::byte> content = out.subspan(kHeaderBytes, station_.setup.packet_bytes - kHeaderBytes);
+    if (Channel* const channel = std::exchange(copy_of_, nullptr)) {
+        const std::size_t bytes = is_copy_a_beat_ ? 0 : channel->copy(copy_packet_, content.data());
+        return finish(*channel, 1, copy_packet_, bytes, out.data());
+    }
+    while (!ready_.empty() && pace_.free_at() <= now) {
+        Channel& channel = ready_.pop();
+        const PacketNumber before = channel.next();
+        const std::size_t bytes = may_send(channel) ? pack(channel, content) : 0;
+        const bool is_beat = channel.next() == before && channel.sending.beat_at <= now;
+        if (is_beat) {
+            on_beat(now, channel);
+        } else if (channel.next() != before && !protocol::mutated(Mutant::r26_no_beat)) {
+            beat_after(now, channel, kFirstBeat);
+        } else if (channel.sending.beat_at <= now) {
+            beat_after(now, channel, kBeatGapForUnheard);
+        }
+        if (bytes == 0 && !is_beat) {
+            watched_.push(channel);  // if it has only jumped, it goes on in the next turn
+            continue;
+        }
+        if (may_send(channel)) {
+            ready_.push(channel);
+        }
+        if (!protocol::mutated(Mutant::r27_no_pace)) {
+            pace_.spend(now, kHeaderBytes + bytes);
+        }
+        if (station_.setup.lines.size() > 1) {
+            copy_of_ = &channel;
+            copy_packet_ = before;
+            is_copy_a_beat_ = is_beat;
+        }
+        return finish(channel, 0, before, bytes, out.data());
+    }
+    return 0;
+}
+
+std::size_t Sender::finish(Channel& channel, std::size_t line, PacketNumber packet, std::size_t bytes, std::byte* out) {
+    namespace wire = protocol::wire;
+    const Setup& setup = station_.setup;
+    Channel::Sending& sending = channel.sending;
+    const std::uint64_t mac = station_.own_mac.load(std::memory_order_relaxed);
+    if (std::exchange(sending.headers_mac, mac) != mac || sending.headers[0].size() == 0) [[unlikely]] {
+        const wire::MacAddress own = wire::MacAddress::load(std::bit_cast<std::array<std::byte, 8>>(mac).data());
+        for (std::size_t each = 0; each < setup.lines.size(); ++each) {
+            sending.headers[each] = wire::HeaderTemplate(wire::endpoints_to_group(
+                own, {setup.lines[each].own_ip, setup.own_port}, channel.groups[each], setup.ttl));
+        }
+    }
+    headers_ = &sending.headers[line];
+    wire::Header header = protocol::multicast::make_header(wire::Type::cast_data, setup.source, channel.topic, packet);
+    header.cum_ack = static_cast<std::uint32_t>(line);
+    wire::encode(header, out);
+    (bytes != 0 ? counters_.tx_packets : counters_.tx_beats).add();
+    counters_.tx_bytes.add(wire::kHeaderBytes + bytes);
+    return wire::kHeaderBytes + bytes;
+}
+
+}  // namespace bowline::dataplane::multicast

@@ -1,0 +1,60 @@
+#pragma once
+
+#include <cstddef>
+#include <span>
+
+#include "dataplane/multicast/chain.hpp"
+#include "dataplane/multicast/channel.hpp"
+#include "dataplane/multicast/counters.hpp"
+#include "dataplane/multicast/station.hpp"
+#include "dataplane/topics/board.hpp"
+#include "protocol/multicast/pace.hpp"
+#include "protocol/time.hpp"
+#include "protocol/wire/header_template.hpp"
+
+namespace bowline::dataplane::multicast {
+
+/// Sends all of a node's channels to their groups, at one pace and within the limits that the audiences set. After the
+/// last packet it sends *beats*, which show a lost tail, and let a subscriber find out that it hears (R26, R27).
+///
+/// Thread: the first worker's. Pure, and without heap.
+class Sender {
+public:
+    Sender(Station& station, const topics::Board& board, Counters& counters);
+
+    void begin_turn(protocol::Time now);
+    /// Writes a whole packet and returns its size; 0 if none is due.
+    std::size_t write_next(protocol::Time now, std::span<std::byte> out);
+    /// For the packet that was written last.
+    [[nodiscard]] const protocol::wire::HeaderTemplate& headers() const { return *headers_; }
+    /// The next packet is line B's copy of that one.
+    [[nodiscard]] bool owes_copy() const { return copy_of_ != nullptr; }
+    /// When write_next() or begin_turn() next has work, unless something is published or an audience rings.
+    [[nodiscard]] protocol::Time deadline() const {
+        return owes_copy() ? protocol::Time() : ready_.empty() ? beats_at_ : pace_.free_at();
+    }
+
+private:
+    void reconsider(protocol::Time now, Channel& channel);
+    void move(Channel& channel, std::uint64_t number);
+    [[nodiscard]] static bool may_send(const Channel& channel);
+    [[nodiscard]] std::size_t pack(Channel& channel, std::span<std::byte> out);
+    void beat_after(protocol::Time now, Channel& channel, protocol::Duration gap);
+    void on_beat(protocol::Time now, Channel& channel);
+    std::size_t finish(Channel& channel, std::size_t line, PacketNumber packet, std::size_t bytes, std::byte* out);
+
+    Station& station_;
+    Counters& counters_;
+    topics::BoardWatch board_;
+    protocol::multicast::Pace pace_;
+    Chain<Channel, &Channel::watched> watched_;  ///< their logs may grow
+    Chain<Channel, &Channel::ready> ready_;      ///< they may have something to send, in turn
+    Chain<Channel, &Channel::timed> timed_;
+    protocol::Time beats_at_ = protocol::Time::never();  ///< of those, or earlier
+    const protocol::wire::HeaderTemplate* headers_ = nullptr;
+    Channel* copy_of_ = nullptr;
+    PacketNumber copy_packet_ = 0;
+    bool is_copy_a_beat_ = false;
+};
+
+}  // namespace bowline::dataplane::multicast

@@ -1,0 +1,42 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "protocol/multicast/prefix.hpp"
+#include "protocol/wire/address.hpp"
+#include "protocol/wire/ethernet.hpp"
+#include "protocol/wire/group.hpp"
+
+namespace bowline::dataplane::multicast {
+
+/// How a node uses multicast. Constant.
+struct Setup {
+    struct Line {
+        protocol::multicast::Prefix groups;
+        protocol::wire::IpAddress own_ip;  ///< of that family
+        std::uint16_t vlan = protocol::wire::kNoVlan;
+    };
+
+    [[nodiscard]] protocol::wire::Group group_of(std::size_t line, std::string_view topic) const {
+        return {lines[line].groups.group_of(cluster, topic), port, lines[line].vlan};
+    }
+
+    std::vector<Line> lines;  ///< A, and perhaps B
+    std::string cluster;
+    std::uint64_t source = 0;  ///< random, and not 0
+    std::uint16_t port = 0;    ///< of the groups
+    std::uint16_t own_port = 0;
+    std::uint8_t ttl = 1;
+    std::uint64_t rate = 0;        ///< bytes a second on each line, for all topics together; not 0
+    std::size_t packet_bytes = 0;  ///< the UDP payload of a full packet. A peer that takes less is served by its stream
+    /// On the application's thread, once for each topic that is read, so a group may be joined several times.
+    std::function<void(const protocol::wire::Group&)> join;
+    std::function<void(const protocol::wire::Group&)> leave;
+};
+
+}  // namespace bowline::dataplane::multicast

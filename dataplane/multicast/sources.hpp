@@ -1,0 +1,51 @@
+#pragma once
+
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <vector>
+
+#include "dataplane/control_messages.hpp"
+#include "protocol/mutant.hpp"
+
+namespace bowline::dataplane::multicast {
+
+/// Which peer a packet to a group is from, since it cannot carry each receiver's slot. Only peers that are read by
+/// multicast are listed. The application's thread writes; any worker reads.
+class Sources {
+public:
+    explicit Sources(std::size_t peers) : entries_(peers) {}
+
+    void set(PeerIndex peer, std::uint64_t source) {
+        const std::size_t count = count_.load(std::memory_order_relaxed);
+        std::size_t at = 0;
+        for (; at != count && entries_[at].peer != peer; ++at) {
+        }
+        entries_[at].source.store(source, std::memory_order_relaxed);
+        if (at == count) {
+            entries_[at].peer = peer;
+            count_.store(count + 1, std::memory_order_release);
+        }
+    }
+    [[nodiscard]] std::optional<PeerIndex> find(std::uint64_t source) const {
+        for (std::size_t at = 0, count = count_.load(std::memory_order_acquire); at != count; ++at) {
+            if (entries_[at].source.load(std::memory_order_relaxed) == source ||
+                protocol::mutated(protocol::Mutant::r25_any_source)) {
+                return entries_[at].peer;
+            }
+        }
+        return std::nullopt;
+    }
+
+private:
+    struct Entry {
+        std::atomic<std::uint64_t> source{0};
+        PeerIndex peer = 0;
+    };
+
+    std::vector<Entry> entries_;
+    std::atomic<std::size_t> count_{0};
+};
+
+}  // namespace bowline::dataplane::multicast

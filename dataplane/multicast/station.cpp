@@ -1,0 +1,50 @@
+#include "dataplane/multicast/station.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace bowline::dataplane::multicast {
+
+namespace {
+
+/// A subscriber's budget of repairs: this part of the rate, and so many packets at once (R27).
+constexpr std::uint64_t kBudgetDivisor = 8;
+constexpr std::size_t kBudgetBurst = 32;
+
+}  // namespace
+
+Station::Station(Setup wanted, Spread shares, std::size_t packet_bytes)
+    : setup(std::move(wanted)),
+      spread(shares),
+      sources(shares.peers()),
+      packet_bytes_(packet_bytes),
+      parties_(shares.peers()) {}
+
+bool Station::open_party(PeerIndex peer) {
+    const protocol::multicast::Pace budget(std::max<std::uint64_t>(setup.rate / kBudgetDivisor, 1),
+                                           kBudgetBurst * setup.packet_bytes);
+    std::unique_ptr<Party> made = std::make_unique<Party>(peer, packet_bytes_, budget);
+    if (!made->has_memory()) {
+        return false;
+    }
+    parties_[peer].store(owned_parties_.emplace_back(std::move(made)).get(), std::memory_order_release);
+    return true;
+}
+
+bool Station::open_channel(TopicId topic, std::string_view name, const topics::LogView& log) {
+    if (channel(topic) != nullptr) {
+        return true;
+    }
+    std::unique_ptr<Channel> made =
+        std::make_unique<Channel>(topic, log, setup.packet_bytes - protocol::wire::kHeaderBytes, spread.workers());
+    if (!made->has_memory()) {
+        return false;
+    }
+    for (std::size_t line = 0; line < setup.lines.size(); ++line) {
+        made->groups[line] = setup.group_of(line, name);
+    }
+    channels_[topic].store(owned_channels_.emplace_back(std::move(made)).get(), std::memory_order_release);
+    return true;
+}
+
+}  // namespace bowline::dataplane::multicast

@@ -1,0 +1,59 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <span>
+
+#include "dataplane/multicast/chain.hpp"
+#include "dataplane/multicast/counters.hpp"
+#include "dataplane/multicast/inlet.hpp"
+#include "dataplane/multicast/party.hpp"
+#include "dataplane/multicast/station.hpp"
+#include "dataplane/topics/line.hpp"
+#include "protocol/time.hpp"
+#include "protocol/wire/header.hpp"
+
+namespace bowline::dataplane::multicast {
+
+/// The channels that a worker takes from its peers. It gives each packet to its Inlet, and to no other (R25), and keeps
+/// their timers.
+///
+/// Thread: the worker's. Pure, and without heap.
+class Tuner {
+public:
+    Tuner(Station& station, std::uint16_t worker, Counters& counters)
+        : station_(station), worker_(worker), counters_(counters) {}
+
+    /// `source`: 0 if the topic is no longer read.
+    void tune(Party& party, TopicId topic, std::uint64_t source);
+    /// The peer has gone up or down, or unless `is_same` has another stream, on which nothing has been announced.
+    void on_carrier(protocol::Time now, Party& party, bool is_same);
+    /// Obeys `cast` and `uncast` in what the peer's stream has put into `line` since the last call.
+    void follow(protocol::Time now, Party& party, const topics::Line& line);
+
+    /// A datagram to a group. Returns the peer in whose inbox there is news, if any.
+    std::optional<PeerIndex> on_datagram(protocol::Time now, std::span<const std::byte> payload);
+    /// A repair or a probe. Returns whether there is news in the inbox.
+    bool on_repair(protocol::Time now, Party& party, const protocol::wire::Segment& segment) {
+        return receive(now, party, Inlet::kByUnicast, segment);
+    }
+
+    /// Writes a report.
+    Outgoing write_next(protocol::Time now, std::span<std::byte> out);
+    [[nodiscard]] protocol::Time deadline() const { return due_.empty() ? deadline_ : protocol::Time(); }
+    void check_invariants() const;
+
+private:
+    bool receive(protocol::Time now, Party& party, std::size_t line, const protocol::wire::Segment& segment);
+    void arm(protocol::Time now, Inlet& inlet);
+
+    Station& station_;
+    const std::uint16_t worker_;
+    Counters& counters_;
+    Chain<Inlet, &Inlet::due> due_;
+    Chain<Inlet, &Inlet::timed> timed_;
+    protocol::Time deadline_ = protocol::Time::never();  ///< of those, or earlier
+};
+
+}  // namespace bowline::dataplane::multicast

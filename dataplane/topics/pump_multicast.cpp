@@ -1,0 +1,63 @@
+// Part of Pump: where its streams and cursors meet its Radio. A node without multicast never gets here.
+#include <cstddef>
+#include <optional>
+#include <span>
+
+#include "dataplane/topics/outlet.hpp"
+#include "dataplane/topics/pump.hpp"
+#include "protocol/mutant.hpp"
+
+namespace bowline::dataplane::topics {
+
+/// `is_same`: the stream, which has only gone up or down.
+void Pump::tell_radio(protocol::Time now, Outlet& outlet, bool is_same) {
+    multicast::Party& party = *radio_->station.party(outlet.peer);
+    party.is_up = outlet.is_open();
+    party.slot = outlet.carrier.remote_slot;
+    party.tag = outlet.carrier.remote_tag;
+    radio_->audience.on_liveness(now, party);
+    radio_->tuner.on_carrier(now, party, is_same);
+}
+
+void Pump::obey_on_radio(Outlet& outlet, const Order& order) {
+    multicast::Party& party = *radio_->station.party(outlet.peer);
+    const TopicId topic = order.frame.topic;
+    if (order.kind == Order::Kind::tune) {
+        return radio_->tuner.tune(party, topic, order.frame.a);
+    }
+    const bool takes_packets = radio_->station.setup.packet_bytes <= outlet.carrier.packet_bytes_max ||
+                               protocol::mutated(protocol::Mutant::r24_any_packet_size);
+    if (takes_packets && outlet.is_made[topic] && outlet.seat(topic).is_seated) {
+        outlet.seat(topic).listener = &radio_->audience.admit(party, topic, order.frame.a != 0);
+    }
+}
+
+void Pump::receive_from_group(protocol::Time now, std::span<const std::byte> payload) {
+    if (const std::optional<PeerIndex> publisher = radio_->tuner.on_datagram(now, payload)) {
+        ring(*publisher);
+    }
+}
+
+[[gnu::noinline]] bool Pump::begin_radio_turn(protocol::Time now) {
+    radio_->begin_turn(now);
+    while (const multicast::Listener* const listener = radio_->audience.take_woken()) {
+        Outlet& outlet = *places_[listener->party.peer].outlet;
+        outlet.queue(outlet.seat(listener->channel.topic));
+        enlist(outlet);
+    }
+    return first_busy_ != nullptr || radio_->deadline() <= now;
+}
+
+Pump::Outgoing Pump::write_any(protocol::Time now, std::span<std::byte> out) {
+    return radio_->write_next(now, out, [&] { return first_busy_ != nullptr ? write_stream(now, out) : Outgoing(); });
+}
+
+/// A cursor that has given way is not looked at, so a subscriber on the channel costs nothing for each message.
+[[gnu::noinline]] std::size_t Pump::pack_for_listener(protocol::Time now, Seat& seat, std::span<std::byte> out,
+                                                      std::size_t capacity) {
+    const std::size_t bytes = radio_->audience.pack(now, *seat.listener, seat.cursor, out, capacity, last_packed_);
+    seat.listener->state.way == multicast::Way::multicast ? unlink(seat) : link(seat);
+    return bytes;
+}
+
+}  // namespace bowline::dataplane::topics
