@@ -111,6 +111,7 @@ Outcome<Reader::Step> Reader::locate() {
     }
     stretch_ = std::move(*stretch);
     is_stretch_stale_ = false;
+    located_at_ = number_;
     return Step(std::nullopt);
 }
 
@@ -174,6 +175,9 @@ Outcome<Reader::Step> Reader::read_batch(const Probe& batch, std::uint64_t end, 
 }
 
 Outcome<Reader::Step> Reader::await_more() {
+    if (!stretch_->is_growing && number_ != located_at_) {
+        return locate();
+    }
     BOWLINE_TRY(refresh());
     if (is_stretch_stale_ || number_ < view_.end()) {
         is_stretch_stale_ = is_stretch_stale_ || number_ >= stretch_->end;

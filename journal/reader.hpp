@@ -83,6 +83,7 @@ private:
     std::uint64_t epoch_serial_;      ///< of the last epoch that the position takes into account
     bool has_read_ = false;           ///< since the last seek
     std::optional<Stretch> stretch_;  ///< in which `number_` lies
+    std::uint64_t located_at_ = 0;    ///< the number for which it was looked up
     bool is_stretch_stale_ = false;
     std::uint64_t offset_ = 0;  ///< of the next batch in the stretch's segment
 };
