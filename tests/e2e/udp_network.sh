@@ -168,6 +168,21 @@ against() {
     address add "$raw_node"
 }
 
+# A node that uses no topics, or is too old for them, hears nothing of its peer's that it cannot read.
+topics_pass_by() {
+    local raw_device=af_packet raw_node=b
+    checksum_offload off
+    address delete b
+    start b mixed b node
+    start a mixed a sub 'md.>' -o log_level=info -o heartbeat=10ms
+    await_text a "'b' at .* is up"
+    wait_for 60 "a hundred heartbeats" counter_is b rx_packets '[0-9]{3,}'
+    kill_hard a
+    counter_is b rx_malformed_bad_type 0 || fail "b got packets of a type that it does not know"
+    stop_node b
+    address add b
+}
+
 # needs_finished_checksums DEVICE: between two ends of a veth nobody computes them, and only a kernel knows that.
 needs_finished_checksums() {
     local raw_device=$1 raw_node=b
@@ -186,5 +201,5 @@ needs_finished_checksums() {
 cases=('ipv4 on' 'ipv4 off' 'loss on' 'loss off' an_address_comes_late an_address_goes_and_returns
     a_conversation_outlives_its_address a_firewall_forbids_it_for_a_while the_route_is_narrower_than_mtu
     unreachable_peers_hold_up_nobody 'against af_packet a' 'against af_packet b' 'needs_finished_checksums af_packet'
-    ipv6 'against af_xdp b')
+    topics_pass_by ipv6 'against af_xdp b')
 run_cases "$@"

@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# A node on `udp` talks with one of release 0.2.0 on af_packet, which is built from the history. Both send in turn.
+# A node on `udp` talks with one of release 0.2.0 on af_packet, which is built from the history. Both send in turn,
+# and then the new one uses topics.
 source "$(dirname "$0")/lib.sh"
 cd "$source_root"
 source tools/tasks/build.sh
@@ -18,6 +19,8 @@ history archive "$release" | tar -x -C "$work/source"
         ninja -C "$work/build" -j "$cores" tools/bowline
 } >"$work/build.err" 2>&1 || fail "it does not build"
 
+export OLD_BOWLINE=$work/build/tools/bowline
 for node in a b; do
-    OLD_BOWLINE=$work/build/tools/bowline "$source_root/tests/e2e/udp_network.sh" against af_packet "$node"
+    "$source_root/tests/e2e/udp_network.sh" against af_packet "$node"
 done
+"$source_root/tests/e2e/udp_network.sh" topics_pass_by
