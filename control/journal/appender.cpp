@@ -51,6 +51,9 @@ void Appender::write(Time now, std::uint64_t wall_ns) {
             skip_to(log_.middle_number());
         }
     }
+    if (writer_->figures().segments != link_.segments) {
+        tend(wall_ns);  // in a flood, a second is too long for that
+    }
     show();
 }
 
