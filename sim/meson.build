@@ -1,4 +1,10 @@
-sim_deps = [protocol, dataplane_dep, host_dep, control_dep, fmt, tbb, threads]
+# A library of its own, so that the journal's tests need not wait for the simulator's.
+sim_disk_lib = static_library('bowline-sim-disk', 'journal/sim_disk.cpp',
+  dependencies: journal_dep,
+  cpp_args: sim_args + isa_args,
+  implicit_include_directories: false)
+sim_disk_dep = declare_dependency(link_with: sim_disk_lib, dependencies: journal_dep)
+sim_deps = [sim_disk_dep, protocol, dataplane_dep, host_dep, control_dep, fmt, tbb, threads]
 sim_lib = static_library('bowline-sim',
   files(
     'abort_note.cpp',
@@ -12,7 +18,6 @@ sim_lib = static_library('bowline-sim',
     'forger.cpp',
     'host_end.cpp',
     'isolated.cpp',
-    'journal/sim_disk.cpp',
     'network.cpp',
     'node.cpp',
     'node_counters.cpp',

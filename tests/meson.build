@@ -7,6 +7,7 @@ racing = get_option('b_sanitize').contains('address') ? unoptimized : batched
 subdir('bench')
 subdir('os')
 subdir('protocol')
+subdir('journal')
 subdir('control')
 subdir('dataplane')
 subdir('engine')

@@ -13,6 +13,7 @@
 #include <gtest/gtest.h>
 
 #include "../control/address_drills.hpp"
+#include "../journal/histories.hpp"
 #include "../sim/key_drills.hpp"
 #include "../sim/log_sequences.hpp"
 #include "../sim/members.hpp"
@@ -30,6 +31,7 @@ using protocol::Mutant;
 
 constexpr Duration kPatience = Duration::s(10);  // wall-clock time per file or batch of seeds
 constexpr std::uint64_t kSeeds = 600;
+constexpr std::uint64_t kHistories = 400;
 constexpr std::uint64_t kSeedsAtOnce = 50;
 
 std::vector<std::string> scenario_files() {
@@ -150,6 +152,9 @@ std::string what_notices(Mutant mutant) {
             return drills.at(mutant)(arena);
         });
     }
+    if (std::string_view(name_of(mutant)).starts_with("store_")) {
+        return with_mutant(mutant, [] { return journal::test::first_failing_history(kHistories); });
+    }
     if (std::string_view(name_of(mutant)).starts_with("members_")) {
         return lying_source_that_notices(mutant);
     }
@@ -163,6 +168,7 @@ TEST(Mutants, NothingIsNoticedWhereNothingIsBroken) {
     EXPECT_EQ(check_files(Mutant::none, scenario_files()), "");
     EXPECT_EQ(check_seeds(Mutant::none, 1, 100), "");
     EXPECT_EQ(lying_source_that_notices(Mutant::none), "");
+    EXPECT_EQ(journal::test::first_failing_history(kHistories), "");
 }
 
 // The three bugs in the original protocols that motivated this engine, each caught by its own scenario.

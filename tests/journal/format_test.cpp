@@ -1,0 +1,122 @@
+#include "journal/format.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <filesystem>
+#include <fstream>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include <gtest/gtest.h>
+
+#include "desk.hpp"
+#include "journal/listing.hpp"
+#include "journal/paths.hpp"
+#include "journal/posix_disk.hpp"
+#include "protocol/wire/bytes.hpp"
+#include "records.hpp"
+#include "sim/journal/sim_disk.hpp"
+
+namespace bowline::journal::test {
+namespace {
+
+constexpr std::string_view kGoldenLog = "/md.aapl@feed_1.0123456789abcdef";
+constexpr std::string_view kGoldenStory = "retired:1-4 5-12 recorded:13-19 20-25 recorded:26-29 30-37";
+
+/// Retention, both kinds of recorded gap, a rewind, a restart and an unclean end.
+void write_golden_log(Desk& desk) {
+    desk.options = {.name = {"md.AAPL", "feed 1"}, .id = 0x0123456789ABCDEF, .is_recorder = true, .now_ns = 5};
+    desk.options.segment_bytes = 2048;
+    desk.options.retain_age_ns = 1000;
+    desk.start();
+    desk.put(1, 4);
+    sure(desk.writer->retain(2000));
+    desk.put(2, 4);
+    desk.writer->skip_to(20);
+    desk.put(2, 4);
+    sure(desk.writer->begin_epoch(100, 26));
+    sure(desk.writer->begin_epoch(200, 30));
+    desk.put(1, 4);
+    desk.close();
+    desk.start();
+    desk.put(1, 4);
+    desk.abandon();
+}
+
+void copy_golden_files(sim::SimDisk& to) {
+    for (const auto& entry : std::filesystem::directory_iterator(BOWLINE_GOLDEN "/1" + std::string(kGoldenLog))) {
+        std::vector<std::byte> bytes(entry.file_size());
+        std::ifstream(entry.path(), std::ios::binary)
+            .read(reinterpret_cast<char*>(bytes.data()), static_cast<std::streamsize>(bytes.size()));
+        to.put("/golden" + std::string(kGoldenLog) + '/' + entry.path().filename().string(), bytes);
+    }
+}
+
+TEST(Format, TheChecksumIsCrc32c) { EXPECT_EQ(crc32c(std::as_bytes(std::span("123456789", 9))), 0xE3069283U); }
+
+TEST(Format, Version1IsRead) {
+    PosixDisk disk;
+    const std::vector<LogInfo> logs = sure(list(disk, BOWLINE_GOLDEN "/1"));
+    ASSERT_EQ(logs.size(), 1U);
+    const LogInfo& log = logs[0];
+    ASSERT_FALSE(log.fault);
+    EXPECT_TRUE(log.name == (LogName{"md.AAPL", "feed 1"}));
+    EXPECT_EQ(log.state, LogState::crashed);
+    EXPECT_EQ(log.first_time_ns, 50U);
+    EXPECT_EQ(log.last_time_ns, 340U);
+    EXPECT_EQ(end_of_epoch(log.epochs, 1), 26U);
+    const auto reader = sure(Reader::open(disk, log.path));
+    reader->seek(1);
+    EXPECT_EQ(story_of(*reader), kGoldenStory);
+    EXPECT_TRUE(sure(verify(disk, log.path)).is_sound());
+}
+
+TEST(Format, Version1IsContinued) {
+    sim::SimDisk disk(1);
+    copy_golden_files(disk);
+    Desk desk(disk, "/golden");
+    desk.options.name = {"md.AAPL", "feed 1"};
+    desk.start();
+    EXPECT_EQ(desk.story(), kGoldenStory);
+    desk.put(1, 2);
+    EXPECT_EQ(desk.story(30), "30-39");
+}
+
+// The golden files never change. A new version adds a folder beside them, and this test moves on to that.
+TEST(Format, Version1IsWritten) {
+    sim::SimDisk golden(1);
+    copy_golden_files(golden);
+    sim::SimDisk disk(1);
+    Desk desk(disk, "/golden");
+    write_golden_log(desk);
+    sure(disk.remove(lock_path("/golden")));
+    ASSERT_EQ(disk.files(), golden.files());
+    for (const std::string& path : disk.files()) {
+        EXPECT_TRUE(are_equal(disk.content(path), golden.content(path))) << path;
+    }
+}
+
+TEST(Format, ALaterVersionIsRefusedAndLeftAlone) {
+    for (const char* const file : {"/head.1", "/0000000000000001.seg"}) {
+        sim::SimDisk disk(1);
+        Desk desk(disk, "/desk");
+        desk.start();
+        desk.put(1, 1);
+        desk.close();
+        std::vector<std::byte> bytes = disk.content(desk.path + file);
+        protocol::wire::store_le32(&bytes[16], 2);
+        protocol::wire::store_le32(&bytes[8],
+                                   crc32c(Bytes(bytes).subspan(12, protocol::wire::load_le32(&bytes[12]) - 12)));
+        disk.put(desk.path + file, bytes);
+        const std::string message = "the journal's " + desk.path + file +
+                                    " has format version 2, and this Bowline reads up to 1: use a later Bowline";
+        EXPECT_EQ(desk.try_start().fault().message, message);
+        EXPECT_EQ(verify(disk, desk.path).fault().message, message);
+        EXPECT_TRUE(are_equal(disk.content(desk.path + file), bytes));
+    }
+}
+
+}  // namespace
+}  // namespace bowline::journal::test

@@ -1,0 +1,16 @@
+journal_tests = executable('journal-tests',
+  files(
+    'format_test.cpp',
+    'histories.cpp',
+    'histories_test.cpp',
+    'posix_disk_test.cpp',
+    'reader_test.cpp',
+    'writer_test.cpp',
+  ),
+  dependencies: [sim_disk_dep, gtest],
+  cpp_args: sim_args + isa_args + ['-DBOWLINE_GOLDEN="' + meson.current_source_dir() / 'golden' + '"'],
+  override_options: unoptimized,
+  implicit_include_directories: false)
+journal_long = 'Histories.KeepThemWithAPowerCut*:RealFiles.AThousandKills*'
+test('journal', journal_tests, args: '--gtest_filter=-' + journal_long, suite: 'unit', timeout: 120)
+test('journal-crashes', journal_tests, args: '--gtest_filter=' + journal_long, suite: ['unit', 'slow'], timeout: 300)
