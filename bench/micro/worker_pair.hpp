@@ -181,6 +181,8 @@ public:
     [[nodiscard]] bool has_arrived(std::size_t node) const { return ports_[node].has_arrived(); }
     void pass(Duration time) { now_ = now_ + time; }
     Worker<P>& worker(std::size_t node) { return *workers_[node]; }
+    P& port(std::size_t node) { return ports_[node]; }
+    [[nodiscard]] Time now() const { return now_; }
     /// Advances the clock to the next turn.
     Time tick() { return now_ = now_ + Duration::ns(500); }
 

@@ -362,6 +362,7 @@ void Audience::state_demand(Circle& circle) {
     PacketNumber fastest = 0;
     PacketNumber holders = protocol::multicast::kPacketNumberLimit;
     bool has_unheard = false;
+    bool has_catching_up = false;
     circle.listeners.keep_if([&](const Listener& listener) {
         const Listener::State& state = listener.state;
         fastest = std::max(fastest, state.way == Way::multicast ? state.limit : 0);
@@ -369,12 +370,14 @@ void Audience::state_demand(Circle& circle) {
             holders = std::min(holders, state.limit);
         }
         has_unheard = has_unheard || (state.way == Way::unheard && listener.party.is_up);
+        has_catching_up = has_catching_up || state.way == Way::catching_up;
         return state.way != Way::unicast;
     });
     Channel::Demand& demand = circle.channel->demands[worker_];
     demand.fastest.store(fastest, std::memory_order_relaxed);
     demand.holders.store(holders, std::memory_order_relaxed);
     demand.has_unheard.store(has_unheard, std::memory_order_relaxed);
+    demand.has_catching_up.store(has_catching_up, std::memory_order_relaxed);
     station_.sender_bells.ring(circle.channel->topic);
 }
 

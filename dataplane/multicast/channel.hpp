@@ -37,6 +37,7 @@ public:
         std::atomic<PacketNumber> fastest{0};  ///< the highest limit of those on the channel; 0: there are none
         std::atomic<PacketNumber> holders{protocol::multicast::kPacketNumberLimit};  ///< the lowest of those who hold
         std::atomic<bool> has_unheard{false};
+        std::atomic<bool> has_catching_up{false};
     };
     /// The Sender's own.
     struct Sending {

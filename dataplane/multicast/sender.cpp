@@ -64,10 +64,12 @@ void Sender::reconsider(Time now, Channel& channel) {
     Channel::Sending& sending = channel.sending;
     PacketNumber fastest = 0;
     PacketNumber holders = protocol::multicast::kPacketNumberLimit;
+    bool has_catching_up = false;
     sending.has_unheard = false;
     for (const Channel::Demand& demand : channel.demands) {
         fastest = std::max(fastest, demand.fastest.load(std::memory_order_relaxed));
         holders = std::min(holders, demand.holders.load(std::memory_order_relaxed));
+        has_catching_up = has_catching_up || demand.has_catching_up.load(std::memory_order_relaxed);
         sending.has_unheard = sending.has_unheard || demand.has_unheard.load(std::memory_order_relaxed);
     }
     sending.limit = std::min(fastest, holders);
@@ -79,7 +81,7 @@ void Sender::reconsider(Time now, Channel& channel) {
     } else if (wanted != 0 && channel.is_parked.load(std::memory_order_relaxed)) {
         move(channel, wanted);
         channel.is_parked.store(false, std::memory_order_release);
-    } else if (had_listeners) {
+    } else if (had_listeners || !has_catching_up) {
         channel.is_parked.store(true, std::memory_order_relaxed);
     }
     if (channel.wants_beats.exchange(false, std::memory_order_relaxed)) {

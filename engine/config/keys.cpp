@@ -330,9 +330,10 @@ const std::array kKeys = {
     number("multicast_b_vlan", &Config::multicast_b_vlan, {0, 4094}, "802.1Q id of line B. 0: as `vlan`."),
     number("multicast_ttl", &Config::multicast_ttl, {1, 255},
            "The time to live or hop limit of packets to a group. 1: they pass no router."),
-    or_auto(number("multicast_port", &Config::multicast_port, {1, 65535}, "The UDP port of packets to a group.")),
+    or_auto(number("multicast_port", &Config::multicast_port, {1, 65535},
+                   "The UDP port of packets to a group, the same on all nodes. `auto`: 7726.")),
     or_auto(size("multicast_rate", &Config::multicast_rate, {64 * 1024, kMiB << 20},
-                 "Bytes a second at which a publisher sends to its groups at most.")),
+                 "Bytes a second at which a publisher sends to its groups at most. `auto`: a gigabit.")),
 };
 
 // Reads a field of any of the Field types as a 64-bit number.

@@ -7,13 +7,13 @@
 #include "dataplane/device/device_spec.hpp"
 #include "dataplane/udp/udp_transport.hpp"
 #include "engine/config/address.hpp"
-#include "engine/config/security.hpp"
+#include "engine/config/multicast.hpp"
 #include "engine/transport/driver.hpp"
 #include "engine/transport/host_transport.hpp"
 #include "engine/transport/pool_workers.hpp"
 #include "os/entropy.hpp"
+#include "protocol/multicast/prefix.hpp"
 #include "protocol/printable.hpp"
-#include "protocol/wire/group.hpp"
 
 namespace bowline::engine {
 
@@ -63,11 +63,11 @@ Result<OpenedTransport> open_udp(const Config& config, const dataplane::DeviceSp
     options.queues = config.workers;
     options.pool_packets = sizing.shares.pool_pkts + sizing.host_pkts;
     options.window_pkts = sizing.shares.window_pkts;
-    if (!config.multicast.empty() && security_of(config) == protocol::Security::none) {
-        options.group_port = config.multicast_port != 0 ? config.multicast_port : protocol::wire::kGroupPort;
+    if (uses_multicast(config)) {
+        options.group_port = multicast_port_of(config);
         for (const std::string& prefix : {config.multicast, config.multicast_b}) {
-            for (const control::Subnet& groups : parse_subnets(prefix)) {
-                options.group_ranges.push_back({groups.ip, groups.prefix_bits});
+            if (const auto groups = protocol::multicast::Prefix::parse(prefix)) {
+                options.group_ranges.push_back({groups->first, groups->bits});
             }
         }
     }

@@ -31,10 +31,12 @@ def main(host, remote):
     figures = [
         *((name, count[name], bound) for name, bound in [
             ("host round trip", 3500), ("host flood", 185), ("publisher, 1 local", 77),
-            ("remote round trip", 6300), ("remote flood", 242), ("publisher, 1 remote", 134)]),
+            ("remote round trip", 6300), ("remote flood", 242), ("publisher, 1 remote", 134),
+            ("multicast round trip", 6950), ("multicast flood", 268), ("publisher, 1 by multicast", 155)]),
         ("each further remote subscriber", (count["publisher, 17 remote"] - count["publisher, 1 remote"]) / 16, 62),
         *((f"{more} / {less}", count[more] / count[less], bound) for more, less, bound in [
             ("publisher, 64 local", "publisher, 1 local", 1.2),
+            ("publisher, 16 by multicast", "publisher, 1 by multicast", 1.12),
             ("publisher, 1 remote and 1 stopped", "publisher, 1 remote", 1.02),
             ("host round trip, idle topics", "host round trip", 1.2),
             ("remote round trip, idle topics", "remote round trip", 1.02)])]

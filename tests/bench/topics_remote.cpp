@@ -2,11 +2,13 @@
 #include <cstddef>
 #include <cstdint>
 #include <cstring>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <span>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "bench/micro/worker_pair.hpp"
@@ -27,6 +29,47 @@ constexpr std::size_t kPerTurn = 256;
 constexpr std::size_t kFlood = 16 * kPerTurn;
 constexpr auto kIgnore = [](std::span<const std::byte> /*message*/) {};
 
+constexpr std::uint64_t kSourceOfA = 1;
+
+/// Shows what comes to a group to `on_group` instead of the worker, if that is set.
+struct GroupPort : bench::BenchPort {
+    using BenchPort::BenchPort;
+
+    std::uint16_t rx_burst(dataplane::Packet** packets, std::uint16_t count) {
+        const std::uint16_t received = BenchPort::rx_burst(packets, count);
+        return on_group ? take_groups(packets, received) : received;
+    }
+    [[gnu::noinline]] std::uint16_t take_groups(dataplane::Packet** packets, std::uint16_t count) {
+        std::uint16_t kept = 0;
+        for (dataplane::Packet* const packet : std::span(packets, count)) {
+            const dataplane::RxFrame frame = rx_frame(packet);
+            const auto parsed = protocol::wire::parse_frame({frame.data, frame.length}, {});
+            if (parsed.dst_ip.is_multicast()) {
+                on_group(parsed.payload);
+                free(packet);
+            } else {
+                packets[kept++] = packet;
+            }
+        }
+        return kept;
+    }
+
+    std::function<void(std::span<const std::byte>)> on_group;
+};
+using Pair = bench::WorkerPairOn<GroupPort>;
+
+dataplane::multicast::Setup multicast_of(std::size_t node) {
+    const auto nothing = [](const protocol::wire::Group& /*group*/) {};
+    return {.lines = {{*protocol::multicast::Prefix::parse("239.9.0.0/24"), {}}},
+            .cluster = {},
+            .source = kSourceOfA + node,
+            .port = protocol::wire::kGroupPort,
+            .rate = 1'000'000'000'000,
+            .packet_bytes = 1452,
+            .join = nothing,
+            .leave = nothing};
+}
+
 struct NoNeighbours final : topics::Neighbours {
     Answer share(dataplane::PeerIndex /*peer*/, protocol::topics::TopicId /*topic*/, std::uint64_t /*epoch*/) override {
         return {};
@@ -36,10 +79,11 @@ struct NoNeighbours final : topics::Neighbours {
 /// One worker of the pair, with what an engine adds for topics.
 class Node {
 public:
-    Node(bench::WorkerPair& pair, std::size_t index, std::uint16_t peers)
+    Node(Pair& pair, std::size_t index, std::uint16_t peers, bool casts)
         : pair_(pair),
           index_(index),
-          exchange_(dataplane::Spread(1, peers), 1472, *board_),
+          exchange_(dataplane::Spread(1, peers), 1472, *board_,
+                    casts ? std::optional(multicast_of(index)) : std::nullopt),
           pump_(exchange_, 0, protocol::Settings()),
           desk_(exchange_, neighbours_, [](dataplane::PeerIndex /*peer*/) { return std::string_view("peer"); }) {
         pair.worker(index).attach_topics(pump_);
@@ -64,6 +108,19 @@ public:
 
     /// From here on, what that peer sends is dropped, as if this end's process had been stopped.
     void stop_hearing(dataplane::PeerIndex peer) { pump_.set_carrier(pair_.tick(), peer, {}); }
+
+    /// All peers of this end are one publisher, so each has to be given what that has sent to a group.
+    void hear_for_each_peer() {
+        pair_.port(index_).on_group = [this](std::span<const std::byte> payload) {
+            for (dataplane::PeerIndex peer = 0; peer < exchange_.spread.peers(); ++peer) {
+                for (dataplane::PeerIndex each = 0; each < exchange_.spread.peers(); ++each) {
+                    exchange_.station->sources.set(each, each == peer ? kSourceOfA : 0);
+                }
+                pump_.receive_from_group(pair_.now(), payload);
+            }
+        };
+    }
+    [[nodiscard]] std::uint64_t streamed_bytes() const { return pump_.counters().tx_bytes; }
 
     /// Returns the number of messages.
     template <typename OnMessage>
@@ -90,7 +147,7 @@ public:
     }
 
 private:
-    bench::WorkerPair& pair_;
+    Pair& pair_;
     std::size_t index_;
     std::unique_ptr<dataplane::topics::Board> board_ = std::make_unique<dataplane::topics::Board>();
     std::vector<std::unique_ptr<dataplane::LargeBuffer>> logs_;
@@ -103,14 +160,14 @@ private:
 /// With several peers, `b` stands for as many subscribers, each with a stream of its own.
 class Ends {
 public:
-    explicit Ends(std::uint16_t peers)
-        : pair_(std::make_unique<bench::WorkerPair>(peers)),
-          a_(std::make_unique<Node>(*pair_, 0, peers)),
-          b_(std::make_unique<Node>(*pair_, 1, peers)),
+    explicit Ends(std::uint16_t peers, bool casts = false)
+        : pair_(std::make_unique<Pair>(peers)),
+          a_(std::make_unique<Node>(*pair_, 0, peers, casts)),
+          b_(std::make_unique<Node>(*pair_, 1, peers, casts)),
           questions_(a_->publish("a.questions")),
           answers_(b_->publish("b.answers")),
           readers_(peers) {
-        a_->subscribe("b.*");
+        casts&& peers > 1 ? b_->hear_for_each_peer() : a_->subscribe("b.*");
         b_->subscribe("a.*");
         settle();
     }
@@ -157,6 +214,8 @@ public:
         }
         return settle() == count;
     }
+    /// Whether the streams have carried less than one flood.
+    [[nodiscard]] bool has_cast() const { return a_->streamed_bytes() < kFlood * message_.size(); }
     void stop_one() { b_->stop_hearing(static_cast<dataplane::PeerIndex>(--readers_)); }
 
 private:
@@ -171,7 +230,7 @@ private:
         return received;
     }
 
-    std::unique_ptr<bench::WorkerPair> pair_;
+    std::unique_ptr<Pair> pair_;
     std::unique_ptr<Node> a_;
     std::unique_ptr<Node> b_;
     topics::Topic& questions_;
@@ -197,12 +256,23 @@ bool count_both() {
            count_rounds("remote flood", kFlood, [&] { return ends.flood(true); });
 }
 
+bool count_multicast() {
+    Ends one(1, true);
+    Ends many(16, true);
+    return count_rounds("multicast round trip", kTrips, [&] { return one.round_trips(); }) &&
+           count_rounds("multicast flood", kFlood, [&] { return one.flood(true); }) &&
+           count_rounds("publisher, 1 by multicast", kFlood, [&] { return one.flood(false); }) &&
+           count_rounds("publisher, 16 by multicast", kFlood, [&] { return many.flood(false); }) && one.has_cast() &&
+           many.has_cast();
+}
+
 }  // namespace
 }  // namespace bowline::tests
 
 int main() {
     namespace tests = bowline::tests;
-    const bool is_sound = tests::count_both() && tests::count_publisher("publisher, 1 remote", 1) &&
+    const bool is_sound = tests::count_both() && tests::count_multicast() &&
+                          tests::count_publisher("publisher, 1 remote", 1) &&
                           tests::count_publisher("publisher, 17 remote", 17) &&
                           tests::count_publisher("publisher, 1 remote and 1 stopped", 2, true);
     return is_sound ? 0 : 1;

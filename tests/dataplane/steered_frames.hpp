@@ -11,13 +11,15 @@
 namespace bowline::dataplane {
 
 /// A frame for a slot, with an identifying mark in the header's seqno.
-inline WireFrame steered_frame(protocol::wire::Type type, std::uint16_t slot, std::uint32_t mark) {
+inline WireFrame steered_frame(protocol::wire::Type type, std::uint16_t slot, std::uint32_t mark,
+                               std::uint32_t source = 0) {
     namespace wire = protocol::wire;
     const wire::HeaderTemplate headers(wire::Endpoints{});
     wire::Header header;
     header.type = type;
     header.slot = slot;
     header.seqno = mark;
+    header.conn_id = source;
     std::array<std::byte, wire::HeaderTemplate::kWriteBytes + wire::kHeaderBytes> buffer{};
     std::byte* const payload = buffer.data() + wire::HeaderTemplate::kWriteBytes;
     wire::encode(header, payload);

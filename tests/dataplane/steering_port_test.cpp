@@ -98,6 +98,18 @@ TEST_F(SteeringPortTest, WhatIsForControlAndWhatNobodyOwnsStaysWhereItCame) {
     EXPECT_EQ(ports_[1]->steering().handed_over, 0U);
 }
 
+TEST_F(SteeringPortTest, APacketToAGroupReachesTheWorkerOfItsPublisher) {
+    multicast::Sources sources(kPeers);
+    sources.set(1, 11);
+    sources.set(2, 22);
+    ports_[0]->steer_groups_by(sources);
+    for (const std::uint32_t source : {11U, 22U, 33U}) {
+        ASSERT_TRUE(in_[0].try_push(steered_frame(Type::cast_data, 0, source, source)));
+    }
+    EXPECT_EQ(take(*ports_[0]), (Marks{22, 33}));
+    EXPECT_EQ(take(*ports_[1]), (Marks{11}));
+}
+
 TEST_F(SteeringPortTest, NeitherTheDeviceNorTheOthersHaveToWaitForEver) {
     for (std::uint32_t mark = 0; mark < 64; ++mark) {
         arrive(0, 1, mark);        // for the other worker
