@@ -98,6 +98,10 @@ subdir('bench')
 bowline_sources = files(
   'bench/command.cpp',
   'bench/two_hosts.cpp',
+  'journal/cat.cpp',
+  'journal/commands.cpp',
+  'journal/list.cpp',
+  'journal/verify.cpp',
   'key.cpp',
   'key_revoke.cpp',
   'keys.cpp',

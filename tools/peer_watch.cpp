@@ -28,6 +28,7 @@ const char* reason(Event::Down down) {
 
 std::string describe(const Event& event) {
     const std::string_view name = event.peer.name();
+    const std::string_view topic = event.topic();
     switch (event.kind) {
         case Event::Kind::peer_up:
             return fmt::format("peer '{}' is up", name);
@@ -41,9 +42,32 @@ std::string describe(const Event& event) {
             return fmt::format("messages {}..{} from '{}' were abandoned by the sender", event.first, event.last, name);
         case Event::Kind::view_changed:
             return fmt::format("view {} is in force", event.first);
-        default:
-            return "";
+        case Event::Kind::topic_started:
+            return fmt::format("reading '{}' of '{}' from message {}", topic, name, event.first);
+        case Event::Kind::topic_gap:
+            return fmt::format("messages {}..{} of '{}' from '{}' are skipped", event.first, event.last, topic, name);
+        case Event::Kind::topic_refused:
+            return fmt::format("'{}' of '{}' has no room for another subscriber", topic, name);
+        case Event::Kind::subscriber_joined:
+            return fmt::format("'{}' reads '{}' from message {}", name, topic, event.first);
+        case Event::Kind::subscriber_left:
+            return fmt::format("'{}' has left '{}' after message {}", name, topic, event.last);
+        case Event::Kind::hold_expired:
+            return fmt::format("'{}' has blocked '{}' for too long after message {}, and holds it no more", name, topic,
+                               event.last);
+        case Event::Kind::topic_rewound:
+            return fmt::format("messages {}..{} of '{}' were lost when '{}' crashed: their numbers come again",
+                               event.first, event.last, topic, name);
+        case Event::Kind::topic_deferred:
+            return fmt::format("messages {}..{} of '{}' come when '{}' is back", event.first, event.last, topic, name);
+        case Event::Kind::journal_full:
+            return fmt::format("the journal has no room for message {} of '{}'", event.first, topic);
+        case Event::Kind::journal_gap:
+            return fmt::format("messages {}..{} of '{}' are left out of the journal", event.first, event.last, topic);
+        case Event::Kind::journal_failed:
+            return fmt::format("the journal has failed: no message of '{}' from {} on is synced", topic, event.first);
     }
+    return fmt::format("event {} of '{}'", static_cast<int>(event.kind), name);
 }
 
 void PeerWatch::on_event(const Event& event) {

@@ -78,17 +78,8 @@ bowline_status bowline_config_get(const bowline_config* config, const char* key,
         if (known == nullptr) {
             return fail(BOWLINE_CONFIGURATION, "key '" + std::string(key) + "': unknown key");
         }
-        const std::string text = value_text(config->config, *known);
-        if (length != nullptr) {
-            *length = text.size();
-        }
-        if (text.size() >= capacity) {
-            return fail(BOWLINE_TOO_LARGE, "key '" + std::string(key) + "': the value needs a buffer of " +
-                                               std::to_string(text.size() + 1) + " bytes, not " +
-                                               std::to_string(capacity));
-        }
-        std::memcpy(buffer, text.c_str(), text.size() + 1);
-        return BOWLINE_OK;
+        return bowline::c_abi::store_text(value_text(config->config, *known),
+                                          "key '" + std::string(key) + "': the value", {buffer, capacity}, length);
     });
 }
 

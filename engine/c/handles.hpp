@@ -9,6 +9,7 @@
 #include <list>
 #include <new>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -169,8 +170,9 @@ inline bowline_status status_of(SendStatus status) {
         case SendStatus::excluded:
             return fail(BOWLINE_EXCLUDED);
         case SendStatus::closed:
-        case SendStatus::journal_failed:
             return fail(BOWLINE_CLOSED);
+        case SendStatus::journal_failed:
+            return fail(BOWLINE_JOURNAL_FAILED);
         case SendStatus::too_large:
             return fail(BOWLINE_TOO_LARGE);
         case SendStatus::too_many_keys:
@@ -201,6 +203,20 @@ bowline_status send_through(bowline_peer& peer, std::uint64_t* number, Send&& se
         set_number(number, sent.number);
         return status_of(sent.status);
     });
+}
+
+/// Copies `text` with a NUL, and its size to `length` unless that is NULL. `what` names it if it does not fit.
+inline bowline_status store_text(const std::string& text, const std::string& what, std::span<char> buffer,
+                                 std::size_t* length) {
+    if (length != nullptr) {
+        *length = text.size();
+    }
+    if (text.size() >= buffer.size()) {
+        return fail(BOWLINE_TOO_LARGE, what + " needs a buffer of " + std::to_string(text.size() + 1) + " bytes, not " +
+                                           std::to_string(buffer.size()));
+    }
+    std::memcpy(buffer.data(), text.c_str(), text.size() + 1);
+    return BOWLINE_OK;
 }
 
 /// Stores a result in `out`, unless that is NULL.

@@ -21,11 +21,19 @@ using bowline::c_abi::guarded;
 using bowline::c_abi::set_number;
 using bowline::c_abi::status_of;
 
+static_assert(BOWLINE_DELIVER_SYNCED == static_cast<int>(bowline::Deliver::synced));
+
 namespace {
 
 bowline_status read_publish_options(const bowline_publish_options& given, bowline::PublishOptions& options) {
     if (given.size != sizeof given) {
         return bowline::c_abi::fail_size("bowline_publish_options");
+    }
+    if (given.deliver > BOWLINE_DELIVER_SYNCED) {
+        return fail(BOWLINE_INVALID_ARGUMENT, "deliver: must be BOWLINE_DELIVER_AT_ONCE or BOWLINE_DELIVER_SYNCED");
+    }
+    if (given.reserved != 0) {
+        return fail(BOWLINE_INVALID_ARGUMENT, "reserved: must be 0");
     }
     if (given.hold_for == nullptr && given.hold_for_count > 0) {
         return fail_null("hold_for");
@@ -38,12 +46,19 @@ bowline_status read_publish_options(const bowline_publish_options& given, bowlin
     const auto set_unless_zero = []<typename T>(T& option, T value) { option = value != T() ? value : option; };
     options.hold_for.assign(names->begin(), names->end());
     options.hold_for_all = given.hold_for_all != 0;
+    options.deliver = static_cast<bowline::Deliver>(given.deliver);
     set_unless_zero(options.history_bytes, given.history_bytes);
     set_unless_zero(options.hold_limit, std::chrono::nanoseconds(given.hold_limit_ns));
     set_unless_zero(options.keys_max, given.keys_max);
     set_unless_zero(options.keyed_message_max, given.keyed_message_max);
     set_unless_zero(options.subscribers_max, given.subscribers_max);
     return BOWLINE_OK;
+}
+
+bowline_status status_in_topic(const bowline_publisher& publisher, bowline::SendStatus status) {
+    return status == bowline::SendStatus::journal_failed
+               ? fail(BOWLINE_JOURNAL_FAILED, publisher.publisher.journal_error())
+               : status_of(status);
 }
 
 bowline_status publish_message(bowline_publisher* publisher, std::optional<std::uint64_t> key, const void* data,
@@ -60,7 +75,7 @@ bowline_status publish_message(bowline_publisher* publisher, std::optional<std::
             publisher->claim.reset();
         }
         set_number(number, sent.number);
-        return status_of(sent.status);
+        return status_in_topic(*publisher, sent.status);
     });
 }
 
@@ -81,7 +96,7 @@ bowline_status claim_in_log(bowline_publisher* publisher, std::optional<std::uin
         publisher->claim = key ? publisher->publisher.try_claim_keyed(*key, length, &why)
                                : publisher->publisher.try_claim(length, &why);
         if (!publisher->claim) {
-            return status_of(why);
+            return status_in_topic(*publisher, why);
         }
         *data = publisher->claim->bytes().data();
         return BOWLINE_OK;
@@ -201,7 +216,30 @@ bowline_status bowline_publisher_get_status(const bowline_publisher* publisher, 
         return check_owner(*publisher->engine);
     }
     const bowline::PublisherStatus known = publisher->publisher.status();
-    return bowline::c_abi::fill(*status, {.size = 0, .oldest = known.oldest, .sent = known.sent});
+    return bowline::c_abi::fill(*status, {.size = 0,
+                                          .oldest = known.oldest,
+                                          .sent = known.sent,
+                                          .written = known.written,
+                                          .synced = known.synced,
+                                          .is_journaled = known.is_journaled ? 1U : 0U,
+                                          .has_journal_failed = known.has_journal_failed ? 1U : 0U});
+}
+
+bowline_status bowline_publisher_journal_error(const bowline_publisher* publisher, char* buffer, size_t capacity,
+                                               size_t* length) {
+    if (length != nullptr) {
+        *length = 0;
+    }
+    if (publisher == nullptr || (buffer == nullptr && capacity > 0)) {
+        return fail_null(publisher == nullptr ? "publisher" : "buffer");
+    }
+    if (bowline::detail::is_inherited()) {
+        return check_owner(*publisher->engine);
+    }
+    return guarded([&] {
+        return bowline::c_abi::store_text(publisher->publisher.journal_error(), "the journal's error",
+                                          {buffer, capacity}, length);
+    });
 }
 
 bowline_status bowline_publisher_subscribers(const bowline_publisher* publisher, bowline_on_subscriber on_subscriber,

@@ -1,3 +1,4 @@
+#include <chrono>
 #include <cstdint>
 #include <list>
 #include <optional>
@@ -15,7 +16,7 @@ using bowline::c_abi::fail;
 using bowline::c_abi::fail_null;
 using bowline::c_abi::guarded;
 
-static_assert(BOWLINE_FROM_FIRST == static_cast<int>(bowline::From::first));
+static_assert(BOWLINE_FROM_TIME == static_cast<int>(bowline::From::time));
 static_assert(BOWLINE_BEHIND_LATEST == static_cast<int>(bowline::Behind::latest));
 
 namespace {
@@ -24,17 +25,20 @@ bowline_status read_subscribe_options(const bowline_subscribe_options& given, bo
     if (given.size != sizeof given) {
         return bowline::c_abi::fail_size("bowline_subscribe_options");
     }
-    if (given.from > BOWLINE_FROM_FIRST) {
-        return fail(BOWLINE_INVALID_ARGUMENT, "from: must be BOWLINE_FROM_NOW or BOWLINE_FROM_FIRST");
+    if (given.from > BOWLINE_FROM_TIME) {
+        return fail(BOWLINE_INVALID_ARGUMENT,
+                    "from: must be BOWLINE_FROM_NOW, BOWLINE_FROM_FIRST or BOWLINE_FROM_TIME");
     }
     if (given.when_behind > BOWLINE_BEHIND_LATEST) {
-        return fail(BOWLINE_INVALID_ARGUMENT, "when_behind: must be BOWLINE_BEHIND_GAP or BOWLINE_BEHIND_LATEST");
+        return fail(BOWLINE_INVALID_ARGUMENT,
+                    "when_behind: must be BOWLINE_BEHIND_REPLAY, BOWLINE_BEHIND_GAP or BOWLINE_BEHIND_LATEST");
     }
     if (given.positions == nullptr && given.position_count > 0) {
         return fail_null("positions");
     }
     options.from = static_cast<bowline::From>(given.from);
     options.when_behind = static_cast<bowline::Behind>(given.when_behind);
+    options.since = std::chrono::system_clock::time_point(std::chrono::nanoseconds(given.since_ns));
     for (const bowline_topic_position& position : std::span(given.positions, given.position_count)) {
         if (position.publisher == nullptr || position.topic == nullptr) {
             return fail_null(position.topic == nullptr ? "a position's topic" : "a position's publisher");

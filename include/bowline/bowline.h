@@ -6,7 +6,8 @@
  * Bowline's C API: reliable, ordered, exactly-once messaging between nodes, at device speed. See README.md.
  *
  * Mirrors the C++ API (bowline.hpp) for C and for language bindings: opaque handles, status codes, no exceptions and
- * no C++ types. The C++ API's rules on threads, ownership and units also apply here. Topics are in topic.h.
+ * no C++ types. The C++ API's rules on threads, ownership and units also apply here. Topics are in topic.h, and
+ * reading a journal's folder is in journal.h.
  *
  * Status: a call that can fail returns BOWLINE_OK or an error. A failed call changes nothing unless noted otherwise.
  * bowline_status_text() names the status; bowline_last_error() explains the calling thread's latest failure.
@@ -69,7 +70,8 @@ typedef enum bowline_status {
     BOWLINE_INTERNAL = 13,        /**< an exception reached the C API; bowline_last_error() has its text */
     /* 14 stays unassigned: programs use it as a status that does not exist. */
     BOWLINE_WRONG_PROCESS = 15, /**< called on the parent's engine in a forked child */
-    BOWLINE_TOO_MANY_KEYS = 16  /**< a topic has `keys_max` keys, and this is a new one */
+    BOWLINE_TOO_MANY_KEYS = 16, /**< a topic has `keys_max` keys, and this is a new one */
+    BOWLINE_JOURNAL_FAILED = 17 /**< a topic's journal has failed, and the topic may not go on without it */
 } bowline_status;
 
 /** The status name, such as "back-pressured"; "unknown" for an undefined value. Static storage. Any thread. */
@@ -78,7 +80,8 @@ const char* bowline_status_text(bowline_status status);
 /**
  * Describes this thread's latest call that did not return BOWLINE_OK: what went wrong, where, and how to fix it.
  * Empty if no call has failed. Valid until the next failure on this thread; truncated to 2,047 bytes.
- * For a refused send (BOWLINE_BACK_PRESSURED and the like) it equals bowline_status_text(). Any thread.
+ * For a refused send (BOWLINE_BACK_PRESSURED and the like, but not BOWLINE_JOURNAL_FAILED) it equals
+ * bowline_status_text(). Any thread.
  */
 const char* bowline_last_error(void);
 
@@ -151,7 +154,12 @@ typedef enum bowline_event_kind {
     BOWLINE_EVENT_TOPIC_REFUSED = 7, /**< the peer's topic has `subscribers_max`; it starts when one has left */
     BOWLINE_EVENT_SUBSCRIBER_JOINED = 8, /**< the peer reads this node's topic from message `first` */
     BOWLINE_EVENT_SUBSCRIBER_LEFT = 9,   /**< the peer has cancelled or is down; it had handled all up to `last` */
-    BOWLINE_EVENT_HOLD_EXPIRED = 10 /**< the peer has blocked the topic for too long; it had handled up to `last` */
+    BOWLINE_EVENT_HOLD_EXPIRED = 10,   /**< the peer has blocked the topic for too long; it had handled up to `last` */
+    BOWLINE_EVENT_TOPIC_REWOUND = 11,  /**< the peer's crash has taken back first..last; their numbers come again */
+    BOWLINE_EVENT_TOPIC_DEFERRED = 12, /**< the peer has stopped; first..last come from its journal when it is back */
+    BOWLINE_EVENT_JOURNAL_FULL = 13,   /**< the disk has no room for message `first` of this node's topic */
+    BOWLINE_EVENT_JOURNAL_GAP = 14,    /**< messages first..last of this node's topic are left out of the journal */
+    BOWLINE_EVENT_JOURNAL_FAILED = 15  /**< no message of this node's topic from `first` on is synced */
 } bowline_event_kind;
 
 /** What the sender knows about a reported message. */

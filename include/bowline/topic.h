@@ -26,6 +26,12 @@ typedef struct bowline_subscription bowline_subscription; /**< lasts until it is
 
 /* ---- publishing ---- */
 
+/** When subscribers get a message. */
+typedef enum bowline_deliver {
+    BOWLINE_DELIVER_AT_ONCE = 0, /**< while the journal, if any, writes it */
+    BOWLINE_DELIVER_SYNCED = 1   /**< once the journal has synced it, so that nobody has what a crash could take back */
+} bowline_deliver;
+
 /** How a topic is kept. See PublishOptions in topic.hpp. */
 typedef struct bowline_publish_options {
     size_t size;                 /**< sizeof(bowline_publish_options) */
@@ -37,18 +43,21 @@ typedef struct bowline_publish_options {
     uint32_t keys_max;           /**< different keys, up to 65,536; 0: 4,096 */
     uint32_t keyed_message_max;  /**< bytes of a message with a key, up to 65,536; 0: 1,024 */
     uint32_t subscribers_max;    /**< further ones are told BOWLINE_EVENT_TOPIC_REFUSED; 0: 1,024 */
+    uint32_t deliver;            /**< a bowline_deliver; BOWLINE_DELIVER_SYNCED needs the key `journal` */
+    uint32_t reserved;           /**< 0 */
 } bowline_publish_options;
 
 /**
  * Opens a topic, which lasts as long as the engine. `options` may be NULL. BOWLINE_MISUSE for a bad name or option, and
- * if this node publishes that name already, or 1,024 topics. See Engine::publish in engine.hpp.
+ * if this node publishes that name already, or 1,024 topics. With a journal it reads the disk, and goes on where the
+ * topic ended. See Engine::publish in engine.hpp.
  */
 bowline_status bowline_engine_publish(bowline_engine* engine, const char* name, const bowline_publish_options* options,
                                       bowline_publisher** publisher);
 
 /**
- * Like bowline_peer_send(), into the log. It is BOWLINE_BACK_PRESSURED only by a subscriber that holds, and accepted
- * also when there is no subscriber.
+ * Like bowline_peer_send(), into the log. It is BOWLINE_BACK_PRESSURED only by the journal or a subscriber that
+ * holds, and accepted also when there is no subscriber.
  */
 bowline_status bowline_publisher_send(bowline_publisher* publisher, const void* data, size_t length, uint64_t* number);
 /**
@@ -75,21 +84,32 @@ bowline_status bowline_publisher_abandon(bowline_publisher* publisher);
  */
 bowline_status bowline_publisher_transmit(bowline_publisher* publisher);
 
-/** The topic's name, valid for the engine's lifetime. Any thread may call this and the next three. */
+/** The topic's name, valid for the engine's lifetime. Any thread may call this and the next four. */
 const char* bowline_publisher_name(const bowline_publisher* publisher);
-/** What tells this log from those that other runs of the node have had under its name. */
+/** What tells this log from those that other runs of the node have had under its name; see Publisher::epoch. */
 uint64_t bowline_publisher_epoch(const bowline_publisher* publisher);
 /** The longest message without a key, in bytes. */
 size_t bowline_publisher_message_max(const bowline_publisher* publisher);
 
 /** Which messages a topic has. */
 typedef struct bowline_publisher_status {
-    size_t size;     /**< sizeof(bowline_publisher_status) */
-    uint64_t oldest; /**< the number of the oldest message that is kept */
-    uint64_t sent;   /**< the number of the last message; 0: none yet */
+    size_t size;      /**< sizeof(bowline_publisher_status) */
+    uint64_t oldest;  /**< the number of the oldest message that is kept */
+    uint64_t sent;    /**< the number of the last message; 0: none yet */
+    uint64_t written; /**< the journal has handed all up to this one to the kernel, so they outlast the process */
+    /**
+     * The disk has confirmed all up to this one, so they outlast a power cut. bowline_engine_wait() returns when it
+     * moves. Both also pass what BOWLINE_EVENT_JOURNAL_GAP reports.
+     */
+    uint64_t synced;
+    uint32_t is_journaled;       /**< 1 if the journal keeps this topic; otherwise those two stay 0 */
+    uint32_t has_journal_failed; /**< 1 if `synced` will never move again */
 } bowline_publisher_status;
-/** Fills `status`, whose `size` the caller sets. */
+/** Fills `status`, whose `size` the caller sets. Also after the stop, which syncs the journal. */
 bowline_status bowline_publisher_get_status(const bowline_publisher* publisher, bowline_publisher_status* status);
+/** Why the journal takes no messages, or "" while it does. The other arguments are as for bowline_config_get(). */
+bowline_status bowline_publisher_journal_error(const bowline_publisher* publisher, char* buffer, size_t capacity,
+                                               size_t* length);
 
 /** A subscriber as its publisher sees it. Valid until the callback returns. */
 typedef struct bowline_subscriber_status {
@@ -111,11 +131,12 @@ bowline_status bowline_publisher_subscribers(const bowline_publisher* publisher,
 
 /** Where a subscriber begins in a topic that is older than its subscription. A younger one is read whole. */
 typedef enum bowline_from {
-    BOWLINE_FROM_NOW = 0,  /**< with the next message */
-    BOWLINE_FROM_FIRST = 1 /**< with the oldest that is kept */
+    BOWLINE_FROM_NOW = 0,   /**< with the next message */
+    BOWLINE_FROM_FIRST = 1, /**< with the oldest that is kept, for BOWLINE_BEHIND_REPLAY also in the journal */
+    BOWLINE_FROM_TIME = 2   /**< with the first that the journal took at or after `since_ns`; without one, as FIRST */
 } bowline_from;
 
-/** What happens to a subscriber whose next message is no longer kept. */
+/** What happens to a subscriber whose next message is no longer in the publisher's memory. */
 typedef enum bowline_behind {
     BOWLINE_BEHIND_REPLAY = 0, /**< it is served from the journal until it has caught up; without one, as GAP */
     BOWLINE_BEHIND_GAP = 1,    /**< it is told what it has missed, and goes on with the next message to be published */
@@ -126,7 +147,7 @@ typedef enum bowline_behind {
 typedef struct bowline_topic_position {
     const char* publisher; /**< the node's name */
     const char* topic;     /**< the topic's name */
-    uint64_t epoch;        /**< a log with another epoch is read from its beginning */
+    uint64_t epoch;        /**< a log that has never had this epoch is read from its beginning */
     uint64_t next;         /**< the number of the first message that is wanted */
 } bowline_topic_position;
 
@@ -137,6 +158,7 @@ typedef struct bowline_subscribe_options {
     uint32_t when_behind;                    /**< a bowline_behind */
     const bowline_topic_position* positions; /**< as from bowline_subscription_positions(); they are copied */
     size_t position_count;                   /**< of `positions` */
+    int64_t since_ns;                        /**< for BOWLINE_FROM_TIME: since 1970, by the publisher's clock */
 } bowline_subscribe_options;
 
 /**

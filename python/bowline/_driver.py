@@ -45,6 +45,7 @@ class Driver:
         self.is_watching = self._is_closed = False
         self._timer: asyncio.TimerHandle | None = None
         self._readers: set[Sleeper] = set()  # tasks that are about to take items
+        self._onlookers: set[Sleeper] = set()  # tasks that wait for what a turn may bring
         self._lines: dict[int, OrderedDict[Sleeper, None]] = {}  # by peer, the tasks that wait for room
         self.watch()
         if lane.longest_sleep != math.inf:
@@ -83,8 +84,8 @@ class Driver:
             self.is_watching = True
 
     def wake(self) -> None:
-        for reader in self._readers:
-            reader.wake()
+        for sleeper in *self._readers, *self._onlookers:
+            sleeper.wake()
         for line in self._lines.values():
             next(iter(line)).wake()
 
@@ -99,6 +100,15 @@ class Driver:
                 await reader.sleep(timeout)
         finally:
             self._readers.discard(reader)
+
+    async def await_turn(self, timeout: float) -> None:
+        """Returns after the next turn, for a task that takes no items."""
+        onlooker = self.sleeper()
+        self._onlookers.add(onlooker)
+        try:
+            await onlooker.sleep(timeout)
+        finally:
+            self._onlookers.discard(onlooker)
 
     async def with_room(self, peer: int, send: Callable[[], T], deadline: Deadline) -> T:
         """Calls `send` until it does not raise BackPressured. Tasks get room in the order in which they came."""

@@ -7,6 +7,7 @@ import itertools
 import os
 from collections.abc import Iterable, Mapping
 from ctypes import byref
+from datetime import datetime
 from typing import TYPE_CHECKING, Literal
 
 from ._config import Change, Config, apply_config
@@ -90,25 +91,28 @@ class Engine(Receiver):
 
     def publish(self, topic: str, *, history_bytes: int | None = None, hold_for: Iterable[str] = (),
                 hold_for_all: bool = False, hold_limit: float | None = None, keys_max: int | None = None,
-                keyed_message_max: int | None = None, subscribers_max: int | None = None) -> Publisher:
+                keyed_message_max: int | None = None, subscribers_max: int | None = None,
+                deliver: Literal["at_once", "synced"] = "at_once") -> Publisher:
         """Opens a topic: a numbered log that any peer, and this node, may subscribe to. It lasts as long as the engine.
 
         The nodes in `hold_for` hold the publisher back rather than miss a message, each time for up to `hold_limit`
-        seconds. None stands for the default, as in PublishOptions of bowline/topic.hpp.
+        seconds. None stands for the default, as in PublishOptions of bowline/topic.hpp. With the key `journal` the
+        topic goes on where it ended, and with deliver="synced" subscribers get only what no crash can take back.
         """
         options = publish_options(history_bytes, hold_for, hold_for_all, hold_limit, keys_max, keyed_message_max,
-                                  subscribers_max)
+                                  subscribers_max, deliver)
         self._publishers.append(publisher := Publisher(self._shared, self._peers, topic, options))
         return publisher
 
-    def subscribe(self, pattern: str, *, start: Literal["now", "first"] = "now",
+    def subscribe(self, pattern: str, *, start: Literal["now", "first"] | datetime = "now",
                   when_behind: Literal["replay", "gap", "latest"] = "replay",
                   positions: Iterable[TopicPosition] = ()) -> Subscription:
         """Has the messages of every topic that matches handed out, whoever publishes it, now or later.
 
         In `pattern` a part `*` stands for one part, and a last part `>` for one or more. A log that is older than the
-        subscription is read from its place in `positions`, else from `start`. A reader that is too slow gets a
-        TOPIC_GAP; with "latest" it gets the newest message of each key too, also when it joins.
+        subscription is read from its place in `positions`, else from `start`. A reader that is too slow is served from
+        the publisher's journal. Without one, or with "gap", it gets a TOPIC_GAP; with "latest" it gets the newest
+        message of each key too, also when it joins.
         """
         return Subscription(self._shared, pattern, start, when_behind, positions)
 

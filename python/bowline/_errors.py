@@ -25,6 +25,10 @@ class TooManyKeys(Error):
     """The topic has `keys_max` keys, and this is a new one."""
 
 
+class JournalFailed(Error):
+    """The topic's journal has failed, and syncs nothing more."""
+
+
 class ConfigurationError(Error):
     """A file, key, value or name is wrong."""
 
@@ -42,4 +46,4 @@ class RequestTimedOut(RequestFailed, TimeoutError):
 
 
 BY_STATUS: dict[int, type[Error]] = {1: BackPressured, 2: Excluded, 3: Closed, 4: TooLarge, 6: ConfigurationError,
-                                     16: TooManyKeys}
+                                     16: TooManyKeys, 17: JournalFailed}

@@ -31,7 +31,8 @@ def _callback(struct: type[S], convert: Callable[[S], T], results: list[T],
 _resume = ctypes.CFUNCTYPE(None, ctypes.py_object, c_void_p)(GeneratorType.send)
 
 
-def gather(function: Callable[..., int], handle: c_void_p, struct: type[S], convert: Callable[[S], T]) -> list[T]:
+def gather(function: Callable[..., int], handle: c_void_p | bytes, struct: type[S],
+           convert: Callable[[S], T]) -> list[T]:
     """`function` takes the handle, a callback and its context, and calls back with a pointer to each `struct`."""
     results: list[T] = []
     failures: list[BaseException] = []

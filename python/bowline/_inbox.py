@@ -16,8 +16,8 @@ from operator import attrgetter, itemgetter, length_hint, mul, neg, not_
 from typing import Any
 
 from ._calls import HEADER_BYTES, REPLY_MARK, Calls
-from ._library import (BATCH_ITEM, MESSAGE, PEER_DOWN, UNDELIVERED, BatchContent, bytes_at, check, library,
-                       new_handle)
+from ._library import (BATCH_ITEM, MESSAGE, PEER_DOWN, TOPIC_STARTED, UNDELIVERED, BatchContent, bytes_at, check,
+                       library, new_handle)
 
 # Runs over a parcel's positions. Drawing one marks that item as read.
 Cursor = Iterator[int]
@@ -82,6 +82,7 @@ class Inbox:
         self.weight = 0  # of the parcels, in bytes
         self.calls = Calls()
         self.reported: dict[int, int] = {}  # by peer, the highest number in an UNDELIVERED
+        self.epochs: dict[tuple[int, int], dict[int, None]] = {}  # by peer and topic, those that have started, in order
         self._with_messages: set[Cursor] = set()
         self._with_events: set[Cursor] = set()
 
@@ -181,7 +182,7 @@ class Inbox:
         """Returns the positions of all but the replies."""
         packed, payloads, _ = parcel
         calls, positions, end = self.calls, [], 0
-        for position, (peer, first, last, length, kind, certainty, _) in enumerate(BATCH_ITEM.iter_unpack(packed)):
+        for position, (peer, first, last, length, kind, certainty, down) in enumerate(BATCH_ITEM.iter_unpack(packed)):
             at, end = end, end + length
             if kind == MESSAGE and calls.is_used and calls.on_message(
                     peer, payloads[at:min(at + HEADER_BYTES, end)], lambda: payloads[at + HEADER_BYTES:end]):
@@ -193,4 +194,6 @@ class Inbox:
                 calls.on_undelivered(peer, first, last, bool(certainty))
             elif kind == PEER_DOWN:
                 calls.fail("the peer is down", peer)
+            elif kind == TOPIC_STARTED:
+                self.epochs.setdefault((peer, down), {})[last] = None
         return positions

@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple, TypeVar
 
 from ._calls import HEADER_BYTES, REQUEST_MARK, id_in
 from ._inbox import KEYED, UNKEYED, Parcel, has_only_messages, kinds_of
-from ._library import BATCH_ITEM, FIRST_FRAGMENT, HOLD_EXPIRED, LATER_FRAGMENT, MESSAGE, TOPIC_STARTED, Data
+from ._library import BATCH_ITEM, FIRST_FRAGMENT, JOURNAL_FAILED, LATER_FRAGMENT, MESSAGE, TOPIC_STARTED, Data
 
 if TYPE_CHECKING:
     from ._peer import Peer
@@ -29,6 +29,11 @@ class EventKind(enum.Enum):
     SUBSCRIBER_JOINED = 8  # the peer reads this node's topic from message `first`
     SUBSCRIBER_LEFT = 9  # it has cancelled or is down, and had handled all up to `last`
     HOLD_EXPIRED = 10  # it has blocked the topic for `hold_limit`, and had handled all up to `last`
+    TOPIC_REWOUND = 11  # its crash has taken back messages `first` to `last`; their numbers come again
+    TOPIC_DEFERRED = 12  # it has stopped; messages `first` to `last` come from its journal when it is back
+    JOURNAL_FULL = 13  # the disk has no room for message `first` of this node's topic
+    JOURNAL_GAP = 14  # messages `first` to `last` of this node's topic are left out of the journal
+    JOURNAL_FAILED = 15  # none of them from `first` on is synced; see Publisher.journal_error()
     UNKNOWN = -1  # from a library that is newer than this package
 
     @classmethod
@@ -202,7 +207,7 @@ def unpack(parcel: Parcel, peers: Mapping[int, Peer], topics: Mapping[int, str])
         elif kind < LATER_FRAGMENT:
             items.append(TopicMessage(peers[handle], first, read(length), topics[kind], down << 32 | certainty,
                                       last if kind & 0xff == KEYED else None))
-        elif TOPIC_STARTED <= kind <= HOLD_EXPIRED:
+        elif TOPIC_STARTED <= kind <= JOURNAL_FAILED:
             items.append(TopicEvent(peers[handle], EventKind(kind), first, last, topic=topics[down] if down else ""))
         elif kind < 0:
             fragment = Fragment(peers[handle], first, read(length))

@@ -46,7 +46,7 @@ def _text_of(what: str, value: object) -> str:
 
 
 def _value_of(key: str, value: object) -> str:
-    if key in ("key", "key_log") or key.endswith("_file"):
+    if key in ("journal", "key", "key_log") or key.endswith("_file"):
         if not isinstance(value, (str, os.PathLike)):
             raise TypeError(f"key {key!r} cannot be {type(value).__name__}: give a path, or None to leave it unset")
     elif isinstance(value, timedelta):

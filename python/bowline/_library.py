@@ -1,4 +1,4 @@
-"""Loads libbowline and declares the parts of bowline.h, topic.h and batch.h that the package uses."""
+"""Loads libbowline and declares the parts of the C headers that the package uses."""
 
 from __future__ import annotations
 
@@ -15,7 +15,8 @@ from ._errors import BY_STATUS, Error
 
 BATCH_ITEM = struct.Struct("PQQIiII")
 MESSAGE, FIRST_FRAGMENT, PEER_DOWN, UNDELIVERED = -1, -2, 1, 2  # kinds of such items
-LATER_FRAGMENT, TOPIC_STARTED, TOPIC_GAP, HOLD_EXPIRED = -3, 5, 6, 10  # those below -3 are messages of topics
+LATER_FRAGMENT = -3  # those below it are messages of topics
+TOPIC_STARTED, TOPIC_GAP, TOPIC_REWOUND, JOURNAL_FAILED = 5, 6, 11, 15
 PEER_STATUS = struct.Struct("N9QqQ8x")
 
 BACK_PRESSURED, CLOSED, WRONG_THREAD = 1, 3, 5  # statuses
@@ -112,10 +113,19 @@ SIGNATURES: dict[str, list[Any]] = {
     "publisher_epoch": [c_uint64, c_void_p],
     "publisher_message_max": [c_size_t, c_void_p],
     "publisher_get_status": [c_int, c_void_p, c_void_p],
+    "publisher_journal_error": [c_int, c_void_p, c_char_p, c_size_t, c_void_p],
     "publisher_subscribers": [c_int, c_void_p, c_void_p, ctypes.py_object],
     "engine_subscribe": [c_int, c_void_p, c_char_p, c_void_p, c_void_p],
     "subscription_cancel": [c_int, c_void_p],
     "subscription_positions": [c_int, c_void_p, c_void_p, ctypes.py_object],
+    "journal_list": [c_int, c_char_p, c_void_p, ctypes.py_object],
+    "journal_reader_open": [c_int, c_char_p, c_char_p, c_char_p, c_void_p],
+    "journal_reader_open_log": [c_int, c_char_p, c_void_p],
+    "journal_reader_close": [None, c_void_p],
+    "journal_reader_next": [c_int, c_void_p, c_int64, c_void_p],
+    "journal_reader_seek": [c_int, c_void_p, c_uint64],
+    "journal_reader_seek_time": [c_int, c_void_p, c_int64],
+    "journal_reader_log": [c_int, c_void_p, c_void_p, ctypes.py_object],
     "log_queue_create": [c_int, c_void_p],
     "log_queue_take": [c_int, c_void_p, c_void_p, c_void_p],
     "log_queue_close": [None, c_void_p],
@@ -200,6 +210,23 @@ def as_unsigned(what: str, value: int, bits: int = 64, least: int = 0) -> int:
     if not least <= (number := operator.index(value)) < 1 << bits:
         raise ValueError(f"{what} must be from {least} to 2**{bits} - 1, not {number}")
     return number
+
+
+def in_range(what: str, value: int, least: int, most: int) -> int:
+    if not least <= (number := operator.index(value)) <= most:
+        raise ValueError(f"{what} must be from {least} to {most}, not {number}")
+    return number
+
+
+def as_number(what: str, value: int) -> int:
+    """Of a topic's message."""
+    return as_unsigned(what, value, 63, least=1)
+
+
+def as_choice(what: str, word: str, *words: str) -> int:
+    if word not in words:
+        raise ValueError(f"{what} must be {' or '.join(map(repr, words))}, not {word!r}")
+    return words.index(word)
 
 
 def c_string(text: str | os.PathLike[str]) -> bytes:

@@ -20,6 +20,7 @@ from ._lane import Lane
 from ._library import as_ns, c_string, c_strings, check, new_handle
 from ._log import LogForwarder
 from ._positions import Reading, TopicPosition, first_unread
+from ._watermarks import PublisherStatus, read_journal_error, read_status
 
 if TYPE_CHECKING:
     import logging
@@ -43,6 +44,8 @@ class Node(Lane):
         self._peers: dict[int, _PeerHandle] = {}
         self.groups: dict[int, GroupLane] = {}  # by peer
         self.readings: set[Reading] = set()  # of the subscriptions
+        self._publishers: list[int] = []
+        self.last_words: dict[int, tuple[PublisherStatus, str]] = {}  # of each publisher and its journal, at the stop
         self._unread: list[TopicPosition] = []  # where each log stood for the program, if it has ended without stop()
         self.user: weakref.ref[object] | None = None
         self.log: LogForwarder | None = None
@@ -95,6 +98,7 @@ class Node(Lane):
         """From here on enter_peer() and name_of() take it like a peer."""
         self.names[publisher] = topic
         self.name_of(publisher)
+        self._publishers.append(publisher)
 
     def stop(self, handler: c_void_p | None, linger: float, is_finished: bool = False) -> None:
         """Without a handler, what is unread is not handed out any more. May be interrupted, and called again."""
@@ -117,6 +121,8 @@ class Node(Lane):
                 self.name_of(peer)
             for reading in [*self.readings]:
                 reading.outlive(self._unread)
+            for publisher in self._publishers:
+                self.last_words[publisher] = read_status(c_void_p(publisher)), read_journal_error(c_void_p(publisher))
         self.handle = self.user = None
         self._peers.clear()
         inbox.calls.fail(self.has_ended_text)

@@ -5,15 +5,19 @@ from __future__ import annotations
 import copy
 import ctypes
 import os
+from collections.abc import Mapping
 from ctypes import c_char_p, c_uint64, c_void_p
+from itertools import takewhile
 from typing import NamedTuple
 
 from ._gather import gather
 from ._inbox import item_at
 from ._lane import Lane
-from ._library import LATER_FRAGMENT, TOPIC_GAP, TOPIC_STARTED, library
+from ._library import LATER_FRAGMENT, TOPIC_GAP, TOPIC_REWOUND, TOPIC_STARTED, library
 
 _SAME_EPOCH = -1  # as the library has reached
+_REWOUND_EPOCH = -2  # the same, but the library may have gone back in it
+_GIVEN_EPOCH = -3  # as in the position with which the subscription has begun
 
 
 class TopicPosition(NamedTuple):
@@ -21,7 +25,7 @@ class TopicPosition(NamedTuple):
 
     publisher: str  # the node's name
     topic: str
-    epoch: int  # a log with another epoch is read from its beginning
+    epoch: int  # a log that has never had this epoch is read from its beginning
     next: int  # the number of the first message that is wanted
 
 
@@ -29,7 +33,7 @@ class PositionStruct(ctypes.Structure):
     _fields_ = [("publisher", c_char_p), ("topic", c_char_p), ("epoch", c_uint64), ("next", c_uint64)]
 
 
-def _position_of(known: PositionStruct) -> TopicPosition:
+def position_of(known: PositionStruct) -> TopicPosition:
     return TopicPosition(os.fsdecode(known.publisher), os.fsdecode(known.topic), known.epoch, known.next)
 
 
@@ -43,11 +47,16 @@ def first_unread(lane: Lane) -> list[TopicPosition]:
                 log, epoch = (peer, topics[kind]), high << 32 | low
             elif kind in (TOPIC_STARTED, TOPIC_GAP):
                 log, epoch = (peer, topics[high]), last if kind == TOPIC_STARTED else _SAME_EPOCH
+            elif kind == TOPIC_REWOUND:
+                log, epoch, first = (peer, topics[high]), _REWOUND_EPOCH, last + 1
             else:
                 continue
             known, number = places.setdefault(log, (epoch, first))
-            if known == _SAME_EPOCH:  # a gap does not say its epoch. A later message does; after a new start, 0 will do
-                places[log] = 0 if kind == TOPIC_STARTED else epoch, number
+            # These events do not say their epoch. It is that of a later message, or the one before a new start.
+            if known in (_SAME_EPOCH, _REWOUND_EPOCH) and kind == TOPIC_STARTED:
+                places[log] = [_GIVEN_EPOCH, *takewhile(last.__ne__, lane.inbox.epochs[peer, high])][-1], number
+            elif known == _SAME_EPOCH:
+                places[log] = epoch, number
     return [TopicPosition(lane.name_of(peer), topic, *place) for (peer, topic), place in places.items()]
 
 
@@ -56,12 +65,13 @@ class Reading(c_void_p):
 
     __hash__ = object.__hash__
     engine: c_void_p | None = None  # keeps it from being freed
+    given: Mapping[tuple[str, str], int] = {}  # the epochs of the positions with which it has begun
     last: tuple[TopicPosition, ...] = ()  # at the stop
 
     def positions(self, unread: list[TopicPosition]) -> list[TopicPosition]:
         behind = {position[:2]: position for position in unread}
-        return [_earlier(reached, behind.get(reached[:2], reached))
-                for reached in gather(library().bowline_subscription_positions, self, PositionStruct, _position_of)]
+        return [_as_read(reached, behind.get(reached[:2], reached), self.given.get(reached[:2], reached.epoch))
+                for reached in gather(library().bowline_subscription_positions, self, PositionStruct, position_of)]
 
     def outlive(self, unread: list[TopicPosition]) -> None:
         """After the stop: keeps the positions, and lets the engine go."""
@@ -70,7 +80,11 @@ class Reading(c_void_p):
         self.value = self.engine = None
 
 
-def _earlier(reached: TopicPosition, unread: TopicPosition) -> TopicPosition:
+def _as_read(reached: TopicPosition, unread: TopicPosition, given_epoch: int) -> TopicPosition:
+    if unread.epoch == _GIVEN_EPOCH:
+        return unread._replace(epoch=given_epoch)
+    if unread.epoch == _REWOUND_EPOCH:
+        return unread._replace(epoch=reached.epoch)
     if unread.epoch in (reached.epoch, _SAME_EPOCH):
         return reached._replace(next=min(reached.next, unread.next))
     return unread

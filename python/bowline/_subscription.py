@@ -4,25 +4,30 @@ from __future__ import annotations
 
 import ctypes
 from collections.abc import Iterable
-from ctypes import byref, c_size_t, c_uint32
+from ctypes import byref, c_int64, c_size_t, c_uint32
+from datetime import datetime
 from functools import partial
 from typing import Any
 
 from ._errors import Error
-from ._library import as_unsigned, c_string, check
+from ._library import as_choice, as_number, as_unsigned, c_string, check
 from ._outlet import Shared
-from ._positions import PositionStruct, Reading, TopicPosition, first_unread
+from ._positions import PositionStruct, Reading, TopicPosition, first_unread, position_of
+from ._times import ns_of
+
+_FROM_TIME = 2
 
 
 class SubscribeOptions(ctypes.Structure):
     _fields_ = [("size", c_size_t), ("from", c_uint32), ("when_behind", c_uint32),
-                ("positions", ctypes.POINTER(PositionStruct)), ("position_count", c_size_t)]
+                ("positions", ctypes.POINTER(PositionStruct)), ("position_count", c_size_t), ("since_ns", c_int64)]
 
 
-def _choice(what: str, word: str, *words: str) -> int:
-    if word not in words:
-        raise ValueError(f"{what} must be {' or '.join(map(repr, words))}, not {word!r}")
-    return words.index(word)
+def _beginning(start: str | datetime) -> tuple[int, int]:
+    """`from` and `since_ns`."""
+    if isinstance(start, datetime):
+        return _FROM_TIME, ns_of(start)
+    return as_choice("start, unless it is a datetime,", start, "now", "first"), 0
 
 
 def _struct_of(position: TopicPosition) -> PositionStruct:
@@ -30,20 +35,22 @@ def _struct_of(position: TopicPosition) -> PositionStruct:
         raise TypeError(f"give a list of positions as from Subscription.positions(), not one that has {position!r}")
     publisher, topic, epoch, number = position
     return PositionStruct(c_string(publisher), c_string(topic), as_unsigned("a position's epoch", epoch),
-                          as_unsigned("a position's next", number))
+                          as_number("a position's next", number))
 
 
 class Subscription:
     """From Engine.subscribe(). It lasts until cancel(), the end of its `with` or the stop, even without a reference."""
 
-    def __init__(self, shared: Shared, pattern: str, start: str, when_behind: str,
+    def __init__(self, shared: Shared, pattern: str, start: str | datetime, when_behind: str,
                  positions: Iterable[TopicPosition]) -> None:
         structs = [*map(_struct_of, positions)]
+        beginning, since_ns = _beginning(start)
         options = SubscribeOptions(
-            ctypes.sizeof(SubscribeOptions), _choice("start", start, "now", "first"),
-            _choice("when_behind", when_behind, "replay", "gap", "latest"), (PositionStruct * len(structs))(*structs),
-            len(structs))
+            ctypes.sizeof(SubscribeOptions), beginning,
+            as_choice("when_behind", when_behind, "replay", "gap", "latest"), (PositionStruct * len(structs))(*structs),
+            len(structs), since_ns)
         self._shared, self._reading = shared, Reading()
+        self._reading.given = {known[:2]: known.epoch for known in map(position_of, structs)}
         self.pattern = pattern
         node = shared.node
         self._reading.engine = engine = node.enter()

@@ -52,7 +52,7 @@ struct node {
     void (*also)(const bowline_message* message); /* called at the end of the handler */
     size_t count;
     struct seen seen[SEEN_MAX];
-    bowline_event events[BOWLINE_EVENT_HOLD_EXPIRED + 1]; /* the latest of each kind */
+    bowline_event events[BOWLINE_EVENT_JOURNAL_FAILED + 1]; /* the latest of each kind */
 };
 
 static struct node a; /* publishes */
@@ -448,7 +448,7 @@ static void wrong_arguments_are_refused(void) {
     CHECK_REFUSED(bowline_engine_subscribe(b.engine, "x", &read, NULL), BOWLINE_INVALID_ARGUMENT, "`size`");
     read = (bowline_subscribe_options){.size = sizeof read, .from = 256};
     CHECK_REFUSED(bowline_engine_subscribe(b.engine, "x", &read, NULL), BOWLINE_INVALID_ARGUMENT, "from");
-    read = (bowline_subscribe_options){.size = sizeof read, .when_behind = 2};
+    read = (bowline_subscribe_options){.size = sizeof read, .when_behind = 3};
     CHECK_REFUSED(bowline_engine_subscribe(b.engine, "x", &read, NULL), BOWLINE_INVALID_ARGUMENT, "when_behind");
     read = (bowline_subscribe_options){.size = sizeof read, .position_count = 1};
     CHECK_REFUSED(bowline_engine_subscribe(b.engine, "x", &read, NULL), BOWLINE_INVALID_ARGUMENT, "positions");

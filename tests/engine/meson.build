@@ -95,6 +95,8 @@ test('without-addresses',
   suite: api_suites, timeout: 300)
 test('warming', executable('warming-tests', 'warming/dry_run_test.cpp', 'warming/send_now_test.cpp', kwargs: as_a_library),
   suite: api_suites + 'devices', timeout: 300)
+test('journal-reader', executable('journal-reader-tests', 'journal_reader/reader_test.cpp', kwargs: as_a_library),
+  suite: api_suites, timeout: 300)
 subdir('log')
 subdir('promise')
 subdir('topics')
@@ -110,6 +112,7 @@ as_c = {
 }
 c_api_test = executable('c-api-test', 'c_api_test.c', kwargs: as_c)
 test('c-api', c_api_test, suite: api_suites + 'devices', timeout: 120)
+test('c-journal', executable('c-journal-test', 'c_journal_test.c', kwargs: as_c), suite: api_suites, timeout: 300)
 test('c-topics', executable('c-topic-test', 'c_topic_test.c', kwargs: as_c), suite: api_suites, timeout: 300)
 
 if not is_sanitized

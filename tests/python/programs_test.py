@@ -29,9 +29,10 @@ class Programs(Case):
 class Manual(Programs):
     def start_block(self, number):
         blocks = re.findall(r"```python\n(.*?)```", (ROOT / "docs/learn/PYTHON.md").read_text(), re.DOTALL)
-        self.assertEqual(len(blocks), 5, "each needs a test")
+        self.assertEqual(len(blocks), 7, "each needs a test")
         return self.start("-c", blocks[number].replace(
-            'device="host"', f'device="host:{self.folder}/g", suspect_after="60s", control_socket="none"'))
+            'device="host"', f'device="host:{self.folder}/g", suspect_after="60s", control_socket="none"').replace(
+            '"journal"', f'"{self.folder}/journal"'))
 
     def test_both_clients_talk_to_the_server(self):
         self.start_block(0)
@@ -41,6 +42,10 @@ class Manual(Programs):
     def test_the_subscriber_gets_the_price(self):
         self.assertEqual([*map(self.output_of, [self.start_block(3), self.start_block(4)])],
                          ["", "md.xnas 1 7 b'ACME 101.25'\n"])
+
+    def test_the_order_is_in_the_journal(self):
+        self.assertEqual(self.output_of(self.start_block(5)), "")
+        self.assertRegex(self.output_of(self.start_block(6)), r"^20\d\d-.*\+00:00 1 b'buy 100 ACME'\n$")
 
 
 class Examples(Programs):

@@ -7,10 +7,13 @@ import unittest
 
 import bowline
 from bowline._errors import BY_STATUS
+from bowline._journal_items import EntryStruct
+from bowline._journal_logs import LogStruct
 from bowline._library import SIGNATURES
 from bowline._positions import PositionStruct
 from bowline._publisher import PublishOptions
 from bowline._subscription import SubscribeOptions
+from bowline._watermarks import StatusStruct
 
 ROOT = pathlib.Path(__file__).parents[2]
 
@@ -41,6 +44,8 @@ TWINS = {
     "TopicMessage.key": "message_key held_message_key",
     "TopicEvent.topic": "event_topic",
     "Publisher.__repr__": "publisher_name",  # and the attribute `name`
+    "GapCause": "gap_cause_name",
+    "JournalState": "journal_state_name",
     # Cancelling the task cancels the request.
     "Peer.request": "requests_create requests_destroy requests_send requests_cancel requests_on_message "
                     "requests_on_event requests_expire requests_time_left",
@@ -54,11 +59,11 @@ def header(name):
     return re.sub(r"/\*.*?\*/", "", (ROOT / "include/bowline" / name).read_text(), flags=re.DOTALL)
 
 
-HEADERS = header("bowline.h") + header("topic.h") + header("batch.h")
+HEADERS = header("bowline.h") + header("topic.h") + header("batch.h") + header("journal.h")
 
 
 def enumerators(prefix):
-    return {name: int(value) for name, value in re.findall(rf"\b{prefix}(\w+) = (\d+)", header("bowline.h"))}
+    return {name: int(value) for name, value in re.findall(rf"\b{prefix}(\w+) = (\d+)", HEADERS)}
 
 
 class Surface(unittest.TestCase):
@@ -87,11 +92,15 @@ class Surface(unittest.TestCase):
         self.assertEqual({kind.name: kind.value for kind in bowline.EventKind},
                          {**enumerators("BOWLINE_EVENT_"), "UNKNOWN": -1})
         self.assertEqual({down.name: down.value for down in bowline.Down}, enumerators("BOWLINE_DOWN_"))
+        self.assertEqual({cause.name: cause.value for cause in bowline.GapCause}, enumerators("BOWLINE_CAUSE_"))
+        self.assertEqual({it.name: it.value for it in bowline.JournalState}, enumerators("BOWLINE_JOURNAL_STATE_"))
         self.assertIs(BY_STATUS[enumerators("BOWLINE_")["TOO_MANY_KEYS"]], bowline.TooManyKeys)
+        self.assertIs(BY_STATUS[enumerators("BOWLINE_")["JOURNAL_FAILED"]], bowline.JournalFailed)
 
     def test_the_options_have_the_fields_of_the_headers(self):
         for name, struct in [("publish_options", PublishOptions), ("subscribe_options", SubscribeOptions),
-                             ("topic_position", PositionStruct)]:
+                             ("topic_position", PositionStruct), ("publisher_status", StatusStruct),
+                             ("journal_entry", EntryStruct), ("journal_log", LogStruct)]:
             fields = re.search(rf"struct bowline_{name} {{(.*?)}}", HEADERS, re.S)[1]
             self.assertEqual([field for field, _ in struct._fields_], re.findall(r"(\w+);", fields))
 

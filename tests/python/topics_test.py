@@ -97,7 +97,8 @@ class Sending(Pair):
         expected = [TopicMessage(self.b.peer("a"), number, b"%d" % number, "md.x", publisher.epoch,
                                  {2: 0, 3: 2**64 - 1}.get(number)) for number in range(1, 9)]
         self.assertEqual(self.take(8), expected)  # column by column
-        self.assertEqual((publisher.name, publisher.message_max, publisher.status()), ("md.x", 2**18 - 16, (1, 8)))
+        self.assertEqual((publisher.name, publisher.message_max, publisher.status()),
+                         ("md.x", 2**18 - 16, (1, 8, 0, 0, False, False)))
         poll_both(self.b, self.a, lambda _: publisher.subscribers() == [(self.a.peer("b"), 8, True, False, True)])
 
         self.subscription.cancel()
@@ -271,9 +272,13 @@ class Misuse(Pair):
     def test_names_and_options(self):
         for error, text, topic, options in [
             (bowline.Error, r"md\.\*", "md.*", {}), (ValueError, "NUL", "a\0b", {}),
-            (bowline.Error, "history_bytes", "x", {"history_bytes": 1000}),
-            (ValueError, "history_bytes", "x", {"history_bytes": 2**64 + 65536}),
-            (ValueError, "keys_max", "x", {"keys_max": 0}),
+            (bowline.Error, "history_bytes", "x", {"history_bytes": 100_000}),
+            (ValueError, "history_bytes must be from 65536 to 1073741824,", "x", {"history_bytes": 2**64 + 65536}),
+            (ValueError, "keys_max must be from 1 to 65536,", "x", {"keys_max": 0}),
+            (ValueError, "keyed_message_max must be from 1 to 65536,", "x", {"keyed_message_max": 65537}),
+            (ValueError, "subscribers_max must be from 1 to 4294967295,", "x", {"subscribers_max": -1}),
+            (ValueError, "'at_once' or 'synced'", "x", {"deliver": "now"}),
+            (bowline.Error, "journal", "x", {"deliver": "synced"}),
             (ValueError, "hold_limit", "x", {"hold_limit": 0}), (TypeError, "list of names", "x", {"hold_for": "b"}),
         ]:
             self.assertRaisesRegex(error, text, self.a.publish, topic, **options)
@@ -281,7 +286,7 @@ class Misuse(Pair):
             (bowline.Error, r"\.\.", "a..b", {}), (ValueError, "'now' or 'first'", "x", {"start": "last"}),
             (ValueError, "when_behind", "x", {"when_behind": None}),
             (TypeError, "list of positions", "x", {"positions": bowline.TopicPosition("a", "x", 1, 1)}),
-            (ValueError, "next", "x", {"positions": [("a", "x", 1, -1)]}),
+            (ValueError, r"next must be from 1 to 2\*\*63 - 1", "x", {"positions": [("a", "x", 1, -1)]}),
         ]:
             self.assertRaisesRegex(error, text, self.a.subscribe, pattern, **options)
         publisher = self.a.publish("x")

@@ -36,15 +36,16 @@ test('tools', tools_tests, timeout: 120)
 
 # These tests start an engine and thus DPDK's EAL, which is incompatible with AddressSanitizer.
 if dpdk.found() and get_option('b_sanitize') == 'none'
-  empty_pool_tests = executable('empty-pool-tests',
-    files('empty_pool_test.cpp'),
+  with_engine_tests = executable('tools-with-engine-tests',
+    files('../../tools/peer_watch.cpp', 'empty_pool_test.cpp', 'peer_watch_test.cpp'),
     link_with: traffic_lib,
     dependencies: [engine_dep, json, gtest, threads],
     include_directories: include_directories('../..'),
     cpp_args: tools_args,
     override_options: unoptimized,
     implicit_include_directories: false)
-  test('empty-pool', empty_pool_tests, suite: 'dpdk', timeout: 120)
+  test('empty-pool', with_engine_tests, args: '--gtest_filter=-Describe.*', suite: 'dpdk', timeout: 120)
+  test('describe', with_engine_tests, args: '--gtest_filter=Describe.*', suite: 'dpdk', timeout: 120)
 endif
 
 bench_tests = executable('bench-tests',
@@ -68,6 +69,7 @@ test('deps', python, args: [files('deps_test.py'), meson.project_build_root()], 
   workdir: meson.project_source_root())
 test('documents', python, args: [files('documents_test.py'), bowline], suite: 'dpdk', timeout: 120,
   workdir: meson.project_source_root())
+test('journal-command', python, args: [files('journal_command_test.py'), bowline], suite: 'dpdk', timeout: 300)
 test('pages', python, args: [files('pages_test.py'), bowline], suite: 'dpdk', timeout: 120)
 bench_parts = {'bench-udp': {'class': 'UdpTest', 'suite': ['dpdk', 'small']}}
 if dpdk.found()

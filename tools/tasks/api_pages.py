@@ -171,8 +171,8 @@ def pages(xml: pathlib.Path, include: pathlib.Path) -> dict[str, str]:
     made["README.md"] = "\n".join([
         "# API reference", "", NOTICE, "",
         "C++ programs include `bowline/bowline.hpp`, and `bowline/request.hpp` for requests; all names are in the",
-        "namespace `bowline`. C programs include `bowline/bowline.h`, and `bowline/topic.h` for topics.",
-        "`./run docs` also writes this reference as HTML,",
+        "namespace `bowline`. C programs include `bowline/bowline.h`, `bowline/topic.h` for topics, and",
+        "`bowline/journal.h` to read a journal. `./run docs` also writes this reference as HTML,",
         "with links and search, to `build-docs/html/`.", "",
         "| header | types |", "|---|---|", *(row for _, row in sorted(listed)), ""])
     return made

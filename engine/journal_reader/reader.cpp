@@ -1,0 +1,199 @@
+// JournalReader: takes the store's batches apart, and waits for a log to grow.
+#include "journal/reader.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <ctime>
+#include <memory>
+#include <new>
+#include <span>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include <fmt/format.h>
+
+#include "bowline/journal.hpp"
+#include "engine/journal_reader/logs.hpp"
+#include "journal/listing.hpp"
+#include "journal/posix_disk.hpp"
+#include "os/memory_limit.hpp"
+#include "protocol/topics/frames.hpp"
+#include "protocol/wire/bytes.hpp"
+
+namespace bowline {
+
+namespace {
+
+// Nothing tells a reader that a file has grown, on every file system, so it looks: the more rarely, the longer in vain.
+constexpr std::chrono::nanoseconds kJournalNapMin = std::chrono::microseconds(100);
+constexpr std::chrono::nanoseconds kJournalNapMax = std::chrono::milliseconds(20);
+
+Error moved_reader_error() { return {Error::Kind::misuse, "this JournalReader has been moved from"}; }
+
+}  // namespace
+
+struct detail::JournalReaderState {
+    JournalEntry take_message() {
+        using protocol::topics::RecordWord;
+        const RecordWord word{protocol::wire::load_le32(rest.data())};
+        JournalEntry entry{.kind = JournalEntry::Kind::message,
+                           .number = number,
+                           .last = number,
+                           .epoch = item.epoch,
+                           .time = engine::journal_reader::time_of(item.time_ns),
+                           .bytes = rest.subspan(word.message_offset(), word.length())};
+        if (word.is_keyed()) {
+            entry.key = protocol::wire::load_le64(rest.data() + RecordWord::kBytes);
+        }
+        rest = rest.subspan(word.size());
+        ++number;
+        return entry;
+    }
+
+    Result<JournalEntry> read() {
+        const std::uint64_t reached = reader->position();
+        journal::Outcome<journal::Item> found = reader->next_growing(buffer);
+        // The first `end` may stem from bytes that were read ahead during an earlier call.
+        if (found && found->kind == journal::Item::Kind::end && item.kind != journal::Item::Kind::end) {
+            found = reader->next_growing(buffer);
+        }
+        if (!found) {
+            return Error{Error::Kind::system, found.fault().message};
+        }
+        item = *std::move(found);
+        JournalEntry entry{.number = item.first, .epoch = item.epoch};
+        if (item.kind == journal::Item::Kind::batch) {
+            rest = item.records;
+            number = item.first;
+            entry = take_message();
+        } else if (item.kind == journal::Item::Kind::gap) {
+            entry.kind = JournalEntry::Kind::gap;
+            entry.cause = engine::journal_reader::cause_of(item.cause);
+            entry.last = item.first + item.count - 1;
+            entry.file = item.file;
+        } else if (item.kind == journal::Item::Kind::rewound) {
+            entry.kind = JournalEntry::Kind::rewound;
+            entry.last = reached - 1;
+        }
+        nap = entry.kind == JournalEntry::Kind::end ? nap : kJournalNapMin;
+        return entry;
+    }
+
+    /// False if a signal has interrupted it.
+    bool sleep(std::chrono::nanoseconds most) {
+        const timespec length{.tv_sec = 0, .tv_nsec = std::min(nap, most).count()};
+        nap = std::min(2 * nap, kJournalNapMax);
+        return ::nanosleep(&length, nullptr) == 0;
+    }
+
+    void seek(std::uint64_t to) {
+        rest = {};
+        reader->seek(to);
+    }
+
+    journal::PosixDisk disk;
+    std::unique_ptr<journal::Reader> reader;
+    JournalLog log;
+    std::vector<std::byte> buffer;
+    journal::Item item;               ///< the latest
+    std::span<const std::byte> rest;  ///< of its records
+    std::uint64_t number = 0;         ///< of the first of those
+    std::chrono::nanoseconds nap = kJournalNapMin;
+};
+
+JournalReader::JournalReader(std::unique_ptr<detail::JournalReaderState> state) : state_(std::move(state)) {}
+JournalReader::JournalReader(JournalReader&& other) noexcept = default;
+JournalReader& JournalReader::operator=(JournalReader&& other) noexcept = default;
+JournalReader::~JournalReader() = default;
+
+Result<JournalReader> JournalReader::open(const std::string& folder, std::string_view topic,
+                                          std::string_view publisher) try {
+    const Result<std::vector<JournalLog>> logs = engine::journal_reader::find_logs(folder, topic, publisher);
+    return logs ? open(logs->back()) : logs.error();
+} catch (const std::bad_alloc&) {
+    return os::no_memory();
+}
+
+Result<JournalReader> JournalReader::open(const JournalLog& log) try {
+    namespace reading = engine::journal_reader;
+    if (const Result<void> usable = reading::check_path(log.path); !usable) {
+        return usable.error();
+    }
+    auto state = std::make_unique<detail::JournalReaderState>();
+    const journal::Outcome<journal::LogInfo> info = journal::describe(state->disk, log.path);
+    if (!info) {
+        return reading::error_of(info.fault());
+    }
+    journal::Outcome<std::unique_ptr<journal::Reader>> opened = journal::Reader::open(state->disk, log.path);
+    if (!opened) {
+        return reading::error_of(opened.fault());
+    }
+    state->log = reading::log_of(*info);
+    state->reader = *std::move(opened);
+    return JournalReader(std::move(state));
+} catch (const std::bad_alloc&) {
+    return os::no_memory();
+}
+
+Result<JournalEntry> JournalReader::next(std::chrono::nanoseconds timeout) try {
+    if (state_ == nullptr) {
+        return moved_reader_error();
+    }
+    if (!state_->rest.empty()) {
+        return state_->take_message();
+    }
+    const auto began = std::chrono::steady_clock::now();
+    while (true) {
+        Result<JournalEntry> entry = state_->read();
+        if (!entry || entry->kind != JournalEntry::Kind::end) {
+            return entry;
+        }
+        const std::chrono::nanoseconds waited = std::chrono::steady_clock::now() - began;
+        if (waited >= timeout || !state_->sleep(timeout - waited)) {
+            return entry;
+        }
+    }
+} catch (const std::bad_alloc&) {
+    return os::no_memory();
+}
+
+Result<void> JournalReader::seek(std::uint64_t number) try {
+    if (state_ == nullptr) {
+        return moved_reader_error();
+    }
+    if (number == 0 || number >= protocol::topics::kNumberLimit) {
+        return Error{Error::Kind::misuse,
+                     fmt::format("cannot go to message {}: messages are numbered from 1 to 2^63 - 1", number)};
+    }
+    state_->seek(number);
+    return {};
+} catch (const std::bad_alloc&) {
+    return os::no_memory();
+}
+
+Result<void> JournalReader::seek(std::chrono::system_clock::time_point time) try {
+    if (state_ == nullptr) {
+        return moved_reader_error();
+    }
+    const std::int64_t ns = std::chrono::nanoseconds(time.time_since_epoch()).count();
+    const journal::Outcome<std::uint64_t> number =
+        state_->reader->number_at(static_cast<std::uint64_t>(std::max<std::int64_t>(ns, 0)));
+    if (!number) {
+        return Error{Error::Kind::system, number.fault().message};
+    }
+    state_->seek(*number);
+    return {};
+} catch (const std::bad_alloc&) {
+    return os::no_memory();
+}
+
+const JournalLog& JournalReader::log() const {
+    static const JournalLog kNone;
+    return state_ != nullptr ? state_->log : kNone;
+}
+
+}  // namespace bowline

@@ -1,0 +1,165 @@
+"""`bowline journal`, on folders that `bowline pub` has written. Usage: journal_command_test.py BOWLINE"""
+
+import json
+import os
+import pathlib
+import shutil
+import signal
+import subprocess
+import sys
+import tempfile
+import unittest
+
+BOWLINE = ""
+PATIENCE = 60  # seconds
+LAST = 2000
+
+
+def lines(first, last):
+    return "".join(f"<{number}>{'.' * 200}\n" for number in range(first, last + 1))
+
+
+def run(*arguments, **options):
+    return subprocess.run([BOWLINE, *map(str, arguments)], **{"stdout": subprocess.PIPE, **options},
+                          stderr=subprocess.PIPE, text=True, timeout=PATIENCE)
+
+
+def publish(journal, topic, text, name="desk"):
+    done = run("pub", topic, "--lines", "--history", "64KiB", "--name", name, "--device", f"host:{journal}-group", "-o",
+               f"journal={journal}", "-o", "journal_segment_bytes=64KiB", "-o", "peers_max=4", input=text)
+    assert done.returncode == 0, done.stderr
+
+
+class JournalCommandTest(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.original = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory()), "journal")
+        publish(cls.original, "orders", lines(1, LAST))
+        publish(cls.original, "other", lines(1, LAST))
+
+    def setUp(self):
+        self.journal = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()), "journal")
+        shutil.copytree(self.original, self.journal)
+        self.orders, self.other = (next(self.journal.glob(topic + "@*")) for topic in ("orders", "other"))
+
+    def expect(self, code, command, *arguments, says="", **options):
+        done = run("journal", command, self.journal, *arguments, **options)
+        self.assertEqual(done.returncode, code, done.stderr)
+        self.assertIn(says, done.stderr)
+        self.assertNotIn("\x1b", (done.stdout or "") + done.stderr)
+        return done
+
+    def cat(self, *arguments, code=0, says=""):
+        return self.expect(code, "cat", "orders", *arguments, says=says).stdout
+
+    def follower(self, *arguments):
+        process = self.enterContext(subprocess.Popen(
+            [BOWLINE, "journal", "cat", self.journal, "orders", "--lines", "--follow", "--from", str(LAST), *arguments],
+            stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True))
+        self.addCleanup(process.kill)
+        self.assertEqual(process.stdout.readline(), lines(LAST, LAST))
+        return process
+
+    def files(self):
+        return {path: path.read_bytes() for path in self.journal.rglob("*") if path.is_file()}
+
+    def test_a_sound_folder(self):
+        table = [row.split() for row in self.expect(0, "list").stdout.splitlines()]
+        self.assertEqual([row[:6] for row in table[:2]], [["TOPIC", "PUBLISHER", "STATE", "OLDEST", "NEWEST", "SYNCED"],
+                                                          ["orders", "desk", "closed", "1", str(LAST), str(LAST)]])
+        log, _ = json.loads(self.expect(0, "list", "--json").stdout)["logs"]
+        self.assertEqual((log["id"], log["path"], log["newest"], [epoch["first"] for epoch in log["epochs"]]),
+                         (table[1][-1], str(self.orders), LAST, [1]))
+        self.assertEqual(self.expect(0, "verify").stdout,
+                         "".join(f"'{topic}' from 'desk': sound, {LAST} messages\n" for topic in ("orders", "other")))
+        self.assertEqual(self.cat("--lines", "--log", log["id"]), lines(1, LAST))
+        self.assertEqual(self.cat("--count", 2), lines(1, 2).replace("\n", ""))
+        self.assertEqual(self.cat("--lines", "--label", "--timestamps", "--count", 1),
+                         f"{log['oldest_time']} desk orders 1 {lines(1, 1)}")
+
+    def test_where_it_begins_and_ends(self):
+        publish(self.journal, "orders", lines(LAST + 1, LAST + 2))
+        later = self.cat("--lines", "--timestamps", "--from", LAST + 1).split()[0]
+        for start, first in [("first", 1), ("1e3", 1000), (later, LAST + 1), ("2001-01-01", 1), ("now", LAST + 3),
+                             (LAST + 3, LAST + 3)]:
+            self.assertEqual(self.cat("--lines", "--from", start), lines(first, LAST + 2), start)
+        self.cat("--from", LAST + 4, code=1, says=f"ends with message {LAST + 2}")
+        self.cat("--from", LAST, "--count", 4, code=1, says="after 3 of the 4 messages")
+        self.assertEqual(json.loads(self.expect(0, "cat", "orders", "--from", 7, "--count", 2, "--json").stderr),
+                         {"messages": 2, "bytes": 406, "gaps": 0, "missed": 0, "next": 9})
+
+    def test_following(self):
+        counted, endless, short, unread = (self.follower(*more) for more in (["--count", "501"], [], ["--count", "999"],
+                                                                             []))
+        unread.stdout.close()
+        self.assertEqual(unread.wait(PATIENCE), 1)
+        publish(self.journal, "orders", more := lines(LAST + 1, LAST + 500))
+        for process in counted, endless, short:
+            self.assertEqual(process.stdout.read(len(more)), more)
+        endless.send_signal(signal.SIGINT)
+        short.terminate()
+        self.assertEqual([process.wait(PATIENCE) for process in (counted, endless, short)], [0, 0, 1])
+        self.cat("--follow", "--from", "now", "--timeout", "1ms", code=1, says="--timeout")
+
+    def test_harm_is_named_by_number_and_nothing_is_changed(self):
+        segments = sorted(self.orders.glob("*.seg"))
+        segments[1].write_bytes(segments[1].read_bytes().replace(b">...", b">..!", 1))
+        shutil.copy(self.other / segments[3].name, segments[3])
+        segments[5].unlink()
+        before = self.files()
+        verdict = json.loads(self.expect(1, "verify", "--json", says="1 of 2 logs").stdout)
+        harmed, other = verdict["logs"]
+        self.assertEqual([verdict["sound"], harmed["sound"], other["sound"]], [False, False, True])
+        self.assertEqual([(gap["cause"], gap["file"]) for gap in harmed["gaps"]],
+                         [*zip(["damaged", "foreign", "missing"], map(str, segments[1:6:2]))])
+        lost = {number for gap in harmed["gaps"] for number in range(gap["first"], gap["last"] + 1)}
+        self.assertEqual(harmed["messages"], LAST - len(lost))
+
+        done = self.expect(1, "cat", "orders", "--lines", "--json", says=f"missed {len(lost)} messages, in 3 gaps")
+        self.assertEqual(done.stdout, "".join(lines(it, it) for it in range(1, LAST + 1) if it not in lost))
+        self.assertEqual([*map(json.loads, done.stderr.splitlines()[:3])], [
+            {"event": "topic_gap", "publisher": "desk", "topic": "orders", **gap} for gap in harmed["gaps"]])
+        words = "messages {first}..{last} of 'orders' from 'desk' are damaged in {file}".format(**harmed["gaps"][0])
+        self.cat(code=1, says=words)
+        self.assertIn(words, self.expect(1, "verify").stdout)
+        self.assertEqual(self.files(), before)
+
+    def test_an_unreadable_log_hides_no_other(self):
+        for file in self.orders.iterdir():
+            file.write_text("scrawl")
+        self.journal = self.journal.rename(self.journal.with_name("a\x1b[2J"))
+        self.assertIn("other", self.expect(1, "list", says=self.orders.name).stdout)
+        self.assertEqual({log["state"] for log in json.loads(self.expect(1, "list", "--json").stdout)["logs"]},
+                         {"closed", "unreadable"})
+        self.assertIn("'other' from 'desk': sound", self.expect(1, "verify").stdout)
+        self.cat(code=1, says=self.orders.name)
+        self.expect(0, "cat", "other")
+
+    def test_wrong_usage(self):
+        publish(self.journal, "orders", "spare\n", name="spare")
+        self.assertEqual(self.cat("--publisher", "spare"), "spare")
+        self.cat(code=2, says="choose one of 'desk', 'spare'")
+        self.cat("--publisher", "\x1b[2J", code=2, says="'desk', 'spare'")
+        self.cat("--log", "7", code=2, says="no such log")
+        self.cat("--label", code=2, says="--lines")
+        for start in "0", "soon", str(2**63):
+            self.cat("--from", start, code=2, says="must be first, now")
+        self.expect(2, "cat", "fills", says="it has 'orders', 'other'")
+        folder = self.journal.parent
+        for self.journal, words in (folder / "nowhere", "nowhere"), (__file__, "is a file"), ("", "no path"):
+            for command in ["list"], ["verify"], ["cat", "orders"]:
+                self.expect(2, *command, says=words)
+        os.mkdir(empty := folder / "empty")
+        self.journal = empty
+        self.assertEqual(self.expect(0, "list").stdout, "no logs\n")
+        self.expect(2, "verify", says="nothing was verified")
+
+    def test_output_that_cannot_be_written_is_a_failure(self):
+        with open("/dev/full", "w") as full:
+            for command in ["list"], ["verify"], ["cat", "orders"]:
+                self.expect(1, *command, says="cannot write standard output", stdout=full)
+
+
+if __name__ == "__main__":
+    BOWLINE = sys.argv.pop(1)
+    unittest.main()

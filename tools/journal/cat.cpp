@@ -1,0 +1,296 @@
+// `bowline journal cat`: a log's messages to standard output.
+#include <algorithm>
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <iterator>
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+#include <fmt/format.h>
+#include <nlohmann/json.hpp>
+#include <poll.h>
+#include <unistd.h>
+
+#include "bowline/journal.hpp"
+#include "engine/journal_reader/logs.hpp"
+#include "engine/observe/json_line.hpp"
+#include "os/standard_descriptors.hpp"
+#include "protocol/printable.hpp"
+#include "protocol/settings_text.hpp"
+#include "protocol/topics/frames.hpp"
+#include "tools/deadline.hpp"
+#include "tools/errors.hpp"
+#include "tools/journal/commands.hpp"
+#include "tools/nap.hpp"
+#include "tools/options.hpp"
+#include "tools/session.hpp"
+#include "tools/standard_error.hpp"
+#include "tools/stop_flag.hpp"
+#include "tools/traffic/output_stream.hpp"
+#include "tools/traffic/time_text.hpp"
+
+namespace bowline::tools {
+
+namespace {
+
+struct JournalCatOptions {
+    std::string folder;
+    std::string topic;
+    std::string publisher;
+    std::string log;
+    std::uint64_t from_number = 0;  ///< 0: none
+    std::optional<std::chrono::system_clock::time_point> from_time;
+    std::uint64_t count = 0;  ///< 0: no limit
+    bool lines = false;
+    bool label = false;
+    bool timestamps = false;
+    bool follow = false;
+    bool json = false;
+    Duration timeout;
+};
+
+class JournalPrinter {
+public:
+    JournalPrinter(JournalReader& reader, const JournalCatOptions& options)
+        : reader_(reader),
+          options_(options),
+          name_(protocol::printable(reader.log().publisher + ' ' + reader.log().topic)),
+          deadline_(options.timeout),
+          output_(STDOUT_FILENO) {}
+
+    Result<void> run() {
+        Result<void> well;
+        while (well && !is_done_) {
+            const Result<void> read = fill_batch();
+            well = write_batch();  // also what was read before a failure
+            well = well ? read : well;
+            well = well && !is_done_ ? look_around() : well;
+        }
+        if (options_.json) {
+            say("{}\n", engine::json_line({{"messages", messages_},
+                                           {"bytes", bytes_},
+                                           {"gaps", gaps_},
+                                           {"missed", missed_},
+                                           {"next", next_}}));
+        }
+        if (well && gaps_ != 0) {
+            return system_error(
+                fmt::format("missed {} messages, in {} {}", missed_, gaps_, gaps_ == 1 ? "gap" : "gaps"));
+        }
+        if (well && was_rewound_) {
+            return system_error("some of the messages that were written are no longer part of the log");
+        }
+        if (well && messages_ < options_.count) {
+            return system_error(
+                fmt::format("the end came after {} of the {} messages of --count", messages_, options_.count));
+        }
+        return well;
+    }
+
+private:
+    Result<void> fill_batch() {
+        constexpr std::size_t kBatchBytes = 64 * 1024;
+        for (std::size_t taken = 0; !is_done_ && taken < kBatchBytes && batch_.size() < kBatchBytes; ++taken) {
+            const Result<JournalEntry> entry =
+                reader_.next(options_.follow && taken == 0 ? kNapMax : std::chrono::nanoseconds(0));
+            if (!entry) {
+                return entry.error();
+            }
+            if (entry->kind == JournalEntry::Kind::end) {
+                next_ = entry->number;
+                is_done_ = !options_.follow;
+                break;
+            }
+            if (entry->kind == JournalEntry::Kind::message) {
+                add(*entry);
+            } else if (Result<void> written = write_batch(); !written) {  // so that a terminal shows both in order
+                return written;
+            } else {
+                report(*entry);
+            }
+        }
+        return {};
+    }
+
+    void add(const JournalEntry& message) {
+        if (options_.timestamps) {
+            batch_ += engine::json_time(std::chrono::nanoseconds(message.time.time_since_epoch()).count()) + ' ';
+        }
+        if (options_.label) {
+            fmt::format_to(std::back_inserter(batch_), "{} {} ", name_, message.number);
+        }
+        batch_ += message.text();
+        if (options_.lines) {
+            batch_ += '\n';
+        }
+        bytes_ += message.bytes.size();
+        next_ = message.number + 1;
+        is_done_ = ++messages_ == options_.count;
+    }
+
+    void report(const JournalEntry& entry) {
+        using Object = nlohmann::ordered_json;
+        const JournalLog& log = reader_.log();
+        const bool is_gap = entry.kind == JournalEntry::Kind::gap;
+        Object line = {{"event", is_gap ? "topic_gap" : "topic_rewound"},
+                       {"publisher", log.publisher},
+                       {"topic", log.topic},
+                       {"first", entry.number},
+                       {"last", entry.last}};
+        std::string text;
+        if (is_gap) {
+            ++gaps_;
+            missed_ += entry.last - entry.number + 1;
+            next_ = entry.last + 1;
+            line.update(
+                {{"cause", to_string(entry.cause)}, {"file", entry.file.empty() ? Object() : Object(entry.file)}});
+            text = "gap: " + journal_gap_text(log, entry);
+        } else {
+            was_rewound_ = true;
+            next_ = entry.number;
+            text = fmt::format("rewound: messages {}..{} of {} were lost with a crash, and their numbers come again",
+                               entry.number, entry.last, journal_log_text(log));
+        }
+        say("{}\n", options_.json ? engine::json_line(line) : text);
+    }
+
+    Result<void> write_batch() {
+        constexpr int kNapsAfterStop = 20;
+        output_.write(std::as_bytes(std::span(batch_)));
+        batch_.clear();
+        for (int naps_in_vain = 0; output_.pending() != 0 && output_.error().empty();) {
+            nap(-1, {STDOUT_FILENO, POLLOUT, 0});
+            naps_in_vain = output_.flush_some() == 0 && stop_requested() ? naps_in_vain + 1 : 0;
+            if (naps_in_vain > kNapsAfterStop) {
+                return interrupted_error("while standard output was full");
+            }
+            if (Result<void> well = deadline_.check(); !well) {
+                return well;
+            }
+        }
+        return output_.error().empty() ? Result<void>()
+                                       : system_error("cannot write standard output: " + output_.error());
+    }
+
+    /// For what ends the command between two batches.
+    Result<void> look_around() {
+        if (stop_requested()) {
+            is_done_ = true;
+            return options_.follow && options_.count == 0
+                       ? Result<void>()
+                       : interrupted_error(fmt::format("after {} messages", messages_));
+        }
+        // As in `cat --follow | head`, whose reader leaves while no message comes.
+        if ((nap(-1, {STDOUT_FILENO, 0, 0}, {}) & (POLLERR | POLLHUP)) != 0) {
+            return system_error("cannot write standard output: its reader has gone");
+        }
+        return deadline_.check();
+    }
+
+    JournalReader& reader_;
+    const JournalCatOptions& options_;
+    std::string name_;
+    Deadline deadline_;
+    OutputStream output_;
+    std::string batch_;
+    bool is_done_ = false;
+    bool was_rewound_ = false;
+    std::uint64_t messages_ = 0;
+    std::uint64_t bytes_ = 0;
+    std::uint64_t gaps_ = 0;
+    std::uint64_t missed_ = 0;
+    std::uint64_t next_ = 0;
+};
+
+Result<JournalReader> open_chosen_log(const JournalCatOptions& options) {
+    if (!options.log.empty()) {
+        const Result<std::vector<JournalLog>> logs = list_journal(options.folder);
+        if (!logs) {
+            return logs.error();
+        }
+        const auto chosen = std::ranges::find_if(*logs, [&](const JournalLog& log) {
+            return log.topic == options.topic && journal_id_text(log.id) == options.log &&
+                   (options.publisher.empty() || log.publisher == options.publisher);
+        });
+        return chosen != logs->end()
+                   ? JournalReader::open(*chosen)
+                   : usage_error(fmt::format("--log {}: '{}' has no such log; `bowline journal list` shows them",
+                                             protocol::excerpt(options.log), protocol::excerpt(options.topic)));
+    }
+    const Result<std::vector<JournalLog>> logs =
+        engine::journal_reader::find_logs(options.folder, options.topic, options.publisher);
+    if (!logs) {
+        return logs.error();
+    }
+    if (logs->size() > 1 && !options.json) {
+        say("reading the newest of {} logs of {}; --log chooses another\n", logs->size(),
+            journal_log_text(logs->back()));
+    }
+    return JournalReader::open(logs->back());
+}
+
+Result<void> run_journal_cat(const JournalCatOptions& options) {
+    if (os::was_closed(STDOUT_FILENO)) {
+        return system_error("standard output is closed: redirect it to a file, a pipe or /dev/null");
+    }
+    Result<JournalReader> reader = open_chosen_log(options);
+    if (!reader) {
+        return reader.error();
+    }
+    if (const JournalLog& log = reader->log(); !options.follow && options.from_number > log.newest + 1) {
+        return system_error(fmt::format("--from {}: {} ends with message {}; --follow waits for more",
+                                        options.from_number, journal_log_text(log), log.newest));
+    }
+    const Result<void> moved = options.from_time          ? reader->seek(*options.from_time)
+                               : options.from_number != 0 ? reader->seek(options.from_number)
+                                                          : Result<void>();
+    return moved ? JournalPrinter(*reader, options).run() : moved;
+}
+
+std::string take_journal_from(const std::string& text, JournalCatOptions& options) {
+    if (text == "now") {
+        options.from_time = std::chrono::system_clock::time_point::max();
+    } else if (const std::uint64_t number = protocol::parse_count(text).value_or(0);
+               number != 0 && number < protocol::topics::kNumberLimit) {
+        options.from_number = number;
+    } else if (options.from_time = parse_time(text); !options.from_time && text != "first") {
+        return fmt::format("must be first, now, a message's number from 1, or a time {}, not '{}'", kTimeExamples,
+                           protocol::excerpt(text));
+    }
+    return "";
+}
+
+void bind_journal_cat(Command& command, JournalCatOptions& options) {
+    command.add_option("DIR", options.folder, "the journal's folder").required();
+    command.add_option("TOPIC", options.topic, "the topic's name").required();
+    command.add_option("--publisher", options.publisher, "whose topic, if several have that name").type_name("NAME");
+    command.add_option("--log", options.log, "an older log of that name, by its LOG in `list`").type_name("ID");
+    const Option lines = command.add_flag("--lines", options.lines, "write a newline after each message");
+    command.add_flag("--label", options.label, "and its publisher, topic and number before it").needs(lines);
+    command.add_flag("--timestamps", options.timestamps, "and, first of all, when the journal took it").needs(lines);
+    command
+        .add_option_function(
+            "--from", [&options](const std::string& text) { return take_journal_from(text, options); },
+            "where to begin")
+        .type_name("first|now|NUMBER|TIME")
+        .default_str("first");
+    command.add_option("--count", options.count, "end after so many messages").type_name("N").positive();
+    command.add_flag("--follow", options.follow, "at the end of the log, wait for more");
+    add_duration(command, "--timeout", options.timeout, "time limit for the whole command; 0: none");
+    bind_json(command, options.json);
+    command.footer(
+        "Gaps go to standard error, by number and cause. Exits with 1 if there was one, or if the log ends before "
+        "--from or --count.");
+}
+
+}  // namespace
+
+void add_journal_cat(Command& journal, Run& chosen) {
+    add_command<JournalCatOptions>(journal, chosen, "cat", "write a topic's messages to standard output",
+                                   bind_journal_cat, run_journal_cat);
+}
+
+}  // namespace bowline::tools

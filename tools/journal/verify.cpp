@@ -1,0 +1,138 @@
+// `bowline journal verify`: reads every message of a folder.
+#include <cstddef>
+#include <cstdio>
+#include <string>
+#include <vector>
+
+#include <fmt/format.h>
+#include <nlohmann/json.hpp>
+
+#include "bowline/journal.hpp"
+#include "engine/journal_reader/logs.hpp"
+#include "engine/observe/json_line.hpp"
+#include "journal/listing.hpp"
+#include "journal/posix_disk.hpp"
+#include "protocol/printable.hpp"
+#include "tools/errors.hpp"
+#include "tools/journal/commands.hpp"
+#include "tools/options.hpp"
+#include "tools/stop_flag.hpp"
+
+namespace bowline::tools {
+
+namespace {
+
+struct JournalVerifyOptions {
+    std::string folder;
+    bool json = false;
+};
+
+/// What keeps a log from being read is a remark, so that the other logs are verified all the same.
+journal::Verdict verdict_on(const JournalLog& log) {
+    journal::Verdict unread;
+    if (log.state == JournalLog::State::unreadable) {
+        unread.remarks = {log.error};
+        return unread;
+    }
+    journal::PosixDisk disk;
+    const journal::Outcome<journal::Verdict> verdict = journal::verify(disk, log.path);
+    unread.remarks = {verdict.fault().message};
+    return verdict ? *verdict : unread;
+}
+
+JournalEntry entry_of(const journal::Gap& gap) {
+    return {.kind = JournalEntry::Kind::gap,
+            .cause = engine::journal_reader::cause_of(gap.cause),
+            .number = gap.first,
+            .last = gap.end - 1,
+            .file = gap.file};
+}
+
+nlohmann::ordered_json json_of_verdict(const JournalLog& log, const journal::Verdict& verdict) {
+    using Object = nlohmann::ordered_json;
+    Object gaps = Object::array();
+    for (const journal::Gap& gap : verdict.gaps) {
+        const JournalEntry entry = entry_of(gap);
+        gaps.push_back({{"first", entry.number},
+                        {"last", entry.last},
+                        {"cause", to_string(entry.cause)},
+                        {"file", gap.file.empty() ? Object() : Object(gap.file)}});
+    }
+    Object about = Object::object();
+    if (log.state != JournalLog::State::unreadable) {
+        about = {{"topic", log.topic}, {"publisher", log.publisher}, {"id", journal_id_text(log.id)}};
+    }
+    about.update({{"state", to_string(log.state)},
+                  {"path", log.path},
+                  {"sound", verdict.is_sound()},
+                  {"messages", verdict.messages},
+                  {"gaps", gaps},
+                  {"faults", verdict.remarks}});
+    return about;
+}
+
+void print_verdict(const JournalLog& log, const journal::Verdict& verdict) {
+    if (log.state == JournalLog::State::unreadable) {
+        fmt::print("{}: unreadable\n", protocol::printable(log.path));
+    } else {
+        fmt::print("{}: {}, {} {}\n", journal_log_text(log), verdict.is_sound() ? "sound" : "harmed", verdict.messages,
+                   verdict.messages == 1 ? "message" : "messages");
+    }
+    for (const journal::Gap& gap : verdict.gaps) {
+        fmt::print("  {}\n", journal_gap_text(log, entry_of(gap)));
+    }
+    for (const std::string& remark : verdict.remarks) {
+        fmt::print("  {}\n", protocol::printable(remark));
+    }
+    static_cast<void>(std::fflush(stdout));  // the next log may take minutes
+}
+
+Result<void> run_journal_verify(const JournalVerifyOptions& options) {
+    release_stop_signals();
+    const Result<std::vector<JournalLog>> logs = list_journal(options.folder);
+    if (!logs) {
+        return logs.error();
+    }
+    if (logs->empty()) {  // as when the disk is not mounted
+        return usage_error(
+            fmt::format("'{}' has no logs, so nothing was verified: give the folder of the key `journal`",
+                        protocol::excerpt(options.folder)));
+    }
+    nlohmann::ordered_json verdicts = nlohmann::ordered_json::array();
+    std::size_t harmed = 0;
+    for (const JournalLog& log : *logs) {
+        const journal::Verdict verdict = verdict_on(log);
+        harmed += verdict.is_sound() ? 0U : 1U;
+        if (options.json) {
+            verdicts.push_back(json_of_verdict(log, verdict));
+        } else {
+            print_verdict(log, verdict);
+        }
+    }
+    if (options.json) {
+        fmt::print("{}\n", engine::json_line({{"sound", harmed == 0}, {"logs", verdicts}}));
+    }
+    if (harmed != 0) {
+        return system_error(
+            fmt::format("{} of {} logs {} harmed or unreadable", harmed, logs->size(), harmed == 1 ? "is" : "are"));
+    }
+    return std::ferror(stdout) == 0 ? Result<void>() : system_error("cannot write standard output");
+}
+
+void bind_journal_verify(Command& command, JournalVerifyOptions& options) {
+    command.add_option("DIR", options.folder, "the journal's folder").required();
+    bind_json(command, options.json);
+    command.footer(
+        "Changes nothing. Exits with 1 if a file is damaged, cut short, missing or foreign, and with 2 if there is no "
+        "log.\nMessages that were never recorded are named, and do not count as harm.");
+}
+
+}  // namespace
+
+void add_journal_verify(Command& journal, Run& chosen) {
+    add_command<JournalVerifyOptions>(journal, chosen, "verify",
+                                      "check every message, and name by number those that are lost",
+                                      bind_journal_verify, run_journal_verify);
+}
+
+}  // namespace bowline::tools
