@@ -25,6 +25,7 @@ fuzz_targets = {
     {'sources': files('../../engine/operate/ctl_call.cpp'), 'dependencies': [protocol, fmt, json]} :
     {'link_with': report_lib}),
   'envelopes': {'link_with': conversation_lib, 'dependencies': sim_dep},
+  'journal': {'dependencies': sim_disk_dep},
   'packets': {'sources': files('topic_checks.cpp'), 'link_with': conversation_lib, 'dependencies': sim_dep},
   'scenarios': {'dependencies': sim_dep},
   'shared_memory': {'sources': files('greeting_checks.cpp', 'log_checks.cpp', 'neighbours.cpp'),
