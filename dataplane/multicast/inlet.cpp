@@ -49,29 +49,45 @@ void Inlet::tune(std::uint64_t source) {
     on_uncast();
 }
 
-void Inlet::on_uncast() {
-    for (PacketNumber packet = run_.next; run_.held != 0; ++packet) {
+void Inlet::drop_held(PacketNumber first, PacketNumber end) {
+    for (PacketNumber packet = first; packet < end && held_ != 0; ++packet) {
         if (const Inbox::Slot slot = std::exchange(slot_of(packet), 0); slot != 0) {
             party.inbox.free(slot);
-            --run_.held;
+            --held_;
         }
     }
+}
+
+void Inlet::on_uncast() {
+    drop_held(run_.next, run_.next + kHistory);
     run_ = {};
     quiet_until_ = Time();
     show(source_ != 0 ? Way::unheard : Way::unicast);
 }
 
-void Inlet::on_cast(Time now, PacketNumber first) {
-    on_uncast();
-    run_.next = run_.seen = run_.asked_end = run_.reported = first;
+void Inlet::on_cast(PacketNumber first) {
+    const PacketNumber early_end = expand(on_wire(early_end_), first);
+    if (run_.next != 0 || early_end >= first + kHistory) {
+        on_uncast();
+    }
+    drop_held(early_end - kWindow, std::min(early_end, first));
+    run_ = {};
+    run_.next = run_.asked_end = run_.reported = first;
+    run_.seen = held_ != 0 ? early_end : first;
     run_.granted = first + kWindow;
-    for (Line& line : heard_) {  // packets may have overtaken the stream, and were not kept
+    for (Line& line : heard_) {
         const PacketNumber end = expand(on_wire(line.end), first);
         line.end = line.is_heard && end > first && end < first + kHistory ? end : first;
         run_.seen = std::max(run_.seen, line.end);
     }
     show(Way::multicast);
-    plan(now);
+}
+
+void Inlet::begin(Time now) {
+    if (run_.next != 0) {
+        queue_held();
+        plan(now);
+    }
 }
 
 // — packets —
@@ -80,8 +96,8 @@ void Inlet::receive(Time now, std::size_t line, std::uint32_t seqno, std::span<c
     if (line != kByUnicast) [[likely]] {
         on_line(now, line, seqno, !content.empty());
     }
-    if (run_.next == 0) {
-        return;
+    if (run_.next == 0) [[unlikely]] {
+        return keep_early(seqno, content);
     }
     if (line == kByUnicast) [[unlikely]] {
         content.empty() ? on_probe(now) : on_repair(now);
@@ -120,6 +136,30 @@ void Inlet::on_line(Time now, std::size_t line, std::uint32_t seqno, bool has_da
     }
 }
 
+/// The channel may overtake the `cast` that is meant to precede it, which must cost no repair.
+void Inlet::keep_early(std::uint32_t seqno, std::span<const std::byte> content) {
+    if (content.empty()) {
+        return;
+    }
+    const PacketNumber packet = expand(seqno, early_end_);
+    if (packet >= early_end_ || held_ == 0) {
+        drop_held(early_end_ - kWindow, std::min(early_end_, packet + 1 - kWindow));
+        early_end_ = packet + 1;
+    }
+    Inbox& inbox = party.inbox;
+    if (packet >= early_end_ - kWindow && slot_of(packet) == 0 && inbox.room() != 0 &&
+        inbox.held() < Inbox::kSlots / 4) {
+        slot_of(packet) = inbox.store(content);
+        ++held_;
+    }
+}
+
+void Inlet::queue_held() {
+    for (; held_ != 0 && slot_of(run_.next) != 0; ++run_.next, --held_) {
+        party.inbox.queue(std::exchange(slot_of(run_.next), 0), party.followed);
+    }
+}
+
 void Inlet::on_probe(Time now) {
     if (run_.probes == 0 || now - run_.probed_at >= kProbesApart) {
         run_.probes = std::min(run_.probes + 1, kProbesOfTheDeaf);
@@ -139,7 +179,7 @@ void Inlet::on_repair(Time now) {
 /// Returns whether the packet is new, and has been taken.
 bool Inlet::admit(Time now, PacketNumber packet, std::span<const std::byte> content) {
     Inbox& inbox = party.inbox;
-    if (packet > run_.next && run_.held == 0 && protocol::mutated(Mutant::r24_hole_passed)) {
+    if (packet > run_.next && held_ == 0 && protocol::mutated(Mutant::r24_hole_passed)) {
         run_.next = packet;
     }
     const PacketNumber ahead = packet - run_.next;
@@ -155,13 +195,12 @@ bool Inlet::admit(Time now, PacketNumber packet, std::span<const std::byte> cont
     const Inbox::Slot slot = inbox.store(content);
     if (ahead != 0) {
         slot_of(packet) = slot;
-        ++run_.held;
+        ++held_;
         return true;
     }
     inbox.queue(slot, party.followed);
-    for (++run_.next; run_.held != 0 && slot_of(run_.next) != 0; ++run_.next, --run_.held) {
-        inbox.queue(std::exchange(slot_of(run_.next), 0), party.followed);
-    }
+    ++run_.next;
+    queue_held();
     run_.retries = 0;
     run_.retry_at = run_.next < run_.asked_end ? retry_time(now) : Time::never();
     run_.asked_at = run_.next < run_.asked_end ? run_.asked_at : Time::never();
@@ -171,7 +210,7 @@ bool Inlet::admit(Time now, PacketNumber packet, std::span<const std::byte> cont
 // — timers —
 
 Inlet::PacketNumber Inlet::limit() {
-    return run_.next + std::min(kWindow, static_cast<PacketNumber>(party.inbox.room() + run_.held));
+    return run_.next + std::min(kWindow, static_cast<PacketNumber>(party.inbox.room() + held_));
 }
 
 /// A hole before this will not be filled by any line.

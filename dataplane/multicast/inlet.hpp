@@ -32,8 +32,10 @@ public:
     [[nodiscard]] std::uint64_t source() const { return source_; }
     void tune(std::uint64_t source);
     /// The stream has said that the channel goes on from here with that packet, or that it does so itself.
-    void on_cast(protocol::Time now, PacketNumber first);
+    void on_cast(PacketNumber first);
     void on_uncast();
+    /// Call after on_cast(), once all that the stream has received has been obeyed.
+    void begin(protocol::Time now);
     /// Data, a beat, a repair or a probe.
     void receive(protocol::Time now, std::size_t line, std::uint32_t seqno, std::span<const std::byte> content);
 
@@ -61,8 +63,7 @@ private:
         PacketNumber reported = 0;   ///< `next`, in the last report
         PacketNumber granted = 0;
         PacketNumber overdue = 0;  ///< at `overdue_at`, a line that has not brought those before this has lost them
-        std::size_t held = 0;
-        int probes = 0;  ///< since the group was last heard
+        int probes = 0;            ///< since the group was last heard
         int retries = 0;
         protocol::Time probed_at;
         protocol::Time asked_at = protocol::Time::never();  ///< of the repair that is being timed
@@ -78,6 +79,9 @@ private:
     }
     void show(Way way);
     void on_line(protocol::Time now, std::size_t line, std::uint32_t seqno, bool has_data);
+    void keep_early(std::uint32_t seqno, std::span<const std::byte> content);
+    void drop_held(PacketNumber first, PacketNumber end);
+    void queue_held();
     void on_probe(protocol::Time now);
     void on_repair(protocol::Time now);
     bool admit(protocol::Time now, PacketNumber packet, std::span<const std::byte> content);
@@ -94,6 +98,8 @@ private:
     std::array<Line, protocol::multicast::kLines> heard_{};
     protocol::Time quiet_until_;  ///< it does not say again that it hears
     Run run_;
+    PacketNumber early_end_ = 0;  ///< without a run, what is held lies in the window before this; low bits only
+    std::size_t held_ = 0;
     std::array<Inbox::Slot, protocol::multicast::kHistory> slots_{};  ///< of held packets, by remainder
 };
 

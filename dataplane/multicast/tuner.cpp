@@ -19,6 +19,7 @@ void Tuner::on_carrier(Time now, Party& party, bool is_same) {
 
 [[gnu::noinline]] void Tuner::follow(Time now, Party& party, const topics::Line& line) {
     using protocol::topics::FrameKind;
+    bool has_cast = false;
     for (const std::uint64_t end = line.published(); party.followed != end; ++party.followed) {
         std::span<const std::byte> frames = line.content(party.followed);
         while (const std::optional<protocol::topics::Frame> frame = protocol::topics::take_frame(frames)) {
@@ -28,12 +29,17 @@ void Tuner::on_carrier(Time now, Party& party, bool is_same) {
                 continue;
             }
             if (frame->kind == FrameKind::cast && frame->a - 1 < protocol::multicast::kPacketNumberLimit) {
-                inlet->on_cast(now, static_cast<PacketNumber>(frame->a));
-                arm(now, *inlet);
+                inlet->on_cast(static_cast<PacketNumber>(frame->a));
+                due_.push(*inlet);
+                has_cast = true;
             } else {
                 inlet->on_uncast();
             }
         }
+    }
+    // The application may be reading those packets already, so nothing can be queued between them.
+    if (has_cast) {
+        due_.for_each([&](Inlet& inlet) { inlet.begin(now); });
     }
 }
 

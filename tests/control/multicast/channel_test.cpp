@@ -92,6 +92,23 @@ TEST(Multicast, WhoHearsNothingGetsUnicastAndComesBack) {
     }
 }
 
+TEST(Multicast, PacketsThatOvertakeTheMoveToTheChannelNeedNoRepair) {
+    Lan lan({});
+    bool is_blocked = true;
+    lan.loses = [&, losses = 1](PeerIndex peer, const Header& header) mutable {
+        const bool has_cast = header.type == Lan::Type::topic_data && lan.way_to(1) == Way::multicast;
+        return peer == 1 && (is_to_group(header) ? is_blocked : has_cast && losses-- > 0);
+    };
+    lan.run(kToSettle);
+    lan.publish(500, 64, Lan::Duration::us(100));
+    lan.run(Lan::Duration::ms(10));
+    is_blocked = false;
+    lan.finish();
+    EXPECT_EQ(lan.way_to(1), Way::multicast);
+    EXPECT_GT(lan.publisher().pumps[0]->counters().retransmits, 0U);
+    EXPECT_EQ(lan.publisher().figures().tx_repairs, 0U);
+}
+
 TEST(Multicast, ABurstLeavesAtThePace) {
     Lan lan({.rate = 10'000'000});
     lan.run(kToSettle);
