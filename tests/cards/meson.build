@@ -3,6 +3,7 @@ card_cases = [
   'basics',
   'frames',
   'hypervisors',
+  'multicast',
   'outages',
   'share',
   'without_iommu',

@@ -1,0 +1,185 @@
+#!/usr/bin/env bash
+# Multicast on each kind of device and in both families, IGMP and MLD against Linux's bridge, two clusters on one
+# group, and lines A and B. Arguments choose among the cases at the end.
+source "$(dirname "$0")/lib.sh"
+source "$(dirname "$0")/feed.sh"
+source "$(dirname "$0")/switch.sh"
+need_bowline
+
+switch_make n{1..6}
+kernel_has n3 n3
+kernel_has n6 n6 n16
+
+# start_share MACHINE DEVICE
+start_share() {
+    start "share-$1" ip netns exec "$net-$1" "$BOWLINE" share --device "$2" --host "$work/$1.group" --hugepages off \
+        --sleep-after 50us
+}
+end_share() {
+    kill -TERM "${pids[share-$1]}"
+    finish_ok "share-$1" 60
+}
+
+# devices FAMILY: a subscriber of each kind. n5 and n15 are behind one `share`, and n6 and n16 behind another.
+devices() {
+    family=$1
+    local all=(n2 n3 n4 n5 n15 n6 n16)
+    start_share n5 af_packet:eth0
+    start_share n6 udp
+    start_feed n1 af_packet:eth0 "${all[*]}"
+    start_subscriber n2 af_packet:eth0 n1
+    start_subscriber n3 udp n1
+    start_subscriber n4 af_xdp:eth0,xdp_mode=generic n1 -o window=64 -o held_max=16 -o packet_pool=2048
+    for name in n5@n5 n15@n5 n6@n6 n16@n6; do
+        start_subscriber "$name" "host:$work/${name#*@}.group" n1
+    done
+    in_some_round "multicast alone" needs_no_copy n1 "${all[@]}"
+
+    step "  a member of each share leaves, the other share is killed, and a cable is pulled"
+    for name in n15 n16; do
+        kill -TERM "${pids[$name]}"
+        finish_ok "$name" 60
+        cmp "$work/n1.sent" "$work/$name.out"
+    done
+    all=(n2 n3 n4 n5 n6)
+    kill_hard share-n6
+    start_share n6 udp
+    ip -n "$net-s" link set n2 down
+    pour_lines n1 100 n3
+    ip -n "$net-s" link set n2 up
+    in_some_round "multicast alone" needs_no_copy n1 "${all[@]}"
+    end_feed n1 "${all[@]}"
+    # The bridge would remember them for minutes.
+    for name in n2 n3 n5 n6; do
+        wait_for 60 "$name to have left its group" is_no_member "$name"
+    done
+    end_share n5
+    end_share n6
+}
+
+# publisher FAMILY NAME DEVICE [DEVICE_OF_SHARE]: it sends with the configured TTL.
+publisher() {
+    family=$1
+    local ttl=([4]='ip ttl' [6]='ip6 hoplimit')
+    [[ -z ${4:-} ]] || start_share "$2" "$4"
+    start_feed "$2" "$3" n2 -o multicast_ttl=7
+    start_subscriber n2 af_packet:eth0 "$2"
+    in_some_round "multicast alone" needs_no_copy "$2" n2
+    in_some_round "packets to the group have a TTL of 7" has_ttl "$2" "${ttl[$1]}"
+    end_feed "$2" n2
+    [[ -z ${4:-} ]] || end_share "$2"
+}
+has_ttl() {
+    await_multicast "$1" n2
+    switch_rules "udp dport 7726 $2 != 7 drop"
+    pour_lines "$1" 100 n2
+    (($(switch_count copies) == 0))
+}
+publishers() {
+    publisher "$1" n3 udp
+    publisher "$1" n5 "host:$work/n5.group" af_packet:eth0
+    publisher "$1" n6 "host:$work/n6.group" udp
+}
+
+memif() {
+    family=$1
+    start_feed n1 "memif:$work/memif.sock,role=server" n2
+    start_subscriber n2 "memif:$work/memif.sock,role=client" n1
+    in_some_round "multicast before and after" stays_on_multicast
+    end_feed n1 n2
+}
+stays_on_multicast() {
+    await_multicast n1 n2
+    pour_lines n1 2000 n2
+    are_served multicast n1 n2
+}
+
+# queries FAMILY: the bridge forgets the group, and learns it from an answer; first in the current version, then in the
+# older one, whose reports go to the group itself.
+queries() {
+    family=$1
+    local group older=([4]="ip protocol igmp ip daddr ${groups[4]}" [6]='icmpv6 type mld-listener-report')
+    start_feed n1 af_packet:eth0 n2
+    start_subscriber n2 af_packet:eth0 n1
+    await_multicast n1 n2
+    group=$(in_ns s bridge mdb show | awk '$4 == "n2" && $6 ~ /^(239|ff15)/ { print $6 }')
+    # The third time, the unsolicited reports are surely over.
+    for _ in 1 2 3; do
+        in_ns s bridge mdb del dev bridge0 port n2 grp "$group"
+        wait_for 60 "an answer to a query" is_member n2
+    done
+    in_ns s nft -f - <<END
+table bridge reports$1 {
+    counter older { }
+    chain prerouting {
+        type filter hook prerouting priority 0; policy accept;
+        iifname n2 ether saddr $(in_ns n2 cat /sys/class/net/eth0/address) ${older[$1]} $([[ $1 == 4 ]] || echo "ip6 daddr $group") counter name older
+    }
+}
+END
+    ip -n "$net-s" link set bridge0 type bridge mcast_igmp_version 2 mcast_mld_version 1
+    wait_for 60 "a report of the older version" has_spoken_older "$1"
+    in_some_round "multicast alone" needs_no_copy n1 n2
+    end_feed n1 n2
+    wait_for 60 "a leave of the older version" is_no_member n2
+    ip -n "$net-s" link set bridge0 type bridge mcast_igmp_version 3 mcast_mld_version 2
+}
+has_spoken_older() {
+    in_ns s nft list counter bridge "reports$1" older | grep 'packets [1-9]' >/dev/null
+}
+
+# Both have a topic of the same name, and there is only one group.
+clusters() {
+    family=4
+    local one=(-o multicast=239.9.0.1/32)
+    start_feed n1 af_packet:eth0 n3 "${one[@]}"
+    start_subscriber n3 udp n1 "${one[@]}"
+    start_feed n6 udp n2 "${one[@]}"
+    start_subscriber n2 af_packet:eth0 n6 "${one[@]}"
+    in_some_round "both by multicast alone" both_need_no_copy
+    end_feed n1 n3
+    end_feed n6 n2
+}
+both_need_no_copy() {
+    await_multicast n6 n2
+    await_multicast n1 n3
+    switch_rules
+    pour_lines n1 5000
+    pour_lines n6 5000 n2
+    await_number n3 "${poured[n1]}"
+    (($(switch_count copies) == 0))
+}
+
+# lines 'WHAT IS ON A' DEVICE OPTIONS…: line A is cut in the middle of a burst.
+lines() {
+    family=4
+    start_feed n1 af_packet:eth0 "n2 n3" "${@:3}"
+    start_subscriber n2 af_packet:eth0 n1 "${@:3}"
+    start_subscriber n3 "$2" n1 "${@:3}"
+    in_some_round "no retransmission after the cut" outlasts_cut "$1"
+    end_feed n1 n2 n3
+}
+outlasts_cut() {
+    switch_rules
+    await_multicast n1 n2 n3
+    switch_rules "$1 numgen inc mod 1000000000 >= 500 counter name lost drop"
+    pour_lines n1 15000 n2 n3
+    step "  $(switch_count lost) packets lost on A, $(switch_count copies) sent again"
+    (($(switch_count copies) == 0 && $(switch_count lost) > 1000))
+}
+line_on_groups() {
+    lines "ip daddr ${groups[4]}" udp -o multicast_b=239.9.1.0/24
+}
+line_on_vlan() {
+    ip -n "$net-n3" address flush eth0
+    lines "ether type ip udp dport 7726" af_packet:eth0 -o "multicast_b=${groups[4]}" -o multicast_b_vlan=20
+    kernel_has n3 n3
+}
+
+cases=('devices 4' 'devices 6' 'publishers 4' 'publishers 6' 'memif 6' clusters line_on_groups line_on_vlan 'queries 4'
+    'queries 6')
+(($# == 0)) || cases=("$@")
+for case in "${cases[@]}"; do
+    step "$case"
+    $case
+done

@@ -1,0 +1,189 @@
+# shellcheck shell=bash disable=SC2154 # work, pids and status come from lib.sh
+# A feed by multicast among machines n1, n2, …, which are network namespaces on a bridge that snoops, queries, and passes
+# a group only to those who have reported it. Node nN has 10.77.0.N or fd77::N, as $family is 4 or 6. Sourced after
+# lib.sh and feed.sh.
+
+net=bl$$
+family=4
+machines=()
+declare -A groups=([4]=239.9.0.0/24 [6]=ff15::900/120) prefixes=([4]=24 [6]=64)
+declare -A poured=() # lines, by publisher
+
+# — the network —
+
+in_ns() {
+    ip netns exec "$net-$1" "${@:2}"
+}
+
+# switch_make MACHINES…: builds the network, and deletes it on exit.
+switch_make() {
+    need_root "network namespaces and packet sockets"
+    need_command ip bridge nft ethtool
+    local machine
+    machines=("$@")
+    on_exit switch_delete
+    printf "netns add $net-%s\n" s "$@" | ip -batch - || leave_out "needs network namespaces, which this kernel or container refuses"
+    in_ns s sh -c 'echo 0 >/proc/sys/net/ipv6/conf/default/accept_dad'
+    {
+        # In hundredths of a second. The querier counts once the first answers are due.
+        echo link add bridge0 type bridge mcast_igmp_version 3 mcast_mld_version 2 mcast_query_response_interval 30 \
+            mcast_query_interval 100 mcast_startup_query_interval 100 mcast_last_member_interval 20
+        echo link set bridge0 up
+        for machine in "$@"; do
+            echo link add "$machine" type veth peer name eth0 netns "$net-$machine"
+            echo link set "$machine" addrgenmode none
+            echo link set "$machine" master bridge0 up
+            echo link set "$machine" type bridge_slave mcast_flood off
+        done
+        echo link set bridge0 type bridge mcast_querier 1
+    } | ip -n "$net-s" -batch -
+    for machine in "$@"; do
+        # With checksum offload the kernel sends invalid checksums over veth, and the engine verifies them.
+        in_ns "$machine" sh -c 'echo 0 >/proc/sys/net/ipv6/conf/eth0/accept_dad && ethtool -K eth0 tx off >/dev/null &&
+            ip link set eth0 up'
+    done
+    switch_rules
+}
+
+switch_delete() {
+    printf "netns delete $net-%s\n" s "${machines[@]}" | ip -force -batch - 2>/dev/null
+}
+
+# kernel_has MACHINE NODES…: for those on `udp`.
+kernel_has() {
+    local node
+    for node in "${@:2}"; do
+        echo "address add 10.77.0.${node#n}/24 dev eth0"
+        echo "address add fd77::${node#n}/64 dev eth0 nodad"
+    done | ip -n "$net-$1" -batch -
+}
+
+# switch_rules [RULES…]: replaces what nftables does to each copy of a frame that the bridge forwards, and resets the
+# counters. A rule may end in `counter name lost drop`. `copies` counts the full packets that are sent by unicast.
+# shellcheck disable=SC2120 # the scenarios pass some
+switch_rules() {
+    in_ns s nft -f - <<END
+table bridge bowline
+delete table bridge bowline
+table bridge bowline {
+    counter copies { }
+    counter lost { }
+    chain forward {
+        type filter hook forward priority 0; policy accept;
+        ether daddr & 01:00:00:00:00:00 == 00:00:00:00:00:00 meta length > 600 counter name copies
+        $(printf '%s\n' "$@")
+    }
+}
+END
+}
+
+switch_count() {
+    in_ns s nft list counter bridge bowline "$1" | awk '$1 == "packets" { print $2 }'
+}
+
+# bytes_from MACHINE: all that it has put on the wire, by its port's counter.
+bytes_from() {
+    in_ns s cat "/sys/class/net/$1/statistics/rx_bytes"
+}
+
+# is_member MACHINE: whether the bridge passes it a group of the feed.
+is_member() {
+    in_ns s bridge mdb show | grep -E "port $1 grp (239\.9\.|ff15:)" >/dev/null
+}
+is_no_member() {
+    ! is_member "$1"
+}
+
+# — the nodes —
+
+address_of() {
+    if ((family == 4)); then echo "10.77.0.${1#n}"; else echo "fd77::${1#n}"; fi
+}
+
+# on_switch NAME[@MACHINE] DEVICE SUBCOMMAND ARGUMENTS…
+on_switch() {
+    exec ip netns exec "$net-${1#*@}" "$BOWLINE" "$3" --name "${1%@*}" --device "$2" \
+        --address "$(address_of "${1%@*}")/${prefixes[$family]}" -o "multicast=${groups[$family]}" \
+        -o "control_socket=$work/${1%@*}.sock" -o hugepages=off -o give_up=10min -o retain_time=10min "${@:4}"
+}
+
+# start_feed NAME[@MACHINE] DEVICE 'SUBSCRIBERS' [OPTIONS…]: publishes what pour_lines gives it, and holds for all.
+start_feed() {
+    local name=${1%@*} subscriber options=()
+    for subscriber in $3; do
+        options+=(--peer "$subscriber=$(address_of "$subscriber")")
+    done
+    poured[$name]=0
+    : >"$work/$name.sent"
+    open_input "$name"
+    input=$work/$name.in start "$name" on_switch "$1" "$2" pub md.xnas --lines --history 64MiB --hold-for all \
+        --hold-limit 10min -o multicast_rate=20MiB "${options[@]}" "${@:4}"
+}
+
+# start_subscriber NAME[@MACHINE] DEVICE PUBLISHER [OPTIONS…]
+start_subscriber() {
+    rm -f "$work/${1%@*}.place"
+    start "${1%@*}" on_switch "$1" "$2" sub md.xnas --lines --from first --position-file "$work/${1%@*}.place" \
+        --peer "$3=$(address_of "$3")" "${@:4}"
+}
+
+# pour_lines PUBLISHER COUNT SUBSCRIBERS…: lines of 100 bytes, no two the same. Waits until those have them.
+pour_lines() {
+    local subscriber
+    seq -f "$1 %096.0f" $((poured[$1] + 1)) $((poured[$1] + $2)) | tee -a "$work/$1.sent" >"$work/$1.more"
+    pour "$1" cat "$work/$1.more"
+    poured[$1]=$((poured[$1] + $2))
+    for subscriber in "${@:3}"; do
+        await_number "$subscriber" "${poured[$1]}"
+    done
+}
+
+# are_served WAY PUBLISHER SUBSCRIBERS…: as `ctl topics` has it.
+are_served() {
+    local topics subscriber
+    topics=$("$BOWLINE" ctl --socket "$work/$2.sock" --json topics 2>/dev/null) || return 1
+    for subscriber in "${@:3}"; do
+        [[ $topics =~ \"peer\":\ ?\"$subscriber\"[^}]*\"way\":\ ?\"$1\" ]] || return 1
+    done
+}
+
+await_multicast() {
+    wait_for 120 "multicast from $1 to ${*:2}" are_served multicast "$@"
+}
+
+# in_some_round WHAT COMMAND…: a subscriber that the machine holds up is rightly served by unicast for a while, which
+# spoils that round. A fault would spoil them all.
+in_some_round() {
+    local round
+    for round in {1..25}; do
+        if "${@:2}"; then
+            return 0
+        fi
+    done
+    fail "in none of $round rounds: $1"
+}
+
+# needs_no_copy PUBLISHER SUBSCRIBERS…: one round.
+needs_no_copy() {
+    await_multicast "$@"
+    switch_rules
+    pour_lines "$1" 2000 "${@:2}"
+    (($(switch_count copies) == 0))
+}
+
+# end_feed PUBLISHER SUBSCRIBERS…: each must have written exactly what was poured.
+end_feed() {
+    local name
+    for name in "${@:2}"; do
+        await_number "$name" "${poured[$1]}"
+    done
+    close_input "$1"
+    finish_ok "$1" 120
+    for name in "${@:2}"; do
+        kill -TERM "${pids[$name]}"
+    done
+    for name in "${@:2}"; do
+        finish_ok "$name" 60
+        cmp "$work/$1.sent" "$work/$name.out" || fail "$name has not got what $1 has published"
+    done
+}
