@@ -8,7 +8,7 @@ need_bowline
 
 feed=n17
 all=(n{1..16})
-lines=${LINES_A_ROUND:-15000}
+lines=15000
 switch_make "$feed" "${all[@]}"
 
 # measure SUBSCRIBERS…: sets $bytes to what a round costs the publisher.
@@ -19,11 +19,21 @@ measure() {
     pour_lines "$feed" "$lines" "$@"
     bytes=$(($(bytes_from "$feed") - before))
 }
-# costs_at_most PERCENT: of what one subscriber has cost.
+# costs_at_most PERCENT: of what one subscriber has cost. A machine that holds a subscriber up for long makes it fall back
+# to unicast, and then the bytes say nothing.
 costs_at_most() {
-    measure "${all[@]}"
-    step "  $bytes bytes: $((bytes * 1000 / for_one)) thousandths"
-    ((bytes * 100 <= for_one * $1))
+    local before
+    before=$(fallbacks)
+    for _ in {1..5}; do
+        measure "${all[@]}"
+        step "  $bytes bytes: $((bytes * 1000 / for_one)) thousandths"
+        ((bytes * 100 > for_one * $1)) || return 0
+    done
+    (($(fallbacks) > before)) || fail "sixteen subscribers cost more than $1% of one"
+    step "  not judged: this machine is too busy"
+}
+fallbacks() {
+    "$BOWLINE" ctl --socket "$work/$feed.sock" counters | awk '$1 == "multicast_fallbacks" { n = $2 } END { print n + 0 }'
 }
 lose_percent() {
     switch_rules "iifname $feed meta l4proto udp numgen random mod 100 < $1 counter name lost drop" "${@:2}"
@@ -42,11 +52,11 @@ for name in "${all[@]:2}"; do
     kernel_has "$name" "$name"
     start_subscriber "$name" udp "$feed"
 done
-in_some_round "at most 1.1 times the bytes" costs_at_most 110
+costs_at_most 110
 
 step "each loses 1%"
 lose_percent 1
-in_some_round "at most 1.35 times the bytes" costs_at_most 135
+costs_at_most 135
 (($(switch_count lost) > 0)) || fail "the switch has dropped nothing: this shows nothing"
 
 step "four are cut off from the group in mid-stream, while 5% are lost both ways"

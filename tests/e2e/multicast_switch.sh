@@ -181,5 +181,6 @@ cases=('devices 4' 'devices 6' 'publishers 4' 'publishers 6' 'memif 6' clusters 
 (($# == 0)) || cases=("$@")
 for case in "${cases[@]}"; do
     step "$case"
+    switch_rules
     $case
 done
