@@ -201,7 +201,8 @@ void Audience::on_report(Time now, Party& party, const protocol::wire::Segment& 
     }
     const PacketNumber next = listener->channel.next();
     const PacketNumber acked = expand(header.seqno, next);
-    if (reception == Reception::hears || state.way != Way::multicast || acked < state.acked || acked > next) {
+    if (reception == Reception::hears || state.way != Way::multicast ||
+        (acked < state.acked && !protocol::mutated(Mutant::r25_any_report)) || acked > next) {
         return;
     }
     const std::optional<Channel::Place> place = listener->channel.place_of(acked);
@@ -366,7 +367,8 @@ void Audience::state_demand(Circle& circle) {
     circle.listeners.keep_if([&](const Listener& listener) {
         const Listener::State& state = listener.state;
         fastest = std::max(fastest, state.way == Way::multicast ? state.limit : 0);
-        if (state.limit != 0 && (state.holds || protocol::mutated(Mutant::r27_slowest_holds))) {
+        if (state.limit != 0 && ((state.holds && !protocol::mutated(Mutant::r27_holder_unpaced)) ||
+                                 protocol::mutated(Mutant::r27_slowest_holds))) {
             holders = std::min(holders, state.limit);
         }
         has_unheard = has_unheard || (state.way == Way::unheard && listener.party.is_up);

@@ -26,7 +26,8 @@ struct Listener {
         PacketNumber limit = 0;     ///< it has room for those before this; 0: it has no say
         PacketNumber acked_at_tick = 0;
         PacketNumber limit_at_tick = 0;
-        std::uint64_t number = 0;  ///< it has all messages before this
+        std::uint64_t number = 0;     ///< it has all messages before this
+        std::uint64_t uncast_in = 0;  ///< the packet of its stream with the last `uncast`, until that is acknowledged
         protocol::Time cast_at;
         protocol::Time returns_at;  ///< the earliest
         protocol::Duration pause;   ///< before that

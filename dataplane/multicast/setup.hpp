@@ -8,11 +8,18 @@
 #include <vector>
 
 #include "protocol/multicast/prefix.hpp"
+#include "protocol/mutant.hpp"
+#include "protocol/settings.hpp"
 #include "protocol/wire/address.hpp"
 #include "protocol/wire/ethernet.hpp"
 #include "protocol/wire/group.hpp"
 
 namespace bowline::dataplane::multicast {
+
+/// With keys topics stay unicast, since whoever had a group's key could forge (R25).
+[[nodiscard]] inline bool is_allowed_with(protocol::Security security) {
+    return security == protocol::Security::none || protocol::mutated(protocol::Mutant::r25_casts_with_keys);
+}
 
 /// How a node uses multicast. Constant.
 struct Setup {

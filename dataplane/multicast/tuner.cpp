@@ -127,8 +127,9 @@ void Tuner::check_invariants() const {
             party->inlets.for_each([](const Inlet& inlet) { inlet.check_invariants(); });
         }
     }
-    timed_.for_each(
-        [&]([[maybe_unused]] const Inlet& inlet) { BOWLINE_DCHECK(inlet.due.is_in || deadline_ <= inlet.deadline()); });
+    timed_.for_each([&]([[maybe_unused]] const Inlet& inlet) {
+        BOWLINE_DCHECK(inlet.due.is_in || !inlet.party.is_up || deadline_ <= inlet.deadline());
+    });
 }
 
 }  // namespace bowline::dataplane::multicast

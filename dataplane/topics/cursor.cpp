@@ -153,8 +153,9 @@ void TopicCursor::fall_behind() {
         position_ = 0;
         return replay_ != nullptr ? replay_->request(number_) : void();
     }
-    const std::uint64_t next =
-        std::max(number_, std::exchange(has_read_, true) ? log_.next_number() : log_.oldest_number());
+    const bool is_overrun = std::exchange(has_read_, true) &&
+                            (number_ >= overlap_end_ || protocol::mutated(protocol::Mutant::r24_resume_overrun));
+    const std::uint64_t next = std::max(number_, is_overrun ? log_.next_number() : log_.oldest_number());
     if (wants_latest_ && !protocol::mutated(protocol::Mutant::r18_overrun_skips_keys)) {  // R18
         return begin_snapshot(next);
     }
@@ -270,7 +271,6 @@ void TopicCursor::resume_at(std::uint64_t number) {
     told_ = number_ = number;
     piece_at_ = 0;
     state_ = State::seeking;
-    has_read_ = protocol::mutated(protocol::Mutant::r24_resume_overrun);
 }
 
 void TopicCursor::end_replay() {

@@ -53,9 +53,11 @@ public:
     void end_replay();
     /// It has found its place in the ring, and has not fallen out since.
     [[nodiscard]] bool is_in_log() const { return state_ == State::reading; }
-    /// The subscriber has had all before `number` by another way, and perhaps more. So if that is no longer kept, it
-    /// goes on with the oldest, like one that joins. Only while is_in_log().
+    /// The subscriber has had all before `number` by another way, and perhaps more. Only while is_in_log().
     void resume_at(std::uint64_t number);
+    /// It may have had all that has been published so far. To lose one of those is no sign that it is slow, so the
+    /// cursor then goes on with the oldest, like one that joins.
+    void overlap() { overlap_end_ = log_.next_number(); }
     /// The number that the subscriber expects after what has been packed.
     [[nodiscard]] std::uint64_t told() const { return told_; }
     [[nodiscard]] const LogView& log() const { return log_; }
@@ -87,7 +89,8 @@ private:
     std::uint64_t number_ = 1;        ///< of the next record
     std::uint64_t told_ = 1;          ///< the number that the subscriber expects next
     std::uint64_t snapshot_end_ = 0;  ///< the log goes on with this number
-    std::uint32_t piece_at_ = 0;      ///< bytes of the next record that have been packed
+    std::uint64_t overlap_end_ = 0;
+    std::uint32_t piece_at_ = 0;  ///< bytes of the next record that have been packed
     TopicId topic_ = 0;
     State state_ = State::broken;
     bool wants_latest_ = false;

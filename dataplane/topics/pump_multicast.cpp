@@ -55,8 +55,15 @@ Pump::Outgoing Pump::write_any(protocol::Time now, std::span<std::byte> out) {
 /// A cursor that has given way is not looked at, so a subscriber on the channel costs nothing for each message.
 [[gnu::noinline]] std::size_t Pump::pack_for_listener(protocol::Time now, Seat& seat, std::span<std::byte> out,
                                                       std::size_t capacity) {
+    multicast::Listener::State& state = seat.listener->state;
+    const TopicStream& stream = *seat.outlet->stream;
+    state.uncast_in = state.owes_uncast ? stream.last_packet() + 1 : state.uncast_in;
+    if (state.uncast_in != 0) {  // it takes the channel's packets until the `uncast` has come (R24)
+        seat.cursor.overlap();
+        state.uncast_in = stream.is_acknowledged(state.uncast_in) ? 0 : state.uncast_in;
+    }
     const std::size_t bytes = radio_->audience.pack(now, *seat.listener, seat.cursor, out, capacity, last_packed_);
-    seat.listener->state.way == multicast::Way::multicast ? unlink(seat) : link(seat);
+    state.way == multicast::Way::multicast ? unlink(seat) : link(seat);
     return bytes;
 }
 

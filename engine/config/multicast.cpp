@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "dataplane/multicast/setup.hpp"
 #include "engine/config/address.hpp"
 #include "engine/config/device.hpp"
 #include "engine/config/security.hpp"
@@ -63,7 +64,7 @@ std::optional<std::string> check_line_b(const Config& config) {
 }  // namespace
 
 bool uses_multicast(const Config& config) {
-    return !config.multicast.empty() && security_of(config) == protocol::Security::none;
+    return !config.multicast.empty() && dataplane::multicast::is_allowed_with(security_of(config));
 }
 
 std::uint16_t multicast_port_of(const Config& config) {
