@@ -43,7 +43,8 @@ const char* name_of(Outcome outcome) {
 }
 
 std::size_t bowline_at(std::span<const std::byte> frame) {
-    return wire::kEthernetBytes + wire::ip_udp_bytes(wire::load_be16(frame.data() + 12) == wire::kEtherTypeIpv6);
+    const std::size_t ip = wire::ip_offset(frame.data());
+    return ip + wire::ip_udp_bytes(wire::load_be16(frame.data() + ip - 2) == wire::kEtherTypeIpv6);
 }
 
 std::span<const std::byte> udp_payload_of(std::span<const std::byte> frame) {
@@ -52,7 +53,7 @@ std::span<const std::byte> udp_payload_of(std::span<const std::byte> frame) {
 }
 
 std::size_t bowline_type(std::span<const std::byte> frame) {
-    // ARP, neighbour discovery and MLD are all shorter.
+    // The other frames are shorter, or have no such byte there.
     if (frame.size() < bowline_at(frame) + wire::kHeaderBytes ||
         (wire::load_u8(frame.data() + bowline_at(frame)) != wire::kMagicVersion &&
          !wire::is_envelope(frame.subspan(bowline_at(frame))))) {
@@ -70,7 +71,8 @@ Network::Network(Clock& clock, protocol::Random random, std::size_t nodes)
       sent_(nodes * nodes),
       sinks_(nodes, nullptr),
       ipv6_(nodes),
-      stations_(nodes) {
+      stations_(nodes),
+      groups_(nodes) {
     BOWLINE_CHECK(nodes > 0 && nodes < 200);
 }
 
@@ -97,6 +99,11 @@ void Network::transmit(NodeId from, std::span<const std::byte> frame) {
 void Network::forward(NodeId from, std::span<const std::byte> frame) {
     const auto mac = wire::MacAddress::load(frame.data());
     if (mac.is_multicast()) {
+        const wire::ParsedFrame parsed = wire::parse_frame(frame, {.udp_checksum = false});
+        if (parsed.kind == wire::FrameClass::udp) {
+            return forward_to_group(from, frame, parsed);
+        }
+        groups_.snoop(from, parsed);
         for (std::size_t to = 0; to < nodes_; ++to) {
             if (to != from) {
                 send_on(from, static_cast<NodeId>(to), frame);
@@ -113,7 +120,19 @@ void Network::forward(NodeId from, std::span<const std::byte> frame) {
     note(from, kNoNode, frame, Outcome::unknown_mac);
 }
 
-void Network::send_on(NodeId from, NodeId to, std::span<const std::byte> frame) {
+void Network::forward_to_group(NodeId from, std::span<const std::byte> frame, const wire::ParsedFrame& datagram) {
+    const std::size_t line = line_of(datagram);
+    const std::uint64_t shared_lot = random_.below(kAlways);
+    for (NodeId to = 0; to < nodes_; ++to) {
+        if (to != from && groups_.forwards(to, datagram)) {
+            const GroupFaults& faults = link(from, to).groups;
+            send_on(from, to, frame, shared_lot < faults.shared_loss || chance(faults.line_loss[line]),
+                    line == 1 ? faults.line_b_delay : Duration());
+        }
+    }
+}
+
+void Network::send_on(NodeId from, NodeId to, std::span<const std::byte> frame, bool is_lost, Duration later) {
     const Link& way = link(from, to);
     ++sent_[from * nodes_ + to][bowline_type(frame)];
     if (audit_ != nullptr) {
@@ -139,11 +158,11 @@ void Network::send_on(NodeId from, NodeId to, std::span<const std::byte> frame) 
     if (chance(way.forge)) {
         forge(from, to, frame);
     }
-    if (chance(way.loss)) {
+    if (is_lost || chance(way.loss)) {
         return note(from, to, frame, Outcome::lost);
     }
     const bool corrupt = chance(way.corrupt) || verdict.kind == FilterVerdict::Kind::corrupt;
-    Duration extra = verdict.kind == FilterVerdict::Kind::delay ? verdict.by : Duration();
+    Duration extra = verdict.kind == FilterVerdict::Kind::delay ? later + verdict.by : later;
     Outcome outcome = corrupt ? Outcome::corrupted : extra.ns() > 0 ? Outcome::delayed : Outcome::sent;
     if (chance(way.reorder)) {
         extra = extra + up_to(way.reorder_by);

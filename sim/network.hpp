@@ -16,6 +16,8 @@
 #include "sim/clock.hpp"
 #include "sim/envelope_audit.hpp"
 #include "sim/forger.hpp"
+#include "sim/multicast/group_faults.hpp"
+#include "sim/multicast/groups.hpp"
 #include "sim/stations.hpp"
 
 namespace bowline::sim {
@@ -40,6 +42,7 @@ struct Link {
     Duration reorder_by = Duration::us(100);
     bool cut = false;                         ///< drops all frames
     BottleneckId bottleneck = kNoBottleneck;  ///< applied before the delay
+    GroupFaults groups = {};
 };
 
 /// A frame in flight, as seen by filters and observers. The bytes are valid only during the call.
@@ -84,8 +87,8 @@ protected:
     ~FrameSink() = default;
 };
 
-/// A switch with one link per ordered pair of nodes. Forwards by destination MAC; broadcasts go to all other nodes. All
-/// randomness comes from the seed.
+/// A switch with one link per ordered pair of nodes. Forwards by destination MAC: a datagram for a group to those who
+/// have joined it, and other multicast and broadcasts to all other nodes. All randomness comes from the seed.
 ///
 /// Thread: the one that runs the simulation.
 class Network {
@@ -93,7 +96,7 @@ public:
     using Filter = std::function<FilterVerdict(const FrameInfo&)>;
     using Observer = std::function<void(const FrameInfo&, Outcome)>;
     static constexpr std::size_t kFrameBytesMax = 2048;
-    static constexpr std::size_t kTypes = 14;  ///< 0: not Bowline
+    static constexpr std::size_t kTypes = 17;  ///< 0: not Bowline
 
     Network(Clock& clock, protocol::Random random, std::size_t nodes);
 
@@ -105,6 +108,7 @@ public:
     /// Set before the nodes are made.
     [[nodiscard]] Stations& stations() { return stations_; }
     [[nodiscard]] const Stations& stations() const { return stations_; }
+    [[nodiscard]] GroupTable& groups() { return groups_; }
     void attach(NodeId node, FrameSink& sink) { sinks_[node] = &sink; }
     /// Has the audit watch this node. Without any secured node there is none.
     void mark_secured(NodeId node);
@@ -150,7 +154,9 @@ private:
     };
 
     void forward(NodeId from, std::span<const std::byte> frame);
-    void send_on(NodeId from, NodeId to, std::span<const std::byte> frame);
+    void forward_to_group(NodeId from, std::span<const std::byte> frame, const protocol::wire::ParsedFrame& datagram);
+    /// `is_lost`, `later`: what its line does to a datagram for a group.
+    void send_on(NodeId from, NodeId to, std::span<const std::byte> frame, bool is_lost = false, Duration later = {});
     void forge(NodeId from, NodeId to, std::span<const std::byte> frame);
     void launch(NodeId from, NodeId to, std::span<const std::byte> frame, Duration extra, bool corrupt,
                 Outcome outcome);
@@ -173,6 +179,7 @@ private:
     std::vector<FrameSink*> sinks_;
     std::vector<bool> ipv6_;
     Stations stations_;
+    GroupTable groups_;
     std::vector<std::unique_ptr<Stored>> stored_;
     std::vector<std::uint32_t> free_;
     Filter filter_;
@@ -188,7 +195,7 @@ private:
 [[nodiscard]] std::span<const std::byte> udp_payload_of(std::span<const std::byte> frame);
 /// Type of the Bowline packet in a frame, or 0.
 [[nodiscard]] std::size_t bowline_type(std::span<const std::byte> frame);
-/// Offset of the Bowline header in simulated frames, which have no VLAN tag or IP options.
+/// Offset of the Bowline header in simulated frames, which have no IP options.
 [[nodiscard]] std::size_t bowline_at(std::span<const std::byte> frame);
 
 }  // namespace bowline::sim

@@ -254,6 +254,7 @@ void Node::crash() {
     }
     process_.reset();
     topics_.reset();
+    multicast_.end();
     port_.leave();
     host_.reset();
     port_.clear();
@@ -333,7 +334,8 @@ void Node::use_topics(const TopicDeed& deed) {
             .read_limit = config_.application.read_limit,
             .throw_ppm = config_.application.throw_ppm,
             .is_neighbour = [this](dataplane::PeerIndex peer) { return host_ != nullptr && host_->shares_logs(peer); },
-            .wake = [this] { wake(); }};
+            .wake = [this] { wake(); },
+            .multicast = multicast_.setup(process_->controller)};
         topics_ =
             std::make_unique<TopicEnd>(*topic_world_, options, config_.settings, protocol::Random(random_.next()));
         process_->worker.attach_topics(topics_->pump());
@@ -424,7 +426,7 @@ void Node::turn() {
     }
     more = (host_ != nullptr && !host_->end_turn()) || more || port_.has_received() || !process_->commands.empty() ||
            !process_->notices.empty() || (stop_ > Stop::draining && stop_ < Stop::done) || !orders_.empty() ||
-           orders_under_way_ ||
+           orders_under_way_ || multicast_.has_news() ||
            (process_->worker.readable() && !application_.stalled());  // events raised by a deadline
     plan_next(more, received || transmitted() != sent_before);
 }
@@ -565,6 +567,7 @@ void Node::run_control(Time local_now) {
     if (process_->membership != nullptr && stop_ == Stop::none && process_->membership->next_deadline() <= local_now) {
         controller.change_peers(local_now, process_->membership->decide(local_now));
     }
+    multicast_.tend(local_now, controller);
     if (controller.next_deadline() <= local_now) {
         controller.on_deadline(local_now);
     }

@@ -17,6 +17,7 @@
 #include "sim/application.hpp"
 #include "sim/clock.hpp"
 #include "sim/host_end.hpp"
+#include "sim/multicast/multicast_end.hpp"
 #include "sim/network.hpp"
 #include "sim/oracle.hpp"
 #include "sim/scribble.hpp"
@@ -52,6 +53,7 @@ struct NodeConfig {
     /// With `host`. Not 0: it has no device and never sleeps, and takes up to this many glances between two turns.
     std::uint32_t glances = 0;
     bool knows_topics = true;  ///< otherwise its peers take it for a release from before those
+    MulticastConfig multicast = {};
 };
 
 /// Messages in a log that its reader had not admitted when it died.
@@ -242,6 +244,7 @@ private:
     NodePort port_;
     Application application_;
     std::vector<control::PeerSpec> peers_;
+    MulticastEnd multicast_{config_.multicast, id_, network_};
     TopicWorld* topic_world_ = nullptr;
     std::unique_ptr<TopicEnd> topics_;
     std::unique_ptr<Process> process_;

@@ -5,6 +5,8 @@
 
 #include "dataplane/counter_names.hpp"
 #include "protocol/near_word.hpp"
+#include "sim/multicast/counters.hpp"
+#include "sim/topics/topic_end.hpp"
 
 namespace bowline::sim {
 
@@ -103,6 +105,9 @@ const std::vector<std::string_view>& all_names() {
         }
         all.insert(all.end(), made.begin(), made.end());
         all.push_back(kDeviceDropped);
+        for (const auto& [name, value] : counters_of(nullptr)) {
+            all.push_back(name);
+        }
         for (const ControlName& control : control_names()) {
             all.emplace_back(control.full);
             all.emplace_back(control.plain);
@@ -120,7 +125,8 @@ CounterScope scope_of_counter(std::string_view name) {
     }
     const bool known = find(dataplane::kWorkerCounterNames, name) != nullptr || name == kDeviceDropped ||
                        find_kind<wire::DecodeError>(name, dataplane::kMalformedPrefix, wire::kDecodeErrors) ||
-                       find_kind<wire::Stray>(name, dataplane::kStrayPrefix, wire::kStrays) || find_control(name);
+                       find_kind<wire::Stray>(name, dataplane::kStrayPrefix, wire::kStrays) || find_control(name) ||
+                       counters_of(nullptr).contains(name);
     return known ? CounterScope::node : CounterScope::unknown;
 }
 
@@ -162,6 +168,10 @@ std::uint64_t counter_of(const Node& node, std::string_view name, std::optional<
     }
     if (name == kDeviceDropped) {
         return node.port().rx_dropped();
+    }
+    if (const auto of_topics = counters_of(node.topics() != nullptr ? &node.topics()->pump() : nullptr);
+        of_topics.contains(name)) {
+        return of_topics.at(name);
     }
     const std::optional<std::size_t> place = find_control(name);
     BOWLINE_CHECK(place.has_value());

@@ -6,6 +6,7 @@
 #include "control/control_frame.hpp"
 #include "protocol/check.hpp"
 #include "protocol/wire/ethernet.hpp"
+#include "protocol/wire/group.hpp"
 #include "protocol/wire/header_template.hpp"
 #include "protocol/wire/kernel_mac.hpp"
 #include "sim/network.hpp"
@@ -86,13 +87,16 @@ NodeId Stations::receiver_behind(NodeId first, std::span<const std::byte> frame)
 
 Stations::Bytes Stations::send(NodeId from, std::span<const std::byte> made_up) const {
     const wire::ParsedFrame frame = wire::parse_frame(made_up, kUnverified);
-    BOWLINE_CHECK(frame.kind == wire::FrameClass::udp && frame.dst_mac == wire::kKernelMac);
+    const bool is_for_group = frame.dst_ip.is_multicast();
+    BOWLINE_CHECK(frame.kind == wire::FrameClass::udp && (is_for_group || frame.dst_mac == wire::kKernelMac));
     const wire::IpAddress source =
         frame.src_ip.is_unspecified() ? preferred_ip(from, frame.src_ip.is_v6()) : frame.src_ip;
     BOWLINE_CHECK(listens_at(from, {source, frame.src_port}));
     const NodeId to = node_at({frame.dst_ip, frame.dst_port});
     return make_datagram({.src_mac = mac_of(from),
-                          .dst_mac = to != kNoNode ? mac_of(to) : wire::MacAddress(),
+                          .dst_mac = is_for_group    ? wire::multicast_mac(frame.dst_ip)
+                                     : to != kNoNode ? mac_of(to)
+                                                     : wire::MacAddress(),
                           .src_ip = source,
                           .dst_ip = frame.dst_ip,
                           .src_port = of(from).udp == Station::Udp::behind_nat ? kNatPort : frame.src_port,
@@ -102,7 +106,8 @@ Stations::Bytes Stations::send(NodeId from, std::span<const std::byte> made_up) 
 
 Stations::Bytes Stations::receive(NodeId to, std::span<const std::byte> frame) const {
     const wire::ParsedFrame parsed = wire::parse_frame(frame, {.demand_udp_checksum = true});
-    if (parsed.kind != wire::FrameClass::udp || !listens_at(to, {parsed.dst_ip, parsed.dst_port})) {
+    const bool is_for_group = parsed.dst_ip.is_multicast() && parsed.vlan == wire::kNoVlan;
+    if (parsed.kind != wire::FrameClass::udp || !(is_for_group || listens_at(to, {parsed.dst_ip, parsed.dst_port}))) {
         return {};
     }
     return make_datagram(

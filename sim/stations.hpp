@@ -48,7 +48,7 @@ public:
 
     /// The frame for the wire. If nobody has its destination, nobody has its MAC either.
     [[nodiscard]] Bytes send(NodeId from, std::span<const std::byte> made_up) const;
-    /// The frame for the node; empty unless it is an intact datagram for it.
+    /// The frame for the node; empty unless it is an intact datagram for it or for a group.
     [[nodiscard]] Bytes receive(NodeId to, std::span<const std::byte> frame) const;
     /// Empty unless the frame asks for the machine's MAC.
     [[nodiscard]] Bytes answer_arp(NodeId to, std::span<const std::byte> frame) const;

@@ -31,6 +31,8 @@ constexpr std::int64_t kIpAndUdpBytes = 28;
 constexpr std::array<std::string_view, 2> kOffOn = {"off", "on"};
 constexpr std::array<std::string_view, 3> kHostWords = {"off", "on", "log"};
 constexpr std::array<std::string_view, 2> kHostReadsWords = {"in_place", "copy"};
+constexpr std::array<std::string_view, 3> kMulticastWords = {"off", "on", "aliased"};
+constexpr std::array<std::string_view, 3> kLineBWords = {"off", "on", "vlan"};
 constexpr std::array<std::string_view, 5> kUdpWords = {"off", "on", "shared", "two_addresses", "behind_nat"};
 
 using Setter = void (*)(NodeSettings& settings, std::int64_t value);
@@ -158,6 +160,22 @@ constexpr std::array kKeys = {
             }),
     Key{{.name = "topics", .kind = ValueKind::choice, .choices = kOffOn},
         [](NodeSettings& settings, std::int64_t value) { settings.config.knows_topics = value != 0; }},
+    Key{{.name = "multicast", .kind = ValueKind::choice, .choices = kMulticastWords},
+        [](NodeSettings& settings, std::int64_t value) {
+            settings.config.multicast.a = static_cast<MulticastConfig::A>(value);
+        }},
+    Key{{.name = "multicast_b", .kind = ValueKind::choice, .choices = kLineBWords},
+        [](NodeSettings& settings, std::int64_t value) {
+            settings.config.multicast.b = static_cast<MulticastConfig::B>(value);
+        }},
+    Key{{.name = "multicast_groups", .kind = ValueKind::number, .min = 1, .max = 65536, .power_of_two = true},
+        [](NodeSettings& settings, std::int64_t value) {
+            settings.config.multicast.groups = static_cast<std::uint32_t>(value);
+        }},
+    sim_key("multicast_rate", ValueKind::size, 64 << 10, std::int64_t{1} << 34U,
+            [](NodeSettings& settings, std::int64_t value) {
+                settings.config.multicast.rate = static_cast<std::uint64_t>(value);
+            }),
     Key{{.name = "ipv6", .kind = ValueKind::choice, .choices = kOffOn},
         [](NodeSettings& settings, std::int64_t value) { settings.config.ipv6 = value != 0; }},
     Key{{.name = "udp", .kind = ValueKind::choice, .choices = kUdpWords},
@@ -238,7 +256,10 @@ constexpr std::array kElsewhere = {
     Elsewhere{"port", "the simulation assigns ports"},
     Elsewhere{"key", "with `security`, the simulation hands out the keys"},
     Elsewhere{"host_security", "`host=log` beside `security` stands for \"none\", and `host=on` for envelopes"},
-    Elsewhere{"vlan", "the simulated network has no VLAN"},
+    Elsewhere{"vlan", "only line B of multicast can have one, with `multicast_b=vlan`"},
+    Elsewhere{"multicast_b_vlan", "`multicast_b=vlan` chooses one"},
+    Elsewhere{"multicast_port", "the simulation assigns ports"},
+    Elsewhere{"multicast_ttl", "all simulated nodes are on one network"},
     Elsewhere{"mode", "`stall` shows what a dedicated worker does while its application does not poll"},
     Elsewhere{"cpu", "there is no CPU to choose in a simulation"},
     Elsewhere{"integrity", "simulated devices always have checksums"},

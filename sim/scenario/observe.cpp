@@ -7,6 +7,7 @@
 #include "dataplane/event_names.hpp"
 #include "protocol/wire/decoded.hpp"
 #include "protocol/wire/frame.hpp"
+#include "sim/multicast/counters.hpp"
 #include "sim/node_counters.hpp"
 
 namespace bowline::sim {
@@ -194,6 +195,9 @@ std::string ScenarioObserver::seen_in_topic(const Expectation& expectation, bool
             return "no such topic";
         }
         const auto counts = [&](const auto& entry) {
+            if (expectation.kind == Kind::multicast) {
+                return is_on_channel(end->pump(), entry.first, topic->id);
+            }
             return expectation.kind == Kind::holders ? entry.second.holds.load() : entry.second.is_listed;
         };
         number = expectation.kind == Kind::published

@@ -236,9 +236,14 @@ LinkChange Parser::link_change() {
             share(change.corrupt, key);
         } else if (key == "forge") {
             share(change.forge, key);
+        } else if (key == "line_b_delay") {
+            change.groups.line_b_delay = in_.duration(key);
+        } else if (std::optional<Ppm>* const loss = change.groups.share_named(key)) {
+            share(*loss, key);
         } else {
             in_.fail_unknown("property of a link", key,
-                             {"delay", "jitter", "loss", "dup", "reorder", "reorder_by", "corrupt", "forge"});
+                             {"delay", "jitter", "loss", "dup", "reorder", "reorder_by", "corrupt", "forge",
+                              "multicast_loss", "line_a_loss", "line_b_loss", "shared_loss", "line_b_delay"});
         }
     } while (!in_.done() && !in_.failed());
     return change;

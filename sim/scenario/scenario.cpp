@@ -30,7 +30,7 @@ std::string text_of(const LinkChange& change) {
     add_duration("reorder_by", change.reorder_by);
     add_share("corrupt", change.corrupt);
     add_share("forge", change.forge);
-    return text;
+    return text + change.groups.text();
 }
 
 std::string text_of_view(const Scenario& scenario, const Action& action) {
@@ -116,9 +116,10 @@ std::string text_of(const Run& run) {
 }  // namespace
 
 const char* name_of_packet(PacketKind kind) {
-    static constexpr std::array names = {"*",     "HELLO",      "HELLO_ACK", "HELLO_DONE", "DATA",
-                                         "ACK",   "NEED_FIRST", "CLOSE",     "PROBE",      "HEARTBEAT",
-                                         "RESET", "TOPIC_DATA", "TOPIC_ACK", "TOPIC_PROBE"};
+    static constexpr std::array names = {"*",           "HELLO",      "HELLO_ACK", "HELLO_DONE",  "DATA",
+                                         "ACK",         "NEED_FIRST", "CLOSE",     "PROBE",       "HEARTBEAT",
+                                         "RESET",       "TOPIC_DATA", "TOPIC_ACK", "TOPIC_PROBE", "CAST_DATA",
+                                         "CAST_REPAIR", "CAST_REPORT"};
     static_assert(names.size() == Network::kTypes);
     return names[kind];
 }
@@ -161,6 +162,7 @@ void LinkChange::apply(Link& to) const {
     to.reorder = reorder.value_or(to.reorder);
     to.corrupt = corrupt.value_or(to.corrupt);
     to.forge = forge.value_or(to.forge);
+    groups.apply(to.groups);
 }
 
 // — shares —
@@ -255,6 +257,7 @@ std::string format(const Scenario& scenario, const Expectation& expectation) {
             return fmt::format("reached {} from {} {} {}", node, peer, expectation.name, number);
         case Kind::published:
         case Kind::subscribers:
+        case Kind::multicast:
         case Kind::holders:
             return fmt::format("{} {} {} {}", word, node, expectation.name, number);
         case Kind::event:

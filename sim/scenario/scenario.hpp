@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "sim/clock.hpp"
+#include "sim/multicast/group_faults.hpp"
 #include "sim/network.hpp"
 #include "sim/ranges.hpp"
 #include "sim/scribble.hpp"
@@ -63,6 +64,7 @@ struct LinkChange {
     std::optional<Ppm> reorder;
     std::optional<Ppm> corrupt;
     std::optional<Ppm> forge;
+    GroupChange groups;
     bool operator==(const LinkChange&) const = default;
 
     void apply(Link& to) const;
@@ -207,8 +209,9 @@ struct Expectation {
         read,         ///< node from peer, name: ranges, in order
         missed,       ///< the same
         reached,      ///< node from peer, name: comparison, number
-        published,    ///< this and the next two: node, name: comparison, number
+        published,    ///< this and the next three: node, name: comparison, number
         subscribers,
+        multicast,
         holders,
     };
     Kind kind = Kind::delivered;
@@ -228,8 +231,8 @@ struct Expectation {
 
 /// The expectations' keywords in scenario files.
 inline constexpr std::array kExpectationWords = {
-    "delivered", "undelivered", "uncertain", "unacked", "refused", "window",    "conn",        "count",  "packets",
-    "event",     "handled",     "read",      "missed",  "reached", "published", "subscribers", "holders"};
+    "delivered", "undelivered", "uncertain", "unacked", "refused", "window",    "conn",        "count",     "packets",
+    "event",     "handled",     "read",      "missed",  "reached", "published", "subscribers", "multicast", "holders"};
 static_assert(kExpectationWords.size() == static_cast<std::size_t>(Expectation::Kind::holders) + 1);
 
 struct Statement {

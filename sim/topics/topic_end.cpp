@@ -16,7 +16,7 @@ TopicEnd::TopicEnd(TopicWorld& world, Options options, const protocol::Settings&
       options_(std::move(options)),
       random_(random),
       exchange_(dataplane::Spread(1, static_cast<std::uint16_t>(world.names.size() - 1)), options_.packet_bytes,
-                memory_->board),
+                memory_->board, options_.multicast),
       pump_(exchange_, 0, settings),
       desk_(exchange_, *this,
             [this](dataplane::PeerIndex peer) { return std::string_view(world_.names[node_of(peer)]); }) {

@@ -6,6 +6,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -50,6 +51,7 @@ public:
         std::uint32_t throw_ppm = 0;
         std::function<bool(dataplane::PeerIndex)> is_neighbour;  ///< over a link with logs
         std::function<void()> wake;                              ///< gives the process a turn
+        std::optional<dataplane::multicast::Setup> multicast = {};
     };
 
     TopicEnd(TopicWorld& world, Options options, const protocol::Settings& settings, protocol::Random random);
@@ -57,6 +59,7 @@ public:
     ~TopicEnd() override;
 
     [[nodiscard]] dataplane::topics::Pump& pump() { return pump_; }
+    [[nodiscard]] const dataplane::topics::Pump& pump() const { return pump_; }
     [[nodiscard]] const control::topics::Desk& desk() const { return desk_; }
 
     /// Done in the next turn.

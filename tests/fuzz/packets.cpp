@@ -10,7 +10,7 @@
 int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
     using namespace bowline::fuzz;
     // The decoders alone take a hundred inputs in the time of one conversation.
-    enum class Kind : std::uint8_t { payload, frame, script, topics, count };
+    enum class Kind : std::uint8_t { payload, frame, script, topics, multicast, count };
     Input input(data, size);
     const auto kind = input.choice<Kind>();
     if (kind == Kind::payload) {
@@ -23,6 +23,8 @@ int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
         check_frame(mended.frame());
     } else if (kind == Kind::topics) {
         use_topics(input);
+    } else if (kind == Kind::multicast) {
+        use_multicast(input);
     } else {
         converse(bowline::protocol::Security::none, Author::peer, input);
     }

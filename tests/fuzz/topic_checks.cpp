@@ -8,10 +8,13 @@
 #include <optional>
 #include <span>
 #include <string_view>
+#include <utility>
 
 #include "../control/topics/lone_desk.hpp"
+#include "dataplane/multicast/setup.hpp"
 #include "dataplane/topics/log_writer.hpp"
 #include "protocol/check.hpp"
+#include "protocol/multicast/packets.hpp"
 
 namespace bowline::fuzz {
 namespace {
@@ -38,9 +41,72 @@ enum class TopicStep : std::uint8_t {
     count
 };
 
+enum class CastStep : std::uint8_t { data, repair, report, datagram, cast, uncast, listen, wait, other, count };
+
+constexpr std::uint64_t kOwnSource = 5;
+constexpr std::uint64_t kPeersSource = 6;
+
+dataplane::multicast::Setup two_lines() {
+    const auto line = [](const char* groups) {
+        return dataplane::multicast::Setup::Line{*protocol::multicast::Prefix::parse(groups),
+                                                 protocol::wire::Ipv4Address{0x0A00'0001}};
+    };
+    const auto nothing = [](const protocol::wire::Group& /*group*/) {};
+    return {.lines = {line("239.9.0.0/24"), line("239.10.0.0/24")},
+            .cluster = "fuzz",
+            .source = kOwnSource,
+            .rate = 10'000'000,
+            .packet_bytes = LoneDesk::kPacketBytes,
+            .join = nothing,
+            .leave = nothing};
+}
+
 class TopicScript {
 public:
-    TopicScript() { node_.poll(); }
+    explicit TopicScript(std::optional<dataplane::multicast::Setup> groups = std::nullopt) : node_(std::move(groups)) {
+        node_.poll();
+    }
+
+    /// Both nodes are put on each other's channel, which chance would not do.
+    void tune_in() {
+        node_.desk.subscribe(node_.now, {.pattern = "md", .positions = {}});
+        node_.receive({.kind = FrameKind::hello});
+        join(1);
+        node_.receive({.kind = FrameKind::source, .a = kPeersSource, .b = LoneDesk::kShape.history_bytes});
+        poll();
+        node_.receive({.kind = FrameKind::cast, .a = 1});
+        listen();
+        node_.now = node_.now + protocol::Duration::ms(30);
+        poll();
+        const topics::Desk::Figures figures = node_.desk.figures();
+        BOWLINE_CHECK(figures.read.at(0).way == dataplane::multicast::Way::multicast);
+        BOWLINE_CHECK(figures.published.at(0).subscribers.at(0).way == dataplane::multicast::Way::multicast);
+    }
+
+    void cast_step(Input& input) {
+        using protocol::wire::Type;
+        switch (input.choice<CastStep>()) {
+            case CastStep::data:
+                return receive_cast(Type::cast_data, input);
+            case CastStep::repair:
+                return receive_cast(Type::cast_repair, input);
+            case CastStep::report:
+                return receive_cast(Type::cast_report, input);
+            case CastStep::datagram:
+                return node_.pump.receive_from_group(node_.now, input.bytes(input.u8()));
+            case CastStep::cast:
+                return node_.receive({.kind = FrameKind::cast, .topic = topic(input), .a = number(input)});
+            case CastStep::uncast:
+                return node_.receive({.kind = FrameKind::uncast, .topic = topic(input)});
+            case CastStep::listen:
+                return listen();
+            case CastStep::wait:
+                node_.now = node_.now + protocol::Duration::us(input.u16());
+                return;
+            default:
+                return step(input);
+        }
+    }
 
     void step(Input& input) {
         switch (input.choice<TopicStep>()) {
@@ -100,6 +166,59 @@ private:
     static std::uint64_t number(Input& input) {
         const std::uint64_t low = input.u8();
         return low < 250 ? low : low < 255 ? std::uint64_t{input.u16()} << 32U | input.u8() : UINT64_MAX - input.u8();
+    }
+
+    /// Mostly the one that there is.
+    static protocol::topics::TopicId topic(Input& input) { return input.u8() < 240 ? std::uint16_t{0} : input.u16(); }
+    /// Mostly near those that are due.
+    static std::uint32_t seqno(Input& input) {
+        const std::uint32_t low = input.u8();
+        return low < 200 ? low % 12 : low < 240 ? input.u16() % 4200U : input.u32();
+    }
+
+    void listen() {
+        node_.receive({.kind = FrameKind::open, .flags = protocol::topics::kOpenMulticast, .a = 1});
+        poll();
+        deliver(protocol::multicast::make_header(protocol::wire::Type::cast_report, kOwnSource, 0, 0), {});
+        poll();
+    }
+
+    void receive_cast(protocol::wire::Type type, Input& input) {
+        const bool is_report = type == protocol::wire::Type::cast_report;
+        const std::uint64_t source = input.u8() >= 240 ? input.u8() : is_report ? kOwnSource : kPeersSource;
+        const protocol::topics::TopicId id = topic(input);
+        protocol::wire::Header header = protocol::multicast::make_header(type, source, id, seqno(input));
+        header.cum_ack = is_report ? seqno(input) : input.u8() % 3U;
+        header.echo = input.u8() % 4U;
+        Bytes content;
+        for (unsigned ranges = is_report ? input.u8() % 18U : 0; ranges > 0; --ranges) {
+            content.resize(content.size() + protocol::multicast::kRangeBytes);
+            protocol::multicast::encode_range({seqno(input), seqno(input)},
+                                              &content[content.size() - protocol::multicast::kRangeBytes]);
+        }
+        if (!is_report && input.u8() % 4 != 0) {
+            const protocol::topics::Frame frame{.kind = static_cast<FrameKind>(4 + input.u8() % 4),
+                                                .topic = topic(input),
+                                                .a = number(input),
+                                                .b = number(input)};
+            const ByteView bytes = input.bytes(input.u8());
+            content.resize(protocol::topics::kFrameHeaderBytes);
+            protocol::topics::encode_frame_header(frame, bytes.size(), content.data());
+            content.insert(content.end(), bytes.begin(), bytes.end());
+        }
+        content.resize(content.size() + (input.u8() >= 240 ? input.u16() % 2000U : 0));
+        deliver(header, content);
+    }
+
+    void deliver(const protocol::wire::Header& header, ByteView content) {
+        Bytes packet(protocol::wire::kHeaderBytes);
+        protocol::wire::encode(header, packet.data());
+        packet.insert(packet.end(), content.begin(), content.end());
+        if (header.type == protocol::wire::Type::cast_data) {
+            node_.pump.receive_from_group(node_.now, packet);
+        } else if (const auto segment = protocol::wire::decode(packet)) {
+            node_.pump.receive(node_.now, 0, node_.carrier, *segment);
+        }
     }
 
     /// What an honest publisher says first, since chance would not find it.
@@ -170,6 +289,15 @@ void use_topics(Input& input) {
     TopicScript script;
     for (int steps = 0; steps < 64 && !input.done(); ++steps) {
         script.step(input);
+        script.poll();
+    }
+}
+
+void use_multicast(Input& input) {
+    TopicScript script(two_lines());
+    script.tune_in();
+    for (int steps = 0; steps < 64 && !input.done(); ++steps) {
+        script.cast_step(input);
         script.poll();
     }
 }

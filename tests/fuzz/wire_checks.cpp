@@ -58,6 +58,9 @@ std::byte* write_content(wire::Type type, ByteView content, std::byte* out) {
         case wire::Type::close:
             return write(wire::decode_close(content), wire::encode_close);
         case wire::Type::topic_data:
+        case wire::Type::cast_data:
+        case wire::Type::cast_repair:
+        case wire::Type::cast_report:
             return std::ranges::copy(content, out).out;
         default:
             return out;
@@ -144,7 +147,8 @@ void check_slot(std::uint32_t peeked, ByteView payload) {
         BOWLINE_CHECK(peeked == 2U * wire::nonce_of(payload).session.peer);
     } else if (const wire::Decoded<wire::Segment> segment = wire::decode(payload)) {
         const wire::Type type = segment->header.type;
-        const bool has_none = type == wire::Type::hello || type == wire::Type::hello_ack || type == wire::Type::reset;
+        const bool has_none = type == wire::Type::hello || type == wire::Type::hello_ack || type == wire::Type::reset ||
+                              type == wire::Type::cast_data;
         BOWLINE_CHECK(peeked == (has_none ? wire::kNoSlot : segment->header.slot));
     }
 }

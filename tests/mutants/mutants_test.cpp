@@ -17,6 +17,7 @@
 #include "../sim/key_drills.hpp"
 #include "../sim/log_sequences.hpp"
 #include "../sim/members.hpp"
+#include "../sim/multicast_sequences.hpp"
 #include "../sim/path_drills.hpp"
 #include "../sim/topic_sequences.hpp"
 #include "protocol/mutant.hpp"
@@ -228,6 +229,15 @@ TEST(TopicSequences, AnyThreeStepsKeepTheContract) {
         EXPECT_GT(result.topic_messages, 3 * result.runs);
         EXPECT_GT(result.topic_gaps, result.runs / 200);
     }
+}
+
+// Guards R24, R25, R26.
+TEST(MulticastSequences, AnyThreeStepsKeepTheContract) {
+    const LogSequencesResult result = run_all_for_multicast(3);
+    EXPECT_EQ(result.failure, "");
+    EXPECT_EQ(result.runs, 1U + 14 + 14 * 14 + 14 * 14 * 14);
+    EXPECT_GT(result.topic_messages, 3 * result.runs);
+    EXPECT_GT(result.topic_gaps, result.runs / 200);
 }
 
 TEST_P(RuleBroken, IsNoticed) {

@@ -64,10 +64,10 @@ TEST(Explore, EveryActionAndFaultOfTheLanguageOccurs) {
         }
     }
     EXPECT_EQ(sizes, (std::set<std::size_t>{2, 3, 4, 5}));
-    EXPECT_EQ(packets.size(), 14U) << "any, and each of thirteen";
-    // `link` is unused, because random link faults are fixed at the start here, and `withdraw`, because the key of that
-    // name picks the messages. `remove` and `add` change the configuration, as the tests of members do.
-    EXPECT_EQ(kinds.size(), kActionWords.size() - 4);
+    EXPECT_EQ(packets.size(), 17U) << "any, and each of sixteen";
+    // `withdraw` is unused, because the key of that name picks the messages. `remove` and `add` change the
+    // configuration, as the tests of members do.
+    EXPECT_EQ(kinds.size(), kActionWords.size() - 3);
 }
 
 TEST(Explore, SomeNodesOfSomeSeedsHaveSwift) {

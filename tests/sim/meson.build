@@ -12,6 +12,7 @@ sim_tests = executable('sim-tests',
     'lossless_test.cpp',
     'members.cpp',
     'members_test.cpp',
+    'multicast_test.cpp',
     'network_test.cpp',
     'oracle_test.cpp',
     'path_drills.cpp',
@@ -30,6 +31,6 @@ sim_tests = executable('sim-tests',
     '-DBOWLINE_SCENARIOS="' + meson.project_source_root() / 'tests' / 'scenarios' + '"'],
   override_options: batched,
   implicit_include_directories: false)
-searches = 'Explore.TwoThousandSeedsKeepTheContract:KeyExchange.SurvivesAnyTwoFaults*'
+searches = 'Explore.TwoThousandSeedsKeepTheContract:KeyExchange.SurvivesAnyTwoFaults*:Multicast.AHundred*'
 test('sim', sim_tests, args: '--gtest_filter=-' + searches, timeout: 600, priority: 2)  # the longest starts first
 test('sim-searches', sim_tests, args: '--gtest_filter=' + searches, suite: 'slow', timeout: 900, priority: 3)

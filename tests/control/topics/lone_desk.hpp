@@ -6,6 +6,7 @@
 #include <optional>
 #include <span>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "control/topics/desk.hpp"
@@ -27,7 +28,10 @@ public:
     static constexpr dataplane::topics::LogShape kShape{
         .history_bytes = 64U << 10U, .keys_max = 8, .keyed_message_max = 1000};
 
-    LoneDesk() { associate(1); }
+    explicit LoneDesk(std::optional<dataplane::multicast::Setup> groups = std::nullopt)
+        : exchange(dataplane::Spread(1, 1), kPacketBytes, board, std::move(groups)) {
+        associate(1);
+    }
 
     void associate(std::uint64_t incarnation) {
         carrier = {.incarnation = incarnation,
@@ -69,8 +73,10 @@ public:
         while (const std::size_t bytes = pump.write_next(now, packet).bytes) {
             const auto segment = protocol::wire::decode(std::span(packet).first(bytes));
             BOWLINE_CHECK(static_cast<bool>(segment));
-            std::span<const std::byte> frames = segment->content;
-            cum_ack += !frames.empty() && segment->header.seqno == cum_ack ? 1U : 0U;
+            const protocol::wire::Type type = segment->header.type;
+            std::span<const std::byte> frames =
+                type != protocol::wire::Type::cast_report ? segment->content : std::span<const std::byte>();
+            cum_ack += type == protocol::wire::Type::topic_data && segment->header.seqno == cum_ack ? 1U : 0U;
             while (protocol::topics::take_frame(frames)) {
             }
             BOWLINE_CHECK(frames.empty());
@@ -99,7 +105,7 @@ public:
     std::uint32_t seqno = 1;
     std::uint32_t cum_ack = 1;
     dataplane::topics::Board board{};
-    dataplane::topics::Exchange exchange{dataplane::Spread(1, 1), kPacketBytes, board};
+    dataplane::topics::Exchange exchange;
     dataplane::topics::Pump pump{exchange, 0, protocol::Settings()};
     Desk desk{exchange, *this, [](PeerIndex peer) { return std::string_view(peer == 0 ? "peer" : "self"); }};
 

@@ -318,6 +318,8 @@ LinkChange any_change() {
         change.dup = *any_of<Ppm>(0, kAlways);
         change.reorder = *any_of<Ppm>(0, kAlways);
         change.corrupt = *any_of<Ppm>(0, kAlways);
+        change.groups = {*any_of<Ppm>(0, kAlways), *any_of<Ppm>(0, kAlways), *any_of<Ppm>(0, kAlways),
+                         *any_of<Ppm>(0, kAlways), *any_duration()};
     }
     return change;
 }
