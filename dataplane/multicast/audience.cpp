@@ -29,6 +29,8 @@ constexpr Duration kPauseMax = Duration::ms(1600);
 constexpr std::size_t kRepairsBurst = 64;  // packets
 /// How far a channel may run on when a holder begins to catch up with it.
 constexpr PacketNumber kHeadStart = 32;
+/// One that is ahead of a channel joins it if it then waits for at most this part of a second at the full rate.
+constexpr std::uint64_t kWaitDivisor = 50;
 
 std::size_t bit_of(PacketNumber packet) { return static_cast<std::size_t>(packet & (kHistory - 1)); }
 
@@ -40,6 +42,16 @@ bool find_asked(Listener::State& state) {
         }
     }
     return false;
+}
+
+/// To the nearest segment.
+std::uint64_t bytes_between(const topics::LogView& log, std::uint64_t first, std::uint64_t last) {
+    std::uint64_t bytes = 0;
+    for (std::size_t segment = 0; first < last && segment < topics::kSegments; ++segment) {
+        const std::uint64_t number = log.first_number(segment);
+        bytes += first < number && number <= last ? log.shape().segment_bytes() : 0;
+    }
+    return bytes;
 }
 
 void write_change(const protocol::topics::Frame& frame, std::span<std::byte>& out) {
@@ -133,6 +145,11 @@ bool Audience::try_cast(Time now, Listener& listener, const topics::TopicCursor&
     const std::optional<Channel::Place> place = channel.place_of(next);
     if (!place || (cursor.told() < place->number + (place->is_inside ? 1 : 0) &&
                    !protocol::mutated(Mutant::r24_cast_before_caught_up))) {
+        return false;
+    }
+    // A channel may lag for the sake of a slow subscriber, which must delay no other unless it holds (R27).
+    if (!channel.is_held.load(std::memory_order_relaxed) &&
+        bytes_between(channel.log, place->number, cursor.told()) > station_.setup.rate / kWaitDivisor) {
         return false;
     }
     write_change({.kind = FrameKind::cast, .topic = channel.topic, .a = static_cast<std::uint64_t>(next)}, out);

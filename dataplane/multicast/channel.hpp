@@ -76,6 +76,7 @@ public:
     /// that with the number of a message.
     std::atomic<bool> is_parked{true};
     std::atomic<std::uint64_t> wanted_number{0};
+    std::atomic<bool> is_held{false};      ///< it waits for a subscriber that holds
     std::atomic<bool> wants_beats{false};  ///< from the shortest gap on
 
     alignas(kCacheLine) Sending sending;

@@ -14,7 +14,7 @@ namespace bowline::dataplane::multicast {
 enum class Way : std::uint8_t {
     unicast,      ///< one of the two has no multicast, the log is shared, or the subscriber's packets are too small
     unheard,      ///< by unicast, since the subscriber has not heard the group, or not since it has fallen out
-    catching_up,  ///< by unicast, until it has reached the others
+    catching_up,  ///< by unicast, until it and the channel are level
     multicast,
 };
 

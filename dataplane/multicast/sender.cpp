@@ -73,6 +73,7 @@ void Sender::reconsider(Time now, Channel& channel) {
         sending.has_unheard = sending.has_unheard || demand.has_unheard.load(std::memory_order_relaxed);
     }
     sending.limit = std::min(fastest, holders);
+    channel.is_held.store(holders != protocol::multicast::kPacketNumberLimit, std::memory_order_relaxed);
     const bool had_listeners = std::exchange(sending.has_listeners, fastest != 0);
     const std::uint64_t wanted = channel.wanted_number.exchange(0, std::memory_order_relaxed);
     if (sending.has_listeners) {

@@ -159,6 +159,24 @@ TEST(Multicast, ASubscriberThatStandsStillHurtsOnlyItself) {
     EXPECT_EQ(lan.way_to(1), Way::multicast);
 }
 
+TEST(Multicast, NobodyJoinsAChannelThatLagsForASlowSubscriber) {
+    Lan lan({.rate = 40'000'000, .history_bytes = 16U << 20U});
+    bool is_blocked = true;
+    lan.loses = [&](PeerIndex peer, const Header& header) { return peer == 1 && is_to_group(header) && is_blocked; };
+    lan.run(kToSettle);
+    lan.subscriber(0).polls = false;
+    lan.publish(4000, 1000, Lan::Duration::us(30));
+    lan.finish();
+    is_blocked = false;
+    lan.run(Lan::Duration::ms(50));
+    ASSERT_EQ(lan.way_to(0), Way::multicast);
+    EXPECT_EQ(lan.way_to(1), Way::catching_up);
+    lan.publish(1);
+    EXPECT_LT(lan.finish(), Lan::Duration::ms(2));
+    lan.run(Lan::Duration::ms(300));
+    EXPECT_EQ(lan.way_to(1), Way::multicast);
+}
+
 TEST(Multicast, TheStreamsTellTheGapWhenTheLogOverrunsTheChannel) {
     Lan lan({.history_bytes = 64U << 10U});
     lan.run(kToSettle);
