@@ -146,10 +146,13 @@ std::optional<std::size_t> bytes_of_records(Bytes records, std::uint64_t count) 
             return std::nullopt;
         }
         // In a run of equal records the next address does not wait for a load.
-        do {
-            at += step;
-            --count;
-        } while (count > 0 && step <= size - at && load_le32(data + at) == word.value);
+        const auto differs = [&](std::size_t ahead) { return load_le32(data + at + ahead * step) ^ word.value; };
+        at += step;
+        --count;
+        while (count >= 4 && 4 * step <= size - at && (differs(0) | differs(1) | differs(2) | differs(3)) == 0) {
+            at += 4 * step;
+            count -= 4;
+        }
     }
     return at;
 }

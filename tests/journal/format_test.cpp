@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <filesystem>
 #include <fstream>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -55,6 +56,23 @@ void copy_golden_files(sim::SimDisk& to) {
 }
 
 TEST(Format, TheChecksumIsCrc32c) { EXPECT_EQ(crc32c(std::as_bytes(std::span("123456789", 9))), 0xE3069283U); }
+
+TEST(Format, RecordsAreCountedWithinTheirBytes) {
+    std::vector<std::byte> records;
+    std::vector<std::size_t> ends = {0};
+    for (const std::size_t length : {5U, 5U, 5U, 5U, 5U, 5U, 5U, 9U, 5U, 5U, 5U, 5U, 5U, 5U, 5U, 5U, 5U}) {
+        const std::vector<std::byte> record = record_of_length(length, std::byte{1});
+        records.insert(records.end(), record.begin(), record.end());
+        ends.push_back(records.size());
+    }
+    for (std::size_t count = 1; count < ends.size(); ++count) {
+        EXPECT_EQ(bytes_of_records(records, count), ends[count]);
+        EXPECT_EQ(bytes_of_records(Bytes(records).first(ends[count] - 1), count), std::nullopt);
+    }
+    EXPECT_EQ(bytes_of_records(records, ends.size()), std::nullopt);
+    records[ends[3] + 3] = std::byte{0};
+    EXPECT_EQ(bytes_of_records(records, 6), std::nullopt);
+}
 
 TEST(Format, Version1IsRead) {
     PosixDisk disk;
