@@ -29,6 +29,17 @@ Outcome<std::unique_ptr<Folder>> Folder::open(Disk& disk, const std::string& pat
     return std::make_unique<Folder>(disk, folder, std::move(*lock));
 }
 
+Outcome<Folder::Claim> Folder::claim(const std::string& path) {
+    const std::lock_guard guard(claims_mutex_);
+    std::weak_ptr<const void>& holder = claims_[path];
+    if (!holder.expired()) {
+        return fault_at(Fault::Kind::locked, path, "is being written already: publish or record a log only once");
+    }
+    Claim claim = std::make_shared<char>();
+    holder = claim;
+    return claim;
+}
+
 Folder::Seat Folder::take_seat() {
     Seat seat(this);
     if (seated_.fetch_add(1) >= kSeats) {

@@ -1,7 +1,9 @@
 #pragma once
 
 #include <atomic>
+#include <map>
 #include <memory>
+#include <mutex>
 #include <string>
 #include <utility>
 
@@ -32,11 +34,17 @@ public:
     /// Empty if all are taken.
     [[nodiscard]] Seat take_seat();
 
+    /// The right to write the log at `path`, until it is destroyed.
+    using Claim = std::shared_ptr<const void>;
+    Outcome<Claim> claim(const std::string& path);
+
 private:
     Disk& disk_;
     std::string path_;
     std::unique_ptr<Lock> lock_;
     std::atomic<unsigned> seated_ = 0;
+    std::mutex claims_mutex_;
+    std::map<std::string, std::weak_ptr<const void>> claims_;
 };
 
 }  // namespace bowline::journal

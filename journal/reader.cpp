@@ -29,6 +29,7 @@ Outcome<std::uint64_t> Reader::number_at(std::uint64_t time_ns) {
 }
 
 Outcome<Item> Reader::next(std::span<std::byte> buffer) {
+    is_fresh_ = false;
     for (;;) {
         auto item = step(buffer);
         BOWLINE_TRY(item);
@@ -54,6 +55,7 @@ Outcome<void> Reader::refresh() {
     const auto change = view_.refresh();
     BOWLINE_TRY(change);
     is_stretch_stale_ = was_stale || *change == LogView::Change::head;
+    is_fresh_ = true;
     if (stretch_ && stretch_->segment) {
         // What is called harm must have been read after the view that vouches for it.
         stretch_->segment->forget();
@@ -175,13 +177,13 @@ Outcome<Reader::Step> Reader::read_batch(const Probe& batch, std::uint64_t end, 
 }
 
 Outcome<Reader::Step> Reader::await_more() {
-    if (!stretch_->is_growing && number_ != located_at_) {
-        return locate();
-    }
-    BOWLINE_TRY(refresh());
-    if (is_stretch_stale_ || number_ < view_.end()) {
-        is_stretch_stale_ = is_stretch_stale_ || number_ >= stretch_->end;
+    // The bytes may have been read ahead in an earlier call, and written since.
+    if (!is_fresh_) {
+        BOWLINE_TRY(refresh());
         return Step(std::nullopt);
+    }
+    if (!stretch_->is_growing && (number_ != located_at_ || number_ < view_.end())) {
+        return locate();
     }
     return Step(item_here(Item::Kind::end));
 }

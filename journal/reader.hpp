@@ -22,7 +22,7 @@ struct Item {
     enum class Kind : std::uint8_t {
         batch,       ///< `count` whole, verified records from number `first` on
         gap,         ///< `count` numbers from `first` on that the log cannot give
-        end,         ///< nothing at `first` yet; a later call may find more
+        end,         ///< `first` was not written when the call began; a later one may find more
         needs_room,  ///< the next batch takes a buffer of `bytes`; nothing has moved
         rewound,     ///< a new epoch has begun at `first`, below what was read; reading goes on there
     };
@@ -85,6 +85,7 @@ private:
     std::optional<Stretch> stretch_;  ///< in which `number_` lies
     std::uint64_t located_at_ = 0;    ///< the number for which it was looked up
     bool is_stretch_stale_ = false;
+    bool is_fresh_ = false;     ///< the view has been refreshed within this call
     std::uint64_t offset_ = 0;  ///< of the next batch in the stretch's segment
 };
 

@@ -18,6 +18,8 @@ constexpr std::uint64_t kSegmentGrowth = 4;
 constexpr std::size_t kRunBatchesMax = 256;
 constexpr std::uint64_t kIdleNs = 1'000'000'000;
 
+Fault closed_log(const std::string& path) { return fault_at(Fault::Kind::io, path, "is closed: open it again"); }
+
 }  // namespace
 
 Writer::Writer(Folder& folder, WriterOptions options, HeadFile head_file, Head head)
@@ -59,6 +61,7 @@ Outcome<void> Writer::note(Outcome<void> outcome) {
         !protocol::mutated(protocol::Mutant::store_sync_retried)) {
         fault_ = outcome.fault();
         close_files();
+        claim_.reset();
     }
     return outcome;
 }
@@ -76,7 +79,7 @@ Outcome<void> Writer::write() {
 
 Outcome<void> Writer::write_queue() {
     if (!head_.is_open && !queue_.empty()) {
-        return fault_at(Fault::Kind::io, path(), "is closed: open it again");
+        return closed_log(path());
     }
     if (end_ >= protocol::topics::kNumberLimit) {
         return fault_at(Fault::Kind::io, path(), "has run out of numbers: move that folder away to begin a new log");
@@ -289,6 +292,9 @@ void Writer::add_epoch(std::uint64_t epoch, std::uint64_t first) {
 }
 
 Outcome<void> Writer::begin_epoch(std::uint64_t epoch, std::uint64_t first) {
+    if (!head_.is_open) {
+        return closed_log(path());
+    }
     skip_to(first);
     BOWLINE_TRY(write());
     BOWLINE_TRY(sync());
@@ -347,7 +353,9 @@ Outcome<void> Writer::close() {
     BOWLINE_TRY(sync());
     close_files();
     head_.is_open = false;
-    return note(store_head());
+    BOWLINE_TRY(note(store_head()));
+    claim_.reset();
+    return {};
 }
 
 }  // namespace bowline::journal

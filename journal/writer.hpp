@@ -60,7 +60,7 @@ struct WriterFigures {
     std::uint64_t segments_retired = 0;
 };
 
-/// Appends to one log; at most one Writer may have it. Fault::Kind::full leaves it usable. Any other fault ends it:
+/// Appends to one log, which no other Writer gets. Fault::Kind::full leaves it usable. Any other fault ends it:
 /// every later call returns that fault, and written() and synced() stay. To destroy it without close() is an unclean
 /// end.
 ///
@@ -150,6 +150,7 @@ private:
     std::vector<Queued> queue_;
     std::vector<Bytes> pieces_;
 
+    Folder::Claim claim_;  ///< until it is closed or has failed
     Folder::Seat seat_;
     std::unique_ptr<File> segment_;
     std::unique_ptr<File> mark_;

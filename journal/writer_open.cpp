@@ -109,16 +109,22 @@ Outcome<std::unique_ptr<Writer>> Writer::open(Folder& folder, const WriterOption
         Head head = new_head(options, std::max(options.now_ns, namesakes->newest_created_ns + 1));
         auto file = HeadFile::create(folder.disk(), folder.path(), head);
         BOWLINE_TRY(file);
+        auto claim = folder.claim(file->path());
+        BOWLINE_TRY(claim);
         auto writer = std::make_unique<Writer>(folder, options, std::move(*file), std::move(head));
+        writer->claim_ = std::move(*claim);
         writer->recovery_.is_new = true;
         return writer;
     }
+    auto claim = folder.claim(*namesakes->chosen);
+    BOWLINE_TRY(claim);
     HeadFile file(folder.disk(), *namesakes->chosen);
     BOWLINE_TRY(file.prepare());
     auto head = file.load();
     BOWLINE_TRY(head);
     BOWLINE_TRY(adopt_segments(folder.disk(), file.path(), *head));
     auto writer = std::make_unique<Writer>(folder, options, std::move(file), std::move(*head));
+    writer->claim_ = std::move(*claim);
     BOWLINE_TRY(writer->recover());
     return writer;
 }

@@ -86,7 +86,7 @@ private:
             keep_from_ = std::max(keep_from_, random_.below(end() + 8));
             went_well(writer_->retain(now_ns_, keep_from_));
         } else if (choice < 74) {
-            check_reading(*follower_);
+            check_reading(*follower_, choice < 71 ? UINT64_MAX : end());
         } else if (choice < 78) {
             options_.is_recorder ? begin_epoch() : check_all();
         } else if (choice < 82) {
@@ -271,10 +271,10 @@ private:
         epoch_ = writer_->epoch();
     }
 
-    /// To the end.
-    void check_reading(Reader& reader) {
+    /// Until it is told of the end, or stands at `until`.
+    void check_reading(Reader& reader, std::uint64_t until = UINT64_MAX) {
         std::vector<std::byte> buffer;
-        for (std::uint64_t number = reader.position();;) {
+        for (std::uint64_t number = reader.position(); number < until;) {
             const auto item = reader.next_growing(buffer);
             promise(static_cast<bool>(item), item.fault().message.c_str());
             if (item->kind == Item::Kind::rewound) {

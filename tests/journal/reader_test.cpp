@@ -52,6 +52,20 @@ TEST_F(Reading, WaitsAtANumberThatIsStillToCome) {
     EXPECT_EQ(story_of(*reader), "5-6");
 }
 
+TEST_F(Reading, TheEndIsNeverWhatAnEarlierCallHasReadAhead) {
+    desk.options.segment_bytes = 32768;
+    desk.start();
+    const auto reader = desk.reader();
+    for (std::uint64_t round = 0; round < 40; ++round) {
+        const std::uint64_t count = round % 4 == 3 ? 60 : 1;
+        sure(desk.try_write(count));
+        const Item item = sure(reader->next_growing(buffer));
+        ASSERT_EQ(item.kind, Item::Kind::batch) << round;
+        ASSERT_EQ(item.count, count);
+    }
+    EXPECT_GT(desk.writer->figures().segments, 1U);
+}
+
 TEST_F(Reading, AsksForRoomForTheLongestRecord) {
     const auto record = record_of_length(protocol::topics::kRecordBytesMax - 4, std::byte{7});
     desk.options.segment_bytes = 4096;

@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -66,6 +67,16 @@ TEST_F(Writing, ALoneMessageTakesOneWriteOneSyncAndTheMark) {
     sure(desk.writer->sync());
     sure(desk.writer->retain(1));
     EXPECT_EQ(disk.changes() - before, 3U);
+}
+
+TEST_F(Writing, ALogHasOneWriterAlsoWithinItsFolder) {
+    desk.start();
+    EXPECT_TRUE(Writer::open(*desk.folder, desk.options).is(Fault::Kind::locked));
+    sure(desk.writer->close());
+    const auto second = sure(Writer::open(*desk.folder, desk.options));
+    EXPECT_TRUE(Writer::open(*desk.folder, desk.options).is(Fault::Kind::locked));
+    EXPECT_TRUE(desk.try_write(1).is(Fault::Kind::io));
+    EXPECT_EQ(desk.story(), "");
 }
 
 TEST_F(Writing, WrittenAndSyncedAreTwoThings) {
