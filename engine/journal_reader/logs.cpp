@@ -168,6 +168,10 @@ Result<std::vector<JournalLog>> list_journal(const std::string& folder) try {
     if (!found) {
         return reading::error_of(found.fault());
     }
+    if (std::error_code unknown; found->empty() && std::filesystem::exists(journal::head_path(folder, 0), unknown)) {
+        return engine::usage_error(
+            fmt::format("'{}' is one log of a journal: give the folder above it", protocol::excerpt(folder)));
+    }
     std::vector<JournalLog> logs;
     std::ranges::transform(*found, std::back_inserter(logs), reading::log_of);
     return logs;

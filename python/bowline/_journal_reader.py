@@ -25,7 +25,7 @@ class JournalReader:
     """A loop over it gives each number as a JournalMessage or within a JournalGap, up to the log's present end.
 
     Another loop goes on from there, as does one after a `break` or a Ctrl-C. It changes and locks nothing, and sees a
-    message as soon as that is written, which may be before it is synced.
+    message as soon as that is written, which may be before it is synced. One thread reads it at a time.
     """
 
     def __init__(self, source: str | os.PathLike[str] | JournalLog, topic: str | None = None, /, *,

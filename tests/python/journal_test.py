@@ -5,6 +5,7 @@ import datetime
 import json
 import pathlib
 import pickle
+import resource
 import shutil
 import signal
 import subprocess
@@ -126,6 +127,21 @@ class Publishing(Journals):
         engine.stop(0)
         self.assertIn(str(self.journal), publisher.journal_error())
 
+    def test_a_full_disk_times_a_wait_out_until_there_is_room(self):
+        engine = self.started()
+        publisher, long = engine.publish("orders"), bytes(100 << 10)
+        limits = resource.getrlimit(resource.RLIMIT_FSIZE)
+        resource.setrlimit(resource.RLIMIT_FSIZE, (64 << 10, limits[1]))  # too little for its segment
+        try:
+            publisher.send(long)
+            poll_until(engine, lambda items: EventKind.JOURNAL_FULL in kinds_in(items))
+            self.assertRaisesRegex(TimeoutError, f"1 to 1 of 'orders' .* in time: .*{self.journal}",
+                                   publisher.wait_for_sync, 1, 0.001)
+        finally:
+            resource.setrlimit(resource.RLIMIT_FSIZE, limits)
+        publisher.wait_for_sync(1, PATIENCE)
+        self.assertEqual([message.data for message in JournalReader(self.journal, "orders")], [long])
+
     def test_a_wait_that_could_never_end_is_refused(self):
         engine = self.started(journal_topics=["orders.>", "fills"])
         self.assertRaisesRegex(bowline.Error, "'prices' has no journal", engine.publish("prices").wait_for_sync)
@@ -195,7 +211,9 @@ class Reading(Journals):
 
     def test_a_signal_loses_nothing_and_a_close_ends_a_wait(self):
         def interrupt(*_):
+            nonlocal armed
             if armed:
+                armed = False
                 raise KeyboardInterrupt
 
         self.write(2000)
@@ -210,7 +228,6 @@ class Reading(Journals):
                     for item in reader.follow():
                         items += (item,)
                 except KeyboardInterrupt:
-                    armed = False
                     if items and items[-1].number == 2000:
                         break
         signal.setitimer(signal.ITIMER_REAL, 0)

@@ -298,6 +298,7 @@ TEST_F(JournalReading, RefusesWhatIsNoFolder) {
         expect_error(JournalReader::open({.path = path}), Error::Kind::configuration, words);
     }
     EXPECT_FALSE(fs::exists(scratch / "none"));
+    expect_error(list_journal(writer()->path()), Error::Kind::configuration, "the folder above");
 }
 
 TEST_F(JournalReading, AReaderMovesInTheMiddleOfABatch) {
