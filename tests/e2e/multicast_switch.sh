@@ -10,6 +10,12 @@ switch_make n{1..6}
 kernel_has n3 n3
 kernel_has n6 n6 n16
 
+# Those that were killed, or too late to say that they leave.
+forget_members() {
+    in_ns s bridge mdb show | awk '$6 ~ /^(239\.9|ff15:)/ { print "mdb del dev bridge0 port", $4, "grp", $6 }' |
+        in_ns s bridge -force -batch - 2>/dev/null || true
+}
+
 # start_share MACHINE DEVICE
 start_share() {
     start "share-$1" ip netns exec "$net-$1" "$BOWLINE" share --device "$2" --host "$work/$1.group" --hugepages off \
@@ -26,7 +32,7 @@ devices() {
     local all=(n2 n3 n4 n5 n15 n6 n16)
     start_share n5 af_packet:eth0
     start_share n6 udp
-    start_feed n1 af_packet:eth0 "${all[*]}"
+    held="n2 n3 n4 n5 n6" start_feed n1 af_packet:eth0 "${all[*]}"
     start_subscriber n2 af_packet:eth0 n1
     start_subscriber n3 udp n1
     start_subscriber n4 af_xdp:eth0,xdp_mode=generic n1 -o window=64 -o held_max=16 -o packet_pool=2048
@@ -49,10 +55,35 @@ devices() {
     ip -n "$net-s" link set n2 up
     in_some_round "multicast alone" needs_no_copy n1 "${all[@]}"
     end_feed n1 "${all[@]}"
-    # The bridge would remember them for minutes.
-    for name in n2 n3 n5 n6; do
-        wait_for 60 "$name to have left its group" is_no_member "$name"
+    end_share n5
+    end_share n6
+}
+
+# leaves_at_stop NAME DEVICE [COMMAND…]: one round, in which the command runs while the node subscribes. Unless it is
+# told, the bridge remembers a member for minutes.
+leaves_at_stop() {
+    start_subscriber "$1" "$2" n1
+    wait_for 120 "$1 to subscribe" says "$1" '^reading'
+    wait_for 60 "$1 to join" is_member "$1"
+    "${@:3}"
+    kill -TERM "${pids[$1]}"
+    finish_ok "$1" 60
+    for _ in {1..30}; do
+        is_member "$1" || return 0
+        sleep 0.1
     done
+    return 1
+}
+# leaving FAMILY
+leaving() {
+    family=$1
+    start_share n5 af_packet:eth0
+    start_share n6 udp
+    held='' start_feed n1 af_packet:eth0 "n2 n5 n6"
+    in_some_round "n2 leaves" leaves_at_stop n2 af_packet:eth0
+    in_some_round "n5 leaves" leaves_at_stop n5 "host:$work/n5.group"
+    in_some_round "n6 leaves" leaves_at_stop n6 "host:$work/n6.group"
+    end_feed n1
     end_share n5
     end_share n6
 }
@@ -94,38 +125,42 @@ stays_on_multicast() {
     are_served multicast n1 n2
 }
 
-# queries FAMILY: the bridge forgets the group, and learns it from an answer; first in the current version, then in the
-# older one, whose reports go to the group itself.
+# queries FAMILY: the bridge forgets the group, and learns it from an answer. Then it speaks the older version.
 queries() {
     family=$1
-    local group older=([4]="ip protocol igmp ip daddr ${groups[4]}" [6]='icmpv6 type mld-listener-report')
-    start_feed n1 af_packet:eth0 n2
-    start_subscriber n2 af_packet:eth0 n1
+    held='' start_feed n1 af_packet:eth0 n2
+    in_some_round "n2 leaves in the older version" leaves_at_stop n2 af_packet:eth0 answer_both_versions
+    end_feed n1
+}
+answer_both_versions() {
+    local group older
+    ip -n "$net-s" link set bridge0 type bridge mcast_igmp_version 3 mcast_mld_version 2
     await_multicast n1 n2
-    group=$(in_ns s bridge mdb show | awk '$4 == "n2" && $6 ~ /^(239|ff15)/ { print $6 }')
-    # The third time, the unsolicited reports are surely over.
+    group=$(in_ns s bridge mdb show | awk '$4 == "n2" && $6 ~ /^(239\.9|ff15:)/ { print $6 }')
+    # Only the older reports go to the group itself.
+    older=([4]="ip protocol igmp ip daddr $group" [6]="icmpv6 type mld-listener-report ip6 daddr $group")
+    # The third time, the unsolicited reports are over.
     for _ in 1 2 3; do
         in_ns s bridge mdb del dev bridge0 port n2 grp "$group"
         wait_for 60 "an answer to a query" is_member n2
     done
     in_ns s nft -f - <<END
-table bridge reports$1 {
+table bridge reports
+delete table bridge reports
+table bridge reports {
     counter older { }
     chain prerouting {
         type filter hook prerouting priority 0; policy accept;
-        iifname n2 ether saddr $(in_ns n2 cat /sys/class/net/eth0/address) ${older[$1]} $([[ $1 == 4 ]] || echo "ip6 daddr $group") counter name older
+        iifname n2 ${older[$family]} counter name older
     }
 }
 END
     ip -n "$net-s" link set bridge0 type bridge mcast_igmp_version 2 mcast_mld_version 1
-    wait_for 60 "a report of the older version" has_spoken_older "$1"
+    wait_for 60 "a report of the older version" has_spoken_older
     in_some_round "multicast alone" needs_no_copy n1 n2
-    end_feed n1 n2
-    wait_for 60 "a leave of the older version" is_no_member n2
-    ip -n "$net-s" link set bridge0 type bridge mcast_igmp_version 3 mcast_mld_version 2
 }
 has_spoken_older() {
-    in_ns s nft list counter bridge "reports$1" older | grep 'packets [1-9]' >/dev/null
+    in_ns s nft list counter bridge reports older | grep 'packets [1-9]' >/dev/null
 }
 
 # Both have a topic of the same name, and there is only one group.
@@ -176,11 +211,12 @@ line_on_vlan() {
     kernel_has n3 n3
 }
 
-cases=('devices 4' 'devices 6' 'publishers 4' 'publishers 6' 'memif 6' clusters line_on_groups line_on_vlan 'queries 4'
-    'queries 6')
+cases=('devices 4' 'devices 6' 'publishers 4' 'publishers 6' 'memif 6' clusters line_on_groups line_on_vlan 'leaving 4'
+    'leaving 6' 'queries 4' 'queries 6')
 (($# == 0)) || cases=("$@")
 for case in "${cases[@]}"; do
     step "$case"
     switch_rules
+    forget_members
     $case
 done

@@ -90,9 +90,6 @@ bytes_from() {
 is_member() {
     in_ns s bridge mdb show | grep -E "port $1 grp (239\.9\.|ff15:)" >/dev/null
 }
-is_no_member() {
-    ! is_member "$1"
-}
 
 # — the nodes —
 
@@ -107,16 +104,20 @@ on_switch() {
         -o "control_socket=$work/${1%@*}.sock" -o hugepages=off -o give_up=10min -o retain_time=10min "${@:4}"
 }
 
-# start_feed NAME[@MACHINE] DEVICE 'SUBSCRIBERS' [OPTIONS…]: publishes what pour_lines gives it, and holds for all.
+# start_feed NAME[@MACHINE] DEVICE 'SUBSCRIBERS' [OPTIONS…]: publishes what pour_lines gives it, and holds for those in
+# $held, or else for all.
 start_feed() {
     local name=${1%@*} subscriber options=()
     for subscriber in $3; do
         options+=(--peer "$subscriber=$(address_of "$subscriber")")
     done
+    for subscriber in ${held-all}; do
+        options+=(--hold-for "$subscriber")
+    done
     poured[$name]=0
     : >"$work/$name.sent"
     open_input "$name"
-    input=$work/$name.in start "$name" on_switch "$1" "$2" pub md.xnas --lines --history 64MiB --hold-for all \
+    input=$work/$name.in start "$name" on_switch "$1" "$2" pub md.xnas --lines --history 64MiB \
         --hold-limit 10min -o multicast_rate=20MiB "${options[@]}" "${@:4}"
 }
 
