@@ -62,8 +62,9 @@ start a on_ipv6 a node --peer kernel=fd77::9 -o mode=dedicated -o idle_sleep=1ms
 wait_for 20 "the switch to know the group" prints 'port_a grp ff02::1:ff00:a' in_ns s bridge mdb show
 net_watch version2 'iifname "port_a" icmpv6 type mld2-listener-report @th,64,8 2'
 net_watch version1 'iifname "port_a" icmpv6 type mld-listener-report'
-wait_for 20 "a report of version 1" answers_query 1
+# In this order: a host keeps to version 1 for minutes after such a query (RFC 3810 §8.2.1).
 wait_for 20 "a report of version 2" answers_query 2
+wait_for 20 "a report of version 1" answers_query 1
 
 step "the kernel finds both addresses of the node, and takes its UDP checksums"
 in_ns s ip neighbour flush dev bridge0
