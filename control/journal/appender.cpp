@@ -111,8 +111,13 @@ void Appender::tend(std::uint64_t wall_ns) {
 void Appender::close(std::uint64_t wall_ns) {
     while (link_.state != State::failed && cursor_.number() != log_.next_number() && write_some(wall_ns)) {
     }
-    if (link_.state == State::full && link_.may_skip) {
+    if (link_.state == State::full && link_.may_skip && cursor_.number() != log_.next_number()) {
+        // No poll is left to tell of this gap, so the watermarks stay before it.
+        sync();
+        show();
         skip_to(log_.next_number());
+        static_cast<void>(writer_->close());
+        return;
     }
     if (link_.state != State::failed) {
         // Subscribers may have had what is left, so its numbers must not come again in this epoch.
