@@ -33,9 +33,11 @@ public:
     void after(bool has_worked, protocol::Time now, protocol::Time deadline) {
         if (has_worked) {
             naps_until_ = now + kNapsFor;
+            nap_ = kFirstNap;
             is_armed_ = false;
         } else if (now < naps_until_) {
-            wait(std::min(kNap, deadline - now), 0);
+            wait(std::min(nap_, deadline - now), 0);
+            nap_ = std::min(nap_ + kFirstNap, kLongestNap);
         } else if (std::exchange(is_armed_, !is_armed_)) {
             wait(earlier(deadline, now + kLongestSleep) - now, 1);
         } else {
@@ -46,7 +48,9 @@ public:
     void after_shortage() const { wait(kLongestSleep / 10, 0); }
 
 private:
-    static constexpr protocol::Duration kNap = protocol::Duration::us(50);
+    /// Short at first, since a sync is often answered with the next message.
+    static constexpr protocol::Duration kFirstNap = protocol::Duration::us(4);
+    static constexpr protocol::Duration kLongestNap = protocol::Duration::us(50);
     static constexpr protocol::Duration kNapsFor = protocol::Duration::ms(10);
     static constexpr protocol::Duration kLongestSleep = protocol::Duration::s(1);
 
@@ -58,6 +62,7 @@ private:
 
     Alarm& alarm_;
     protocol::Time naps_until_;
+    protocol::Duration nap_ = kFirstNap;
     bool is_armed_ = false;
 };
 
