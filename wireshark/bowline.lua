@@ -14,14 +14,21 @@ local types = {
     [1] = "HELLO", [2] = "HELLO_ACK", [3] = "HELLO_DONE", [4] = "DATA", [5] = "ACK",
     [6] = "NEED_FIRST", [7] = "CLOSE", [8] = "PROBE", [9] = "HEARTBEAT", [10] = "RESET",
     [11] = "TOPIC_DATA", [12] = "TOPIC_ACK", [13] = "TOPIC_PROBE",
+    [14] = "CAST_DATA", [15] = "CAST_REPAIR", [16] = "CAST_REPORT",
 }
 local HELLO, HELLO_ACK, HELLO_DONE, DATA, ACK, NEED_FIRST, CLOSE, PROBE, HEARTBEAT, RESET = 1, 2, 3, 4, 5, 6, 7, 8, 9, 10
 local TOPIC_DATA, TOPIC_ACK, TOPIC_PROBE = 11, 12, 13
+local CAST_DATA, CAST_REPAIR, CAST_REPORT = 14, 15, 16
+local lines = { [0] = "A", "B" }
+local receptions = { [0] = "hears", "on the channel", "deaf" }
 local frame_kinds = { [0] = "whole", [1] = "first", [2] = "middle", [3] = "last" }
 local WHOLE, FIRST_FRAGMENT, MIDDLE, LAST = 0, 1, 2, 3
 local close_reasons = { [1] = "idle", [2] = "orderly stop", [3] = "excluded" }
-local topic_kinds = { "hello", "offer", "start", "refuse", "records", "part", "ask", "open", "progress", "close" }
-local T_START, T_OPEN = 3, 8 -- a subscriber sends the kinds from T_OPEN on
+local topic_kinds = {
+    "hello", "offer", "start", "refuse", "records", "part", "ask", "open", "progress", "close",
+    [16] = "source", [17] = "cast", [18] = "uncast",
+}
+local T_OFFER, T_START, T_OPEN, T_CLOSE = 2, 3, 8, 10 -- a subscriber sends the kinds from T_OPEN to T_CLOSE
 
 local F_ACK, F_FIRST, F_SACK, F_ECHO, F_DRAINED, F_BOUNDARY = 0x01, 0x02, 0x04, 0x08, 0x10, 0x20
 local F_UNHANDLED, F_HANDLED = 0x40, 0x80
@@ -41,12 +48,17 @@ local flags_of = {
     [TOPIC_DATA] = F_ACK + F_ECHO,
     [TOPIC_ACK] = F_ACK + F_ECHO + F_SACK,
     [TOPIC_PROBE] = F_ACK + F_ECHO,
+    [CAST_DATA] = 0,
+    [CAST_REPAIR] = 0,
+    [CAST_REPORT] = 0,
 }
 
 local HEADER_BYTES, FIRST_BYTES, SACK_FIXED_BYTES, HELLO_FIXED_BYTES = 36, 16, 4, 98
 local MEMORY_FLAGS_KNOWN = 7
 local TOPIC_FRAME_BYTES, TOPICS_MAX, TOPIC_NAME_MAX, RECORD_BYTES_MAX = 24, 1024, 127, 0x1000000
 local RECORD_KEYED, RECORD_PRESENT, START_SNAPSHOT = 0x80000000, 0x08000000, 2
+local OPEN_EPOCH = 8
+local CAST_HISTORY, CAST_RANGE_BYTES, CAST_RANGES_MAX = 2048, 8, 16
 
 -- §10. UNSEALED exists only in files: `bowline capture --key-log` has decrypted the packet.
 local AUTHENTICATED, SEALED, UNSEALED, KEY_MESSAGE = 0xBA, 0xBC, 0xBD, 0xBE
@@ -121,6 +133,11 @@ local f = {
         START_SNAPSHOT),
     topic_latest = ProtoField.bool("bowline.topic.flags.latest", "Wants the newest of each key when behind", 8, nil, 1),
     topic_shared = ProtoField.bool("bowline.topic.flags.shared", "Reads the log in shared memory", 8, nil, 2),
+    topic_replay = ProtoField.bool("bowline.topic.flags.replay", "Wants the journal when behind", 8, nil, 4),
+    topic_names_epoch = ProtoField.bool("bowline.topic.flags.epoch", "The number is of an earlier epoch", 8, nil, OPEN_EPOCH),
+    topic_multicast = ProtoField.bool("bowline.topic.flags.multicast", "Can join a group", 8, nil, 16),
+    topic_journaled = ProtoField.bool("bowline.topic.flags.journaled", "Has a journal", 8, nil, 1),
+    topic_rewound = ProtoField.bool("bowline.topic.flags.rewound", "The log ends before the number asked for", 8, nil, 4),
     topic_id = ProtoField.uint16("bowline.topic.id", "Publisher's number for the topic", base.DEC),
     topic_length = ProtoField.uint32("bowline.topic.length", "Length", base.DEC),
     topic_name = ProtoField.string("bowline.topic.name", "Name"),
@@ -128,6 +145,7 @@ local f = {
     topic_age = ProtoField.uint64("bowline.topic.age_ns", "Age (ns)", base.DEC),
     topic_serial = ProtoField.uint64("bowline.topic.serial", "Serial of the opening", base.DEC),
     topic_from = ProtoField.uint64("bowline.topic.from", "From", base.DEC),
+    topic_since = ProtoField.int64("bowline.topic.since_ns", "From this time (ns since 1970)", base.DEC),
     topic_first = ProtoField.uint64("bowline.topic.first", "First message", base.DEC),
     topic_snapshot_end = ProtoField.uint64("bowline.topic.snapshot_end", "First message after the snapshot", base.DEC),
     topic_end = ProtoField.uint64("bowline.topic.end", "Number after the publisher's last", base.DEC),
@@ -140,6 +158,16 @@ local f = {
     part_offset = ProtoField.uint32("bowline.topic.part.offset", "Offset in the record", base.DEC),
     part_total = ProtoField.uint32("bowline.topic.part.total", "Size of the whole record", base.DEC),
     part_data = ProtoField.bytes("bowline.topic.part.data", "Bytes of the record"),
+
+    cast_source = ProtoField.uint64("bowline.cast.source", "Publisher's process", base.HEX),
+    cast_history = ProtoField.uint64("bowline.cast.history_bytes", "Size of the log", base.DEC),
+    cast_first = ProtoField.uint64("bowline.cast.first", "First packet of the channel", base.DEC),
+    cast_line = ProtoField.uint32("bowline.cast.line", "Line", base.DEC, lines),
+    cast_limit = ProtoField.uint32("bowline.cast.limit", "May send below", base.DEC),
+    cast_reception = ProtoField.uint32("bowline.cast.reception", "Reception", base.DEC, receptions),
+    cast_missing = ProtoField.uint32("bowline.cast.missing.first", "First missing", base.DEC),
+    cast_missing_count = ProtoField.uint32("bowline.cast.missing.count", "Packets missing", base.DEC),
+    cast_copy_of = ProtoField.framenum("bowline.cast.copy_of", "First came in"),
 
     features = ProtoField.uint32("bowline.hello.features", "Features", base.HEX),
     feature_ack_delay = ProtoField.bool("bowline.hello.features.ack_delay", "Accepts ack delay", 32, nil, 1),
@@ -223,7 +251,7 @@ for _, info in pairs(e) do
     bowline.experts[#bowline.experts + 1] = info
 end
 
-bowline.prefs.ports = Pref.range("UDP ports", "7727", "UDP ports to decode as Bowline", 65535)
+bowline.prefs.ports = Pref.range("UDP ports", "7726-7727", "UDP ports to decode as Bowline", 65535)
 
 -- Wireshark verifies UDP checksums only if the preference udp.check_checksum is set.
 local udp_checksum_status = Field.new("udp.checksum.status")
@@ -243,6 +271,7 @@ end
 
 local directions -- "source > destination" -> direction
 local findings   -- packet number -> analysis results
+local channels   -- "source/topic" -> channel
 
 local function direction_of(from, from_port, to, to_port)
     local key = tostring(from) .. ":" .. from_port .. " > " .. tostring(to) .. ":" .. to_port
@@ -340,6 +369,39 @@ local function on_ack(reverse, packet, found)
     end
 end
 
+local function channel_of(source, topic)
+    local key = tostring(source) .. "/" .. topic
+    -- nxt: by line. seen: the newest packets, each at its seqno modulo CAST_HISTORY.
+    channels[key] = channels[key] or { name = nil, nxt = {}, seen = {} }
+    return channels[key]
+end
+
+-- Each line has its own gaps. A beat or probe names the next seqno, so it shows a lost tail.
+local function analyse_cast(packet, number, found)
+    local channel, seqno = channel_of(packet.source, packet.topic), packet.seqno
+    found.topic_name = channel.name
+    if packet.type == CAST_DATA then
+        local nxt = channel.nxt[packet.line]
+        local ahead = nxt and distance(seqno, nxt) or 0
+        found.missing = ahead > 0 and ahead or nil
+        if ahead >= 0 then
+            channel.nxt[packet.line] = packet.topic_frames and add32(seqno, 1) or seqno
+        end
+    end
+    if packet.topic_frames then
+        local first = channel.seen[seqno % CAST_HISTORY]
+        if first and first.seqno == seqno then
+            found.copy_of = first.packet
+        else
+            channel.seen[seqno % CAST_HISTORY] = { seqno = seqno, packet = number }
+        end
+        found.topic_names = {}
+        for i, frame in ipairs(packet.topic_frames) do
+            found.topic_names[i] = frame.id == packet.topic and channel.name or nil
+        end
+    end
+end
+
 -- The stream of topics has its own seqnos and no conn-ids: it lasts as long as the association.
 local function analyse_topics(direction, reverse, packet, number, found)
     if not packet.has_ack then
@@ -367,8 +429,11 @@ local function analyse_topics(direction, reverse, packet, number, found)
         if frame.name then
             stream.names[frame.id] = frame.name
         elseif frame.is_about_topic then
-            local publisher = frame.kind < T_OPEN and stream or back
+            local publisher = (frame.kind < T_OPEN or frame.kind > T_CLOSE) and stream or back
             found.topic_names[i] = publisher and publisher.names[frame.id]
+            if frame.source then
+                channel_of(frame.source, frame.id).name = found.topic_names[i]
+            end
         end
     end
 end
@@ -378,6 +443,9 @@ local function analyse(packet, pinfo)
     local found = {}
     if packet.type <= HELLO_DONE or packet.type == RESET then
         return found -- these types carry no conn-id
+    elseif packet.type >= CAST_DATA then
+        analyse_cast(packet, pinfo.number, found)
+        return found
     end
     local direction = direction_of(pinfo.src, pinfo.src_port, pinfo.dst, pinfo.dst_port)
     local reverse = direction_of(pinfo.dst, pinfo.dst_port, pinfo.src, pinfo.src_port)
@@ -436,6 +504,19 @@ local function flag(flags, bit)
     return math.floor(flags / bit) % 2 == 1
 end
 
+-- A channel's packets give the header's fields other meanings (§14).
+local function add_cast_header(tvb, tree, packet)
+    tree:add(f.cast_source, tvb(8, 12), packet.source)
+    tree:add_le(f.seqno, tvb(12, 4))
+    tree:add_le(f.topic_id, tvb(32, 2))
+    if packet.type == CAST_DATA then
+        tree:add_le(f.cast_line, tvb(20, 4))
+    elseif packet.type == CAST_REPORT then
+        tree:add_le(f.cast_limit, tvb(20, 4))
+        tree:add_le(f.cast_reception, tvb(28, 4))
+    end
+end
+
 local function add_header(tvb, tree, packet)
     tree:add(f.magic, tvb(0, 1))
     if not protections[tvb(0, 1):uint()] then
@@ -444,6 +525,9 @@ local function add_header(tvb, tree, packet)
     tree:add(f.type, tvb(1, 1))
     tree:add_le(f.slot, tvb(2, 2))
     tree:add_le(f.tag, tvb(4, 4))
+    if packet.source then
+        return add_cast_header(tvb, tree, packet)
+    end
     tree:add_le(f.conn_id, tvb(8, 4))
     tree:add_le(f.seqno, tvb(12, 4))
     tree:add_le(f.ack_conn_id, tvb(16, 4))
@@ -482,6 +566,10 @@ local function read_header(tvb)
         ack_delay = tvb(35, 1):uint(),
     }
     packet.has_ack = flag(packet.flags, F_ACK)
+    if packet.type >= CAST_DATA and packet.type <= CAST_REPORT then
+        packet.source = UInt64.new(packet.conn_id, packet.ack_conn_id)
+        packet.topic, packet.line, packet.reception = packet.window, packet.cum_ack, tvb(28, 4):le_uint()
+    end
     return packet
 end
 
@@ -774,6 +862,7 @@ local function add_offer(item, frame)
     end
     item:add(f.topic_name, frame.tvb(frame.at, frame.length))
     frame.name = name
+    frame.detail = flag(frame.flags, 1) and "journaled" or nil
 end
 
 local function add_start(item, frame)
@@ -788,15 +877,22 @@ local function add_start(item, frame)
         end
         item:add_le(f.topic_snapshot_end, frame.tvb(frame.at, 8))
     end
-    frame.detail = "at " .. tostring(first)
+    frame.detail = (flag(frame.flags, 4) and "rewound to " or "at ") .. tostring(first)
 end
 
 local function add_open(item, frame)
     local from = frame.b:le_uint64()
-    local word = from == UInt64(0) and "now" or from == UInt64.max() and "first"
+    local word = from == UInt64(0) and "now" or from == UInt64.max() and "first" or
+        from == UInt64.max() - 1 and "birth" or from == UInt64.max() - 2 and "time"
     item:add_le(f.topic_serial, frame.a)
     item:add_le(f.topic_from, frame.b):append_text(word and " (" .. word .. ")" or "")
     frame.detail = "from " .. (word or tostring(from))
+    if word == "time" or flag(frame.flags, OPEN_EPOCH) then
+        if frame.length < 8 then
+            return "an opening without its time or epoch"
+        end
+        item:add_le(word == "time" and f.topic_since or f.topic_epoch, frame.tvb(frame.at, 8))
+    end
 end
 
 local function add_progress(item, frame)
@@ -805,14 +901,30 @@ local function add_progress(item, frame)
     frame.detail = "handled=" .. tostring(frame.b:le_uint64())
 end
 
+local function add_source(item, frame)
+    item:add_le(f.cast_source, frame.a)
+    item:add_le(f.cast_history, frame.b)
+    frame.source = frame.a:le_uint64()
+end
+
+local function add_cast(item, frame)
+    item:add_le(f.cast_first, frame.a)
+    frame.detail = "from packet " .. tostring(frame.a:le_uint64())
+end
+
 -- For each kind of frame that is about a topic. Each returns what is wrong, or nil.
 local topic_bodies = {
     offer = add_offer, start = add_start, records = add_records, part = add_part,
     open = add_open, progress = add_progress, close = add_progress,
+    source = add_source, cast = add_cast, uncast = function() end,
     refuse = function(item, frame) item:add_le(f.topic_serial, frame.a) end,
     ask = function(item, frame) item:add_le(f.topic_end, frame.a) end,
 }
-local topic_flags = { [T_START] = { f.topic_prompt, f.topic_snapshot }, [T_OPEN] = { f.topic_latest, f.topic_shared } }
+local topic_flags = {
+    [T_OFFER] = { f.topic_journaled },
+    [T_START] = { f.topic_prompt, f.topic_snapshot, f.topic_rewound },
+    [T_OPEN] = { f.topic_latest, f.topic_shared, f.topic_replay, f.topic_names_epoch, f.topic_multicast },
+}
 
 -- Dissects the frames of a TOPIC_DATA packet (§12.2), and returns what is wrong with the first bad one, or nil. As at a
 -- receiver, those after it count if its length can be trusted, and unknown kinds are passed over.
@@ -868,6 +980,21 @@ local function name_topic_frames(frames, names)
     return #texts > 0 and " " .. table.concat(texts, ", ") or ""
 end
 
+local function add_report(tvb, tree, at, packet)
+    local bytes, ranges = tvb:len() - at, {}
+    if bytes > CAST_RANGES_MAX * CAST_RANGE_BYTES or bytes % CAST_RANGE_BYTES ~= 0 then
+        return "bad_body", "a report has up to 16 ranges of 8 bytes"
+    end
+    for range = at, tvb:len() - 1, CAST_RANGE_BYTES do
+        local first, count = tvb(range, 4), tvb(range + 4, 4)
+        tree:add_le(f.cast_missing, first):add_le(f.cast_missing_count, count)
+        ranges[#ranges + 1] = string.format(" %d+%d", first:le_uint(), count:le_uint())
+    end
+    packet.summary = string.format(" limit=%d %s", packet.cum_ack, receptions[packet.reception] or "?") ..
+        (#ranges > 0 and ", lacks" .. table.concat(ranges) or "")
+    packet.lacks = #ranges > 0
+end
+
 local body_bytes = {
     [HELLO_DONE] = 16, [ACK] = 0, [NEED_FIRST] = 8, [CLOSE] = 20, [PROBE] = 0, [HEARTBEAT] = 0, [RESET] = 0,
     [TOPIC_ACK] = 0, [TOPIC_PROBE] = 0,
@@ -884,6 +1011,15 @@ local function add_content(tvb, tree, at, packet)
         end
         -- A receiver acknowledges the packet before it reads the frames, so a bad one does not end the analysis.
         packet.topic_fault = add_topic_frames(tvb, tree, at, packet)
+        return
+    elseif packet.type == CAST_REPORT then
+        return add_report(tvb, tree, at, packet)
+    elseif packet.source then
+        if tvb:len() > at then
+            packet.topic_fault = add_topic_frames(tvb, tree, at, packet)
+        else
+            packet.summary = packet.type == CAST_DATA and " beat" or " probe"
+        end
         return
     end
     if tvb:len() - at ~= body_bytes[packet.type] then
@@ -919,6 +1055,17 @@ local function show(found, packet, tvb, tree)
         tree:add(f.missing, seqno, found.missing):set_generated()
         tree:add_proto_expert_info(e.gap, string.format("Gap: %d packet%s missing before this one", found.missing,
             found.missing == 1 and " is" or "s are"))
+    end
+    if found.copy_of then
+        tree:add(f.cast_copy_of, seqno, found.copy_of):set_generated()
+    end
+    if found.topic_name and not packet.topic_frames then
+        tree:add(f.topic_name, tvb(32, 2), found.topic_name):set_generated()
+    end
+    if packet.type == CAST_REPAIR and packet.topic_frames then
+        tree:add_proto_expert_info(e.retransmission, "Repair")
+    elseif packet.lacks then
+        tree:add_proto_expert_info(e.sack_gap)
     end
     if found.message then
         local number = found.message
@@ -957,7 +1104,7 @@ local function show(found, packet, tvb, tree)
         tree:add_proto_expert_info(e.close, "Close: " .. packet.close_reason)
     elseif packet.type == RESET then
         tree:add_proto_expert_info(e.reset)
-    elseif packet.type >= TOPIC_DATA and not packet.has_ack then
+    elseif packet.type >= TOPIC_DATA and not packet.has_ack and not packet.source then
         tree:add_proto_expert_info(e.no_topics)
     end
     if packet.topic_fault then
@@ -967,7 +1114,10 @@ end
 
 local function info_text(packet)
     local text = types[packet.type]
-    if packet.type >= TOPIC_DATA then
+    if packet.source then
+        text = text .. (packet.type == CAST_DATA and " line=" .. (lines[packet.line] or "?") or "") ..
+            string.format(" seq=%d", packet.seqno)
+    elseif packet.type >= TOPIC_DATA then
         text = text .. (packet.has_ack and
             string.format(" seq=%d ack=%d win=%d", packet.seqno, packet.cum_ack, packet.window) or " no topics")
     elseif packet.type > HELLO_DONE and packet.type ~= RESET then
@@ -983,6 +1133,7 @@ end
 function bowline.init()
     directions = {}
     findings = {}
+    channels = {}
 end
 
 -- Dissects each part of the packet in order. Returns the error, or nil.
@@ -1100,7 +1251,7 @@ function bowline.dissector(tvb, pinfo, root)
 end
 
 local udp_ports = DissectorTable.get("udp.port")
-local registered = "7727"
+local registered = "7726-7727"
 udp_ports:add(registered, bowline)
 
 function bowline.prefs_changed()

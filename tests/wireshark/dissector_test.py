@@ -7,6 +7,7 @@ import os
 import pathlib
 import re
 import shutil
+import struct
 import subprocess
 import sys
 import tempfile
@@ -99,6 +100,67 @@ class DissectorTest(unittest.TestCase):
             {"name": name, "message": str(first + 3), "part.offset": "8", "part.total": "16"},
             {"name": ",".join([name] * 5), "first": str(first + 8), "end": ",".join([str(first + 8)] * 4)},
             {"name": f"{name},{name}", "serial": "9,9", "handled": "5,6"}])
+
+    def shown(self, payloads, *names):
+        """For each packet, the fields that it has."""
+        with open(self.capture, "wb") as out:
+            out.write(packets.pcap((1, frame) for frame in payloads))
+        text = fields(self.capture, [name if name.startswith("_") else "bowline." + name for name in names])
+        return [[value for value in line.split("|") if value] for line in text.splitlines()]
+
+    def test_the_flags_and_bytes_of_a_journal(self):
+        contents = (packets.topic_frame(packets.T_OFFER, 0, 0xE2, 0, b"x", flags=1),
+                    packets.topic_frame(packets.T_OPEN, 0, 1, 50, struct.pack("<Q", 0xE1), flags=12),
+                    packets.topic_frame(packets.T_OPEN, 0, 1, 2**64 - 3, struct.pack("<q", 2**60 + 1), flags=4),
+                    packets.topic_frame(packets.T_OPEN, 0, 1, 2**64 - 2),
+                    packets.topic_frame(packets.T_START, 0, 1, 40, flags=4),
+                    packets.topic_frame(packets.T_OPEN, 0, 1, 50, bytes(7), flags=8))
+        frames = [packets.ethernet(1, 2, packets.header(packets.TOPIC_DATA, packets.F_ACK, seqno=seqno, window=1) + it)
+                  for seqno, it in enumerate(contents)]
+        shown = self.shown(frames, "_ws.col.Info", "topic.flags.journaled", "topic.flags.replay", "topic.flags.rewound",
+                           "topic.epoch", "topic.since_ns", "malformed.kind")
+        self.assertEqual([[info.partition("win=1 ")[2], *rest] for info, *rest in shown], [
+            ["offer x journaled", "1", "0x00000000000000e2"],
+            ["open #0 from 50", "1", "0x00000000000000e1"],
+            ["open #0 from time", "1", str(2**60 + 1)],
+            ["open #0 from birth", "0"],
+            ["start x rewound to 40", "1"],
+            ["open #0 from 50 (malformed)", "0", "bad_topic_frame"]])
+
+    def test_a_channel_with_two_lines_a_loss_and_its_repair(self):
+        source, frame = 2**63 + 5, packets.topic_frame
+
+        def cast(kind, seqno, content=b"", **fields):
+            header = packets.header(kind, conn=5, ack_conn=2**31, seqno=seqno, window=3, **fields)
+            return packets.ethernet(1, 2, header + content, port=7726 if kind == packets.CAST_DATA else 7727)
+
+        def message(number):
+            return frame(packets.T_RECORDS, 3, number, 0, packets.record(b"m"))
+        stream = b"".join([packets.header(packets.TOPIC_DATA, packets.F_ACK, seqno=1, window=1),
+                           frame(packets.T_OFFER, 3, 1, 0, b"x"), frame(packets.T_SOURCE, 3, source, 65536),
+                           frame(packets.T_CAST, 3, 2**32 - 1), frame(packets.T_UNCAST, 3)])
+        shown = self.shown([
+            packets.ethernet(1, 2, stream),
+            cast(packets.CAST_DATA, 2**32 - 1, message(7)),
+            cast(packets.CAST_DATA, 2**32 - 1, message(7), cum_ack=1),
+            cast(packets.CAST_DATA, 1),
+            cast(packets.CAST_REPORT, 0, struct.pack("<II", 0, 1), cum_ack=256, echo=1),
+            cast(packets.CAST_REPAIR, 0, message(8)),
+            cast(packets.CAST_REPAIR, 1),
+            cast(packets.CAST_REPORT, 1, bytes(136))],
+            "_ws.col.Info", "cast.source", "cast.copy_of", "_ws.expert.message")
+        self.assertEqual({line.pop(1) for line in shown}, {hex(source)})
+        self.assertEqual(shown, [
+            ["TOPIC_DATA seq=1 ack=0 win=1 offer x, source x, cast x from packet 4294967295, uncast x",
+             "A new association"],
+            ["CAST_DATA line=A seq=4294967295 records x 7"],
+            ["CAST_DATA line=B seq=4294967295 records x 7", "2"],
+            ["CAST_DATA line=A seq=1 beat", "Gap: 1 packet is missing before this one"],
+            ["CAST_REPORT seq=0 limit=256 on the channel, lacks 0+1", "The receiver is missing packets"],
+            ["CAST_REPAIR seq=0 records x 8", "Repair"],
+            ["CAST_REPAIR seq=1 probe"],
+            ["Malformed (bad_body): a report has up to 16 ranges of 8 bytes",
+             "Malformed (bad_body): a report has up to 16 ranges of 8 bytes"]])
 
     def test_a_greeting(self):
         self.assertEqual(self.one(2, "bowline.hello.from", "bowline.hello.to", "bowline.hello.incarnation"),

@@ -10,6 +10,8 @@ import sys
 
 HELLO, HELLO_ACK, HELLO_DONE, DATA, ACK, NEED_FIRST, CLOSE, PROBE, HEARTBEAT, RESET = range(1, 11)
 TOPIC_DATA, TOPIC_ACK, TOPIC_PROBE = range(11, 14)
+CAST_DATA, CAST_REPAIR, CAST_REPORT = range(14, 17)
+T_SOURCE, T_CAST, T_UNCAST = range(16, 19)
 T_HELLO, T_OFFER, T_START, T_REFUSE, T_RECORDS, T_PART, T_ASK, T_OPEN, T_PROGRESS, T_CLOSE = range(1, 11)
 F_ACK, F_FIRST, F_SACK, F_ECHO, F_DRAINED, F_BOUNDARY = 0x01, 0x02, 0x04, 0x08, 0x10, 0x20
 
@@ -93,7 +95,7 @@ def every_fault():
     yield good[:35]
     yield b"\xC1" + good[1:] + whole(b"abc")
     yield b"\xB2" + good[1:] + whole(b"abc")
-    yield header(14) + whole(b"abc")
+    yield header(17) + whole(b"abc")
     yield header(0) + whole(b"abc")
     yield header(PROBE, 0x80)
     yield header(HELLO, F_ACK) + bytes(100)
