@@ -115,6 +115,7 @@ bowline_sources = files(
   'operate/doctor.cpp',
   'operate/etcd_checks.cpp',
   'operate/host_checks.cpp',
+  'operate/journal_checks.cpp',
   'operate/node.cpp',
   'operate/node_printer.cpp',
   'operate/peer_check.cpp',

@@ -124,7 +124,8 @@ Json published_of(const TopicsReport::Published& topic) {
                                {"lag", subscriber.lag},
                                {"holds", subscriber.holds},
                                {"blocks", subscriber.blocks},
-                               {"shares_log", subscriber.shares_log}});
+                               {"shares_log", subscriber.shares_log},
+                               {"replays", subscriber.replays}});
     }
     return {{"name", topic.name},
             {"epoch", epoch_text(topic.epoch)},
@@ -134,6 +135,27 @@ Json published_of(const TopicsReport::Published& topic) {
             {"keys", topic.keys},
             {"back_pressured", topic.back_pressured},
             {"subscribers", std::move(subscribers)}};
+}
+
+Json journal_of(const TopicsReport::Journal& journal) {
+    return {{"name", journal.name},
+            {"state", journal.state},
+            {"error", journal.error.empty() ? Json(nullptr) : Json(journal.error)},
+            {"bytes", journal.bytes},
+            {"segments", journal.segments},
+            {"oldest", journal.oldest},
+            {"written", journal.written},
+            {"synced", journal.synced},
+            {"unsynced", journal.unsynced},
+            {"sync_lag_ns", journal.sync_lag_ns},
+            {"last_sync_ns", journal.last_sync_ns},
+            {"syncing_ns", journal.syncing_ns},
+            {"writes", journal.writes},
+            {"written_bytes", journal.written_bytes},
+            {"syncs", journal.syncs},
+            {"skipped", journal.skipped},
+            {"replayed_bytes", journal.replayed_bytes},
+            {"read_errors", journal.read_errors}};
 }
 
 }  // namespace
@@ -263,11 +285,16 @@ Json topics_answer(const TopicsReport& report) {
                          {"missed", feed.missed},
                          {"shares_log", feed.shares_log}});
     }
+    Json journals = Json::array();
+    for (const TopicsReport::Journal& journal : report.journals) {
+        journals.push_back(journal_of(journal));
+    }
     return {{"ok", true},
             {"node", report.node},
             {"published", std::move(published)},
             {"subscriptions", std::move(subscriptions)},
-            {"feeds", std::move(feeds)}};
+            {"feeds", std::move(feeds)},
+            {"journals", std::move(journals)}};
 }
 
 Json events_answer(const EventPage& page) {

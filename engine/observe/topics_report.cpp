@@ -1,11 +1,14 @@
 #include "engine/observe/topics_report.hpp"
 
+#include <algorithm>
 #include <utility>
 
 #include "control/topics/desk.hpp"
+#include "control/topics/journal_link.hpp"
 #include "engine/members/roster.hpp"
 #include "engine/topics/topics.hpp"
 #include "engine/topics/topics_slot.hpp"
+#include "os/wall_clock.hpp"
 
 namespace bowline::engine {
 
@@ -19,6 +22,35 @@ const char* feed_state(const DeskFigures::Read& feed) {
            : feed.state == State::away || !feed.is_up ? "down"
            : feed.state == State::open                ? "open"
                                                       : "opening";
+}
+
+TopicsReport::Journal journal_report(const DeskFigures::Published& topic) {
+    using State = control::topics::JournalLink::State;
+    const control::topics::JournalLink& link = *topic.journal;
+    const State state = link.state;
+    const std::uint64_t synced = link.synced;  // before `written`, which it must not pass
+    const std::int64_t since = link.unsynced_since_ns;
+    const auto duration = [](std::int64_t ns) { return static_cast<std::uint64_t>(std::max<std::int64_t>(ns, 0)); };
+    return {.name = topic.name,
+            .state = state == State::writing ? "writing"
+                     : state == State::full  ? "full"
+                                             : "failed",
+            .error = link.error(),
+            .bytes = link.file_bytes,
+            .segments = link.segments,
+            .oldest = link.oldest,
+            .written = link.written,
+            .synced = synced,
+            .unsynced = topic.sent - std::min(synced, topic.sent),
+            .sync_lag_ns = since != 0 && synced < topic.sent ? duration(os::unix_time_ns() - since) : 0,
+            .last_sync_ns = duration(link.last_sync_ns),
+            .syncing_ns = duration(link.sync_ns),
+            .writes = link.writes,
+            .written_bytes = link.written_bytes,
+            .syncs = link.syncs,
+            .skipped = link.skipped,
+            .replayed_bytes = link.replayed_bytes,
+            .read_errors = link.unreadable};
 }
 
 }  // namespace
@@ -39,7 +71,11 @@ TopicsReport report_topics(const TopicsSlot& slot, const Roster& roster, const s
                                    .up = subscriber.is_up,
                                    .holds = subscriber.holds,
                                    .blocks = subscriber.blocks,
-                                   .shares_log = subscriber.shares_log});
+                                   .shares_log = subscriber.shares_log,
+                                   .replays = subscriber.replays});
+        }
+        if (topic.journal != nullptr) {
+            report.journals.push_back(journal_report(topic));
         }
         report.published.push_back({.name = std::move(topic.name),
                                     .epoch = topic.epoch,

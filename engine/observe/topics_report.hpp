@@ -20,6 +20,7 @@ struct TopicsReport {
         bool holds = false;
         bool blocks = false;  ///< a send has been refused for its sake, and it has not made room since
         bool shares_log = false;
+        bool replays = false;  ///< it is being served from the journal
     };
     struct Published {
         std::string name;
@@ -41,11 +42,33 @@ struct TopicsReport {
         std::uint64_t missed = 0;   ///< messages in gaps, over all epochs
         bool shares_log = false;
     };
+    /// What is on disk of a published topic. The totals are this process's.
+    struct Journal {
+        std::string name;
+        std::string state;  ///< writing, full or failed
+        std::string error;  ///< empty while it is writing
+        std::uint64_t bytes = 0;
+        std::uint64_t segments = 0;
+        std::uint64_t oldest = 1;
+        std::uint64_t written = 0;
+        std::uint64_t synced = 0;
+        std::uint64_t unsynced = 0;     ///< messages that have been sent after that one
+        std::uint64_t sync_lag_ns = 0;  ///< how long the first of those has waited
+        std::uint64_t last_sync_ns = 0;
+        std::uint64_t syncing_ns = 0;  ///< the time of all syncs
+        std::uint64_t writes = 0;
+        std::uint64_t written_bytes = 0;
+        std::uint64_t syncs = 0;
+        std::uint64_t skipped = 0;  ///< messages left out for lack of room
+        std::uint64_t replayed_bytes = 0;
+        std::uint64_t read_errors = 0;  ///< times that a replay has met damage or an error
+    };
 
     std::string node;
     std::vector<Published> published;
     std::vector<std::string> patterns;  ///< of the subscriptions, oldest first
     std::vector<Feed> feeds;
+    std::vector<Journal> journals = {};
 };
 
 /// Any thread. Needs neither a worker nor a poll.

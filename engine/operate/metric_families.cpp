@@ -30,6 +30,7 @@ using PeerMetric = KnownMetric<PeerReport>;
 using TopicMetric = KnownMetric<TopicsReport::Published>;
 using SubscriberMetric = KnownMetric<TopicsReport::Subscriber>;
 using FeedMetric = KnownMetric<TopicsReport::Feed>;
+using JournalMetric = KnownMetric<TopicsReport::Journal>;
 
 constexpr double number(std::uint64_t value) { return static_cast<double>(value); }
 
@@ -73,8 +74,8 @@ constexpr std::array kPeerMetrics = {
 constexpr std::array kTopicMetrics = {
     TopicMetric{"bowline_topic_messages_published_total", "Messages that have been published.", MetricType::Counter,
                 [](const TopicsReport::Published& t) { return number(t.sent); }},
-    TopicMetric{"bowline_topic_back_pressured_total", "Sends refused because a subscriber holds.", MetricType::Counter,
-                [](const TopicsReport::Published& t) { return number(t.back_pressured); }},
+    TopicMetric{"bowline_topic_back_pressured_total", "Sends refused for a subscriber or the journal.",
+                MetricType::Counter, [](const TopicsReport::Published& t) { return number(t.back_pressured); }},
     TopicMetric{"bowline_topic_kept_messages", "Messages that the log still has.", MetricType::Gauge,
                 [](const TopicsReport::Published& t) { return number(t.sent + 1 - t.oldest); }},
     TopicMetric{"bowline_topic_history_bytes", "The size of the log.", MetricType::Gauge,
@@ -96,6 +97,8 @@ constexpr std::array kSubscriberMetrics = {
                      MetricType::Gauge, [](const TopicsReport::Subscriber& s) { return s.blocks ? 1.0 : 0.0; }},
     SubscriberMetric{"bowline_subscriber_shares_log", "Whether the subscriber reads the log in shared memory.",
                      MetricType::Gauge, [](const TopicsReport::Subscriber& s) { return s.shares_log ? 1.0 : 0.0; }},
+    SubscriberMetric{"bowline_subscriber_replays", "Whether the subscriber is being served from the journal.",
+                     MetricType::Gauge, [](const TopicsReport::Subscriber& s) { return s.replays ? 1.0 : 0.0; }},
 };
 
 constexpr std::array kFeedMetrics = {
@@ -107,6 +110,39 @@ constexpr std::array kFeedMetrics = {
                [](const TopicsReport::Feed& f) { return number(f.missed); }},
     FeedMetric{"bowline_feed_shares_log", "Whether this node reads the log in shared memory.", MetricType::Gauge,
                [](const TopicsReport::Feed& f) { return f.shares_log ? 1.0 : 0.0; }},
+};
+
+constexpr std::array kJournalMetrics = {
+    JournalMetric{"bowline_journal_full", "Whether the disk has no room for the topic.", MetricType::Gauge,
+                  [](const TopicsReport::Journal& j) { return j.state == "full" ? 1.0 : 0.0; }},
+    JournalMetric{"bowline_journal_failed", "Whether an error has ended the topic's journal.", MetricType::Gauge,
+                  [](const TopicsReport::Journal& j) { return j.state == "failed" ? 1.0 : 0.0; }},
+    JournalMetric{"bowline_journal_bytes", "The size of the topic's files.", MetricType::Gauge,
+                  [](const TopicsReport::Journal& j) { return number(j.bytes); }},
+    JournalMetric{"bowline_journal_oldest_message", "The number of the oldest message that is kept.", MetricType::Gauge,
+                  [](const TopicsReport::Journal& j) { return number(j.oldest); }},
+    JournalMetric{"bowline_journal_written_message", "The number of the last message that is written.",
+                  MetricType::Gauge, [](const TopicsReport::Journal& j) { return number(j.written); }},
+    JournalMetric{"bowline_journal_synced_message", "The number of the last message that is synced.", MetricType::Gauge,
+                  [](const TopicsReport::Journal& j) { return number(j.synced); }},
+    JournalMetric{"bowline_journal_unsynced_messages", "Messages that are sent and not yet synced.", MetricType::Gauge,
+                  [](const TopicsReport::Journal& j) { return number(j.unsynced); }},
+    JournalMetric{"bowline_journal_last_sync_seconds", "How long the last sync took.", MetricType::Gauge,
+                  [](const TopicsReport::Journal& j) { return number(j.last_sync_ns) / kSecond; }},
+    JournalMetric{"bowline_journal_sync_lag_seconds", "How long the oldest message that is not synced has waited.",
+                  MetricType::Gauge, [](const TopicsReport::Journal& j) { return number(j.sync_lag_ns) / kSecond; }},
+    JournalMetric{"bowline_journal_syncing_seconds_total", "Time that syncs have taken.", MetricType::Counter,
+                  [](const TopicsReport::Journal& j) { return number(j.syncing_ns) / kSecond; }},
+    JournalMetric{"bowline_journal_syncs_total", "Syncs of the topic's files.", MetricType::Counter,
+                  [](const TopicsReport::Journal& j) { return number(j.syncs); }},
+    JournalMetric{"bowline_journal_written_bytes_total", "Bytes written to the topic's files.", MetricType::Counter,
+                  [](const TopicsReport::Journal& j) { return number(j.written_bytes); }},
+    JournalMetric{"bowline_journal_messages_skipped_total", "Messages left out for lack of room.", MetricType::Counter,
+                  [](const TopicsReport::Journal& j) { return number(j.skipped); }},
+    JournalMetric{"bowline_journal_replayed_bytes_total", "Bytes read for subscribers that catch up.",
+                  MetricType::Counter, [](const TopicsReport::Journal& j) { return number(j.replayed_bytes); }},
+    JournalMetric{"bowline_journal_read_errors_total", "Times that a replay has met damage or an error.",
+                  MetricType::Counter, [](const TopicsReport::Journal& j) { return number(j.read_errors); }},
 };
 
 ClientMetric labelled(std::vector<ClientMetric::Label> labels) {
@@ -181,6 +217,11 @@ void add_topics(std::vector<MetricFamily>& families, const TopicsReport& report)
     for (const FeedMetric& known : kFeedMetrics) {
         for (const TopicsReport::Feed& feed : report.feeds) {
             add(known, feed, {{"topic", feed.name}, {"peer", feed.publisher}});
+        }
+    }
+    for (const JournalMetric& known : kJournalMetrics) {
+        for (const TopicsReport::Journal& journal : report.journals) {
+            add(known, journal, {{"topic", journal.name}});
         }
     }
 }

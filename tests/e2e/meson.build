@@ -32,6 +32,7 @@ e2e_seconds = {
   'multicast_switch': 600,
   'narrow_path': 120,
   'observe': 180,
+  'observe_journal': 180,
   'observe_topics': 180,
   'packages': 180,
   'pause': 120,

@@ -63,7 +63,8 @@ start b in_group b sub 'md.*' --lines --from first
 start c in_group c sub 'md.>' --lines --from first -o "metrics=127.0.0.1:$port_c"
 seq 10 >&3
 wait_for 30 "both to have all" holds a topics 'cursor == {
-    name: {"peer": name, "up": True, "handled": 10, "lag": 0, "holds": name == "b", "blocks": False, "shares_log": True}
+    name: {"peer": name, "up": True, "handled": 10, "lag": 0, "holds": name == "b", "blocks": False, "shares_log": True,
+           "replays": False}
     for name in "bc"}'
 
 step "the other is overrun, and shows what it has missed"

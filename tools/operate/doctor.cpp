@@ -33,6 +33,7 @@
 #include "tools/operate/driver_checks.hpp"
 #include "tools/operate/etcd_checks.hpp"
 #include "tools/operate/host_checks.hpp"
+#include "tools/operate/journal_checks.hpp"
 #include "tools/operate/machine_checks.hpp"
 #include "tools/operate/node_client.hpp"
 #include "tools/operate/peer_probe.hpp"
@@ -318,6 +319,12 @@ bool has_lost_link(const engine::LiveSocket& node) {
     return answer && answer->value("counters", nlohmann::ordered_json::object()).value("device_link_up", 1) == 0;
 }
 
+/// Empty if the node does not answer, as one of an older version does not.
+nlohmann::ordered_json topics_of(const engine::LiveSocket& node) {
+    const Result<nlohmann::ordered_json> answer = ask(node.path, "topics");
+    return answer ? *answer : nlohmann::ordered_json::object();
+}
+
 Finding look_at_keys(const Config& config) {
     const Result<control::Keyring> keyring = engine::load_keyring(config);
     if (!keyring) {
@@ -347,6 +354,10 @@ void look_at_node(const Config& config, const DoctorOptions& options, const Devi
     }
     if (config.views == Config::Views::etcd) {
         diagnosis.add(check_etcd(config, running.has_value()));
+    }
+    const nlohmann::ordered_json topics = running ? topics_of(*running) : nlohmann::ordered_json();
+    if (!config.journal.empty()) {
+        diagnosis.add(check_journal(config, topics));
     }
     Findings names;
     const Config resolved = resolve_peers(config, names);
@@ -398,6 +409,9 @@ Result<void> run(const DoctorOptions& options) {
         look_at_machine(*config, options, *spec, false, diagnosis);
         if (uses_dpdk(spec->kind)) {
             diagnosis.add(check_forwarding("", ""));
+        }
+        if (!config->journal.empty()) {
+            diagnosis.add(check_journal(*config, nullptr));
         }
         if (!options.common.json) {
             fmt::print("Only the machine was checked. Add --config FILE to check a device and its peers.\n");

@@ -38,6 +38,50 @@ std::string patterns_text(const Json& answer) {
     return text.empty() ? "" : "\nsubscribed to" + text + '\n';
 }
 
+/// Who is being served from a topic's journal.
+std::string replaying_text(const Json& answer, const Json& journal) {
+    std::string names;
+    for (const Json& topic : list(answer, "published")) {
+        for (const Json& it : list(topic, "subscribers")) {
+            if (cell(it, "replays") == "yes" && cell(topic, "name") == cell(journal, "name")) {
+                names += (names.empty() ? "" : ",") + cell(it, "peer");
+            }
+        }
+    }
+    return names;
+}
+
+std::string duration_cell(const Json& entry, const char* field) {
+    return time_text(static_cast<std::int64_t>(count(entry, field)));
+}
+
+/// What is wrong, in whole sentences, since it is rare and too long for a column.
+std::string journal_troubles_text(const Json& answer) {
+    std::string text;
+    for (const Json& it : list(answer, "journals")) {
+        const auto add = [&](const char* field, const char* words) {
+            if (const std::string value = cell(it, field); value != "-" && value != "0") {
+                text += cell(it, "name") + ": " + words + value + '\n';
+            }
+        };
+        add("error", "");
+        add("skipped", "messages left out for lack of room: ");
+        add("read_errors", "times that a replay has met damage or an error: ");
+    }
+    return text;
+}
+
+std::string journals_text(const Json& answer) {
+    Table table(
+        {"JOURNAL", "STATE", "BYTES", "OLDEST", "WRITTEN", "SYNCED", "UNSYNCED", "LAG", "LAST-SYNC", "REPLAYING"});
+    for (const Json& it : list(answer, "journals")) {
+        table.add({cell(it, "name"), cell(it, "state"), cell(it, "bytes"), cell(it, "oldest"), cell(it, "written"),
+                   cell(it, "synced"), cell(it, "unsynced"), duration_cell(it, "sync_lag_ns"),
+                   duration_cell(it, "last_sync_ns"), replaying_text(answer, it)});
+    }
+    return spaced(table) + journal_troubles_text(answer);
+}
+
 struct TopicRate {
     const char* of;
     const char* name;
@@ -69,6 +113,17 @@ Json with_rates(const Json& before, const Json& after, double seconds, std::init
 
 std::string rate_cell(const Json& entry, const char* field) { return rate_text(entry.value(field, 0.0)); }
 
+std::string journal_rates_text(const Json& rates) {
+    Table table(
+        {"JOURNAL", "STATE", "BYTES", "OLDEST", "SYNCED", "UNSYNCED", "LAG", "BYTES/S", "SYNCS/S", "REPLAYING"});
+    for (const Json& it : list(rates, "journals")) {
+        table.add({cell(it, "name"), cell(it, "state"), cell(it, "bytes"), cell(it, "oldest"), cell(it, "synced"),
+                   cell(it, "unsynced"), duration_cell(it, "sync_lag_ns"), rate_cell(it, "written_bytes_per_s"),
+                   rate_cell(it, "syncs_per_s"), replaying_text(rates, it)});
+    }
+    return spaced(table) + journal_troubles_text(rates);
+}
+
 }  // namespace
 
 std::string topics_text(const Json& answer) {
@@ -83,7 +138,8 @@ std::string topics_text(const Json& answer) {
         feeds.add({cell(feed, "name"), cell(feed, "publisher"), cell(feed, "state"), cell(feed, "epoch"),
                    cell(feed, "handled"), cell(feed, "missed"), cell(feed, "shares_log")});
     }
-    const std::string text = spaced(published) + subscribers_text(answer) + patterns_text(answer) + spaced(feeds);
+    const std::string text =
+        spaced(published) + subscribers_text(answer) + journals_text(answer) + patterns_text(answer) + spaced(feeds);
     return text.empty() ? "this node has no topics and no subscriptions\n" : text.substr(1);
 }
 
@@ -96,6 +152,9 @@ Json topic_rates(const Json& before, const Json& after, double seconds) {
     };
     add("published", {{"sent", "sent_per_s"}, {"back_pressured", "refused_per_s"}});
     add("feeds", {{"handled", "handled_per_s"}, {"missed", "missed_per_s"}});
+    add("journals", {{"written_bytes", "written_bytes_per_s"},
+                     {"syncs", "syncs_per_s"},
+                     {"replayed_bytes", "replayed_bytes_per_s"}});
     return rates;
 }
 
@@ -110,7 +169,7 @@ std::string topic_rates_text(const Json& rates) {
         feeds.add({cell(feed, "name"), cell(feed, "publisher"), cell(feed, "state"), rate_cell(feed, "handled_per_s"),
                    rate_cell(feed, "missed_per_s"), cell(feed, "missed"), cell(feed, "shares_log")});
     }
-    return spaced(published) + subscribers_text(rates) + spaced(feeds);
+    return spaced(published) + subscribers_text(rates) + journal_rates_text(rates) + spaced(feeds);
 }
 
 }  // namespace bowline::tools

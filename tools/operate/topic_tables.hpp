@@ -11,8 +11,8 @@ namespace bowline::tools {
 /// The answer as tables, or a line that says that there are no topics.
 std::string topics_text(const nlohmann::ordered_json& answer);
 
-/// The lists `published` and `feeds` of `after`, each entry with its rates since `before`. A log that is new, or has
-/// another epoch, has rates of 0. A list without entries is left out.
+/// The lists `published`, `feeds` and `journals` of `after`, each entry with its rates since `before`. A log that is
+/// new, or has another epoch, has rates of 0. A list without entries is left out.
 nlohmann::ordered_json topic_rates(const nlohmann::ordered_json& before, const nlohmann::ordered_json& after,
                                    double seconds);
 /// Those as tables, each after an empty line; empty without topics.

@@ -1,5 +1,7 @@
 #include "tools/operate/topic_tables.hpp"
 
+#include <string>
+
 #include <gtest/gtest.h>
 
 #include "engine/observe/report_json.hpp"
@@ -41,6 +43,49 @@ subscribed to fx.* news.>
 TOPIC   PUBLISHER  STATE    EPOCH             HANDLED  MISSED  SHARED
 fx.eur  b          open     000000000000000b       50       4  no
 fx.eur  c          opening  000000000000000b        0       0  no
+)");
+}
+
+engine::TopicsReport journaled_topics() {
+    engine::TopicsReport report;
+    report.published = {
+        {.name = "x", .subscribers = {{.peer = "b", .replays = true}, {.peer = "c"}, {.peer = "d", .replays = true}}}};
+    report.journals = {{.name = "x",
+                        .state = "writing",
+                        .error = "",
+                        .bytes = 4096,
+                        .oldest = 3,
+                        .written = 9,
+                        .synced = 7,
+                        .unsynced = 5,
+                        .sync_lag_ns = 2'500'000,
+                        .last_sync_ns = 1'500'000},
+                       {.name = "y", .state = "full", .error = "no room\n", .skipped = 8, .read_errors = 2}};
+    return report;
+}
+
+std::string from_title(const std::string& text, const char* title) { return text.substr(text.find(title)); }
+
+TEST(TopicTables, ShowJournalsWhoReplaysAndWhatIsWrong) {
+    EXPECT_EQ(from_title(topics_text(engine::topics_answer(journaled_topics())), "JOURNAL"),
+              R"(JOURNAL  STATE    BYTES  OLDEST  WRITTEN  SYNCED  UNSYNCED  LAG    LAST-SYNC  REPLAYING
+x        writing   4096       3        9       7         5  2.5ms  1.5ms      b,d
+y        full         0       1        0       0         0  -      -          -
+y: no room\n
+y: messages left out for lack of room: 8
+y: times that a replay has met damage or an error: 2
+)");
+}
+
+TEST(TopicRates, CoverTheJournal) {
+    engine::TopicsReport later = journaled_topics();
+    later.journals.pop_back();
+    later.journals[0].written_bytes = 400;
+    later.journals[0].syncs = 3;
+    const Json rates = topic_rates(engine::topics_answer(journaled_topics()), engine::topics_answer(later), 0.5);
+    EXPECT_EQ(from_title(topic_rates_text(rates), "JOURNAL"),
+              R"(JOURNAL  STATE    BYTES  OLDEST  SYNCED  UNSYNCED  LAG    BYTES/S  SYNCS/S  REPLAYING
+x        writing   4096       3       7         5  2.5ms      800        6  b,d
 )");
 }
 

@@ -1,0 +1,176 @@
+#include "tools/operate/journal_checks.hpp"
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <chrono>
+#include <cstdint>
+#include <cstdlib>
+#include <filesystem>
+#include <string>
+#include <vector>
+
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <linux/magic.h>
+#include <sys/vfs.h>
+#include <unistd.h>
+
+#include "bowline/journal.hpp"
+#include "journal/paths.hpp"
+#include "journal/posix_disk.hpp"
+#include "os/descriptor.hpp"
+#include "tools/operate/answer_fields.hpp"
+#include "tools/operate/ctl_text.hpp"
+#include "tools/progress.hpp"
+
+namespace bowline::tools {
+
+namespace {
+
+// More than a disk takes that is at rest, even one that turns.
+constexpr std::chrono::nanoseconds kSlowSync = std::chrono::milliseconds(20);
+
+/// The folder, or the nearest above it that exists: a node makes the rest.
+std::string existing_part(const std::string& folder) {
+    std::error_code ignored;
+    std::filesystem::path path = std::filesystem::absolute(folder, ignored);
+    while (path.has_relative_path() && !std::filesystem::exists(std::filesystem::symlink_status(path, ignored))) {
+        path = path.parent_path();
+    }
+    return path.string();
+}
+
+/// Empty if this user may make files in it.
+std::string why_unwritable(const std::string& folder) {
+    const std::string inside = folder + "/.";
+    const bool may = access(inside.c_str(), W_OK | X_OK) == 0;
+    return may ? "" : os::explain_errno(errno);
+}
+
+std::string size_in_words(std::uint64_t bytes) { return human_bytes(static_cast<double>(bytes)); }
+
+Finding check_journal_room(const Config& config, const std::string& place, const std::vector<JournalLog>& logs) {
+    std::error_code failed;
+    const std::uint64_t free = std::filesystem::space(place, failed).available;
+    if (failed) {
+        return {"journal room", Verdict::slows, fmt::format("unknown for {}: {}", place, failed.message()), ""};
+    }
+    // The oldest file goes only when the others hold the limit, and the newest is reserved whole.
+    const std::uint64_t segment = config.journal_segment_bytes;
+    const auto retained = static_cast<std::uint64_t>(config.journal_retain_bytes);
+    const auto growth = [&](std::uint64_t bytes) {
+        const std::uint64_t most = retained == 0 ? 0 : retained + 2 * segment;
+        return std::max(segment, most - std::min(most, bytes));
+    };
+    std::uint64_t wanted = logs.empty() ? growth(0) : 0;
+    for (const JournalLog& log : logs) {
+        wanted = std::min(wanted, UINT64_MAX - growth(log.bytes)) + growth(log.bytes);
+    }
+    if (free < wanted) {
+        return {"journal room", Verdict::slows,
+                fmt::format("{} free, but {} {}", size_in_words(free),
+                            retained != 0 ? "retention lets the journal grow by" : "the next file of each topic takes",
+                            size_in_words(wanted)),
+                "make room, or set journal_retain_bytes and journal_segment_bytes to what the disk has"};
+    }
+    const bool grows = retained == 0 && config.journal_retain_age_ns == 0;
+    return {"journal room", Verdict::good,
+            fmt::format("{} free{}", size_in_words(free), grows ? "; nothing is ever deleted" : ""), ""};
+}
+
+Finding judge_sync(std::chrono::nanoseconds time, const char* which) {
+    const std::string reason = fmt::format("{} took {}", which, time_text(time.count()));
+    return time < kSlowSync ? Finding{"journal sync", Verdict::good, reason, ""}
+                            : Finding{"journal sync", Verdict::slows, reason + "; `synced` lags by as much",
+                                      "put the journal on a disk that is faster, or has less to do"};
+}
+
+os::Descriptor open_nameless(const std::string& folder) {
+    os::Descriptor file(open(folder.c_str(), O_TMPFILE | O_WRONLY | O_CLOEXEC, 0600));
+    if (!file) {  // not every file system has those
+        std::string path = folder + "/.doctor-XXXXXX";
+        file = os::Descriptor(mkostemp(path.data(), O_CLOEXEC));
+        if (file) {
+            unlink(path.c_str());
+        }
+    }
+    return file;
+}
+
+Finding time_syncs(const std::string& folder) {
+    std::array<std::chrono::nanoseconds, 5> times{};
+    const std::string page(4096, 'x');
+    const os::Descriptor file = open_nameless(folder);
+    for (std::chrono::nanoseconds& time : times) {
+        const auto start = std::chrono::steady_clock::now();
+        if (!file || write(file.get(), page.data(), page.size()) < 0 || fdatasync(file.get()) != 0) {
+            const std::string why = os::explain_errno(errno);
+            return {"journal sync", Verdict::slows, fmt::format("a trial in {} failed: {}", folder, why), ""};
+        }
+        time = std::chrono::steady_clock::now() - start;
+    }
+    std::ranges::sort(times);
+    return judge_sync(times[times.size() / 2], "a write of 4 KiB and its sync");
+}
+
+void ask_about_journals(const nlohmann::ordered_json& topics, Findings& findings) {
+    std::uint64_t slowest_ns = 0;
+    for (const nlohmann::ordered_json& journal : list(topics, "journals")) {
+        slowest_ns = std::max(slowest_ns, count(journal, "last_sync_ns"));
+        if (cell(journal, "state") != "writing") {
+            findings.push_back({"journal " + cell(journal, "name"), Verdict::slows,
+                                cell(journal, "state") + ": " + cell(journal, "error"), ""});
+        }
+    }
+    findings.push_back(slowest_ns == 0
+                           ? Finding{"journal sync", Verdict::good, "the running node has had nothing to sync", ""}
+                           : judge_sync(std::chrono::nanoseconds(slowest_ns), "the running node's last sync"));
+}
+
+}  // namespace
+
+Findings check_journal(const Config& config, const nlohmann::ordered_json& topics) {
+    const bool runs = !topics.is_null();
+    const std::string place = existing_part(config.journal);
+    if (const std::string why = why_unwritable(place); !why.empty() && !runs) {
+        return {{"journal", Verdict::stops, fmt::format("cannot write to {}: {}", place, why),
+                 "set `journal` to a folder that the node's user may write to"}};
+    }
+    const bool has_writer = runs || journal::PosixDisk().is_locked(journal::lock_path(config.journal));
+    std::error_code ignored;
+    const bool exists = std::filesystem::exists(config.journal, ignored);
+    const Result<std::vector<JournalLog>> logs = exists ? list_journal(config.journal) : std::vector<JournalLog>();
+    if (!logs) {
+        return {{"journal", runs ? Verdict::slows : Verdict::stops, logs.error().message, ""}};
+    }
+    Findings findings;
+    if (has_writer && !runs) {
+        findings.push_back({"journal", Verdict::stops, "another process writes " + config.journal,
+                            "stop that, or give this node a folder of its own"});
+    } else if (struct statfs facts{}; statfs(place.c_str(), &facts) == 0 && facts.f_type == TMPFS_MAGIC) {
+        findings.push_back({"journal", Verdict::slows,
+                            config.journal + " is in memory (tmpfs): what is synced does not outlast the machine",
+                            "set `journal` to a folder on a disk"});
+    } else {
+        findings.push_back(
+            {"journal", Verdict::good,
+             exists ? fmt::format("{} has {} log{}", config.journal, logs->size(), logs->size() == 1 ? "" : "s")
+                    : config.journal + " will be made",
+             ""});
+    }
+    for (const JournalLog& log : *logs) {
+        if (!log.error.empty()) {
+            findings.push_back({"journal log", Verdict::slows, log.error, "bowline journal verify " + config.journal});
+        }
+    }
+    findings.push_back(check_journal_room(config, place, *logs));
+    if (runs) {
+        ask_about_journals(topics, findings);
+    } else if (!has_writer) {
+        findings.push_back(time_syncs(place));
+    }
+    return findings;
+}
+
+}  // namespace bowline::tools
