@@ -46,7 +46,7 @@ public:
     Result<std::vector<Counter>> counters(bool reset);
 
     /// Answered at once, on the caller's thread.
-    [[nodiscard]] TopicsReport topics() const { return report_topics(topics_, roster_, config_.name); }
+    [[nodiscard]] TopicsReport topics() const { return report_topics(topics_, roster_, config_); }
 
     /// The workers' events and timings. Available immediately, even if a worker is stuck.
     [[nodiscard]] const Records& records() const { return records_; }

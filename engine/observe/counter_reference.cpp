@@ -82,6 +82,33 @@ constexpr Meaning kTopics[] = {
     {"topic_malformed", "Packets of those streams with a frame that is cut off or has impossible values."},
 };
 
+constexpr Meaning kMulticast[] = {
+    {"multicast_tx_packets", "Packets with messages that were sent to groups; with two lines, each counts twice."},
+    {"multicast_tx_bytes", "Bytes of those, and of beats, repairs and probes, from Bowline's header on."},
+    {"multicast_tx_beats", "Packets to groups that only name the next number."},
+    {"multicast_tx_repairs", "Packets that were sent again, to one subscriber."},
+    {"multicast_repairs_put_off", "Times that repairs had to wait because their budget was used up."},
+    {"multicast_tx_probes", "Questions to a subscriber that had not confirmed what was sent."},
+    {"multicast_rx_reports", "Reports from subscribers."},
+    {"multicast_returns", "Times that a subscriber was moved from unicast to multicast."},
+    {"multicast_fallbacks", "Times that one was moved back."},
+    {"multicast_breaks", "Times that a topic's log overran what was being sent to its group."},
+    {"multicast_tx_reports", "Reports to publishers."},
+    {"multicast_asked", "Packets that this node has asked for again."},
+    {"multicast_rx_repairs", "Repairs received."},
+    {"multicast_rx_duplicates", "Packets that this node had already, as from the other line."},
+    {"multicast_rx_foreign", "Packets of other clusters, of topics that this node does not read, and of `doctor`."},
+    {"multicast_rx_no_room", "Packets dropped because the application did not keep up."},
+    {"multicast_rx_malformed", "Packets of multicast with impossible values."},
+    {"multicast_a_packets", "Packets with messages received on line A."},
+    {"multicast_a_first", "Packets that came on line A before any other copy."},
+    {"multicast_a_lost", "Packets that line A has left out."},
+    {"multicast_b_packets", "Packets with messages received on line B."},
+    {"multicast_b_first", "Packets that came on line B before any other copy."},
+    {"multicast_b_lost", "Packets that line B has left out."},
+    {"multicast_b_ahead", "1 if line B has lately been first more often than A."},
+};
+
 constexpr Meaning kControl[] = {
     {"control_arp_requests_sent", "ARP requests and neighbour solicitations sent."},
     {"control_arp_replies_sent", "ARP replies and solicited neighbour advertisements sent."},
@@ -234,6 +261,7 @@ constexpr Section kSections[] = {
     {"Worker", kWorker},
     {"Streams, summed over all peers", kStreams},
     {"Topics", kTopics},
+    {"Multicast", kMulticast},
     {"Control thread", kControl},
     {"Refused handshake packets", kHandshakes},
     {"Frames dropped below the protocol", kStrays, true},

@@ -13,7 +13,7 @@ std::string_view counter_meaning(std::string_view name);
 /// Whether the value is a state, which can fall, rather than a count.
 constexpr bool is_gauge(std::string_view name) {
     return name == "device_link_up" || name == "host_links" || name == "host_share_up" || name == "etcd_connected" ||
-           name == "etcd_revision" || name.starts_with("members_");
+           name == "etcd_revision" || name == "multicast_b_ahead" || name.starts_with("members_");
 }
 
 /// The page docs/reference/COUNTERS.md.

@@ -125,7 +125,9 @@ Json published_of(const TopicsReport::Published& topic) {
                                {"holds", subscriber.holds},
                                {"blocks", subscriber.blocks},
                                {"shares_log", subscriber.shares_log},
-                               {"replays", subscriber.replays}});
+                               {"replays", subscriber.replays},
+                               {"way", subscriber.way},
+                               {"repairs", subscriber.repairs}});
     }
     return {{"name", topic.name},
             {"epoch", epoch_text(topic.epoch)},
@@ -134,13 +136,31 @@ Json published_of(const TopicsReport::Published& topic) {
             {"history_bytes", topic.history_bytes},
             {"keys", topic.keys},
             {"back_pressured", topic.back_pressured},
-            {"subscribers", std::move(subscribers)}};
+            {"subscribers", std::move(subscribers)},
+            {"group", text_or_null(topic.group)}};
+}
+
+Json multicast_of(const TopicsReport::Multicast& multicast) {
+    Json lines = Json::array();
+    for (const TopicsReport::Line& line : multicast.lines) {
+        lines.push_back({{"name", line.name},
+                         {"groups", line.groups},
+                         {"packets", line.packets},
+                         {"first", line.first},
+                         {"lost", line.lost},
+                         {"ahead", line.ahead}});
+    }
+    return {{"used", multicast.used},
+            {"lines", std::move(lines)},
+            {"repairs_sent", multicast.repairs_sent},
+            {"repairs_received", multicast.repairs_received},
+            {"repairs_put_off", multicast.repairs_put_off}};
 }
 
 Json journal_of(const TopicsReport::Journal& journal) {
     return {{"name", journal.name},
             {"state", journal.state},
-            {"error", journal.error.empty() ? Json(nullptr) : Json(journal.error)},
+            {"error", text_or_null(journal.error)},
             {"bytes", journal.bytes},
             {"segments", journal.segments},
             {"oldest", journal.oldest},
@@ -283,7 +303,9 @@ Json topics_answer(const TopicsReport& report) {
                          {"epoch", epoch_text(feed.epoch)},
                          {"handled", feed.handled},
                          {"missed", feed.missed},
-                         {"shares_log", feed.shares_log}});
+                         {"shares_log", feed.shares_log},
+                         {"way", feed.way},
+                         {"group", text_or_null(feed.group)}});
     }
     Json journals = Json::array();
     for (const TopicsReport::Journal& journal : report.journals) {
@@ -294,7 +316,8 @@ Json topics_answer(const TopicsReport& report) {
             {"published", std::move(published)},
             {"subscriptions", std::move(subscriptions)},
             {"feeds", std::move(feeds)},
-            {"journals", std::move(journals)}};
+            {"journals", std::move(journals)},
+            {"multicast", report.multicast ? multicast_of(*report.multicast) : Json(nullptr)}};
 }
 
 Json events_answer(const EventPage& page) {

@@ -4,6 +4,7 @@
 #include <string>
 
 #include "dataplane/counter_names.hpp"
+#include "dataplane/multicast/counters.hpp"
 #include "engine/config/device.hpp"
 #include "engine/observe/stall.hpp"
 
@@ -42,6 +43,33 @@ std::vector<Counter> counters_of(const dataplane::WorkerSnapshot& figures) {
     return out;
 }
 
+void add_multicast_counters(const dataplane::multicast::Figures& figures, std::vector<Counter>& out) {
+    out.push_back({"multicast_tx_packets", figures.tx_packets});
+    out.push_back({"multicast_tx_bytes", figures.tx_bytes});
+    out.push_back({"multicast_tx_beats", figures.tx_beats});
+    out.push_back({"multicast_tx_repairs", figures.tx_repairs});
+    out.push_back({"multicast_repairs_put_off", figures.repairs_put_off});
+    out.push_back({"multicast_tx_probes", figures.tx_probes});
+    out.push_back({"multicast_rx_reports", figures.rx_reports});
+    out.push_back({"multicast_returns", figures.returns});
+    out.push_back({"multicast_fallbacks", figures.fallbacks});
+    out.push_back({"multicast_breaks", figures.breaks});
+    out.push_back({"multicast_tx_reports", figures.tx_reports});
+    out.push_back({"multicast_asked", figures.asked});
+    out.push_back({"multicast_rx_repairs", figures.rx_repairs});
+    out.push_back({"multicast_rx_duplicates", figures.rx_duplicates});
+    out.push_back({"multicast_rx_foreign", figures.rx_foreign});
+    out.push_back({"multicast_rx_no_room", figures.rx_no_room});
+    out.push_back({"multicast_rx_malformed", figures.rx_malformed});
+    out.push_back({"multicast_a_packets", figures.lines[0].packets});
+    out.push_back({"multicast_a_first", figures.lines[0].first});
+    out.push_back({"multicast_a_lost", figures.lines[0].lost});
+    out.push_back({"multicast_b_packets", figures.lines[1].packets});
+    out.push_back({"multicast_b_first", figures.lines[1].first});
+    out.push_back({"multicast_b_lost", figures.lines[1].lost});
+    out.push_back({"multicast_b_ahead", figures.ahead()});
+}
+
 }  // namespace
 
 std::vector<Counter> Reporter::counters_with(const dataplane::WorkerSnapshot& figures) const {
@@ -58,6 +86,7 @@ std::vector<Counter> Reporter::counters_with(const dataplane::WorkerSnapshot& fi
     counters.push_back({"topic_rx_packets", of_topics.rx_packets});
     counters.push_back({"topic_retransmits", of_topics.retransmits});
     counters.push_back({"topic_malformed", of_topics.malformed});
+    add_multicast_counters(of_topics.multicast, counters);
     Discovery::add_counters(discovery, counters);
     HostGroup::add_counters(host, counters);
     const dataplane::DeviceStats stats = transport.stats();

@@ -1,10 +1,13 @@
 #include "engine/observe/topics_report.hpp"
 
 #include <algorithm>
+#include <cstddef>
 #include <utility>
 
 #include "control/topics/desk.hpp"
 #include "control/topics/journal_link.hpp"
+#include "dataplane/multicast/counters.hpp"
+#include "engine/config/multicast.hpp"
 #include "engine/members/roster.hpp"
 #include "engine/topics/topics.hpp"
 #include "engine/topics/topics_slot.hpp"
@@ -53,9 +56,27 @@ TopicsReport::Journal journal_report(const DeskFigures::Published& topic) {
             .read_errors = link.unreadable};
 }
 
+TopicsReport::Multicast multicast_report(const Config& config, const dataplane::multicast::Figures& figures) {
+    TopicsReport::Multicast report{.used = uses_multicast(config),
+                                   .lines = {},
+                                   .repairs_sent = figures.tx_repairs,
+                                   .repairs_received = figures.rx_repairs,
+                                   .repairs_put_off = figures.repairs_put_off};
+    for (std::size_t i = 0; i < (config.multicast_b.empty() ? 1U : 2U); ++i) {
+        report.lines.push_back({.name = i == 0 ? "A" : "B",
+                                .groups = i == 0 ? config.multicast : config.multicast_b,
+                                .packets = figures.lines.at(i).packets,
+                                .first = figures.lines.at(i).first,
+                                .lost = figures.lines.at(i).lost,
+                                .ahead = figures.ahead() == i && figures.lines.at(i).first != 0});
+    }
+    return report;
+}
+
 }  // namespace
 
-TopicsReport report_topics(const TopicsSlot& slot, const Roster& roster, const std::string& own_name) {
+TopicsReport report_topics(const TopicsSlot& slot, const Roster& roster, const Config& config) {
+    const std::string& own_name = config.name;
     const auto name_of = [&](dataplane::PeerIndex peer) {
         return peer < roster.capacity() ? roster.name(peer) : own_name;
     };
@@ -72,7 +93,9 @@ TopicsReport report_topics(const TopicsSlot& slot, const Roster& roster, const s
                                    .holds = subscriber.holds,
                                    .blocks = subscriber.blocks,
                                    .shares_log = subscriber.shares_log,
-                                   .replays = subscriber.replays});
+                                   .replays = subscriber.replays,
+                                   .way = dataplane::multicast::name_of(subscriber.way),
+                                   .repairs = subscriber.repairs});
         }
         if (topic.journal != nullptr) {
             report.journals.push_back(journal_report(topic));
@@ -84,7 +107,8 @@ TopicsReport report_topics(const TopicsSlot& slot, const Roster& roster, const s
                                     .history_bytes = topic.history_bytes,
                                     .keys = topic.keys,
                                     .back_pressured = topic.back_pressured,
-                                    .subscribers = std::move(subscribers)});
+                                    .subscribers = std::move(subscribers),
+                                    .group = std::move(topic.group)});
     }
     report.patterns = std::move(figures.patterns);
     for (const DeskFigures::Read& feed : figures.read) {
@@ -94,7 +118,12 @@ TopicsReport report_topics(const TopicsSlot& slot, const Roster& roster, const s
                                 .epoch = feed.epoch,
                                 .handled = feed.handled,
                                 .missed = feed.missed,
-                                .shares_log = feed.shares_log});
+                                .shares_log = feed.shares_log,
+                                .way = dataplane::multicast::name_of(feed.way),
+                                .group = feed.group});
+    }
+    if (!config.multicast.empty()) {
+        report.multicast = multicast_report(config, slot.counters().multicast);
     }
     return report;
 }

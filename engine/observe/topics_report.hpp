@@ -1,8 +1,11 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
+
+#include "bowline/config.hpp"
 
 namespace bowline::engine {
 
@@ -20,7 +23,9 @@ struct TopicsReport {
         bool holds = false;
         bool blocks = false;  ///< a send has been refused for its sake, and it has not made room since
         bool shares_log = false;
-        bool replays = false;  ///< it is being served from the journal
+        bool replays = false;         ///< it is being served from the journal
+        std::string way = "unicast";  ///< see dataplane::multicast::Way
+        std::uint64_t repairs = 0;    ///< of packets that went to the group
     };
     struct Published {
         std::string name;
@@ -31,6 +36,7 @@ struct TopicsReport {
         std::uint64_t keys = 0;
         std::uint64_t back_pressured = 0;  ///< refused sends
         std::vector<Subscriber> subscribers;
+        std::string group = {};  ///< of line A; empty: none
     };
     /// What this node reads of one publisher under one name.
     struct Feed {
@@ -41,6 +47,8 @@ struct TopicsReport {
         std::uint64_t handled = 0;  ///< the application has had all up to this number, or a gap
         std::uint64_t missed = 0;   ///< messages in gaps, over all epochs
         bool shares_log = false;
+        std::string way = "unicast";
+        std::string group = {};
     };
     /// What is on disk of a published topic. The totals are this process's.
     struct Journal {
@@ -63,15 +71,32 @@ struct TopicsReport {
         std::uint64_t replayed_bytes = 0;
         std::uint64_t read_errors = 0;  ///< times that a replay has met damage or an error
     };
+    /// What this node has received on line A or B.
+    struct Line {
+        std::string name;
+        std::string groups;
+        std::uint64_t packets = 0;
+        std::uint64_t first = 0;  ///< before any other copy
+        std::uint64_t lost = 0;
+        bool ahead = false;  ///< it has lately been first more often
+    };
+    struct Multicast {
+        bool used = false;  ///< not with keys
+        std::vector<Line> lines;
+        std::uint64_t repairs_sent = 0;
+        std::uint64_t repairs_received = 0;
+        std::uint64_t repairs_put_off = 0;  ///< times that a budget was used up
+    };
 
     std::string node;
     std::vector<Published> published;
     std::vector<std::string> patterns;  ///< of the subscriptions, oldest first
     std::vector<Feed> feeds;
     std::vector<Journal> journals = {};
+    std::optional<Multicast> multicast = {};  ///< if the configuration has groups
 };
 
 /// Any thread. Needs neither a worker nor a poll.
-TopicsReport report_topics(const TopicsSlot& slot, const Roster& roster, const std::string& own_name);
+TopicsReport report_topics(const TopicsSlot& slot, const Roster& roster, const Config& config);
 
 }  // namespace bowline::engine

@@ -19,7 +19,7 @@ using Json = nlohmann::ordered_json;
 using Request = nlohmann::json;
 namespace wire = protocol::wire;
 
-constexpr std::uint8_t kLastType = static_cast<std::uint8_t>(wire::Type::topic_probe);
+constexpr std::uint8_t kLastType = static_cast<std::uint8_t>(wire::Type::cast_report);
 
 Json figures_answer(const CaptureSwitch::Figures& figures) {
     return {{"ok", true},

@@ -99,6 +99,11 @@ constexpr std::array kSubscriberMetrics = {
                      MetricType::Gauge, [](const TopicsReport::Subscriber& s) { return s.shares_log ? 1.0 : 0.0; }},
     SubscriberMetric{"bowline_subscriber_replays", "Whether the subscriber is being served from the journal.",
                      MetricType::Gauge, [](const TopicsReport::Subscriber& s) { return s.replays ? 1.0 : 0.0; }},
+    SubscriberMetric{"bowline_subscriber_multicast", "Whether the subscriber is served by multicast.",
+                     MetricType::Gauge,
+                     [](const TopicsReport::Subscriber& s) { return s.way == "multicast" ? 1.0 : 0.0; }},
+    SubscriberMetric{"bowline_subscriber_repairs_total", "Packets to the group that were sent again to the subscriber.",
+                     MetricType::Counter, [](const TopicsReport::Subscriber& s) { return number(s.repairs); }},
 };
 
 constexpr std::array kFeedMetrics = {
@@ -110,6 +115,8 @@ constexpr std::array kFeedMetrics = {
                [](const TopicsReport::Feed& f) { return number(f.missed); }},
     FeedMetric{"bowline_feed_shares_log", "Whether this node reads the log in shared memory.", MetricType::Gauge,
                [](const TopicsReport::Feed& f) { return f.shares_log ? 1.0 : 0.0; }},
+    FeedMetric{"bowline_feed_multicast", "Whether this node gets the topic by multicast.", MetricType::Gauge,
+               [](const TopicsReport::Feed& f) { return f.way == "multicast" ? 1.0 : 0.0; }},
 };
 
 constexpr std::array kJournalMetrics = {

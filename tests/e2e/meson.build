@@ -33,6 +33,7 @@ e2e_seconds = {
   'narrow_path': 120,
   'observe': 180,
   'observe_journal': 180,
+  'observe_multicast': 180,
   'observe_topics': 180,
   'packages': 180,
   'pause': 120,
@@ -59,8 +60,8 @@ e2e_seconds = {
 }
 e2e_alone = ['embedded', 'examples', 'goodput_under_loss', 'hugepage_setup', 'moody_card', 'peer_restart',
   'quick_start', 'stop_signals', 'workers']
-e2e_slow = ['clang', 'goodput_under_loss', 'multicast', 'multicast_switch', 'observe_topics', 'packages', 'tutorial',
-  'udp_loopback', 'udp_network', 'udp_released']
+e2e_slow = ['clang', 'goodput_under_loss', 'multicast', 'multicast_switch', 'observe_journal', 'observe_multicast',
+  'observe_topics', 'packages', 'tutorial', 'udp_loopback', 'udp_network', 'udp_released']
 e2e_devices = ['capture', 'embedded', 'interface_returns', 'kernel_devices', 'memif_cat', 'memif_faults', 'moody_card',
   'observe', 'unready_machine', 'veth_cat_loss', 'workers']
 # These need neither DPDK, etcd nor metrics.

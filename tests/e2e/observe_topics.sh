@@ -64,7 +64,7 @@ start c in_group c sub 'md.>' --lines --from first -o "metrics=127.0.0.1:$port_c
 seq 10 >&3
 wait_for 30 "both to have all" holds a topics 'cursor == {
     name: {"peer": name, "up": True, "handled": 10, "lag": 0, "holds": name == "b", "blocks": False, "shares_log": True,
-           "replays": False}
+           "replays": False, "way": "unicast", "repairs": 0}
     for name in "bc"}'
 
 step "the other is overrun, and shows what it has missed"
@@ -75,7 +75,8 @@ wait_for 30 "b to have all" holds a topics 'cursor["b"]["handled"] == published[
 epoch=$(ctl a topics | awk 'NR == 2 { print $2 }')
 kill -CONT "${pids[c]}"
 wait_for 30 "c to catch up" holds c topics "answer['subscriptions'] == [{'pattern': 'md.>'}] and feed.pop('missed') > 0 and feed == {
-    'name': topic, 'publisher': 'a', 'state': 'open', 'epoch': '$epoch', 'handled': 10000, 'shares_log': True}"
+    'name': topic, 'publisher': 'a', 'state': 'open', 'epoch': '$epoch', 'handled': 10000, 'shares_log': True,
+    'way': 'unicast', 'group': None}"
 missed=$(ctl c topics | awk 'END { print $6 }')
 wait_for 20 "c to have written the rest" lines_in "$work/c.out" $((10000 - missed))
 (($(wc -l <"$work/c.out") + missed == 10000)) || fail "c has written more than it has not missed"

@@ -29,6 +29,13 @@ inline const nlohmann::ordered_json& list(const nlohmann::ordered_json& object, 
     return at != object.end() && at->is_array() ? *at : none;
 }
 
+/// The field's members; none if it is missing.
+inline const nlohmann::ordered_json& section(const nlohmann::ordered_json& parent, const char* field) {
+    static const nlohmann::ordered_json none = nlohmann::ordered_json::object();
+    const auto at = parent.find(field);
+    return at != parent.end() && at->is_object() ? *at : none;
+}
+
 /// 0 if the field is missing.
 inline std::uint64_t count(const nlohmann::ordered_json& object, const char* field) {
     const auto at = object.find(field);

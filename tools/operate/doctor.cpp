@@ -17,6 +17,7 @@
 #include "dataplane/device/device_list.hpp"
 #include "dataplane/device/hugepage_info.hpp"
 #include "dataplane/transport.hpp"
+#include "engine/config/multicast.hpp"
 #include "engine/config/security.hpp"
 #include "engine/lifecycle/sizing.hpp"
 #include "engine/operate/ctl_call.hpp"
@@ -35,6 +36,7 @@
 #include "tools/operate/host_checks.hpp"
 #include "tools/operate/journal_checks.hpp"
 #include "tools/operate/machine_checks.hpp"
+#include "tools/operate/multicast_check.hpp"
 #include "tools/operate/node_client.hpp"
 #include "tools/operate/peer_probe.hpp"
 #include "tools/operate/stale_files.hpp"
@@ -358,6 +360,11 @@ void look_at_node(const Config& config, const DoctorOptions& options, const Devi
     const nlohmann::ordered_json topics = running ? topics_of(*running) : nlohmann::ordered_json();
     if (!config.journal.empty()) {
         diagnosis.add(check_journal(config, topics));
+    }
+    if (!config.multicast.empty() && !engine::uses_multicast(config)) {
+        diagnosis.add({"multicast", Verdict::slows, "with keys, topics stay unicast", ""});
+    } else if (!config.multicast.empty() && running) {
+        diagnosis.add(judge_multicast(topics));
     }
     Findings names;
     const Config resolved = resolve_peers(config, names);

@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 
 #include "control/control_frame.hpp"
+#include "engine/config/multicast.hpp"
 #include "engine/config/security.hpp"
 #include "engine/security/key_files.hpp"
 #include "tools/stop_flag.hpp"
@@ -34,7 +35,8 @@ constexpr Duration kPauseMax = Duration::ms(20);
 
 PeerProbe::PeerProbe(const Config& config, dataplane::Transport& transport, Duration patience,
                      std::function<void(const Finding&)> on_finding)
-    : thread_(transport.enter_thread()),
+    : transport_(transport),
+      thread_(transport.enter_thread()),
       port_(transport.make_port(0)),
       context_{.config = config,
                .own = engine::own_address(config, transport.info().mac),
@@ -106,10 +108,16 @@ void PeerProbe::check_peers(Findings& findings) {
     Time read = clock_.now();
     Time now = read;
     Time next = now;
-    while ((started < peers.size() || !checks_.empty()) && may_go_on()) {
+    if (engine::uses_multicast(context_.config)) {
+        transport_.set_groups(multicast_.emplace(context_, now).groups());
+    }
+    while ((started < peers.size() || !checks_.empty() || (multicast_ && !multicast_->done(now))) && may_go_on()) {
         const Time before = std::exchange(read, clock_.now());
         now = now + std::min(read - before, kPauseMax);
         receive();
+        if (multicast_) {
+            multicast_->advance(now);
+        }
         if (started < peers.size() && now >= next) {
             checks_.emplace_back(context_, peers[started++], now);
             next = now + kBetweenPeers;
@@ -120,6 +128,11 @@ void PeerProbe::check_peers(Findings& findings) {
         for (; !checks_.empty() && checks_.front().done(); checks_.pop_front()) {
             findings.insert(findings.end(), checks_.front().findings().begin(), checks_.front().findings().end());
         }
+    }
+    if (multicast_) {
+        const Findings of_lines = multicast_->finish();
+        findings.insert(findings.end(), of_lines.begin(), of_lines.end());
+        transport_.set_groups({});
     }
 }
 
@@ -147,6 +160,9 @@ void PeerProbe::receive() {
 
 void PeerProbe::on_frame(std::span<const std::byte> bytes) {
     const wire::ParsedFrame frame = wire::parse_frame(bytes, {});
+    if (multicast_) {
+        multicast_->on_ip(frame);  // line B may have a VLAN of its own
+    }
     if ((frame.vlan == 0 ? wire::kNoVlan : frame.vlan) != context_.vlan) {
         return;
     }

@@ -12,12 +12,13 @@
 #include "dataplane/transport.hpp"
 #include "engine/threads/clock.hpp"
 #include "tools/operate/finding.hpp"
+#include "tools/operate/multicast_check.hpp"
 #include "tools/operate/peer_check.hpp"
 
 namespace bowline::tools {
 
-/// Runs the PeerChecks of all peers side by side on a transport. One thread, which owns the transport meanwhile; no
-/// engine runs on it.
+/// Runs the PeerChecks of all peers, and the MulticastCheck, side by side on a transport. One thread, which owns the
+/// transport meanwhile; no engine runs on it.
 class PeerProbe {
 public:
     /// `config` is valid and has no host names; it and `transport` outlive the probe. `patience`: for each answer.
@@ -41,11 +42,13 @@ private:
     void on_frame(std::span<const std::byte> bytes);
     void on_arp(const protocol::wire::Arp& arp);
 
+    dataplane::Transport& transport_;
     std::unique_ptr<dataplane::PortThread> thread_;
     std::unique_ptr<dataplane::AnyPort> port_;
     engine::Clock clock_;
     PeerCheck::Context context_;
-    std::deque<PeerCheck> checks_;                      ///< from the oldest that is under way
+    std::deque<PeerCheck> checks_;  ///< from the oldest that is under way
+    std::optional<MulticastCheck> multicast_;
     std::optional<protocol::wire::MacAddress> holder_;  ///< who else has our address
     protocol::wire::IpAddress held_;                    ///< and which
 };

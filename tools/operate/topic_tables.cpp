@@ -9,6 +9,7 @@
 
 #include "tools/operate/answer_fields.hpp"
 #include "tools/operate/ctl_text.hpp"
+#include "tools/operate/multicast_tables.hpp"
 #include "tools/table.hpp"
 
 namespace bowline::tools {
@@ -138,8 +139,8 @@ std::string topics_text(const Json& answer) {
         feeds.add({cell(feed, "name"), cell(feed, "publisher"), cell(feed, "state"), cell(feed, "epoch"),
                    cell(feed, "handled"), cell(feed, "missed"), cell(feed, "shares_log")});
     }
-    const std::string text =
-        spaced(published) + subscribers_text(answer) + journals_text(answer) + patterns_text(answer) + spaced(feeds);
+    const std::string text = spaced(published) + subscribers_text(answer) + journals_text(answer) +
+                             patterns_text(answer) + spaced(feeds) + multicast_text(answer);
     return text.empty() ? "this node has no topics and no subscriptions\n" : text.substr(1);
 }
 
@@ -155,6 +156,18 @@ Json topic_rates(const Json& before, const Json& after, double seconds) {
     add("journals", {{"written_bytes", "written_bytes_per_s"},
                      {"syncs", "syncs_per_s"},
                      {"replayed_bytes", "replayed_bytes_per_s"}});
+    if (const Json& multicast = section(after, "multicast"); !multicast.empty()) {
+        const Json& earlier = section(before, "multicast");
+        rates["node"] = cell(after, "node");
+        rates["multicast"] = with_rates(Json::array({earlier}), Json::array({multicast}), earlier.empty() ? 0 : seconds,
+                                        {{"repairs_sent", "repairs_sent_per_s"},
+                                         {"repairs_received", "repairs_received_per_s"},
+                                         {"repairs_put_off", "repairs_put_off_per_s"}})
+                                 .front();
+        rates["multicast"]["lines"] =
+            with_rates(list(earlier, "lines"), list(multicast, "lines"), seconds,
+                       {{"packets", "packets_per_s"}, {"first", "first_per_s"}, {"lost", "lost_per_s"}});
+    }
     return rates;
 }
 
@@ -169,7 +182,8 @@ std::string topic_rates_text(const Json& rates) {
         feeds.add({cell(feed, "name"), cell(feed, "publisher"), cell(feed, "state"), rate_cell(feed, "handled_per_s"),
                    rate_cell(feed, "missed_per_s"), cell(feed, "missed"), cell(feed, "shares_log")});
     }
-    return spaced(published) + subscribers_text(rates) + journal_rates_text(rates) + spaced(feeds);
+    return spaced(published) + subscribers_text(rates) + journal_rates_text(rates) + spaced(feeds) +
+           multicast_text(rates);
 }
 
 }  // namespace bowline::tools

@@ -12,7 +12,7 @@ namespace bowline::tools {
 std::string topics_text(const nlohmann::ordered_json& answer);
 
 /// The lists `published`, `feeds` and `journals` of `after`, each entry with its rates since `before`. A log that is
-/// new, or has another epoch, has rates of 0. A list without entries is left out.
+/// new, or has another epoch, has rates of 0. A list without entries is left out. Likewise `multicast`.
 nlohmann::ordered_json topic_rates(const nlohmann::ordered_json& before, const nlohmann::ordered_json& after,
                                    double seconds);
 /// Those as tables, each after an empty line; empty without topics.

@@ -89,6 +89,60 @@ x        writing   4096       3       7         5  2.5ms      800        6  b,d
 )");
 }
 
+engine::TopicsReport multicast_topics() {
+    engine::TopicsReport report;
+    report.node = "a";
+    report.published = {{.name = "x",
+                         .subscribers = {{.peer = "a"},
+                                         {.peer = "b", .way = "multicast", .repairs = 12},
+                                         {.peer = "c", .way = "unheard"},
+                                         {.peer = "d", .way = "catching_up"},
+                                         {.peer = "e"},
+                                         {.peer = "f", .shares_log = true}},
+                         .group = "ff15::9"}};
+    report.feeds = {{.name = "y", .publisher = "b", .state = "open", .way = "multicast", .group = "ff15::7"}};
+    report.multicast = {.used = true,
+                        .lines = {{"A", "ff15::/120", 90, 20, 10, false}, {"B", "ff15::100/120", 100, 80, 0, true}},
+                        .repairs_sent = 12,
+                        .repairs_received = 3,
+                        .repairs_put_off = 1};
+    return report;
+}
+
+TEST(TopicTables, SayWhoGetsMulticastOrWhyNot) {
+    engine::TopicsReport report = multicast_topics();
+    EXPECT_EQ(from_title(topics_text(engine::topics_answer(report)), "TOPIC  GROUP"),
+              R"(TOPIC  GROUP    FROM  TO  REPAIRS  WAY
+x      ff15::9  a     a         0  within the node
+x      ff15::9  a     b        12  multicast
+x      ff15::9  a     c         0  unicast: the group is not heard
+x      ff15::9  a     d         0  unicast: catching up
+x      ff15::9  a     e         0  unicast: the peer has no multicast, or another mtu
+x      ff15::9  a     f         0  shared memory
+y      ff15::7  b     a         -  multicast
+
+LINE  GROUPS         RECEIVED  FIRST  LOST  AHEAD
+A     ff15::/120           90     20    10  no
+B     ff15::100/120       100     80     0  yes
+repairs: 12 sent, 3 received; put off for the budget: 1
+)");
+    report.multicast->used = false;
+    EXPECT_TRUE(topics_text(engine::topics_answer(report)).ends_with("no\n\nwith keys, topics stay unicast\n"));
+}
+
+TEST(TopicRates, CoverLinesAndRepairs) {
+    engine::TopicsReport later = multicast_topics();
+    later.multicast->lines[0].lost += 5;
+    later.multicast->repairs_sent += 2;
+    const Json rates = topic_rates(engine::topics_answer(multicast_topics()), engine::topics_answer(later), 0.5);
+    EXPECT_EQ(from_title(topic_rates_text(rates), "LINE"),
+              R"(LINE  GROUPS         RECEIVED   FIRST     LOST       AHEAD
+A     ff15::/120     90 (0/s)   20 (0/s)  15 (10/s)  no
+B     ff15::100/120  100 (0/s)  80 (0/s)  0 (0/s)    yes
+repairs: 14 (4/s) sent, 3 (0/s) received; put off for the budget: 1 (0/s)
+)");
+}
+
 TEST(TopicTables, AreAbsentWithoutTopics) {
     for (const Json& none : {engine::topics_answer({}), Json::object()}) {
         EXPECT_EQ(topics_text(none), "this node has no topics and no subscriptions\n");
