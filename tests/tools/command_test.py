@@ -126,6 +126,16 @@ class CommandTest(unittest.TestCase):
                 (["md", "--wait-for", "1025"], "--wait-for"),
                 (["md", "--keyed"], "--keyed requires --lines"),
                 (["md", "--lines", "--keyed", "--keyed-message-max", "4GiB"], "must be 1 byte to 64KiB"),
+                ([], "TOPIC is required"),
+                ([""], "topic '' "),
+                (["md", "--keys-max", "5"], "require --keyed or --replay"),
+                (["md", "--deliver", "soon"], "--deliver: must be at_once or synced, not 'soon'"),
+                (["md", "--deliver", "synced"], "--deliver synced needs a journal"),
+                (["md", "--speed", "2"], "--speed requires --replay"),
+                (["--replay", "day", "--speed", "0"], "--speed: must be a factor"),
+                (["--replay", "day", "--from", "noon"], "--from: must be first, a message's number, or a time such as"),
+                (["--replay", "day", "--lines"], "--replay excludes --lines"),
+                (["--replay", "day", "md.x*"], "pattern 'md.x*' has * or > inside a part"),
                 (["md", "--size", "0"], "--size: must be 1 byte")):
             self.refused("pub", *NODE, *args, says=says)
 
@@ -138,7 +148,11 @@ class CommandTest(unittest.TestCase):
                 (["md", "--from", "now", "--from", "5"], "--from 5: only one --from may be"),
                 (["md", "--from", "b:news:1:1"], "no pattern matches that topic"),
                 (["md", "--from", "b:md:1:1", "--from", "b:md:1:2"], "that log has a position already"),
-                (["md", "--when-behind", "wait"], "--when-behind: must be gap or latest, not 'wait'"),
+                (["md", "--when-behind", "wait"], "--when-behind: must be replay, gap or latest, not 'wait'"),
+                (["md", "--from", "25:00"], "or a time such as 09:30"),
+                (["md", "--from", "-5min", "--from", "first"], "--from first: only one --from may be"),
+                (["md", "--journal", "copy", "--lines"], "--lines excludes --journal"),
+                (["md", "--journal", ""], "--journal: must name a folder"),
                 (["md", "--count", "0"], "--count"),
                 (["md", "--position-file", "/dev/null"], "must be a regular file")):
             self.refused("sub", *NODE, *args, says=says)

@@ -1,12 +1,15 @@
-// `bowline pub`: standard input into a topic.
+// `bowline pub`: standard input, or a journal, into topics.
 #include <algorithm>
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <filesystem>
 #include <optional>
 #include <span>
 #include <string>
 #include <string_view>
+#include <system_error>
+#include <vector>
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
@@ -22,6 +25,7 @@
 #include "tools/session.hpp"
 #include "tools/standard_error.hpp"
 #include "tools/traffic/input_blocks.hpp"
+#include "tools/traffic/playback.hpp"
 #include "tools/traffic/publication.hpp"
 #include "tools/traffic/topic_text.hpp"
 
@@ -36,6 +40,9 @@ constexpr unsigned kKeyOptionsMax = 65'536;
 struct PubOptions {
     CommonOptions common;
     PublicationOptions publication;
+    PlaybackOptions playback;
+    bool has_topic = false;
+    bool has_key_limits = false;
     bool lines = false;
     bool keyed = false;
     bool stay = false;
@@ -72,6 +79,7 @@ class InputPublisher {
 public:
     InputPublisher(Publication& publication, const PubOptions& options)
         : publication_(publication),
+          topic_(publication.topics().front()),
           options_(options),
           input_(STDIN_FILENO, options.lines ? InputBlocks::Cut::lines : InputBlocks::Cut::blocks, block_max(),
                  too_long()),
@@ -104,7 +112,7 @@ private:
     enum class Hindrance : std::uint8_t { none, input, pace, held, end };
 
     [[nodiscard]] std::size_t message_max() const {
-        const std::size_t most = publication_.publisher().message_max();
+        const std::size_t most = topic_.publisher().message_max();
         return options_.keyed ? std::min<std::size_t>(most, options_.publication.keyed_message_max) : most;
     }
     [[nodiscard]] std::size_t block_max() const {
@@ -112,9 +120,8 @@ private:
         return options_.lines ? message_max() + 1 : std::min(size, message_max());
     }
     [[nodiscard]] std::string too_long() const {
-        return fmt::format(
-            "longer than the {} bytes that a message may have; raise {}", message_max(),
-            message_max() < publication_.publisher().message_max() ? "--keyed-message-max" : "--history");
+        return fmt::format("longer than the {} bytes that a message may have; raise {}", message_max(),
+                           message_max() < topic_.publisher().message_max() ? "--keyed-message-max" : "--history");
     }
 
     Hindrance publish_one() {
@@ -131,7 +138,7 @@ private:
         if (pace_.time_left().count() != 0) {
             return Hindrance::pace;
         }
-        Publisher& publisher = publication_.publisher();
+        Publisher publisher = topic_.publisher();
         const SendResult sent =
             options_.keyed ? publisher.send_keyed(key_of_line(*message_), *message_) : publisher.send(*message_);
         if (sent.status == SendStatus::back_pressured) {
@@ -139,7 +146,7 @@ private:
         }
         if (!sent) {
             failure_ = fmt::format("{} {} of standard input {}", options_.lines ? "line" : "block",
-                                   publisher.status().sent + 1, refusal(sent.status));
+                                   topic_.messages() + 1, refusal(sent.status));
             return Hindrance::end;
         }
         bytes_ += message_->size();
@@ -157,6 +164,7 @@ private:
     }
 
     Publication& publication_;
+    const PublishedTopic& topic_;
     const PubOptions& options_;
     InputBlocks input_;
     EvenPace pace_;
@@ -165,24 +173,27 @@ private:
     std::string failure_;
 };
 
-void print(Publication& publication, const PubOptions& options, std::uint64_t bytes, double seconds) {
-    const Publisher& publisher = publication.publisher();
-    if (options.common.json) {
-        const nlohmann::ordered_json json = {
-            {"topic", publisher.name()},
-            {"epoch", fmt::format("{:016x}", publisher.epoch())},
-            {"messages", publisher.status().sent},
-            {"bytes", bytes},
-            {"seconds", seconds},
-            {"subscribers", publication.joined()},
-            {"at_end", publication.complete()},
+void print(const PublishedTopic& topic, const std::string& journal, bool json, std::uint64_t bytes, double seconds) {
+    const Publisher publisher = topic.publisher();
+    const PublisherStatus status = publisher.status();
+    if (json) {
+        nlohmann::ordered_json line = {
+            {"topic", publisher.name()},    {"epoch", fmt::format("{:016x}", publisher.epoch())},
+            {"messages", topic.messages()}, {"bytes", bytes},
+            {"seconds", seconds},           {"subscribers", topic.joined()},
+            {"at_end", topic.complete()},
         };
-        say("{}\n", json.dump());
+        if (status.is_journaled) {
+            line["first"] = topic.first();
+            line["synced"] = status.synced;
+        }
+        say("{}\n", line.dump());
         return;
     }
-    say("published {} in {} messages on '{}': {:.3f} s; {} of {} subscribers have reached the end\n",
-        human_bytes(static_cast<double>(bytes)), publisher.status().sent, publisher.name(), seconds,
-        publication.complete(), publication.joined());
+    const bool is_safe = status.is_journaled && topic.journal_failure().empty();
+    say("published {} in {} messages on '{}': {:.3f} s; {} of {} subscribers have reached the end\n{}",
+        human_bytes(static_cast<double>(bytes)), topic.messages(), publisher.name(), seconds, topic.complete(),
+        topic.joined(), is_safe ? fmt::format("synced up to message {} in {}\n", status.synced, journal) : "");
 }
 
 /// For --stay, a signal is the usual end.
@@ -194,27 +205,76 @@ Result<void> serve_until_stopped(Publication& publication) {
     }
 }
 
-Result<void> publish_input(Publication& publication, const PubOptions& options) {
-    if (const std::size_t most = publication.publisher().message_max(); options.size > most) {
-        return usage_error(fmt::format("--size {}: must be at most {}, because --history is {}; raise that",
-                                       options.size, most, protocol::format_size(options.publication.history)));
-    }
+/// `send` publishes everything, and returns the bytes of each topic.
+template <typename Send>
+Result<void> publish(Publication& publication, const PubOptions& options, Send send) {
     if (Result<void> there = publication.await_subscribers(); !there) {
         return there;
     }
     const auto start = std::chrono::steady_clock::now();
-    const Result<std::uint64_t> bytes = InputPublisher(publication, options).run();
+    const Result<std::vector<std::uint64_t>> bytes = send();
     const std::chrono::duration<double> taken = std::chrono::steady_clock::now() - start;
     // What came before a bad line is still owed to the subscribers.
     Result<void> finished = publication.finish();
     if (!bytes) {
         return bytes.error();
     }
-    print(publication, options, *bytes, taken.count());
+    for (std::size_t i = 0; i < bytes->size(); ++i) {
+        print(publication.topics()[i], publication.journal(), options.common.json, (*bytes)[i], taken.count());
+    }
     return finished && options.stay ? serve_until_stopped(publication) : finished;
 }
 
+Result<void> publish_input(Publication& publication, const PubOptions& options) {
+    if (const std::size_t most = publication.topics().front().publisher().message_max(); options.size > most) {
+        return usage_error(fmt::format("--size {}: must be at most {}, because --history is {}; raise that",
+                                       options.size, most, protocol::format_size(options.publication.history)));
+    }
+    return publish(publication, options, [&]() -> Result<std::vector<std::uint64_t>> {
+        const Result<std::uint64_t> bytes = InputPublisher(publication, options).run();
+        if (!bytes) {
+            return bytes.error();
+        }
+        return std::vector{*bytes};
+    });
+}
+
+Result<void> play_journal(const PubOptions& options) {
+    PublicationOptions chosen = options.publication;
+    chosen.topic = options.has_topic ? chosen.topic : ">";
+    chosen.is_pattern = true;
+    Result<Playback> playback = Playback::open(options.playback, chosen.topic);
+    if (!playback) {
+        return playback.error();
+    }
+    Result<Session> session = start_publishing(options.common, chosen);
+    if (!session) {
+        return session.error();
+    }
+    if (std::error_code absent; std::filesystem::equivalent(options.playback.folder, session->config.journal, absent)) {
+        return usage_error(
+            "--replay: that folder is this node's `journal` too, and would get each message twice; "
+            "give the node another, or none with -o journal=");
+    }
+    Result<Publication> publication = Publication::open(*session, chosen, options.common.json, playback->topics());
+    if (!publication) {
+        return publication.error();
+    }
+    const Result<void> done =
+        publish(*publication, options, [&] { return playback->play(*publication, options.common.json); });
+    return publication->stop(done ? playback->verdict() : done);
+}
+
 Result<void> run(const PubOptions& options) {
+    if (options.playback.is_wanted) {
+        return play_journal(options);
+    }
+    if (!options.has_topic) {
+        return usage_error("TOPIC is required");
+    }
+    if (options.has_key_limits && !options.keyed) {
+        return usage_error("--keys-max and --keyed-message-max require --keyed or --replay");
+    }
     if (os::was_closed(STDIN_FILENO)) {
         return system_error("standard input is closed: redirect it from a file or a pipe");
     }
@@ -226,9 +286,7 @@ Result<void> run(const PubOptions& options) {
     if (!publication) {
         return publication.error();
     }
-    Result<void> done = publish_input(*publication, options);
-    publication->stop();
-    return done;
+    return publication->stop(publish_input(*publication, options));
 }
 
 void bind(Command& command, PubOptions& options) {
@@ -239,30 +297,42 @@ void bind(Command& command, PubOptions& options) {
             return size >= 1 && size <= most ? "" : "must be 1 byte to " + protocol::format_size(most);
         };
     };
-    command.add_option("TOPIC", publication.topic, "a name with dots, such as md.xnas").required();
+    const auto notes = [](bool& is_given) {
+        return [&is_given](const std::string&) {
+            is_given = true;
+            return std::string();
+        };
+    };
+    command
+        .add_option("TOPIC", publication.topic, "a name with dots, such as md.xnas; with --replay a pattern, or none")
+        .check(notes(options.has_topic));
     bind_common(command, options.common);
-    const Option lines = command.add_flag("--lines", options.lines, "one message per line, without its newline");
+    const Option replay = bind_playback(command, options.playback);
+    const Option lines =
+        command.add_flag("--lines", options.lines, "one message per line, without its newline").excludes(replay);
     add_size(command, "--size", options.size, "maximum bytes per message")
         .default_str("16KiB")
         .excludes(lines)
+        .excludes(replay)
         .check(from_1_to(std::uint64_t{16} << 20U));
-    add_rate(command, "--rate", options.rate, "messages per second, at most");
+    add_rate(command, "--rate", options.rate, "messages per second, at most").excludes(replay);
     bind_publication(command, publication);
-    const Option keyed =
-        command.add_flag("--keyed", options.keyed, "a line's first field is its key, for `sub --when-behind latest`")
-            .needs(lines);
+    command.add_flag("--keyed", options.keyed, "a line's first field is its key, for `sub --when-behind latest`")
+        .needs(lines);
     command.add_option("--keys-max", publication.keys_max, "how many different keys there may be")
         .type_name("N")
         .capture_default_str()
         .range(1U, kKeyOptionsMax)
-        .needs(keyed);
-    add_size(command, "--keyed-message-max", publication.keyed_message_max, "the longest line with a key")
+        .check(notes(options.has_key_limits));
+    add_size(command, "--keyed-message-max", publication.keyed_message_max, "the longest message with a key")
         .check(from_1_to(kKeyOptionsMax))
-        .needs(keyed);
+        .check(notes(options.has_key_limits));
     command.add_flag("--stay", options.stay, "after the input has ended, serve late subscribers until a signal");
     add_duration(command, "--timeout", publication.timeout, "time limit for the whole command; 0: none");
     bind_json(command, options.common.json);
-    command.footer("Exits with 0 when the input has ended and those of --hold-for have everything.");
+    command.footer(
+        "Exits with 0 when the input has ended and those of --hold-for have everything. With -o journal=DIR the topic\n"
+        "goes on where it ended, and 0 also means that every message is synced; on a full disk it waits for room.");
 }
 
 }  // namespace

@@ -2,29 +2,38 @@
 
 #include <algorithm>
 #include <bit>
+#include <charconv>
+#include <cmath>
+#include <set>
+#include <system_error>
 #include <utility>
 
 #include <fmt/format.h>
-#include <nlohmann/json.hpp>
 
 #include "protocol/printable.hpp"
 #include "protocol/settings_text.hpp"
 #include "protocol/topics/names.hpp"
-#include "tools/standard_error.hpp"
 
 namespace bowline::tools {
 
 namespace {
 
-constexpr const char* kHoldForAll = "all";
 constexpr std::uint64_t kHistoryOptionMin = std::uint64_t{64} << 10U;
 constexpr std::uint64_t kHistoryOptionMax = std::uint64_t{1} << 30U;
 /// What nodes that are already running get to meet this one and subscribe. Otherwise a file would be over before that.
 constexpr std::chrono::milliseconds kMeetingTime(250);
 constexpr std::chrono::seconds kMeetingTimeMax(1);
 
-bool is_among(const std::vector<std::string>& names, const std::string& name) {
-    return std::ranges::find(names, name) != names.end();
+/// `10`, `10x`, `0.5x` or `max`.
+std::optional<double> parse_speed(const std::string& text) {
+    if (text == "max") {
+        return 0;
+    }
+    double value = 0;
+    const char* const end = text.data() + text.size() - (text.ends_with('x') ? 1 : 0);
+    const auto [stopped, error] = std::from_chars(text.data(), end, value);
+    return error == std::errc{} && stopped == end && std::isfinite(value) && value > 0 ? std::optional(value)
+                                                                                       : std::nullopt;
 }
 
 }  // namespace
@@ -34,6 +43,10 @@ std::vector<Option> bind_publication(Command& command, PublicationOptions& optio
         const std::uint64_t bytes = protocol::parse_size(text).value_or(kHistoryOptionMin);
         const bool is_legal = std::has_single_bit(bytes) && bytes >= kHistoryOptionMin && bytes <= kHistoryOptionMax;
         return is_legal ? std::string() : "must be a power of two from 64KiB to 1GiB, not '" + text + "'";
+    };
+    const auto take_deliver = [&options](const std::string& text) {
+        options.deliver = text == "synced" ? Deliver::synced : Deliver::at_once;
+        return text == "synced" || text == "at_once" ? "" : "must be at_once or synced, not '" + text + "'";
     };
     return {
         command.add_option("--wait-for", options.wait_for, "begin once so many subscribers are there")
@@ -51,16 +64,32 @@ std::vector<Option> bind_publication(Command& command, PublicationOptions& optio
         add_size(command, "--history", options.history, "what is kept for late and slow subscribers; a power of two")
             .check(history_fault),
         add_duration(command, "--linger", options.linger, "how long to wait at the end for the other subscribers"),
+        command
+            .add_option_function("--deliver", take_deliver, "synced: subscribers get only what the journal has synced")
+            .type_name("at_once|synced")
+            .default_str("at_once"),
     };
 }
 
+Option add_speed(Command& command, double& speed, const std::string& help) {
+    const auto take = [&speed](const std::string& text) {
+        const std::optional<double> factor = parse_speed(text);
+        speed = factor.value_or(speed);
+        return factor ? "" : "must be a factor such as '1x', '10x' or '0.5x', or 'max', not '" + text + "'";
+    };
+    return command.add_option_function("--speed", take, help).type_name("1x|10x|max").default_str("1x");
+}
+
 Result<Session> start_publishing(const CommonOptions& common, const PublicationOptions& options) {
-    if (const char* const fault = protocol::topics::fault_of_name(options.topic)) {
+    if (const char* const fault = options.is_pattern ? nullptr : protocol::topics::fault_of_name(options.topic)) {
         return usage_error(fmt::format("topic '{}' {}", protocol::excerpt(options.topic), fault));
     }
     Result<Config> config = common.config();
     if (!config) {
         return config.error();
+    }
+    if (options.deliver == Deliver::synced && config->journal.empty()) {
+        return usage_error("--deliver synced needs a journal: name its folder with -o journal=DIR");
     }
     for (const std::string& name : options.hold_for) {
         if (const Result<void> known = name == kHoldForAll ? Result<void>() : require_peer(*config, name); !known) {
@@ -70,148 +99,155 @@ Result<Session> start_publishing(const CommonOptions& common, const PublicationO
     return start_session(common, *std::move(config), CtlSocket::only_if_named);
 }
 
-Publication::Publication(Session& session, const PublicationOptions& options, bool json, Publisher publisher,
-                         int descriptor)
-    : session_(&session),
-      options_(&options),
-      json_(json),
-      publisher_(publisher),
-      descriptor_(descriptor),
-      deadline_(options.timeout) {}
+Publication::Publication(Session& session, const PublicationOptions& options, int descriptor)
+    : session_(&session), options_(&options), descriptor_(descriptor), deadline_(options.timeout) {}
 
-Result<Publication> Publication::open(Session& session, const PublicationOptions& options, bool json) {
+Result<Publication> Publication::open(Session& session, const PublicationOptions& options, bool json,
+                                      std::vector<std::string> names) {
     PublishOptions settings{.history_bytes = options.history,
                             .hold_for = options.hold_for,
                             .hold_limit = std::chrono::nanoseconds(options.hold_limit.ns()),
                             .keys_max = options.keys_max,
-                            .keyed_message_max = static_cast<std::uint32_t>(options.keyed_message_max)};
+                            .keyed_message_max = static_cast<std::uint32_t>(options.keyed_message_max),
+                            .deliver = options.deliver};
     settings.hold_for_all = std::erase(settings.hold_for, kHoldForAll) != 0;
-    const Result<Publisher> publisher = session.engine.publish(options.topic, settings);
-    if (!publisher) {
-        return publisher.error();
-    }
     const Result<int> descriptor = session.engine.descriptor();
     if (!descriptor) {
         return descriptor.error();
     }
-    return Publication(session, options, json, *publisher, *descriptor);
+    if (names.empty()) {
+        names.push_back(options.topic);
+    }
+    const PublishedTopic::Settings watching{
+        .hold_for = options.hold_for,
+        .hold_limit = options.hold_limit,
+        .may_leave_out =
+            session.config.journal_when_full == Config::WhenFull::gap && options.deliver == Deliver::at_once,
+        .json = json,
+        .is_one_of_several = names.size() > 1};
+    Publication publication(session, options, *descriptor);
+    for (const std::string& name : names) {
+        const Result<Publisher> publisher = session.engine.publish(name, settings);
+        if (!publisher) {
+            return publisher.error();
+        }
+        publication.places_.emplace(publisher->name(), publication.topics_.size());
+        publication.topics_.emplace_back(*publisher, watching);
+    }
+    return publication;
 }
 
 Result<void> Publication::turn(std::chrono::nanoseconds length, pollfd other) {
     if (length.count() > 0) {
-        publisher_.transmit();
+        topics_.front().publisher().transmit();
         nap(descriptor_, other, length);
     }
     session_->engine.poll(*this);
+    sent_since_turn_ = 0;
     if (stop_requested()) {
-        return interrupted_error(fmt::format("after {} messages", publisher_.status().sent));
+        std::uint64_t messages = 0;
+        for (const PublishedTopic& topic : topics_) {
+            messages += topic.messages();
+        }
+        return interrupted_error(fmt::format("after {} messages", messages));
     }
     return deadline_.check();
 }
 
-Result<void> Publication::await_subscribers() {
-    const Clock::time_point latest = Clock::now() + kMeetingTimeMax;
-    while (options_->wait_for == 0 && Clock::now() < std::min(met_at_ + kMeetingTime, latest)) {
-        if (Result<void> well = turn(kNapMax); !well) {
-            return well;
-        }
-    }
+Result<SendStatus> Publication::send_at(Clock::time_point due, Publisher publisher, std::optional<std::uint64_t> key,
+                                        std::span<const std::byte> message) {
+    // A sleep may last longer than asked, so the end of each wait is spent polling.
+    constexpr std::chrono::nanoseconds kAwake = std::chrono::milliseconds(1);
+    // Also one that is never early has to poll.
+    constexpr unsigned kTimedSendsPerTurn = 256;
     for (;;) {
-        const auto there = std::ranges::count(publisher_.subscribers(), true, &SubscriberStatus::up);
-        if (std::cmp_greater_equal(there, options_->wait_for)) {
-            return {};
+        std::chrono::nanoseconds sleep{};
+        if (const Clock::time_point now = Clock::now(); now < due) {
+            sleep = due - now - kAwake;
+        } else if (sent_since_turn_ < kTimedSendsPerTurn) {
+            const SendStatus status = (key ? publisher.send_keyed(*key, message) : publisher.send(message)).status;
+            if (status != SendStatus::back_pressured) {
+                ++sent_since_turn_;
+                return status;
+            }
+            sleep = kNapMax;
         }
-        if (const Result<void> well = turn(kNapMax); !well) {
-            return system_error(fmt::format("{}: {} of the {} subscribers of --wait-for are there",
-                                            well.error().message, there, options_->wait_for));
+        if (const Result<void> well = turn(sleep); !well) {
+            return well.error();
         }
     }
 }
 
 void Publication::on_event(const Event& event) {
     using Kind = Event::Kind;
-    if (event.kind == Kind::peer_up) {
+    if (event.kind == Kind::peer_up || (event.kind == Kind::subscriber_joined && topics_.size() > 1)) {
         met_at_ = Clock::now();
     }
-    if (event.kind != Kind::subscriber_joined && event.kind != Kind::subscriber_left &&
-        event.kind != Kind::hold_expired) {
-        return;
-    }
-    const std::string name(event.peer.name());
-    if (const std::uint64_t oldest = publisher_.status().oldest;
-        event.kind == Kind::subscriber_joined && event.first < oldest && is_among(options_->hold_for, name) &&
-        failure_.empty()) {
-        failure_ = fmt::format("subscriber '{}' came too late for messages {} to {}", name, event.first, oldest - 1);
-    }
-    Reader& reader = readers_[name];
-    reader.handled = event.kind == Kind::subscriber_joined ? event.first - 1 : event.last;
-    if (event.kind != Kind::hold_expired) {
-        reader.is_up = reader.is_there = event.kind == Kind::subscriber_joined;
-    } else if (reader.handled < publisher_.status().sent && failure_.empty()) {
-        failure_ = fmt::format("subscriber '{}' stood still after message {} for --hold-limit {}, and was left behind",
-                               event.peer.name(), event.last, protocol::format_duration(options_->hold_limit));
-    }
-    tell(event);
-}
-
-void Publication::tell(const Event& event) const {
-    const bool has_joined = event.kind == Event::Kind::subscriber_joined;
-    if (json_) {
-        const nlohmann::ordered_json line = {{"event", event.name()},
-                                             {"subscriber", event.peer.name()},
-                                             {has_joined ? "first" : "last", has_joined ? event.first : event.last}};
-        say("{}\n", line.dump());
-    } else if (has_joined) {
-        const std::uint64_t oldest = publisher_.status().oldest;
-        say("'{}' reads from message {}{}\n", event.peer.name(), event.first,
-            event.first < oldest ? fmt::format(", but the oldest that is kept is {}", oldest) : "");
-    } else {
-        say("'{}' {} after message {}\n", event.peer.name(),
-            event.kind == Event::Kind::hold_expired ? "holds no more" : "has left", event.last);
+    if (event.kind == Kind::journal_full || event.kind == Kind::journal_gap || event.kind == Kind::journal_failed) {
+        topics_[places_.at(event.topic())].on_journal_event(event);
+    } else if (!is_stopping_ && (event.kind == Kind::subscriber_joined || event.kind == Kind::subscriber_left ||
+                                 event.kind == Kind::hold_expired)) {
+        topics_[places_.at(event.topic())].on_subscriber_event(event);
     }
 }
 
-/// Returns whether a subscriber for which the topic holds has moved on.
-bool Publication::look() {
-    bool has_moved = false;
-    for (const SubscriberStatus& status : publisher_.subscribers()) {
-        const std::string name(status.peer.name());
-        Reader& reader = readers_[name];
-        has_moved = has_moved || (status.handled > reader.handled && holds_for(name));
-        reader = {.handled = status.handled, .is_there = true, .is_up = status.up};
-    }
-    return has_moved;
-}
+// — the beginning —
 
-/// `all` are those who are there: one may leave when it has had enough, but a named one has to come back.
-bool Publication::holds_for(const std::string& name) const {
-    const auto found = readers_.find(name);
-    const bool is_there = found != readers_.end() && found->second.is_there;
-    return is_among(options_->hold_for, name) || (is_there && is_among(options_->hold_for, kHoldForAll));
-}
-
-/// Empty if nobody is.
-std::string Publication::first_owed() const {
-    const std::uint64_t sent = publisher_.status().sent;
-    for (const auto& [name, reader] : readers_) {
-        if (reader.handled < sent && holds_for(name)) {
-            return name;
+Result<void> Publication::await_meeting() {
+    const Clock::time_point latest = Clock::now() + kMeetingTimeMax;
+    while (Clock::now() < std::min(met_at_ + kMeetingTime, latest)) {
+        if (Result<void> well = turn(kNapMax); !well) {
+            return well;
         }
     }
-    const auto is_unseen = [&](const std::string& name) { return name != kHoldForAll && !readers_.contains(name); };
-    const auto unseen = std::ranges::find_if(options_->hold_for, is_unseen);
-    return sent != 0 && unseen != options_->hold_for.end() ? *unseen : std::string();
+    return {};
 }
 
-std::size_t Publication::complete() const {
-    const std::uint64_t sent = publisher_.status().sent;
-    return static_cast<std::size_t>(
-        std::ranges::count_if(readers_, [&](const auto& entry) { return entry.second.handled == sent; }));
+std::size_t Publication::subscribers_up() const {
+    std::set<Peer> up;
+    for (const PublishedTopic& topic : topics_) {
+        for (const SubscriberStatus& status : topic.publisher().subscribers()) {
+            if (status.up) {
+                up.insert(status.peer);
+            }
+        }
+    }
+    return up.size();
 }
 
-Result<void> Publication::finish() {
-    const std::uint64_t sent = publisher_.status().sent;
-    const auto is_reading = [&](const auto& entry) { return entry.second.is_up && entry.second.handled < sent; };
+Result<void> Publication::await_subscribers() {
+    for (std::size_t there = subscribers_up(); there < options_->wait_for; there = subscribers_up()) {
+        if (const Result<void> well = turn(kNapMax); !well) {
+            return system_error(fmt::format("{}: {} of the {} subscribers of --wait-for are there",
+                                            well.error().message, there, options_->wait_for));
+        }
+    }
+    // Who has joined one topic may be about to join the others.
+    return options_->wait_for == 0 || topics_.size() > 1 ? await_meeting() : Result<void>();
+}
+
+// — the end —
+
+/// What to say of a subscriber for which a topic holds, should it get no further. Empty if all have everything.
+std::string Publication::debt() const {
+    bool has_messages = false;
+    for (const PublishedTopic& topic : topics_) {
+        if (std::string debt = topic.debt(); !debt.empty()) {
+            return debt;
+        }
+        has_messages = has_messages || topic.publisher().status().sent != 0;
+    }
+    for (const std::string& name : options_->hold_for) {
+        if (has_messages && name != kHoldForAll &&
+            std::ranges::none_of(topics_, [&](const PublishedTopic& topic) { return topic.knows(name); })) {
+            return fmt::format("'{}' has not subscribed to '{}' within --hold-limit {} of the end", name,
+                               options_->topic, protocol::format_duration(options_->hold_limit));
+        }
+    }
+    return {};
+}
+
+Result<void> Publication::await_readers() {
     const Clock::time_point ended_at = Clock::now();
     Clock::time_point moved_at = ended_at;
     for (std::chrono::nanoseconds sleep{};;) {
@@ -220,26 +256,42 @@ Result<void> Publication::finish() {
         if (Result<void> well = turn(std::exchange(sleep, kNapMax)); !well) {
             return well;
         }
-        moved_at = look() ? Clock::now() : moved_at;
-        const std::string owed = first_owed();
-        const bool has_given_up = (now - moved_at).count() > options_->hold_limit.ns();
-        const bool lingers =
-            (now - ended_at).count() < options_->linger.ns() && std::ranges::any_of(readers_, is_reading);
-        if (!owed.empty() && has_given_up && failure_.empty()) {
-            const std::string limit = protocol::format_duration(options_->hold_limit);
-            failure_ =
-                readers_.contains(owed)
-                    ? fmt::format("subscriber '{}' has had {} of {} messages, and no more within --hold-limit {}", owed,
-                                  readers_.at(owed).handled, sent, limit)
-                    : fmt::format("'{}' has not subscribed to '{}' within --hold-limit {} of the end", owed,
-                                  options_->topic, limit);
+        for (PublishedTopic& topic : topics_) {
+            moved_at = topic.look() ? Clock::now() : moved_at;
         }
+        const std::string owed = debt();
+        const bool has_given_up = (now - moved_at).count() > options_->hold_limit.ns();
+        const bool lingers = (now - ended_at).count() < options_->linger.ns() &&
+                             std::ranges::any_of(topics_, &PublishedTopic::is_being_read);
         if (!lingers && (owed.empty() || has_given_up)) {
-            return failure_.empty() ? Result<void>() : system_error(failure_);
+            const auto failed = std::ranges::find_if(topics_, [](const auto& it) { return !it.failure().empty(); });
+            const std::string& failure = failed != topics_.end() ? failed->failure() : owed;
+            return failure.empty() ? Result<void>() : system_error(failure);
         }
     }
 }
 
-void Publication::stop() { session_->engine.stop(IgnoringHandler()); }
+Result<void> Publication::finish() {
+    // Without a limit of its own: to give up on a full disk would lose what only this process has.
+    while (std::ranges::any_of(topics_, &PublishedTopic::awaits_sync)) {
+        if (Result<void> well = turn(kNapMax); !well) {
+            return well;
+        }
+    }
+    return await_readers();
+}
+
+Result<void> Publication::stop(const Result<void>& outcome) {
+    is_stopping_ = true;
+    session_->engine.stop(*this);
+    std::string failures;
+    for (PublishedTopic& topic : topics_) {
+        topic.on_stopped(session_->config);
+        if (const std::string failure = topic.journal_failure(); !failure.empty()) {
+            failures += (failures.empty() ? "" : "; ") + failure;
+        }
+    }
+    return failures.empty() ? outcome : system_error(outcome ? failures : outcome.error().message + "; " + failures);
+}
 
 }  // namespace bowline::tools

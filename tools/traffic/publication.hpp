@@ -4,7 +4,10 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <optional>
+#include <span>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include <poll.h>
@@ -17,77 +20,81 @@
 #include "tools/nap.hpp"
 #include "tools/options.hpp"
 #include "tools/session.hpp"
+#include "tools/traffic/published_topic.hpp"
 
 namespace bowline::tools {
 
 /// The options of a command that publishes a topic.
 struct PublicationOptions {
     std::string topic;
+    bool is_pattern = false;  ///< `topic` has chosen the names, and is checked already
     unsigned wait_for = 0;
     std::vector<std::string> hold_for;  ///< names, or "all"
     Duration hold_limit = Duration::s(10);
     std::uint64_t history = PublishOptions().history_bytes;
     Duration linger = Duration::s(5);
     Duration timeout;  ///< zero: none
+    Deliver deliver = Deliver::at_once;
     unsigned keys_max = PublishOptions().keys_max;
     std::uint64_t keyed_message_max = PublishOptions().keyed_message_max;
 };
 
-/// Adds --wait-for, --hold-for, --hold-limit, --history and --linger, and returns them.
+/// Adds --wait-for, --hold-for, --hold-limit, --history, --linger and --deliver, and returns them.
 std::vector<Option> bind_publication(Command& command, PublicationOptions& options);
+/// Adds --speed: a factor, or 0 for `max`.
+Option add_speed(Command& command, double& speed, const std::string& help);
 /// Checks the options, and only then starts the engine.
 Result<Session> start_publishing(const CommonOptions& common, const PublicationOptions& options);
 
-/// A topic as a command publishes it: waits for subscribers at the beginning and at the end, and tells on standard
-/// error who comes and goes. Each wait fails on a signal, and after the `timeout`.
+/// Topics as a command publishes them: waits for subscribers at the beginning, and for them and the journal at the end.
+/// Each wait fails on a signal, and after the `timeout`.
 ///
 /// Thread: the session's. Session and options outlive it.
 class Publication {
 public:
-    static Result<Publication> open(Session& session, const PublicationOptions& options, bool json);
+    using Clock = std::chrono::steady_clock;
+
+    /// Publishes `names`, or without any the topic of the options.
+    static Result<Publication> open(Session& session, const PublicationOptions& options, bool json,
+                                    std::vector<std::string> names = {});
 
     /// Waits for --wait-for; without it, briefly for those who are already running.
     Result<void> await_subscribers();
     /// Sleeps for up to `length`, until the engine has work or `other` is ready, and polls once.
     Result<void> turn(std::chrono::nanoseconds length = {}, pollfd other = kNoDescriptor);
-    /// Waits for the subscribers to have all that was sent. Fails if one for which the topic holds may not have.
+    /// Polls until `due`, and sends the message once the topic takes it. Any other refusal is the value.
+    Result<SendStatus> send_at(Clock::time_point due, Publisher publisher, std::optional<std::uint64_t> key,
+                               std::span<const std::byte> message);
+    /// Waits for the journal to sync all that was sent, and for the subscribers to have it. Fails if one for which a
+    /// topic holds may not have.
     Result<void> finish();
-    /// Stops the engine.
-    void stop();
+    /// Stops the engine, which is the journal's last chance. Returns `outcome`, and what the journal lacks.
+    Result<void> stop(const Result<void>& outcome);
 
-    [[nodiscard]] Publisher& publisher() { return publisher_; }
-    /// How many nodes have subscribed, and how many of them are known to have reached the last message.
-    [[nodiscard]] std::size_t joined() const { return readers_.size(); }
-    [[nodiscard]] std::size_t complete() const;
+    /// In the order of their names in open().
+    [[nodiscard]] const std::vector<PublishedTopic>& topics() const { return topics_; }
+    [[nodiscard]] const std::string& journal() const { return session_->config.journal; }
 
     void on_message(const Message&) {}
     void on_event(const Event& event);
 
 private:
-    using Clock = std::chrono::steady_clock;
+    Publication(Session& session, const PublicationOptions& options, int descriptor);
 
-    struct Reader {
-        std::uint64_t handled = 0;
-        bool is_there = false;
-        bool is_up = false;
-    };
-
-    Publication(Session& session, const PublicationOptions& options, bool json, Publisher publisher, int descriptor);
-
-    void tell(const Event& event) const;
-    bool look();
-    [[nodiscard]] bool holds_for(const std::string& name) const;
-    [[nodiscard]] std::string first_owed() const;
+    Result<void> await_meeting();
+    Result<void> await_readers();
+    [[nodiscard]] std::size_t subscribers_up() const;
+    [[nodiscard]] std::string debt() const;
 
     Session* session_;
     const PublicationOptions* options_;
-    bool json_;
-    Publisher publisher_;
     int descriptor_;
     Deadline deadline_;
-    std::map<std::string, Reader> readers_;
-    Clock::time_point met_at_ = Clock::now();  // the start, or the latest peer_up
-    std::string failure_;
+    std::vector<PublishedTopic> topics_;
+    std::map<std::string_view, std::size_t> places_;  // in topics_, by name
+    Clock::time_point met_at_ = Clock::now();         // the start, or the latest peer_up or subscriber_joined
+    unsigned sent_since_turn_ = 0;
+    bool is_stopping_ = false;
 };
 
 }  // namespace bowline::tools

@@ -21,6 +21,7 @@
 #include "tools/session.hpp"
 #include "tools/standard_error.hpp"
 #include "tools/traffic/capture_file.hpp"
+#include "tools/traffic/deferred_messages.hpp"
 
 namespace bowline::tools {
 
@@ -66,6 +67,7 @@ struct Recording {
             nlohmann::ordered_json line = {{"messages", messages}, {"bytes", bytes}, {"cut", cut}};
             if (options.pattern) {
                 line["missed"] = missed;
+                line["rewound"] = rewound;
             }
             fmt::print("{}\n", line.dump());
             return;
@@ -81,7 +83,8 @@ struct Recording {
     std::uint64_t messages = 0;
     std::uint64_t bytes = 0;
     std::uint64_t cut = 0;
-    std::uint64_t missed = 0;  ///< in gaps of topics
+    std::uint64_t missed = 0;  ///< in gaps of topics, or left with a publisher that has stopped
+    std::uint64_t rewound = 0;
 };
 
 /// Records each message with its arrival time, and replies with its number.
@@ -169,18 +172,27 @@ public:
             }
             nap(*descriptor, kNoDescriptor, kNapMax);
         }
+        session_.engine.stop(*this);
+        for (const Event& event : deferred_.outstanding()) {
+            miss(event);
+        }
         return {};
     }
 
     void on_event(const Event& event) {
         // A publisher's last messages may be handed out after the news that it has stopped.
         constexpr std::chrono::nanoseconds kLastWords = std::chrono::milliseconds(100);
+        if (const std::optional<Event> lost = deferred_.on_event(event)) {
+            miss(*lost);
+        }
         if (event.kind == Event::Kind::topic_started) {
             learn_addresses(flows_.try_emplace(event.peer, flow_).first->second, session_, event.peer);
         } else if (event.kind == Event::Kind::topic_gap) {
-            recording_.missed += event.last - event.first + 1;
-            say("bowline record: messages {}..{} of '{}' from '{}' were missed\n", event.first, event.last,
-                event.topic(), event.peer.name());
+            miss(event);
+        } else if (event.kind == Event::Kind::topic_rewound) {
+            recording_.rewound += event.last - event.first + 1;
+            say("bowline record: messages {}..{} of '{}' from '{}' were taken back by its crash\n", event.first,
+                event.last, event.topic(), event.peer.name());
         } else if (event.kind == Event::Kind::topic_refused) {
             say("bowline record: '{}' has no room for another subscriber of '{}'; waiting for one to leave\n",
                 event.peer.name(), event.topic());
@@ -194,6 +206,7 @@ public:
 
     void on_message(const Message& message) {
         if (!message.topic().empty()) {
+            deferred_.on_message(message);
             recording_.write(flows_.at(message.peer()), message.bytes());
         }
     }
@@ -201,10 +214,17 @@ public:
 private:
     using Clock = std::chrono::steady_clock;
 
+    void miss(const Event& event) {
+        recording_.missed += event.last - event.first + 1;
+        say("bowline record: messages {}..{} of '{}' from '{}' were missed\n", event.first, event.last, event.topic(),
+            event.peer.name());
+    }
+
     Session& session_;
     Recording& recording_;
     CaptureWriter::Flow flow_;  ///< of a publisher without an address
     const RecordOptions& options_;
+    DeferredMessages deferred_;
     std::unordered_map<Peer, CaptureWriter::Flow> flows_;  ///< by publisher
     std::unordered_map<Peer, Clock::time_point> gone_at_;  ///< of any peer that is down: its topic may start after that
 };
@@ -244,6 +264,9 @@ Result<void> run(const RecordOptions& options) {
         return closed;
     }
     recording.print(options);
+    if (done && recording.missed == 0 && recording.rewound != 0) {
+        return system_error(fmt::format("{} of the messages were taken back", recording.rewound));
+    }
     return done && recording.missed != 0 ? system_error(fmt::format("missed {} messages", recording.missed)) : done;
 }
 

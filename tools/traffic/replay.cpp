@@ -1,7 +1,4 @@
-#include <algorithm>
-#include <charconv>
 #include <chrono>
-#include <cmath>
 #include <deque>
 #include <optional>
 #include <string>
@@ -14,7 +11,6 @@
 #include "os/cycle_clock.hpp"
 #include "protocol/settings_text.hpp"
 #include "tools/command.hpp"
-#include "tools/nap.hpp"
 #include "tools/progress.hpp"
 #include "tools/session.hpp"
 #include "tools/traffic/capture_file.hpp"
@@ -22,6 +18,7 @@
 #include "tools/traffic/latency_report.hpp"
 #include "tools/traffic/looped_capture.hpp"
 #include "tools/traffic/publication.hpp"
+#include "tools/traffic/replay_pace.hpp"
 
 namespace bowline::tools {
 
@@ -233,76 +230,66 @@ void Replayer::print() const {
 class TopicReplayer {
 public:
     TopicReplayer(Publication& publication, LoopedCapture& capture, const ReplayOptions& options)
-        : publication_(publication), capture_(capture), options_(options), clock_(os::CycleClock::calibrate()) {}
+        : publication_(publication), topic_(publication.topics().front()), capture_(capture), options_(options) {}
 
     Result<void> run() {
         if (Result<void> there = publication_.await_subscribers(); !there) {
             return there;
         }
-        Timetable timetable(options_, clock_);
+        ReplayPace pace(options_.speed, options_.gap_max);
         Result<void> well;
         while (well) {
             const Result<std::optional<CaptureReader::Datagram>> next = capture_.next();
             if (next && !next->has_value()) {
                 break;
             }
-            well = next ? publish((*next)->payload, timetable.due((*next)->time_ns)) : Result<void>(next.error());
+            well = next ? publish((*next)->payload, pace.due((*next)->time_ns)) : Result<void>(next.error());
         }
-        const double seconds = timetable.seconds();
+        const double seconds = pace.seconds();
         // What came before a failure is still owed to the subscribers.
         const Result<void> finished = publication_.finish();
-        print(seconds, timetable.shortened());
-        return !well ? well : publication_.publisher().status().sent == 0 ? no_datagram_error(options_) : finished;
+        print(seconds, pace.shortened());
+        return !well ? well : topic_.messages() == 0 ? no_datagram_error(options_) : finished;
     }
 
 private:
-    Result<void> publish(std::span<const std::byte> payload, std::uint64_t due) {
-        // A sleep may last longer than asked, so the end of each wait is spent polling.
-        constexpr std::chrono::nanoseconds kAwake = std::chrono::milliseconds(1);
-        for (std::uint64_t now = clock_.ticks(); now < due; now = clock_.ticks()) {
-            const std::chrono::nanoseconds left(clock_.to_ns(due - now));
-            if (Result<void> well = publication_.turn(std::min<std::chrono::nanoseconds>(left - kAwake, kNapMax));
-                !well) {
-                return well;
-            }
-        }
-        Publisher& publisher = publication_.publisher();
-        SendResult sent = publisher.send(payload);
-        for (; sent.status == SendStatus::back_pressured; sent = publisher.send(payload)) {
-            if (Result<void> well = publication_.turn(kNapMax); !well) {
-                return well;
-            }
-        }
+    Result<void> publish(std::span<const std::byte> payload, ReplayPace::Clock::time_point due) {
+        const Result<SendStatus> sent = publication_.send_at(due, topic_.publisher(), std::nullopt, payload);
         if (!sent) {
+            return sent.error();
+        }
+        if (*sent == SendStatus::too_large) {
             return system_error(fmt::format("datagram {} has {} bytes, and a message may have {}; raise --history",
-                                            publisher.status().sent + 1, payload.size(), publisher.message_max()));
+                                            topic_.messages() + 1, payload.size(), topic_.publisher().message_max()));
+        }
+        if (*sent != SendStatus::accepted) {
+            return system_error(fmt::format("datagram {} was refused: {}", topic_.messages() + 1, to_string(*sent)));
         }
         bytes_ += payload.size();
-        // Also one that is never early has to poll.
-        return sent.number % kWaitsPerCheck == 0 ? publication_.turn() : Result<void>();
+        return {};
     }
 
     void print(double seconds, std::uint64_t shortened) const {
-        const Publisher& publisher = publication_.publisher();
+        const Publisher publisher = topic_.publisher();
         if (!options_.common.json) {
             fmt::print("{} messages ({}) on '{}' in {:.3f} s; {} of {} subscribers have reached the end\n",
-                       publisher.status().sent, human_bytes(static_cast<double>(bytes_)), publisher.name(), seconds,
-                       publication_.complete(), publication_.joined());
+                       topic_.messages(), human_bytes(static_cast<double>(bytes_)), publisher.name(), seconds,
+                       topic_.complete(), topic_.joined());
         }
-        print_replayed({{"count", publisher.status().sent},
+        print_replayed({{"count", topic_.messages()},
                         {"bytes", bytes_},
                         {"seconds", seconds},
                         {"topic", publisher.name()},
                         {"epoch", fmt::format("{:016x}", publisher.epoch())},
-                        {"subscribers", publication_.joined()},
-                        {"at_end", publication_.complete()}},
+                        {"subscribers", topic_.joined()},
+                        {"at_end", topic_.complete()}},
                        options_, capture_, shortened);
     }
 
     Publication& publication_;
+    const PublishedTopic& topic_;
     LoopedCapture& capture_;
     const ReplayOptions& options_;
-    os::CycleClock clock_;
     std::uint64_t bytes_ = 0;
 };
 
@@ -315,22 +302,7 @@ Result<void> replay_as_topic(LoopedCapture& capture, const ReplayOptions& option
     if (!publication) {
         return publication.error();
     }
-    const Result<void> done = TopicReplayer(*publication, capture, options).run();
-    publication->stop();
-    return done;
-}
-
-// `10x`, `0.5x` or `max`.
-std::optional<double> parse_speed(const std::string& text) {
-    if (text == "max") {
-        return 0;
-    }
-    double value = 0;
-    const char* const end = text.data() + text.size();
-    const auto [stopped, error] = std::from_chars(text.data(), end, value);
-    const bool whole =
-        error == std::errc{} && std::string_view(stopped, static_cast<std::size_t>(end - stopped)) == "x";
-    return whole && std::isfinite(value) && value > 0 ? std::optional(value) : std::nullopt;
+    return publication->stop(TopicReplayer(*publication, capture, options).run());
 }
 
 Result<void> run(const ReplayOptions& options) {
@@ -372,17 +344,7 @@ void bind(Command& command, ReplayOptions& options) {
         .type_name("N")
         .capture_default_str()
         .positive();
-    command
-        .add_option_function(
-            "--speed",
-            [&options](const std::string& text) {
-                const std::optional<double> speed = parse_speed(text);
-                options.speed = speed.value_or(options.speed);
-                return speed ? "" : "must be a factor such as '1x', '10x' or '0.5x', or 'max', not '" + text + "'";
-            },
-            "speed relative to the capture; max: as fast as the engine accepts")
-        .type_name("1x|10x|max")
-        .default_str("1x");
+    add_speed(command, options.speed, "speed relative to the capture; max: as fast as the engine accepts");
     add_duration(command, "--gap-max", options.gap_max, "longest gap; longer ones in the capture are shortened");
     add_duration(command, "--wait", options.wait, "how long to wait for the peer and for an answer").excludes(topic);
     bind_json(command, options.common.json);

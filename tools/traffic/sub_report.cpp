@@ -14,10 +14,14 @@ namespace bowline::tools {
 
 namespace {
 
-std::string json_about_log(const char* name, const Event& event, const nlohmann::ordered_json& details) {
-    nlohmann::ordered_json line = {{"event", name}, {"publisher", event.peer.name()}, {"topic", event.topic()}};
+std::string json_about_log(const char* name, const journal::LogName& log, const nlohmann::ordered_json& details) {
+    nlohmann::ordered_json line = {{"event", name}, {"publisher", log.publisher}, {"topic", log.topic}};
     line.update(details);
-    return line.dump() + '\n';
+    return line.dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace) + '\n';
+}
+
+std::string json_about_log(const char* name, const Event& event, const nlohmann::ordered_json& details) {
+    return json_about_log(name, journal::LogName{std::string(event.topic()), std::string(event.peer.name())}, details);
 }
 
 }  // namespace
@@ -38,6 +42,20 @@ void SubReport::gap(const Event& event, std::uint64_t first, std::uint64_t last)
               : fmt::format("gap: messages {}..{} of '{}' from '{}'\n", first, last, event.topic(), event.peer.name());
 }
 
+void SubReport::rewound(const Event& event) {
+    taken_back_ += event.last - event.first + 1;
+    lines_ +=
+        json_ ? json_about_log("topic_rewound", event, {{"first", event.first}, {"last", event.last}})
+              : fmt::format("rewound: messages {}..{} of '{}' from '{}' are lost there, and their numbers come again\n",
+                            event.first, event.last, event.topic(), event.peer.name());
+}
+
+void SubReport::deferred(const Event& event, std::uint64_t first) {
+    lines_ += json_ ? json_about_log("topic_deferred", event, {{"first", first}, {"last", event.last}})
+                    : fmt::format("deferred: messages {}..{} of '{}' come when '{}' is back\n", first, event.last,
+                                  event.topic(), event.peer.name());
+}
+
 void SubReport::refused(const Event& event) {
     lines_ += json_ ? json_about_log("topic_refused", event, nlohmann::ordered_json::object())
                     : fmt::format("'{}' of '{}' has no room for another subscriber: waiting for one to leave\n",
@@ -50,15 +68,28 @@ void SubReport::publisher_down(const Event& event) {
     lines_ += json_ ? line.dump() + '\n' : fmt::format("publisher '{}' is down: {}\n", event.peer.name(), reason);
 }
 
-void SubReport::summary(std::uint64_t messages, std::uint64_t bytes, const std::vector<TopicPosition>& positions) {
+void SubReport::journal_full(const journal::LogName& log, const std::string& error) {
+    lines_ += json_ ? json_about_log("journal_full", log, {{"error", error}})
+                    : fmt::format("the journal is full for '{}' from '{}': {}\n", log.topic, log.publisher, error);
+}
+
+void SubReport::journal_gap(const journal::LogName& log, std::uint64_t first, std::uint64_t last) {
+    lines_ += json_ ? json_about_log("journal_gap", log, {{"first", first}, {"last", last}})
+                    : fmt::format("messages {}..{} of '{}' from '{}' are left out of the journal\n", first, last,
+                                  log.topic, log.publisher);
+}
+
+void SubReport::summary(std::uint64_t messages, std::uint64_t bytes, std::uint64_t deferred,
+                        const std::vector<TopicPosition>& positions) {
     constexpr std::size_t kListedMax = 4;
     std::vector<std::string> places;
     std::string from;
     for (const TopicPosition& position : positions) {
         from += fmt::format(" --from '{}'", places.emplace_back(format_position(position)));
     }
-    const nlohmann::ordered_json line = {
-        {"messages", messages}, {"bytes", bytes}, {"gaps", gaps_}, {"missed", missed_}, {"positions", places}};
+    const nlohmann::ordered_json line = {{"messages", messages}, {"bytes", bytes},         {"gaps", gaps_},
+                                         {"missed", missed_},    {"rewound", taken_back_}, {"deferred", deferred},
+                                         {"positions", places}};
     lines_ += json_ ? line.dump() + '\n'
                     : fmt::format("received {} in {} messages{}\n", human_bytes(static_cast<double>(bytes)), messages,
                                   places.empty() || places.size() > kListedMax ? "" : "; to go on:" + from);

@@ -6,6 +6,7 @@
 
 #include "bowline/engine.hpp"
 #include "bowline/topic.hpp"
+#include "journal/log.hpp"
 
 namespace bowline::tools {
 
@@ -20,19 +21,28 @@ public:
     /// `replaces`: an earlier log of this publisher and topic had been read.
     void started(const Event& event, std::uint64_t first, bool replaces);
     void gap(const Event& event, std::uint64_t first, std::uint64_t last);
+    void rewound(const Event& event);
+    void deferred(const Event& event, std::uint64_t first);
     void refused(const Event& event);
     void publisher_down(const Event& event);
-    void summary(std::uint64_t messages, std::uint64_t bytes, const std::vector<TopicPosition>& positions);
+    /// Of a recorder's own journal.
+    void journal_full(const journal::LogName& log, const std::string& error);
+    void journal_gap(const journal::LogName& log, std::uint64_t first, std::uint64_t last);
+    /// `deferred`: such messages that have not come.
+    void summary(std::uint64_t messages, std::uint64_t bytes, std::uint64_t deferred,
+                 const std::vector<TopicPosition>& positions);
     void flush();
 
     [[nodiscard]] std::uint64_t gaps() const { return gaps_; }
     [[nodiscard]] std::uint64_t missed() const { return missed_; }
+    [[nodiscard]] std::uint64_t taken_back() const { return taken_back_; }
 
 private:
     bool json_;
     std::string lines_;
     std::uint64_t gaps_ = 0;
     std::uint64_t missed_ = 0;
+    std::uint64_t taken_back_ = 0;
 };
 
 }  // namespace bowline::tools

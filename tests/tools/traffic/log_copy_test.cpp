@@ -1,0 +1,127 @@
+#include "tools/traffic/log_copy.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include <fmt/format.h>
+#include <gtest/gtest.h>
+
+#include "journal/fault.hpp"
+#include "journal/folder.hpp"
+#include "journal/listing.hpp"
+#include "journal/reader.hpp"
+#include "sim/journal/sim_disk.hpp"
+
+namespace bowline::tools {
+namespace {
+
+class LogCopyTest : public testing::Test {
+protected:
+    void add(std::uint64_t first, std::uint64_t last, std::string_view text = "tick") {
+        for (std::uint64_t number = first; number <= last; ++number) {
+            copy.add(number, std::nullopt, std::as_bytes(std::span(text)));
+        }
+    }
+    journal::Outcome<void> write() { return copy.write(++now_ns_); }
+
+    /// For each log its batches as EPOCH:FIRST..LAST, and its gaps in brackets.
+    std::vector<std::string> logs() {
+        std::vector<std::string> texts;
+        const auto listed = journal::list(disk, "/copy");
+        for (const journal::LogInfo& log : *listed) {
+            const auto reader = journal::Reader::open(disk, log.path);
+            std::string& text = texts.emplace_back();
+            std::vector<std::byte> buffer;
+            for (auto item = (*reader)->next_growing(buffer); item && item->kind != journal::Item::Kind::end;
+                 item = (*reader)->next_growing(buffer)) {
+                const std::string range = fmt::format("{}..{}", item->first, item->first + item->count - 1);
+                text += item->kind == journal::Item::Kind::gap ? fmt::format("({}) ", range)
+                                                               : fmt::format("{}:{} ", item->epoch, range);
+            }
+        }
+        return texts;
+    }
+
+    sim::SimDisk disk{1};
+    std::unique_ptr<journal::Folder> folder = *journal::Folder::open(disk, "/copy");
+    LogCopy copy{*folder, {.name = {"md", "feed"}}};
+
+private:
+    std::uint64_t now_ns_ = 0;
+};
+
+using Texts = std::vector<std::string>;
+
+TEST_F(LogCopyTest, ALogBeginsWhereItsReadingDoesAndKeepsItsGaps) {
+    copy.start(7, 1, 5);
+    copy.skip_to(3);
+    add(5, 6);
+    copy.skip_to(9);
+    add(9, 9);
+    copy.skip_to(12);
+    ASSERT_TRUE(write());
+    EXPECT_EQ(logs(), Texts{"7:5..6 (7..8) 7:9..9 (10..11) "});
+}
+
+TEST_F(LogCopyTest, AnotherEpochGoesOnAtOrBelowTheEnd) {
+    copy.start(7, 1, 0);
+    add(1, 4);
+    copy.start(8, 5, 0);
+    add(5, 9);
+    copy.start(9, 7, 0);
+    add(7, 7);
+    ASSERT_TRUE(write());
+    EXPECT_EQ(logs(), Texts{"7:1..4 8:5..6 9:7..7 "});
+}
+
+TEST_F(LogCopyTest, AJournalThatWasPutBackRewindsWithinItsEpoch) {
+    copy.start(7, 1, 0);
+    add(1, 9);
+    copy.start(7, 5, 0);
+    add(5, 6);
+    ASSERT_TRUE(write());
+    EXPECT_EQ(logs(), Texts{"7:1..4 7:5..6 "});
+}
+
+TEST_F(LogCopyTest, AStartAtOneIsAnotherLogUnlessThisOneIsEmpty) {
+    copy.start(6, 1, 0);
+    copy.start(7, 1, 0);
+    add(1, 4);
+    ASSERT_TRUE(write());
+    copy.start(8, 1, 0);
+    add(1, 2);
+    ASSERT_TRUE(write());
+    EXPECT_EQ(logs(), (Texts{"7:1..4 ", "8:1..2 "}));
+}
+
+TEST_F(LogCopyTest, WhatAFullDiskRefusesStaysQueued) {
+    disk.set_capacity(0);
+    copy.start(7, 1, 0);
+    add(1, 4);
+    EXPECT_TRUE(write().is(journal::Fault::Kind::full));
+    disk.set_capacity(UINT64_MAX);
+    ASSERT_TRUE(write());
+    EXPECT_EQ(logs(), Texts{"7:1..4 "});
+}
+
+TEST_F(LogCopyTest, WhatIsLeftOutBecomesAGapWithoutRoom) {
+    copy.start(7, 1, 0);
+    add(1, 2);
+    ASSERT_TRUE(write());
+    disk.set_capacity(0);
+    add(3, 4, std::string(100'000, 'x'));
+    EXPECT_TRUE(write().is(journal::Fault::Kind::full));
+    EXPECT_EQ(copy.leave_out(), std::vector{LogCopy::Range(3, 5)});
+    ASSERT_TRUE(write());
+    ASSERT_TRUE(copy.writer()->close());
+    EXPECT_EQ(logs(), Texts{"7:1..2 (3..4) "});
+}
+
+}  // namespace
+}  // namespace bowline::tools

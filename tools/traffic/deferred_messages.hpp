@@ -1,0 +1,75 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "bowline/engine.hpp"
+
+namespace bowline::tools {
+
+/// Follows each `topic_deferred` until its messages have come, so that a command does not end as if it had had them.
+///
+/// Thread: the engine's.
+class DeferredMessages {
+public:
+    /// Call it with every message of a topic.
+    void on_message(const Message& message) {
+        if (!owed_.empty()) {
+            pass({message.peer(), message.topic()}, message.number());
+        }
+    }
+
+    /// Call it with every event. If that shows deferred messages to be lost with their journal, returns their gap.
+    std::optional<Event> on_event(const Event& event) {
+        const Log log(event.peer, event.topic());
+        if (event.kind == Event::Kind::topic_deferred) {
+            owed_[log] = event;
+        } else if (event.kind == Event::Kind::topic_gap) {
+            pass(log, event.last);
+        } else if (event.kind == Event::Kind::topic_rewound) {
+            return give_up(log);
+        } else if (const auto found = owed_.find(log); event.kind == Event::Kind::topic_started &&
+                                                       found != owed_.end() &&
+                                                       (event.first == 1 || event.first < found->second.first)) {
+            return give_up(log);
+        }
+        return std::nullopt;
+    }
+
+    /// The events, narrowed to the messages that have not come.
+    [[nodiscard]] std::vector<Event> outstanding() const {
+        std::vector<Event> events;
+        for (const auto& [log, event] : owed_) {
+            events.push_back(event);
+        }
+        return events;
+    }
+
+private:
+    using Log = std::pair<Peer, std::string_view>;
+
+    void pass(const Log& log, std::uint64_t number) {
+        if (const auto found = owed_.find(log); found != owed_.end() && number >= found->second.last) {
+            owed_.erase(found);
+        } else if (found != owed_.end()) {
+            found->second.first = number + 1;
+        }
+    }
+
+    std::optional<Event> give_up(const Log& log) {
+        const auto node = owed_.extract(log);
+        if (!node) {
+            return std::nullopt;
+        }
+        node.mapped().kind = Event::Kind::topic_gap;
+        return node.mapped();
+    }
+
+    std::map<Log, Event> owed_;
+};
+
+}  // namespace bowline::tools

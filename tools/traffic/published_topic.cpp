@@ -1,0 +1,193 @@
+#include "tools/traffic/published_topic.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include <fmt/format.h>
+#include <nlohmann/json.hpp>
+
+#include "bowline/journal.hpp"
+#include "bowline/result.hpp"
+#include "protocol/settings_text.hpp"
+#include "tools/standard_error.hpp"
+
+namespace bowline::tools {
+
+PublishedTopic::PublishedTopic(Publisher publisher, Settings settings)
+    : publisher_(publisher),
+      settings_(std::move(settings)),
+      of_topic_(settings_.is_one_of_several ? fmt::format(" of '{}'", publisher.name()) : ""),
+      first_(publisher.status().sent + 1) {}
+
+// — subscribers —
+
+void PublishedTopic::on_subscriber_event(const Event& event) {
+    using Kind = Event::Kind;
+    const std::string name(event.peer.name());
+    if (const std::uint64_t oldest = publisher_.status().oldest;
+        event.kind == Kind::subscriber_joined && event.first < oldest && is_named(name) && failure_.empty()) {
+        failure_ = fmt::format("subscriber '{}' came too late for messages {} to {}{}", name, event.first, oldest - 1,
+                               of_topic_);
+    }
+    Reader& reader = readers_[name];
+    reader.handled = event.kind == Kind::subscriber_joined ? event.first - 1 : event.last;
+    if (event.kind != Kind::hold_expired) {
+        reader.is_up = reader.is_there = event.kind == Kind::subscriber_joined;
+    } else if (reader.handled < publisher_.status().sent && failure_.empty()) {
+        failure_ =
+            fmt::format("subscriber '{}' stood still after message {}{} for --hold-limit {}, and was left behind", name,
+                        event.last, of_topic_, protocol::format_duration(settings_.hold_limit));
+    }
+    tell_of_subscriber(event);
+}
+
+void PublishedTopic::tell_of_subscriber(const Event& event) const {
+    const bool has_joined = event.kind == Event::Kind::subscriber_joined;
+    if (settings_.json) {
+        const nlohmann::ordered_json line = {{"event", event.name()},
+                                             {"topic", publisher_.name()},
+                                             {"subscriber", event.peer.name()},
+                                             {has_joined ? "first" : "last", has_joined ? event.first : event.last}};
+        say("{}\n", line.dump());
+    } else if (has_joined) {
+        const std::uint64_t oldest = publisher_.status().oldest;
+        say("'{}' reads from message {}{}{}\n", event.peer.name(), event.first, of_topic_,
+            event.first < oldest ? fmt::format(", but the oldest that is kept is {}", oldest) : "");
+    } else {
+        say("'{}' {} after message {}{}\n", event.peer.name(),
+            event.kind == Event::Kind::hold_expired ? "holds no more" : "has left", event.last, of_topic_);
+    }
+}
+
+bool PublishedTopic::look() {
+    bool has_moved = false;
+    for (const SubscriberStatus& status : publisher_.subscribers()) {
+        const std::string name(status.peer.name());
+        Reader& reader = readers_[name];
+        has_moved = has_moved || (status.handled > reader.handled && holds_for(name, reader));
+        reader = {.handled = status.handled, .is_there = true, .is_up = status.up};
+    }
+    return has_moved;
+}
+
+bool PublishedTopic::is_named(const std::string& name) const {
+    return std::ranges::find(settings_.hold_for, name) != settings_.hold_for.end();
+}
+
+/// `all` are those who are there: one may leave when it has had enough, but a named one has to come back.
+bool PublishedTopic::holds_for(const std::string& name, const Reader& reader) const {
+    return is_named(name) || (reader.is_there && is_named(kHoldForAll));
+}
+
+std::size_t PublishedTopic::complete() const {
+    const std::uint64_t sent = publisher_.status().sent;
+    return static_cast<std::size_t>(
+        std::ranges::count_if(readers_, [&](const auto& entry) { return entry.second.handled == sent; }));
+}
+
+bool PublishedTopic::is_being_read() const {
+    const std::uint64_t sent = publisher_.status().sent;
+    return std::ranges::any_of(readers_,
+                               [&](const auto& entry) { return entry.second.is_up && entry.second.handled < sent; });
+}
+
+std::string PublishedTopic::debt() const {
+    const std::uint64_t sent = publisher_.status().sent;
+    for (const auto& [name, reader] : readers_) {
+        if (reader.handled < sent && holds_for(name, reader)) {
+            return fmt::format("subscriber '{}' has had {} of {} messages{}, and no more within --hold-limit {}", name,
+                               reader.handled, sent, of_topic_, protocol::format_duration(settings_.hold_limit));
+        }
+    }
+    return {};
+}
+
+// — the journal —
+
+void PublishedTopic::on_journal_event(const Event& event) {
+    if (std::string error = publisher_.journal_error(); !error.empty()) {
+        journal_error_ = std::move(error);
+    }
+    has_journal_failed_ = has_journal_failed_ || event.kind == Event::Kind::journal_failed;
+    full_at_ = event.kind == Event::Kind::journal_full ? event.first : full_at_;
+    event.kind == Event::Kind::journal_gap ? note_left_out(event.first, event.last) : tell_of_journal(event);
+}
+
+/// What the journal leaves out while it closes comes too late for an event, so the files are asked.
+void PublishedTopic::on_stopped(const Config& config) {
+    if (settings_.may_leave_out && !has_journal_failed_ && !publisher_.journal_error().empty()) {
+        const std::uint64_t sent = publisher_.status().sent;
+        std::uint64_t next = std::max({first_, full_at_, last_left_out_ + 1});
+        Result<JournalReader> reader = JournalReader::open(config.journal, publisher_.name(), config.name);
+        for (bool is_readable = reader && reader->seek(next); is_readable && next <= sent;) {
+            const Result<JournalEntry> entry = reader->next();
+            is_readable = entry && entry->kind != JournalEntry::Kind::end;
+            if (is_readable && entry->cause == JournalEntry::Cause::not_recorded) {
+                note_left_out(entry->number, entry->last);
+            }
+            next = is_readable ? entry->last + 1 : next;
+        }
+        if (next <= sent) {
+            note_left_out(next, sent);
+        }
+    }
+    tell_left_out();
+}
+
+/// A gap grows for as long as the disk is full, so it is told only when the next begins.
+void PublishedTopic::note_left_out(std::uint64_t first, std::uint64_t last) {
+    if (first != last_left_out_ + 1) {
+        tell_left_out();
+    }
+    first_left_out_ = left_out_ == 0 ? first : first_left_out_;
+    first_untold_ = first_untold_ == 0 ? first : first_untold_;
+    last_left_out_ = last;
+    left_out_ += last - first + 1;
+}
+
+void PublishedTopic::tell_left_out() {
+    if (const std::uint64_t first = std::exchange(first_untold_, 0); first != 0) {
+        const nlohmann::ordered_json line = {
+            {"event", "journal_gap"}, {"topic", publisher_.name()}, {"first", first}, {"last", last_left_out_}};
+        say("{}\n", settings_.json ? line.dump()
+                                   : fmt::format("messages {}..{}{} are left out of the journal", first, last_left_out_,
+                                                 of_topic_));
+    }
+}
+
+void PublishedTopic::tell_of_journal(const Event& event) const {
+    if (settings_.json) {
+        const nlohmann::ordered_json line = {
+            {"event", event.name()}, {"topic", publisher_.name()}, {"first", event.first}, {"error", journal_error_}};
+        say("{}\n", line.dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace));
+    } else {
+        say("the journal {} at message {}{}{}{}\n", event.kind == Event::Kind::journal_full ? "is full" : "has failed",
+            event.first, of_topic_, journal_error_.empty() ? "" : ": ", journal_error_);
+    }
+}
+
+bool PublishedTopic::awaits_sync() const {
+    const PublisherStatus status = publisher_.status();
+    return status.is_journaled && status.synced < status.sent && !has_journal_failed_ &&
+           (!settings_.may_leave_out || publisher_.journal_error().empty());
+}
+
+std::string PublishedTopic::journal_failure() const {
+    const PublisherStatus status = publisher_.status();
+    std::string lost;
+    if (left_out_ != 0) {
+        lost = fmt::format("{} of the messages {}..{} of '{}' are left out of the journal", left_out_, first_left_out_,
+                           last_left_out_, publisher_.name());
+    }
+    if (status.is_journaled && status.synced < status.sent) {
+        lost += fmt::format("{}messages {}..{} of '{}' are not synced", lost.empty() ? "" : ", and ", status.synced + 1,
+                            status.sent, publisher_.name());
+    } else if (has_journal_failed_ && lost.empty()) {
+        lost = fmt::format("the journal of '{}' has failed after message {}", publisher_.name(), status.synced);
+    }
+    const std::string present = publisher_.journal_error();
+    const std::string& why = present.empty() ? journal_error_ : present;
+    return lost.empty() || why.empty() ? lost : lost + ": " + why;
+}
+
+}  // namespace bowline::tools

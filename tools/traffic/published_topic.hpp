@@ -1,0 +1,92 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "bowline/config.hpp"
+#include "bowline/engine.hpp"
+#include "bowline/topic.hpp"
+#include "protocol/time.hpp"
+
+namespace bowline::tools {
+
+/// In --hold-for, every subscriber.
+inline constexpr const char* kHoldForAll = "all";
+
+/// One topic of a command that publishes: how far its subscribers and its journal have got, and what went wrong with
+/// either. Tells their events on standard error.
+///
+/// Thread: the engine's.
+class PublishedTopic {
+public:
+    struct Settings {
+        std::vector<std::string> hold_for;
+        protocol::Duration hold_limit;
+        bool may_leave_out = false;  ///< what a full journal does not take
+        bool json = false;
+        bool is_one_of_several = false;
+    };
+
+    PublishedTopic(Publisher publisher, Settings settings);
+
+    [[nodiscard]] Publisher publisher() const { return publisher_; }
+    /// The number of this run's first message. With a journal there may have been others before.
+    [[nodiscard]] std::uint64_t first() const { return first_; }
+    /// How many this run has published.
+    [[nodiscard]] std::uint64_t messages() const { return publisher_.status().sent + 1 - first_; }
+
+    void on_subscriber_event(const Event& event);
+    /// Reads how far the subscribers are. Returns whether one for which the topic holds has moved on.
+    bool look();
+    /// How many nodes have subscribed, and how many of them are known to have reached the last message.
+    [[nodiscard]] std::size_t joined() const { return readers_.size(); }
+    [[nodiscard]] std::size_t complete() const;
+    [[nodiscard]] bool knows(const std::string& subscriber) const { return readers_.contains(subscriber); }
+    /// Whether one that is up has yet to reach the last message.
+    [[nodiscard]] bool is_being_read() const;
+    /// What to say of a subscriber for which the topic holds, should it get no further. Empty if all have everything.
+    [[nodiscard]] std::string debt() const;
+    /// The first time that one of those was left behind; or empty.
+    [[nodiscard]] const std::string& failure() const { return failure_; }
+
+    void on_journal_event(const Event& event);
+    /// Call it after the engine has stopped. Tells the last gap in the journal of `config`.
+    void on_stopped(const Config& config);
+    /// Whether the journal has messages that it is to sync, however long that takes.
+    [[nodiscard]] bool awaits_sync() const;
+    /// Which of this run's messages are not safe in the journal, and why; or empty.
+    [[nodiscard]] std::string journal_failure() const;
+
+private:
+    struct Reader {
+        std::uint64_t handled = 0;
+        bool is_there = false;
+        bool is_up = false;
+    };
+
+    void tell_of_subscriber(const Event& event) const;
+    void note_left_out(std::uint64_t first, std::uint64_t last);
+    void tell_left_out();
+    void tell_of_journal(const Event& event) const;
+    [[nodiscard]] bool is_named(const std::string& name) const;
+    [[nodiscard]] bool holds_for(const std::string& name, const Reader& reader) const;
+
+    Publisher publisher_;
+    Settings settings_;
+    std::string of_topic_;  // " of 'NAME'", where it is not the only one
+    std::uint64_t first_;
+    std::map<std::string, Reader> readers_;
+    std::string failure_;
+    std::string journal_error_;  // the latest, which the publisher forgets once there is room again
+    bool has_journal_failed_ = false;
+    std::uint64_t full_at_ = 0;  // of the latest journal_full
+    std::uint64_t left_out_ = 0;
+    std::uint64_t first_left_out_ = 0;
+    std::uint64_t last_left_out_ = 0;
+    std::uint64_t first_untold_ = 0;  // 0: none
+};
+
+}  // namespace bowline::tools

@@ -1,0 +1,114 @@
+#include "tools/traffic/sub_options.hpp"
+
+#include <algorithm>
+#include <optional>
+
+#include <fmt/format.h>
+
+#include "protocol/printable.hpp"
+#include "protocol/settings_text.hpp"
+#include "protocol/topics/names.hpp"
+#include "tools/errors.hpp"
+#include "tools/traffic/time_text.hpp"
+#include "tools/traffic/topic_text.hpp"
+
+namespace bowline::tools {
+
+namespace {
+
+bool is_same_log(const TopicPosition& one, const TopicPosition& other) {
+    return one.publisher == other.publisher && one.topic == other.topic;
+}
+
+}  // namespace
+
+Result<Beginning> Beginning::of(const SubOptions& options) {
+    Beginning beginning{
+        .options = {.from = options.journal.empty() ? From::now : From::first, .when_behind = options.when_behind}};
+    std::vector<TopicPosition>& positions = beginning.options.positions;
+    unsigned general = 0;
+    for (const std::string& text : options.from) {
+        const std::uint64_t number = protocol::parse_count(text).value_or(0);
+        const std::optional<TopicPosition> position = parse_position(text);
+        const auto time = parse_time(text);
+        const auto takes_it = [&](const std::string& pattern) {
+            return protocol::topics::matches(pattern, position->topic);
+        };
+        const auto repeats = [&](const TopicPosition& other) { return is_same_log(*position, other); };
+        std::string fault;
+        if (text == "now" || text == "first" || number != 0 || time) {
+            beginning.options.from = text == "now" ? From::now : time ? From::time : From::first;
+            beginning.options.since = time.value_or(beginning.options.since);
+            beginning.number = number;
+            fault = ++general > 1 ? "only one --from may be now, first, a number or a time" : "";
+        } else if (!position) {
+            fault = fmt::format(
+                "must be now, first, a message's number, or PUBLISHER:TOPIC:EPOCH:NUMBER as `sub` prints it, "
+                "or a time {}",
+                kTimeExamples);
+        } else if (std::ranges::none_of(options.patterns, takes_it)) {
+            fault = "no pattern matches that topic";
+        } else if (std::ranges::any_of(positions, repeats)) {
+            fault = "that log has a position already";
+        } else {
+            positions.push_back(*position);
+        }
+        if (!fault.empty()) {
+            return usage_error(fmt::format("--from {}: {}", protocol::excerpt(text), fault));
+        }
+    }
+    return beginning;
+}
+
+void Beginning::go_on_from(const std::vector<TopicPosition>& saved) {
+    for (const TopicPosition& position : saved) {
+        std::erase_if(options.positions, [&](const TopicPosition& given) { return is_same_log(given, position); });
+        options.positions.push_back(position);
+    }
+}
+
+void bind_sub(Command& command, SubOptions& options) {
+    command.add_option("PATTERN", options.patterns, "a topic's name; `*` stands for one part, and `>` for the rest")
+        .required();
+    bind_common(command, options.common);
+    const Option lines = command.add_flag("--lines", options.lines, "write a newline after each message");
+    command.add_flag("--label", options.label, "and its publisher, topic and number before it").needs(lines);
+    command
+        .add_option("--from", options.from,
+                    "where to begin. TIME: 09:30, '10min ago' or ISO 8601; one POSITION for each log, as `sub` prints "
+                    "at its end")
+        .type_name("now|first|NUMBER|TIME|POSITION")
+        .default_str("now")
+        .one_each_time();
+    const Option file =
+        command.add_option("--position-file", options.position_file, "keep the positions there, and go on from them")
+            .type_name("FILE");
+    command.add_option("--journal", options.journal, "record into this folder instead, and go on from its end")
+        .type_name("DIR")
+        .check([](const std::string& text) { return text.empty() ? "must name a folder" : std::string(); })
+        .excludes(lines)
+        .excludes(file);
+    const auto take_behind = [&options](const std::string& text) {
+        options.when_behind = text == "latest" ? Behind::latest : text == "gap" ? Behind::gap : Behind::replay;
+        return text == "replay" || text == "gap" || text == "latest"
+                   ? ""
+                   : "must be replay, gap or latest, not '" + text + "'";
+    };
+    command
+        .add_option_function("--when-behind", take_behind,
+                             "catch up from the publisher's journal, if any; skip; or get the newest of each key")
+        .type_name("replay|gap|latest")
+        .default_str("replay");
+    command.add_option("--count", options.count, "end after so many messages").type_name("N").positive();
+    command.add_flag("--until-end", options.until_end, "end when the publishers that were read have stopped");
+    add_duration(command, "--wait", options.wait, "--until-end: how long to wait for a publisher that is down");
+    add_duration(command, "--timeout", options.timeout, "time limit for the whole command; 0: none");
+    bind_json(command, options.common.json);
+    command.footer(
+        "Gaps go to standard error, by number. Exits with 1 if there was one, if a crash of the publisher has taken "
+        "back\n"
+        "messages, or if it has stopped with messages still to come. A recorder (--journal) begins --from first, and\n"
+        "obeys the keys that begin with journal_.");
+}
+
+}  // namespace bowline::tools

@@ -1,0 +1,208 @@
+#include "tools/traffic/topic_feed.hpp"
+
+#include <algorithm>
+#include <iterator>
+#include <optional>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include "protocol/settings_text.hpp"
+#include "protocol/topics/names.hpp"
+#include "tools/errors.hpp"
+#include "tools/nap.hpp"
+#include "tools/session.hpp"
+#include "tools/stop_flag.hpp"
+
+namespace bowline::tools {
+
+namespace {
+
+/// A publisher's last messages may be handed out after the news that it is down.
+constexpr std::chrono::milliseconds kSubQuietTime(100);
+constexpr unsigned kSubQuietPolls = 4;
+
+}  // namespace
+
+TopicFeed::TopicFeed(Engine& engine, const SubOptions& options, Beginning beginning)
+    : engine_(engine),
+      options_(options),
+      beginning_(std::move(beginning)),
+      deadline_(options.timeout),
+      report_(options.common.json) {
+    for (const TopicPosition& position : beginning_.options.positions) {
+        logs_[{position.publisher, position.topic}] = {.epoch = position.epoch};
+    }
+}
+
+Result<void> TopicFeed::subscribe() {
+    for (const std::string& pattern : options_.patterns) {
+        const Result<Subscription> subscription = engine_.subscribe(pattern, beginning_.options);
+        if (!subscription) {
+            return subscription.error();
+        }
+        subscriptions_.push_back(*subscription);
+    }
+    const Result<int> descriptor = engine_.descriptor();
+    descriptor_ = descriptor ? *descriptor : -1;
+    return descriptor ? Result<void>() : descriptor.error();
+}
+
+std::vector<TopicPosition> TopicFeed::positions() const {
+    std::map<std::pair<std::string, std::string>, TopicPosition> found;
+    for (std::size_t i = 0; i < subscriptions_.size(); ++i) {
+        for (const TopicPosition& position : subscriptions_[i].positions()) {
+            const auto [at, is_new] = found.try_emplace({position.publisher, position.topic}, position);
+            if (!is_new && protocol::topics::matches(options_.patterns[i], position.topic)) {
+                at->second = position;
+            }
+        }
+    }
+    std::vector<TopicPosition> all;
+    std::ranges::transform(found, std::back_inserter(all), [](auto& entry) { return std::move(entry.second); });
+    return all;
+}
+
+/// The engine begins at a number only within a known epoch. So `--from NUMBER` reads from the oldest, and skips.
+std::uint64_t TopicFeed::floor_of(Peer publisher, std::string_view topic) const {
+    const bool applies =
+        beginning_.number != 0 && !logs_.at({std::string(publisher.name()), std::string(topic)}).is_replaced;
+    return applies ? beginning_.number : 0;
+}
+
+bool TopicFeed::take(const Message& message) {
+    if (message.topic().empty()) {
+        return false;
+    }
+    deferred_.on_message(message);
+    if (message.number() < floor_of(message.peer(), message.topic())) {
+        return false;
+    }
+    bytes_ += message.bytes().size();
+    if (++messages_ == options_.count) {
+        engine_.break_poll();
+    }
+    return true;
+}
+
+void TopicFeed::on_event(const Event& event) {
+    using Kind = Event::Kind;
+    if (const std::optional<Event> lost = deferred_.on_event(event)) {
+        on_range(*lost);
+    }
+    if (event.kind == Kind::topic_started) {
+        on_started(event);
+    } else if (event.kind == Kind::topic_gap || event.kind == Kind::topic_deferred) {
+        on_range(event);
+    } else if (event.kind == Kind::topic_rewound) {
+        report_.rewound(event);
+    } else if (event.kind == Kind::topic_refused) {
+        report_.refused(event);
+    } else if (event.kind == Kind::peer_up || event.kind == Kind::peer_down) {
+        Source& source = sources_[event.peer];
+        source.down = event.down;
+        source.since = Clock::now();
+        if (source.publishes && event.kind == Kind::peer_down) {
+            report_.publisher_down(event);
+        }
+    }
+}
+
+void TopicFeed::on_range(const Event& event) {
+    const std::uint64_t first = std::max(event.first, floor_of(event.peer, event.topic()));
+    if (first <= event.last && event.kind == Event::Kind::topic_gap) {
+        report_.gap(event, first, event.last);
+    } else if (first <= event.last) {
+        report_.deferred(event, first);
+    }
+}
+
+void TopicFeed::on_started(const Event& event) {
+    sources_[event.peer].publishes = true;
+    const auto [at, is_new] =
+        logs_.try_emplace({std::string(event.peer.name()), std::string(event.topic())}, Log{.epoch = event.last});
+    // A journal goes on in another epoch with the numbers that it had.
+    const bool replaces = at->second.epoch != event.last && event.first == 1;
+    at->second = {.epoch = event.last, .is_replaced = at->second.is_replaced || replaces};
+    const std::uint64_t floor = floor_of(event.peer, event.topic());
+    const bool is_too_late = is_new && floor != 0 && event.first > floor;
+    report_.started(event, is_too_late ? floor : std::max(floor, event.first), replaces);
+    if (is_too_late) {
+        report_.gap(event, floor, event.first - 1);
+    }
+}
+
+Result<void> TopicFeed::check_for_a_stop() {
+    if (!stop_requested()) {
+        return deadline_.check();
+    }
+    is_done_ = true;
+    return options_.count == 0 && !options_.until_end ? Result<void>()
+                                                      : interrupted_error(fmt::format("after {} messages", messages_));
+}
+
+Result<int> TopicFeed::rest(pollfd other) {
+    const Clock::time_point now = Clock::now();
+    if (empty_polls_++ == 0) {
+        quiet_since_ = now;
+    }
+    const bool cannot_reach_count = options_.count != 0 && messages_ + report_.missed() >= options_.count;
+    if (!is_done_ && (options_.until_end || cannot_reach_count) && empty_polls_ > kSubQuietPolls &&
+        now - quiet_since_ > kSubQuietTime) {
+        if (const Result<void> well = look_for_the_end(now); !well) {
+            return well.error();
+        }
+    }
+    return is_done_ ? 0 : nap(descriptor_, other);
+}
+
+Result<void> TopicFeed::look_for_the_end(Clock::time_point now) {
+    Result<void> ending;
+    bool has_publisher = false;
+    for (const auto& [peer, source] : sources_) {
+        has_publisher = has_publisher || source.publishes;
+        if (!source.publishes || source.down == Event::Down::stopped) {
+            continue;
+        }
+        if (source.down == Event::Down::none || (now - source.since).count() <= options_.wait.ns()) {
+            return {};
+        }
+        ending = system_error(fmt::format("publisher '{}' has been down for --wait {}, without having stopped",
+                                          peer.name(), protocol::format_duration(options_.wait)));
+    }
+    is_done_ = has_publisher;
+    if (is_done_ && ending && messages_ + report_.missed() < options_.count) {
+        return system_error(
+            fmt::format("the end came after {} of the {} messages of --count", messages_, options_.count));
+    }
+    return ending;
+}
+
+Result<void> TopicFeed::finish(const Result<void>& outcome, const std::vector<TopicPosition>& positions) {
+    std::uint64_t deferred = 0;
+    for (const Event& event : deferred_.outstanding()) {
+        deferred += event.last + 1 - std::clamp(floor_of(event.peer, event.topic()), event.first, event.last + 1);
+    }
+    report_.summary(messages_, bytes_, deferred, positions);
+    report_.flush();
+    std::vector<std::string> losses;
+    if (report_.gaps() != 0) {
+        losses.push_back(fmt::format("missed {} messages, in {} {}", report_.missed(), report_.gaps(),
+                                     report_.gaps() == 1 ? "gap" : "gaps"));
+    }
+    if (report_.taken_back() != 0) {
+        losses.push_back(
+            fmt::format("a crash of the publisher has taken back {} messages; with `pub --deliver synced` "
+                        "none is handed out that early",
+                        report_.taken_back()));
+    }
+    if (deferred != 0 && !has_count()) {
+        losses.push_back(
+            fmt::format("{} messages have not come; they are in the publisher's journal, for when it runs "
+                        "again",
+                        deferred));
+    }
+    return !outcome || losses.empty() ? outcome : system_error(fmt::format("{}", fmt::join(losses, "; ")));
+}
+
+}  // namespace bowline::tools

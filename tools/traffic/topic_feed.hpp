@@ -1,0 +1,99 @@
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <string>
+#include <string_view>
+#include <unordered_map>
+#include <utility>
+#include <vector>
+
+#include <poll.h>
+
+#include "bowline/engine.hpp"
+#include "bowline/result.hpp"
+#include "bowline/topic.hpp"
+#include "tools/deadline.hpp"
+#include "tools/traffic/deferred_messages.hpp"
+#include "tools/traffic/sub_options.hpp"
+#include "tools/traffic/sub_report.hpp"
+
+namespace bowline::tools {
+
+/// What `bowline sub` does wherever its messages go: it subscribes, reports the events, knows when to end, and whether
+/// anything was lost.
+///
+/// Thread: the engine's. Engine and options outlive it.
+class TopicFeed {
+public:
+    TopicFeed(Engine& engine, const SubOptions& options, Beginning beginning);
+
+    Result<void> subscribe();
+
+    /// Polls once, unless it is time to end. Returns whether `handler` has had anything; if not, call rest().
+    template <typename Handler>
+    Result<bool> poll(Handler& handler) {
+        constexpr std::size_t kItemsMax = 1024;
+        if (const Result<void> well = check_for_a_stop(); !well) {
+            return well.error();
+        }
+        const bool has_items = !is_done() && engine_.poll(handler, kItemsMax) != 0;
+        empty_polls_ = has_items ? 0 : empty_polls_;
+        return has_items;
+    }
+    /// For the handler: whether the message is wanted. Then it is counted.
+    bool take(const Message& message);
+    void on_event(const Event& event);
+    /// Looks for the end, or sleeps until there may be work. Returns the `revents` of `other`.
+    Result<int> rest(pollfd other);
+
+    [[nodiscard]] bool is_done() const { return is_done_ || has_count(); }
+    [[nodiscard]] const Deadline& deadline() const { return deadline_; }
+    /// With `--from NUMBER`, the first message of a started log that is wanted; otherwise 0.
+    [[nodiscard]] std::uint64_t floor_of(Peer publisher, std::string_view topic) const;
+    /// A position that no pattern matches is kept for a later run.
+    [[nodiscard]] std::vector<TopicPosition> positions() const;
+    [[nodiscard]] SubReport& report() { return report_; }
+
+    /// Prints the summary. Returns `outcome`, or if that is good, what has been lost.
+    Result<void> finish(const Result<void>& outcome, const std::vector<TopicPosition>& positions);
+
+private:
+    using Clock = std::chrono::steady_clock;
+
+    struct Log {
+        std::uint64_t epoch = 0;
+        bool is_replaced = false;  ///< `--from NUMBER` meant the one before
+    };
+    struct Source {
+        bool publishes = false;
+        Event::Down down = Event::Down::none;
+        Clock::time_point since;
+    };
+
+    [[nodiscard]] bool has_count() const { return options_.count != 0 && messages_ >= options_.count; }
+    Result<void> check_for_a_stop();
+    void on_started(const Event& event);
+    void on_range(const Event& event);
+    Result<void> look_for_the_end(Clock::time_point now);
+
+    Engine& engine_;
+    const SubOptions& options_;
+    Beginning beginning_;
+    Deadline deadline_;
+    SubReport report_;
+    DeferredMessages deferred_;
+    int descriptor_ = -1;
+    std::vector<Subscription> subscriptions_;
+    std::map<std::pair<std::string, std::string>, Log> logs_;  // by publisher and topic
+    std::unordered_map<Peer, Source> sources_;
+    bool is_done_ = false;
+    std::uint64_t messages_ = 0;
+    std::uint64_t bytes_ = 0;
+    std::uint64_t empty_polls_ = 0;
+    Clock::time_point quiet_since_;
+};
+
+}  // namespace bowline::tools
