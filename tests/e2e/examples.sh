@@ -35,19 +35,21 @@ says client '^10000 requests answered, 5500 allowed' || fail "the client got oth
 kill -TERM "${pids[server]}"
 finish_ok server 10
 
-step "orders, while the exchange is killed twice: each is in the journal exactly once"
+step "orders, while the exchange is killed twice: each is in its book exactly once"
 orders=300000
 journal=$work/journal
 touch "$journal"
 start exchange "$examples/order_gateway" exchange "$journal" "$link:$work/orders"
-start gateway "$examples/order_gateway" gateway "$orders" "$link:$work/orders"
+start gateway env --chdir "$work" "$examples/order_gateway" gateway "$orders" "$link:$work/orders"
 for life in 1 2; do
     wait_for 20 "orders of life $life" lines_in "$journal" "$((life * 10000))"
     kill_hard exchange
     start exchange "$examples/order_gateway" exchange "$journal" "$link:$work/orders"
 done
 finish_ok gateway 60
-says gateway "^$orders orders confirmed, [1-9][0-9]* sent again" || fail "no order was in doubt: the kills came too late"
+says gateway "^$orders orders confirmed" || fail "the gateway has not had every order confirmed"
+# Without a journal, the released gateway has to repeat what is in doubt.
+[[ -z ${WITH_ADDRESSES:-} ]] || says gateway ', [1-9][0-9]* sent again' || fail "no order was in doubt: the kills came too late"
 kill -TERM "${pids[exchange]}"
 finish_ok exchange 10
 [[ $(wc -l <"$journal") == "$orders" ]] || fail "the journal has $(wc -l <"$journal") orders, not $orders"
