@@ -20,6 +20,11 @@ e2e_seconds = {
   'install': 400,
   'interface_returns': 240,
   'ipv6': 240,
+  'journal': 300,
+  'journal_catch_up': 600,
+  'journal_disk': 300,
+  'journal_orders': 600,
+  'journal_page': 200,
   'kernel_devices': 180,
   'kernel_neighbour': 180,
   'key_advice': 60,
@@ -64,6 +69,7 @@ e2e_slow = ['clang', 'goodput_under_loss', 'multicast', 'multicast_switch', 'obs
   'observe_topics', 'packages', 'tutorial', 'udp_loopback', 'udp_network', 'udp_released']
 e2e_devices = ['capture', 'embedded', 'interface_returns', 'kernel_devices', 'memif_cat', 'memif_faults', 'moody_card',
   'observe', 'unready_machine', 'veth_cat_loss', 'workers']
+e2e_slow += ['journal', 'journal_catch_up', 'journal_disk', 'journal_orders']
 # These need neither DPDK, etcd nor metrics.
 e2e_small = ['commands_on_udp', 'topics', 'udp', 'udp_loopback']
 embedded = executable('embedded', 'embedded.c',
@@ -79,7 +85,8 @@ landlord = executable('landlord', 'guest/landlord.cpp',
   override_options: ['optimization=0'],
   implicit_include_directories: false)
 installed = [static_lib] + bench_helpers + pages
-e2e_needs = {'embedded': embedded, 'examples': examples, 'guest': landlord, 'install': installed, 'market_data': examples,
+e2e_needs = {'embedded': embedded, 'examples': examples, 'guest': landlord, 'install': installed,
+  'journal_orders': examples, 'market_data': examples,
   'packages': installed}
 foreach scenario, seconds : e2e_seconds
   if not is_complete and scenario not in e2e_small

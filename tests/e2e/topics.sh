@@ -2,36 +2,12 @@
 # `bowline pub` and `bowline sub` on host and udp: holding, slow and restarted subscribers, and each way to end.
 source "$(dirname "$0")/lib.sh"
 source "$(dirname "$0")/feed.sh"
+source "$(dirname "$0")/pub_sub.sh"
 need_bowline
-need_command ip unshare
+enter_own_network "$@"
 
-# In a network of its own every port is free.
-if [[ -z ${in_own_network:-} ]]; then
-    apart=(unshare --net)
-    ((EUID == 0)) || apart+=(--map-root-user)
-    "${apart[@]}" true || leave_out "needs network namespaces, which this kernel or container refuses"
-    rm -r "$work"
-    in_own_network=1 exec "${apart[@]}" "$0" "$@"
-fi
-ip link set lo up
-
-# by_name NAME SUBCOMMAND ARGUMENTS…
-by_name() {
-    exec env --default-signal=INT "$BOWLINE" "${@:2}" --device "host:$work/group" --name "$1"
-}
-on_udp() {
-    local options=(--address 127.0.0.1:7728 --peer a=127.0.0.1:7727)
-    [[ $1 == b ]] || options=(--address 127.0.0.1:7727 --peer b=127.0.0.1:7728)
-    exec "$BOWLINE" "${@:2}" --name "$1" --device udp "${options[@]}"
-}
 with_keys() {
     on_udp "$@" -o "key=$work/$1.key" -o "public_keys_file=$work/all.keys"
-}
-# fails NAME STATUS REGEX
-fails() {
-    finish "$1" 60
-    ((status == $2)) || fail "$1 ended with status $status, expected $2"
-    says "$1" "$3" || fail "$1 does not say: $3"
 }
 stop_feed() {
     wait_for 60 "the end of the feed" says feed '^published'

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # `./run demo`: passes a real file through three processes of this machine and across a lossy network to a fourth, shows
-# a feed with three subscribers, and measures latency and message rate over shared memory.
+# a feed with three subscribers and one that outlives its publisher, and measures latency and message rate over shared memory.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 source tests/e2e/lib.sh
@@ -108,6 +108,34 @@ show_feed() {
     has_last_prices "$work/ticks" screen || fail "screen has other last prices than the feed"
 }
 
+# A publisher with a journal is killed at noon. A subscriber that starts after its successor has the whole day.
+show_restart() {
+    local total=200000 half=100000
+    local gateway=(gateway by_name gateway pub orders --lines --history 256KiB -o "journal=$work/desk" --stay --json)
+    printf '\nA publisher with a journal is killed and restarted, and only then its subscriber starts:\n\n'
+    make_ticks "$work/day" "$total"
+    head -n "$half" "$work/day" >"$work/morning"
+    input=$work/morning start "${gateway[@]}"
+    wait_for 60 "the morning to be synced" says gateway '"synced"'
+    kill_hard gateway
+    printf '  first life      messages %s to %s, synced; then kill -9\n' "$(figure gateway first)" "$(figure gateway synced)"
+    open_input gateway
+    input=$work/gateway.in start "${gateway[@]}"
+    start late by_name late sub orders --lines --from first --count "$total"
+    wait_for 60 "the morning to be replayed" lines_in "$work/late.out" "$half"
+    pour gateway tail -n "$half" "$work/day"
+    close_input gateway
+    finish_ok late 60
+    wait_for 60 "the afternoon to be synced" says gateway '"synced"'
+    kill -TERM "${pids[gateway]}"
+    finish_ok gateway 30
+    printf '  second life     messages %s to %s, in a new epoch\n' "$(figure gateway first)" "$(figure gateway synced)"
+    printf '  subscriber      %d messages from the files, then %d as they were published\n' "$half" "$half"
+    printf '  sha256 sent     %s\n' "$(sha256 "$work/day")"
+    printf '  sha256 received %s\n' "$(sha256 "$work/late.out")"
+    same_file "$work/day" "$work/late.out"
+}
+
 # row SIZE: prints one table row, from a ping run and a flood run between two processes.
 row() {
     local size=$1
@@ -143,5 +171,6 @@ else
     left_out="the transfer through a lossy network: it needs root (network namespaces, packet sockets). Try: sudo ./run demo"
 fi
 show_feed
+show_restart
 show_speed
 [[ -z $left_out ]] || printf '\nLeft out: %s\n' "$left_out"
