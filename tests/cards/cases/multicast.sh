@@ -1,52 +1,59 @@
 # shellcheck shell=bash disable=SC2154
-# A card's filter is opened at run time for a topic's groups on both lines, one in each family, and again after the
-# card has been removed.
+# A card's filter is opened at run time for a topic's group, in either family, and again after the card has been replaced.
 # cards: e1000e
 
-is_on_multicast() {
-    bowline ctl --socket a.sock --json topics 2>/dev/null | grep '"way": *"multicast"' >/dev/null
+is_served() {
+    bowline ctl --socket a.sock --json topics 2>/dev/null | grep "\"way\": *\"$1\"" >/dev/null
 }
 has_lines() {
-    (($(wc -l <received) == $1))
+    (($(wc -l <received) == poured))
 }
-has_heard_both_lines() {
-    (($(bowline ctl --socket b.sock --json counters | grep -Eo '"multicast_[ab]_packets": *[1-9]' | wc -l) == 2))
-}
-# feed FIRST LAST
-feed() {
-    await is_on_multicast
-    seq "$1" "$2" >&3
-    await has_lines "$2"
+pour() {
+    seq $((poured + 1)) $((poured + $1)) >&3
+    poured=$((poured + $1))
 }
 
-options=(-o multicast=239.9.0.0/24 -o multicast_b=ff15::900/120 -o suspect_after=100s)
-mkfifo ticks
-: >received
-bowline sub md.xnas --lines --from first --config b.toml --address 10.0.0.2/24,fd00::2/64 "${options[@]}" \
-    -o "control_socket=$PWD/b.sock" >>received 2>b.log &
-subscriber=$!
-bowline pub md.xnas --lines --hold-for b --hold-limit 10min --config a.toml --address 10.0.0.1/24,fd00::1/64 \
-    "${options[@]}" -o "control_socket=$PWD/a.sock" <ticks >a.log 2>&1 &
-publisher=$!
-exec 3>ticks
+# start_feed GROUPS
+start_feed() {
+    local options=(-o "multicast=$1" -o suspect_after=100s)
+    poured=0
+    rm -f ticks
+    mkfifo ticks
+    : >received
+    bowline sub md.xnas --lines --from first --config b.toml --address 10.0.0.2/24,fd00::2/64 "${options[@]}" \
+        >>received 2>b.log &
+    subscriber=$!
+    bowline pub md.xnas --lines --hold-for b --hold-limit 10min --config a.toml --address 10.0.0.1/24,fd00::1/64 \
+        "${options[@]}" -o "control_socket=$PWD/a.sock" <ticks >a.log 2>&1 &
+    publisher=$!
+    exec 3>ticks
+}
 
-step "both lines"
-feed 1 20000
-await has_heard_both_lines
+# Only a subscriber that hears the group is moved to it.
+finish_by_multicast() {
+    await is_served multicast
+    pour 5000
+    await has_lines
+    exec 3>&-
+    wait "$publisher"
+    kill "$subscriber"
+    wait "$subscriber"
+    seq "$poured" | cmp - received
+}
 
-step "the subscriber's card is removed and inserted"
+step "IPv6"
+start_feed ff15::900/120
+finish_by_multicast
+
+step "IPv4, and the subscriber's card is replaced"
+start_feed 239.9.0.0/24
+await is_served multicast
 host remove "$card_b"
-await grep -q 'has been removed' b.log
-seq 20001 21000 >&3
+await grep -q 'the card has been removed' b.log
 await test ! -e "/sys/bus/pci/devices/$card_b"
+pour 1000
+await is_served unheard
 await host insert "$card_b"
 await test -e "/sys/bus/pci/devices/$card_b/iommu_group"
 await bind_card "$card_b"
-await has_lines 21000
-feed 21001 40000
-
-exec 3>&-
-wait "$publisher"
-kill "$subscriber"
-wait "$subscriber"
-seq 40000 | cmp - received
+finish_by_multicast
