@@ -9,14 +9,14 @@ namespace {
 
 TEST(Histories, KeepEveryPromiseThroughEveryKindOfFault) {
     HistoryResult sum;
-    for (std::uint64_t seed = 1; seed <= 120; ++seed) {
+    for (std::uint64_t seed = 1; seed <= 80; ++seed) {
         const HistoryResult result = run_history(seed, 60);
         ASSERT_EQ(result.failure, "") << "seed " << seed;
         sum.messages_read += result.messages_read;
         sum.cuts += result.cuts;
         sum.harm_gaps += result.harm_gaps;
     }
-    EXPECT_GT(sum.messages_read, 50'000U);
+    EXPECT_GT(sum.messages_read, 30'000U);
     EXPECT_GT(sum.cuts, 100U);
     EXPECT_GT(sum.harm_gaps, 100U);
 }

@@ -13,4 +13,5 @@ journal_tests = executable('journal-tests',
   implicit_include_directories: false)
 journal_long = 'Histories.KeepThemWithAPowerCut*:RealFiles.AThousandKills*'
 test('journal', journal_tests, args: '--gtest_filter=-' + journal_long, suite: 'unit', timeout: 120)
-test('journal-crashes', journal_tests, args: '--gtest_filter=' + journal_long, suite: ['unit', 'slow'], timeout: 300)
+# With the release build, since sanitizers make a fork and a history several times as slow.
+test('journal-crashes', journal_tests, args: '--gtest_filter=' + journal_long, suite: ['dpdk', 'slow'], timeout: 300)

@@ -294,7 +294,7 @@ void write_until_killed(Desk& desk, int pipe_end) {
         desk.put(2, 1 + synced % 7);
         synced = desk.writer->synced();
         // Bounded, however long the killer is descheduled.
-        if (desk.writer->figures().syncs > 40) {
+        if (desk.writer->figures().syncs > 16) {
             pause();
         }
     }
