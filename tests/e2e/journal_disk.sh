@@ -59,18 +59,19 @@ step "with journal_when_full = gap the topic goes on, and the journal has a gap 
 small_disk
 start b by_name b sub md.xnas --lines --count "$total"
 publish --history 64KiB -o journal_when_full=gap --wait-for 1 --hold-for b --hold-limit 5min
-fails a 1 "^bowline pub: [0-9]+ of the messages [0-9]+\.\.$total of 'md.xnas' are left out of the journal"
+fails a 1 "^bowline pub: [0-9]+ of the messages .* are left out of the journal, and messages .*$total of .* not synced"
 finish_ok b 60
 same_file "$work/ticks" "$work/b.out"
 journal_accounts_for "$disk/journal" md.xnas "$work/ticks"
-((lacking == $(number_in a 'pub: ([0-9]+) of the'))) || fail "the journal lacks $lacking messages"
+told=$(($(number_in a 'pub: ([0-9]+) of the') + total + 1 - $(number_in a ', and messages ([0-9]+)')))
+((lacking == told)) || fail "the journal lacks $lacking messages, and pub names $told"
 
 step "so it has if all of the gap is still in memory at the end"
 small_disk
 publish -o journal_when_full=gap
-fails a 1 "^messages [0-9]+\.\.$total are left out of the journal"
+fails a 1 "^bowline pub: messages [0-9]+\.\.$total of 'md.xnas' are not synced: .*space"
 journal_accounts_for "$disk/journal" md.xnas "$work/ticks"
-((lacking == $(number_in a 'pub: ([0-9]+) of the'))) || fail "the journal lacks $lacking messages"
+((lacking == total + 1 - $(number_in a 'pub: messages ([0-9]+)'))) || fail "the journal lacks $lacking messages"
 
 step "a recorder on a full disk waits, and loses nothing"
 input=$work/ticks start a by_name a pub md.xnas --lines -o "journal=$work/whole" -o journal_segment_bytes=64KiB \

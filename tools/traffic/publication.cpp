@@ -286,7 +286,7 @@ Result<void> Publication::stop(const Result<void>& outcome) {
     session_->engine.stop(*this);
     std::string failures;
     for (PublishedTopic& topic : topics_) {
-        topic.on_stopped(session_->config);
+        topic.tell_left_out();
         if (const std::string failure = topic.journal_failure(); !failure.empty()) {
             failures += (failures.empty() ? "" : "; ") + failure;
         }

@@ -6,8 +6,6 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
-#include "bowline/journal.hpp"
-#include "bowline/result.hpp"
 #include "protocol/settings_text.hpp"
 #include "tools/standard_error.hpp"
 
@@ -109,40 +107,16 @@ void PublishedTopic::on_journal_event(const Event& event) {
         journal_error_ = std::move(error);
     }
     has_journal_failed_ = has_journal_failed_ || event.kind == Event::Kind::journal_failed;
-    full_at_ = event.kind == Event::Kind::journal_full ? event.first : full_at_;
-    event.kind == Event::Kind::journal_gap ? note_left_out(event.first, event.last) : tell_of_journal(event);
-}
-
-/// What the journal leaves out while it closes comes too late for an event, so the files are asked.
-void PublishedTopic::on_stopped(const Config& config) {
-    if (settings_.may_leave_out && !has_journal_failed_ && !publisher_.journal_error().empty()) {
-        const std::uint64_t sent = publisher_.status().sent;
-        std::uint64_t next = std::max({first_, full_at_, last_left_out_ + 1});
-        Result<JournalReader> reader = JournalReader::open(config.journal, publisher_.name(), config.name);
-        for (bool is_readable = reader && reader->seek(next); is_readable && next <= sent;) {
-            const Result<JournalEntry> entry = reader->next();
-            is_readable = entry && entry->kind != JournalEntry::Kind::end;
-            if (is_readable && entry->cause == JournalEntry::Cause::not_recorded) {
-                note_left_out(entry->number, entry->last);
-            }
-            next = is_readable ? entry->last + 1 : next;
-        }
-        if (next <= sent) {
-            note_left_out(next, sent);
-        }
+    if (event.kind != Event::Kind::journal_gap) {
+        return tell_of_journal(event);
     }
-    tell_left_out();
-}
-
-/// A gap grows for as long as the disk is full, so it is told only when the next begins.
-void PublishedTopic::note_left_out(std::uint64_t first, std::uint64_t last) {
-    if (first != last_left_out_ + 1) {
+    if (event.first != last_left_out_ + 1) {
         tell_left_out();
     }
-    first_left_out_ = left_out_ == 0 ? first : first_left_out_;
-    first_untold_ = first_untold_ == 0 ? first : first_untold_;
-    last_left_out_ = last;
-    left_out_ += last - first + 1;
+    first_left_out_ = left_out_ == 0 ? event.first : first_left_out_;
+    first_untold_ = first_untold_ == 0 ? event.first : first_untold_;
+    last_left_out_ = event.last;
+    left_out_ += event.last - event.first + 1;
 }
 
 void PublishedTopic::tell_left_out() {

@@ -6,7 +6,6 @@
 #include <string>
 #include <vector>
 
-#include "bowline/config.hpp"
 #include "bowline/engine.hpp"
 #include "bowline/topic.hpp"
 #include "protocol/time.hpp"
@@ -53,8 +52,8 @@ public:
     [[nodiscard]] const std::string& failure() const { return failure_; }
 
     void on_journal_event(const Event& event);
-    /// Call it after the engine has stopped. Tells the last gap in the journal of `config`.
-    void on_stopped(const Config& config);
+    /// A gap grows for as long as the disk is full, so it is told only when the next begins, or by this call.
+    void tell_left_out();
     /// Whether the journal has messages that it is to sync, however long that takes.
     [[nodiscard]] bool awaits_sync() const;
     /// Which of this run's messages are not safe in the journal, and why; or empty.
@@ -68,8 +67,6 @@ private:
     };
 
     void tell_of_subscriber(const Event& event) const;
-    void note_left_out(std::uint64_t first, std::uint64_t last);
-    void tell_left_out();
     void tell_of_journal(const Event& event) const;
     [[nodiscard]] bool is_named(const std::string& name) const;
     [[nodiscard]] bool holds_for(const std::string& name, const Reader& reader) const;
@@ -82,7 +79,6 @@ private:
     std::string failure_;
     std::string journal_error_;  // the latest, which the publisher forgets once there is room again
     bool has_journal_failed_ = false;
-    std::uint64_t full_at_ = 0;  // of the latest journal_full
     std::uint64_t left_out_ = 0;
     std::uint64_t first_left_out_ = 0;
     std::uint64_t last_left_out_ = 0;
