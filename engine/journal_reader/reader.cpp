@@ -57,10 +57,6 @@ struct detail::JournalReaderState {
     Result<JournalEntry> read() {
         const std::uint64_t reached = reader->position();
         journal::Outcome<journal::Item> found = reader->next_growing(buffer);
-        // The first `end` may stem from bytes that were read ahead during an earlier call.
-        if (found && found->kind == journal::Item::Kind::end && item.kind != journal::Item::Kind::end) {
-            found = reader->next_growing(buffer);
-        }
         if (!found) {
             return Error{Error::Kind::system, found.fault().message};
         }
