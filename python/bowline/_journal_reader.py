@@ -64,18 +64,14 @@ class JournalReader:
 
     def read(self, timeout: float | None = 0) -> JournalItem | None:
         """The next item, or None if the log has not grown within `timeout` seconds. None waits for ever."""
-        item = self._take(0)
-        if item is None and timeout != 0:
-            deadline = Deadline(timeout)
-            while item is None and (left := deadline.left()):
-                item = self._take(as_ns(min(left, _LONGEST_WAIT)))
-        if item is not None:
-            self._entry.kind = END  # last, since a signal handler may raise wherever something is called
+        item = self._peek(timeout)
+        self._entry.kind = END
         return item
 
     def follow(self, timeout: float | None = None) -> Iterator[JournalItem]:
         """Like a loop over the reader, but it ends only when the log has not grown for `timeout` seconds."""
-        while (item := self.read(timeout)) is not None:
+        while (item := self._peek(timeout)) is not None:
+            self._entry.kind = END
             yield item
 
     async def follow_async(self, timeout: float | None = None) -> AsyncIterator[JournalItem]:
@@ -84,7 +80,8 @@ class JournalReader:
         deadline, nap = Deadline(timeout), _SHORTEST_NAP
         while True:
             count = 0
-            while count < _ITEMS_A_TURN and (item := self.read()) is not None:
+            while count < _ITEMS_A_TURN and (item := self._peek(0)) is not None:
+                self._entry.kind = END
                 yield item
                 count += 1
             if count:
@@ -117,7 +114,19 @@ class JournalReader:
             raise Closed("the journal reader is closed")
         return handle
 
-    def _take(self, timeout_ns: int) -> JournalItem | None:
+    def _peek(self, timeout: float | None) -> JournalItem | None:
+        """Gives the same item until the entry is set to END.
+
+        Only the yield or return may follow that: a signal handler can raise at any call, and where a loop goes round.
+        """
+        item = self._look(0)
+        if item is None and timeout != 0:
+            deadline = Deadline(timeout)
+            while item is None and (left := deadline.left()):
+                item = self._look(as_ns(min(left, _LONGEST_WAIT)))
+        return item
+
+    def _look(self, timeout_ns: int) -> JournalItem | None:
         with self._lock:
             entry, handle = self._entry, self._enter()  # which keeps the payload alive
             if entry.kind == END:

@@ -220,7 +220,7 @@ class Reading(Journals):
         reader, items, armed = JournalReader(self.journal, "orders"), [], False
         self.addCleanup(signal.signal, signal.SIGALRM, signal.signal(signal.SIGALRM, interrupt))
         self.addCleanup(signal.setitimer, signal.ITIMER_REAL, 0)
-        signal.setitimer(signal.ITIMER_REAL, 0.0003, 0.0003)
+        signal.setitimer(signal.ITIMER_REAL, 0.0001, 0.0001)
         for _ in range(2):  # the second time only a signal ends the wait
             while True:
                 try:
