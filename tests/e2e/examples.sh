@@ -50,6 +50,8 @@ finish_ok gateway 60
 says gateway "^$orders orders confirmed" || fail "the gateway has not had every order confirmed"
 # Without a journal, the released gateway has to repeat what is in doubt.
 [[ -z ${WITH_ADDRESSES:-} ]] || says gateway ', [1-9][0-9]* sent again' || fail "no order was in doubt: the kills came too late"
+# The last one may have had nothing left to book.
+wait_for 20 "the exchange to catch SIGTERM" grep -q '^SigCgt:.*[4-7c-f]...$' "/proc/${pids[exchange]}/status"
 kill -TERM "${pids[exchange]}"
 finish_ok exchange 10
 [[ $(wc -l <"$journal") == "$orders" ]] || fail "the journal has $(wc -l <"$journal") orders, not $orders"

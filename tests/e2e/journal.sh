@@ -33,7 +33,7 @@ for medium in by_name on_udp; do
     [[ $(figure a first) == 1 && $(figure a synced) == "$half" ]] || fail "pub reports: $(<"$work/a.err")"
     epoch=$(figure a epoch)
     noon=$(date -u +%FT%T.%NZ)
-    feed_from "$medium" "$work/$medium" --deliver synced --hold-for b --hold-limit 5min --json
+    feed_from "$medium" "$work/$medium" --deliver synced --json
     start b "$medium" b sub md.xnas --lines --from first --count "$total"
     wait_for 60 "the morning" lines_in "$work/b.out" "$half"
     pour a cat "$work/afternoon"
@@ -55,7 +55,7 @@ done
 start b by_name b sub md.xnas --lines --from '2 days ago' --count 1
 finish_ok b 60
 head -n 1 "$work/ticks" | cmp - "$work/b.out" || fail "a time before the first message does not begin with that"
-stop a
+stop_publisher a
 
 step "of two slow subscribers, the one that may replay misses nothing"
 feed_from by_name "$work/slow" --stay --linger 0
@@ -78,7 +78,7 @@ done
 step "a subscriber fails if the publisher stops with messages still to come, and has them later"
 subscribe_slowly left by_name left sub md.xnas --from first --until-end --wait 5min
 await_number left 1
-stop a
+stop_publisher a
 release left
 fails left 1 "messages have not come; they are in the publisher's journal"
 finish_ok left-reader 30
@@ -88,7 +88,7 @@ resubscribe left by_name left sub md.xnas
 await_number left "$total"
 end_subscriber left
 accounts_for "$work/ticks" left
-stop a
+stop_publisher a
 
 step "a subscriber and a recorder follow a publisher that is killed; so is the recorder"
 recorder=(recorder by_name recorder sub 'md.>' --journal "$work/copy" --json)
@@ -146,15 +146,15 @@ input=$work/one start news by_name news pub news --lines --stay
 start "${recorder[@]}" --count 1
 input=$work/one start a by_name a pub md.xnas --lines --stay
 finish_ok recorder 60
-stop a
+stop_publisher a
 input=$work/ticks start a by_name a pub md.xnas --lines --history 64KiB --stay
 wait_for 60 "the end of the feed" says a '^published'
 start "${recorder[@]}"
 await_journal "$work/plain" md.xnas "$total"
 kill -TERM "${pids[recorder]}"
 fails recorder 1 '^bowline sub: missed'
-stop a
-stop news
+stop_publisher a
+stop_publisher news
 journal_accounts_for "$work/plain" md.xnas "$work/ticks"
 ((lacking == $(figure recorder missed))) || fail "the copy lacks $lacking messages"
 "$BOWLINE" journal list "$work/plain" >"$work/list.out"
@@ -169,7 +169,7 @@ await_journal "$work/small" md.xnas "$total"
 has_retired() { ! journal_has "$work/small" md.xnas 1; }
 wait_for 60 "the oldest file to go" has_retired
 stop recorder
-stop a
+stop_publisher a
 
 step "replay: all topics in their order, at their pace, with their keys"
 printf 'ACME 100\nBOLT 7\nACME 101\n' >"$work/quotes"
@@ -178,7 +178,7 @@ finish_ok a 60
 sleep 0.5 # the pace that is to be kept
 input=$work/one start a by_name a pub news --lines -o "journal=$work/two"
 finish_ok a 60
-start b by_name b sub '>' --lines --count 4
+start b by_name b sub '>' --lines --from first --count 4
 start a by_name a pub --replay "$work/two" --speed 2 --wait-for 1 --stay --json
 finish_ok b 60
 sort "$work/quotes" "$work/one" | cmp - <(sort "$work/b.out") || fail "not everything is replayed"
@@ -187,7 +187,7 @@ at_least "$(figure a seconds)" 0.25 || fail "half a second at twice the speed to
 start b by_name b sub quotes --lines --when-behind latest --count 2
 finish_ok b 60
 tail -n 2 "$work/quotes" | cmp - "$work/b.out" || fail "the keys are lost"
-stop a
+stop_publisher a
 
 step "replay: from a time into another journal; one with a gap; none"
 start a by_name a pub 'md.*' --replay "$day" --speed max --from "$noon" -o "journal=$work/again"

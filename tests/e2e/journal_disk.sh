@@ -53,7 +53,7 @@ start a by_name a pub md.xnas -o "journal=$disk/journal" --stay
 start b by_name b sub md.xnas --lines --from first --count "$synced"
 finish_ok b 60
 same_file "$work/synced" "$work/b.out"
-stop a
+stop_publisher a
 
 step "with journal_when_full = gap the topic goes on, and the journal has a gap by number"
 small_disk
@@ -101,7 +101,7 @@ start b by_name b pub other -o "journal=$work/whole"
 fails b 1 "$work/whole.*writer"
 start b by_name b sub md.xnas --journal "$work/whole"
 fails b 1 "$work/whole.*writer"
-stop a
+stop_publisher a
 
 step "a read-only folder is refused, and can be replayed"
 mount -o remount,ro "$disk"
@@ -136,7 +136,7 @@ subscribe harmed by_name harmed sub md.xnas --from first
 await_number harmed "$total"
 end_subscriber harmed
 accounts_for "$work/ticks" harmed
-stop a
+stop_publisher a
 journal_accounts_for "$work/whole" md.xnas "$work/ticks"
 ((lacking > 0 && lacking < total && lacking == $(figure harmed missed))) || fail "the journal lacks $lacking messages"
 sha256sum --check --quiet "$work/sums" || fail "a segment has been changed"

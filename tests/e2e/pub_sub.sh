@@ -38,6 +38,12 @@ stop() {
     finish_ok "$1" 60
 }
 
+# stop_publisher NAME: the same for `pub --stay`, which a signal fails until it has given its summary.
+stop_publisher() {
+    wait_for 60 "$1 to have published" says "$1" '^published|"at_end"'
+    stop "$1"
+}
+
 # await_journal DIR TOPIC N: waits until the folder has message N.
 await_journal() {
     wait_for 120 "message $3 in $1" journal_has "$@"

@@ -9,11 +9,6 @@ enter_own_network "$@"
 with_keys() {
     on_udp "$@" -o "key=$work/$1.key" -o "public_keys_file=$work/all.keys"
 }
-stop_feed() {
-    wait_for 60 "the end of the feed" says feed '^published'
-    kill -TERM "${pids[feed]}"
-    finish_ok feed 30
-}
 
 total=40000
 make_ticks "$work/ticks" "$total"
@@ -87,7 +82,7 @@ to_full() { by_name "$@" >/dev/full; }
 start late to_full late sub md.xnas --from first --position-file "$work/full.place"
 fails late 1 "cannot write standard output: No space"
 ! has_passed full $((total - 1000)) || fail "the position is ahead of the output"
-stop_feed
+stop_publisher feed
 input=$work/ticks start feed by_name feed pub md.xnas --lines --stay
 subscribe_slowly stuck by_name stuck sub md.xnas --from first
 await_number stuck 1
@@ -97,7 +92,7 @@ release stuck
 finish_ok stuck-reader 30
 has_passed stuck "$(wc -l <"$work/stuck.out")" || fail "the position is behind the output"
 ! has_passed stuck $(($(wc -l <"$work/stuck.out") + 1)) || fail "the position is ahead of the output"
-stop_feed
+stop_publisher feed
 
 step "a subscriber follows a publisher that is killed and restarted"
 subscribe follower by_name follower sub md.xnas --from first
@@ -182,4 +177,4 @@ await_number b "$total"
 end_subscriber b
 accounts_for "$work/ticks" b
 (($(figure b messages) == total)) || fail "b has had $(figure b messages) messages"
-stop_feed
+stop_publisher feed
