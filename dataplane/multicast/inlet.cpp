@@ -32,6 +32,8 @@ constexpr Duration kLineOverdue = Duration::ms(50);
 /// Probes that have waited for this thread come together, and say nothing about the group.
 constexpr Duration kProbesApart = Duration::ms(10);
 constexpr int kProbesOfTheDeaf = 2;
+/// What the group has brought may wait in another queue than the probe.
+constexpr Duration kLastChanceToHear = Duration::ms(1);
 constexpr std::int32_t kLeadMax = 16;
 
 /// Lazy timers fall on whole milliseconds, so that many topics share a look at them.
@@ -129,6 +131,8 @@ void Inlet::on_line(Time now, std::size_t line, std::uint32_t seqno, bool has_da
         return;
     }
     run_.probes = 0;
+    run_.is_deaf = false;
+    run_.deaf_at = Time::never();
     counters_.lines[line].packets.add(has_data ? 1 : 0);
     if (const PacketNumber packet = expand(seqno, run_.next); packet >= heard.end) {
         counters_.lines[line].lost.add(static_cast<std::uint64_t>(packet - heard.end));
@@ -164,6 +168,7 @@ void Inlet::on_probe(Time now) {
     if (run_.probes == 0 || now - run_.probed_at >= kProbesApart) {
         run_.probes = std::min(run_.probes + 1, kProbesOfTheDeaf);
         run_.probed_at = now;
+        run_.deaf_at = run_.probes == kProbesOfTheDeaf ? now + kLastChanceToHear : Time::never();
     }
     run_.report_at = now;
 }
@@ -254,7 +259,7 @@ void Inlet::plan(Time now) {
 }
 
 Time Inlet::deadline() const {
-    return std::min({run_.report_at, run_.ask_at, run_.retry_at, run_.room_at, run_.overdue_at});
+    return std::min({run_.report_at, run_.ask_at, run_.retry_at, run_.room_at, run_.overdue_at, run_.deaf_at});
 }
 
 /// A line that has been cut shows no holes of its own.
@@ -283,6 +288,11 @@ std::size_t Inlet::write_report(Time now, std::byte* out) {
         if (run_.overdue_at <= now) {
             charge_lines();
         }
+        if (run_.deaf_at <= now) {
+            run_.is_deaf = true;
+            run_.deaf_at = Time::never();
+            run_.report_at = now;
+        }
         run_.room_at = run_.room_at <= now ? Time::never() : run_.room_at;
         plan(now);
     }
@@ -306,8 +316,7 @@ std::size_t Inlet::write_report(Time now, std::byte* out) {
         }
         bytes += write_ranges(now, std::min(end, run_.granted), out + bytes);
         header.cum_ack = on_wire(run_.granted);
-        header.echo =
-            static_cast<std::uint32_t>(run_.probes == kProbesOfTheDeaf ? Reception::deaf : Reception::on_channel);
+        header.echo = static_cast<std::uint32_t>(run_.is_deaf ? Reception::deaf : Reception::on_channel);
         run_.ask_at = has_waited ? Time::never() : run_.ask_at;
         plan(now);
     }

@@ -65,9 +65,11 @@ private:
         PacketNumber overdue = 0;  ///< at `overdue_at`, a line that has not brought those before this has lost them
         int probes = 0;            ///< since the group was last heard
         int retries = 0;
+        bool is_deaf = false;
         protocol::Time probed_at;
         protocol::Time asked_at = protocol::Time::never();  ///< of the repair that is being timed
         protocol::Time report_at = protocol::Time::never();
+        protocol::Time deaf_at = protocol::Time::never();
         protocol::Time ask_at = protocol::Time::never();
         protocol::Time retry_at = protocol::Time::never();
         protocol::Time room_at = protocol::Time::never();

@@ -125,6 +125,32 @@ stays_on_multicast() {
     are_served multicast n1 n2
 }
 
+# At each end the other belongs to the second worker, while the first sends to groups and gets their packets.
+workers() {
+    family=4
+    local two=(-o mode=dedicated -o workers=2 -o idle_sleep=100us)
+    start_feed n6 udp "n2 n3" "${two[@]}"
+    rm -f "$work/n3.place"
+    start n3 on_switch n3 udp sub md.xnas --lines --from first --position-file "$work/n3.place" \
+        --peer "n2=$(address_of n2)" --peer "n6=$(address_of n6)" "${two[@]}"
+    in_some_round "multicast alone" needs_no_copy n6 n3
+    end_feed n6 n3
+}
+
+keys() {
+    family=4
+    local name trusted=(-o "public_keys_file=$work/all.keys")
+    for name in n6 n3; do
+        "$BOWLINE" key new "$work/$name.key" --name "$name" >>"$work/all.keys"
+    done
+    start_feed n6 udp n3 -o "key=$work/n6.key" "${trusted[@]}"
+    start_subscriber n3 udp n6 -o "key=$work/n3.key" "${trusted[@]}"
+    pour_lines n6 100 n3
+    are_served unicast n6 n3 || fail "a topic has not stayed unicast"
+    end_feed n6 n3
+    says n6 "with keys topics stay unicast" || fail "the start has not said that topics stay unicast"
+}
+
 # queries FAMILY: the bridge forgets the group, and learns it from an answer. Then it speaks the older version.
 queries() {
     family=$1
@@ -211,8 +237,8 @@ line_on_vlan() {
     kernel_has n3 n3
 }
 
-cases=('devices 4' 'devices 6' 'publishers 4' 'publishers 6' 'memif 6' clusters line_on_groups line_on_vlan 'leaving 4'
-    'leaving 6' 'queries 4' 'queries 6')
+cases=('devices 4' 'devices 6' 'publishers 4' 'publishers 6' 'memif 6' workers keys clusters line_on_groups
+    line_on_vlan 'leaving 4' 'leaving 6' 'queries 4' 'queries 6')
 (($# == 0)) || cases=("$@")
 for case in "${cases[@]}"; do
     step "$case"

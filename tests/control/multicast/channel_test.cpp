@@ -109,6 +109,20 @@ TEST(Multicast, PacketsThatOvertakeTheMoveToTheChannelNeedNoRepair) {
     EXPECT_EQ(lan.publisher().figures().tx_repairs, 0U);
 }
 
+TEST(Multicast, WhoHearsTheGroupJustAfterASecondProbeIsNotDeaf) {
+    Lan lan({});
+    lan.run(kToSettle);
+    lan.loses = [probes = 0](PeerIndex peer, const Header& header) mutable {
+        probes += header.type == Lan::Type::cast_repair ? 1 : 0;
+        return peer == 1 && probes < 2 && (is_to_group(header) || header.type == Lan::Type::cast_report);
+    };
+    lan.publish(1);
+    lan.finish();
+    lan.run(kToSettle);
+    EXPECT_EQ(lan.publisher().figures().tx_probes, 2U);
+    EXPECT_EQ(lan.publisher().figures().fallbacks, 0U);
+}
+
 TEST(Multicast, ABurstLeavesAtThePace) {
     Lan lan({.rate = 10'000'000});
     lan.run(kToSettle);
