@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "protocol/mutant.hpp"
+
 namespace bowline::control::journaling {
 
 using protocol::Time;
@@ -36,7 +38,7 @@ bool Appender::has_work(Time now) const {
 }
 
 void Appender::write(Time now, std::uint64_t wall_ns) {
-    if (link_.state == State::full && retry_at_ <= now) {
+    if (link_.state == State::full && retry_at_ <= now && !protocol::mutated(protocol::Mutant::r21_full_is_final)) {
         tend(wall_ns);
         retry_at_ = Time::never();
     }
@@ -87,7 +89,9 @@ void Appender::skip_to(std::uint64_t number) {
         cursor_.take(number, SIZE_MAX);
     }
     link_.skipped += number - first;
-    link_.tell(topics::Item::Kind::journal_gap, first, number - 1);
+    if (!protocol::mutated(protocol::Mutant::r21_gap_unrecorded)) {
+        link_.tell(topics::Item::Kind::journal_gap, first, number - 1);  // R21
+    }
     writer_->skip_to(number);
     check(writer_->write());
 }
@@ -109,6 +113,9 @@ void Appender::tend(std::uint64_t wall_ns) {
 }
 
 void Appender::close(std::uint64_t wall_ns) {
+    if (protocol::mutated(protocol::Mutant::r20_stop_leaves_unsynced)) {
+        return;
+    }
     while (link_.state != State::failed && cursor_.number() != log_.next_number() && write_some(wall_ns)) {
     }
     if (link_.state == State::full && link_.may_skip && cursor_.number() != log_.next_number()) {
@@ -155,7 +162,8 @@ void Appender::show() {
     link_.writes = figures.writes;
     link_.syncs = figures.syncs;
     const std::uint64_t written = writer_->written() - 1;
-    const std::uint64_t synced = writer_->synced() - 1;
+    const std::uint64_t synced =
+        protocol::mutated(protocol::Mutant::r20_written_is_synced) ? written : writer_->synced() - 1;  // R20
     const std::uint64_t taken = link_.state == State::failed && link_.may_skip ? UINT64_MAX : written;
     if (link_.written != written || link_.synced != synced || link_.taken != taken) {
         link_.written = written;

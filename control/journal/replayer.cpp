@@ -4,6 +4,8 @@
 
 #include <fmt/format.h>
 
+#include "protocol/mutant.hpp"
+
 namespace bowline::control::journaling {
 
 using protocol::Duration;
@@ -73,7 +75,8 @@ void Replayer::serve(Time now, ReplayBudget& budget, const Ring& ring, Progress&
 /// If the files cannot say, the subscriber gets too much rather than too little.
 void Replayer::find_time(topics::JournalLink::Reader& shared) {
     const std::uint64_t asked = shared.asked;
-    const auto since = static_cast<std::uint64_t>(std::max<std::int64_t>(shared.since, 0));
+    const auto since = static_cast<std::uint64_t>(
+        protocol::mutated(protocol::Mutant::r22_time_ignored) ? 0 : std::max<std::int64_t>(shared.since, 0));
     const journal::Outcome<std::unique_ptr<journal::Reader>> reader = journal::Reader::open(disk_, path_);
     const journal::Outcome<std::uint64_t> found = reader ? (*reader)->number_at(since) : reader.fault();
     if (!found) {

@@ -58,7 +58,8 @@ Refusal Publishing::make_any_room(Topic& topic, std::size_t size, std::optional<
     if (topic.taken != nullptr && !topic.journal->may_skip && topic.journal->state == JournalLink::State::failed) {
         return Refusal::journal_failed;
     }
-    bool is_held = topic.taken != nullptr && *topic.taken < topic.writer.oldest_after_segment() - 1;
+    bool is_held = topic.taken != nullptr && *topic.taken < topic.writer.oldest_after_segment() - 1 &&
+                   !protocol::mutated(protocol::Mutant::r21_journal_overrun);
     for (auto& [peer, subscriber] : topic.subscribers) {
         if (subscriber.holds && subscriber.handled + 1 < topic.writer.oldest_after_segment()) {  // R17
             is_held = is_held || !protocol::mutated(protocol::Mutant::r17_holder_overrun);
@@ -161,8 +162,10 @@ Reading Publishing::reading_for(const Topic& topic, const Frame& open) {
                 .snapshot_end = keyed != next ? next : 0,
                 .wants_replay = wants_replay};
     }
-    const std::uint64_t oldest =
-        std::min({keyed, topic.writer.view().oldest_number(), wants_replay ? topic.journal->oldest.load() : next});
+    const std::uint64_t oldest = std::min({keyed, topic.writer.view().oldest_number(),
+                                           wants_replay && !protocol::mutated(protocol::Mutant::r22_first_is_in_memory)
+                                               ? topic.journal->oldest.load()
+                                               : next});
     const std::uint64_t first = open.b == protocol::topics::kFromFirst ? oldest : open.b;
     return {.first = std::min(first, next), .wants_latest = wants_latest, .wants_replay = wants_replay};
 }

@@ -3,6 +3,7 @@
 #include <cstring>
 
 #include "control/topics/publishing.hpp"
+#include "protocol/mutant.hpp"
 
 namespace bowline::control::topics {
 
@@ -18,19 +19,20 @@ std::uint8_t Publishing::place_in_journal(const Topic& topic, protocol::topics::
         const std::vector<JournalLink::Epoch>& epochs = topic.journal->epochs;
         auto known =
             std::ranges::find(epochs, protocol::wire::load_le64(open.bytes.data()), &JournalLink::Epoch::epoch);
-        if (known == epochs.end()) {
+        if (known == epochs.end() || protocol::mutated(protocol::Mutant::r23_old_epoch_from_one)) {
             open.b = 1;  // another log, so all of this one is new
             return 0;
         }
         while (++known != epochs.end()) {
-            end = std::min(end, known->first);
+            end = protocol::mutated(protocol::Mutant::r23_only_last_epoch) ? known->first
+                                                                           : std::min(end, known->first);  // R23
         }
     }
-    if (open.b <= end) {
+    if (open.b <= end || protocol::mutated(protocol::Mutant::r23_position_trusted)) {
         return 0;
     }
     open.b = end;
-    return protocol::topics::kStartRewound;
+    return protocol::mutated(protocol::Mutant::r23_rewind_untold) ? 0 : protocol::topics::kStartRewound;
 }
 
 void Publishing::search(Topic& topic, PeerIndex peer, const protocol::topics::Frame& open) {
@@ -50,7 +52,8 @@ void Publishing::on_journal_news(protocol::Time now) {
             event.label = kOwnLabel | topic->id;
             event.peer = post_.self();
             items_.push_back(event);
-            if (event.kind == Item::Kind::journal_failed && !topic->journal->may_skip) {
+            if (event.kind == Item::Kind::journal_failed && !topic->journal->may_skip &&
+                !protocol::mutated(protocol::Mutant::r20_failure_ignored)) {
                 topic->front().writer.end_segment();  // so that the next send looks at the journal
             }
         }
@@ -71,7 +74,8 @@ void Publishing::on_journal_news(protocol::Time now) {
 void Publishing::release_synced(Topic& topic) {
     constexpr std::size_t kBytesMax = 32'768;
     Stage& stage = *topic.stage;
-    const std::uint64_t end = topic.journal->synced + 1;
+    const std::uint64_t end =
+        (protocol::mutated(protocol::Mutant::r20_shows_unsynced) ? topic.journal->written : topic.journal->synced) + 1;
     for (std::size_t bytes = 0; stage.cursor.number() < end;) {
         if (bytes >= std::min(kBytesMax, topic.settings.shape.history_bytes / std::size_t{4})) {
             bells_.has_news = true;

@@ -358,6 +358,9 @@ void Subscribing::on_new_stream(PeerIndex peer, bool has_restarted) {
         untune(*feed);
         if (has_restarted) {
             end_log(*feed);
+            // A journal may go on in the same epoch. What the new process publishes is younger than the subscription.
+            feed->from = feed->from == protocol::topics::kFromNow ? protocol::topics::kFromBirth : feed->from;
+            feed->was_refused = false;
         } else if (feed->state != Feed::State::closed) {
             feed->state = Feed::State::opening;  // by the next offer; a shared log is read on meanwhile
         }

@@ -54,7 +54,10 @@ TopicCursor::TopicCursor(const LogView& log, TopicId topic, const Reading& readi
 
 bool TopicCursor::has_more() const {
     if (state_ != State::reading) [[unlikely]] {
-        return state_ == State::replaying ? replay_->has_any() : state_ < State::stranded;
+        // front() asks for more if there is none. A packet may have filled up with the very last run.
+        return state_ == State::replaying
+                   ? replay_->front() != nullptr || (piece_at_ == 0 && number_ >= log_.oldest_number())
+                   : state_ < State::stranded;
     }
     const RacingReads racing;
     __builtin_prefetch(log_.ring(position_) + 64);  // so that the two lines of a short record travel together
@@ -148,7 +151,7 @@ bool TopicCursor::finish_piece(std::span<std::byte>& out, std::uint64_t number, 
 
 /// One that joins goes to the oldest message. One that has been overrun would only be overrun there again.
 void TopicCursor::fall_behind() {
-    if (wants_replay_) {
+    if (wants_replay_ && !protocol::mutated(protocol::Mutant::r22_never_replays)) {  // R22
         state_ = replay_ != nullptr ? State::replaying : State::stranded;
         position_ = 0;
         return replay_ != nullptr ? replay_->request(number_) : void();
@@ -284,8 +287,11 @@ void TopicCursor::end_replay() {
 /// reads on to the middle as long as the queue has something.
 [[gnu::noinline]] bool TopicCursor::read_replay(std::span<std::byte>& out, std::size_t capacity) {
     const ReplayQueue::Run* const run = replay_->front();
-    if (piece_at_ == 0 && number_ >= (run != nullptr ? log_.middle_number() : log_.oldest_number())) {
+    if (piece_at_ == 0 && number_ >= (run != nullptr ? log_.middle_number() : log_.oldest_number()) &&
+        !protocol::mutated(protocol::Mutant::r22_stays_in_files)) {
         end_replay();
+        wants_replay_ = !protocol::mutated(protocol::Mutant::r22_replays_once);
+        number_ = protocol::mutated(protocol::Mutant::r22_joins_at_end) ? log_.next_number() : number_;
         return true;
     }
     if (run == nullptr) {
@@ -293,8 +299,11 @@ void TopicCursor::end_replay() {
     }
     // The files may be ahead of the log, and have what is not to be delivered yet.
     const std::uint64_t end = log_.next_number();
-    if (position_ == 0 && run->first > number_) {
-        number_ = std::min(run->first, end);
+    if (position_ == 0 && run->first > number_ && !protocol::mutated(protocol::Mutant::r21_damage_untold)) {
+        number_ = std::min(run->first, std::max(number_, log_.oldest_number()));
+        if (number_ != run->first) {
+            end_replay();  // the log still has what the files lack
+        }
         tell_gap(out);
         return true;
     }
