@@ -83,6 +83,8 @@ ExploreTotals explore(const ExploreOptions& options, const std::function<void(co
                                   totals.reported += result.run.reported;
                                   totals.topic_messages += result.run.topic_messages;
                                   totals.topic_gaps += result.run.topic_gaps;
+                                  totals.replayed += result.run.replayed;
+                                  totals.rewinds += result.run.rewinds;
                                   totals.events += result.run.events;
                                   if (!result.ok()) {
                                       ++totals.failed;

@@ -36,6 +36,8 @@ struct ExploreTotals {
     std::uint64_t events = 0;
     std::uint64_t topic_messages = 0;
     std::uint64_t topic_gaps = 0;
+    std::uint64_t replayed = 0;
+    std::uint64_t rewinds = 0;
 };
 
 /// Runs all seeds and calls `failed` for each failure, serially, on any thread. A failed internal assertion prints the

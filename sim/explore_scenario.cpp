@@ -579,7 +579,8 @@ private:
     void add_quiet(Duration within) {
         Run run;
         run.quiet = true;
-        run.time = within;
+        // One who replays is sent everything, however slow the link is.
+        run.time = has_setting("journal", "on") ? within * 20 : within;
         add(run);
     }
     void mend() {

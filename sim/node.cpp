@@ -234,6 +234,9 @@ void Node::set_members(std::vector<control::MemberEntry> entries) {
 
 void Node::crash() {
     BOWLINE_CHECK(alive());
+    if (topics_ != nullptr && stop_ == Stop::done) {
+        topics_->close_journal();
+    }
     if (mourner_) {
         mourner_(id_);
     }
@@ -255,6 +258,9 @@ void Node::crash() {
     process_.reset();
     topics_.reset();
     multicast_.end();
+    if (config_.journal.is_on) {
+        topic_world_->machines[id_]->on_process_end();
+    }
     port_.leave();
     host_.reset();
     port_.clear();
@@ -335,6 +341,8 @@ void Node::use_topics(const TopicDeed& deed) {
             .throw_ppm = config_.application.throw_ppm,
             .is_neighbour = [this](dataplane::PeerIndex peer) { return host_ != nullptr && host_->shares_logs(peer); },
             .wake = [this] { wake(); },
+            .log = [this](control::LogLevel level,
+                          const std::string& text) { return log_ ? log_(level, text) : void(); },
             .multicast = multicast_.setup(process_->controller)};
         topics_ =
             std::make_unique<TopicEnd>(*topic_world_, options, config_.settings, protocol::Random(random_.next()));
@@ -414,7 +422,7 @@ void Node::turn() {
     } else if (!application_.has_died()) {
         more = take_whole_turn(now);
     }
-    if (application_.has_died()) {
+    if (application_.has_died() || (topics_ != nullptr && topics_->has_died())) {
         return crash();
     }
     process_->worker.check_invariants();
@@ -482,6 +490,9 @@ bool Node::take_whole_turn(Time local_now) {
     application_.let_send(worker, local_now);
     if (topics_ != nullptr) {
         run_topics(local_now);
+        if (topics_->has_died()) {
+            return false;
+        }
     }
     advance_stop(local_now);
     const bool may_glance =
@@ -635,6 +646,9 @@ void Node::run_application(Time local_now) {
 
 void Node::run_topics(Time local_now) {
     topics_->turn(local_now, polls_topics());
+    if (topics_->has_died()) {
+        return;
+    }
     if (process_->worker.has_topic_work(local_now)) {
         process_->worker.send_topics(local_now);
     }

@@ -17,6 +17,7 @@
 #include "sim/application.hpp"
 #include "sim/clock.hpp"
 #include "sim/host_end.hpp"
+#include "sim/journal/deed.hpp"
 #include "sim/multicast/multicast_end.hpp"
 #include "sim/network.hpp"
 #include "sim/oracle.hpp"
@@ -53,6 +54,7 @@ struct NodeConfig {
     /// With `host`. Not 0: it has no device and never sleeps, and takes up to this many glances between two turns.
     std::uint32_t glances = 0;
     bool knows_topics = true;  ///< otherwise its peers take it for a release from before those
+    JournalConfig journal = {};
     MulticastConfig multicast = {};
 };
 

@@ -131,6 +131,9 @@ private:
             if (action == nullptr) {
                 return false;  // keep runs and expectations: they detect the failure
             }
+            if (action->kind == Action::Kind::disk && action->disk.kind == DiskDeed::Kind::free) {
+                return false;  // a disk that stays full holds its publisher for ever
+            }
             const bool mends =
                 ends_something(action->kind) || (action->kind == Action::Kind::view && action->node == kNoNode);
             return !mends || !mends_something(*action);

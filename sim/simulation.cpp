@@ -40,6 +40,9 @@ Simulation::Simulation(std::uint64_t seed, std::span<const NodeConfig> nodes, Ar
     }
     for (NodeId id = 0; id < nodes.size(); ++id) {
         topics_.knows_topics.push_back(nodes[id].knows_topics);
+        if (nodes[id].journal.is_on) {
+            topics_.machines[id] = std::make_unique<Machine>(id, nodes[id].journal, topics_.oracle, seed * 64 + id);
+        }
         network_.stations().set(id, nodes[id].station);
         if (nodes[id].ipv6) {
             network_.enable_ipv6(id);

@@ -34,6 +34,7 @@ constexpr std::array<std::string_view, 2> kHostReadsWords = {"in_place", "copy"}
 constexpr std::array<std::string_view, 3> kMulticastWords = {"off", "on", "aliased"};
 constexpr std::array<std::string_view, 3> kLineBWords = {"off", "on", "vlan"};
 constexpr std::array<std::string_view, 5> kUdpWords = {"off", "on", "shared", "two_addresses", "behind_nat"};
+constexpr std::array<std::string_view, 2> kWhenFullWords = {"hold", "gap"};
 
 using Setter = void (*)(NodeSettings& settings, std::int64_t value);
 
@@ -69,6 +70,10 @@ void set_swift(NodeSettings& settings, std::int64_t thousandths) {
 template <Duration SwiftSettings::*Field>
 void set_swift_duration(NodeSettings& settings, std::int64_t ns) {
     settings.config.settings.swift.*Field = Duration::ns(ns);
+}
+template <std::uint64_t JournalConfig::*Field>
+void set_journal(NodeSettings& settings, std::int64_t value) {
+    settings.config.journal.*Field = static_cast<std::uint64_t>(value);
 }
 template <std::uint32_t NodeSettings::*Field>
 void set_own(NodeSettings& settings, std::int64_t value) {
@@ -160,6 +165,17 @@ constexpr std::array kKeys = {
             }),
     Key{{.name = "topics", .kind = ValueKind::choice, .choices = kOffOn},
         [](NodeSettings& settings, std::int64_t value) { settings.config.knows_topics = value != 0; }},
+    Key{{.name = "journal", .kind = ValueKind::choice, .choices = kOffOn},
+        [](NodeSettings& settings, std::int64_t value) { settings.config.journal.is_on = value != 0; }},
+    sim_key("journal_segment_bytes", ValueKind::size, 256, 1 << 20, set_journal<&JournalConfig::segment_bytes>),
+    sim_key("journal_retain_bytes", ValueKind::size, 0, 1 << 30, set_journal<&JournalConfig::retain_bytes>),
+    sim_key(
+        "journal_retain_age", ValueKind::duration, 0, kDay,
+        [](NodeSettings& settings, std::int64_t value) { settings.config.journal.retain_age = Duration::ns(value); }),
+    Key{{.name = "journal_when_full", .kind = ValueKind::choice, .choices = kWhenFullWords},
+        [](NodeSettings& settings, std::int64_t value) { settings.config.journal.skips_when_full = value != 0; }},
+    sim_key("journal_replay_rate", ValueKind::size, 0, 1 << 30,
+            [](NodeSettings& settings, std::int64_t value) { settings.config.journal.replay_rate = value; }),
     Key{{.name = "multicast", .kind = ValueKind::choice, .choices = kMulticastWords},
         [](NodeSettings& settings, std::int64_t value) {
             settings.config.multicast.a = static_cast<MulticastConfig::A>(value);

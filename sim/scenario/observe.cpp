@@ -43,6 +43,26 @@ std::span<const std::byte> frames_of(const FrameInfo& frame) {
     return frame.bytes.subspan(std::min(header, frame.bytes.size()));
 }
 
+std::uint64_t figure_of(const control::topics::Topic& topic, Expectation::Kind kind) {
+    using Kind = Expectation::Kind;
+    const control::topics::JournalLink* const journal = topic.journal;
+    switch (kind) {
+        case Kind::published:
+            return topic.front().writer.next_number() - 1;
+        case Kind::written:
+            return journal != nullptr ? journal->written.load() : 0;
+        case Kind::synced:
+            return journal != nullptr ? journal->synced.load() : 0;
+        case Kind::oldest:
+            return std::min(topic.writer.view().oldest_number(),
+                            journal != nullptr ? journal->oldest.load() : UINT64_MAX);
+        default:
+            return static_cast<std::uint64_t>(std::ranges::count_if(topic.subscribers, [kind](const auto& entry) {
+                return kind == Kind::holders ? entry.second.holds.load() : entry.second.is_listed;
+            }));
+    }
+}
+
 }  // namespace
 
 NumberRange messages_of(const Node& sender, const FrameInfo& frame) {
@@ -75,8 +95,8 @@ NumberRange messages_of(const Node& sender, const FrameInfo& frame) {
 
 AppEvent event_for(const control::topics::Item& item) {
     using Kind = control::topics::Item::Kind;
-    static_assert(static_cast<int>(Kind::hold_expired) - static_cast<int>(Kind::started) ==
-                  static_cast<int>(AppEvent::hold_expired) - static_cast<int>(AppEvent::topic_started));
+    static_assert(static_cast<int>(Kind::journal_failed) - static_cast<int>(Kind::started) ==
+                  static_cast<int>(AppEvent::journal_failed) - static_cast<int>(AppEvent::topic_started));
     return static_cast<AppEvent>(static_cast<int>(AppEvent::topic_started) + static_cast<int>(item.kind) -
                                  static_cast<int>(Kind::started));
 }
@@ -152,6 +172,11 @@ std::string ScenarioObserver::seen(const Expectation& expectation, bool& good) c
             good = ranges == union_of(expectation.ranges);
             return format(ranges);
         }
+        case Kind::booked: {
+            const std::vector<NumberRange> booked = simulation_.topics().oracle.booked(node, peer, expectation.name);
+            good = booked == expectation.ranges;
+            return format(booked);
+        }
         case Kind::event:
             return seen_event(expectation, good);
         case Kind::packets: {
@@ -194,15 +219,10 @@ std::string ScenarioObserver::seen_in_topic(const Expectation& expectation, bool
             good = false;
             return "no such topic";
         }
-        const auto counts = [&](const auto& entry) {
-            if (expectation.kind == Kind::multicast) {
-                return is_on_channel(end->pump(), entry.first, topic->id);
-            }
-            return expectation.kind == Kind::holders ? entry.second.holds.load() : entry.second.is_listed;
-        };
-        number = expectation.kind == Kind::published
-                     ? topic->writer.next_number() - 1
-                     : static_cast<std::uint64_t>(std::ranges::count_if(topic->subscribers, counts));
+        const auto listens = [&](const auto& entry) { return is_on_channel(end->pump(), entry.first, topic->id); };
+        number = expectation.kind == Kind::multicast
+                     ? static_cast<std::uint64_t>(std::ranges::count_if(topic->subscribers, listens))
+                     : figure_of(*topic, expectation.kind);
     }
     good = holds(number, expectation.comparison, expectation.number);
     return std::to_string(number);

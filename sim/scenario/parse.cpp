@@ -10,6 +10,7 @@
 #include "protocol/printable.hpp"
 #include "protocol/settings_text.hpp"
 #include "protocol/wire/address.hpp"
+#include "sim/journal/script.hpp"
 #include "sim/node_counters.hpp"
 #include "sim/scenario/keys.hpp"
 #include "sim/scenario/lexer.hpp"
@@ -310,6 +311,10 @@ void Parser::action(Action& action) {
             action.peer = node("the receiver");
             action.message = in_.number("the number of a message", 1);
             return;
+        case Kind::disk:
+            action.node = node();
+            action.disk = parse_disk_deed(in_);
+            return;
         case Kind::stop:
         case Kind::exit:
             action.node = node();
@@ -564,16 +569,17 @@ void Parser::expect_event(Expectation& expectation) {
     }
     const std::string_view word = in_.word("an event");
     known.insert(known.end(), {"peer_up", "peer_down", "undelivered", "gap", "view_changed", "topic_started",
-                               "topic_gap", "topic_refused", "subscriber_joined", "subscriber_left", "hold_expired"});
-    static_assert(kAppEvents == 11, "each event has both spellings, in the same order");
+                               "topic_gap", "topic_refused", "subscriber_joined", "subscriber_left", "hold_expired",
+                               "topic_rewound", "topic_deferred", "journal_full", "journal_gap", "journal_failed"});
+    static_assert(kAppEvents == 16, "each event has both spellings, in the same order");
     const auto found = std::find(known.begin(), known.end(), word);
     if (found == known.end()) {
         return in_.fail_unknown("event", word, known);
     }
     expectation.event = static_cast<AppEvent>(static_cast<std::size_t>(found - known.begin()) % kAppEvents);
-    // A view change concerns the node itself, so the peer is optional.
-    expectation.peer =
-        expectation.event == AppEvent::view_changed && in_.done() ? expectation.node : node("the peer of the event");
+    // These concern the node itself, so the peer is optional.
+    const bool is_own = expectation.event == AppEvent::view_changed || expectation.event >= AppEvent::journal_full;
+    expectation.peer = is_own && in_.done() ? expectation.node : node("the peer of the event");
     if (expectation.is && in_.peek().find_first_of("=<>") == 0) {
         expectation.counted = true;
         expect_number(expectation);

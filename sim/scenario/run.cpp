@@ -66,6 +66,7 @@ private:
     void perform(const Action& action);
     void perform_on_node(const Action& action, Node& node);
     void change_links(const Action& action);
+    void trouble_disk(const Action& action);
     void settle_accounts();
 
     [[nodiscard]] Time script(Duration time) const { return origin_ + time; }
@@ -121,6 +122,8 @@ ScenarioResult Runner::run() {
     result_.reported = simulation_.oracle().reported();
     result_.topic_messages = simulation_.topics().oracle.delivered();
     result_.topic_gaps = simulation_.topics().oracle.gaps();
+    result_.replayed = simulation_.topics().oracle.replayed();
+    result_.rewinds = simulation_.topics().oracle.rewinds();
     return std::move(result_);
 }
 
@@ -288,6 +291,8 @@ void Runner::perform(const Action& action) {
                 }
             }
             return;
+        case Kind::disk:
+            return trouble_disk(action);
         case Kind::restart:
             if (simulation_.node(action.node).alive()) {
                 simulation_.node(action.node).crash();
@@ -350,6 +355,18 @@ void Runner::perform_on_node(const Action& action, Node& node) {
         default:
             BOWLINE_CHECK(deed_of(action.kind).has_value());  // perform() handles the other kinds
             return node.use_topics(action.topic);
+    }
+}
+
+void Runner::trouble_disk(const Action& action) {
+    Node& node = simulation_.node(action.node);
+    Machine* const machine = simulation_.topics().machines[action.node].get();
+    if (machine == nullptr) {
+        simulation_.topics().oracle.fail(action.node, "it has no disk; expected 'set journal=on'");
+    } else if (machine->suffer(action.disk, node.alive()) && node.alive()) {
+        node.crash();
+    } else if (node.alive()) {
+        node.wake();
     }
 }
 

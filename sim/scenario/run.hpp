@@ -21,6 +21,8 @@ struct ScenarioResult {
     std::uint64_t reported = 0;        ///< messages reported undelivered or uncertain
     std::uint64_t topic_messages = 0;  ///< handed to subscribers
     std::uint64_t topic_gaps = 0;
+    std::uint64_t replayed = 0;  ///< of those messages, from a journal
+    std::uint64_t rewinds = 0;
     [[nodiscard]] bool ok() const { return failure.empty(); }
 };
 

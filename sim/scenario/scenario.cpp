@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "protocol/settings_text.hpp"
+#include "sim/journal/script.hpp"
 #include "sim/topics/script.hpp"
 
 namespace bowline::sim {
@@ -96,6 +97,8 @@ std::string text_of(const Scenario& scenario, const Action& action) {
         case Kind::withdraw:
             return fmt::format("withdraw {} {} {}", scenario.nodes[action.node], scenario.nodes[action.peer],
                                action.message);
+        case Kind::disk:
+            return fmt::format("disk {} {}", scenario.nodes[action.node], format(action.disk));
         case Kind::stop:
         case Kind::exit:
             return fmt::format("{} {}{}", name_of(action.kind), scenario.nodes[action.node],
@@ -148,7 +151,8 @@ bool holds(std::uint64_t seen, Comparison comparison, std::uint64_t number) {
 const char* name_of(AppEvent event) {
     static constexpr std::array names = {"PeerUp",           "PeerDown",       "Undelivered", "Gap",
                                          "ViewChanged",      "TopicStarted",   "TopicGap",    "TopicRefused",
-                                         "SubscriberJoined", "SubscriberLeft", "HoldExpired"};
+                                         "SubscriberJoined", "SubscriberLeft", "HoldExpired", "TopicRewound",
+                                         "TopicDeferred",    "JournalFull",    "JournalGap",  "JournalFailed"};
     static_assert(names.size() == kAppEvents);
     return names[static_cast<std::size_t>(event)];
 }
@@ -252,10 +256,14 @@ std::string format(const Scenario& scenario, const Expectation& expectation) {
                                name_of_packet(expectation.packet), number);
         case Kind::read:
         case Kind::missed:
+        case Kind::booked:
             return fmt::format("{} {} from {} {} = {}", word, node, peer, expectation.name, format(expectation.ranges));
         case Kind::reached:
             return fmt::format("reached {} from {} {} {}", node, peer, expectation.name, number);
         case Kind::published:
+        case Kind::written:
+        case Kind::synced:
+        case Kind::oldest:
         case Kind::subscribers:
         case Kind::multicast:
         case Kind::holders:

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "sim/clock.hpp"
+#include "sim/journal/deed.hpp"
 #include "sim/multicast/group_faults.hpp"
 #include "sim/network.hpp"
 #include "sim/ranges.hpp"
@@ -118,6 +119,7 @@ struct Action {
         withdraw,  ///< node, peer, message
         remove,    ///< node, peer
         add,       ///< node, peer
+        disk,      ///< node, disk
         topic,     ///< this and the next three: node, topic
         publish,
         subscribe,
@@ -141,14 +143,15 @@ struct Action {
     LinkChange change;
     Scribble scribble = Scribble::rings;
     TopicDeed topic;
+    DiskDeed disk;
     bool operator==(const Action&) const = default;
 };
 /// The action keywords in scenario files.
 inline constexpr std::array kActionWords = {
-    "send",  "drop",   "dup",      "corrupt", "delay",  "hold",    "release", "clear",     "cut",
-    "heal",  "link",   "view",     "close",   "forget", "rotate",  "rekey",   "scribble",  "tear",
-    "pause", "resume", "stall",    "unstall", "crash",  "restart", "stop",    "exhaust",   "restore",
-    "exit",  "die",    "withdraw", "remove",  "add",    "topic",   "publish", "subscribe", "unsubscribe"};
+    "send",   "drop",    "dup",   "corrupt", "delay",   "hold",      "release",    "clear", "cut",   "heal",
+    "link",   "view",    "close", "forget",  "rotate",  "rekey",     "scribble",   "tear",  "pause", "resume",
+    "stall",  "unstall", "crash", "restart", "stop",    "exhaust",   "restore",    "exit",  "die",   "withdraw",
+    "remove", "add",     "disk",  "topic",   "publish", "subscribe", "unsubscribe"};
 static_assert(kActionWords.size() == static_cast<std::size_t>(Action::Kind::unsubscribe) + 1);
 [[nodiscard]] inline const char* name_of(Action::Kind kind) { return kActionWords[static_cast<std::size_t>(kind)]; }
 /// Nothing for an action that does not concern topics.
@@ -187,9 +190,14 @@ enum class AppEvent : std::uint8_t {
     topic_refused,
     subscriber_joined,
     subscriber_left,
-    hold_expired
+    hold_expired,
+    topic_rewound,
+    topic_deferred,
+    journal_full,
+    journal_gap,
+    journal_failed
 };
-inline constexpr std::size_t kAppEvents = 11;
+inline constexpr std::size_t kAppEvents = 16;
 [[nodiscard]] const char* name_of(AppEvent event);
 
 /// A condition that must hold at its position in the script.
@@ -208,8 +216,12 @@ struct Expectation {
         handled,      ///< node to peer: comparison, number
         read,         ///< node from peer, name: ranges, in order
         missed,       ///< the same
+        booked,       ///< the same
         reached,      ///< node from peer, name: comparison, number
-        published,    ///< this and the next three: node, name: comparison, number
+        published,    ///< this and the next six: node, name: comparison, number
+        written,
+        synced,
+        oldest,
         subscribers,
         multicast,
         holders,
@@ -231,8 +243,9 @@ struct Expectation {
 
 /// The expectations' keywords in scenario files.
 inline constexpr std::array kExpectationWords = {
-    "delivered", "undelivered", "uncertain", "unacked", "refused", "window",    "conn",        "count",     "packets",
-    "event",     "handled",     "read",      "missed",  "reached", "published", "subscribers", "multicast", "holders"};
+    "delivered", "undelivered", "uncertain", "unacked",     "refused",   "window", "conn",    "count",
+    "packets",   "event",       "handled",   "read",        "missed",    "booked", "reached", "published",
+    "written",   "synced",      "oldest",    "subscribers", "multicast", "holders"};
 static_assert(kExpectationWords.size() == static_cast<std::size_t>(Expectation::Kind::holders) + 1);
 
 struct Statement {

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -23,6 +24,7 @@ struct TopicDeed {
     bool hold_for_all = false;
     Duration hold_limit = Duration::s(10);
     std::uint32_t subscribers_max = 1024;
+    bool delivers_synced = false;  ///< only counts with a journal
 
     // publish
     std::uint64_t count = 1;
@@ -33,6 +35,8 @@ struct TopicDeed {
     // subscribe
     bool from_first = false;
     bool wants_latest = false;
+    bool wants_gaps = false;             ///< rather than a replay
+    std::optional<Duration> since = {};  ///< a time of the script
     bool resumes = false;  ///< from where this node's earlier subscriptions ended, also in an earlier process
 
     bool operator==(const TopicDeed&) const = default;

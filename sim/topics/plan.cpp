@@ -6,6 +6,7 @@
 
 #include "protocol/random.hpp"
 #include "protocol/wire/header.hpp"
+#include "sim/journal/plan.hpp"
 
 namespace bowline::sim {
 
@@ -16,10 +17,9 @@ public:
     TopicPlanner(std::uint64_t seed, NodeId nodes, Duration active)
         : random_(seed ^ 0x546F70696373), nodes_(nodes), active_(active) {}  // "Topics"
 
+    bool is_chosen() { return one_in(4); }
+
     TopicPlan make(const std::vector<Action>& others) {
-        if (!one_in(4)) {
-            return {};
-        }
         for (NodeId node = 0; node < nodes_; ++node) {
             if (node > 1 && one_in(6)) {
                 plan_.settings.push_back({.line = {}, .node = node, .key = "topics", .value = "off"});
@@ -140,6 +140,11 @@ private:
 }  // namespace
 
 TopicPlan plan_topics(std::uint64_t seed, NodeId nodes, const std::vector<Action>& others, Duration active) {
+    TopicPlanner planner(seed, nodes, active);
+    return planner.is_chosen() ? planner.make(others) : plan_journals(seed, nodes, others, active);
+}
+
+TopicPlan plan_any_topics(std::uint64_t seed, NodeId nodes, const std::vector<Action>& others, Duration active) {
     return TopicPlanner(seed, nodes, active).make(others);
 }
 

@@ -15,8 +15,12 @@ struct TopicPlan {
     std::vector<Action> finale;   ///< for when all faults have been lifted
 };
 
-/// Empty for three seeds of four. `others`: the scenario's actions, whose faults lie within `active`.
+/// A quarter of the seeds have topics alone, and an eighth have them with journals.
+/// `others`: the scenario's actions, whose faults lie within `active`.
 [[nodiscard]] TopicPlan plan_topics(std::uint64_t seed, NodeId nodes, const std::vector<Action>& others,
                                     Duration active);
+/// The same, but never empty.
+[[nodiscard]] TopicPlan plan_any_topics(std::uint64_t seed, NodeId nodes, const std::vector<Action>& others,
+                                        Duration active);
 
 }  // namespace bowline::sim

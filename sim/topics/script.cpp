@@ -24,15 +24,6 @@ std::string parse_pattern(LineReader& in) {
     return pattern;
 }
 
-std::uint32_t parse_bytes(LineReader& in, std::string_view key) {
-    const std::string text = in.quantity(fmt::format("the value of '{}'", key));
-    const auto size = protocol::parse_size(text);
-    if (!size || *size > TopicDeed::kHistoryBytesMax) {
-        in.fail(fmt::format("'{}' must be a size such as 32 or 64KiB, up to 16MiB, not '{}'", key, text));
-    }
-    return static_cast<std::uint32_t>(size.value_or(0));
-}
-
 std::uint32_t parse_up_to(LineReader& in, std::string_view key, std::uint32_t most) {
     const std::uint64_t number = in.number(key, 1);
     if (number > most) {
@@ -42,6 +33,10 @@ std::uint32_t parse_up_to(LineReader& in, std::string_view key, std::uint32_t mo
 }
 
 void parse_topic_option(TopicDeed& deed, LineReader& in, const std::function<NodeId()>& node) {
+    if (in.take("synced")) {
+        deed.delivers_synced = true;
+        return;
+    }
     const std::string_view key = in.next();
     in.keyword("=");
     if (key == "history") {
@@ -58,7 +53,7 @@ void parse_topic_option(TopicDeed& deed, LineReader& in, const std::function<Nod
     } else if (key == "subscribers") {
         deed.subscribers_max = parse_up_to(in, key, 1024);
     } else {
-        in.fail_unknown("key", key, {"history", "hold_for", "hold_limit", "subscribers"});
+        in.fail_unknown("key", key, {"history", "hold_for", "hold_limit", "subscribers", "synced"});
     }
 }
 
@@ -81,14 +76,28 @@ void parse_subscribe_option(TopicDeed& deed, LineReader& in) {
         deed.from_first = true;
     } else if (in.take("latest")) {
         deed.wants_latest = true;
+    } else if (in.take("gap")) {
+        deed.wants_gaps = true;
+    } else if (in.take("since")) {
+        in.keyword("=");
+        deed.since = in.duration("since");
     } else if (in.take("resume")) {
         deed.resumes = true;
     } else {
-        in.fail_unknown("word", in.peek(), {"first", "latest", "resume"});
+        in.fail_unknown("word", in.peek(), {"first", "latest", "gap", "since", "resume"});
     }
 }
 
 }  // namespace
+
+std::uint32_t parse_bytes(LineReader& in, std::string_view key) {
+    const std::string text = in.quantity(fmt::format("the value of '{}'", key));
+    const auto size = protocol::parse_size(text);
+    if (!size || *size > TopicDeed::kHistoryBytesMax) {
+        in.fail(fmt::format("'{}' must be a size such as 32 or 64KiB, up to 16MiB, not '{}'", key, text));
+    }
+    return static_cast<std::uint32_t>(size.value_or(0));
+}
 
 std::string parse_topic_name(LineReader& in) {
     const std::string_view name = in.word("the name of a topic");
@@ -124,12 +133,15 @@ std::string format(const TopicDeed& deed, const std::vector<std::string>& nodes)
     }
     add(deed.hold_limit != usual.hold_limit, "hold_limit=" + protocol::format_duration(deed.hold_limit));
     add(deed.subscribers_max != usual.subscribers_max, fmt::format("subscribers={}", deed.subscribers_max));
+    add(deed.delivers_synced, "synced");
     add(deed.kind == TopicDeed::Kind::publish, std::to_string(deed.count));
     add(deed.size != usual.size, "size=" + protocol::format_size(deed.size));
     add(deed.keys != usual.keys, fmt::format("keys={}", deed.keys));
     add(deed.every != usual.every, "every=" + protocol::format_duration(deed.every));
     add(deed.from_first, "first");
     add(deed.wants_latest, "latest");
+    add(deed.wants_gaps, "gap");
+    add(deed.since.has_value(), "since=" + protocol::format_duration(deed.since.value_or(Duration())));
     add(deed.resumes, "resume");
     return text;
 }

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <string>
 #include <string_view>
@@ -17,5 +18,7 @@ namespace bowline::sim {
 /// Its counterpart.
 [[nodiscard]] std::string format(const TopicDeed& deed, const std::vector<std::string>& nodes);
 [[nodiscard]] std::string parse_topic_name(LineReader& in);
+/// The value of `key`: a size of up to 16 MiB.
+[[nodiscard]] std::uint32_t parse_bytes(LineReader& in, std::string_view key);
 
 }  // namespace bowline::sim

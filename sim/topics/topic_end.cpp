@@ -5,6 +5,7 @@
 #include <span>
 #include <stdexcept>
 
+#include "protocol/topics/names.hpp"
 #include "sim/content.hpp"
 
 namespace bowline::sim {
@@ -21,6 +22,10 @@ TopicEnd::TopicEnd(TopicWorld& world, Options options, const protocol::Settings&
       desk_(exchange_, *this,
             [this](dataplane::PeerIndex peer) { return std::string_view(world_.names[node_of(peer)]); }) {
     world_.ends[options_.node] = this;
+    if (Machine* const machine = world_.machines[options_.node].get()) {
+        journal_.emplace(JournalEnd::Parts{options_.node, world_.names[options_.node], world_.clock, *machine,
+                                           world_.oracle, desk_, exchange_, options_.log});
+    }
 }
 
 TopicEnd::~TopicEnd() {
@@ -42,16 +47,23 @@ TopicEnd::Answer TopicEnd::share(dataplane::PeerIndex peer, protocol::topics::To
     const std::shared_ptr<Memory>& memory = other->memory_;
     const std::optional<dataplane::topics::LogView> log =
         topic < memory->logs.size() ? dataplane::topics::LogView::of(memory->logs[topic].bytes(), epoch) : std::nullopt;
-    return {.shared = log ? std::optional(topics::SharedLog{*log, &memory->board, memory}) : std::nullopt};
+    topics::JournalLink* const journal = other == this ? desk_.publishing().topics()[topic].journal : nullptr;
+    return {.shared = log ? std::optional(topics::SharedLog{*log, &memory->board, memory, journal}) : std::nullopt};
 }
 
 // — what the application does —
 
 void TopicEnd::turn(Time local, bool polls) {
-    for (; !deeds_.empty(); deeds_.pop_front()) {
+    if (journal_ && !has_died()) {
+        journal_->turn(local);
+    }
+    for (; !deeds_.empty() && !has_died(); deeds_.pop_front()) {
         if (!is_stopping_) {
             carry_out(local, deeds_.front());
         }
+    }
+    if (has_died()) {
+        return;
     }
     if (polls) {
         poll(local);
@@ -70,7 +82,10 @@ void TopicEnd::carry_out(Time local, const TopicDeed& deed) {
             open(local, deed);
             return;
         case TopicDeed::Kind::publish:
-            return jobs_.push_back({.topic = &open(local, deed), .deed = deed, .due = local});
+            if (const Own* const own = open(local, deed)) {
+                jobs_.push_back({.own = *own, .deed = deed, .due = local});
+            }
+            return;
         case TopicDeed::Kind::subscribe:
             return subscribe(local, deed);
         case TopicDeed::Kind::unsubscribe:
@@ -82,9 +97,9 @@ void TopicEnd::carry_out(Time local, const TopicDeed& deed) {
     }
 }
 
-topics::Topic& TopicEnd::open(Time local, const TopicDeed& deed) {
+const TopicEnd::Own* TopicEnd::open(Time local, const TopicDeed& deed) {
     if (const auto found = topics_.find(deed.name); found != topics_.end()) {
-        return *found->second;
+        return &found->second;
     }
     topics::TopicSettings settings;
     settings.shape = {.history_bytes = deed.history_bytes, .keys_max = TopicDeed::kKeysMax, .keyed_message_max = 4096};
@@ -98,14 +113,27 @@ topics::Topic& TopicEnd::open(Time local, const TopicDeed& deed) {
     if (memory.empty() || topics_.size() == protocol::topics::kTopicsMax) {
         throw std::runtime_error("no room for the simulated topic " + deed.name);
     }
-    topics::Topic& topic = desk_.publish(local, deed.name, std::move(settings), memory, world_.oracle.next_epoch());
-    world_.oracle.on_open(options_.node, topic);
-    return *(topics_[deed.name] = &topic);
+    if (!journal_) {
+        topics::Topic& topic = desk_.publish(local, deed.name, std::move(settings), memory, world_.oracle.next_epoch());
+        return &(topics_[deed.name] = {&topic, world_.oracle.on_open(options_.node, topic)});
+    }
+    topics::Topic* const topic = journal_->publish(local, deed.name, std::move(settings), memory, deed.delivers_synced);
+    if (topic == nullptr) {
+        memory_->logs.pop_back();
+        return nullptr;
+    }
+    return &(topics_[deed.name] = {topic, world_.oracle.id_of(options_.node, deed.name)});
 }
 
 void TopicEnd::subscribe(Time local, const TopicDeed& deed) {
-    topics::Interest interest{
-        .pattern = deed.name, .from_first = deed.from_first, .wants_latest = deed.wants_latest, .positions = {}};
+    topics::Interest interest{.pattern = deed.name,
+                              .from_first = deed.from_first || deed.since,
+                              .wants_latest = deed.wants_latest,
+                              .positions = {},
+                              .wants_replay = !deed.wants_latest && !deed.wants_gaps};
+    if (deed.since) {
+        interest.since = static_cast<std::int64_t>(time_of_day(world_.oracle.origin() + *deed.since));
+    }
     if (deed.resumes) {
         for (const auto& [log, position] : world_.positions[options_.node]) {
             interest.positions.push_back(position);
@@ -117,13 +145,18 @@ void TopicEnd::subscribe(Time local, const TopicDeed& deed) {
 }
 
 void TopicEnd::store_positions(std::uint64_t subscription) {
+    const std::string& pattern = desk_.subscribing().subscriptions().at(subscription).first.pattern;
     for (const topics::Position& position : desk_.subscribing().positions(subscription)) {
+        if (!protocol::topics::matches(pattern, position.topic)) {
+            continue;  // it only hands back what it was given
+        }
+        world_.oracle.on_position(options_.node, position);
         world_.positions[options_.node][{position.publisher, position.topic}] = position;
     }
 }
 
 void TopicEnd::publish(Time local, Job& job) {
-    topics::Topic& topic = *job.topic;
+    topics::Topic& topic = job.own.topic->front();
     const TopicDeed& deed = job.deed;
     const std::uint64_t before = job.done;
     while (job.done != deed.count && !job.is_held && job.due <= local) {
@@ -136,9 +169,9 @@ void TopicEnd::publish(Time local, Job& job) {
             break;
         }
         fill_content(
-            {.incarnation = topic.epoch, .number = topic.writer.next_number()},
+            {.incarnation = job.own.id, .number = topic.writer.next_number()},
             {topic.writer.message_of(protocol::topics::RecordWord::of(deed.size, key.has_value())), deed.size});
-        world_.oracle.on_publish(topic.epoch, desk_.publishing().commit(topic, deed.size, key), deed.size, key);
+        world_.oracle.on_publish(job.own.id, desk_.publishing().commit(topic, deed.size, key), deed.size, key);
         ++job.done;
         job.due = local + deed.every;
     }
@@ -158,24 +191,40 @@ void TopicEnd::wake_neighbours() const {
 
 void TopicEnd::poll(Time local) {
     std::size_t handled = 0;
+    const bool may_release = desk_.publishing().has_journal_news();
     const std::span<const topics::Item> items = desk_.collect(local, options_.read_limit);
-    for (const auto& [name, topic] : topics_) {
-        world_.oracle.on_holders(topic->epoch);
+    for (const auto& [name, own] : topics_) {
+        world_.oracle.on_shown(own.id);
+        world_.oracle.on_holders(own.id);
+    }
+    if (may_release) {
+        wake_neighbours();
     }
     for (const topics::Item& item : items) {
-        if (item.label < topics::kOwnLabel) {
-            world_.oracle.on_item(options_.node, node_of(item.peer), desk_.subscribing().feeds().at(item.label - 1),
-                                  item);
-        }
-        if (!item.is_message() && world_.listener) {
-            world_.listener(options_.node, node_of(item.peer), desk_.name_of(item.label), item);
-        }
+        handle(item);
         ++handled;
         if (random_.below(1'000'000) < options_.throw_ppm) {
             break;
         }
     }
     desk_.confirm(local, handled);
+}
+
+void TopicEnd::handle(const topics::Item& item) {
+    if (item.label < topics::kOwnLabel) {
+        world_.oracle.on_item(options_.node, node_of(item.peer), desk_.subscribing().feeds().at(item.label - 1), item);
+    } else if (item.kind >= topics::Item::Kind::journal_full && item.kind <= topics::Item::Kind::journal_failed) {
+        world_.oracle.on_journal_event(topics_.find(desk_.name_of(item.label))->second.id, item);
+    }
+    if (!item.is_message() && world_.listener) {
+        world_.listener(options_.node, node_of(item.peer), desk_.name_of(item.label), item);
+    }
+}
+
+void TopicEnd::close_journal() {
+    if (journal_) {
+        journal_->close();
+    }
 }
 
 void TopicEnd::begin_stop() {
@@ -187,10 +236,12 @@ void TopicEnd::begin_stop() {
 
 Time TopicEnd::deadline(Time local, bool polls) {
     is_due_ = !deeds_.empty() || (polls && desk_.has_work());
+    const Time journal_at = journal_ ? journal_->deadline(local) : Time::never();
     if (is_due_) {
         return local;
     }
     Time next = protocol::earlier(pump_.deadline(), polls ? desk_.deadline() : Time::never());
+    next = protocol::earlier(next, journal_at);
     for (const Job& job : jobs_) {
         next = job.is_held ? next : protocol::earlier(next, job.due);
     }

@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "control/log.hpp"
 #include "control/topics/desk.hpp"
 #include "dataplane/large_buffer.hpp"
 #include "dataplane/topics/exchange.hpp"
@@ -18,6 +19,8 @@
 #include "protocol/random.hpp"
 #include "protocol/settings.hpp"
 #include "sim/clock.hpp"
+#include "sim/journal/journal_end.hpp"
+#include "sim/journal/machine.hpp"
 #include "sim/topics/deed.hpp"
 #include "sim/topics/topic_oracle.hpp"
 
@@ -27,13 +30,20 @@ class TopicEnd;
 
 /// What the processes of a simulation that use topics have in common, and what outlasts them.
 struct TopicWorld {
-    TopicWorld(const Clock& clock, const std::vector<std::string>& node_names)
-        : names(node_names), oracle(clock, names), ends(names.size()), positions(names.size()) {}
+    TopicWorld(const Clock& time, const std::vector<std::string>& node_names)
+        : clock(time),
+          names(node_names),
+          oracle(clock, names),
+          machines(names.size()),
+          ends(names.size()),
+          positions(names.size()) {}
 
+    const Clock& clock;
     const std::vector<std::string>& names;
     TopicOracle oracle;
     std::vector<bool> knows_topics;
-    std::vector<TopicEnd*> ends;  ///< nullptr: that process uses no topics
+    std::vector<std::unique_ptr<Machine>> machines;  ///< nullptr: that node has no journal
+    std::vector<TopicEnd*> ends;                     ///< nullptr: that process uses no topics
     /// What each node has stored, by publisher and name.
     std::vector<std::map<std::pair<std::string, std::string>, control::topics::Position>> positions;
     /// Hears each event that an application is handed: node, peer, the topic's name.
@@ -51,6 +61,7 @@ public:
         std::uint32_t throw_ppm = 0;
         std::function<bool(dataplane::PeerIndex)> is_neighbour;  ///< over a link with logs
         std::function<void()> wake;                              ///< gives the process a turn
+        control::LogSink log;
         std::optional<dataplane::multicast::Setup> multicast = {};
     };
 
@@ -67,10 +78,16 @@ public:
     /// The application's part of a turn. One that is stalled still publishes.
     void turn(Time local, bool polls);
     void begin_stop();
+    /// The last step of a stop.
+    void close_journal();
+    /// In a call of its disk. It then does nothing more.
+    [[nodiscard]] bool has_died() const { return journal_ && journal_->has_died(); }
     /// When the next turn is due, unless something arrives.
     [[nodiscard]] Time deadline(Time local, bool polls);
     /// As of the last deadline(), or since.
-    [[nodiscard]] bool is_busy() const { return is_due_ || !deeds_.empty() || !jobs_.empty(); }
+    [[nodiscard]] bool is_busy() const {
+        return is_due_ || !deeds_.empty() || !jobs_.empty() || (journal_ && journal_->is_busy());
+    }
 
 private:
     /// It stays while a neighbour reads it.
@@ -78,8 +95,12 @@ private:
         dataplane::topics::Board board{};
         std::vector<dataplane::LargeBuffer> logs;
     };
-    struct Job {
+    struct Own {
         control::topics::Topic* topic;
+        LogId id;
+    };
+    struct Job {
+        Own own;
         TopicDeed deed;
         Time due;
         std::uint64_t done = 0;
@@ -91,11 +112,13 @@ private:
         return node_of_peer(options_.node, world_.names.size(), peer);
     }
     void carry_out(Time local, const TopicDeed& deed);
-    control::topics::Topic& open(Time local, const TopicDeed& deed);
+    /// nullptr if the journal refuses.
+    const Own* open(Time local, const TopicDeed& deed);
     void subscribe(Time local, const TopicDeed& deed);
     void store_positions(std::uint64_t subscription);
     void publish(Time local, Job& job);
     void poll(Time local);
+    void handle(const control::topics::Item& item);
     void wake_neighbours() const;
 
     TopicWorld& world_;
@@ -105,7 +128,8 @@ private:
     dataplane::topics::Exchange exchange_;
     dataplane::topics::Pump pump_;
     control::topics::Desk desk_;
-    std::map<std::string, control::topics::Topic*> topics_;
+    std::optional<JournalEnd> journal_;
+    std::map<std::string, Own, std::less<>> topics_;
     std::multimap<std::string, std::uint64_t> subscriptions_;  ///< ids, by pattern
     std::deque<TopicDeed> deeds_;
     std::vector<Job> jobs_;

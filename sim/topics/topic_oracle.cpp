@@ -21,24 +21,40 @@ void TopicOracle::fail(NodeId node, const std::string& what) {
 
 // — publishers —
 
-void TopicOracle::on_open(NodeId node, const topics::Topic& topic) {
-    logs_.push_back({.node = node, .name = topic.name, .born = clock_.now(), .topic = &topic});
+LogId TopicOracle::on_open(NodeId node, const topics::Topic& topic) {
+    logs_.push_back({.node = node,
+                     .name = topic.name,
+                     .born = clock_.now(),
+                     .topic = &topic,
+                     .epoch = topic.epoch,
+                     .first = topic.writer.next_number()});
+    return logs_.size();
 }
 
-void TopicOracle::on_publish(std::uint64_t epoch, std::uint64_t number, std::size_t size,
-                             std::optional<std::uint64_t> key) {
-    Log& log = logs_[epoch - 1];
-    log.messages.push_back({size, key});
-    if (number != log.messages.size()) {
-        fail(log.node, fmt::format("message {} of {} got the number {}", log.messages.size(), log.name, number));
+void TopicOracle::on_publish(LogId id, std::uint64_t number, std::size_t size, std::optional<std::uint64_t> key) {
+    LogRecord& log = logs_[id - 1];
+    log.messages[++log.last] = {.log = id, .size = size, .key = key, .published = clock_.now()};
+    if (number != log.last) {
+        fail(log.node, fmt::format("message {} of {} got the number {}", log.last, log.name, number));
     }
-    if (key) {
-        log.newest[*key] = number;
+    on_shown(id);
+}
+
+void TopicOracle::on_shown(LogId id) {
+    LogRecord& log = logs_[id - 1];
+    while (log.shown + 1 < log.topic->writer.next_number()) {
+        if (const std::optional<std::uint64_t> key = log.messages[++log.shown].key) {
+            log.newest[*key] = log.shown;
+        }
+    }
+    if (log.journal && log.journal->delivers_synced && log.shown > log.journal->synced) {
+        fail(log.node, fmt::format("{} shows message {}, which is not synced", log.name, log.shown));
     }
 }
 
-void TopicOracle::on_holders(std::uint64_t epoch) {
-    Log& log = logs_[epoch - 1];
+void TopicOracle::on_holders(LogId id) {
+    using Hold = LogRecord::Hold;
+    LogRecord& log = logs_[id - 1];
     const topics::TopicSettings& settings = log.topic->settings;
     std::map<NodeId, Hold> holds;
     for (const auto& [peer, subscriber] : log.topic->subscribers) {
@@ -51,7 +67,7 @@ void TopicOracle::on_holders(std::uint64_t epoch) {
         }
         const auto before = log.holds.find(node);
         const bool goes_on = before != log.holds.end() && before->second.serial == subscriber.serial;
-        holds[node] = goes_on ? before->second : Hold{subscriber.serial, log.messages.size() + 1};
+        holds[node] = goes_on ? before->second : Hold{subscriber.serial, log.shown + 1};
     }
     log.holds = std::move(holds);
 }
@@ -60,6 +76,11 @@ void TopicOracle::on_holders(std::uint64_t epoch) {
 
 void TopicOracle::on_subscribe(NodeId node, std::uint64_t id, const topics::Interest& interest) {
     subscriptions_[node].push_back({.id = id, .interest = interest, .made = clock_.now()});
+    for (const LogRecord& log : logs_) {
+        if (interest.since && log.journal) {
+            subscriptions_[node].back().settled[{log.node, log.name}] = std::min(log.shown, log.journal->synced);
+        }
+    }
 }
 
 void TopicOracle::on_cancel(NodeId node, std::uint64_t id) {
@@ -70,12 +91,24 @@ void TopicOracle::on_cancel(NodeId node, std::uint64_t id) {
     for (auto& [whose, reading] : readings_) {
         if (std::get<0>(whose) == node && earliest_for(node, std::get<2>(whose)) == nullptr) {
             reading.is_open = reading.is_refused = false;
+            reading.rewound.clear();
         }
     }
 }
 
+/// With the check of the start that follows, this makes "once" hold across a subscriber's processes.
+void TopicOracle::on_position(NodeId node, const topics::Position& position) {
+    const auto publisher = static_cast<NodeId>(std::ranges::find(names_, position.publisher) - names_.begin());
+    const Reading& read = reading(node, publisher, position.topic);
+    if (read.is_open && log_of(publisher, position.topic, read.epoch)->journal &&
+        (position.epoch != read.epoch || position.next != read.next)) {
+        fail(node, fmt::format("its position in {} of {} is {} in epoch {}, not {} in {}", position.topic,
+                               position.publisher, position.next, position.epoch, read.next, read.epoch));
+    }
+}
+
 void TopicOracle::on_stop(NodeId node) {
-    for (Log& log : logs_) {
+    for (LogRecord& log : logs_) {
         log.is_stopping = log.is_stopping || log.node == node;
     }
 }
@@ -83,7 +116,7 @@ void TopicOracle::on_stop(NodeId node) {
 void TopicOracle::on_end(NodeId node) {
     subscriptions_[node].clear();
     std::erase_if(readings_, [node](const auto& entry) { return std::get<0>(entry.first) == node; });
-    for (Log& log : logs_) {
+    for (LogRecord& log : logs_) {
         log.topic = log.node == node ? nullptr : log.topic;
     }
 }
@@ -95,60 +128,97 @@ const TopicOracle::Subscription* TopicOracle::earliest_for(NodeId node, std::str
     return found != subscriptions_[node].end() ? &*found : nullptr;
 }
 
-void TopicOracle::on_item(NodeId node, NodeId publisher, const topics::Feed& feed, const topics::Item& item) {
-    using Kind = topics::Item::Kind;
-    Reading& reading = readings_[{node, publisher, feed.name}];
-    std::string wrong;
-    if (earliest_for(node, feed.name) == nullptr) {
-        wrong = "no subscription matches";
-    } else if (feed.epoch - 1 >= logs_.size() || logs_[feed.epoch - 1].node != publisher ||
-               logs_[feed.epoch - 1].name != feed.name) {
-        wrong = "it never had that epoch";
-    } else if (item.kind == Kind::refused) {
-        reading.is_refused = true;
-    } else if (item.kind == Kind::started) {
-        wrong = reading.is_open && feed.epoch <= reading.epoch ? "it starts again"
-                : item.second != feed.epoch                    ? "it starts with another epoch"
-                                                               : check_start(node, logs_[feed.epoch - 1], item);
-        reading.epoch = feed.epoch;
-        reading.next = item.number;
-        reading.is_open = true;
-        reading.is_refused = false;
-        reading.wants_latest = feed.wants_latest;
-    } else if (!reading.is_open || reading.epoch != feed.epoch) {
-        wrong = fmt::format("number {} comes before a start", item.number);
-    } else {
-        wrong = check_next(node, reading, item);
-        const std::uint64_t last = item.is_message() ? item.number : item.second;
-        append(item.is_message() ? reading.messages : reading.gaps, {item.number, last});
-        ++(item.is_message() ? delivered_ : gaps_);
-        reading.next = last + 1;
-    }
+const LogRecord* TopicOracle::log_of(NodeId node, std::string_view name, std::uint64_t epoch) const {
+    const auto found = std::find_if(logs_.rbegin(), logs_.rend(), [&](const LogRecord& log) {
+        return log.epoch == epoch && log.node == node && log.name == name;
+    });
+    return found != logs_.rend() ? &*found : nullptr;
+}
+
+void TopicOracle::on_item(NodeId node, NodeId publisher, const topics::Feed& feed, const Item& item) {
+    const LogRecord* const log = log_of(publisher, feed.name, feed.epoch);
+    const std::string wrong = earliest_for(node, feed.name) == nullptr ? "no subscription matches"
+                              : log == nullptr
+                                  ? "it never had that epoch"
+                                  : take_item(node, *log, readings_[{node, publisher, feed.name}], feed, item);
     if (!wrong.empty()) {
         fail(node, fmt::format("in {} of {}, {}", feed.name, names_[publisher], wrong));
     }
 }
 
-std::string TopicOracle::check_start(NodeId node, const Log& log, const topics::Item& item) const {
+std::string TopicOracle::take_item(NodeId node, const LogRecord& log, Reading& reading, const topics::Feed& feed,
+                                   const Item& item) {
+    std::string wrong;
+    if (item.kind == Item::Kind::refused) {
+        reading.is_refused = true;
+    } else if (item.kind == Item::Kind::rewound) {
+        reading.rewound.push_back({item.number, item.second});
+        ++rewinds_;
+    } else if (item.kind == Item::Kind::started) {
+        wrong = reading.is_open && &log <= log_of(log.node, log.name, reading.epoch) ? "it starts again"
+                : item.second != feed.epoch                                          ? "it starts with another epoch"
+                                            : check_start(node, log, reading, item);
+        reading.rewound.clear();
+        reading.epoch = feed.epoch;
+        reading.next = item.number;
+        reading.is_open = true;
+        reading.is_refused = false;
+        reading.wants_latest = feed.wants_latest;
+        reading.wants_replay = feed.wants_replay && log.journal;
+    } else if (!reading.is_open || reading.epoch != feed.epoch) {
+        wrong = fmt::format("number {} comes before a start", item.number);
+    } else if (wrong = check_next(node, log, reading, item); item.is_message()) {
+        append(reading.messages, {item.number, item.number});
+        append(booked_[{node, log.node, log.name}], {item.number, item.number});
+        reading.next = item.number + 1;
+        ++delivered_;
+        const bool is_old =
+            reading.wants_replay && log.topic != nullptr && item.number < log.topic->writer.view().oldest_number();
+        replayed_ += is_old ? 1 : 0;
+    } else if (item.kind == Item::Kind::gap) {
+        append(reading.gaps, {item.number, item.second});
+        reading.next = item.second + 1;
+        ++gaps_;
+    }
+    return wrong;
+}
+
+std::string TopicOracle::check_start(NodeId node, const LogRecord& log, const Reading& reading,
+                                     const Item& item) const {
+    if (log.journal && reading.is_open) {
+        return check_continuation(log, reading.epoch, reading.next, reading, item.number);
+    }
     const Subscription& subscription = *earliest_for(node, log.name);
     const topics::Interest& interest = subscription.interest;
     const auto given = std::ranges::find_if(interest.positions, [&](const topics::Position& position) {
         return position.topic == log.name && position.publisher == names_[log.node];
     });
     // Nothing that was there to be had may lie before the first number.
-    std::uint64_t latest = log.messages.size() + 1;
-    if (subscription.may_inherit) {
+    std::uint64_t latest = log.shown + 1;
+    if (subscription.may_inherit || item.number > latest) {
         return item.number <= latest ? "" : "it starts beyond the end";
+    }
+    if (given != interest.positions.end() && log.journal) {
+        return check_continuation(log, given->epoch, given->next, reading, item.number);
+    }
+    if (!reading.rewound.empty()) {
+        return "it is rewound although it has had nothing";
     }
     if (given != interest.positions.end()) {
         const std::uint64_t wanted = given->epoch == item.second ? given->next : 1;
         return item.number == wanted ? "" : fmt::format("it resumes at {}, not at {}", item.number, wanted);
     }
-    if (subscription.made <= log.born) {
-        latest = 1;
+    if (log.journal && interest.since) {
+        return check_time(log, subscription, item.number);
+    }
+    if (subscription.made <= log.born && !(log.journal && interest.from_first)) {
+        latest = log.first;
     }
     if (interest.from_first && log.topic != nullptr) {
         latest = std::min(latest, log.topic->writer.view().oldest_number());
+    }
+    if (interest.from_first && interest.wants_replay && log.journal) {
+        latest = check_missing(log, {1, item.number - 1}).empty() ? latest : log.journal->oldest;
     }
     for (const auto& [key, number] : log.newest) {
         latest = interest.wants_latest ? std::min(latest, number) : latest;
@@ -156,24 +226,35 @@ std::string TopicOracle::check_start(NodeId node, const Log& log, const topics::
     return item.number <= latest ? "" : fmt::format("it starts at {}, which is after {}", item.number, latest);
 }
 
-std::string TopicOracle::check_next(NodeId node, const Reading& reading, const topics::Item& item) const {
-    const Log& log = logs_[reading.epoch - 1];
+std::string TopicOracle::check_next(NodeId node, const LogRecord& log, const Reading& reading, const Item& item) const {
     const std::uint64_t last = item.is_message() ? item.number : item.second;
-    if (item.number != reading.next || last < item.number || last > log.messages.size()) {
-        return fmt::format("{}..{} comes where {} of {} is due", item.number, last, reading.next, log.messages.size());
+    if (item.number != reading.next || last < item.number || last > log.shown) {
+        return fmt::format("{}..{} comes where {} of {} is due", item.number, last, reading.next, log.shown);
     }
-    if (!item.is_message()) {
+    if (item.kind == Item::Kind::deferred) {
+        return reading.wants_replay ? "" : "messages are deferred that it would not be given";
+    }
+    if (item.kind == Item::Kind::gap) {
         return check_gap(node, log, reading, {item.number, last});
     }
-    const Message& sent = log.messages[item.number - 1];
-    const bool is_keyed = item.kind == topics::Item::Kind::keyed_message;
-    const bool is_same = item.size == sent.size && (is_keyed ? std::optional(item.second) : std::nullopt) == sent.key &&
-                         holds_content({.incarnation = reading.epoch, .number = item.number}, {item.bytes, item.size});
-    return is_same ? "" : fmt::format("message {} is not as it was published", item.number);
+    const bool is_keyed = item.kind == Item::Kind::keyed_message;
+    return check_message(log, item.number, is_keyed ? std::optional(item.second) : std::nullopt,
+                         {item.bytes, item.size});
 }
 
-std::string TopicOracle::check_gap(NodeId node, const Log& log, const Reading& reading, NumberRange gap) {
-    if (log.topic == nullptr || (log.is_stopping && gap.last == log.messages.size())) {
+std::string TopicOracle::check_message(const LogRecord& log, std::uint64_t number, std::optional<std::uint64_t> key,
+                                       std::span<const std::byte> bytes) {
+    const auto sent = log.messages.find(number);
+    const bool is_same = sent != log.messages.end() && bytes.size() == sent->second.size && key == sent->second.key &&
+                         holds_content({.incarnation = sent->second.log, .number = number}, bytes);
+    return is_same ? "" : fmt::format("message {} is not as it was published", number);
+}
+
+std::string TopicOracle::check_gap(NodeId node, const LogRecord& log, const Reading& reading, NumberRange gap) const {
+    if (std::string wrong = reading.wants_replay ? check_missing(log, gap) : ""; !wrong.empty()) {
+        return wrong;
+    }
+    if (log.topic == nullptr || (log.is_stopping && gap.last == log.shown)) {
         return {};  // what a dead publisher leaves is not owed
     }
     if (const auto hold = log.holds.find(node); hold != log.holds.end() && gap.last >= hold->second.from) {
@@ -199,10 +280,18 @@ const TopicOracle::Reading& TopicOracle::reading(NodeId node, NodeId publisher, 
     return found != readings_.end() ? found->second : none;
 }
 
+std::vector<NumberRange> TopicOracle::booked(NodeId node, NodeId publisher, const std::string& name) const {
+    const auto found = booked_.find({node, publisher, name});
+    return found != booked_.end() ? found->second : std::vector<NumberRange>();
+}
+
 const char* TopicOracle::owed(NodeId node, NodeId publisher) const {
-    for (const Log& log : logs_) {
+    for (const LogRecord& log : logs_) {
         if (log.node != publisher || log.topic == nullptr) {
             continue;
+        }
+        if (const char* const own = log.journal && node == publisher ? owed_by_journal(log) : nullptr) {
+            return own;
         }
         const topics::Subscriber* listed = nullptr;
         std::size_t subscribers = 0;
@@ -216,13 +305,13 @@ const char* TopicOracle::owed(NodeId node, NodeId publisher) const {
             if (listed != nullptr) {
                 return "leaving a topic";
             }
+        } else if (read.is_refused && listed == nullptr && subscribers >= log.topic->settings.subscribers_max) {
+            continue;
         } else if (!read.is_open || read.epoch != log.topic->epoch) {
-            if (!read.is_refused || subscribers < log.topic->settings.subscribers_max) {
-                return "joining a topic";
-            }
-        } else if (read.next <= log.messages.size()) {
+            return "joining a topic";
+        } else if (read.next <= log.shown) {
             return "reading a topic";
-        } else if (listed == nullptr || listed->handled != log.messages.size()) {
+        } else if (listed == nullptr || listed->handled != log.shown) {
             return "telling its progress in a topic";
         }
     }

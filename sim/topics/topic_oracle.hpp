@@ -4,53 +4,87 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <tuple>
+#include <utility>
 #include <vector>
 
 #include "control/topics/item.hpp"
 #include "control/topics/subscribing.hpp"
 #include "control/topics/topic.hpp"
+#include "journal/fault.hpp"
+#include "journal/reader.hpp"
 #include "sim/clock.hpp"
 #include "sim/ranges.hpp"
+#include "sim/topics/records.hpp"
 
 namespace bowline::sim {
 
-/// Checks the contract of topics against what applications do and are handed (R15 to R18). It keeps its own record of
-/// every log, and only records violations. Thread: the one that runs the simulation.
+/// Checks the contract of topics against what applications do and are handed (R15 to R18, R20 to R23). It keeps its own
+/// record of every log, and only records violations. Thread: the one that runs the simulation.
 class TopicOracle {
 public:
     /// What a process has had of one publisher under one name, over all epochs.
     struct Reading {
         std::vector<NumberRange> messages;
         std::vector<NumberRange> gaps;
+        std::vector<NumberRange> rewound;  ///< as told since the last start
         std::uint64_t epoch = 0;
         std::uint64_t next = 0;
         bool is_open = false;
         bool is_refused = false;
         bool wants_latest = false;
+        bool wants_replay = false;
     };
 
     /// `names`: of all nodes. Both outlive this.
     TopicOracle(const Clock& clock, const std::vector<std::string>& names)
-        : clock_(clock), names_(names), subscriptions_(names.size()) {}
+        : clock_(clock), names_(names), disks_(names.size()), subscriptions_(names.size()) {}
     void set_origin(Time origin) { origin_ = origin; }
+    [[nodiscard]] Time origin() const { return origin_; }
 
     // — publishers —
 
     [[nodiscard]] std::uint64_t next_epoch() const { return logs_.size() + 1; }
-    /// `topic` has next_epoch(), and lives until on_end().
-    void on_open(NodeId node, const control::topics::Topic& topic);
-    void on_publish(std::uint64_t epoch, std::uint64_t number, std::size_t size, std::optional<std::uint64_t> key);
+    /// `topic` lives until on_end(). Without a journal, it has next_epoch().
+    LogId on_open(NodeId node, const control::topics::Topic& topic);
+    void on_publish(LogId id, std::uint64_t number, std::size_t size, std::optional<std::uint64_t> key);
+    /// Call whenever the topic may have got messages from its stage.
+    void on_shown(LogId id);
     /// Call whenever the topic's holders may have changed.
-    void on_holders(std::uint64_t epoch);
+    void on_holders(LogId id);
+
+    // — journals: sim/journal/journal_oracle.cpp —
+
+    [[nodiscard]] DiskRecord& disk(NodeId node) { return disks_[node]; }
+    /// The journal has refused to open a log.
+    void on_refusal(NodeId node, const std::string& name, const journal::Fault& fault);
+    /// on_open() for a topic whose log lies at `path`.
+    LogId on_recovery(NodeId node, const control::topics::Topic& topic, const std::string& path);
+    /// Each item of the files in turn, right after that.
+    void on_read_back(LogId id, const journal::Item& item);
+    /// After each step that may have written, also if the process has died of it. See WriteRecord.
+    void on_write(LogId id, std::string first_file, std::string last_file, bool is_closing);
+    /// After each step that the process has survived.
+    void on_marks(LogId id);
+    void on_close(LogId id);
+    /// Each event that the publisher is handed.
+    void on_journal_event(LogId id, const control::topics::Item& item);
+    /// Of the topic that the node's present process has under that name.
+    [[nodiscard]] LogId id_of(NodeId node, std::string_view name) const {
+        return static_cast<LogId>(latest_log(node, name) - logs_.data()) + 1;
+    }
 
     // — subscribers —
 
     void on_subscribe(NodeId node, std::uint64_t id, const control::topics::Interest& interest);
     void on_cancel(NodeId node, std::uint64_t id);
     void on_item(NodeId node, NodeId publisher, const control::topics::Feed& feed, const control::topics::Item& item);
+
+    /// The application has stored where it is, as it does with its state.
+    void on_position(NodeId node, const control::topics::Position& position);
 
     void on_stop(NodeId node);
     /// The node's process has ended.
@@ -60,51 +94,68 @@ public:
     // — what is known —
 
     [[nodiscard]] const Reading& reading(NodeId node, NodeId publisher, const std::string& name) const;
+    /// The messages that all of the node's processes have had.
+    [[nodiscard]] std::vector<NumberRange> booked(NodeId node, NodeId publisher, const std::string& name) const;
+    /// Of the node's latest log of that name; nullptr if it has none.
+    [[nodiscard]] const MessageRecord* message(NodeId node, std::string_view name, std::uint64_t number) const;
     /// What the node has yet to get from a running publisher, or that has yet to hear of it; nullptr if nothing.
     [[nodiscard]] const char* owed(NodeId node, NodeId publisher) const;
     [[nodiscard]] std::uint64_t delivered() const { return delivered_; }
     [[nodiscard]] std::uint64_t gaps() const { return gaps_; }
+    /// The messages that a process has had from before its publisher's memory begins.
+    [[nodiscard]] std::uint64_t replayed() const { return replayed_; }
+    [[nodiscard]] std::uint64_t rewinds() const { return rewinds_; }
     [[nodiscard]] const std::string& violation() const { return violation_; }
 
 private:
-    struct Message {
-        std::size_t size;
-        std::optional<std::uint64_t> key;
-    };
-    struct Hold {
-        std::uint64_t serial;
-        std::uint64_t from;  ///< the first number that was published under it
-    };
-    struct Log {
-        NodeId node;
-        std::string name;
-        Time born;
-        const control::topics::Topic* topic;  ///< nullptr once its process has ended
-        bool is_stopping = false;
-        std::vector<Message> messages = {};
-        std::map<std::uint64_t, std::uint64_t> newest = {};  ///< numbers, by key
-        std::map<NodeId, Hold> holds = {};
-    };
     struct Subscription {
         std::uint64_t id;
         control::topics::Interest interest;
         Time made;
         bool may_inherit = false;  ///< a topic that a cancelled one has begun to read
+        /// With `since`: the last message of each publisher's topic that was synced and shown when it was made.
+        std::map<std::pair<NodeId, std::string>, std::uint64_t> settled = {};
     };
+    using Item = control::topics::Item;
 
     [[nodiscard]] const Subscription* earliest_for(NodeId node, std::string_view name) const;
-    [[nodiscard]] std::string check_start(NodeId node, const Log& log, const control::topics::Item& item) const;
-    [[nodiscard]] static std::string check_gap(NodeId node, const Log& log, const Reading& reading, NumberRange gap);
-    [[nodiscard]] std::string check_next(NodeId node, const Reading& reading, const control::topics::Item& item) const;
+    [[nodiscard]] const LogRecord* latest_log(NodeId node, std::string_view name) const;
+    /// The latest that has this epoch, which a journal keeps across an orderly stop. nullptr if none has.
+    [[nodiscard]] const LogRecord* log_of(NodeId node, std::string_view name, std::uint64_t epoch) const;
+    [[nodiscard]] const char* owed_by_journal(const LogRecord& log) const;
+
+    // Each of these returns what is wrong, or nothing.
+    [[nodiscard]] std::string take_item(NodeId node, const LogRecord& log, Reading& reading,
+                                        const control::topics::Feed& feed, const Item& item);
+    [[nodiscard]] std::string check_start(NodeId node, const LogRecord& log, const Reading& reading,
+                                          const Item& item) const;
+    [[nodiscard]] std::string check_next(NodeId node, const LogRecord& log, const Reading& reading,
+                                         const Item& item) const;
+    [[nodiscard]] std::string check_gap(NodeId node, const LogRecord& log, const Reading& reading,
+                                        NumberRange gap) const;
+    [[nodiscard]] static std::string check_message(const LogRecord& log, std::uint64_t number,
+                                                   std::optional<std::uint64_t> key, std::span<const std::byte> bytes);
+    [[nodiscard]] std::string check_recovery(const LogRecord& before, const LogRecord& log) const;
+    /// Whether the files may lack these.
+    [[nodiscard]] std::string check_missing(const LogRecord& log, NumberRange gap) const;
+    /// The start of one who stood before `next` in `epoch`, which the same journal has had.
+    [[nodiscard]] std::string check_continuation(const LogRecord& log, std::uint64_t epoch, std::uint64_t next,
+                                                 const Reading& reading, std::uint64_t start) const;
+    [[nodiscard]] std::string check_time(const LogRecord& log, const Subscription& subscription,
+                                         std::uint64_t start) const;
 
     const Clock& clock_;
     const std::vector<std::string>& names_;
     Time origin_;
-    std::vector<Log> logs_;                                 ///< by epoch, from 1
+    std::vector<LogRecord> logs_;
+    std::vector<DiskRecord> disks_;
     std::vector<std::vector<Subscription>> subscriptions_;  ///< by node, the earliest first
     std::map<std::tuple<NodeId, NodeId, std::string>, Reading> readings_;
+    std::map<std::tuple<NodeId, NodeId, std::string>, std::vector<NumberRange>> booked_;
     std::uint64_t delivered_ = 0;
     std::uint64_t gaps_ = 0;
+    std::uint64_t replayed_ = 0;
+    std::uint64_t rewinds_ = 0;
     std::string violation_;
 };
 

@@ -14,6 +14,7 @@
 
 #include "../control/address_drills.hpp"
 #include "../journal/histories.hpp"
+#include "../sim/journal_sequences.hpp"
 #include "../sim/key_drills.hpp"
 #include "../sim/log_sequences.hpp"
 #include "../sim/members.hpp"
@@ -228,6 +229,29 @@ TEST(TopicSequences, AnyThreeStepsKeepTheContract) {
         EXPECT_EQ(result.runs, 1U + 16 + 16 * 16 + 16 * 16 * 16);
         EXPECT_GT(result.topic_messages, 3 * result.runs);
         EXPECT_GT(result.topic_gaps, result.runs / 200);
+    }
+}
+
+/// Only a topic that delivers at once can have to take anything back.
+void expect_journal_keeps_promise(const LogSequencesResult& result, std::string_view delivery, std::uint64_t runs) {
+    EXPECT_EQ(result.failure, "");
+    EXPECT_EQ(result.runs, runs);
+    EXPECT_GT(result.topic_messages, 2 * runs);
+    EXPECT_GT(result.replayed, runs / 10);
+    EXPECT_EQ(result.rewinds == 0, delivery == "synced");
+}
+
+// Guards R20, R21, R22, R23.
+TEST(JournalSequences, AnyThreeStepsKeepThePromise) {
+    for (const std::string_view delivery : {"", "synced"}) {
+        expect_journal_keeps_promise(run_all_for_journals(delivery, 3), delivery, 1 + 12 + 12 * 12 + 12 * 12 * 12);
+    }
+}
+
+// Guards R20, R23.
+TEST(JournalSequences, AnyTwoPowerCutsKeepThePromise) {
+    for (const std::string_view delivery : {"", "synced"}) {
+        expect_journal_keeps_promise(cut_power_everywhere(delivery, 40), delivery, 1 + 40 + 40 * 40);
     }
 }
 

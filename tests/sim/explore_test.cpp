@@ -105,6 +105,8 @@ void expect_contract_kept(std::uint64_t first, std::uint64_t seeds) {
     EXPECT_GT(totals.reported, seeds);
     EXPECT_GT(totals.topic_messages, 10 * seeds);
     EXPECT_GT(totals.topic_gaps, seeds / 20);
+    EXPECT_GT(totals.replayed, seeds);
+    EXPECT_GE(totals.rewinds, seeds / 400);
 }
 
 TEST(Explore, TwoThousandSeedsKeepTheContract) { expect_contract_kept(1, 2000); }

@@ -122,6 +122,8 @@ LogSequencesResult run_sequences(std::size_t longest, std::size_t steps,
             result.reported += run.reported;
             result.topic_messages += run.topic_messages;
             result.topic_gaps += run.topic_gaps;
+            result.replayed += run.replayed;
+            result.rewinds += run.rewinds;
             if (!run.ok()) {
                 result.failure = fmt::format("{}\n{}", run.failure, text);
                 return result;

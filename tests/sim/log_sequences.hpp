@@ -23,6 +23,8 @@ struct LogSequencesResult {
     std::uint64_t reported = 0;
     std::uint64_t topic_messages = 0;
     std::uint64_t topic_gaps = 0;
+    std::uint64_t replayed = 0;
+    std::uint64_t rewinds = 0;
     std::string failure;  ///< of a shortest sequence that fails, with its scenario; empty if none does
 };
 

@@ -266,6 +266,9 @@ TEST(ScenarioParse, RefusesMissingAndSpareWords) {
     expect_line_refused("at 0us topic A md history=1000", "'history' must be a power of two");
     expect_line_refused("at 0us subscribe A md..x", "the pattern 'md..x' has an empty part");
     expect_line_refused("at 0us subscribe A md newest", "unknown word 'newest'");
+    expect_line_refused("at 0us disk A fill", "unknown fault of a disk 'fill'; did you mean");
+    expect_line_refused("at 0us disk A flip md", "the number of a message");
+    expect_line_refused("at 0us disk A takes seek=1ms", "unknown key 'seek'");
     expect_line_refused("expect", "what is expected is missing");
 }
 
@@ -348,6 +351,7 @@ TopicDeed any_deed(TopicDeed::Kind kind, NodeId node) {
         deed.hold_for_all = *rc::gen::arbitrary<bool>();
         deed.hold_limit = *any_duration();
         deed.subscribers_max = *any_of(1U, 1024U);
+        deed.delivers_synced = *rc::gen::arbitrary<bool>();
     } else if (kind == TopicDeed::Kind::publish) {
         deed.count = *any_of<std::uint64_t>(1, 60);
         deed.size = *any_of(0U, 70'000U);
@@ -359,7 +363,28 @@ TopicDeed any_deed(TopicDeed::Kind kind, NodeId node) {
     if (kind == TopicDeed::Kind::subscribe) {
         deed.from_first = *rc::gen::arbitrary<bool>();
         deed.wants_latest = *rc::gen::arbitrary<bool>();
+        deed.wants_gaps = *rc::gen::arbitrary<bool>();
+        deed.since = *rc::gen::arbitrary<bool>() ? std::optional(*any_duration()) : std::nullopt;
         deed.resumes = *rc::gen::arbitrary<bool>();
+    }
+    return deed;
+}
+
+DiskDeed any_disk_deed() {
+    using Kind = DiskDeed::Kind;
+    DiskDeed deed{.kind = static_cast<Kind>(*any_of<std::size_t>(0, kDiskWords.size() - 1))};
+    if (*rc::gen::arbitrary<bool>()) {
+        return deed;
+    }
+    if (deed.kind <= Kind::fail_sync) {
+        deed.after = *any_of<std::uint64_t>(0, 9);
+    } else if (deed.kind <= Kind::lose) {
+        deed.topic = "md.x";
+        deed.number = *any_of<std::uint64_t>(1, 9);
+    } else if (deed.kind == Kind::full) {
+        deed.room = *any_of(0U, 70'000U);
+    } else if (deed.kind == Kind::takes) {
+        deed.times = {*any_duration(), *any_duration(), *any_duration()};
     }
     return deed;
 }
@@ -421,6 +446,10 @@ Action any_action(bool first) {
             action.peer = peer;
             action.message = *any_of<std::uint64_t>(1, 1000);
             break;
+        case Kind::disk:
+            action.node = node;
+            action.disk = any_disk_deed();
+            break;
         case Kind::stop:
         case Kind::exit:
             action.node = node;
@@ -451,6 +480,7 @@ Expectation any_expectation() {
     switch (expectation.kind) {
         case Kind::read:
         case Kind::missed:
+        case Kind::booked:
         case Kind::delivered:
         case Kind::undelivered:
         case Kind::uncertain:

@@ -1,0 +1,188 @@
+#include "sim/journal/journal_end.hpp"
+
+#include <algorithm>
+#include <stdexcept>
+
+#include "journal/folder.hpp"
+#include "journal/reader.hpp"
+
+namespace bowline::sim {
+
+namespace journaling = control::journaling;
+
+bool JournalEnd::open_folder(const std::string& name) {
+    journal::Outcome<std::unique_ptr<journal::Folder>> folder =
+        journal::Folder::open(parts_.machine.disk(), "/journal");
+    if (!folder) {
+        if (!has_died()) {
+            parts_.oracle.on_refusal(parts_.node, name, folder.fault());
+        }
+        return false;
+    }
+    const JournalConfig& config = parts_.machine.config();
+    journal_ = std::make_unique<journaling::Journal>(
+        *std::move(folder),
+        journaling::JournalSettings{.publisher = parts_.name,
+                                    .patterns = {},
+                                    .segment_bytes = config.segment_bytes,
+                                    .retain_bytes = config.retain_bytes,
+                                    .retain_age_ns = static_cast<std::uint64_t>(config.retain_age.ns()),
+                                    .replay_rate = config.replay_rate,
+                                    .skips_when_full = config.skips_when_full},
+        parts_.log);
+    return true;
+}
+
+control::topics::Topic* JournalEnd::publish(Time local, const std::string& name,
+                                            control::topics::TopicSettings settings, std::span<std::byte> memory,
+                                            bool delivers_synced) {
+    if (has_died() || (journal_ == nullptr && !open_folder(name))) {
+        return nullptr;
+    }
+    auto log = journal_->open(parts_.desk, name, delivers_synced, parts_.machine.entropy(), wall_ns());
+    if (!log || has_died()) {
+        if (!has_died()) {
+            parts_.oracle.on_refusal(parts_.node, name, log.fault());
+        }
+        return nullptr;
+    }
+    const std::span<std::byte> stage =
+        delivers_synced ? stages_.emplace_back(settings.shape.bytes()).bytes() : std::span<std::byte>();
+    if (delivers_synced && stage.empty()) {
+        throw std::runtime_error("no room for the simulated topic " + name);
+    }
+    const std::string path = (*log)->writer->path();
+    control::topics::Topic& topic =
+        journal_->publish(local, parts_.desk, *std::move(log), name, std::move(settings), memory, stage);
+    kept_.push_back({parts_.oracle.on_recovery(parts_.node, topic, path), path});
+    find_newest_file(kept_.back());
+    read_back(kept_.back());
+    tend_at_ = local;
+    return &topic;
+}
+
+/// So that a loss is found even if no subscriber asks for the message.
+void JournalEnd::read_back(const Kept& log) {
+    const auto reader = journal::Reader::open(parts_.machine.disk(), log.path);
+    if (!reader) {
+        return parts_.oracle.fail(parts_.node, reader.fault().message);
+    }
+    (*reader)->seek(1);
+    std::vector<std::byte> buffer;
+    for (bool goes_on = true; goes_on;) {
+        const journal::Outcome<journal::Item> item = (*reader)->next_growing(buffer);
+        if (!item) {
+            return parts_.oracle.fail(parts_.node, item.fault().message);
+        }
+        parts_.oracle.on_read_back(log.id, *item);
+        goes_on = item->kind == journal::Item::Kind::batch || item->kind == journal::Item::Kind::gap;
+    }
+}
+
+void JournalEnd::find_newest_file(Kept& log) const {
+    const std::string folder = log.path + '/';
+    log.newest_file = std::max(log.newest_file, folder);
+    for (const std::string& file : parts_.machine.disk().files()) {
+        if (file.starts_with(folder) && file.ends_with(".seg")) {
+            log.newest_file = std::max(log.newest_file, file);
+        }
+    }
+}
+
+template <typename Step>
+void JournalEnd::for_each_log(bool may_write, const Step& step) {
+    for (std::size_t index = 0; index != kept_.size() && !has_died(); ++index) {
+        Kept& log = kept_[index];
+        if (!step(*journal_->logs()[index]->appender)) {
+            continue;
+        }
+        if (may_write) {
+            std::string before = log.newest_file;
+            find_newest_file(log);
+            parts_.oracle.on_write(log.id, std::move(before), log.newest_file, is_closing_);
+        }
+        if (!has_died()) {
+            parts_.oracle.on_marks(log.id);
+        }
+    }
+}
+
+void JournalEnd::turn(Time local) {
+    if (tend_at_ <= local) {
+        tend(local);
+    }
+    if (write_at_ <= local && writer_ == Writer::writing) {
+        for_each_log(true, [&](journaling::Appender& appender) {
+            const bool has_work = appender.has_work(local);
+            if (has_work) {
+                appender.write(local, wall_ns());
+            }
+            return has_work;
+        });
+        writer_ = Writer::syncing;
+        write_at_ = local + parts_.machine.times().sync;
+    } else if (write_at_ <= local) {
+        for_each_log(false, [](journaling::Appender& appender) { return appender.sync(); });
+        writer_ = Writer::idle;
+        write_at_ = Time::never();
+        // The engine does this once a second, which is longer than most scenarios.
+        if (const JournalConfig& config = parts_.machine.config();
+            config.retain_bytes != 0 || config.retain_age != Duration()) {
+            tend(local);
+        }
+    }
+    if (read_at_ <= local && !has_died()) {
+        replay(local);
+    }
+}
+
+void JournalEnd::tend(Time local) {
+    tend_at_ = local + Duration::s(1);
+    for_each_log(false, [this](journaling::Appender& appender) {
+        appender.tend(wall_ns());
+        return true;
+    });
+}
+
+void JournalEnd::replay(Time local) {
+    parts_.desk.publishing().journal_bells().is_awaited = false;
+    const journaling::Replayer::Progress progress = journal_->replay(local, [this](dataplane::PeerIndex peer) {
+        if (peer < parts_.exchange.spread.peers()) {
+            parts_.exchange.ring_worker(peer);
+        }
+    });
+    read_at_ = Time::never();
+    reader_wakes_at_ = progress.has_read ? local : progress.deadline;
+}
+
+void JournalEnd::close() {
+    is_closing_ = true;
+    // One by one, since the oracle has to see each before the next may bring the crash.
+    for_each_log(true, [this](journaling::Appender& appender) {
+        appender.close(wall_ns());
+        return true;
+    });
+    for (std::size_t index = 0; index != kept_.size() && !has_died(); ++index) {
+        parts_.oracle.on_close(kept_[index].id);
+    }
+}
+
+Time JournalEnd::deadline(Time local) {
+    if (kept_.empty() || has_died()) {
+        return has_died() ? local : Time::never();
+    }
+    Time next = tend_at_;
+    for (const auto& log : journal_->logs()) {
+        if (writer_ == Writer::idle && log->appender->has_work(local)) {
+            writer_ = Writer::writing;
+            write_at_ = local + parts_.machine.times().write;
+        }
+        next = writer_ == Writer::idle ? earlier(next, log->appender->deadline()) : next;
+    }
+    if (read_at_.is_never() && (parts_.desk.publishing().journal_bells().is_awaited || reader_wakes_at_ <= local)) {
+        read_at_ = local + parts_.machine.times().read;
+    }
+    return earlier(earlier(next, write_at_), read_at_.is_never() ? reader_wakes_at_ : read_at_);
+}
+
+}  // namespace bowline::sim

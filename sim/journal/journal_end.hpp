@@ -1,0 +1,86 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <span>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "control/journal/journal.hpp"
+#include "control/log.hpp"
+#include "control/topics/desk.hpp"
+#include "dataplane/large_buffer.hpp"
+#include "dataplane/topics/exchange.hpp"
+#include "sim/clock.hpp"
+#include "sim/journal/machine.hpp"
+#include "sim/topics/topic_oracle.hpp"
+
+namespace bowline::sim {
+
+/// The journal of a simulated process: the shipping one, on its machine's disk. Its two threads take steps between the
+/// process's turns, each as long as the disk says. The reading one wakes only when it is rung, so a lost ring is a
+/// wedge.
+class JournalEnd {
+public:
+    struct Parts {
+        NodeId node;
+        const std::string& name;
+        const Clock& clock;
+        Machine& machine;
+        TopicOracle& oracle;
+        control::topics::Desk& desk;
+        dataplane::topics::Exchange& exchange;
+        control::LogSink log;
+    };
+
+    /// All parts outlive this.
+    explicit JournalEnd(Parts parts) : parts_(std::move(parts)) {}
+
+    /// Recovers the topic's log, has the oracle read it back, and publishes it. nullptr if the disk does not allow
+    /// that.
+    control::topics::Topic* publish(Time local, const std::string& name, control::topics::TopicSettings settings,
+                                    std::span<std::byte> memory, bool delivers_synced);
+    /// Takes the steps that are due.
+    void turn(Time local);
+    /// As at the end of a stop.
+    void close();
+    /// Call after anything that may have given it work.
+    [[nodiscard]] Time deadline(Time local);
+    /// A step is under way, as of the last deadline().
+    [[nodiscard]] bool is_busy() const { return writer_ != Writer::idle || !read_at_.is_never(); }
+    /// A crash has fallen into a call of the disk. Nothing that the process has done since may be seen.
+    [[nodiscard]] bool has_died() const { return parts_.machine.disk().is_down(); }
+
+private:
+    enum class Writer : std::uint8_t { idle, writing, syncing };
+    struct Kept {
+        LogId id;
+        std::string path;
+        std::string newest_file = {};  ///< even if it has been taken away, since the writer may have it open
+    };
+
+    [[nodiscard]] bool open_folder(const std::string& name);
+    void read_back(const Kept& log);
+    /// Has each Appender take `step`, and shows the oracle what it has done.
+    template <typename Step>
+    void for_each_log(bool may_write, const Step& step);
+    void find_newest_file(Kept& log) const;
+    void tend(Time local);
+    void replay(Time local);
+    [[nodiscard]] std::uint64_t wall_ns() const { return time_of_day(parts_.clock.now()); }
+
+    const Parts parts_;
+    std::vector<dataplane::LargeBuffer> stages_;
+    std::unique_ptr<control::journaling::Journal> journal_;
+    std::vector<Kept> kept_;  ///< as the journal's logs
+    Writer writer_ = Writer::idle;
+    bool is_closing_ = false;
+    Time write_at_ = Time::never();
+    Time tend_at_ = Time::never();
+    Time read_at_ = Time::never();
+    Time reader_wakes_at_ = Time::never();
+};
+
+}  // namespace bowline::sim

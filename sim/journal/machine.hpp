@@ -1,0 +1,44 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "protocol/random.hpp"
+#include "sim/clock.hpp"
+#include "sim/journal/deed.hpp"
+#include "sim/journal/sim_disk.hpp"
+#include "sim/topics/topic_oracle.hpp"
+
+namespace bowline::sim {
+
+/// What outlasts the processes of a node with a journal: its disk. The oracle learns of all that is done to that.
+class Machine {
+public:
+    /// `oracle` outlives this.
+    Machine(NodeId node, const JournalConfig& config, TopicOracle& oracle, std::uint64_t seed);
+
+    [[nodiscard]] const JournalConfig& config() const { return config_; }
+    [[nodiscard]] const DiskTimes& times() const { return times_; }
+    [[nodiscard]] SimDisk& disk() { return disk_; }
+    [[nodiscard]] std::uint64_t entropy() { return random_.next(); }
+
+    /// Returns whether the node's process, if it runs, ends at once.
+    bool suffer(const DiskDeed& deed, bool is_running);
+    /// Call when the node's process has ended, for whatever reason.
+    void on_process_end();
+
+private:
+    void harm_anywhere(DiskDeed::Kind how);
+    void harm_message(const DiskDeed& deed);
+    void lose(const std::string& path);
+
+    const NodeId node_;
+    const JournalConfig config_;
+    TopicOracle& oracle_;
+    protocol::Random random_;
+    SimDisk disk_;
+    DiskTimes times_;
+    SimDisk::Crash armed_ = SimDisk::Crash::kill;
+};
+
+}  // namespace bowline::sim

@@ -1,0 +1,185 @@
+#include "sim/journal/plan.hpp"
+
+#include <algorithm>
+#include <array>
+#include <cstddef>
+#include <iterator>
+#include <string>
+#include <utility>
+
+#include "protocol/random.hpp"
+#include "protocol/settings_text.hpp"
+
+namespace bowline::sim {
+
+namespace {
+
+class JournalPlanner {
+public:
+    JournalPlanner(std::uint64_t seed, NodeId nodes, Duration active)
+        : random_(seed ^ 0x4A6F75726E616C), nodes_(nodes), active_(active) {}  // "Journal"
+
+    TopicPlan make(std::vector<Action> others) {
+        if (!one_in(6)) {
+            return {};
+        }
+        std::vector<NodeId> keepers;
+        for (NodeId node = 0; node < nodes_; ++node) {
+            if (node == 0 || one_in(2)) {
+                keepers.push_back(node);
+                configure(node);
+                end_processes(node, others);
+                trouble_disk(node);
+            }
+        }
+        std::ranges::copy(plan_.actions, std::back_inserter(others));
+        TopicPlan topics = plan_any_topics(random_.next(), nodes_, others, active_);
+        std::erase_if(topics.settings, [&](const Setting& it) { return std::ranges::count(keepers, it.node) != 0; });
+        for (Action& action : topics.actions) {
+            vary(action);
+        }
+        std::ranges::move(topics.settings, std::back_inserter(plan_.settings));
+        std::ranges::move(topics.actions, std::back_inserter(plan_.actions));
+        plan_.finale = std::move(topics.finale);
+        for (const NodeId node : keepers) {
+            read_everything(node);
+        }
+        return std::move(plan_);
+    }
+
+private:
+    using Kind = DiskDeed::Kind;
+
+    bool one_in(std::uint64_t cases) { return random_.below(cases) == 0; }
+    template <typename Value, std::size_t kCount>
+    Value any_of(const std::array<Value, kCount>& values) {
+        return values[random_.below(kCount)];
+    }
+    Duration up_to(Duration most) {
+        return Duration::ns(static_cast<std::int64_t>(random_.below(static_cast<std::uint64_t>(most.ns()) + 1)));
+    }
+    void set(NodeId node, const char* key, std::string value) {
+        plan_.settings.push_back({.line = {}, .node = node, .key = key, .value = std::move(value)});
+    }
+    static Action& add(std::vector<Action>& actions, Duration at, Action::Kind kind, NodeId node) {
+        Action& action = actions.emplace_back();
+        action.time = at;
+        action.kind = kind;
+        action.node = node;
+        return action;
+    }
+    DiskDeed& disk(Duration at, NodeId node, Kind kind) {
+        return add(plan_.actions, at, Action::Kind::disk, node).disk = {.kind = kind};
+    }
+
+    void configure(NodeId node) {
+        set(node, "journal", "on");
+        set(node, "journal_segment_bytes", any_of(std::array{"256", "4KiB", "4KiB", "16KiB", "64KiB"}));
+        if (one_in(5)) {
+            set(node, "journal_retain_bytes", any_of(std::array{"1KiB", "32KiB", "128KiB"}));
+        } else if (one_in(5)) {
+            set(node, "journal_retain_age", protocol::format_duration(Duration::us(1) + up_to(active_)));
+        }
+        if (one_in(3)) {
+            set(node, "journal_when_full", "gap");
+        }
+        if (one_in(3)) {
+            set(node, "journal_replay_rate", any_of(std::array{"0", "1MiB", "16MiB"}));
+        }
+    }
+
+    /// Adds restarts, and lets most ends of a process fall into a call of its disk or take the power with them.
+    void end_processes(NodeId node, std::vector<Action> all) {
+        for (std::uint64_t ends = random_.below(4); ends > 0; --ends) {
+            const Duration at = up_to(active_ * 2);
+            const Duration linger = up_to(Duration::us(500));
+            const bool stops = one_in(3);
+            if (stops) {
+                add(plan_.actions, at, Action::Kind::stop, node).time_by = linger;
+            }
+            const Duration back = stops ? at + linger + up_to(Duration::ms(2)) : at;
+            all.push_back(add(plan_.actions, back, Action::Kind::restart, node));
+        }
+        for (const Action& restart : all) {
+            if (restart.kind != Action::Kind::restart || restart.node != node || one_in(4) ||
+                restart.time == Duration()) {
+                continue;
+            }
+            const Duration before = restart.time - Duration::ns(1);
+            if (one_in(3)) {
+                disk(before, node, Kind::power_cut);
+            } else {
+                disk(before - up_to(std::min(before, active_ / 2)), node, one_in(4) ? Kind::kill : Kind::power_cut)
+                    .after = random_.below(one_in(2) ? 8 : 40);
+            }
+        }
+    }
+
+    void trouble_disk(NodeId node) {
+        for (std::uint64_t changes = random_.below(3); changes > 0; --changes) {
+            disk(one_in(2) ? Duration() : up_to(active_), node, Kind::takes).times = {
+                .write = up_to(Duration::us(one_in(4) ? 2000 : 20)),
+                .sync = up_to(Duration::us(one_in(2) ? 8000 : 200)),
+                .read = up_to(Duration::us(one_in(4) ? 1000 : 20))};
+        }
+        if (one_in(3)) {
+            const Duration at = up_to(active_);
+            disk(at, node, Kind::full).room = static_cast<std::uint32_t>(one_in(2) ? 0 : random_.below(40'000));
+            disk(at + up_to(active_ * (one_in(4) ? 10 : 1)), node, Kind::free);
+        }
+        if (one_in(5)) {
+            disk(up_to(active_), node, one_in(3) ? Kind::fail_write : Kind::fail_sync).after = random_.below(6);
+        }
+        for (std::uint64_t harms = one_in(4) ? 1 + random_.below(4) : 0; harms > 0; --harms) {
+            disk(up_to(active_ * 2), node, one_in(4) ? Kind::lose : Kind::flip);
+        }
+    }
+
+    /// Most processes go on with one topic, so that its journal has a history.
+    void vary(Action& action) {
+        TopicDeed& deed = action.topic;
+        if (action.kind == Action::Kind::topic) {
+            deed.delivers_synced = one_in(2);
+        } else if (action.kind == Action::Kind::subscribe) {
+            deed.wants_latest = deed.wants_latest && one_in(2);
+            deed.wants_gaps = !deed.wants_latest && one_in(6);
+            deed.resumes = deed.resumes || one_in(2);
+            if (one_in(5)) {
+                deed.from_first = false;
+                deed.since = up_to(action.time + active_ / 4);
+            }
+        }
+        if ((action.kind == Action::Kind::topic || action.kind == Action::Kind::publish) && deed.name == "md.b") {
+            deed.name = "md.a";
+        }
+    }
+
+    /// At the end, each log is recovered once more or goes on, and some node reads it whole.
+    void read_everything(NodeId node) {
+        const auto reader = static_cast<NodeId>(random_.below(nodes_));
+        const auto finish = [&](Action::Kind kind, NodeId who, const char* name) -> TopicDeed& {
+            Action& action = add(plan_.finale, Duration(), kind, who);
+            action.when = Action::When::after;
+            return action.topic = {.kind = *deed_of(kind), .name = name};
+        };
+        finish(Action::Kind::topic, node, "md.a");
+        finish(Action::Kind::topic, node, "news");
+        for (const char* const pattern : {">", "md.*", "md.>", "md.a", "*"}) {
+            finish(Action::Kind::unsubscribe, reader, pattern);
+        }
+        finish(Action::Kind::subscribe, reader, ">").from_first = true;
+    }
+
+    protocol::Random random_;
+    const NodeId nodes_;
+    const Duration active_;
+    TopicPlan plan_;
+};
+
+}  // namespace
+
+TopicPlan plan_journals(std::uint64_t seed, NodeId nodes, const std::vector<Action>& others, Duration active) {
+    return JournalPlanner(seed, nodes, active).make(others);
+}
+
+}  // namespace bowline::sim

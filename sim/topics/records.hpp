@@ -1,0 +1,93 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "control/topics/topic.hpp"
+#include "sim/clock.hpp"
+#include "sim/content.hpp"
+#include "sim/journal/deed.hpp"
+
+/// What the oracle of topics remembers of publishers and their disks.
+namespace bowline::sim {
+
+/// Counts the logs of a simulation from 1. Each process that publishes under a name has one of its own.
+using LogId = std::uint64_t;
+
+/// One step in which a journal has written, or tried to.
+struct WriteRecord {
+    Time at;
+    std::string first_file;  ///< it has touched no segment outside these two
+    std::string last_file;
+};
+
+struct MessageRecord {
+    [[nodiscard]] std::vector<std::byte> content(std::uint64_t number) const {
+        std::vector<std::byte> bytes(size);
+        fill_content({.incarnation = log, .number = number}, bytes);
+        return bytes;
+    }
+
+    LogId log = 0;  ///< in which it was published
+    std::size_t size = 0;
+    std::optional<std::uint64_t> key;
+    Time published;
+    std::shared_ptr<const WriteRecord> write = {};
+    bool is_excused = false;  ///< the journal has left it out, or removed it, with a right to
+};
+
+struct DiskRecord {
+    JournalConfig config;
+    bool is_full = false;
+    std::uint64_t errors_left = 0;  ///< that have been armed, and have ended no journal yet
+    std::uint64_t power_cuts = 0;
+    std::set<std::string> harmed_files;
+    std::set<std::shared_ptr<const WriteRecord>> harmed_writes;
+};
+
+/// What a journal has said of itself.
+struct JournalRecord {
+    std::string path;
+    bool delivers_synced = false;
+    std::uint64_t power_cuts = 0;  ///< before it was opened
+    std::uint64_t oldest = 1;
+    std::uint64_t written = 0;
+    std::uint64_t synced = 0;
+    std::uint64_t skipped = 0;
+    bool has_failed = false;
+    // What its application is yet to hear of.
+    std::uint64_t untold_skipped = 0;
+    bool is_full_untold = false;
+    bool is_failure_untold = false;
+    bool is_full = false;
+};
+
+struct LogRecord {
+    struct Hold {
+        std::uint64_t serial;
+        std::uint64_t from;  ///< the first number that was published under it
+    };
+
+    NodeId node;
+    std::string name;
+    Time born;
+    const control::topics::Topic* topic;  ///< nullptr once its process has ended
+    std::uint64_t epoch;
+    std::uint64_t first;
+    std::uint64_t last = first - 1;
+    std::uint64_t shown = last;  ///< the last that subscribers can have
+    bool is_stopping = false;
+    /// With a journal, also those of earlier processes. A number that recovery has passed over has none.
+    std::map<std::uint64_t, MessageRecord> messages = {};
+    std::map<std::uint64_t, std::uint64_t> newest = {};  ///< numbers, by key
+    std::map<NodeId, Hold> holds = {};
+    std::optional<JournalRecord> journal = {};
+};
+
+}  // namespace bowline::sim
