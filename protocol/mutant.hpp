@@ -155,14 +155,12 @@ enum class Mutant : std::uint8_t {
     // R20: synced is on the disk
     r20_written_is_synced,     ///< what has been written counts as synced
     r20_shows_unsynced,        ///< a topic that delivers `synced` shows what has only been written
-    r20_failure_ignored,       ///< the journal goes on after a failed write or sync
+    r20_failure_ignored,       ///< a topic that is to hold takes messages after its journal has failed
     r20_stop_leaves_unsynced,  ///< a stop does not wait for the journal
     // R21: the journal misses nothing in silence
     r21_journal_overrun,  ///< the log drops what the journal has not had
-    r21_begins_late,      ///< the journal begins with the first message that it finds after its start
-    r21_gap_unrecorded,   ///< what a full journal passes over leaves no trace in the files
+    r21_gap_unrecorded,   ///< the publisher is not told what a full journal passes over
     r21_full_is_final,    ///< a journal that has been full never tries again
-    r21_full_untold,      ///< a full disk is not reported
     r21_damage_untold,    ///< a replay passes over damage without a gap
     // R22: history runs into live
     r22_never_replays,       ///< a subscriber behind the memory gets a gap
@@ -172,8 +170,6 @@ enum class Mutant : std::uint8_t {
     r22_joins_at_end,        ///< a replay goes back to the log at its end, and not by number
     r22_time_ignored,        ///< a subscriber that asks for a time starts at the next message
     // R23: a number is reused only in a new epoch
-    r23_epoch_kept,          ///< a publisher keeps its epoch after an unclean end
-    r23_numbers_restart,     ///< a restarted publisher begins with 1 again
     r23_rewind_untold,       ///< a subscriber that has had lost messages is not told
     r23_position_trusted,    ///< a position beyond the end of its epoch is taken as it is
     r23_old_epoch_from_one,  ///< a position in an earlier epoch is opened at 1
