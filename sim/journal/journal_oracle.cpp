@@ -55,9 +55,13 @@ const MessageRecord* TopicOracle::message(NodeId node, std::string_view name, st
 
 void TopicOracle::on_refusal(NodeId node, const std::string& name, const journal::Fault& fault) {
     DiskRecord& disk = disks_[node];
+    const LogRecord* const log = latest_log(node, name);
+    // Only a new log needs room. Harm may leave too little to tell whether a segment belongs to the log.
+    const bool is_allowed = log == nullptr ? fault.kind == journal::Fault::Kind::full && disk.is_full
+                                           : fault.kind == journal::Fault::Kind::foreign && is_harmed(disk, *log);
     if (fault.kind == journal::Fault::Kind::io && disk.errors_left != 0) {
         --disk.errors_left;
-    } else if (fault.kind != journal::Fault::Kind::full || !disk.is_full || latest_log(node, name) != nullptr) {
+    } else if (!is_allowed) {
         fail(node, fmt::format("the journal of {} does not open: {}", name, fault.message));
     }
 }
