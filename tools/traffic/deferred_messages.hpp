@@ -30,11 +30,7 @@ public:
             owed_[log] = event;
         } else if (event.kind == Event::Kind::topic_gap) {
             pass(log, event.last);
-        } else if (event.kind == Event::Kind::topic_rewound) {
-            return give_up(log);
-        } else if (const auto found = owed_.find(log); event.kind == Event::Kind::topic_started &&
-                                                       found != owed_.end() &&
-                                                       (event.first == 1 || event.first < found->second.first)) {
+        } else if (event.kind == Event::Kind::topic_rewound || begins_another(log, event)) {
             return give_up(log);
         }
         return std::nullopt;
@@ -51,6 +47,12 @@ public:
 
 private:
     using Log = std::pair<Peer, std::string_view>;
+
+    [[nodiscard]] bool begins_another(const Log& log, const Event& event) const {
+        const auto found = owed_.find(log);
+        return event.kind == Event::Kind::topic_started && found != owed_.end() &&
+               (event.first == 1 || event.first < found->second.first);
+    }
 
     void pass(const Log& log, std::uint64_t number) {
         if (const auto found = owed_.find(log); found != owed_.end() && number >= found->second.last) {
