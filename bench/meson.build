@@ -7,6 +7,7 @@ if dpdk.found()
   subdir('limit')
   bench_helpers += limit
 endif
+subdir('journal')
 subdir('peers')
 subdir('micro')
 subdir('wake')

@@ -6,13 +6,14 @@
 
 namespace bowline::tools {
 
-/// A directory in TMPDIR, removed on destruction.
+/// A directory in TMPDIR or in `parent`, removed on destruction.
 class TemporaryFolder {
 public:
     /// `name` is the name prefix. path() is empty if creation fails.
-    explicit TemporaryFolder(const std::string& name) {
+    explicit TemporaryFolder(const std::string& name, const std::filesystem::path& parent = {}) {
         std::error_code failed;
-        std::string pattern = (std::filesystem::temp_directory_path(failed) / (name + ".XXXXXX")).string();
+        std::string pattern =
+            ((parent.empty() ? std::filesystem::temp_directory_path(failed) : parent) / (name + ".XXXXXX")).string();
         if (!failed && mkdtemp(pattern.data()) != nullptr) {
             path_ = pattern;
         }

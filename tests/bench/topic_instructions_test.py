@@ -37,6 +37,7 @@ def main(host, remote):
         *((f"{more} / {less}", count[more] / count[less], bound) for more, less, bound in [
             ("publisher, 64 local", "publisher, 1 local", 1.2),
             ("publisher, 16 by multicast", "publisher, 1 by multicast", 1.12),
+            ("publisher, journal", "publisher, no journal", 1.05),
             ("publisher, 1 remote and 1 stopped", "publisher, 1 remote", 1.02),
             ("host round trip, idle topics", "host round trip", 1.2),
             ("remote round trip, idle topics", "remote round trip", 1.02)])]

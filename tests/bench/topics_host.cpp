@@ -3,6 +3,7 @@
 #include <array>
 #include <chrono>
 #include <cstddef>
+#include <cstdint>
 #include <cstdio>
 #include <cstdlib>
 #include <string>
@@ -200,6 +201,39 @@ bool count_publisher(const char* program, const std::string& folder, std::size_t
     return is_sound && sent >= kFlood && status == 0;
 }
 
+/// The journal catches up before each poll, so that every one has its news to take and its thread to wake. The node
+/// without a journal waits as long, since the clock decides what a poll does.
+bool count_journal(const std::string& folder) {
+    Config config = config_of("j", folder + "/with", {});
+    config.journal = folder + "/files";
+    std::array engines = {take(start_slowed(config_of("p", folder + "/without", {}))), take(start_slowed(config))};
+    std::array topics = {take(engines[0].publish("p")), take(engines[1].publish("p"))};
+    const std::vector<std::byte> message = make_message();
+    const auto turn = [&](std::size_t which) {
+        Publisher topic = topics.at(which);
+        for (std::size_t i = 0; i < kPerPublishersTurn; ++i) {
+            topic.send(message);
+        }
+        engines.at(which).poll(kIgnore);
+    };
+    const auto round = [&](std::size_t which) {
+        const std::uint64_t before = topics.at(which).status().sent;
+        for (std::size_t sent = 0; sent < kFlood; sent += kPerPublishersTurn) {
+            turn(1 - which);
+            {
+                const Counted counted;
+                turn(which);
+            }
+            while (topics[1].status().synced < topics[1].status().sent && topics[1].journal_error().empty()) {
+                usleep(200);
+            }
+        }
+        return topics.at(which).status().sent == before + kFlood && topics[1].journal_error().empty();
+    };
+    return count_rounds("publisher, no journal", kFlood, [&] { return round(0); }) &&
+           count_rounds("publisher, journal", kFlood, [&] { return round(1); });
+}
+
 bool count_conversation(const std::string& folder) {
     Conversation talk(folder);
     const auto round_trips = [&] { return talk.round_trips(); };
@@ -223,6 +257,6 @@ int main(int argc, char** argv) {
     }
     const bool is_sound = tests::count_conversation(folder + "/two") &&
                           tests::count_publisher(argv[0], folder + "/one", 1) &&
-                          tests::count_publisher(argv[0], folder + "/many", 64);
+                          tests::count_publisher(argv[0], folder + "/many", 64) && tests::count_journal(folder);
     return is_sound ? 0 : 1;
 }

@@ -1,5 +1,6 @@
 """`./run docs` and its check, with the real Doxygen, on a tiny project."""
 
+import json
 import pathlib
 import shutil
 import subprocess
@@ -116,6 +117,22 @@ class GenerateDocs(unittest.TestCase):
     def test_a_type_without_a_comment_fails(self):
         self.write("include/bowline/box.hpp", HEADER.replace("/// Holds a<b.\n", ""))
         self.assertIn("include/bowline/box.hpp:5: Box has no comment", self.generate(1, "--check"))
+
+    def test_the_journal_and_the_rest_replace_only_their_own_rows(self):
+        page = "docs/reference/BENCHMARKING.md"
+        report, readme = json.loads(self.read("bench/report.json")), self.read("README.md")
+        rest = self.read(page).partition("The journal, on")[0].partition("<!-- End")[0]
+        pairs = [{"engine": own, "raw": 1e5} for own in (1.1e5, 1.2e5, 1.2e5, 1.3e5, 9e5)]
+        journal = {"when": "2001-02-03 04:05:06 UTC", "machine": report["machine"], "build": report["build"],
+                   "file_system": "XFS", "cases": [{"name": "journal x", "against": "y", "unit": "ns", "pairs": pairs}]}
+        self.write("journal.json", json.dumps({**report, "when": "never", "results": [], "journal": journal}))
+        self.write("rest.json", json.dumps({**report, "journal": None}))
+        for name in ("journal.json", "rest.json"):
+            self.generate(0, "--report", name)
+            self.assertIn("The journal, on XFS, was measured on 2001-02-03 on", self.read(page))
+            self.assertIn("| journal x | 5 | 120 µs | y: 100 µs | 1.2 (1.2 to 1.3) |", self.read(page))
+            self.assertTrue(self.read(page).startswith(rest))
+            self.assertEqual(self.read("README.md"), readme)
 
     def test_a_file_that_is_no_report_is_refused(self):
         self.assertIn("README.md: expected the report.json", self.generate(1, "--report", "README.md"))

@@ -38,6 +38,7 @@ class BenchTest(unittest.TestCase):
         self.assertEqual(done.returncode, 2)
         self.assertIn("/nowhere/limit", done.stderr)
         for wrong, named in [(["--cpus", "0,0"], "--cpus"), (["--pairs", "0"], "--pairs"),
+                             (["--journal-folder", "/nowhere"], "/nowhere"),
                              (["--only", "tcp"], "udp"), (["--responder"], "device"), (["--peer", "b=10.0.0.2"], "device"),
                              (["--device", "null", "--address", "10.0.0.1/24"], "--peer"),
                              (["--device", "null", "--address", "10.0.0.1/24", "--peer", "b=10.0.0.2", "--peer",
@@ -97,6 +98,7 @@ class BenchTest(unittest.TestCase):
         self.assertTrue(report["build"]["compiler"])
         self.assertIn("pairs discarded", printed)
         self.assertIn("fewer than 5 valid pairs", " ".join(report["warnings"]))
+        self.assertTrue(report["journal"]["cases"], report["warnings"])
         self.assertGreater(report["scale"]["points"][-1]["active_ns"], 0)
         media = {result["medium"] for result in report["results"]}
         self.assertLessEqual({"host", "memif", "udp"}, media)
@@ -149,6 +151,26 @@ class UdpTest(unittest.TestCase):
         for result in report["results"]:
             self.assertEqual(result["pairs"][0]["raw"]["size"], result["size"])
             self.assertIn(result["name"], page)
+
+
+class JournalTest(unittest.TestCase):
+    def test_only_the_journal_in_the_folder_that_is_given(self):
+        with tempfile.TemporaryDirectory() as output, tempfile.TemporaryDirectory() as disk:
+            done = bench("--quick", "--only", "journal", "--pairs", "1", "--time", "10ms", "--output", output,
+                         "--journal-folder", disk)
+            self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+            self.assertEqual(os.listdir(disk), [])
+            report, page = report_in(output)
+        self.assertEqual(report["results"], [])
+        self.assertEqual([case["name"] for case in report["journal"]["cases"]], [
+            "journal rate 64 B", "journal rate 1KiB", "journal send to synced 64 B", "journal replay 64 B",
+            "journal replay 1KiB", "journal replay 64 B, within the node", "journal replay 1KiB, within the node",
+            *(f"journal of 160MiB, {what}" for what in (
+                "start after a crash", "finding a number", "finding a time", "memory"))], report["warnings"])
+        for case in report["journal"]["cases"]:
+            self.assertGreater(case["ratio"]["median"], 0, case)
+            self.assertIn(case["name"], page)
+            self.assertIn(case["name"], done.stdout)
 
 
 def ip(*args):

@@ -72,7 +72,10 @@ test('documents', python, args: [files('documents_test.py'), bowline], suite: 'd
   workdir: meson.project_source_root())
 test('journal-command', python, args: [files('journal_command_test.py'), bowline], suite: 'dpdk', timeout: 300)
 test('pages', python, args: [files('pages_test.py'), bowline], suite: 'dpdk', timeout: 120)
-bench_parts = {'bench-udp': {'class': 'UdpTest', 'suite': ['dpdk', 'small']}}
+bench_parts = {
+  'bench-udp': {'class': 'UdpTest', 'suite': ['dpdk', 'small']},
+  'bench-journal': {'class': 'JournalTest', 'suite': 'dpdk'},
+}
 if dpdk.found()
   test('operating', python, args: [files('operating_test.py'), bowline], suite: 'dpdk', timeout: 240,
     workdir: meson.project_source_root())

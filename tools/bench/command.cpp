@@ -17,6 +17,7 @@
 #include "os/cpus.hpp"
 #include "protocol/printable.hpp"
 #include "tools/bench/cpu_watch.hpp"
+#include "tools/bench/journal.hpp"
 #include "tools/bench/machine.hpp"
 #include "tools/bench/programs.hpp"
 #include "tools/bench/report.hpp"
@@ -41,7 +42,8 @@ struct BenchOptions {
     std::size_t pairs = 5;
     Duration time;  ///< per sample; 0: depends on --quick
     std::string output = "bench-report";
-    std::string limit;  ///< empty: default location
+    std::string limit;           ///< empty: default location
+    std::string journal_folder;  ///< empty: TMPDIR
     std::vector<int> cpus;
     std::vector<std::string> only;  ///< names of media; empty: all
     bool memif_only = false;
@@ -56,6 +58,9 @@ struct BenchOptions {
     }
     [[nodiscard]] bool wants(Medium medium) const {
         return only.empty() || std::ranges::find(only, name_of(medium)) != only.end();
+    }
+    [[nodiscard]] bool wants_journal() const {
+        return only.empty() ? !memif_only && !between_hosts() : std::ranges::find(only, "journal") != only.end();
     }
     [[nodiscard]] bool wants_dpdk() const {
         return wants(Medium::memif) || wants(Medium::veth) || wants(Medium::af_xdp) || wants(Medium::bridge);
@@ -188,6 +193,24 @@ Json measure_scale(const BenchPrograms& programs, const BenchSetup& setup, bool 
     return scale.is_object() ? scale : Json();
 }
 
+/// On failure, adds a warning and returns null.
+Json measure_disk(const BenchOptions& options, const BenchPrograms& programs, const BenchSetup& setup,
+                  std::vector<std::string>& warnings) {
+    const TemporaryFolder folder("bowline-bench", options.journal_folder);
+    if (programs.journal.empty() || folder.path().empty()) {
+        warnings.emplace_back(programs.journal.empty() ? "left out: journal: the program 'journal-bench' was not found"
+                                                       : "left out: journal: cannot create a directory for it");
+        return nullptr;
+    }
+    return measure_journal({.program = programs.journal,
+                            .folder = folder.path(),
+                            .cpus = {setup.cpus[0], setup.cpus[1]},
+                            .pairs = options.pairs,
+                            .time_ms = setup.time_ms,
+                            .quick = options.quick},
+                           warnings);
+}
+
 /// Sets up the case's packet loss or extra peers.
 Result<void> prepare_case(const BenchCase& bench_case, Ground& ground, const BenchSetup& setup) {
     if (bench_case.medium == Medium::bridge) {
@@ -205,6 +228,11 @@ Result<void> prepare_case(const BenchCase& bench_case, Ground& ground, const Ben
 Result<void> print_and_write(const Json& report, const BenchOptions& options) {
     for (const Json& result : report.at("results")) {
         fmt::print("{}\n", case_line(result));
+    }
+    if (const Json& journal = report.at("journal"); journal.is_object()) {
+        for (const Json& one : journal.at("cases")) {
+            fmt::print("{}\n", journal_line(one));
+        }
     }
     for (const Json& warning : report.at("warnings")) {
         fmt::print("warning: {}\n", warning.get<std::string>());
@@ -240,13 +268,10 @@ Result<void> measure(const BenchOptions& options, const BenchPrograms& programs,
     }
     std::vector<BenchSeries> series =
         series_of(ground.extent, options.no_peers ? std::vector<BenchPeer>() : programs.peers);
-    if (series.empty()) {
-        return system_error("nothing to measure; " + context.warnings.back());
-    }
     // A quick run that asks for more pairs gets the time for them, and more samples of the other transports.
     const std::size_t pairs = std::max<std::size_t>(options.pairs, 5);
     const BenchBudget budget = {options.pairs, options.quick ? pairs / 3 : 3,
-                                options.quick ? std::chrono::seconds(20 * pairs) : std::chrono::minutes(18)};
+                                options.quick ? std::chrono::seconds(20 * pairs) : std::chrono::minutes(16)};
     const CpuWatch watch(cpus);
     const auto begin = std::chrono::steady_clock::now();
     const Result<void> measured = run_bench(
@@ -256,11 +281,20 @@ Result<void> measure(const BenchOptions& options, const BenchPrograms& programs,
     if (!measured && (stop_requested() || !any)) {
         return measured;
     }
-    for (std::string& warning : watch.warnings()) {
+    for (std::string& warning : series.empty() ? std::vector<std::string>() : watch.warnings()) {
         context.warnings.push_back(std::move(warning));
     }
     if (options.only.empty()) {
         context.scale = measure_scale(programs, setup, options.quick, context.warnings);
+    }
+    if (options.wants_journal()) {
+        context.journal = measure_disk(options, programs, setup, context.warnings);
+    }
+    if (stop_requested()) {
+        return system_error("interrupted before the end of the measurement");
+    }
+    if (series.empty() && context.journal.is_null()) {
+        return system_error("nothing to measure; " + context.warnings.back());
     }
     context.seconds = std::chrono::duration<double>(std::chrono::steady_clock::now() - begin).count();
 
@@ -284,9 +318,14 @@ Result<void> check_only(const BenchOptions& options) {
     constexpr std::array kMedia = {Medium::host, Medium::udp,    Medium::memif,
                                    Medium::veth, Medium::af_xdp, Medium::bridge};
     for (const std::string& name : options.only) {
-        if (std::ranges::none_of(kMedia, [&](Medium medium) { return name == name_of(medium); })) {
-            return usage_error(fmt::format("--only '{}': must be host, udp, memif, veth, af_xdp or bridge", name));
+        if (name != "journal" && std::ranges::none_of(kMedia, [&](Medium medium) { return name == name_of(medium); })) {
+            return usage_error(
+                fmt::format("--only '{}': must be host, udp, memif, veth, af_xdp, bridge or journal", name));
         }
+    }
+    if (!options.journal_folder.empty() && TemporaryFolder("bowline-bench", options.journal_folder).path().empty()) {
+        return usage_error(fmt::format("--journal-folder '{}': must be a directory that this user may write to",
+                                       protocol::printable(options.journal_folder)));
     }
     if (!options.only.empty() && options.memif_only) {
         return usage_error("--only and --memif-only both choose the media: give one of them");
@@ -346,7 +385,7 @@ Result<void> run(const BenchOptions& options) {
 }
 
 void bind(Command& command, BenchOptions& options) {
-    command.add_flag("--quick", options.quick, "run only the main cases: under 2 minutes instead of under 20");
+    command.add_flag("--quick", options.quick, "run only the main cases: about 2 minutes instead of about 20");
     command.add_option("--pairs", options.pairs, "valid raw/engine sample pairs per case; --quick allows 20 s for each")
         .range(1, 1'000)
         .type_name("N")
@@ -359,7 +398,10 @@ void bind(Command& command, BenchOptions& options) {
         .delimiter(',')
         .type_name("N,N");
     command.add_option("--limit", options.limit, "the program that measures the raw device").type_name("FILE");
-    command.add_option("--only", options.only, "measure only these: host, udp, memif, veth (af_packet), af_xdp, bridge")
+    command.add_option("--journal-folder", options.journal_folder, "on the disk to measure the journal on; else TMPDIR")
+        .type_name("FOLDER");
+    command
+        .add_option("--only", options.only, "only these: host, udp, memif, veth (af_packet), af_xdp, bridge, journal")
         .delimiter(',')
         .type_name("MEDIUM,...");
     command.add_flag("--memif-only", options.memif_only, "skip the cases that need root");
@@ -370,7 +412,8 @@ void bind(Command& command, BenchOptions& options) {
     bind_common(command, options.common);
     command.footer(
         "Measures the engine and the raw device alternately, over host, udp, memif and, as root, over af_packet\n"
-        "and af_xdp on veth in network namespaces of its own. Both CPUs should be otherwise idle.\n\n"
+        "and af_xdp on veth in network namespaces of its own; then the journal beside bare writes and reads, for\n"
+        "which it takes 13 GiB of the disk, or about one with --quick. Both CPUs should be otherwise idle.\n\n"
         "Between two hosts, each with its device, address and peer:\n"
         "  bowline bench --responder --device pci:0000:3b:00.0 --address 10.0.0.2/24 --peer a=10.0.0.1\n"
         "  bowline bench             --device pci:0000:3b:00.0 --address 10.0.0.1/24 --peer b=10.0.0.2");

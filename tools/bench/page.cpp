@@ -351,7 +351,7 @@ std::string html_page(const Json& report) {
                            "Two processes on the device <code>udp</code>, over a virtual wire or, without root, over "
                            "loopback. The raw limit is a bare socket that packs and segments too, and repeats nothing; "
                            "its messages count as raw packets.");
-    html += topics_section(report) + loss_section(report) + scale_section(report);
+    html += topics_section(report) + journal_section(report) + loss_section(report) + scale_section(report);
     return html + settings_section(report) + facts_section(report) + "</body></html>\n";
 }
 

@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "tools/bench/journal.hpp"
 #include "tools/bench/plots.hpp"
 #include "tools/bench/statistics.hpp"
 #include "tools/progress.hpp"
@@ -193,6 +194,24 @@ std::string topics_section(const Json& report) {
                  "p50, or messages a second. <i>One stopped</i>: the rate when a second subscriber has stopped "
                  "reading, over the rate without it.</p><table>" +
                      head({"topic", "unicast", "ratio", "one stopped", "pairs"}) + rows + "</table>\n";
+}
+
+std::string journal_section(const Json& report) {
+    const Json journal = report.value("journal", Json());
+    if (!journal.is_object()) {
+        return "";
+    }
+    std::string rows;
+    for (const Json& one : journal.at("cases")) {
+        rows += fmt::format("<tr><td>{}</td>", text_of(one.at("name"))) + cell(journal_figure(one, "engine")) +
+                cell(text_of(one.at("against"))) + cell(journal_figure(one, "raw")) + ratio_cell(one.at("ratio")) +
+                cell(std::to_string(one.at("pairs").size())) + "</tr>";
+    }
+    return fmt::format(
+               "<h2>Journal</h2><p>On {}. Rates are messages that have been synced, or read by a subscriber on "
+               "the same machine. Times are medians.</p><table>",
+               text_of(journal.at("file_system"))) +
+           head({"Bowline", "against", "", "ratio", "pairs"}) + rows + "</table>\n";
 }
 
 std::string scale_table(const Json& report) {

@@ -23,6 +23,7 @@ using Json = nlohmann::ordered_json;
 /// Breaks a small round trip down into device, Bowline and remainder, per medium.
 [[nodiscard]] std::string cost_section(const Json& report);
 [[nodiscard]] std::string topics_section(const Json& report);
+[[nodiscard]] std::string journal_section(const Json& report);
 [[nodiscard]] std::string scale_table(const Json& report);
 /// How each peer was set up.
 [[nodiscard]] std::string settings_section(const Json& report);

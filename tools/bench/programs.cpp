@@ -23,6 +23,7 @@ constexpr Helper kLog = {"peer-log", "bench/peers/peer-log"};
 constexpr Helper kSocket = {"peer-socket", "bench/peers/peer-socket"};
 constexpr Helper kTopics = {"peer-topics", "bench/peers/peer-topics"};
 constexpr Helper kScale = {"scale", "bench/scale/scale"};
+constexpr Helper kJournal = {"journal-bench", "bench/journal/journal-bench"};
 
 struct PeerProgram {
     const char* name;
@@ -95,6 +96,7 @@ Result<BenchPrograms> find_programs(const std::string& limit, bool needs_limit) 
     programs.socket = places.find(kSocket);
     programs.topics = places.find(kTopics);
     programs.scale = places.find(kScale);
+    programs.journal = places.find(kJournal);
     for (const PeerProgram& peer : peer_programs()) {
         if (const std::string path = places.find(peer.helper); !path.empty()) {
             programs.peers.push_back(

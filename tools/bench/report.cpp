@@ -100,6 +100,13 @@ Json bench_report(const std::vector<BenchSeries>& series, const BenchContext& co
     report["warnings"] = warnings;
     report["core_distance"] = core_distances(series);
     report["scale"] = context.scale;
+    report["journal"] = context.journal;
+    // It may be moved into another report, so it says for itself where it is from.
+    for (const char* key : {"when", "machine", "build"}) {
+        if (context.journal.is_object()) {
+            report["journal"][key] = Json(report.at(key));
+        }
+    }
     report["results"] = Json::array();
     for (const BenchSeries& one : series) {
         const std::optional<BenchCase> easy = one.bench_case.baseline();

@@ -18,7 +18,8 @@ struct BenchContext {
     std::int64_t sample_ms = 0;
     nlohmann::ordered_json machine;
     std::vector<std::string> warnings;
-    nlohmann::ordered_json scale;  ///< output of bench/scale; null: not measured
+    nlohmann::ordered_json scale;    ///< output of bench/scale; null: not measured
+    nlohmann::ordered_json journal;  ///< from measure_journal(); null: not measured
 };
 
 /// Builds report.json. Its keys are stable: they may be added but never removed.

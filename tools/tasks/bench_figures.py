@@ -129,6 +129,18 @@ def topic_row(case: Json) -> Optional[TopicRow]:
     return sorted(found, key=lambda each: -each.samples)[0] if found else None
 
 
+def journal_figures(case: Json) -> list[Optional[Figure]]:
+    """Bowline's, what that is held against, and the ratio. Disks have outliers, so of the middle half."""
+    pairs = [(pair["engine"], pair["raw"]) for pair in case["pairs"] if pair["raw"] > 0]
+    return [middle_half([own for own, _ in pairs]), middle_half([raw for _, raw in pairs]),
+            middle_half([own / raw for own, raw in pairs])]
+
+
+def journal_text(case: Json, figure: Figure) -> str:
+    units = {"ns": ("ns", "µs", "ms", "s"), "/s": ("/s", "k/s", "M/s", "G/s"), "bytes": ("B", "kB", "MB", "GB")}
+    return scaled(figure.median, units[case["unit"]])
+
+
 def each_distance(case: Json) -> list[Row]:
     return [row_of(case, figures) for figures in case["classes"]]
 

@@ -3,7 +3,8 @@
 import html
 from typing import Optional
 
-from bench_figures import Figure, Json, Row, each_distance, plain, rows, topic_row, two_digits
+from bench_figures import (Figure, Json, Row, each_distance, journal_figures, journal_text, plain, rows, topic_row,
+                           two_digits)
 
 NONE = "–"
 MEDIA = {
@@ -40,10 +41,28 @@ def topic_lines(found: list[Row]) -> list[str]:
                       "|---|---|---|---|---|---|", *lines]
 
 
+def origin(report: Json) -> str:
+    build = report["build"]
+    return (f"on {report['when'].split()[0]} on {machine(report)} and {report['machine']['kernel']}, with "
+            f"commit {build['commit']}, {build['compiler']} and `{build['flags']}`.")
+
+
+def journal_lines(journal: Optional[Json]) -> list[str]:
+    if not journal:
+        return []
+    lines = ["", f"The journal, on {journal['file_system']}, was measured {origin(journal)}", "",
+             "| case | pairs | Bowline | against | ratio |", "|---|---|---|---|---|"]
+    for case in journal["cases"]:
+        *figures, ratio = journal_figures(case)
+        own, raw = (journal_text(case, figure) if figure else NONE for figure in figures)
+        lines.append(f"| {case['name']} | {len(case['pairs'])} | {own} | {case['against']}: {raw} | "
+                     f"{ratio_text(ratio)} |")
+    return lines
+
+
 def table(report: Json) -> str:
-    build, found = report["build"], rows(report)
-    lines = [f"Measured on {report['when'].split()[0]} on {machine(report)} and {report['machine']['kernel']}, with "
-             f"commit {build['commit']}, {build['compiler']} and `{build['flags']}`.", "",
+    found = rows(report)
+    lines = [f"Measured {origin(report)}", "",
              "| case | cores, pairs | Bowline | raw device | ratio | others |", "|---|---|---|---|---|---|"]
     for row in found:
         own, raw = (row.text(figure) if figure else NONE for figure in (row.engine, row.raw))
@@ -54,7 +73,7 @@ def table(report: Json) -> str:
     shown = {row.case["name"] for row in found}
     if left_out := [case["name"] for case in report["results"] if case["name"] not in shown]:
         lines += ["", f"Too noisy to show: {'; '.join(left_out)}."]
-    return "\n".join(lines) + "\n"
+    return "\n".join(lines + journal_lines(report.get("journal"))) + "\n"
 
 
 def headline(report: Json) -> str:

@@ -11,6 +11,7 @@ import sys
 
 import api_pages
 import bench_page
+from bench_figures import Json
 
 REPORT = pathlib.Path("bench/report.json")
 API = pathlib.Path("docs/reference/api")
@@ -28,9 +29,16 @@ def with_part(page: pathlib.Path, part: str) -> str:
     return f"{before}{begin}\n{part}\n{end}{rest.partition(end)[2]}"
 
 
+def merged(new: Json) -> Json:
+    """The journal and the rest may be measured apart. What the new report lacks stays."""
+    kept = json.loads(REPORT.read_text()) if REPORT.exists() else new
+    journal = new.get("journal") or kept.get("journal")
+    return {**(new if new["results"] else kept), **({"journal": journal} if journal else {})}
+
+
 def figures(source: pathlib.Path) -> Files:
     try:
-        report = json.loads(source.read_text())
+        report = merged(json.loads(source.read_text()))
         readme, page = pathlib.Path("README.md"), pathlib.Path("docs/reference/BENCHMARKING.md")
         return {
             REPORT: json.dumps(report, separators=(",", ":")).replace('{"name":', '\n{"name":') + "\n",
@@ -38,7 +46,7 @@ def figures(source: pathlib.Path) -> Files:
             page: with_part(page, bench_page.table(report)),
             pathlib.Path("docs/reference/latency.svg"): bench_page.plot(report),
         }
-    except (OSError, ValueError, KeyError, TypeError) as error:
+    except (OSError, ValueError, KeyError, TypeError, AttributeError) as error:
         sys.exit(f"{source}: expected the report.json that `bowline bench` writes: {error!r}")
 
 

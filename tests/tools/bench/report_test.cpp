@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "tests/tools/bench/samples.hpp"
+#include "tools/bench/journal.hpp"
 #include "tools/bench/page.hpp"
 
 namespace bowline::tools {
@@ -42,6 +43,19 @@ TEST(BenchReport, SaysWhatFailedAndHowFewPairsThereAre) {
     EXPECT_NE(warnings.find("the device is gone"), std::string::npos);
     EXPECT_NE(warnings.find("ENet failed: no library"), std::string::npos);
     EXPECT_NE(warnings.find("1 of 1 results have fewer than 5 valid pairs"), std::string::npos);
+}
+
+TEST(BenchReport, TheJournalHasRatiosWithinItsPairsAndItsOwnOrigin) {
+    const Json pairs = Json::parse(R"([{"engine":3e3,"raw":2e3},{"engine":4e3,"raw":4e3},{"engine":9e3,"raw":3e3}])");
+    const Json one = journal_case("journal x", "a sync", "ns", pairs);
+    EXPECT_EQ(journal_line(one), "journal x: 4.00 us; a sync: 3.00 us; 1.50 x (1.00 to 3.00)");
+    BenchContext with_journal = context();
+    with_journal.journal = {{"file_system", "XFS"}, {"cases", Json::array({one})}};
+    Json report = bench_report({}, with_journal);
+    EXPECT_EQ(report.at("journal").at("when"), "now");
+    EXPECT_NE(html_page(report).find("<td>journal x</td>"), std::string::npos);
+    report.erase("journal");
+    EXPECT_EQ(html_page(report).find("Journal"), std::string::npos);
 }
 
 TEST(BenchReport, ManyPeersAndLossHaveTheirCharts) {

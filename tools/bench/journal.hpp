@@ -1,0 +1,34 @@
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include <nlohmann/json.hpp>
+
+namespace bowline::tools {
+
+struct JournalBench {
+    std::string program;  ///< bench/journal
+    std::string folder;   ///< on the disk to measure; exists, and is removed by the caller
+    std::array<int, 2> cpus{};
+    std::size_t pairs = 5;
+    std::int64_t time_ms = 500;
+    bool quick = false;  ///< restarts are compared on journals of a 64th of the size, with as many files
+};
+
+/// Measures the journal beside bare writes and reads, and returns `journal` of report.json. What fails or has no room
+/// is left out with a warning. Ends early on a stop request.
+[[nodiscard]] nlohmann::ordered_json measure_journal(const JournalBench& bench, std::vector<std::string>& warnings);
+
+/// One of its `cases`. Each of `pairs` has the figures `engine` and `raw`, in `unit`: "/s", "ns" or "bytes".
+[[nodiscard]] nlohmann::ordered_json journal_case(const std::string& name, const std::string& against, const char* unit,
+                                                  const nlohmann::ordered_json& pairs);
+/// A case's `engine` or `raw`, for people.
+[[nodiscard]] std::string journal_figure(const nlohmann::ordered_json& of_case, const char* side);
+/// A case as a line for the terminal.
+[[nodiscard]] std::string journal_line(const nlohmann::ordered_json& of_case);
+
+}  // namespace bowline::tools
