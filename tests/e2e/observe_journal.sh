@@ -75,7 +75,7 @@ doctor_says() {
 }
 
 stat_once() {
-    "$BOWLINE" stat --socket "$work/a.sock" --once --interval 20ms >"$work/shown"
+    "$BOWLINE" stat --socket "$work/a.sock" --once --interval 50ms >"$work/shown"
 }
 
 files() {
