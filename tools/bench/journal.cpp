@@ -10,6 +10,7 @@
 
 #include "bowline/config.hpp"
 #include "protocol/settings_text.hpp"
+#include "tools/bench/page_tables.hpp"
 #include "tools/bench/statistics.hpp"
 #include "tools/child_process.hpp"
 #include "tools/errors.hpp"
@@ -19,8 +20,6 @@
 namespace bowline::tools {
 
 namespace {
-
-using Json = nlohmann::ordered_json;
 
 struct JournalCase {
     const char* name;
