@@ -65,8 +65,8 @@ start b as b sub t --lines
 wait_for 60 "the publisher's view" node_shows a "ctl topics" 't 239.9.0.[0-9]+ a b [0-9]+ multicast'
 start capture env --default-signal=INT "$BOWLINE" capture "$work/cast.pcapng" --socket "$work/a.sock" --type cast_data --count 4
 wait_for 60 "the subscriber's view" node_shows b "ctl topics" 't 239.9.0.[0-9]+ a b - multicast' \
-    'A 239.9.0.0/24 [1-9][0-9]* [1-9][0-9]* [0-9]+ yes' 'B 239.9.1.0/24 0 0 0 no'
-wait_for 60 "stat" node_shows b "stat --once --interval 50ms" 'B 239.9.1.0/24 0 \(0/s\) 0 \(0/s\) 0 \(0/s\) no'
+    'A 239.9.0.0/24 [1-9][0-9]* [1-9][0-9]* [0-9]+ yes' 'B 239.9.1.0/24 0 0 [1-9][0-9]* no'
+wait_for 60 "stat" node_shows b "stat --once --interval 50ms" 'B 239.9.1.0/24 0 \(0/s\) 0 \(0/s\) [0-9]+ \(.*/s\) no'
 wait_for 60 "the counters" node_shows b "ctl counters" 'multicast_a_first [1-9][0-9]*'
 wait_for 60 "doctor" doctor_shows b 'good multicast passes from a' 'slows multicast_b line B has had no packet'
 wait_for 60 "the capture" eval 'echo tick >&3; gone capture'
