@@ -61,6 +61,9 @@ void TopicOracle::on_refusal(NodeId node, const std::string& name, const journal
                                            : fault.kind == journal::Fault::Kind::foreign && is_harmed(disk, *log);
     if (fault.kind == journal::Fault::Kind::io && disk.errors_left != 0) {
         --disk.errors_left;
+        if (log != nullptr) {
+            logs_[id_of(node, name) - 1].journal->has_failed = true;  // it may be the sync of what that has written
+        }
     } else if (!is_allowed) {
         fail(node, fmt::format("the journal of {} does not open: {}", name, fault.message));
     }
