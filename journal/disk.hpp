@@ -67,6 +67,8 @@ public:
     virtual Outcome<std::unique_ptr<Lock>> lock(const std::string& path) = 0;
     /// Takes nothing, and needs no right to write.
     virtual bool is_locked(const std::string& path) = 0;
+    /// When the file last changed, by a clock that no copy can carry over. 0: unknown.
+    virtual std::uint64_t changed_ns(const std::string& path) = 0;
 };
 
 }  // namespace bowline::journal

@@ -32,6 +32,7 @@ constexpr std::size_t kWordsAt = 24;
 constexpr std::uint32_t kFlagOpen = 1;
 constexpr std::uint32_t kFlagSealed = 2;
 constexpr std::uint32_t kFlagRecorded = 4;
+constexpr unsigned kStampShift = 8;
 constexpr std::size_t kHeadFixedBytes = 160;
 constexpr std::size_t kEpochBytes = 32;
 constexpr std::size_t kBatchCrcAt = 60;
@@ -161,7 +162,7 @@ std::vector<std::byte> encode(const Head& head) {
     const std::string names = head.name.topic + head.name.publisher;
     std::vector<std::byte> bytes(kHeadFixedBytes + head.epochs.size() * kEpochBytes + names.size());
     store_le32(&bytes[kFlagsAt], (head.is_open ? kFlagOpen : 0) | (head.is_sealed ? kFlagSealed : 0) |
-                                     (head.is_recorded ? kFlagRecorded : 0));
+                                     (head.is_recorded ? kFlagRecorded : 0) | head.stamp << kStampShift);
     std::byte* at =
         put_words(&bytes[kWordsAt], {head.id, head.serial, head.salt, head.created_ns, head.first, head.oldest,
                                      head.newest, head.newest_bytes, head.total_bytes, head.retired_bytes,
@@ -184,6 +185,7 @@ Outcome<Head> decode_head(Bytes bytes) {
     head.is_open = (flags & kFlagOpen) != 0;
     head.is_sealed = (flags & kFlagSealed) != 0;
     head.is_recorded = (flags & kFlagRecorded) != 0;
+    head.stamp = flags >> kStampShift;
     std::uint64_t epochs = 0;
     std::uint64_t topic = 0;
     std::uint64_t publisher = 0;

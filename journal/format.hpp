@@ -46,6 +46,7 @@ struct Head {
     bool is_open = false;      ///< a writer has it, or has not closed it
     bool is_sealed = true;     ///< the newest segment takes no more batches
     bool is_recorded = false;  ///< the last writer was a recorder
+    std::uint32_t stamp = 0;   ///< of a closed log: stamp_of() its mark then. 0: none
     std::uint64_t id = 0;
     std::uint64_t serial = 0;  ///< grows with every change
     std::uint64_t salt = 0;    ///< keeps a message from passing for a batch
@@ -63,6 +64,11 @@ struct Head {
 
     [[nodiscard]] bool is_growing() const { return is_open && !is_sealed; }
 };
+
+/// What a head keeps of the time at which a file last changed: 24 bits, which are 0 only for 0.
+[[nodiscard]] constexpr std::uint32_t stamp_of(std::uint64_t changed_ns) {
+    return changed_ns == 0 ? 0 : static_cast<std::uint32_t>(changed_ns % 16'777'213 + 1);
+}
 
 struct SegmentHeader {
     std::uint64_t id = 0;

@@ -306,6 +306,15 @@ Outcome<std::unique_ptr<Lock>> PosixDisk::lock(const std::string& path) {
     return std::unique_ptr<Lock>(std::make_unique<PosixLock>(std::move(fd)));
 }
 
+std::uint64_t PosixDisk::changed_ns(const std::string& path) {
+    struct stat status {};
+    if (::stat(path.c_str(), &status) != 0) {
+        return 0;
+    }
+    return static_cast<std::uint64_t>(status.st_ctim.tv_sec) * 1'000'000'000 +
+           static_cast<std::uint64_t>(status.st_ctim.tv_nsec);
+}
+
 bool PosixDisk::is_locked(const std::string& path) {
     const os::Descriptor fd = open_descriptor(path, O_RDONLY);
     if (!fd) {

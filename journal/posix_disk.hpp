@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <memory>
 #include <string>
 #include <vector>
@@ -21,6 +22,7 @@ public:
     Outcome<void> remove(const std::string& path) override;
     Outcome<std::unique_ptr<Lock>> lock(const std::string& path) override;
     bool is_locked(const std::string& path) override;
+    std::uint64_t changed_ns(const std::string& path) override;
 };
 
 }  // namespace bowline::journal

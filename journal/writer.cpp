@@ -353,6 +353,7 @@ Outcome<void> Writer::close() {
     BOWLINE_TRY(sync());
     close_files();
     head_.is_open = false;
+    head_.stamp = stamp_of(folder_.disk().changed_ns(mark_path(path())));
     BOWLINE_TRY(note(store_head()));
     claim_.reset();
     return {};

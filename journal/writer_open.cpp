@@ -179,9 +179,12 @@ Outcome<void> Writer::recover() {
     } else if (goes_on) {
         used_bytes = head_.end.offset;
     }
+    // The original of a copy may have gone on in this epoch, and given its next numbers to other messages.
+    const std::uint32_t stamp = std::exchange(head_.stamp, 0);
+    const bool is_copy = stamp != 0 && stamp != stamp_of(disk.changed_ns(mark_path(path())));
     recovery_.has_new_epoch =
-        !options_.is_recorder &&
-        (head_.is_recorded || (recovery_.was_unclean && !protocol::mutated(protocol::Mutant::store_epoch_kept)));
+        !options_.is_recorder && (head_.is_recorded || is_copy ||
+                                  (recovery_.was_unclean && !protocol::mutated(protocol::Mutant::store_epoch_kept)));
     if (recovery_.has_new_epoch) {
         protocol::Random random(options_.seed);
         add_epoch(unused_epoch(head_, options_.epoch, random), end_);

@@ -50,15 +50,18 @@ journal::Outcome<std::unique_ptr<Journal::Log>> Journal::open(topics::Desk& desk
 void Journal::report_recovery(const std::string& topic, const journal::Writer& writer) const {
     const journal::Recovery& recovery = writer.recovery();
     if (recovery.gap) {
-        report_(LogLevel::error, fmt::format("topic '{}': messages {} to {} are lost, if there were any: {} is {}",
-                                             topic, recovery.gap->first, recovery.gap->end - 1, recovery.gap->file,
-                                             name_of(recovery.gap->cause)));
+        report_(LogLevel::error,
+                fmt::format("topic '{}': {} is {}, so numbers {} to {} are skipped in case they were used; "
+                            "`bowline journal verify` names all that is lost",
+                            topic, recovery.gap->file, name_of(recovery.gap->cause), recovery.gap->first,
+                            recovery.gap->end - 1));
     }
     if (recovery.has_new_epoch) {
-        report_(LogLevel::warning,
-                fmt::format("topic '{}': its journal was not closed by its publisher; the old epoch ends with message "
-                            "{}, and epoch {} goes on from there",
-                            topic, writer.end() - 1, writer.epoch()));
+        report_(
+            LogLevel::warning,
+            fmt::format(
+                "topic '{}': its journal {}; the old epoch ends with message {}, and epoch {:016x} goes on from there",
+                topic, recovery.was_unclean ? "was not closed" : "is a copy", writer.end() - 1, writer.epoch()));
     }
 }
 

@@ -45,7 +45,7 @@ typedef struct bowline_journal_log {
     size_t size;                         /**< the library's sizeof(bowline_journal_log) */
     const char* publisher;               /**< the node's name */
     const char* topic;                   /**< the topic's name */
-    uint64_t id;                         /**< the same in a recorder's copy */
+    uint64_t id;                         /**< tells logs of one name apart */
     uint64_t oldest;                     /**< the number of the oldest message that is kept */
     uint64_t newest;                     /**< that of the last; below `oldest` if there is none */
     uint64_t synced;                     /**< all up to this one are known to outlast a power cut */

@@ -39,7 +39,7 @@ struct JournalLog {
 
     std::string publisher = {};                              ///< the node's name
     std::string topic = {};                                  ///< the topic's name
-    std::uint64_t id = 0;                                    ///< the same in a recorder's copy
+    std::uint64_t id = 0;                                    ///< tells logs of one name apart
     State state = State::closed;                             ///< how it stands
     std::uint64_t oldest = 1;                                ///< the number of the oldest message that is kept
     std::uint64_t newest = 0;                                ///< that of the last; below `oldest` if there is none

@@ -45,7 +45,7 @@ struct PublishOptions {
 enum class From : std::uint8_t {
     now,    ///< with the next message
     first,  ///< with the oldest that is kept, for Behind::replay also in the journal
-    time,   ///< with the first that the journal took at or after `since`; without a journal, as `first`
+    time,   ///< with the first that the journal took at or after `since`, or else the next; without one, as `first`
 };
 
 /// What happens to a subscriber whose next message is no longer in the publisher's memory.

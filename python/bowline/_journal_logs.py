@@ -33,7 +33,7 @@ class JournalLog(NamedTuple):
 
     publisher: str
     topic: str
-    id: int  # the same in a recorder's copy
+    id: int  # tells logs of one name apart
     state: JournalState
     oldest: int  # the number of the oldest message that is kept
     newest: int  # that of the last; below `oldest` if there is none

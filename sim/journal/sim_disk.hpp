@@ -68,6 +68,7 @@ public:
     journal::Outcome<void> remove(const std::string& path) override;
     journal::Outcome<std::unique_ptr<journal::Lock>> lock(const std::string& path) override;
     bool is_locked(const std::string& path) override;
+    std::uint64_t changed_ns(const std::string& /*path*/) override { return 0; }
 
 private:
     struct Inode;

@@ -148,17 +148,33 @@ TEST_P(JournaledTopics, ACrashTakesBackWhatWasNotSyncedAndSaysSo) {
     }
 }
 
-TEST_P(JournaledTopics, AJournalThatIsPutBackFromACopyRewindsWithinItsEpoch) {
+TEST_P(JournaledTopics, ABackupOrAMarkedSnapshotGoesOnInANewEpoch) {
     ASSERT_TRUE(join({.history_bytes = kSmallHistory}) && publish(10, 20));
     a->engine.stop([](const Message& /*message*/) {}, {});
     copy_journal_to("copy");
     restart("journal");
     ASSERT_TRUE(open() && publish(5, 20) && catch_up(*b));
+    const std::uint64_t epoch = topic.epoch();
+
+    // It has passed the subscriber's position before the two meet.
     restart("copy");
     ASSERT_TRUE(open());
-    ASSERT_TRUE(until([&] { return b->has_heard("topic_rewound a:md.x " + std::to_string(11 + 15)); }));
-    ASSERT_TRUE(publish(2, 30) && catch_up(*b));
+    EXPECT_NE(topic.epoch(), epoch);
+    for (int i = 0; i < 8; ++i) {
+        ASSERT_TRUE(send(30));
+    }
+    ASSERT_TRUE(catch_up(*b));
+    EXPECT_TRUE(b->has_heard("topic_rewound a:md.x " + std::to_string(11 + 15)));
     EXPECT_EQ(read().first, 11U);
+
+    for (const auto& log : std::filesystem::directory_iterator(path_of("journal"))) {
+        if (log.is_directory()) {
+            std::filesystem::last_write_time(log.path() / "mark", std::filesystem::file_time_type::clock::now());
+        }
+    }
+    restart("journal");
+    ASSERT_TRUE(open());
+    EXPECT_NE(topic.epoch(), epoch);
 }
 
 TEST_P(JournaledTopics, ASubscriberFromNowGetsThisRunAndOneFromATimeWhatCameSince) {
