@@ -1,0 +1,127 @@
+// Part of Subscribing: feeds whose log is in this process's memory.
+#include <algorithm>
+#include <utility>
+
+#include "control/topics/subscribing.hpp"
+
+namespace bowline::control::topics {
+
+using protocol::topics::Frame;
+using protocol::topics::TopicId;
+
+/// Begins to read the log itself.
+void Subscribing::share(Feed& feed, std::uint64_t snapshot_end) {
+    const bool wants_replay = feed.wants_replay && feed.is_journaled;
+    JournalLink* const own = wants_replay ? feed.shared->journal : nullptr;
+    feed.cursor.emplace(feed.shared->log, feed.topic,
+                        dataplane::topics::Reading{feed.next, feed.wants_latest, snapshot_end, wants_replay,
+                                                   own != nullptr ? &own->reader(feed.peer).queue : nullptr});
+    if (std::ranges::find(watches_, feed.peer, &Watch::peer) == watches_.end()) {
+        watches_.push_back({feed.peer, dataplane::topics::BoardWatch(*feed.shared->board), feed.shared->keep});
+    }
+    watch(feed);
+}
+
+[[gnu::noinline]] void Subscribing::unshare(Feed& feed) {
+    if (feed.cursor) {
+        feed.cursor->end_replay();
+    }
+    feed.cursor.reset();
+    feed.is_replaying = false;
+    if (!std::exchange(feed.shared, std::nullopt)) {
+        return;
+    }
+    // The watch keeps some log of the peer alive, so it goes with the last.
+    const auto is_read = [](const Feed* other) { return other != nullptr && other->cursor; };
+    if (std::ranges::none_of(sources_[feed.peer].feeds, is_read)) {
+        std::erase_if(watches_, [&](const Watch& watch) { return watch.peer == feed.peer; });
+    }
+}
+
+[[gnu::noinline]] void Subscribing::watch(Feed& feed) {
+    if (!std::exchange(feed.is_watched, true)) {
+        watched_.push_back(&feed);
+    }
+}
+
+bool Subscribing::has_shared_news() {
+    for (Watch& board : watches_) {
+        board.news.take_news([&](TopicId topic) {
+            if (Feed* const feed = feed_of(board.peer, topic); feed != nullptr && feed->cursor) {
+                watch(*feed);
+            }
+        });
+    }
+    for (const Feed* const feed : watched_) {
+        if (!feed->cursor || feed->cursor->has_more() ||
+            (!feed->cursor->log().is_active() && !feed->cursor->is_replaying()) || !sources_[feed->peer].is_up) {
+            return true;
+        }
+    }
+    return false;
+}
+
+[[gnu::flatten, gnu::noinline]] void Subscribing::read_shared(std::span<std::byte> buffer, std::mutex& lock) {
+    if (watched_.size() == 1) [[likely]] {
+        if (Feed& feed = *watched_.front(); !read(feed, buffer, buffer.size(), lock)) {
+            feed.is_watched = false;
+            watched_.clear();
+        }
+        return;
+    }
+    constexpr std::size_t kShareMin = 2048;
+    const std::size_t share = std::max(kShareMin, buffer.size() / std::max<std::size_t>(watched_.size(), 1));
+    std::size_t served = 0;
+    std::size_t kept = 0;
+    for (Feed* const feed : watched_) {
+        const bool has_turn = buffer.size() >= share;
+        feed->is_watched = !has_turn || read(*feed, buffer, share, lock);
+        watched_[kept] = feed;
+        kept += feed->is_watched ? 1 : 0;
+        served = has_turn ? kept : served;
+    }
+    watched_.resize(kept);
+    // Those for which there was no room come first the next time.
+    std::rotate(watched_.begin(), watched_.begin() + static_cast<std::ptrdiff_t>(served), watched_.end());
+}
+
+/// Returns whether to go on watching.
+bool Subscribing::read(Feed& feed, std::span<std::byte>& buffer, std::size_t share, std::mutex& lock) {
+    if (!feed.cursor) {
+        return false;
+    }
+    const bool is_active = feed.cursor->log().is_active();
+    std::span<const std::byte> frames = buffer.first(feed.cursor->pack(buffer.first(share), share));
+    const bool was_empty = frames.empty();
+    buffer = buffer.subspan(frames.size());
+    bool is_sound = !feed.cursor->is_broken();
+    while (const std::optional<Frame> frame = protocol::topics::take_frame(frames)) {
+        is_sound = take(feed, *frame) && is_sound;
+    }
+    if (is_sound && (!was_empty || feed.cursor->has_more())) [[likely]] {
+        return true;
+    }
+    const bool is_stranded = is_sound && feed.cursor->is_stranded();
+    if (is_sound && !is_stranded && sources_[feed.peer].is_up) {
+        return is_active || feed.cursor->is_replaying();
+    }
+    const std::lock_guard changing(lock);
+    if (is_stranded && sources_[feed.peer].has_stopped) {
+        end_log(feed);
+        return false;
+    }
+    if (is_stranded) {  // the log stays mapped, to show when it has caught up
+        feed.cursor.reset();
+        feed.is_replaying = true;
+    } else {
+        unshare(feed);
+    }
+    feed.shuns_sharing = !is_sound;
+    feed.state = Feed::State::away;
+    if (sources_[feed.peer].is_up && feed.is_offered) {
+        open(feed);
+    }
+    return false;
+}
+
+}  // namespace bowline::control::topics
