@@ -197,6 +197,8 @@ start a by_name a pub --replay "$work/plain" --speed max
 fails a 1 "the journal lacks $lacking messages"
 start a by_name a pub orders --replay "$day"
 fails a 1 "no topic there matches 'orders'"
+start a by_name a pub --replay "$day" --from 1000000
+fails a 1 "the journal ends with message"
 start a by_name a pub --replay "$day" -o "journal=$day/."
 fails a 2 "would get each message twice"
 

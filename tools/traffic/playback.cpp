@@ -71,6 +71,7 @@ Result<Playback> Playback::open(const PlaybackOptions& options, const std::strin
         return logs.error();
     }
     Playback playback(options);
+    std::uint64_t newest = 0;
     for (const JournalLog& log : *logs) {
         // Of one that cannot be read, not even the name may be known.
         if (!log.topic.empty() && !protocol::topics::matches(pattern, log.topic)) {
@@ -79,10 +80,14 @@ Result<Playback> Playback::open(const PlaybackOptions& options, const std::strin
         if (const Result<void> added = log.error.empty() ? playback.add(log) : system_error(log.error); !added) {
             return added.error();
         }
+        newest = std::max(newest, log.newest);
     }
     if (playback.tracks_.empty()) {
         return system_error(fmt::format("--replay {}: no topic there matches '{}'; `bowline journal list` shows them",
                                         protocol::printable(options.folder), pattern));
+    }
+    if (options.from_number > newest + 1) {
+        return system_error(fmt::format("--from {}: the journal ends with message {}", options.from_number, newest));
     }
     return playback;
 }
