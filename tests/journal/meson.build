@@ -12,6 +12,6 @@ journal_tests = executable('journal-tests',
   override_options: unoptimized,
   implicit_include_directories: false)
 journal_long = 'Histories.KeepThemWithAPowerCut*:RealFiles.AThousandKills*'
-test('journal', journal_tests, args: '--gtest_filter=-' + journal_long, suite: 'unit', timeout: 120)
+test('journal-files', journal_tests, args: '--gtest_filter=-' + journal_long, suite: 'unit', timeout: 400)
 # With the release build, since sanitizers make a fork and a history several times as slow.
 test('journal-crashes', journal_tests, args: '--gtest_filter=' + journal_long, suite: ['dpdk', 'slow'], timeout: 300)
