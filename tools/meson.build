@@ -90,7 +90,8 @@ first_commands_lib = static_library('bowline-first-commands',
   ) + (dpdk.found() ? files('share/on_device.cpp') : []),
   link_with: traffic_lib,
   dependencies: [engine_dep, fmt, json],
-  cpp_args: tools_args,
+  # At -O3, GCC 12 sees an overflow in fmt 9's fill_t, behind a check of the size.
+  cpp_args: tools_args + cpp.get_supported_arguments('-Wno-stringop-overflow'),
   override_options: batched,
   implicit_include_directories: false)
 bowline_demo = executable('bowline-demo', 'demo_main.cpp',
