@@ -224,7 +224,8 @@ class Monitoring(NodeTest):
     def test_stat_shows_nothing_of_topics_for_a_node_without_any(self):
         node = self.node()
         self.assertEqual(node.ask("topics"),
-                         {"ok": True, "node": "a", "published": [], "subscriptions": [], "feeds": []})
+                         {"ok": True, "node": "a", "published": [], "subscriptions": [], "feeds": [], "journals": [],
+                          "multicast": None})
         stat = ("stat", "--socket", node.socket, "--once", "--interval", "50ms")
         self.assertEqual(len(bowline(*stat).stdout.splitlines()), 1)
         self.assertEqual(list(json.loads(bowline(*stat, "--json").stdout)), ["node", "view", "peers"])
