@@ -23,7 +23,7 @@ config_sources = files(
 config_lib = static_library('bowline-config',
   config_sources,
   include_directories: public_include,
-  dependencies: [tomlplusplus],
+  dependencies: [fmt, tomlplusplus],
   link_with: [device_lib, protocol_lib],
   cpp_args: engine_args + isa_args,
   override_options: quick_to_compile,
@@ -31,7 +31,7 @@ config_lib = static_library('bowline-config',
 config = declare_dependency(
   link_with: [config_lib, device_lib, os_lib],
   include_directories: public_include,
-  dependencies: [tomlplusplus])
+  dependencies: [fmt, tomlplusplus])
 
 # Operator reports and the control socket: a separate library, so that tools and tests can use it without DPDK.
 report_lib = static_library('bowline-report',
