@@ -74,7 +74,7 @@ class Publishing(Journals):
     def test_a_wait_for_the_sync_leaves_messages_unread(self):
         engine = self.started()
         source, sink = engine.publish("in", deliver="synced"), engine.publish("out")
-        subscription = engine.subscribe("in")
+        subscription = engine.subscribe("in", start="first")
         source.send_all(orders(1, 20))
         for item in engine:
             if isinstance(item, bowline.TopicMessage):
@@ -94,7 +94,7 @@ class Publishing(Journals):
 
         async with self.started() as engine:
             publisher = engine.publish("orders", deliver="synced")
-            engine.subscribe("orders")  # whose messages stay unread meanwhile
+            engine.subscribe("orders", start="first")  # whose messages stay unread meanwhile
             await asyncio.gather(*map(place, range(1, 31)))
             await place(31)
             self.assertEqual([(await next_message(engine)).data for _ in range(31)], orders(1, 31))
