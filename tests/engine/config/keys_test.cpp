@@ -43,7 +43,7 @@ TEST(ConfigKeys, TakesBothEndsOfEveryRangeAndNothingBeyond) {
             Config config;
             EXPECT_EQ(assign(config, key, text(legal), false), std::nullopt) << key.name << ' ' << legal;
         }
-        for (const std::int64_t illegal : {key.min - 1, key.max + 1}) {
+        for (const std::int64_t illegal : {key.min == 1 && key.zero_allowed ? -1 : key.min - 1, key.max + 1}) {
             Config config;
             EXPECT_NE(assign(config, key, text(illegal), false), std::nullopt) << key.name << ' ' << illegal;
         }
