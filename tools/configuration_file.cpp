@@ -58,7 +58,7 @@ std::string toml_value(const engine::Key& key, std::string_view value) {
         key.kind == engine::ValueKind::number || key.kind == engine::ValueKind::decimal ||
         (key.kind == engine::ValueKind::size &&
          std::all_of(value.begin(), value.end(), [](unsigned char c) { return std::isdigit(c) != 0; }));
-    return is_number ? std::string(value) : fmt::format("\"{}\"", value);
+    return is_number && value != "auto" ? std::string(value) : fmt::format("\"{}\"", value);
 }
 
 }  // namespace

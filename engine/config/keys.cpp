@@ -385,10 +385,10 @@ std::optional<std::int64_t> read_number(const Key& key, const Value& value, bool
         const bool unitless = key.kind != ValueKind::duration || *number == 0;
         return unitless ? std::optional(*number) : std::nullopt;
     }
-    if (text == nullptr || (typed && key.kind == ValueKind::number)) {
-        return std::nullopt;
+    if (text != nullptr && key.zero_is_auto && *text == "auto") {
+        return 0;
     }
-    return key.zero_is_auto && *text == "auto" ? 0 : key.read(*text);
+    return text == nullptr || (typed && key.kind == ValueKind::number) ? std::nullopt : key.read(*text);
 }
 
 std::optional<std::string> assign_number(Config& config, const Key& key, const Value& value, bool typed) {
