@@ -13,7 +13,7 @@ namespace bowline::tools {
 namespace {
 
 /// In New York, at 2026-03-09T02:00:00Z. That is the evening of the 8th there, whose morning has begun summer time.
-class TimeText : public testing::Test {
+class TypedTimes : public testing::Test {
 protected:
     static constexpr std::int64_t kSecond = 1'000'000'000;
     static constexpr std::int64_t kHour = 3600 * kSecond;
@@ -40,7 +40,7 @@ private:
     std::optional<std::string> zone_;
 };
 
-TEST_F(TimeText, OneMomentHasManySpellings) {
+TEST_F(TypedTimes, OneMomentHasManySpellings) {
     for (const char* text :
          {"2026-03-09T02:00:00Z", "2026-03-09t02:00z", "2026-03-09T02Z", "20260309T020000Z", "2026-03-09 02:00:00 UTC",
           "2026-03-09T07:30+05:30", "2026-03-09 03:00:00 +0100", "2026-03-08T18:00-08", "2026-03-08 22:00", "22:00",
@@ -49,13 +49,13 @@ TEST_F(TimeText, OneMomentHasManySpellings) {
     }
 }
 
-TEST_F(TimeText, FractionsCountToTheNanosecond) {
+TEST_F(TypedTimes, FractionsCountToTheNanosecond) {
     EXPECT_EQ(from_now("22:00:01.25"), kSecond + kSecond / 4);
     EXPECT_EQ(from_now("2026-03-09T02:00:00,000000007Z"), 7);
     EXPECT_EQ(from_now("@1773021600.5"), kSecond / 2);
 }
 
-TEST_F(TimeText, DaysAreLocalAcrossAChangeOfTheClocks) {
+TEST_F(TypedTimes, DaysAreLocalAcrossAChangeOfTheClocks) {
     EXPECT_EQ(from_now("today"), -21 * kHour);
     EXPECT_EQ(from_now("2026-03-08"), -21 * kHour);
     EXPECT_EQ(from_now("Yesterday 22:00"), -23 * kHour);
@@ -63,7 +63,7 @@ TEST_F(TimeText, DaysAreLocalAcrossAChangeOfTheClocks) {
     EXPECT_EQ(from_now("9:30"), -12 * kHour - kHour / 2);
 }
 
-TEST_F(TimeText, AWhileAgo) {
+TEST_F(TypedTimes, AWhileAgo) {
     for (const char* text : {"90min ago", "-90min", "90m", "1.5h ago", "90 minutes ago", "5400 seconds ago"}) {
         EXPECT_EQ(from_now(text), -kHour - kHour / 2) << text;
     }
@@ -71,7 +71,7 @@ TEST_F(TimeText, AWhileAgo) {
     EXPECT_EQ(from_now("250ms ago"), -kSecond / 4);
 }
 
-TEST_F(TimeText, WhatIsNoTimeIsRefused) {
+TEST_F(TypedTimes, WhatIsNoTimeIsRefused) {
     for (const char* text : {"",
                              "0",
                              "7",
