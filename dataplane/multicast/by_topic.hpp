@@ -25,9 +25,11 @@ public:
     }
     template <typename... Args>
     Item& find_or_make(TopicId topic, Args&... args) {
-        Item* const found = find(topic);
+        if (is_made_[topic]) {
+            return *place_of(topic);
+        }
         is_made_[topic] = true;
-        return found != nullptr ? *found : *new (place_of(topic)) Item(args...);
+        return *new (place_of(topic)) Item(args...);
     }
     template <typename Visit>
     void for_each(Visit&& visit) const {
