@@ -167,8 +167,13 @@ std::string what_notices(Mutant mutant) {
 class RuleBroken : public testing::TestWithParam<Mutant> {};
 
 TEST(Mutants, NothingIsNoticedWhereNothingIsBroken) {
-    EXPECT_EQ(check_files(Mutant::none, scenario_files()), "");
-    EXPECT_EQ(check_seeds(Mutant::none, 1, 100), "");
+    // In parts, since each has only so long before it counts as hung.
+    for (const std::string& file : scenario_files()) {
+        EXPECT_EQ(check_files(Mutant::none, {file}), "") << file;
+    }
+    for (std::uint64_t first = 1; first <= 100; first += 10) {
+        EXPECT_EQ(check_seeds(Mutant::none, first, first + 9), "") << first;
+    }
     EXPECT_EQ(lying_source_that_notices(Mutant::none), "");
     EXPECT_EQ(journal::test::first_failing_history(kHistories), "");
 }
