@@ -131,6 +131,7 @@ const char* name_of(Mutant mutant) {
         "r20_written_is_synced",
         "r20_shows_unsynced",
         "r20_failure_ignored",
+        "r20_refusal_forgotten",
         "r20_stop_leaves_unsynced",
         "r21_journal_overrun",
         "r21_gap_unrecorded",

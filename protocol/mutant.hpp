@@ -156,6 +156,7 @@ enum class Mutant : std::uint8_t {
     r20_written_is_synced,     ///< what has been written counts as synced
     r20_shows_unsynced,        ///< a topic that delivers `synced` shows what has only been written
     r20_failure_ignored,       ///< a topic that is to hold takes messages after its journal has failed
+    r20_refusal_forgotten,     ///< it takes a shorter message than the one that it has refused for that
     r20_stop_leaves_unsynced,  ///< a stop does not wait for the journal
     // R21: the journal misses nothing in silence
     r21_journal_overrun,  ///< the log drops what the journal has not had

@@ -56,6 +56,9 @@ Refusal Publishing::make_any_room(Topic& topic, std::size_t size, std::optional<
         return Refusal::none;
     }
     if (topic.taken != nullptr && !topic.journal->may_skip && topic.journal->state == JournalLink::State::failed) {
+        if (!protocol::mutated(protocol::Mutant::r20_refusal_forgotten)) {
+            topic.writer.end_segment();  // or a shorter message would still fit
+        }
         return Refusal::journal_failed;
     }
     bool is_held = topic.taken != nullptr && *topic.taken < topic.writer.oldest_after_segment() - 1 &&

@@ -325,6 +325,10 @@ SendResult TopicClaim::commit() {
     if (state.ticket != ticket_ || state.claimed_number != state.topic.writer.next_number()) {
         return {.status = SendStatus::closed, .number = 0};
     }
+    // Nothing but a failed journal takes back the room that was granted.
+    if (!state.topic.writer.has_room(protocol::topics::RecordWord::of(bytes_.size(), state.claimed_key.has_value()))) {
+        return {.status = SendStatus::journal_failed, .number = 0};
+    }
     return commit_to(state, bytes_.size(), state.claimed_key);
 }
 

@@ -174,7 +174,7 @@ bowline_status bowline_publisher_commit(bowline_publisher* publisher, uint64_t* 
         const bowline::SendResult sent = publisher->claim->commit();
         publisher->claim.reset();
         set_number(number, sent.number);
-        return status_of(sent.status);
+        return status_in_topic(*publisher, sent.status);
     });
 }
 

@@ -113,7 +113,8 @@ public:
 
     /// Where to write the message.
     [[nodiscard]] std::span<std::byte> bytes() const { return bytes_; }
-    /// Publishes the message. Returns `closed` once the engine is stopping, and for a claim that has ended.
+    /// Publishes the message. Returns `closed` once the engine is stopping, and for a claim that has ended;
+    /// `journal_failed` if a poll has told of that since the claim.
     SendResult commit();
 
 private:

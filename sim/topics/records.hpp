@@ -61,6 +61,7 @@ struct JournalRecord {
     std::uint64_t synced = 0;
     std::uint64_t skipped = 0;
     bool has_failed = false;
+    bool has_refused = false;  ///< a message, for that reason
     // What its application is yet to hear of.
     std::uint64_t untold_skipped = 0;
     bool is_full_untold = false;

@@ -163,6 +163,9 @@ void TopicEnd::publish(Time local, Job& job) {
         const std::optional<std::uint64_t> key =
             deed.keys != 0 ? std::optional(job.done % deed.keys + 1) : std::nullopt;
         const topics::Refusal refusal = desk_.publishing().make_room(topic, deed.size, key);
+        if (refusal == topics::Refusal::journal_failed) {
+            world_.oracle.on_final_refusal(job.own.id);
+        }
         if (refusal != topics::Refusal::none) {
             job.is_held = refusal == topics::Refusal::held;
             job.done = job.is_held ? job.done : deed.count;

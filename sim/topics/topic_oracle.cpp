@@ -37,6 +37,9 @@ void TopicOracle::on_publish(LogId id, std::uint64_t number, std::size_t size, s
     if (number != log.last) {
         fail(log.node, fmt::format("message {} of {} got the number {}", log.last, log.name, number));
     }
+    if (log.journal && log.journal->has_refused) {
+        fail(log.node, fmt::format("{} takes message {} after it has refused one for good", log.name, number));
+    }
     on_shown(id);
 }
 

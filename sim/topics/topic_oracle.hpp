@@ -61,6 +61,8 @@ public:
     [[nodiscard]] DiskRecord& disk(NodeId node) { return disks_[node]; }
     /// The journal has refused to open a log.
     void on_refusal(NodeId node, const std::string& name, const journal::Fault& fault);
+    /// The topic has refused a message because its journal has failed.
+    void on_final_refusal(LogId id) { logs_[id - 1].journal->has_refused = true; }
     /// on_open() for a topic whose log lies at `path`.
     LogId on_recovery(NodeId node, const control::topics::Topic& topic, const std::string& path);
     /// Each item of the files in turn, right after that.

@@ -1,6 +1,7 @@
 // Topics with a journal, on real files. A crash is a copy of the folder that is taken while its publisher runs.
 #include <chrono>
 #include <filesystem>
+#include <optional>
 #include <stdexcept>
 #include <string>
 #include <vector>
@@ -212,6 +213,32 @@ TEST_P(JournaledTopics, WhatIsNotSyncedIsNotDeliveredAndAFailedJournalRefuses) {
     EXPECT_THAT(topic.journal_error(), HasSubstr(path_of("journal")));
     EXPECT_EQ(topic.send("x").status, SendStatus::journal_failed);
     ASSERT_TRUE(until([&] { return read().next == status.synced + 1; }));
+}
+
+TEST_P(JournaledTopics, AFailedJournalThatHasRefusedAMessageTakesNoShorterOne) {
+    ASSERT_TRUE(open());
+    break_journal();
+    // Without a poll, which would tell the topic of the failure.
+    const auto latest = std::chrono::steady_clock::now() + kTopicPatience;
+    while (topic.send(numbered(1, 900)).status != SendStatus::journal_failed) {
+        ASSERT_LT(std::chrono::steady_clock::now(), latest);
+    }
+    EXPECT_EQ(topic.send("x").status, SendStatus::journal_failed);
+    EXPECT_EQ(topic.send_keyed(7, numbered(1, 20)).status, SendStatus::journal_failed);
+    SendStatus why = SendStatus::accepted;
+    EXPECT_FALSE(topic.try_claim(1, &why));
+    EXPECT_EQ(why, SendStatus::journal_failed);
+}
+
+TEST_P(JournaledTopics, AClaimIsRefusedOnceAPollHasToldThatTheJournalHasFailed) {
+    ASSERT_TRUE(open());
+    break_journal();
+    ASSERT_TRUE(send(100));
+    std::optional<TopicClaim> claim = topic.try_claim(100);
+    ASSERT_TRUE(claim);
+    ASSERT_TRUE(until([&] { return a->has_heard("journal_failed a:md.x"); }));
+    EXPECT_EQ(claim->commit().status, SendStatus::journal_failed);
+    EXPECT_EQ(topic.status().sent, 1U);
 }
 
 TEST_P(JournaledTopics, ATopicThatMayHaveGapsGoesOnWithoutItsJournal) {
