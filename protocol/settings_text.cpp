@@ -23,6 +23,8 @@ constexpr std::array<Unit, 6> kDurationUnits = {{
     {"us", 1'000},
     {"ns", 1},
 }};
+// Days are read and never written: released versions answer in hours, and cannot read them.
+constexpr std::array<Unit, 1> kDayUnit = {{{"d", 24 * kDurationUnits.front().factor}}};
 constexpr std::array<Unit, 4> kSizeUnits = {{
     {"GiB", std::int64_t{1} << 30},
     {"MiB", std::int64_t{1} << 20},
@@ -126,7 +128,8 @@ std::optional<Duration> parse_duration(std::string_view text) {
     if (text.empty()) {
         return *whole == 0 && fraction_digits.empty() ? std::optional(Duration()) : std::nullopt;
     }
-    const std::optional<std::int64_t> factor = factor_of(kDurationUnits, text);
+    const std::optional<std::int64_t> factor =
+        text.ends_with('d') ? factor_of(kDayUnit, text) : factor_of(kDurationUnits, text);
     if (!factor) {
         return std::nullopt;
     }

@@ -13,10 +13,10 @@ namespace bowline::protocol {
 // thread; only the format functions allocate.
 
 /// For error messages.
-inline constexpr std::string_view kDurationUnitsHint = "the units are ns, us, ms, s, min and h";
+inline constexpr std::string_view kDurationUnitsHint = "the units are ns, us, ms, s, min, h and d";
 inline constexpr std::string_view kSizeUnitsHint = "the units are B, KiB, MiB and GiB";
 
-/// `10us`, `5ms`, `2s`, `1.5ms`, `250ns`, `2min`, `1h`, `0`: a non-negative decimal number, an optional space, a unit.
+/// `10us`, `2s`, `1.5ms`, `250ns`, `2min`, `1h`, `3d`, `0`: a non-negative decimal number, an optional space, a unit.
 /// Only zero may go without a unit. Nothing when the text is anything else, finer than a nanosecond, or too large.
 std::optional<Duration> parse_duration(std::string_view text);
 

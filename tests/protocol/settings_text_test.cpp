@@ -34,6 +34,10 @@ TEST(SettingsText, ReadsDurationsInEveryUnit) {
     EXPECT_EQ(parse_duration("2s"), Duration::s(2));
     EXPECT_EQ(parse_duration("2min"), Duration::s(120));
     EXPECT_EQ(parse_duration("1h"), Duration::s(3600));
+    EXPECT_EQ(parse_duration("3d"), Duration::s(259'200));
+    EXPECT_EQ(parse_duration("1.5 d"), Duration::s(129'600));
+    EXPECT_EQ(parse_duration("106752d"), std::nullopt);
+    EXPECT_EQ(format_duration(Duration::s(259'200)), "72h");
 }
 
 TEST(SettingsText, ReadsFractionsExactly) {

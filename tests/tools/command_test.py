@@ -36,7 +36,7 @@ class CommandTest(unittest.TestCase):
     def test_numbers_are_decimal_and_errors_list_what_is_allowed(self):
         self.refused("sim", "--jobs", "02000", says="2000 not in range")
         self.refused("record", "x", "--from", "b", "--udp-port", "70000", says="0 to 65535, not '70000'")
-        self.refused("ping", *NODE, "b", "--time", "1m", says="ns, us, ms, s, min and h")
+        self.refused("ping", *NODE, "b", "--time", "1m", says="ns, us, ms, s, min, h and d")
         self.refused("ping", *NODE, "b", "--size", "64k", says="B, KiB, MiB and GiB")
 
     def test_errors_escape_control_characters(self):

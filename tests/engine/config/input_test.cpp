@@ -85,7 +85,7 @@ TEST(ConfigInput, ErrorsSayWhatToDo) {
     EXPECT_EQ(error_in(text_with(1) + "mtu = 9000\n"),
               "a.toml:7:1: key 'mtu': belongs to the node, not to a peer: move it above the first [[peer]]");
     EXPECT_TRUE(error_in("name = 'Büro'").ends_with("ASCII characters without space, not 'Büro'"));
-    EXPECT_TRUE(error_in("give_up = '1m'").ends_with("the units are ns, us, ms, s, min and h"));
+    EXPECT_TRUE(error_in("give_up = '1m'").ends_with("the units are ns, us, ms, s, min, h and d"));
     EXPECT_TRUE(error_in("message_max = '64k'").ends_with("the units are B, KiB, MiB and GiB"));
     EXPECT_TRUE(error_in("\xff\xfen").ends_with("save it as UTF-8"));
     EXPECT_TRUE(error_in("# a\rname = 'a'\r").ends_with("TOML needs LF or CR LF"));
