@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <bitset>
 #include <cstddef>
 #include <new>
@@ -29,11 +30,12 @@ public:
             return *place_of(topic);
         }
         is_made_[topic] = true;
+        end_ = std::max(end_, static_cast<TopicId>(topic + 1));
         return *new (place_of(topic)) Item(args...);
     }
     template <typename Visit>
     void for_each(Visit&& visit) const {
-        for (TopicId topic = 0, end = is_made_.any() ? protocol::topics::kTopicsMax : 0; topic < end; ++topic) {
+        for (TopicId topic = 0; topic < end_; ++topic) {
             if (is_made_[topic]) {
                 visit(*place_of(topic));
             }
@@ -47,6 +49,7 @@ private:
 
     const LargeBuffer memory_{protocol::topics::kTopicsMax * sizeof(Item)};
     std::bitset<protocol::topics::kTopicsMax> is_made_;
+    TopicId end_ = 0;  ///< after the last that is made
 };
 
 }  // namespace bowline::dataplane::multicast
