@@ -18,6 +18,8 @@ add_project_arguments(
 # GCC's SLP vectorizer merges stores to adjacent header fields into vectors that are then read back field by field, and
 # each read stalls until the store leaves the store buffer. That made the message path take 1.5 times as long.
 add_project_arguments(cpp.get_supported_arguments('-fno-tree-slp-vectorize'), language: 'cpp')
+# __FILE__ without the checkout's place, so that the same sources give the same objects in any folder.
+add_project_arguments('-fmacro-prefix-map=' + meson.global_build_root() + '/=', language: 'cpp')
 if get_option('dchecks') or get_option('debug') and get_option('optimization') == '0'
   add_project_arguments('-DBOWLINE_DCHECKS', language: 'cpp')
 else

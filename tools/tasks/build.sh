@@ -14,6 +14,12 @@ configure() {
     [[ -f $folder/build.ninja ]] || meson setup "$folder" "-Dwerror=$werror" "$@"
 }
 
+# compile FOLDER NINJA-ARGUMENTS…: ccache takes the paths below the present folder as relative ones, so a second checkout
+# compiles only what differs from the first.
+compile() {
+    CCACHE_BASEDIR=$(pwd -P) ninja -C "$@"
+}
+
 # With the tests, also if the folder was first set up without their libraries.
 configure_release() {
     configure build --buildtype=release
@@ -31,7 +37,10 @@ configure_quickly() {
         local -x CC=${cache}clang${version:+-$version} CXX=${cache}clang++${version:+-$version}
         ! command -v mold >/dev/null || local -x CC_LD=mold CXX_LD=mold
     fi
-    configure "$1" --buildtype=debug -Ddchecks=true -Dwerror=false -Dcpp_args=-g1 "${@:2}"
+    # Line numbers that named the folder could not be shared with another checkout.
+    local anywhere
+    anywhere=-fdebug-prefix-map=$(realpath "$1")=.
+    configure "$1" --buildtype=debug -Ddchecks=true -Dwerror=false "-Dcpp_args=-g1 ${anywhere@Q}" "${@:2}"
 }
 
 # configure_sanitized FOLDER SANITIZERS OPTIONS…: with line numbers, yet fast enough for simulations.
@@ -44,7 +53,7 @@ build_release() {
     configure build --buildtype=release -Dtests=false
     local targets=("$@") status=0
     ((${#targets[@]} > 0)) || mapfile -t targets < <(installed_targets build)
-    ninja -C build "${targets[@]}" || status=$?
+    compile build "${targets[@]}" || status=$?
     give_back build
     return "$status"
 }

@@ -8,6 +8,7 @@ cd "$(dirname "$0")/../.."
 source tools/tasks/deps.sh
 
 readonly root=$PWD/build-debian
+readonly compiler_cache=${XDG_CACHE_HOME:-$HOME/.cache}/bowline/debian-ccache
 
 # Prints why not.
 can() {
@@ -48,6 +49,7 @@ copy_tree() {
 # Changes the root of a mount namespace, not only of the process: the kernel refuses some namespaces after a chroot.
 # The shell stays as process 1, which signals do not reach and which reaps orphans.
 enter() {
+    mkdir -p "$compiler_cache" "$root/ccache"
     # shellcheck disable=SC2016 # expanded by the inner shell
     unshare --mount --pid --fork --kill-child bash -ec '
         mount --bind "$0" "$0"
@@ -56,20 +58,21 @@ enter() {
         mount --rbind /sys sys
         mount --rbind /dev dev
         mount -t tmpfs tmpfs run
+        mount --bind "$1" ccache
         cat /etc/resolv.conf >etc/resolv.conf || true
         pivot_root . mnt
         hash -r
-        export PATH=/usr/sbin:/usr/bin HOME=/root LC_ALL=C.UTF-8
+        export PATH=/usr/sbin:/usr/bin HOME=/root LC_ALL=C.UTF-8 CCACHE_DIR=/ccache
         umount --lazy /mnt
         unset TMPDIR XDG_RUNTIME_DIR XDG_CACHE_HOME CC CXX PKG_CONFIG_PATH LD_LIBRARY_PATH PYTHONPATH
         cd /bowline
-        "$@" || exit' "$root" "$@"
+        "${@:2}" || exit' "$root" "$compiler_cache" "$@"
 }
 
 build() {
     bootstrap
     copy_tree
-    enter bash -ec 'source tools/tasks/deps.sh; ensure_deps build demo test'
+    enter bash -ec 'source tools/tasks/deps.sh; ensure_deps build demo test check'
     enter tools/tasks/stage.sh build build dpdk e2e --also devices
 }
 

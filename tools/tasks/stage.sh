@@ -19,7 +19,7 @@ build() {
     ninja -C "$folder" build.ninja # brings the list of tests up to date
     targets=$(tools/tasks/select_tests.py "$@" --targets)
     # shellcheck disable=SC2086 # a list of words
-    [[ -z $targets ]] || ninja -C "$folder" -j "$(nproc)" $targets
+    [[ -z $targets ]] || compile "$folder" -j "$(nproc)" $targets
 }
 
 # The summary has the totals. This outlives a SIGTERM: meson reports that signal before it ends the tests.
