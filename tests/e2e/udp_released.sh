@@ -14,10 +14,12 @@ history cat-file -e "$release^{commit}" 2>/dev/null || leave_out "needs commit $
 step "building the release"
 mkdir "$work/source"
 history archive "$release" | tar -x -C "$work/source"
-{
-    (cd "$work/source" && configure_quickly ../build -Doptimization=0 -Dcpp_args=-g0 -Dtests=false -Dbench_peers=disabled) &&
-        ninja -C "$work/build" -j "$cores" tools/bowline
-} >"$work/build.err" 2>&1 || fail "it does not build"
+(
+    cd "$work/source" &&
+        configure_quickly ../build -Doptimization=0 "-Dcpp_args=-g0 '-fmacro-prefix-map=$work/='" \
+            -Dtests=false -Dbench_peers=disabled &&
+        cd .. && compile build -j "$cores" tools/bowline
+) >"$work/build.err" 2>&1 || fail "it does not build"
 
 export OLD_BOWLINE=$work/build/tools/bowline
 for node in a b; do
