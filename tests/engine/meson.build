@@ -59,7 +59,9 @@ static_library('stand-ins',
 if is_sanitized and dpdk.found()
   subdir_done()
 endif
-api_suites = is_sanitized ? ['unit', 'slow', 'tsan'] : ['dpdk', 'small']
+api_suites = is_sanitized ? ['unit', 'slow', 'tsan'] : ['dpdk']
+# The sanitizers run them all without DPDK, so the small build takes those that go through the whole library once.
+broad_suites = api_suites + (is_sanitized ? [] : ['small'])
 as_a_library = {
   'dependencies': [engine_dep, gtest, threads],
   'include_directories': include_directories('../..'),
@@ -77,8 +79,8 @@ as_a_program = {
 
 engine_tests = executable('engine-tests', 'api/engine_test.cpp', 'observe/snapshot_taker_test.cpp', kwargs: as_a_library)
 # ThreadSanitizer would rightly report Reporter::peek(), which answers for an inline worker that a busy machine holds up.
-test('engine', engine_tests, suite: (is_sanitized ? ['unit', 'slow'] : api_suites) + 'devices', timeout: 120)
-test('engine-dedicated', engine_tests, env: 'BOWLINE_TEST_DEDICATED=1', suite: api_suites, timeout: 120)
+test('engine', engine_tests, suite: (is_sanitized ? ['unit', 'slow'] : broad_suites) + 'devices', timeout: 120)
+test('engine-dedicated', engine_tests, env: 'BOWLINE_TEST_DEDICATED=1', suite: broad_suites, timeout: 120)
 
 test('embedding',
   executable('embedding-tests', 'embedding_test.cpp', 'reflector_main.cpp', 'waiting/waiter_test.cpp', kwargs: as_a_program),
@@ -90,7 +92,7 @@ test('engine-threads', threads_tests, args: '--gtest_filter=ThreadsTest.*', suit
 test('fork-and-idle', threads_tests, args: '--gtest_filter=-ThreadsTest.*', suite: api_suites + 'devices', timeout: 300)
 test('several-engines',
   executable('several-engines-tests', 'built_without_test.cpp', 'several_engines_test.cpp', kwargs: as_a_program),
-  suite: api_suites, timeout: 300)
+  suite: broad_suites, timeout: 300)
 test('without-addresses',
   executable('without-addresses-tests', 'members/folder_members_test.cpp', kwargs: as_a_program),
   suite: api_suites, timeout: 300)
@@ -112,9 +114,9 @@ as_c = {
   'implicit_include_directories': false,
 }
 c_api_test = executable('c-api-test', 'c_api_test.c', kwargs: as_c)
-test('c-api', c_api_test, suite: api_suites + 'devices', timeout: 120)
-test('c-journal', executable('c-journal-test', 'c_journal_test.c', kwargs: as_c), suite: api_suites, timeout: 300)
-test('c-topics', executable('c-topic-test', 'c_topic_test.c', kwargs: as_c), suite: api_suites, timeout: 300)
+test('c-api', c_api_test, suite: broad_suites + 'devices', timeout: 120)
+test('c-journal', executable('c-journal-test', 'c_journal_test.c', kwargs: as_c), suite: broad_suites, timeout: 300)
+test('c-topics', executable('c-topic-test', 'c_topic_test.c', kwargs: as_c), suite: broad_suites, timeout: 300)
 
 if not is_sanitized
   # MALLOC_PERTURB_ would touch all that is allocated.
@@ -128,7 +130,7 @@ if not is_sanitized
     c_args: '-D_XOPEN_SOURCE=700',
     implicit_include_directories: false),
     env: 'MALLOC_PERTURB_=0',  # it would touch all that is allocated
-    suite: api_suites)
+    suite: broad_suites)
 endif
 
 if dpdk.found()
