@@ -30,7 +30,7 @@ if [ "$1" = "$HANGS" ]; then
     echo $$ >"$FIFO"
     exec sleep 1000
 fi
-[ "$1" != "$FAILS" ]
+[ "$1" != "$FAILS" ] || ! echo "note.c:7: expected more" >&2
 """
 # The tiny project installs nothing, takes no huge pages and has no other Debian.
 STAND_INS = {
@@ -82,7 +82,7 @@ class Stages(unittest.TestCase):
     def test_a_named_stage_runs_whole_and_its_failure_is_counted(self):
         status, output, ran = self.run_task("test", "e2e", FAILS="packages")
         self.assertEqual((status, ran), (1, ["nodes", "packages"]), output)
-        self.assertRegex(output, r"FAILED: e2e: .*packages.*\n1 passed, 1 failed\n$")
+        self.assertRegex(output, r"FAILED: e2e: .*packages.*: note.c:7: expected more\n1 passed, 1 failed\n$")
 
     def test_a_stages_quick_tests_run_by_themselves(self):
         status, output, ran = self.run_task("test", "--quick", "e2e")

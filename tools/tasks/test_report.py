@@ -42,10 +42,12 @@ def reason(test):
 
 
 def last_words(test):
-    """Returns the last failure message from a script or unittest, truncated for the summary."""
+    """Returns the last failure message from a script, unittest or sanitizer, else the last line; truncated."""
     output = (test.get("stdout") or "") + "\n" + (test.get("stderr") or "")
     found = re.findall(r"^(?:FAILED: (.*)|(\w*(?:Error|Exception|Expired)\b.*))$", output, re.MULTILINE)
-    return f": {(found[-1][0] or found[-1][1])[:300]}" if found else ""
+    lines = ["".join(groups) for groups in found] or re.findall(r"^SUMMARY: .*", output, re.MULTILINE)
+    lines = lines or output.strip().splitlines()
+    return f": {lines[-1][:300]}" if lines else ""
 
 
 def stage_summary(name, reports):
