@@ -71,10 +71,13 @@ Result<void> PositionFile::read() {
     if (::pread(file_.get(), text.data(), size_, 0) < 0) {
         return failure("read");
     }
-    std::istringstream lines(text);
+    // An operator may have moved a position with an editor.
+    std::istringstream lines(text.substr(text.starts_with("\xEF\xBB\xBF") ? 3 : 0));
     std::string announcement;
     std::size_t number = 1;
     for (std::string line; std::getline(lines, line); ++number) {
+        line.erase(line.find_last_not_of(" \t\r") + 1);
+        line.erase(0, line.find_first_not_of(" \t"));
         if (std::optional<TopicPosition> position = parse_position(line)) {
             positions_.push_back(*std::move(position));
         } else if (line.starts_with(kAnnouncement)) {

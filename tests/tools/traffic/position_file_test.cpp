@@ -79,6 +79,17 @@ TEST_F(PositionFileTest, LeavesAnotherOutput) {
     EXPECT_EQ(std::filesystem::file_size(other), 6U);
 }
 
+TEST_F(PositionFileTest, ReadsWhatAnEditorHasSaved) {
+    std::ofstream(place) << "\xEF\xBB\xBF"
+                            "feed:md:9:2\r\n \r\n\tfeed:fills:9:7 ";
+    const Result<PositionFile> file = open();
+    ASSERT_TRUE(file) << file.error().message;
+    ASSERT_EQ(file->positions().size(), 2U);
+    EXPECT_EQ(file->positions().front().publisher, "feed");
+    EXPECT_EQ(file->positions().front().next, 2U);
+    EXPECT_EQ(file->positions().back().next, 7U);
+}
+
 TEST_F(PositionFileTest, RefusesAndKeepsAFileWithOtherContent) {
     std::ofstream(place) << "feed:md:9:2\nprecious\n";
     EXPECT_NE(open().error().message.find("line 2 must be PUBLISHER:TOPIC:EPOCH:NUMBER, not 'precious'"),
