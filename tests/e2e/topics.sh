@@ -94,6 +94,15 @@ has_passed stuck "$(wc -l <"$work/stuck.out")" || fail "the position is behind t
 ! has_passed stuck $(($(wc -l <"$work/stuck.out") + 1)) || fail "the position is ahead of the output"
 stop_publisher feed
 
+step "the advice for going on can be pasted, whatever a publisher calls its topic"
+input=$work/ticks start feed by_name feed pub "md.o'neil;\$0" --lines --stay
+start late by_name late sub 'md.*' --lines --from first --count 1
+finish_ok late 60
+eval "start late by_name late sub 'md.*' --lines --count 1 $(sed -n 's/.*to go on://p' "$work/late.err")"
+finish_ok late 60
+sed -n 2p "$work/ticks" | cmp - "$work/late.out" || fail "it does not go on with the second message"
+stop_publisher feed
+
 step "a subscriber follows a publisher that is killed and restarted"
 subscribe follower by_name follower sub md.xnas --from first
 input=$work/ticks start feed by_name feed pub md.xnas --lines --stay

@@ -43,6 +43,7 @@
 #include "tools/operate/udp_checks.hpp"
 #include "tools/options.hpp"
 #include "tools/session.hpp"
+#include "tools/shell_word.hpp"
 #include "tools/standard_error.hpp"
 
 namespace bowline::tools {
@@ -311,7 +312,7 @@ void ask_running_node(const engine::LiveSocket& node, Diagnosis& diagnosis) {
                        : why.empty() ? Verdict::good
                                      : Verdict::slows,
                        up ? "up" + why : "down" + why + "; if names, keys or levels differ, the node's log says so",
-                       up && why.empty() ? "" : fmt::format("bowline ctl --socket {} events", node.path)});
+                       up && why.empty() ? "" : fmt::format("bowline ctl --socket {} events", shell_word(node.path))});
     }
 }
 

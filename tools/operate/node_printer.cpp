@@ -16,6 +16,7 @@
 #include "engine/operate/serving.hpp"
 #include "os/wall_clock.hpp"
 #include "protocol/printable.hpp"
+#include "tools/shell_word.hpp"
 #include "tools/standard_error.hpp"
 
 namespace bowline::tools {
@@ -105,7 +106,7 @@ void NodePrinter::started() const {
                       device),
           {{"name", config.name}, {"address", config.address}, {"device", device}, {"control_socket", socket}});
     if (!json() && !socket.empty()) {
-        print_text({fmt::format("`bowline ctl --socket {}` reaches this node", socket)});
+        print_text({fmt::format("`bowline ctl --socket {}` reaches this node", shell_word(socket))});
     }
 }
 

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "tools/progress.hpp"
+#include "tools/shell_word.hpp"
 #include "tools/traffic/cat.hpp"
 #include "tools/traffic/cat_frames.hpp"
 #include "tools/traffic/input_blocks.hpp"
@@ -87,7 +88,7 @@ private:
                 break;
             case CatKind::begin:  // our own
                 refusal_ = fmt::format("peer '{}' sends back what it gets: it must run `bowline cat --from {}`",
-                                       peer_.name(), session_.config.name);
+                                       peer_.name(), shell_word(session_.config.name));
                 break;
             case CatKind::data:
             case CatKind::end:

@@ -7,6 +7,7 @@
 #include <nlohmann/json.hpp>
 
 #include "tools/progress.hpp"
+#include "tools/shell_word.hpp"
 #include "tools/standard_error.hpp"
 #include "tools/traffic/topic_text.hpp"
 
@@ -85,7 +86,7 @@ void SubReport::summary(std::uint64_t messages, std::uint64_t bytes, std::uint64
     std::vector<std::string> places;
     std::string from;
     for (const TopicPosition& position : positions) {
-        from += fmt::format(" --from '{}'", places.emplace_back(format_position(position)));
+        from += " --from " + shell_quoted(places.emplace_back(format_position(position)));
     }
     const nlohmann::ordered_json line = {{"messages", messages}, {"bytes", bytes},         {"gaps", gaps_},
                                          {"missed", missed_},    {"rewound", taken_back_}, {"deferred", deferred},
