@@ -38,6 +38,12 @@ public:
         summary_[word / 64].bits.fetch_or(std::uint64_t{1} << (word % 64), std::memory_order_release);
     }
 
+    /// Whether answer() may find a bell. Clears nothing.
+    [[nodiscard]] bool may_have_rung() const {
+        return summaries_ > 1 ||
+               (words_ != 0 && (words_ == 1 ? bells_ : summary_)[0].bits.load(std::memory_order_relaxed) != 0);
+    }
+
     /// True when only this peer's bell has rung. Clears nothing.
     [[nodiscard]] bool only(PeerIndex peer) const {
         const std::size_t word = peer / 64U;

@@ -109,6 +109,7 @@ const char* name_of(Mutant mutant) {
         "r15_no_floor",
         "r15_epoch_ignored",
         "r15_overrun_unchecked",
+        "r15_lone_unchecked",
         "r15_part_survives_gap",
         "r15_young_log_from_now",
         "r16_opens_once",

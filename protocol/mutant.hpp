@@ -129,6 +129,7 @@ enum class Mutant : std::uint8_t {
     r15_no_floor,            ///< a subscriber that returns is handed old numbers again
     r15_epoch_ignored,       ///< a restarted publisher's log is read on at the old number
     r15_overrun_unchecked,   ///< a reader hands out what it has copied without checking that it was still there
+    r15_lone_unchecked,      ///< the same on the short cut for a lone message
     r15_part_survives_gap,   ///< the pieces of a skipped message are joined with those of the next
     r15_young_log_from_now,  ///< what is published before the two ends meet is passed over
     // R16: subscriptions are state

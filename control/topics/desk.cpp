@@ -55,7 +55,7 @@ void Desk::cancel(std::uint64_t subscription) {
     }
 }
 
-void Desk::apply_cancels() {
+[[gnu::noinline]] void Desk::apply_cancels() {
     const std::lock_guard lock(mutex_);
     for (const std::uint64_t subscription : std::exchange(cancelled_, {})) {
         const std::vector<Label> closed = subscribing_.cancel(subscription);
@@ -102,7 +102,7 @@ void Desk::apply_cancels() {
     }
 }
 
-void Desk::pass_items(Time now, std::size_t count) {
+[[gnu::flatten]] void Desk::pass_items(Time now, std::size_t count) {
     const Item* const end = items_.data() + first_ + count;
     for (const Item* item = end - count; item != end; ++item) {
         item += std::min<std::ptrdiff_t>(item->followers, end - item - 1);
@@ -152,7 +152,7 @@ void Desk::answer_bells() {
 
 bool Desk::has_work() {
     answer_bells();
-    return has_items() || !calling_.empty() || post_.backlog(post_.self()) != 0 || publishing_.has_journal_news() ||
+    return has_items() || !calling_.empty() || post_.has_own() || publishing_.has_journal_news() ||
            subscribing_.has_shared_news();
 }
 
@@ -161,7 +161,7 @@ void Desk::refill(Time now) {
     if (!calling_.empty()) {
         read_lines(now);
     }
-    if (post_.backlog(post_.self()) != 0) [[unlikely]] {
+    if (post_.has_own()) [[unlikely]] {
         read_own(now);
     }
     if (subscribing_.has_shared_news()) {
@@ -361,7 +361,7 @@ bool Desk::is_drained() const {
             return false;
         }
     }
-    return !has_items() && post_.backlog(post_.self()) == 0 && publishing_.is_drained();
+    return !has_items() && !post_.has_own() && publishing_.is_drained();
 }
 
 // — what is known —

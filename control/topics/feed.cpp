@@ -6,6 +6,24 @@ namespace bowline::control::topics {
 
 using protocol::topics::RecordWord;
 
+namespace {
+
+[[gnu::always_inline]] inline void add_record(std::vector<Item>& items, Label feed, PeerIndex publisher,
+                                              std::uint64_t number, const std::byte* record, RecordWord word) {
+    Item& item = items.emplace_back();  // in place: copying fields that were just stored would stall
+    item.bytes = record + word.message_offset();
+    item.number = number;
+    item.size = word.length();
+    item.label = feed;
+    item.peer = publisher;
+    if (word.is_keyed()) {
+        item.second = protocol::wire::load_le64(record + RecordWord::kBytes);
+        item.kind = Item::Kind::keyed_message;
+    }
+}
+
+}  // namespace
+
 [[gnu::noinline]] void Feed::skip_to(std::uint64_t number, std::vector<Item>& items) {
     if (number > next) {
         if (!protocol::mutated(protocol::Mutant::r15_gap_untold)) {
@@ -43,16 +61,7 @@ bool Feed::take_records(std::uint64_t number, std::span<const std::byte> records
         const std::byte* const last = end - size;
         do {
             if (number >= floor) [[likely]] {
-                Item& item = items.emplace_back();  // in place: copying fields that were just stored would stall
-                item.bytes = at + word.message_offset();
-                item.number = number;
-                item.size = word.length();
-                item.label = feed;
-                item.peer = publisher;
-                if (word.is_keyed()) {
-                    item.second = protocol::wire::load_le64(at + RecordWord::kBytes);
-                    item.kind = Item::Kind::keyed_message;
-                }
+                add_record(items, feed, publisher, number, at, word);
             }
             ++number;
             at += size;
@@ -63,6 +72,15 @@ bool Feed::take_records(std::uint64_t number, std::span<const std::byte> records
     }
     next = number > floor ? number : floor;
     return at == end;
+}
+
+bool Feed::take_lone(std::span<std::byte> buffer, std::vector<Item>& items) {
+    const RecordWord word = cursor && cursor->told() == next ? cursor->take_lone(buffer) : RecordWord();
+    if (word.value == 0) {
+        return false;
+    }
+    add_record(items, label, peer, next++, buffer.data(), word);
+    return true;
 }
 
 [[gnu::noinline]] bool Feed::take_part(const protocol::topics::Frame& frame, std::vector<Item>& items,

@@ -60,6 +60,8 @@ struct Feed {
 
     /// Takes a `records` frame. False if it is malformed; what is left out then becomes a gap.
     bool take_records(std::uint64_t number, std::span<const std::byte> records, std::vector<Item>& items);
+    /// Takes the next message straight from `cursor` to `buffer`, if it is the only one there.
+    bool take_lone(std::span<std::byte> buffer, std::vector<Item>& items);
     /// Takes a `part` frame. A record that is complete is moved to `assembled`, where its item points.
     bool take_part(const protocol::topics::Frame& frame, std::vector<Item>& items,
                    std::vector<std::vector<std::byte>>& assembled);

@@ -40,6 +40,7 @@ public:
 
     /// The orders that wait here.
     [[nodiscard]] std::size_t backlog(PeerIndex peer) const;
+    [[nodiscard]] bool has_own() const { return !waiting_.empty() && backlog(self()) != 0; }
     /// The next frame that the node has sent to itself.
     [[nodiscard]] std::optional<Order> take_own();
 

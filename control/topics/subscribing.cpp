@@ -421,7 +421,7 @@ void Subscribing::owe_progress(Feed& feed) {
 }
 
 /// False if it has to wait, and then the deadline is set.
-bool Subscribing::tell_progress(Time now, Feed& feed) {
+[[gnu::noinline]] bool Subscribing::tell_progress(Time now, Feed& feed) {
     if (feed.state != Feed::State::open || feed.handled == feed.told) {
         return true;
     }

@@ -82,7 +82,11 @@ public:
     [[nodiscard]] bool has_shared_news();
     /// Copies from the logs in this process's memory to `buffer`, which lasts until release(). Takes `lock` only to
     /// change a feed's state.
-    void read_shared(std::span<std::byte> buffer, std::mutex& lock);
+    void read_shared(std::span<std::byte> buffer, std::mutex& lock) {
+        if (watched_.size() != 1 || !watched_.front()->take_lone(buffer, items_)) {
+            read_watched(buffer, lock);
+        }
+    }
     /// The application has had this item, and those of its feed before it.
     void on_handled(protocol::Time now, const Item& item);
     /// No item is left.
@@ -124,6 +128,7 @@ private:
     void unshare(Feed& feed);
     void untune(Feed& feed);
     void watch(Feed& feed);
+    void read_watched(std::span<std::byte> buffer, std::mutex& lock);
     bool read(Feed& feed, std::span<std::byte>& buffer, std::size_t share, std::mutex& lock);
     bool take(Feed& feed, const protocol::topics::Frame& frame);
     void owe_progress(Feed& feed);

@@ -61,7 +61,7 @@ bool Subscribing::has_shared_news() {
     return false;
 }
 
-[[gnu::flatten, gnu::noinline]] void Subscribing::read_shared(std::span<std::byte> buffer, std::mutex& lock) {
+[[gnu::flatten, gnu::noinline]] void Subscribing::read_watched(std::span<std::byte> buffer, std::mutex& lock) {
     if (watched_.size() == 1) [[likely]] {
         if (Feed& feed = *watched_.front(); !read(feed, buffer, buffer.size(), lock)) {
             feed.is_watched = false;

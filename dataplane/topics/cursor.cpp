@@ -15,11 +15,6 @@ using protocol::topics::encode_frame_header;
 using protocol::topics::FrameKind;
 using protocol::topics::kFrameHeaderBytes;
 
-RecordWord load_word(const std::byte* at) {
-    return {
-        static_cast<const std::atomic<std::uint32_t>*>(static_cast<const void*>(at))->load(std::memory_order_acquire)};
-}
-
 /// Adds the records from `begin` on, the first of which has `word`, while `bytes` stays within `most`. Returns the word
 /// behind them. Among records of one size no load waits for the one before, so their lines are fetched together.
 RecordWord pass_records(const std::byte* begin, RecordWord word, std::size_t most, std::size_t& bytes,
@@ -52,16 +47,11 @@ TopicCursor::TopicCursor(const LogView& log, TopicId topic, const Reading& readi
     }
 }
 
-bool TopicCursor::has_more() const {
-    if (state_ != State::reading) [[unlikely]] {
-        // front() asks for more if there is none. A packet may have filled up with the very last run.
-        return state_ == State::replaying
-                   ? replay_->front() != nullptr || (piece_at_ == 0 && number_ >= log_.oldest_number())
-                   : state_ < State::stranded;
-    }
-    const RacingReads racing;
-    __builtin_prefetch(log_.ring(position_) + 64);  // so that the two lines of a short record travel together
-    return load_word(log_.ring(position_)).value != 0 || !log_.has_kept(position_);
+bool TopicCursor::has_more_elsewhere() const {
+    // front() asks for more if there is none. A packet may have filled up with the very last run.
+    return state_ == State::replaying
+               ? replay_->front() != nullptr || (piece_at_ == 0 && number_ >= log_.oldest_number())
+               : state_ < State::stranded;
 }
 
 [[gnu::flatten]] std::size_t TopicCursor::pack(std::span<std::byte> out, std::size_t capacity, Stretch& known) {

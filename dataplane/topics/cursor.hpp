@@ -3,11 +3,14 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <cstring>
 #include <span>
 
 #include "dataplane/topics/layout.hpp"
+#include "dataplane/topics/racing_reads.hpp"
 #include "dataplane/topics/replay_queue.hpp"
 #include "dataplane/topics/stretch.hpp"
+#include "protocol/mutant.hpp"
 
 namespace bowline::dataplane::topics {
 
@@ -43,6 +46,9 @@ public:
     std::size_t pack(std::span<std::byte> out, std::size_t capacity, Stretch& known);
     /// Whether pack() may have something to write.
     [[nodiscard]] bool has_more() const;
+    /// The short cut for a reader that keeps up: if just one record lies ahead, and fits, copies it without a frame and
+    /// returns its word. Its number was told(). Otherwise the word is 0, and the cursor has not moved.
+    [[nodiscard]] RecordWord take_lone(std::span<std::byte> out);
     /// The log holds something that no writer writes. The cursor stays where it is.
     [[nodiscard]] bool is_broken() const { return state_ == State::broken; }
     /// Its next message is only in a journal that it cannot reach. It stays where it is.
@@ -72,6 +78,7 @@ private:
     bool read_snapshot(std::span<std::byte>& out, std::size_t capacity);
     bool read_replay(std::span<std::byte>& out, std::size_t capacity);
 
+    [[nodiscard]] bool has_more_elsewhere() const;
     /// Finds `number_` in the ring. False if it is not there, or was overwritten meanwhile.
     bool find();
     void fall_behind();
@@ -99,5 +106,36 @@ private:
     std::uint8_t slots_left_ = 0;
     std::array<std::uint16_t, kSnapshotBatch> slots_{};  ///< the next of a snapshot, by falling number
 };
+
+inline bool TopicCursor::has_more() const {
+    if (state_ != State::reading) [[unlikely]] {
+        return has_more_elsewhere();
+    }
+    const RacingReads racing;
+    __builtin_prefetch(log_.ring(position_) + 64);  // so that the two lines of a short record travel together
+    return load_word(log_.ring(position_)).value != 0 || !log_.has_kept(position_);
+}
+
+inline RecordWord TopicCursor::take_lone(std::span<std::byte> out) {
+    if (state_ != State::reading || piece_at_ != 0) [[unlikely]] {
+        return {};
+    }
+    const RacingReads racing;
+    const std::size_t segment_bytes = log_.shape().segment_bytes();
+    const std::byte* const record = log_.ring(position_);
+    const RecordWord word = load_word(record);
+    const std::size_t size = word.size();
+    if (!word.is_record() || size > out.size() || (position_ & (segment_bytes - 1)) + size >= segment_bytes ||
+        load_word(record + size).value != 0) {
+        return {};
+    }
+    std::memcpy(out.data(), record, size);
+    if (!log_.has_kept(position_) && !protocol::mutated(protocol::Mutant::r15_lone_unchecked)) [[unlikely]] {
+        return {};
+    }
+    position_ += size;
+    told_ = ++number_;
+    return word;
+}
 
 }  // namespace bowline::dataplane::topics

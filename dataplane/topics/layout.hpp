@@ -69,6 +69,12 @@ struct LogHeader {
 };
 static_assert(sizeof(LogHeader) <= LogShape::kHeaderBytes);
 
+/// The word of a record that another thread or process may just have written.
+[[nodiscard]] inline RecordWord load_word(const std::byte* at) {
+    return {
+        static_cast<const std::atomic<std::uint32_t>*>(static_cast<const void*>(at))->load(std::memory_order_acquire)};
+}
+
 /// A reader's handle to a log. It has its own copy of the shape, since another process may have written the header.
 class LogView {
 public:

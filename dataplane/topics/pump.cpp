@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstring>
 #include <new>
+#include <optional>
 
 #include "dataplane/topics/exchange.hpp"
 #include "dataplane/topics/outlet.hpp"
@@ -34,7 +35,7 @@ void take_farewell(Outlet& outlet, std::span<const std::byte> frames) {
 
 Pump::Pump(Exchange& exchange, std::uint16_t worker, const protocol::Settings& settings)
     : exchange_(exchange),
-      worker_(worker),
+      bells_(exchange.worker_bells(worker)),
       settings_(TopicStream::settings_for(settings)),
       places_(exchange.spread.peers()),
       timed_(exchange.spread.peers()),
@@ -53,10 +54,7 @@ void Pump::note_change(PeerIndex peer) {
     }
 }
 
-std::optional<PeerIndex> Pump::take_changed() {
-    if (changed_.empty()) [[likely]] {
-        return std::nullopt;
-    }
+PeerIndex Pump::take_changed() {
     const PeerIndex peer = changed_.back();
     changed_.pop_back();
     places_[peer].has_changed = false;
@@ -171,7 +169,7 @@ std::size_t Pump::write_farewell(PeerIndex peer, TopicId& next, std::byte* out) 
 // — a turn —
 
 [[gnu::flatten]] bool Pump::begin_turn(Time now) {
-    exchange_.worker_bells(worker_).answer([&](PeerIndex peer) {
+    bells_.answer([&](PeerIndex peer) {
         if (places_[peer].outlet == nullptr) {
             adopt(now, peer);
         }

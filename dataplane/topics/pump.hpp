@@ -5,12 +5,12 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
-#include <optional>
 #include <span>
 #include <utility>
 #include <vector>
 
 #include "dataplane/control_messages.hpp"
+#include "dataplane/doorbells.hpp"
 #include "dataplane/multicast/radio.hpp"
 #include "dataplane/peer_list.hpp"
 #include "dataplane/topics/board.hpp"
@@ -60,13 +60,20 @@ public:
     /// The peer's association or membership may have changed. The worker then answers take_changed() with
     /// set_carrier().
     void note_change(PeerIndex peer);
-    [[nodiscard]] std::optional<PeerIndex> take_changed();
+    [[nodiscard]] bool has_changed() const { return !changed_.empty(); }
+    [[nodiscard]] PeerIndex take_changed();
     void set_carrier(protocol::Time now, PeerIndex peer, const Carrier& carrier);
     /// A packet of the stream, which has come on `carrier`.
     void receive(protocol::Time now, PeerIndex peer, const Carrier& carrier, const protocol::wire::Segment& segment);
     /// A datagram to the port of groups. Needs a radio().
     void receive_from_group(protocol::Time now, std::span<const std::byte> payload);
 
+    /// Whether nothing has changed and begin_turn() would surely find nothing, as on a node whose subscribers all read
+    /// its logs themselves.
+    [[nodiscard]] bool is_idle(protocol::Time now) const {
+        return watched_.empty() && first_busy_ == nullptr && radio_ == nullptr && changed_.empty() && now < deadline_ &&
+               !board_.has_news() && !bells_.may_have_rung();
+    }
     /// Looks at orders, logs and timers. Returns whether write_next() is worth calling.
     bool begin_turn(protocol::Time now);
     /// Writes a whole packet, header first. Peers take turns, and so do a peer's topics.
@@ -130,7 +137,7 @@ private:
     std::size_t pack_for_listener(protocol::Time now, Seat& seat, std::span<std::byte> out, std::size_t capacity);
 
     Exchange& exchange_;
-    const std::uint16_t worker_;
+    Doorbells& bells_;
     const protocol::Settings settings_;
     std::vector<Place> places_;
     std::vector<PeerIndex> changed_;

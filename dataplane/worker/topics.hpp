@@ -114,15 +114,25 @@ void Worker<P>::end_topics(Peer& peer) {
 }
 
 template <Port P>
-bool Worker<P>::has_topic_work(protocol::Time now) {
-    while (const std::optional<PeerIndex> peer = topics_->take_changed()) {
-        Peer& changed = *peers_[*peer];
-        topics_->set_carrier(now, *peer, carrier_of(changed));
+inline bool Worker<P>::has_topic_work(protocol::Time now) {
+    if (topics_->is_idle(now)) {
+        return false;
+    }
+    if (topics_->has_changed()) [[unlikely]] {
+        update_carriers(now);
+    }
+    return topics_->begin_turn(now);
+}
+
+template <Port P>
+void Worker<P>::update_carriers(protocol::Time now) {
+    while (topics_->has_changed()) {
+        Peer& changed = *peers_[topics_->take_changed()];
+        topics_->set_carrier(now, changed.index, carrier_of(changed));
         if (!changed.associated && changed.in_view() && changed.addressee() != 0) {
             ask_for_greeting(changed);  // it has been forgotten, and there may be no message to make it wanted
         }
     }
-    return topics_->begin_turn(now);
 }
 
 /// A burst at most, and only what the device takes at once, so that no unicast message finds a queue ahead of it.

@@ -635,6 +635,7 @@ private:
 
     // topics.hpp
     [[gnu::noinline]] void note_carrier(const Peer& peer);
+    [[gnu::noinline]] void update_carriers(protocol::Time now);
     [[gnu::noinline]] void end_topics(Peer& peer);
     [[gnu::noinline]] void note_own_mac(protocol::wire::MacAddress mac);
     [[gnu::noinline]] bool on_group_datagram(std::uint16_t port, std::uint16_t vlan,

@@ -62,6 +62,12 @@ struct NumberReader {
         }
         ASSERT_TRUE(frames.empty());
     }
+    bool read_lone(std::size_t room = 1400) {
+        std::vector<std::byte> out(room);
+        const RecordWord word = cursor.take_lone(out);
+        take(std::span(out).first(word.value != 0 ? word.size() : 0));
+        return word.value != 0;
+    }
     void read_all(std::size_t capacity = 1400) {
         while (cursor.has_more() && !testing::Test::HasFailure()) {
             read(capacity);
@@ -100,6 +106,32 @@ TEST(TopicCursor, GivesEverySizeWholeInPacketsOfAnySize) {
         EXPECT_EQ(reader.numbers.size(), kSmallLog.message_max() + 1);
         EXPECT_EQ(reader.next, log.writer.next_number());
     }
+}
+
+// Guards R15.
+TEST(TopicCursor, ShortCutTakesOnlyALoneRecordThatFitsAndIsStillThere) {
+    NumberedLog log;
+    NumberReader reader{TopicCursor(log.writer.view(), 0, {})};
+    reader.read_all();
+    EXPECT_FALSE(reader.read_lone());
+    log.add(100, 7);
+    EXPECT_FALSE(reader.read_lone(111));
+    EXPECT_TRUE(reader.read_lone(112));
+    EXPECT_EQ(reader.newest.at(7), 1U);
+    log.add(0);
+    log.add(400);
+    EXPECT_FALSE(reader.read_lone());
+    reader.read_all();
+    log.add(400);
+    reader.read(200);  // a part of it
+    EXPECT_FALSE(reader.read_lone());
+    log.add(400);  // two of these fill a segment
+    reader.read_all();
+    for (std::size_t i = 0; i <= 2 * kSegments; ++i) {
+        log.add(400);  // the last one lies where the cursor stands
+    }
+    EXPECT_FALSE(reader.read_lone());
+    EXPECT_EQ(reader.numbers, (std::vector<std::uint64_t>{1, 2, 3, 4, 5}));
 }
 
 // Guards R19.
@@ -158,6 +190,7 @@ TEST(TopicCursor, StopsAtAWordThatNoWriterWrites) {
     NumberReader reader{TopicCursor(log.writer.view(), 0, {})};
     reader.read_all();
     protocol::wire::store_le32(&log.memory.bytes()[LogShape::kHeaderBytes + 8], RecordWord::of(1024, false).value);
+    EXPECT_FALSE(reader.read_lone());
     reader.read_all();
     EXPECT_TRUE(reader.cursor.is_broken());
     EXPECT_EQ(reader.numbers.size(), 1U);
@@ -178,7 +211,9 @@ TEST(TopicCursor, HandsOutNothingTornWhileAnotherThreadLapsIt) {
         is_done = true;
     });
     while (!is_done && !HasFailure()) {
-        plain.read(1400);
+        if (!plain.read_lone()) {
+            plain.read(1400);
+        }
         latest.read(300);
     }
     writer.join();
