@@ -205,7 +205,8 @@ key, *files = sys.argv[1:]
 found = None
 for name in files:
     for line in open(name, "rb"):
-        if line.startswith(b"{"):
+        # With --stay, pub tells of subscribers that come and go after its summary.
+        if line.startswith(b"{") and not line.startswith((b'{"event":"subscriber_', b'{"event":"hold_expired')):
             try:
                 found = json.loads(line)
             except ValueError:
