@@ -17,7 +17,7 @@ on_card() {
 }
 
 step "a file arrives exactly once through several resets"
-random_file "$work/file" 3000000
+random_file "$work/file" 6000000 # about seven resets, since the last ones may be too near the end to be logged
 CARD_RESET_EVERY=600 transfer on_card "$work/file" 60 -o window=64
 (($(grep -c 'asks for a reset' "$work/receiver.err") >= 3)) || fail "the card was not reset three times"
 
