@@ -1,9 +1,10 @@
-// The functions that take or return Config or PeerStatus, under the symbols and with the layouts of versions 0.1.0 (v1)
-// and 0.2.0 (v2). Only the shared library has them. See "Compatibility" in CONTRIBUTING.md.
+// The functions that take or return Config or PeerStatus, under the symbols and with the layouts of versions 0.1.0
+// (v1), 0.2.0 (v2) and 0.3.0 (v3). Only the shared library has them. See "Compatibility" in CONTRIBUTING.md.
 
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <tuple>
@@ -96,7 +97,30 @@ struct ConfigV2 : ConfigV1 {
     Config::CoreDumps core_dumps;
 };
 
-/// Never changes; both versions have it.
+/// Never changes.
+struct ConfigV3 : ConfigV2 {
+    std::int64_t expire_after_ns;
+    std::int64_t swift_queue_delay_ns;
+    Config::HostReads host_reads;
+    Config::HostSecurity host_security;
+    std::int64_t warm_every_ns;
+    std::string journal;
+    std::vector<std::string> journal_topics;
+    std::uint32_t journal_segment_bytes;
+    std::int64_t journal_retain_bytes;
+    std::int64_t journal_retain_age_ns;
+    Config::WhenFull journal_when_full;
+    std::int64_t journal_replay_rate;
+    std::string multicast;
+    std::string multicast_b;
+    std::uint16_t multicast_b_vlan;
+    std::uint16_t multicast_ttl;
+    std::uint16_t multicast_port;
+    std::int64_t multicast_rate;
+    std::shared_ptr<const detail::ConfigOrigin> origin;
+};
+
+/// Never changes; versions 0.1.0 and 0.2.0 have it.
 struct OldPeerStatus {
     bool up;
     std::uint64_t sent;
@@ -132,11 +156,25 @@ auto fields_added_in_v2(Layout& c) {
                     c.public_keys_file, c.rekey_after_ns, c.key_log, c.core_dumps);
 }
 
+template <typename Layout>
+auto fields_added_in_v3(Layout& c) {
+    return std::tie(c.expire_after_ns, c.swift_queue_delay_ns, c.host_reads, c.host_security, c.warm_every_ns,
+                    c.journal, c.journal_topics, c.journal_segment_bytes, c.journal_retain_bytes,
+                    c.journal_retain_age_ns, c.journal_when_full, c.journal_replay_rate, c.multicast, c.multicast_b,
+                    c.multicast_b_vlan, c.multicast_ttl, c.multicast_port, c.multicast_rate, c.origin);
+}
+
 void swap_fields(Config& config, ConfigV2& old) {
     auto first = fields_of_v1(old);
     auto added = fields_added_in_v2(old);
     fields_of_v1(config).swap(first);
     fields_added_in_v2(config).swap(added);
+}
+
+void swap_fields(Config& config, ConfigV3& old) {
+    swap_fields(config, static_cast<ConfigV2&>(old));
+    auto added = fields_added_in_v3(old);
+    fields_added_in_v3(config).swap(added);
 }
 
 Config from_v1(const ConfigV1& old) {
@@ -151,9 +189,32 @@ Config from_v2(const ConfigV2& old) {
     return config;
 }
 
+Config from_v3(const ConfigV3& old) {
+    Config config = from_v2(old);
+    fields_added_in_v3(config) = fields_added_in_v3(old);
+    return config;
+}
+
 Error lacking(const std::string& release, const char* feature) {
     return {Error::Kind::configuration, "this program was compiled against Bowline " + release + ", which has no " +
                                             feature + ": compile it again"};
+}
+
+/// Refuses the settings that are newer than version 0.3.0. The error names `release`.
+Result<void> check_fits_v3(const Config& config, const char* release) {
+    if (!config.permissions.empty()) {
+        return lacking(release, "permissions");
+    }
+    if (config.prefault != Config::Prefault::off) {
+        return lacking(release, "key 'prefault'");
+    }
+    if (!config.advertise.empty()) {
+        return lacking(release, "key 'advertise'");
+    }
+    if (!config.metrics_topics.empty()) {
+        return lacking(release, "key 'metrics_topics'");
+    }
+    return {};
 }
 
 /// Refuses the settings that are newer than version 0.2.0. The error names `release`.
@@ -173,7 +234,7 @@ Result<void> check_fits_v2(const Config& config, const char* release) {
     if (config.host_reads != Config::HostReads::auto_ || config.host_security != Config::HostSecurity::auto_) {
         return lacking(release, "keys 'host_reads' and 'host_security'");
     }
-    return {};
+    return check_fits_v3(config, release);
 }
 
 Result<void> check_fits_v1(const Config& config) {
@@ -209,6 +270,13 @@ Result<ConfigV2> to_v2(const Result<Config>& config) {
     ConfigV2 old{};
     static_cast<ConfigV1&>(old) = v1_part_of(*config);
     fields_added_in_v2(old) = fields_added_in_v2(*config);
+    return old;
+}
+
+Result<ConfigV3> to_v3(Result<Config> config) {
+    BOWLINE_TRY(config ? check_fits_v3(*config, "0.3.0") : config.error());
+    ConfigV3 old{};
+    swap_fields(*config, old);
     return old;
 }
 
@@ -299,4 +367,38 @@ OldPeerStatus status(const Peer& self) {
 }
 
 }  // namespace v2
+
+namespace v3 {
+
+Result<ConfigV3> load(const std::string& path) asm(
+    "_ZN7bowline6ConfigB2v34loadERKNSt7__cxx1112basic_stringIcSt11char_traitsIcESaIcEEE");
+Result<ConfigV3> parse(std::string_view text, const std::string& source) asm(
+    "_ZN7bowline6ConfigB2v35parseESt17basic_string_viewIcSt11char_traitsIcEERKNSt7__cxx1112basic_stringIcS3_SaIcEEE");
+Result<void> set(ConfigV3& self, std::string_view key, std::string_view value) asm(
+    "_ZN7bowline6ConfigB2v33setESt17basic_string_viewIcSt11char_traitsIcEES4_");
+Result<void> validate(const ConfigV3& self) asm("_ZNK7bowline6ConfigB2v38validateEv");
+Result<Engine> start(const ConfigV3& config) asm("_ZN7bowline6Engine5startERKNS_6ConfigB2v3E");
+Result<std::vector<ConfigChange>> reload(Engine& self,
+                                         const ConfigV3& wanted) asm("_ZN7bowline6Engine6reloadERKNS_6ConfigB2v3E");
+
+Result<ConfigV3> load(const std::string& path) { return to_v3(Config::load(path)); }
+
+Result<ConfigV3> parse(std::string_view text, const std::string& source) { return to_v3(Config::parse(text, source)); }
+
+Result<void> set(ConfigV3& self, std::string_view key, std::string_view value) {
+    Config config;
+    swap_fields(config, self);
+    const Result<void> done = config.set(key, value);
+    swap_fields(config, self);
+    const Result<void> fits = check_fits_v3(config, "0.3.0");
+    return fits ? done : fits;
+}
+
+Result<void> validate(const ConfigV3& self) { return from_v3(self).validate(); }
+
+Result<Engine> start(const ConfigV3& config) { return Engine::start(from_v3(config)); }
+
+Result<std::vector<ConfigChange>> reload(Engine& self, const ConfigV3& wanted) { return self.reload(from_v3(wanted)); }
+
+}  // namespace v3
 }  // namespace bowline::released_layouts

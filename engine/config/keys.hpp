@@ -29,7 +29,8 @@ using Field =
                  Config::Exclusion Config::*, Config::OnUncertain Config::*, Config::Congestion Config::*,
                  Config::PublishMac Config::*, Config::RxInterrupts Config::*, Config::RxTimestamps Config::*,
                  Config::TxChecksumOffload Config::*, Config::Security Config::*, Config::CoreDumps Config::*,
-                 Config::HostReads Config::*, Config::HostSecurity Config::*, Config::WhenFull Config::*, ListField>;
+                 Config::HostReads Config::*, Config::HostSecurity Config::*, Config::WhenFull Config::*,
+                 Config::Prefault Config::*, ListField>;
 
 struct Key : protocol::KeyRule {
     Field field;

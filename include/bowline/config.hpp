@@ -26,6 +26,17 @@ struct PeerConfig {
     std::string mac = {};  ///< aa:bb:cc:dd:ee:ff, or empty to resolve by ARP
 };
 
+/// A rule that says which nodes may publish and read some topics. In the lists, `*` stands for every node, and a name
+/// that ends in `*` for every node whose name begins like it.
+struct TopicPermission {
+    std::string topics = {};                  ///< a topic's name, or a pattern such as `orders.>`
+    std::vector<std::string> publish = {};    ///< the nodes that may publish these topics; empty: none
+    std::vector<std::string> subscribe = {};  ///< the nodes that may read them; empty: none
+
+    /// Whether two rules are the same.
+    friend bool operator==(const TopicPermission&, const TopicPermission&) = default;
+};
+
 /// An engine's configuration, as a plain value. `docs/reference/CONFIGURATION.md` explains every setting. Errors name
 /// the file, the line, the setting and the expected value.
 ///
@@ -33,7 +44,7 @@ struct PeerConfig {
 ///
 /// The ABI tag identifies the layout of this struct, so that the library can also run programs that were compiled with
 /// an earlier layout.
-struct [[gnu::abi_tag("v3")]] Config {
+struct [[gnu::abi_tag("v4")]] Config {
     /// Which thread runs the worker.
     enum class Mode {
         inline_,    ///< "inline": the thread that calls poll() runs the worker, which gives the lowest latency
@@ -143,6 +154,11 @@ struct [[gnu::abi_tag("v3")]] Config {
     enum class WhenFull {
         hold,  ///< the topic rejects new messages, so that none is missing from the journal
         gap,   ///< the topic continues, and the journal has a gap
+    };
+    /// When the memory of the message path is touched for the first time.
+    enum class Prefault {
+        off,  ///< when it is first needed, or shortly before; idle memory is given back
+        on,   ///< before it is used, and none is given back
     };
 
     std::string name = {};    ///< the name by which peers know this node
@@ -267,6 +283,14 @@ struct [[gnu::abi_tag("v3")]] Config {
     /// Records which file load() read, for Engine::reload_file() and `bowline ctl reload`. Reset this pointer to
     /// disable both.
     std::shared_ptr<const detail::ConfigOrigin> origin = {};
+
+    Prefault prefault = Prefault::off;  ///< whether all memory of the message path is touched before it is used
+    /// The address and optional port at which peers reach this node, if not `address` and `port`. Empty: those.
+    std::string advertise = {};
+    /// Patterns of the topics that always have metrics of their own, however many topics there are.
+    std::vector<std::string> metrics_topics = {};
+    /// Who may publish and read topics. The first rule that matches a topic decides. Empty: everything is allowed.
+    std::vector<TopicPermission> permissions = {};
 
     /// `idle_sleep_ns` as a duration.
     [[nodiscard]] std::chrono::nanoseconds idle_sleep() const { return std::chrono::nanoseconds(idle_sleep_ns); }
