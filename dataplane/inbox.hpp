@@ -25,8 +25,8 @@ public:
         : ring_(ring_bytes), large_(static_cast<std::uint32_t>(message_max)), blank_bytes_(blank_bytes) {}
     /// False if the address space was refused.
     [[nodiscard]] bool is_usable() const { return ring_.is_usable() && large_.size() != 0; }
-    /// Any one thread: see MessageBuffer::trim().
-    void trim() { large_.trim(); }
+    /// For the thread that trims or prefaults it.
+    [[nodiscard]] MessageBuffer& long_message_buffer() { return large_; }
 
     /// What has become of the messages.
     [[nodiscard]] SharedSendProgress& progress() { return progress_; }

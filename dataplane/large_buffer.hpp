@@ -6,6 +6,7 @@
 namespace bowline::dataplane {
 
 /// Address space that is reserved at setup. Memory is committed on first write and kept, so only what is used costs.
+/// In an os::PrefaultScope, all of it is committed at once.
 ///
 /// Owning and movable. Thread: create and destroy on any; the bytes belong to the buffer's user.
 class LargeBuffer {

@@ -5,6 +5,8 @@
 
 #include <sys/mman.h>
 
+#include "os/prefault.hpp"
+
 namespace bowline::dataplane {
 
 MessageBuffer::MessageBuffer(std::uint32_t bytes) {
@@ -31,6 +33,8 @@ MessageBuffer::~MessageBuffer() {
         }
     }
 }
+
+void MessageBuffer::prefault() const { os::PrefaultScope::touch({bytes_, size_}); }
 
 void MessageBuffer::trim() {
     State seen = state_.load(std::memory_order_relaxed);

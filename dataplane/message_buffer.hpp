@@ -37,6 +37,8 @@ public:
 
     /// Gives the pages back if the buffer has not been taken since the previous call.
     void trim();
+    /// Any thread: touches the pages, if the thread is in an os::PrefaultScope.
+    void prefault() const;
 
 private:
     enum class State : std::uint8_t {

@@ -2,6 +2,8 @@
 
 #include <sys/mman.h>
 
+#include "os/prefault.hpp"
+
 namespace bowline::dataplane {
 
 namespace {
@@ -23,6 +25,7 @@ PeerMemory::PeerMemory(std::size_t peers) {
         // On failure, ordinary pages suffice. Whole huge pages only: the memory beyond may not be ours.
         static_cast<void>(madvise(begin, bytes / kHugePageBytes * kHugePageBytes, MADV_HUGEPAGE));
     }
+    os::PrefaultScope::touch({static_cast<const std::byte*>(begin), bytes});
 }
 
 }  // namespace bowline::dataplane

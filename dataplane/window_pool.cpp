@@ -4,6 +4,7 @@
 #include <memory>
 
 #include "dataplane/spsc_ring.hpp"
+#include "os/prefault.hpp"
 
 namespace bowline::dataplane {
 
@@ -23,6 +24,7 @@ WindowPool::WindowPool(const protocol::Settings& settings, std::size_t count, st
     const std::size_t to_line = (0 - std::bit_cast<std::uintptr_t>(memory_.get())) % kCacheLine;
     std::span<std::byte> rest(memory_.get() + to_line,
                               count * window_bytes(sent_capacity(settings), settings.window_pkts));
+    os::PrefaultScope::touch(rest);
     const std::size_t sent = sent_capacity(settings);
     for (std::size_t i = 0; i < count; ++i) {
         const bool is_ready = count - i <= ready;  // the last are lent first

@@ -7,6 +7,7 @@
 #include <optional>
 #include <span>
 #include <string>
+#include <vector>
 
 #include "bowline/engine.hpp"
 #include "bowline/peer_group.hpp"
@@ -30,6 +31,7 @@
 #include "engine/threads/clock.hpp"
 #include "engine/threads/control_thread.hpp"
 #include "engine/topics/topics_slot.hpp"
+#include "os/cpus.hpp"
 
 namespace spdlog {
 class logger;
@@ -69,6 +71,8 @@ struct EngineState : std::enable_shared_from_this<EngineState> {
     engine::Sizing sizing;
     std::string description;
     engine::Clock clock;
+    /// Where the threads run that start later. By then, the owner may have pinned itself to a core of its own.
+    const std::vector<int> cpus_at_start = os::allowed_cpus();
 
     // — the application's side —
     Owner owner;

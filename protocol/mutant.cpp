@@ -120,6 +120,8 @@ const char* name_of(Mutant mutant) {
         "r15_position_forgotten",
         "r15_old_packet_taken",
         "r16_opens_once",
+        "r16_offers_cut_short",
+        "r16_deferred_frame_lost",
         "r16_closes_once",
         "r16_cursor_outlives_close",
         "r16_progress_revives",

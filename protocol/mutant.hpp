@@ -141,6 +141,8 @@ enum class Mutant : std::uint8_t {
     r15_old_packet_taken,    ///< the stream of topics admits a packet of any age
     // R16: subscriptions are state
     r16_opens_once,             ///< a subscription is not stated again on a new stream
+    r16_offers_cut_short,       ///< offers that do not fit in one poll wait for something else to happen
+    r16_deferred_frame_lost,    ///< the frame at which a poll stops reading is skipped
     r16_closes_once,            ///< nor is its end
     r16_cursor_outlives_close,  ///< the publisher sends on to a subscriber that has left
     r16_progress_revives,       ///< a late word of progress brings back a subscriber that has left

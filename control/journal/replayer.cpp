@@ -45,13 +45,14 @@ void ReplayBudget::renew(Permit& permit) const {
 }
 
 void Replayer::serve(Time now, ReplayBudget& budget, const Ring& ring, Progress& progress) {
-    if (clients_.size() != link_.reader_count.load(std::memory_order_acquire)) {
-        for (topics::JournalLink::Reader* const shared : link_.readers()) {
-            if (std::ranges::find(clients_, shared, &Client::shared) == clients_.end()) {
-                clients_.push_back({shared, nullptr});
-            }
+    topics::JournalLink::Reader* const newest = link_.newest_reader();
+    for (topics::JournalLink::Reader* shared = newest != newest_seen_ ? newest : nullptr; shared != nullptr;
+         shared = shared->next) {
+        if (std::ranges::find(clients_, shared, &Client::shared) == clients_.end()) {
+            clients_.push_back({shared, nullptr});
         }
     }
+    newest_seen_ = newest;
     for (std::size_t index = turn_, end = turn_ + clients_.size(); index != end; ++index) {
         auto& [shared, session] = clients_[index % clients_.size()];
         if (shared->asked != shared->answered && !find_time(*shared)) {

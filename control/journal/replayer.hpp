@@ -100,8 +100,9 @@ private:
     const dataplane::topics::LogView log_;
     const LogSink& report_;
     std::vector<Client> clients_;
-    bool has_bad_blocks_ = false;  ///< a block has stayed unreadable through all tries
-    std::size_t turn_ = 0;         ///< of the client after the last that was served
+    const topics::JournalLink::Reader* newest_seen_ = nullptr;  ///< it and all before it have a client
+    bool has_bad_blocks_ = false;                               ///< a block has stayed unreadable through all tries
+    std::size_t turn_ = 0;                                      ///< of the client after the last that was served
 };
 
 }  // namespace bowline::control::journaling

@@ -54,7 +54,7 @@ bool Feed::take_records(std::uint64_t number, std::span<const std::byte> records
 }
 
 [[gnu::noinline]] bool Feed::take_part(protocol::topics::Frame frame, std::vector<Item>& items,
-                                       std::vector<std::vector<std::byte>>& assembled) {
+                                       std::pmr::vector<Bytes>& assembled) {
     const std::size_t size = frame.b >> 32U;
     const std::size_t offset = frame.b & UINT32_MAX;
     if (size > protocol::topics::kRecordBytesMax || offset + frame.bytes.size() > size ||

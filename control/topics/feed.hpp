@@ -5,9 +5,11 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <memory_resource>
 #include <optional>
 #include <span>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -32,6 +34,9 @@ struct SharedLog {
 /// Gets the logs of publishers on this machine.
 class Neighbours {
 public:
+    /// A node waits for at most this many logs of one peer at a time, because each request takes descriptors.
+    static constexpr std::size_t kRequestsMax = 8;
+
     struct Answer {
         std::optional<SharedLog> shared;  ///< nothing: the publisher has to send
         bool is_pending = false;          ///< ask again soon
@@ -44,6 +49,8 @@ public:
 
     /// Never blocks.
     virtual Answer share(PeerIndex peer, protocol::topics::TopicId topic, std::uint64_t epoch) = 0;
+    /// The answer that may be pending for this topic is not wanted any more.
+    virtual void give_up(PeerIndex /*peer*/, protocol::topics::TopicId /*topic*/) {}
 };
 
 /// What this node reads, or has read, of one publisher under one name. It outlasts the publisher's epochs.
@@ -58,16 +65,17 @@ struct Feed {
         away,  ///< its shared log has been read to the end and let go, because the publisher is down
     };
 
-    Feed(Label number, PeerIndex publisher, std::string called)
-        : label(number), peer(publisher), name(std::move(called)) {}
+    using Bytes = std::pmr::vector<std::byte>;
+
+    Feed(Label number, PeerIndex publisher, std::string_view called, std::pmr::memory_resource* memory)
+        : label(number), peer(publisher), name(called, memory), parts(memory), left_at(memory) {}
 
     /// Takes a `records` frame. False if it is malformed; what is left out then becomes a gap.
     bool take_records(std::uint64_t number, std::span<const std::byte> records, std::vector<Item>& items);
     /// Copies the next records straight from `cursor` to `buffer`. Returns their size, or 0 if it has taken none.
     std::size_t take_from_log(std::span<std::byte> buffer, std::vector<Item>& items);
     /// Takes a `part` frame. A record that is complete is moved to `assembled`, where its item points.
-    bool take_part(protocol::topics::Frame frame, std::vector<Item>& items,
-                   std::vector<std::vector<std::byte>>& assembled);
+    bool take_part(protocol::topics::Frame frame, std::vector<Item>& items, std::pmr::vector<Bytes>& assembled);
     /// Takes an `epochs` frame. False if it is malformed.
     bool take_epochs(const protocol::topics::Frame& frame);
     void add_run(const std::byte* records, protocol::topics::RunSize run, std::vector<Item>& items);
@@ -82,7 +90,7 @@ struct Feed {
 
     const Label label;
     const PeerIndex peer;
-    const std::string name;
+    const std::pmr::string name;
     std::uint64_t next = 0;  ///< the number after the last item; 0 until the publisher has stated the first
     std::atomic<std::uint64_t> handled{0};
     std::atomic<std::uint64_t> missed{0};  ///< messages in gaps, over all epochs
@@ -121,10 +129,10 @@ struct Feed {
     std::uint64_t untold_bytes = 0;                        ///< from the channel, since progress was last told
     std::uint64_t prompt_bytes = 0;                        ///< after so many, that is urgent
     std::optional<dataplane::topics::TopicCursor> cursor;  ///< in `shared`
-    std::vector<std::byte> parts;                          ///< of the record `parts_of`
+    Bytes parts;                                           ///< of the record `parts_of`
     std::uint64_t parts_of = 0;
     /// The latest earlier epochs, each with its `next`. A publisher's process may return after its successor.
-    std::vector<std::pair<std::uint64_t, std::uint64_t>> left_at;
+    std::pmr::vector<std::pair<std::uint64_t, std::uint64_t>> left_at;
     /// The publisher's epochs, oldest first, if they were asked for. The list is complete once the feed has started.
     std::vector<JournalLink::Epoch> epochs;
 };

@@ -2,7 +2,7 @@
 
 #include <atomic>
 #include <cstdint>
-#include <map>
+#include <memory_resource>
 #include <mutex>
 #include <string>
 #include <utility>
@@ -30,9 +30,11 @@ public:
     };
     /// One peer's way into the files.
     struct Reader {
-        Reader(PeerIndex index, std::atomic<bool>& is_awaited) : peer(index), queue(is_awaited) {}
+        Reader(PeerIndex index, std::atomic<bool>& is_awaited, Reader* earlier)
+            : peer(index), next(earlier), queue(is_awaited) {}
 
         const PeerIndex peer;
+        Reader* const next;  ///< the one that was made before this
         dataplane::topics::ReplayQueue queue;
         // The application's thread sets `since`, and then raises `asked`. The Replayer sets `found`, and then
         // `answered`.
@@ -52,18 +54,30 @@ public:
           taken(next - 1),
           written(next - 1),
           synced(next - 1) {}
+    ~JournalLink() {
+        for (Reader* it = newest_reader(); it != nullptr;) {
+            std::pmr::polymorphic_allocator<>(memory_).delete_object(std::exchange(it, it->next));
+        }
+    }
+    JournalLink(const JournalLink&) = delete;
+    JournalLink& operator=(const JournalLink&) = delete;
 
     // — the application's thread —
 
-    Reader& reader(PeerIndex peer) {
-        const std::lock_guard lock(mutex_);
-        Reader& made = readers_.try_emplace(peer, peer, bells.is_awaited).first->second;
-        reader_count.store(readers_.size(), std::memory_order_release);
-        return made;
+    /// Makes it if necessary. `memory` is the same in each call, and outlives this.
+    Reader& reader(PeerIndex peer, std::pmr::memory_resource* memory) {
+        if (Reader* const known = find_reader(peer); known != nullptr) {
+            return *known;
+        }
+        memory_ = memory;
+        Reader* const made =
+            std::pmr::polymorphic_allocator<>(memory).new_object<Reader>(peer, bells.is_awaited, newest_reader());
+        newest_reader_.store(made, std::memory_order_release);
+        return *made;
     }
     /// Events for the application, without label and peer.
     [[nodiscard]] std::vector<Item> take_events() {
-        if (!has_events_.exchange(false)) {
+        if (!has_events_.load(std::memory_order_relaxed) || !has_events_.exchange(false)) {
             return {};
         }
         const std::lock_guard lock(mutex_);
@@ -96,26 +110,17 @@ public:
         const std::lock_guard lock(mutex_);
         return error_;
     }
-    /// They last as long as this.
-    [[nodiscard]] std::vector<Reader*> readers() {
-        const std::lock_guard lock(mutex_);
-        std::vector<Reader*> all;
-        for (auto& [peer, it] : readers_) {
-            all.push_back(&it);
-        }
-        return all;
-    }
+    /// The start of the list of readers, which last as long as this.
+    [[nodiscard]] Reader* newest_reader() const { return newest_reader_.load(std::memory_order_acquire); }
     [[nodiscard]] bool is_replaying(PeerIndex peer) const {
-        const std::lock_guard lock(mutex_);
-        const auto found = readers_.find(peer);
-        return found != readers_.end() && found->second.queue.wanted().from != 0;
+        const Reader* const found = find_reader(peer);
+        return found != nullptr && found->queue.wanted().from != 0;
     }
 
     JournalBells& bells;
     const std::vector<Epoch> epochs;
     const std::uint64_t first;
     const bool may_skip;  ///< the topic goes on while the disk takes nothing
-    std::atomic<std::size_t> reader_count{0};
 
     // The Appender writes these.
     std::atomic<State> state{State::writing};
@@ -142,8 +147,16 @@ public:
     std::atomic<std::uint64_t> unreadable{0};  ///< times that a reader has met damage or an error
 
 private:
-    mutable std::mutex mutex_;
-    std::map<PeerIndex, Reader> readers_;
+    [[nodiscard]] Reader* find_reader(PeerIndex peer) const {
+        Reader* it = newest_reader();
+        for (; it != nullptr && it->peer != peer; it = it->next) {
+        }
+        return it;
+    }
+
+    std::atomic<Reader*> newest_reader_{nullptr};
+    std::pmr::memory_resource* memory_ = nullptr;  ///< of the readers
+    mutable std::mutex mutex_;                     ///< for the events and the error
     std::vector<Item> events_;
     std::atomic<bool> has_events_{false};
     std::string error_;

@@ -1,6 +1,7 @@
 #include "control/topics/manager.hpp"
 
 #include <algorithm>
+#include <mutex>
 #include <utility>
 
 #include "protocol/mutant.hpp"
@@ -18,6 +19,8 @@ namespace {
 /// What one refill reads: enough to amortize it, and little enough to stay in the cache.
 constexpr std::size_t kRefillPackets = 16;
 constexpr std::size_t kRefillItems = 256;
+/// A refill, and an event for each topic of a peer that has gone.
+constexpr std::size_t kItemsReserved = 2 * kRefillItems + protocol::topics::kTopicsMax;
 /// A peer that asks and takes no answers is not listened to. One that is only slow never has this many waiting.
 constexpr std::size_t kBacklogMax = 16 * protocol::topics::kTopicsMax;
 
@@ -33,14 +36,19 @@ void drop_messages(Item& run, std::size_t count) {
 }  // namespace
 
 TopicManager::TopicManager(dataplane::topics::SharedState& shared_state, Neighbours& neighbours,
-                           const Publishing::NameOf& name_of)
+                           const Publishing::NameOf& name_of, std::pmr::memory_resource* memory,
+                           FiguresLock::Pause pause)
     : shared_state_(shared_state),
-      outbox_(shared_state),
-      publishing_(outbox_, shared_state.activity_ring, items_, name_of),
-      subscribing_(outbox_, neighbours, items_, name_of),
+      items_(kItemsReserved),
+      outbox_(shared_state, memory),
+      publishing_(outbox_, shared_state.activity_ring, items_, name_of, memory),
+      subscribing_(outbox_, neighbours, items_, name_of, memory),
       inputs_(shared_state.spread.peers()),
-      copies_(kCopiesBytes) {
-    items_.reserve(4 * kRefillItems);
+      ready_peers_(memory),
+      borrowed_(memory),
+      copies_(kCopiesBytes),
+      lock_(pause) {
+    items_.clear();  // its room has been touched
     ready_peers_.reserve(inputs_.size());
     borrowed_.reserve(2 * inputs_.size());  // a peer whose items were cancelled can be in it twice
     outbox_.send(outbox_.self(), {.kind = FrameKind::hello});
@@ -48,12 +56,12 @@ TopicManager::TopicManager(dataplane::topics::SharedState& shared_state, Neighbo
 
 Topic& TopicManager::publish(Time now, std::string name, TopicSettings settings, std::span<std::byte> memory,
                              std::uint64_t epoch, const Journaling& journaling) {
-    const std::lock_guard lock(mutex_);
+    const std::lock_guard lock(lock_);
     return publishing_.add(now, std::move(name), std::move(settings), memory, epoch, journaling);
 }
 
 std::uint64_t TopicManager::subscribe(Time now, Interest interest) {
-    const std::lock_guard lock(mutex_);
+    const std::lock_guard lock(lock_);
     return subscribing_.subscribe(now, std::move(interest));
 }
 
@@ -65,7 +73,7 @@ void TopicManager::cancel(std::uint64_t subscription) {
 }
 
 [[gnu::noinline]] void TopicManager::apply_cancels() {
-    const std::lock_guard lock(mutex_);
+    const std::lock_guard lock(lock_);
     for (const std::uint64_t subscription : std::exchange(cancelled_, {})) {
         const std::vector<Label> closed = subscribing_.cancel(subscription);
         const auto is_void = [&](const Item& item) { return std::ranges::binary_search(closed, item.label); };
@@ -94,12 +102,22 @@ std::span<const Item> TopicManager::collect(Time now, std::size_t limit) {
 }
 
 [[gnu::noinline]] void TopicManager::serve_journal(Time now) {
-    const std::lock_guard lock(mutex_);
-    publishing_.on_journal_news(now);
+    publishing_.on_journal_news();
+    if (!publishing_.has_searches()) {
+        return;
+    }
+    if (const std::unique_lock lock(lock_, std::try_to_lock); lock) {
+        publishing_.answer_searches(now);
+    } else {
+        publishing_.journal_bells().has_news = true;
+    }
 }
 
 [[gnu::noinline]] void TopicManager::serve_deadlines(Time now) {
-    const std::lock_guard lock(mutex_);
+    const std::unique_lock lock(lock_, std::try_to_lock);
+    if (!lock) {
+        return;
+    }
     if (publishing_.deadline() <= now) {
         publishing_.on_deadline(now);
     }
@@ -166,7 +184,7 @@ bool TopicManager::has_work() {
 
 [[gnu::flatten, gnu::noinline]] void TopicManager::read_logs() {
     if (subscribing_.has_shared_news()) {
-        subscribing_.read_shared(copies_, mutex_);
+        subscribing_.read_shared(copies_, lock_);
     }
 }
 
@@ -208,6 +226,7 @@ bool TopicManager::has_work() {
 [[gnu::flatten, gnu::noinline]] void TopicManager::read_mailboxes(Time now) {
     const std::size_t packets =
         ready_peers_.size() > 1 ? std::max<std::size_t>(kRefillPackets / ready_peers_.size(), 1) : kRefillPackets;
+    budget_.refill(now);
     auto kept = ready_peers_.begin();
     for (const PeerIndex peer : ready_peers_) {
         if (items_.size() >= kRefillItems || read_mailbox(now, peer, packets)) {
@@ -244,6 +263,7 @@ bool TopicManager::has_work() {
         }
         // Such packets would otherwise close the window for those that follow.
         if (is_done && frames.empty() && !is_lent && input.read == input.skimmed) {
+            input.read_bytes = 0;
             mailbox->release(++input.read);
             shared_state_.ring_worker(peer);
         }
@@ -270,31 +290,47 @@ bool TopicManager::read_mailbox(Time now, PeerIndex peer, std::size_t packets) {
     // What a stream has delivered comes before its end. A stream that began and ended unseen has only said hello.
     for (; input.read != end && input.read - begin < packets && outbox_.backlog(peer) < kBacklogMax; ++input.read) {
         const std::uint32_t of = mailbox->received(input.read).generation;
-        if (of > generation) {
+        if (of > generation || (of == generation && !read_packet(now, peer, mailbox->content(input.read)))) {
             break;
         }
-        std::span<const std::byte> frames =
-            mailbox->content(input.read).first(of == generation ? mailbox->received(input.read).bytes : 0);
-        bool is_sound = true;
-        while (const std::optional<Frame> frame = protocol::topics::take_frame(frames)) {
-            is_sound = dispatch(now, peer, *frame) && is_sound;
-        }
-        if (!is_sound || !frames.empty()) [[unlikely]] {
-            ++malformed_;
-        }
     }
+    const bool has_offers = publishing_.continue_offers(now, peer, budget_);
     const bool is_stream_read = input.read == end || mailbox->received(input.read).generation > generation;
     const bool has_changed = input.differs_from(state, generation);
     if (input.read != begin) {
         borrowed_.push_back(peer);
-        return input.read != end || has_changed ||
+        return input.read != end || has_changed || has_offers ||
                shared_state_.multicast_context != nullptr;  // the application has these items before the change
     }
     if (has_changed && is_stream_read) {
         follow_state(now, peer, state);
         return true;
     }
-    return input.read != end && outbox_.backlog(peer) < kBacklogMax;
+    return has_offers || (input.read != end && outbox_.backlog(peer) < kBacklogMax);
+}
+
+/// Returns false if the rest of the packet has to wait for a later poll.
+bool TopicManager::read_packet(Time now, PeerIndex peer, std::span<const std::byte> content) {
+    std::span<const std::byte> frames = content.subspan(std::exchange(inputs_[peer].read_bytes, 0U));
+    bool is_sound = true;
+    for (std::size_t left = frames.size(); const std::optional<Frame> frame = protocol::topics::take_frame(frames);
+         left = frames.size()) {
+        if (frame->kind == FrameKind::records || frame->kind == FrameKind::part) [[likely]] {
+            is_sound = subscribing_.on_data(peer, *frame) && is_sound;
+        } else if (const std::optional<bool> is_good = try_dispatch(now, peer, *frame)) {
+            is_sound = *is_good && is_sound;
+        } else {
+            const std::size_t unread =
+                protocol::mutated(protocol::Mutant::r16_deferred_frame_lost) ? frames.size() : left;
+            inputs_[peer].read_bytes = static_cast<std::uint32_t>(content.size() - unread);
+            malformed_ += is_sound ? 0 : 1;
+            return false;
+        }
+    }
+    if (!is_sound || !frames.empty()) [[unlikely]] {
+        ++malformed_;
+    }
+    return true;
 }
 
 /// Reads those packets of the peer's channels whose turn it is, and returns whether there were any. Lowers `end`, a
@@ -323,7 +359,10 @@ bool TopicManager::read_mailbox(Time now, PeerIndex peer, std::size_t packets) {
 }
 
 [[gnu::noinline, gnu::cold]] void TopicManager::follow_state(Time now, PeerIndex peer, Mailbox::State state) {
-    const std::lock_guard lock(mutex_);
+    const std::unique_lock lock(lock_, std::try_to_lock);
+    if (!lock) {
+        return;  // the peer stays listed
+    }
     PeerInput& input = inputs_[peer];
     subscribing_.take_ends(peer, *shared_state_.mailbox(peer), input.incarnation);
     input.has_stopped = state.has_stopped;
@@ -345,28 +384,35 @@ bool TopicManager::read_mailbox(Time now, PeerIndex peer, std::size_t packets) {
 }
 
 [[gnu::noinline]] void TopicManager::read_own(Time now) {
-    while (std::optional<Outbox::TopicCommand> command = outbox_.take_own()) {
-        command->frame.bytes = std::as_bytes(std::span(command->name)).first(command->name_bytes);
-        dispatch(now, outbox_.self(), command->frame);
+    const std::unique_lock lock(lock_, std::try_to_lock);
+    own_budget_.refill(now);
+    while (lock && outbox_.has_own() && own_budget_.spend(WorkBudget::kControl / 2)) {
+        Outbox::TopicCommand command = outbox_.take_own();
+        command.frame.bytes = std::as_bytes(std::span(command.name)).first(command.name_bytes);
+        dispatch_control(now, outbox_.self(), command.frame);
+        if (!outbox_.has_own()) {
+            publishing_.offer_next(now, outbox_.self());
+        }
     }
-}
-
-bool TopicManager::dispatch(Time now, PeerIndex peer, const Frame& frame) {
-    if (frame.kind == FrameKind::records || frame.kind == FrameKind::part) [[likely]] {
-        return subscribing_.on_data(peer, frame);
-    }
-    return dispatch_control(now, peer, frame);
 }
 
 /// It takes a copy, so that the caller can keep a frame of messages in registers.
-[[gnu::noinline]] bool TopicManager::dispatch_control(Time now, PeerIndex peer, Frame frame) {
+[[gnu::noinline]] std::optional<bool> TopicManager::try_dispatch(Time now, PeerIndex peer, Frame frame) {
     if (frame.kind == FrameKind::progress) {
-        return publishing_.on_progress(peer, frame);
+        return budget_.spend(WorkBudget::kProgress) ? std::optional(publishing_.on_progress(peer, frame))
+                                                    : std::nullopt;
     }
-    const std::lock_guard lock(mutex_);
+    const std::unique_lock lock(lock_, std::try_to_lock);
+    return lock && budget_.spend(WorkBudget::kControl) ? std::optional(dispatch_control(now, peer, frame))
+                                                       : std::nullopt;
+}
+
+bool TopicManager::dispatch_control(Time now, PeerIndex peer, const Frame& frame) {
     switch (frame.kind) {
+        case FrameKind::progress:
+            return publishing_.on_progress(peer, frame);
         case FrameKind::hello:
-            publishing_.on_hello(now, peer);
+            publishing_.on_hello(peer);
             return true;
         case FrameKind::offer:
             return subscribing_.on_offer(now, peer, frame);
@@ -392,7 +438,7 @@ bool TopicManager::dispatch(Time now, PeerIndex peer, const Frame& frame) {
 // — the stop —
 
 void TopicManager::begin_stop() {
-    const std::lock_guard lock(mutex_);
+    const std::lock_guard lock(lock_);
     subscribing_.leave();
     items_.erase(std::remove_if(items_.begin() + static_cast<std::ptrdiff_t>(first_), items_.end(),
                                 [](const Item& item) { return item.label < kOwnLabel; }),
@@ -402,7 +448,7 @@ void TopicManager::begin_stop() {
 
 bool TopicManager::is_drained() const {
     for (PeerIndex peer = 0; peer < inputs_.size(); ++peer) {
-        if (inputs_[peer].is_up && !shared_state_.mailbox(peer)->is_settled()) {
+        if (inputs_[peer].is_up && (!shared_state_.mailbox(peer)->is_settled() || publishing_.owes_offers(peer))) {
             return false;
         }
     }
@@ -419,61 +465,77 @@ std::string_view TopicManager::name_of(Label label) const {
     return label - 1 < subscribing_.feeds().size() ? subscribing_.feeds()[label - 1].name : std::string_view();
 }
 
+/// It takes the lock for one topic or feed at a time, so that polls get it in between.
 TopicManager::Figures TopicManager::figures() const {
-    const std::lock_guard lock(mutex_);
     Figures figures;
     figures.malformed = malformed_;
-    for (const Topic& topic : publishing_.topics()) {
-        std::vector<Figures::Subscriber> subscribers;
-        for (const auto& [peer, it] : topic.subscribers) {
-            if (it.is_listed) {
-                subscribers.push_back({peer, it.handled, it.is_up, it.holds, it.blocks, it.shares_log,
-                                       topic.journal != nullptr && topic.journal->is_replaying(peer)});
+    const auto copy_each = [this](const auto& all, const auto& copy) {
+        for (std::size_t index = 0;; ++index) {
+            const std::lock_guard lock(lock_);
+            if (index >= all.size()) {
+                return;
             }
+            copy(all[index]);
         }
-        const dataplane::topics::LogView& log = topic.front().writer.view();
-        const std::uint64_t oldest =
-            topic.writer.view().oldest_number();  // the end is read last, so that no lag is negative
-        figures.published.push_back({topic.name, topic.epoch, oldest, log.next_number() - 1, log.shape().history_bytes,
-                                     log.keys(), topic.front().back_pressured, std::move(subscribers), topic.journal,
-                                     topic.stage != nullptr});
-    }
+    };
+    copy_each(publishing_.topics(), [&](const Topic& topic) { figures.published.push_back(figures_of(topic)); });
+    copy_each(subscribing_.feeds(), [&](const Feed& feed) {
+        if (feed.subscription != 0) {
+            figures.read.push_back(figures_of(feed));
+        }
+    });
+    const std::lock_guard lock(lock_);
     for (const auto& [id, subscription] : subscribing_.subscriptions()) {
         figures.patterns.push_back(subscription.first.pattern);
-    }
-    for (const Feed& feed : subscribing_.feeds()) {
-        if (feed.subscription != 0) {
-            figures.read.push_back({feed.name, feed.peer, feed.epoch, feed.handled, feed.missed, feed.state,
-                                    feed.shared && !feed.is_replaying,
-                                    feed.peer == outbox_.self() || inputs_[feed.peer].is_up});
-        }
-    }
-    if (shared_state_.multicast_context != nullptr) {
-        add_ways(figures);
     }
     return figures;
 }
 
-void TopicManager::add_ways(Figures& figures) const {
-    const dataplane::multicast::MulticastContext& context = *shared_state_.multicast_context;
-    for (const Topic& topic : publishing_.topics()) {
-        Figures::Published& published = figures.published[topic.id];
-        published.group = context.setup.group_of(0, topic.name).ip.to_string();
-        for (Figures::Subscriber& subscriber : published.subscribers) {
-            if (subscriber.peer != outbox_.self()) {
-                subscriber.way = context.peer_state(subscriber.peer)->ways_out[topic.id];
-                subscriber.repairs = context.peer_state(subscriber.peer)->repairs[topic.id].get();
-            }
+TopicManager::Figures::Published TopicManager::figures_of(const Topic& topic) const {
+    const dataplane::multicast::MulticastContext* const context = shared_state_.multicast_context.get();
+    std::vector<Figures::Subscriber> subscribers;
+    for (const auto& [peer, it] : topic.subscribers) {
+        if (!it.is_listed) {
+            continue;
+        }
+        subscribers.push_back({peer, it.handled, it.is_up, it.holds, it.blocks, it.shares_log,
+                               topic.journal != nullptr && topic.journal->is_replaying(peer)});
+        if (context != nullptr && peer != outbox_.self()) {
+            subscribers.back().way = context->peer_state(peer)->ways_out[topic.id];
+            subscribers.back().repairs = context->peer_state(peer)->repairs[topic.id].get();
         }
     }
-    auto read = figures.read.begin();
-    for (const Feed& feed : subscribing_.feeds()) {
-        if (feed.subscription != 0 && feed.has_joined) {
-            read->way = context.peer_state(feed.peer)->ways_in[feed.topic];
-            read->group = context.setup.group_of(0, feed.name).ip.to_string();
-        }
-        read += feed.subscription != 0 ? 1 : 0;
+    const dataplane::topics::LogView& log = topic.front().writer.view();
+    const std::uint64_t oldest =
+        topic.writer.view().oldest_number();  // the end is read last, so that no lag is negative
+    return {topic.name,
+            topic.epoch,
+            oldest,
+            log.next_number() - 1,
+            log.shape().history_bytes,
+            log.keys(),
+            topic.front().back_pressured,
+            std::move(subscribers),
+            topic.journal,
+            topic.stage != nullptr,
+            context != nullptr ? context->setup.group_of(0, topic.name).ip.to_string() : ""};
+}
+
+TopicManager::Figures::Read TopicManager::figures_of(const Feed& feed) const {
+    Figures::Read read{std::string(feed.name),
+                       feed.peer,
+                       feed.epoch,
+                       feed.handled,
+                       feed.missed,
+                       feed.state,
+                       feed.shared && !feed.is_replaying,
+                       feed.peer == outbox_.self() || inputs_[feed.peer].is_up};
+    if (feed.has_joined) {
+        const dataplane::multicast::MulticastContext& context = *shared_state_.multicast_context;
+        read.way = context.peer_state(feed.peer)->ways_in[feed.topic];
+        read.group = context.setup.group_of(0, feed.name).ip.to_string();
     }
+    return read;
 }
 
 }  // namespace bowline::control::topics

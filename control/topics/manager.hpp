@@ -4,14 +4,17 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
-#include <mutex>
+#include <memory_resource>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "control/topics/figures_lock.hpp"
 #include "control/topics/publishing.hpp"
 #include "control/topics/subscribing.hpp"
+#include "control/topics/work_budget.hpp"
 #include "protocol/check.hpp"
 
 namespace bowline::control::topics {
@@ -20,8 +23,8 @@ namespace bowline::control::topics {
 /// keeps their items until the application has had them.
 ///
 /// A poll is collect(), the application's handlers, and confirm(). Thread: the application's; figures() on any. Pure:
-/// time, memory for logs and the way to neighbours come from outside. Its lock is taken when subscribers and feeds come
-/// and go, and never for a message.
+/// time, memory for logs and the way to neighbours come from outside. A poll never waits for figures(), and spreads its
+/// other work over several polls by a WorkBudget.
 class TopicManager {
 public:
     /// A copy of the state, for operators.
@@ -58,9 +61,11 @@ public:
         std::uint64_t malformed = 0;  ///< frames
     };
 
-    /// `name_of` also answers for the node itself, which is the peer after the last. `neighbours` outlives this.
+    /// `name_of` also answers for the node itself, which is the peer after the last. A poll allocates only from
+    /// `memory`. That and `neighbours` outlive this.
     TopicManager(dataplane::topics::SharedState& shared_state, Neighbours& neighbours,
-                 const Publishing::NameOf& name_of);
+                 const Publishing::NameOf& name_of, std::pmr::memory_resource* memory = std::pmr::new_delete_resource(),
+                 FiguresLock::Pause pause = nullptr);
 
     /// See Publishing::add().
     Topic& publish(protocol::Time now, std::string name, TopicSettings settings, std::span<std::byte> memory,
@@ -145,6 +150,7 @@ private:
         std::uint64_t skimmed = 0;         ///< another, before which progress has been taken
         std::uint64_t multicast_read = 0;  ///< a position in its multicast queue
         std::uint64_t incarnation = 0;
+        std::uint32_t read_bytes = 0;  ///< of the packet at `read`, if a poll has stopped inside it
         bool is_up = false;
         bool has_stopped = false;
         bool is_listed = false;
@@ -164,11 +170,14 @@ private:
     void skim_mailbox(PeerIndex peer);
     bool read_mailbox(protocol::Time now, PeerIndex peer, std::size_t packets);
     bool read_multicast(PeerIndex peer, std::size_t packets, std::uint64_t& end);
-    void add_ways(Figures& figures) const;
+    [[nodiscard]] Figures::Published figures_of(const Topic& topic) const;
+    [[nodiscard]] Figures::Read figures_of(const Feed& feed) const;
+    bool read_packet(protocol::Time now, PeerIndex peer, std::span<const std::byte> content);
     void follow_state(protocol::Time now, PeerIndex peer, dataplane::topics::Mailbox::State state);
     void read_own(protocol::Time now);
-    bool dispatch(protocol::Time now, PeerIndex peer, const protocol::topics::Frame& frame);
-    bool dispatch_control(protocol::Time now, PeerIndex peer, protocol::topics::Frame frame);
+    /// Nothing if the frame has to wait for a later poll. Otherwise whether it was well-formed.
+    std::optional<bool> try_dispatch(protocol::Time now, PeerIndex peer, protocol::topics::Frame frame);
+    bool dispatch_control(protocol::Time now, PeerIndex peer, const protocol::topics::Frame& frame);
     void release();
     void apply_cancels();
 
@@ -179,14 +188,16 @@ private:
     Publishing publishing_;
     Subscribing subscribing_;
     std::vector<PeerInput> inputs_;
-    std::vector<PeerIndex> ready_peers_;  ///< their mailboxes may have news
-    std::vector<PeerIndex> borrowed_;     ///< items point into their rings
+    std::pmr::vector<PeerIndex> ready_peers_;  ///< their mailboxes may have news
+    std::pmr::vector<PeerIndex> borrowed_;     ///< items point into their rings
     std::vector<std::uint64_t> cancelled_;
     std::vector<std::byte> copies_;  ///< out of shared logs
     std::vector<Item> listed_;       ///< what collect() returns as a list
     bool is_collected_ = false;
     std::atomic<std::uint64_t> malformed_{0};
-    mutable std::mutex mutex_;
+    WorkBudget budget_;      ///< for frames from peers
+    WorkBudget own_budget_;  ///< for frames from the node itself
+    mutable FiguresLock lock_;
 };
 
 [[gnu::always_inline]] inline void TopicManager::prepare(protocol::Time now) {

@@ -57,7 +57,7 @@ void Outbox::retry(PeerIndex peer) {
     }
     dataplane::topics::Mailbox& mailbox = *shared_state_.mailbox(peer);
     mailbox.wants_room.exchange(true, std::memory_order_acq_rel);
-    std::deque<TopicCommand>& commands = found->second;
+    std::pmr::deque<TopicCommand>& commands = found->second;
     while (!commands.empty() && mailbox.commands.try_push(commands.front())) {
         commands.pop_front();
     }
@@ -72,11 +72,8 @@ std::size_t Outbox::backlog(PeerIndex peer) const {
     return found == waiting_.end() ? 0 : found->second.size();
 }
 
-std::optional<Outbox::TopicCommand> Outbox::take_own() {
+Outbox::TopicCommand Outbox::take_own() {
     const auto found = waiting_.find(self());
-    if (found == waiting_.end()) {
-        return std::nullopt;
-    }
     const TopicCommand command = found->second.front();
     found->second.pop_front();
     if (found->second.empty()) {

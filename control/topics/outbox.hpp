@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <deque>
 #include <map>
-#include <optional>
+#include <memory_resource>
 #include <string_view>
 #include <vector>
 
@@ -19,8 +19,8 @@ class Outbox {
 public:
     using TopicCommand = dataplane::topics::TopicCommand;
 
-    explicit Outbox(dataplane::topics::SharedState& shared_state)
-        : shared_state_(shared_state), generations_(self() + 1U) {}
+    Outbox(dataplane::topics::SharedState& shared_state, std::pmr::memory_resource* memory)
+        : shared_state_(shared_state), generations_(self() + 1U), waiting_(memory) {}
 
     [[nodiscard]] PeerIndex self() const { return shared_state_.spread.peers(); }
     [[nodiscard]] std::uint32_t generation(PeerIndex peer) const { return generations_[peer]; }
@@ -45,15 +45,15 @@ public:
     [[nodiscard]] std::size_t backlog(PeerIndex peer) const;
     [[nodiscard]] bool has_backlog() const { return !waiting_.empty(); }
     [[nodiscard]] bool has_own() const { return has_backlog() && backlog(self()) != 0; }
-    /// The next frame that the node has sent to itself.
-    [[nodiscard]] std::optional<TopicCommand> take_own();
+    /// The next frame that the node has sent to itself. Needs has_own().
+    [[nodiscard]] TopicCommand take_own();
 
 private:
     void give(PeerIndex peer, TopicCommand command);
 
     dataplane::topics::SharedState& shared_state_;
     std::vector<std::uint32_t> generations_;
-    std::map<PeerIndex, std::deque<TopicCommand>> waiting_;  ///< none is empty
+    std::pmr::map<PeerIndex, std::pmr::deque<TopicCommand>> waiting_;  ///< none is empty
 };
 
 }  // namespace bowline::control::topics

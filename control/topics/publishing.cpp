@@ -28,7 +28,7 @@ Topic& Publishing::add(Time now, std::string name, TopicSettings settings, std::
                        std::uint64_t epoch, const Journaling& journaling) {
     active_.reserve(protocol::topics::kTopicsMax);
     Topic& topic = topics_.emplace_back(static_cast<protocol::topics::TopicId>(topics_.size()), std::move(name),
-                                        std::move(settings), memory, epoch, now, journaling.link);
+                                        std::move(settings), memory, epoch, now, journaling.link, memory_);
     if (journaling.link != nullptr) {
         journaled_.push_back(&topic);
         if (journaling.stage.empty()) {
@@ -37,8 +37,11 @@ Topic& Publishing::add(Time now, std::string name, TopicSettings settings, std::
             topic.stage = std::make_unique<Stage>(topic, journaling.stage);
         }
     }
-    for (const PeerIndex peer : greeted_) {
-        offer(now, topic, peer);
+    for (auto& [peer, offered] : greeted_) {
+        if (offered == topic.id) {  // otherwise continue_offers() gets there
+            ++offered;
+            offer(now, topic, peer);
+        }
     }
     return topic;
 }
@@ -105,18 +108,42 @@ void Publishing::offer(Time now, const Topic& topic, PeerIndex peer) {
                  topic.name);
 }
 
-void Publishing::on_hello(Time now, PeerIndex peer) {
-    if (greeted_.insert(peer).second) {
-        for (const Topic& topic : topics_) {
-            offer(now, topic, peer);
-        }
+void Publishing::on_hello(PeerIndex peer) {
+    if (greeted_.try_emplace(peer, 0).second && !topics_.empty()) {
+        ++peers_owed_offers_;
     }
+}
+
+bool Publishing::owes_offers(PeerIndex peer) const {
+    const auto found = greeted_.find(peer);
+    return found != greeted_.end() && found->second != topics_.size();
+}
+
+void Publishing::offer_next(Time now, PeerIndex peer) {
+    if (owes_offers(peer)) {
+        offer(now, topics_[greeted_.at(peer)++], peer);
+        peers_owed_offers_ -= owes_offers(peer) ? 0U : 1U;
+    }
+}
+
+[[gnu::noinline]] bool Publishing::send_offers(Time now, PeerIndex peer, WorkBudget& budget) {
+    while (owes_offers(peer) && outbox_.backlog(peer) == 0) {  // after a backlog, the worker rings when there is room
+        if (!budget.spend(WorkBudget::kOffer)) {
+            return !protocol::mutated(protocol::Mutant::r16_offers_cut_short);
+        }
+        offer_next(now, peer);
+    }
+    return false;
 }
 
 /// A holder goes on holding, since it or its successor will open again where it was (R17).
 void Publishing::on_new_stream(Time now, PeerIndex peer, bool has_restarted) {
+    peers_owed_offers_ -= owes_offers(peer) ? 1U : 0U;
     greeted_.erase(peer);
     std::erase_if(searches_, [peer](const auto& entry) { return entry.first.first == peer; });
+    if (!openers_.contains(peer)) {
+        return;
+    }
     for (Topic& topic : topics_) {
         topic.refused.erase(peer);
         const auto found = topic.subscribers.find(peer);
@@ -135,6 +162,9 @@ void Publishing::on_new_stream(Time now, PeerIndex peer, bool has_restarted) {
 }
 
 void Publishing::on_liveness(Time now, PeerIndex peer, bool is_up) {
+    if (!openers_.contains(peer)) {
+        return;
+    }
     for (Topic& topic : topics_) {
         const auto found = topic.subscribers.find(peer);
         if (found == topic.subscribers.end() || found->second.has_died) {
@@ -180,6 +210,7 @@ bool Publishing::on_open(Time now, PeerIndex peer, const Frame& asked) {
         return false;
     }
     Topic& topic = topics_[asked.topic];
+    openers_.insert(peer);
     searches_.erase({peer, topic.id});
     if (asked.b == protocol::topics::kFromTime) {
         search(topic, peer, asked);
@@ -197,7 +228,8 @@ bool Publishing::on_open(Time now, PeerIndex peer, const Frame& asked) {
     Reading reading = reading_for(topic, frame);
     if (found == topic.subscribers.end()) {
         const auto is_listed = [](const auto& entry) { return entry.second.is_listed; };
-        if (std::ranges::count_if(topic.subscribers, is_listed) >= topic.settings.subscribers_max) {
+        if (topic.subscribers.size() >= topic.settings.subscribers_max &&
+            std::ranges::count_if(topic.subscribers, is_listed) >= topic.settings.subscribers_max) {
             topic.refused.insert(peer);
             outbox_.send(peer, {.kind = FrameKind::refuse, .topic = topic.id, .a = frame.a});
             return true;
@@ -230,7 +262,7 @@ bool Publishing::on_open(Time now, PeerIndex peer, const Frame& asked) {
     outbox_.send(peer, {.kind = FrameKind::start, .flags = flags, .topic = topic.id, .a = frame.a, .b = reading.first},
                  {end.data(), reading.snapshot_end != 0 ? end.size() : 0});
     if (reading.wants_replay && !subscriber.shares_log) {
-        reading.replay = &topic.journal->reader(peer).queue;
+        reading.replay = &topic.journal->reader(peer, memory_).queue;
     }
     subscriber.shares_log ? outbox_.halt(peer, topic.id) : outbox_.run(peer, topic.id, topic.writer.view(), reading);
     if ((frame.flags & protocol::topics::kOpenMulticast) != 0) {

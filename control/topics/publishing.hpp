@@ -5,6 +5,7 @@
 #include <deque>
 #include <functional>
 #include <map>
+#include <memory_resource>
 #include <optional>
 #include <set>
 #include <span>
@@ -16,6 +17,7 @@
 #include "control/topics/item.hpp"
 #include "control/topics/outbox.hpp"
 #include "control/topics/topic.hpp"
+#include "control/topics/work_budget.hpp"
 #include "protocol/time.hpp"
 
 namespace bowline::control::topics {
@@ -29,9 +31,14 @@ class Publishing {
 public:
     using NameOf = std::function<std::string_view(PeerIndex)>;
 
-    /// Events are added to `items`.
-    Publishing(Outbox& outbox, dataplane::topics::ActivityRing& activity_ring, std::vector<Item>& items, NameOf name_of)
-        : outbox_(outbox), activity_ring_(activity_ring), items_(items), name_of_(std::move(name_of)) {}
+    /// Events are added to `items`. Whatever a peer makes it keep is allocated from `memory`.
+    Publishing(Outbox& outbox, dataplane::topics::ActivityRing& activity_ring, std::vector<Item>& items, NameOf name_of,
+               std::pmr::memory_resource* memory)
+        : outbox_(outbox),
+          activity_ring_(activity_ring),
+          items_(items),
+          name_of_(std::move(name_of)),
+          memory_(memory) {}
 
     [[nodiscard]] const std::deque<Topic>& topics() const { return topics_; }
     [[nodiscard]] const Topic* find(std::string_view name) const;
@@ -62,7 +69,15 @@ public:
 
     // — peers —
 
-    void on_hello(protocol::Time now, PeerIndex peer);
+    void on_hello(PeerIndex peer);
+    /// Offers the next topics to a peer that has said hello, while its mailbox has room. Returns whether it has stopped
+    /// for lack of budget.
+    bool continue_offers(protocol::Time now, PeerIndex peer, WorkBudget& budget) {
+        return peers_owed_offers_ != 0 && send_offers(now, peer, budget);
+    }
+    [[nodiscard]] bool owes_offers(PeerIndex peer) const;
+    /// Offers one more topic, if any is owed.
+    void offer_next(protocol::Time now, PeerIndex peer);
     /// The peer's stream has been replaced: by that of another process if `has_restarted`.
     void on_new_stream(protocol::Time now, PeerIndex peer, bool has_restarted);
     void on_liveness(protocol::Time now, PeerIndex peer, bool is_up);
@@ -76,7 +91,10 @@ public:
     /// For every JournalLink of this node.
     [[nodiscard]] JournalBells& journal_bells() { return bells_; }
     [[nodiscard]] bool has_journal_news() const { return bells_.has_news.load(std::memory_order_relaxed); }
-    void on_journal_news(protocol::Time now);
+    /// Changes nothing that operators read, unlike answer_searches(), which must follow if there are any.
+    void on_journal_news();
+    [[nodiscard]] bool has_searches() const { return !searches_.empty(); }
+    void answer_searches(protocol::Time now);
 
     [[nodiscard]] protocol::Time deadline() const { return deadline_; }
     void on_deadline(protocol::Time now);
@@ -96,6 +114,7 @@ private:
 
     [[gnu::noinline]] Refusal make_any_room(Topic& topic, std::size_t size, std::optional<std::uint64_t> key);
     [[gnu::noinline]] void activate(Topic& topic);
+    bool send_offers(protocol::Time now, PeerIndex peer, WorkBudget& budget);
     void offer(protocol::Time now, const Topic& topic, PeerIndex peer);
     [[nodiscard]] static dataplane::topics::Reading reading_for(const Topic& topic,
                                                                 const protocol::topics::Frame& open);
@@ -119,16 +138,20 @@ private:
     dataplane::topics::ActivityRing& activity_ring_;
     std::vector<Item>& items_;
     NameOf name_of_;
+    std::pmr::memory_resource* memory_;
     std::deque<Topic> topics_;
-    std::set<PeerIndex> greeted_;                       ///< their present streams have said hello
-    std::vector<Topic*> active_;                        ///< with room for all
-    std::set<protocol::topics::TopicId> held_;          ///< a hold may have to be timed
-    protocol::Time look_at_ = protocol::Time::never();  ///< whether the active ones still are
+    /// The peers whose present streams have said hello, each with the number of topics that it has been offered.
+    std::pmr::map<PeerIndex, std::size_t> greeted_{memory_};
+    std::size_t peers_owed_offers_ = 0;
+    std::pmr::set<PeerIndex> openers_{memory_};  ///< they have opened some topic; no other peer is in a Topic
+    std::pmr::vector<Topic*> active_{memory_};   ///< with room for all
+    std::pmr::set<protocol::topics::TopicId> held_{memory_};  ///< a hold may have to be timed
+    protocol::Time look_at_ = protocol::Time::never();        ///< whether the active ones still are
     protocol::Time deadline_ = protocol::Time::never();
     bool has_room_ = false;
     bool is_stopping_ = false;
     std::vector<Topic*> journaled_;
-    std::map<std::pair<PeerIndex, protocol::topics::TopicId>, Search> searches_;
+    std::pmr::map<std::pair<PeerIndex, protocol::topics::TopicId>, Search> searches_{memory_};
     alignas(dataplane::kCacheLine) JournalBells bells_;
 };
 

@@ -39,7 +39,7 @@ std::uint8_t Publishing::place_in_journal(const Topic& topic, protocol::topics::
 }
 
 void Publishing::search(Topic& topic, PeerIndex peer, const protocol::topics::Frame& open) {
-    JournalLink::Reader& reader = topic.journal->reader(peer);
+    JournalLink::Reader& reader = topic.journal->reader(peer, memory_);
     reader.since = static_cast<std::int64_t>(protocol::wire::load_le64(open.bytes.data()));
     ++reader.asked;
     bells_.is_awaited = true;
@@ -66,7 +66,7 @@ void Publishing::send_epochs(const Topic& topic, PeerIndex peer, std::uint64_t s
     }
 }
 
-void Publishing::on_journal_news(protocol::Time now) {
+void Publishing::on_journal_news() {
     bells_.has_news.exchange(false);
     has_room_ = true;
     for (Topic* const topic : journaled_) {
@@ -83,6 +83,9 @@ void Publishing::on_journal_news(protocol::Time now) {
             release_synced(*topic);
         }
     }
+}
+
+void Publishing::answer_searches(protocol::Time now) {
     for (auto next = searches_.begin(); next != searches_.end();) {
         auto [key, found] = *next++;  // a copy, since the opening erases it
         if (found.reader->answered == found.reader->asked) {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <iterator>
 
 #include "protocol/mutant.hpp"
 #include "protocol/topics/names.hpp"
@@ -19,6 +20,7 @@ namespace {
 /// How often progress is told to a publisher that waits for it, and to one that only shows it.
 constexpr Duration kPromptProgress = Duration::us(200);
 constexpr Duration kLazyProgress = Duration::ms(100);
+constexpr std::size_t kFewFeeds = 32;
 constexpr Duration kAskNeighboursAgain = Duration::us(200);
 
 /// Whether a start takes back numbers before the application's position (R23).
@@ -44,6 +46,15 @@ bool keeps_hold_at_stop(const Feed& feed) {
 }
 
 }  // namespace
+
+Subscribing::Subscribing(Outbox& outbox, Neighbours& neighbours, std::vector<Item>& items, NameOf name_of,
+                         std::pmr::memory_resource* memory)
+    : outbox_(outbox), neighbours_(neighbours), items_(items), name_of_(std::move(name_of)), memory_(memory) {
+    sources_.reserve(outbox.self() + 1U);
+    while (sources_.size() <= outbox.self()) {
+        sources_.emplace_back(memory);
+    }
+}
 
 // — subscriptions —
 
@@ -100,7 +111,7 @@ void Subscribing::leave() {
 // — opening and closing —
 
 Feed* Subscribing::feed_of(PeerIndex peer, TopicId topic) const {
-    const std::vector<Feed*>& feeds = sources_[peer].feeds;
+    const std::pmr::vector<Feed*>& feeds = sources_[peer].feeds;
     return topic < feeds.size() ? feeds[topic] : nullptr;
 }
 
@@ -117,9 +128,11 @@ bool Subscribing::on_offer(Time now, PeerIndex peer, const Frame& frame) {
     if (protocol::topics::fault_of_name(name) != nullptr || !is_consistent) {
         return false;
     }
-    source.offers.resize(std::max<std::size_t>(source.offers.size(), frame.topic + 1U));
+    while (source.offers.size() <= frame.topic) {
+        source.offers.push_back({.name = std::pmr::string(memory_)});
+    }
     const Duration age = Duration::ns(static_cast<std::int64_t>(std::min(frame.b, std::uint64_t{1} << 62U)));
-    source.offers[frame.topic] = {std::string(name), frame.a, now - age,
+    source.offers[frame.topic] = {std::pmr::string(name, memory_), frame.a, now - age,
                                   (frame.flags & protocol::topics::kOfferJournaled) != 0};
     consider(peer, frame.topic);
     return true;
@@ -144,9 +157,9 @@ void Subscribing::consider(PeerIndex peer, TopicId topic) {
             return items_.push_back({.peer = peer, .kind = Item::Kind::refused});
         }
         by_label_.resize(feeds_.size() + 2);
-        Feed& made = feeds_.emplace_back(static_cast<Label>(feeds_.size() + 1), peer, offer.name);
+        Feed& made = feeds_.emplace_back(static_cast<Label>(feeds_.size() + 1), peer, offer.name, memory_);
         by_label_[made.label] = &made;
-        named = source.by_name.emplace(offer.name, &made).first;
+        named = source.by_name.emplace(made.name, &made).first;
     }
     Feed& feed = *named->second;
     if (feed.topic != topic && feed_of(peer, feed.topic) == &feed) {
@@ -170,7 +183,7 @@ void Subscribing::consider(PeerIndex peer, TopicId topic) {
 void Subscribing::begin(Feed& feed, const Offer& offer, std::uint64_t subscription) {
     const auto& [interest, made] = subscriptions_.at(subscription);
     const auto given = std::ranges::find_if(interest.positions, [&](const Position& position) {
-        return position.topic == feed.name && position.publisher == name_of_(feed.peer);
+        return position.topic == std::string_view(feed.name) && position.publisher == name_of_(feed.peer);
     });
     if (feed.subscription == 0) {
         feed.known_next = 0;
@@ -217,16 +230,23 @@ void Subscribing::begin(Feed& feed, const Offer& offer, std::uint64_t subscripti
 
 [[gnu::noinline]] void Subscribing::open(Feed& feed) {
     leave_groups(feed);
-    if (!feed.shared && !feed.shuns_sharing) {
-        Neighbours::Answer answer = neighbours_.share(feed.peer, feed.topic, feed.epoch);
-        if (answer.is_pending) {
-            feed.state = Feed::State::sharing;
-            sharing_.push_back(&feed);
-            deadline_ = Time();
-            return;
-        }
-        feed.shared = std::move(answer.shared);
+    const auto waiting = sharing_.find(feed.peer);
+    const bool has_turn = waiting == sharing_.end() || waiting->second.size() < Neighbours::kRequestsMax;
+    if (feed.shared || feed.shuns_sharing || (has_turn && ask_neighbours(feed))) {
+        return send_open(feed);
     }
+    feed.state = Feed::State::sharing;
+    sharing_[feed.peer].push_back(&feed);
+    look_soon();
+}
+
+bool Subscribing::ask_neighbours(Feed& feed) {
+    Neighbours::Answer answer = neighbours_.share(feed.peer, feed.topic, feed.epoch);
+    feed.shared = std::move(answer.shared);
+    return !answer.is_pending;
+}
+
+void Subscribing::send_open(Feed& feed) {
     feed.state = Feed::State::opening;
     const std::uint64_t from = feed.has_started() ? feed.next : feed.from;
     const bool names_epoch = !feed.has_started() && feed.is_journaled && feed.known_next != 0;
@@ -248,7 +268,7 @@ bool Subscribing::on_answer(PeerIndex peer, const Frame& frame) {
     if (feed != nullptr && frame.kind == FrameKind::ask) {
         feed->stops_at = std::min(frame.a, protocol::topics::kNumberLimit);
         feed->is_prompt = true;
-        deadline_ = Time();
+        look_soon();
         return true;
     }
     if (feed == nullptr || feed->state != Feed::State::opening || feed->serial != frame.a) {
@@ -359,6 +379,7 @@ void Subscribing::on_new_stream(PeerIndex peer, bool has_restarted) {
             feed->from = feed->from == protocol::topics::kFromNow ? protocol::topics::kFromBirth : feed->from;
             feed->was_refused = false;
         } else if (feed->state != Feed::State::closed) {
+            neighbours_.give_up(peer, feed->topic);
             feed->state = Feed::State::opening;  // by the next offer; a shared log is read on meanwhile
         }
     }
@@ -411,7 +432,7 @@ bool Subscribing::on_data(PeerIndex peer, const Frame& frame) {
         }
         if (frame.a >= feed->shared->log.middle_number() && std::ranges::find(caught_up_, feed) == caught_up_.end()) {
             caught_up_.push_back(feed);
-            deadline_ = Time();
+            look_soon();
         }
     }
     return take(*feed, frame);
@@ -446,7 +467,7 @@ void Subscribing::owe_progress(Feed& feed) {
     if (!std::exchange(feed.owes_progress, true)) {
         owing_.push_back(&feed);
     }
-    deadline_ = Time();
+    look_soon();
 }
 
 /// False if it has to wait, and then the deadline is set.
@@ -461,7 +482,9 @@ void Subscribing::owe_progress(Feed& feed) {
     // Behind a mailbox that is stuck, only the last word would count.
     if (const bool is_stuck = outbox_.backlog(feed.peer) != 0 && feed.peer != outbox_.self();
         is_stuck || now < feed.told_at + pause) {
-        deadline_ = earlier(deadline_, is_stuck ? now + kLazyProgress / 10 : feed.told_at + pause);
+        const Time due = is_stuck ? now + kLazyProgress / 10 : feed.told_at + pause;
+        // Each round looks at all feeds that owe progress, so many of them share fewer rounds.
+        look_by(owing_.size() > kFewFeeds ? std::max(due, now + pause / 4) : due);
         return false;
     }
     feed.told = progress;
@@ -473,19 +496,64 @@ void Subscribing::owe_progress(Feed& feed) {
     return true;
 }
 
+bool Subscribing::continue_sharing(std::pmr::deque<Feed*>& waiting) {
+    for (std::size_t index = 0; index < std::min(waiting.size(), Neighbours::kRequestsMax);) {
+        Feed& feed = *waiting[index];
+        const bool is_waiting = feed.state == Feed::State::sharing;
+        if (is_waiting && !ask_neighbours(feed)) {
+            ++index;
+            continue;
+        }
+        waiting.erase(waiting.begin() + static_cast<std::ptrdiff_t>(index));
+        if (is_waiting) {
+            send_open(feed);
+        }
+        if (!budget_.spend(is_waiting ? WorkBudget::kControl : WorkBudget::kLook)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+bool Subscribing::continue_progress(Time now) {
+    while (owing_seen_ != owing_.size()) {
+        Feed& feed = *owing_[owing_seen_];
+        feed.owes_progress = !tell_progress(now, feed);
+        if (feed.owes_progress) {
+            ++owing_seen_;
+        } else {
+            owing_[owing_seen_] = owing_.back();
+            owing_.pop_back();
+        }
+        if (!budget_.spend(feed.owes_progress ? WorkBudget::kLook : WorkBudget::kProgress)) {
+            return false;
+        }
+    }
+    owing_seen_ = 0;
+    return true;
+}
+
 void Subscribing::on_deadline(Time now) {
-    for (Feed* const feed : std::exchange(sharing_, {})) {
-        if (feed->state == Feed::State::sharing) {
-            open(*feed);
-        }
+    budget_.refill(now);
+    if (owing_seen_ == 0) {
+        next_round_at_ = Time::never();
     }
-    for (Feed* const feed : std::exchange(caught_up_, {})) {
-        if (feed->state == Feed::State::open && std::exchange(feed->is_replaying, false)) {
-            open(*feed);
-        }
+    bool is_done = true;
+    for (auto peer = sharing_.begin(); peer != sharing_.end() && is_done;) {
+        is_done = continue_sharing(peer->second);
+        peer = peer->second.empty() ? sharing_.erase(peer) : std::next(peer);
     }
-    deadline_ = sharing_.empty() ? Time::never() : now + kAskNeighboursAgain;
-    std::erase_if(owing_, [&](Feed* feed) { return !(feed->owes_progress = !tell_progress(now, *feed)); });
+    while (is_done && !caught_up_.empty()) {
+        Feed& feed = *caught_up_.back();
+        caught_up_.pop_back();
+        if (feed.state == Feed::State::open && std::exchange(feed.is_replaying, false)) {
+            open(feed);
+        }
+        is_done = budget_.spend(WorkBudget::kControl);
+    }
+    is_done = is_done && continue_progress(now);
+    deadline_ =
+        !is_done ? Time() : earlier(next_round_at_, sharing_.empty() ? Time::never() : now + kAskNeighboursAgain);
 }
 
 }  // namespace bowline::control::topics

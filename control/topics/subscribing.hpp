@@ -7,7 +7,7 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <mutex>
+#include <memory_resource>
 #include <optional>
 #include <span>
 #include <string>
@@ -16,7 +16,9 @@
 #include <vector>
 
 #include "control/topics/feed.hpp"
+#include "control/topics/figures_lock.hpp"
 #include "control/topics/outbox.hpp"
+#include "control/topics/work_budget.hpp"
 
 namespace bowline::control::topics {
 
@@ -45,14 +47,14 @@ public:
     static constexpr std::size_t kSubscriptionsMax = 1024;
     static constexpr std::size_t kFeedsMax = 65'536;
 
-    /// Messages and events are added to `items`.
-    Subscribing(Outbox& outbox, Neighbours& neighbours, std::vector<Item>& items, NameOf name_of)
-        : outbox_(outbox), neighbours_(neighbours), items_(items), name_of_(std::move(name_of)) {}
+    /// Messages and events are added to `items`. Whatever a peer makes it keep is allocated from `memory`.
+    Subscribing(Outbox& outbox, Neighbours& neighbours, std::vector<Item>& items, NameOf name_of,
+                std::pmr::memory_resource* memory);
 
     [[nodiscard]] const std::map<std::uint64_t, std::pair<Interest, protocol::Time>>& subscriptions() const {
         return subscriptions_;
     }
-    [[nodiscard]] const std::deque<Feed>& feeds() const { return feeds_; }
+    [[nodiscard]] const std::pmr::deque<Feed>& feeds() const { return feeds_; }
     /// The caller has checked pattern and limit. Returns its id, which is not 0.
     std::uint64_t subscribe(protocol::Time now, Interest interest);
     /// Returns the feeds that have been closed. Their items are void.
@@ -94,7 +96,7 @@ public:
     [[nodiscard]] bool has_shared_news();
     /// Copies from the logs in this process's memory to `buffer`, which lasts until release(). Takes `lock` only to
     /// change a feed's state.
-    void read_shared(std::span<std::byte> buffer, std::mutex& lock);
+    void read_shared(std::span<std::byte> buffer, FiguresLock& lock);
     /// Replaces those two calls if at most one log is shared and active, and it has nothing new but records. Otherwise
     /// it reads nothing, and returns false.
     [[nodiscard, gnu::always_inline]] bool try_read_shared(std::span<std::byte> buffer) {
@@ -122,16 +124,18 @@ public:
 
 private:
     struct Offer {
-        std::string name;  ///< empty: none
+        std::pmr::string name;  ///< empty: none
         std::uint64_t epoch = 0;
-        protocol::Time born;  ///< on our clock, and not before the truth
+        protocol::Time born = {};  ///< on our clock, and not before the truth
         bool is_journaled = false;
     };
     /// A peer that has offered something.
     struct Source {
-        std::vector<Offer> offers;  ///< on the present stream, by topic
-        std::vector<Feed*> feeds;   ///< of the present process, by topic
-        std::map<std::string, Feed*, std::less<>> by_name;
+        explicit Source(std::pmr::memory_resource* memory) : offers(memory), feeds(memory), by_name(memory) {}
+
+        std::pmr::vector<Offer> offers;                  ///< on the present stream, by topic
+        std::pmr::vector<Feed*> feeds;                   ///< of the present process, by topic
+        std::pmr::map<std::string_view, Feed*> by_name;  ///< the names are the feeds' own
         bool is_up = true;
         bool has_stopped = false;
     };
@@ -152,6 +156,18 @@ private:
     void consider(PeerIndex peer, protocol::topics::TopicId topic);
     void begin(Feed& feed, const Offer& offer, std::uint64_t subscription);
     void open(Feed& feed);
+    /// Returns false while the answer is pending.
+    bool ask_neighbours(Feed& feed);
+    void send_open(Feed& feed);
+    /// These two return false if the budget has run out.
+    bool continue_sharing(std::pmr::deque<Feed*>& waiting);
+    bool continue_progress(protocol::Time now);
+    /// Has on_deadline() look at all feeds by then.
+    void look_by(protocol::Time time) {
+        deadline_ = earlier(deadline_, time);
+        next_round_at_ = earlier(next_round_at_, time);
+    }
+    void look_soon() { deadline_ = next_round_at_ = protocol::Time(); }
     void start(Feed& feed, const protocol::topics::Frame& frame);
     void share(Feed& feed, std::uint64_t snapshot_end);
     void close(Feed& feed);
@@ -164,7 +180,7 @@ private:
                (!feed.cursor->log().is_active() && !feed.cursor->is_replaying()) || !sources_[feed.peer].is_up;
     }
     void read_activity(Watch& activity_ring);
-    bool read(Feed& feed, std::span<std::byte>& buffer, std::size_t share, std::mutex& lock);
+    bool read(Feed& feed, std::span<std::byte>& buffer, std::size_t share, FiguresLock& lock);
     bool take(Feed& feed, const protocol::topics::Frame& frame);
     void advance(protocol::Time now, Feed& feed, std::uint64_t handled) {
         feed.known_next = 0;
@@ -183,18 +199,23 @@ private:
     NameOf name_of_;
     std::map<std::uint64_t, std::pair<Interest, protocol::Time>> subscriptions_;  ///< with when each was made
     std::uint64_t last_id_ = 0;                                                   ///< of subscriptions and serials
-    std::vector<Source> sources_ = std::vector<Source>(outbox_.self() + 1U);
-    std::deque<Feed> feeds_;
-    std::vector<Watch> watches_;
-    std::vector<Feed*> watched_;    ///< their shared logs may have more
-    std::vector<Feed*> sharing_;    ///< they wait for the Neighbours
-    std::vector<Feed*> caught_up_;  ///< they have replayed, and may go back to their shared logs
-    std::vector<Feed*> owing_;      ///< they have progress to tell
-    std::vector<std::vector<std::byte>> assembled_;
+    std::pmr::memory_resource* memory_;
+    std::vector<Source> sources_;
+    std::pmr::deque<Feed> feeds_{memory_};
+    std::pmr::vector<Watch> watches_{memory_};
+    std::pmr::vector<Feed*> watched_{memory_};  ///< their shared logs may have more
+    /// They wait for the Neighbours, which are asked for the first Neighbours::kRequestsMax of each peer.
+    std::pmr::map<PeerIndex, std::pmr::deque<Feed*>> sharing_{memory_};
+    std::pmr::vector<Feed*> caught_up_{memory_};  ///< they have replayed, and may go back to their shared logs
+    std::pmr::vector<Feed*> owing_{memory_};      ///< they have progress to tell
+    std::size_t owing_seen_ = 0;                  ///< in this round, which may take several polls
+    std::pmr::vector<Feed::Bytes> assembled_{memory_};
     protocol::Time deadline_ = protocol::Time::never();
+    protocol::Time next_round_at_ = protocol::Time::never();
+    WorkBudget budget_;
     bool has_left_ = false;
     bool wants_epochs_ = false;
-    std::vector<Feed*> by_label_;  ///< into `feeds_`, because indexing a deque is slow
+    std::pmr::vector<Feed*> by_label_{memory_};  ///< into `feeds_`, because indexing a deque is slow
 };
 
 }  // namespace bowline::control::topics

@@ -17,7 +17,7 @@ void Subscribing::on_channel_frame(PeerIndex peer, const protocol::topics::Frame
     }
     if (frame.kind != FrameKind::source) {
         feed->is_cast = feed->has_joined && frame.kind == FrameKind::cast;
-        deadline_ = protocol::Time();  // progress may have become urgent
+        look_soon();  // progress may have become urgent
     } else if (frame.a != 0 && !std::exchange(feed->has_joined, true)) {
         constexpr std::uint64_t kPartsOfHistory = 16;
         feed->prompt_bytes = frame.b / kPartsOfHistory;
@@ -53,7 +53,7 @@ bool Subscribing::on_cast_data(PeerIndex peer, const protocol::topics::Frame& fr
     const bool was_lazy = feed->untold_bytes < feed->prompt_bytes;
     feed->untold_bytes += frame.bytes.size();
     if (feed->is_prompt && was_lazy && feed->untold_bytes >= feed->prompt_bytes) [[unlikely]] {
-        deadline_ = protocol::Time();
+        look_soon();
     }
     return take(*feed, frame);
 }

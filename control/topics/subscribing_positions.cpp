@@ -10,10 +10,10 @@ namespace bowline::control::topics {
 
 std::optional<Position> Subscribing::position_of(const Feed& feed) const {
     if (feed.known_next != 0 && !protocol::mutated(protocol::Mutant::r15_position_forgotten)) {
-        return Position{std::string(name_of_(feed.peer)), feed.name, feed.known_epoch, feed.known_next};
+        return Position{std::string(name_of_(feed.peer)), std::string(feed.name), feed.known_epoch, feed.known_next};
     }
     if (feed.has_started()) {
-        return Position{std::string(name_of_(feed.peer)), feed.name, feed.epoch, feed.handled + 1};
+        return Position{std::string(name_of_(feed.peer)), std::string(feed.name), feed.epoch, feed.handled + 1};
     }
     return std::nullopt;
 }

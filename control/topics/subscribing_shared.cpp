@@ -1,5 +1,6 @@
 // Part of Subscribing: feeds whose log is in this process's memory.
 #include <algorithm>
+#include <mutex>
 #include <utility>
 
 #include "control/topics/subscribing.hpp"
@@ -15,7 +16,7 @@ void Subscribing::share(Feed& feed, std::uint64_t snapshot_end) {
     JournalLink* const own = wants_replay ? feed.shared->journal : nullptr;
     feed.cursor.emplace(feed.shared->log, feed.topic,
                         dataplane::topics::Reading{feed.next, feed.wants_latest, snapshot_end, wants_replay,
-                                                   own != nullptr ? &own->reader(feed.peer).queue : nullptr});
+                                                   own != nullptr ? &own->reader(feed.peer, memory_).queue : nullptr});
     if (std::ranges::find(watches_, feed.peer, &Watch::peer) == watches_.end()) {
         watches_.push_back(
             {feed.peer, dataplane::topics::ActivityReader(*feed.shared->activity_ring), feed.shared->keep});
@@ -24,6 +25,7 @@ void Subscribing::share(Feed& feed, std::uint64_t snapshot_end) {
 }
 
 [[gnu::noinline]] void Subscribing::unshare(Feed& feed) {
+    neighbours_.give_up(feed.peer, feed.topic);
     if (feed.cursor) {
         feed.cursor->end_replay();
     }
@@ -67,7 +69,7 @@ void Subscribing::share(Feed& feed, std::uint64_t snapshot_end) {
     return false;
 }
 
-[[gnu::flatten, gnu::noinline]] void Subscribing::read_shared(std::span<std::byte> buffer, std::mutex& lock) {
+[[gnu::flatten, gnu::noinline]] void Subscribing::read_shared(std::span<std::byte> buffer, FiguresLock& lock) {
     constexpr std::size_t kShareMin = 2048;
     const std::size_t share = std::max(kShareMin, buffer.size() / std::max<std::size_t>(watched_.size(), 1));
     std::size_t served = 0;
@@ -85,7 +87,7 @@ void Subscribing::share(Feed& feed, std::uint64_t snapshot_end) {
 }
 
 /// Returns whether to go on watching.
-bool Subscribing::read(Feed& feed, std::span<std::byte>& buffer, std::size_t share, std::mutex& lock) {
+bool Subscribing::read(Feed& feed, std::span<std::byte>& buffer, std::size_t share, FiguresLock& lock) {
     if (!feed.cursor) {
         return false;
     }
@@ -108,7 +110,13 @@ bool Subscribing::read(Feed& feed, std::span<std::byte>& buffer, std::size_t sha
     if (is_sound && !is_stranded && sources_[feed.peer].is_up) {
         return is_active || feed.cursor->is_replaying();
     }
-    const std::lock_guard changing(lock);
+    std::unique_lock changing(lock, std::try_to_lock);
+    if (!changing && is_sound) {
+        return true;  // the next poll finds the same
+    }
+    if (!changing) {
+        changing.lock();
+    }
     if (is_stranded && sources_[feed.peer].has_stopped) {
         end_log(feed);
         return false;

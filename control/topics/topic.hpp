@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <memory_resource>
 #include <optional>
 #include <set>
 #include <span>
@@ -60,7 +61,8 @@ struct Stage;
 /// One of this node's topics.
 struct Topic {
     Topic(protocol::topics::TopicId number, std::string called, TopicSettings wanted, std::span<std::byte> memory,
-          std::uint64_t log_epoch, protocol::Time now, JournalLink* link = nullptr)
+          std::uint64_t log_epoch, protocol::Time now, JournalLink* link = nullptr,
+          std::pmr::memory_resource* records = std::pmr::new_delete_resource())
         : writer(memory, wanted.shape, log_epoch, link != nullptr ? link->first : 1),
           message_max(wanted.shape.message_max()),
           id(number),
@@ -68,6 +70,8 @@ struct Topic {
           settings(std::move(wanted)),
           epoch(log_epoch),
           born(now),
+          subscribers(records),
+          refused(records),
           journal(link) {}
 
     /// The topic to which the application sends: this one, or its stage.
@@ -84,8 +88,8 @@ struct Topic {
     const protocol::Time born;
     std::uint64_t next_at_last_look = 0;
     std::atomic<std::uint64_t> back_pressured{0};  ///< refused sends
-    std::map<PeerIndex, Subscriber> subscribers;
-    std::set<PeerIndex> refused;  ///< they are offered the topic again when there is room
+    std::pmr::map<PeerIndex, Subscriber> subscribers;
+    std::pmr::set<PeerIndex> refused;  ///< they are offered the topic again when there is room
     JournalLink* const journal;
     const std::atomic<std::uint64_t>* taken = nullptr;  ///< no later message may be dropped; nullptr: any may
     std::unique_ptr<Stage> stage;

@@ -45,6 +45,7 @@ struct DeviceOptions {
     bool all_multicast = false;
     std::vector<protocol::wire::Group> groups = {};  ///< at first; see Device::set_groups()
     std::vector<UdpEndpoint> endpoints = {};         ///< at first; see Device::take_from_kernel()
+    bool prefaults = false;                          ///< the pool and a memif's memory are touched before they are used
 };
 
 /// The properties of an opened device.

@@ -409,7 +409,7 @@ Result<void> DriverPort::find_port() {
             auto socket = MemifSocket::claim(spec.target, spec.role);
             BOWLINE_TRY(socket);
             info.memif_role = socket->role();
-            memif.emplace(std::move(*socket), spec.target, devices_open);
+            memif.emplace(std::move(*socket), spec.target, devices_open, options.prefaults);
             return create_vdev();
         }
         default:

@@ -9,6 +9,7 @@
 #include "dataplane/dpdk/kernel/xdp_memory.hpp"
 #include "dataplane/dpdk/pool/mbuf_pool.hpp"
 #include "os/limits.hpp"
+#include "os/prefault.hpp"
 #include "protocol/check.hpp"
 
 namespace bowline::dataplane::dpdk {
@@ -105,6 +106,7 @@ Result<void> DriverPort::configure() {
 }
 
 Result<void> DriverPort::make_pool() {
+    const os::PrefaultScope scope(options.prefaults);
     const bool xdp = spec.kind == DeviceKind::af_xdp;
     const std::uint32_t in_rings = options.queue_pairs * (traits_.rx_rings * info.rx_descriptors + info.tx_descriptors);
     info.pool_packets = options.pool_packets + (holds_packets(spec) ? in_rings : 0U);
@@ -121,6 +123,10 @@ Result<void> DriverPort::make_pool() {
         info.warnings.push_back(
             failed("long packets arrive in pieces and are copied, for want of a " + made.error().message).message);
         made = make(buffer_bytes);
+    }
+    if (Result<void> touched = scope.result("lower 'packet_pool'"); made && !touched) {
+        rte_mempool_free(*made);
+        return touched;
     }
     if (!made) {
         return failed(made.error().message);

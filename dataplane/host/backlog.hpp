@@ -2,8 +2,10 @@
 
 #include <cstdint>
 #include <memory>
+#include <span>
 #include <utility>
 
+#include "os/prefault.hpp"
 #include "protocol/packet.hpp"
 
 namespace bowline::dataplane::host {
@@ -35,7 +37,9 @@ public:
     };
 
     explicit Backlog(std::uint32_t packets)
-        : nodes_(std::make_unique_for_overwrite<Node[]>(packets)), never_used_(packets) {}
+        : nodes_(std::make_unique_for_overwrite<Node[]>(packets)), never_used_(packets) {
+        os::PrefaultScope::touch(std::as_bytes(std::span(nodes_.get(), packets)));
+    }
 
     [[nodiscard]] bool full() const { return free_ == nullptr && never_used_ == 0; }
     /// Needs !full().

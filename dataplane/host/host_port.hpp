@@ -11,6 +11,7 @@
 #include "dataplane/host/ring_io.hpp"
 #include "dataplane/port.hpp"
 #include "dataplane/touch.hpp"
+#include "os/prefault.hpp"
 #include "protocol/wire/host_mac.hpp"
 #include "protocol/wire/peek.hpp"
 
@@ -40,6 +41,7 @@ public:
         uplink_ = uplink;
         spare_max_ = uplink ? kSparePackets : 0;
         for_device_.reserve(uplink ? 0 : backlog_packets);
+        os::PrefaultScope::touch_capacity(for_device_);
     }
     void leave() {
         ring_io_.reset();

@@ -8,6 +8,7 @@
 #include <sys/epoll.h>
 #include <sys/socket.h>
 
+#include "os/prefault.hpp"
 #include "protocol/mutant.hpp"
 
 namespace bowline::dataplane::host {
@@ -40,6 +41,10 @@ LinkPoller::LinkPoller(std::size_t places, BellWord& bells)
     attached_.reserve(places);
     detached_.reserve(places);
     log_changes_.reserve(2 * places);
+    for (const std::vector<Link*>* const links : {&watched_, &attached_, &detached_}) {
+        os::PrefaultScope::touch_capacity(*links);
+    }
+    os::PrefaultScope::touch_capacity(log_changes_);
 }
 
 void LinkPoller::show(const std::byte* frame, std::uint32_t length, bool outgoing) const {

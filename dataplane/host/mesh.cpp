@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "os/memory_limit.hpp"
+#include "os/prefault.hpp"
 #include "os/threads.hpp"
 #include "os/unix_socket.hpp"
 #include "protocol/check.hpp"
@@ -141,6 +142,7 @@ void Mesh::run() {
         const int count =
             ::epoll_wait(epoll_.get(), events.data(), events.size(), std::max(0, static_cast<int>(pause.count())));
         lock.lock();
+        const os::PrefaultScope new_links(options_.prefaults);
         // An event may be stale by now, so each handler looks for itself.
         for (const epoll_event& event : std::span(events.data(), static_cast<std::size_t>(std::max(count, 0)))) {
             const auto source = static_cast<Source>(event.data.u64 >> 32U);
@@ -501,7 +503,7 @@ void Mesh::complete(std::uint32_t number, std::shared_ptr<Connection> connection
 /// Here, because freeing pages would stall a worker.
 void Mesh::return_pages() {
     for (const auto& [number, place] : places_) {
-        if (place.connection != nullptr && place.connection->their_log) {
+        if (place.connection != nullptr && place.connection->their_log && !options_.prefaults) {
             place.connection->link.log.out.return_pages(Mapping::remove_pages);
         }
     }

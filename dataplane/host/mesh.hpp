@@ -72,7 +72,8 @@ public:
         const SharedBells* open_bells = nullptr;
         /// Whether to copy out of a neighbour's log before reading; nullopt: if it is another user's.
         std::optional<bool> copies_records;
-        bool expects_strangers = false;           ///< members learn of each other at different times, so one is no news
+        bool prefaults = false;          ///< a link's memory is touched when it is mapped, and is not given back
+        bool expects_strangers = false;  ///< members learn of each other at different times, so one is no news
         std::function<void()> on_change = [] {};  ///< called with a lock held
     };
     struct Changes {

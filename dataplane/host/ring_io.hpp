@@ -9,6 +9,7 @@
 #include "dataplane/host/backlog.hpp"
 #include "dataplane/host/link_poller.hpp"
 #include "dataplane/port.hpp"
+#include "os/prefault.hpp"
 #include "protocol/wire/checksum.hpp"
 
 namespace bowline::dataplane::host {
@@ -24,6 +25,7 @@ public:
     RingIo(Buffers& buffers, LinkPoller& link_poller, std::uint32_t backlog_packets)
         : buffers_(buffers), link_poller_(link_poller), backlog_(backlog_packets) {
         waiting_.reserve(backlog_packets);
+        os::PrefaultScope::touch_capacity(waiting_);
     }
     /// Attached links must still exist.
     ~RingIo() {

@@ -15,6 +15,8 @@
 #include <sys/vfs.h>
 #include <unistd.h>
 
+#include "os/prefault.hpp"
+
 namespace bowline::dataplane::host {
 namespace {
 
@@ -93,6 +95,8 @@ Result<Mapping> Mapping::map(const os::Descriptor& memory, std::size_t bytes, Ac
         const std::lock_guard lock(writable_mappings().mutex);
         writable_mappings().bytes_at[start] = bytes;
     }
+    os::PrefaultScope::touch({static_cast<const std::byte*>(start), bytes},
+                             access == Access::write ? os::PageAccess::write : os::PageAccess::read);
     return Mapping(start, bytes);
 }
 

@@ -22,7 +22,7 @@ Result<os::Descriptor> read_only(const os::Descriptor& memory);
 class Mapping {
 public:
     enum class Access : std::uint8_t { read, write };
-    /// Refuses any file with which its sender could make an access fault or hang.
+    /// Refuses any file with which its sender could make an access fault or hang. It follows os::PrefaultScope.
     static Result<Mapping> map(const os::Descriptor& memory, std::size_t bytes, Access access = Access::write);
     /// Frees whole pages of a mapping with Access::write, which are zero afterwards.
     static void remove_pages(std::byte* start, std::size_t bytes);

@@ -39,6 +39,8 @@ public:
 
     /// Any thread. nullptr until the application's thread has heard of the peer.
     [[nodiscard]] Mailbox* mailbox(PeerIndex peer) const { return mailboxes_[peer].load(std::memory_order_acquire); }
+    /// The application's thread: allocates now what open_mailbox() needs. False if address space has run out.
+    bool reserve_mailbox(PeerIndex peer);
     /// The application's thread. nullptr if address space has run out.
     Mailbox* open_mailbox(PeerIndex peer);
     /// The application's thread: the peer's mailbox has commands, or more room.

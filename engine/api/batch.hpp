@@ -16,6 +16,7 @@
 #include "dataplane/peer_event.hpp"
 #include "engine/api/ownership.hpp"
 #include "engine/api/released_poll.hpp"
+#include "os/prefault.hpp"
 #include "protocol/time.hpp"
 
 namespace bowline::engine {
@@ -55,6 +56,8 @@ public:
 
     explicit Batch(std::size_t most = kMost) : items_(std::make_unique_for_overwrite<Item[]>(most)), most_(most) {
         events_.reserve(most);
+        os::PrefaultScope::touch(std::as_bytes(std::span(items_.get(), most)));
+        os::PrefaultScope::touch_capacity(events_);
         clear();
     }
 

@@ -45,7 +45,9 @@ Result<engine::Topics*> topics_of(detail::EngineState& engine) {
          .poller = *engine.owner.poller,
          .alarm = *engine.owner.alarm,
          .clock = engine.clock,
-         .multicast = engine::multicast_setup(engine)});
+         .multicast = engine::multicast_setup(engine),
+         .prefaults = engine.config.prefault == Config::Prefault::on,
+         .cpus = engine.cpus_at_start});
     BOWLINE_TRY(opened);
     if (engine.owner.waiter != nullptr) {
         BOWLINE_TRY(engine.owner.waiter->watch(**opened));

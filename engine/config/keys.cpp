@@ -180,6 +180,10 @@ const std::array kKeys = {
     duration("warm_every", &Config::warm_every_ns, {0, 1000 * kMs},
              "How often an idle inline engine makes a dry run of sending a message while you poll it. This keeps the "
              "code and data in the CPU cache, so that an occasional message is still fast. 0: never."),
+    choice("prefault", &Config::prefault, kOffOn,
+           "`on`: all memory of the message path is touched before it is used, and none is given back, so that your "
+           "thread takes no page fault. The engine's other threads then poll instead of being woken. This costs memory "
+           "and start-up time; see [lowest latency](../operate/TUNING.md#lowest-latency)."),
     choice("integrity", &Config::integrity, kIntegrities,
            "When UDP checksums are used. `auto`: always, except on shared-memory devices (memif, ring) and between "
            "local peers in a host group."),

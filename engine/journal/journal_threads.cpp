@@ -5,6 +5,7 @@
 #include <chrono>
 #include <cstddef>
 #include <new>
+#include <optional>
 #include <stdexcept>
 #include <utility>
 
@@ -27,7 +28,9 @@ std::uint64_t wall_time_ns() { return static_cast<std::uint64_t>(std::max<std::i
 /// After a while it arms its alarm, looks for work once more, and sleeps.
 class Drowse {
 public:
-    Drowse(const char* name, Alarm& alarm) : alarm_(alarm) {
+    /// With an `idle_nap`, it takes naps of that length instead of sleeping, and never arms the alarm.
+    Drowse(const char* name, Alarm& alarm, std::optional<protocol::Duration> idle_nap)
+        : alarm_(alarm), idle_nap_(idle_nap) {
         ::pthread_setname_np(::pthread_self(), name);
         ::prctl(PR_SET_TIMERSLACK, 1000UL);  // this thread's own
     }
@@ -41,6 +44,8 @@ public:
         } else if (now < naps_until_) {
             wait(std::min(nap_, deadline - now), 0);
             nap_ = std::min(nap_ + kFirstNap, kLongestNap);
+        } else if (idle_nap_) {
+            wait(std::min(*idle_nap_, deadline - now), 0);
         } else if (std::exchange(is_armed_, !is_armed_)) {
             wait(earlier(deadline, now + kLongestSleep) - now, 1);
         } else {
@@ -64,6 +69,7 @@ private:
     }
 
     Alarm& alarm_;
+    std::optional<protocol::Duration> idle_nap_;
     protocol::Time naps_until_;
     protocol::Duration nap_ = kFirstNap;
     bool is_armed_ = false;
@@ -75,7 +81,7 @@ Error error_of(const journal::Fault& fault) { return {Error::Kind::system, fault
 
 Result<std::unique_ptr<JournalThreads>> JournalThreads::open(const Config& config, const Clock& clock, Alarm& owner,
                                                              control::LogSink log) {
-    std::unique_ptr<JournalThreads> made(new JournalThreads(clock, owner));
+    std::unique_ptr<JournalThreads> made(new JournalThreads(clock, owner, config.prefault == Config::Prefault::on));
     if (!made->writer_alarm_.open() || !made->reader_alarm_.open()) {
         return Error{Error::Kind::system, "no descriptor for the journal: " + os::explain_errno(errno)};
     }
@@ -159,7 +165,9 @@ void JournalThreads::release_files_if_short() {
 
 void JournalThreads::write() {
     constexpr protocol::Duration kTendEvery = protocol::Duration::s(1);
-    Drowse drowse("bowline-journal", writer_alarm_);
+    constexpr protocol::Duration kIdleNap = protocol::Duration::us(100);  // it delays the first sync after a pause
+    os::confine_this_thread(cpus_);
+    Drowse drowse("bowline-journal", writer_alarm_, never_sleeps_ ? std::optional(kIdleNap) : std::nullopt);
     std::size_t topics = 0;
     for (protocol::Time tend_at; !is_ending_;) {
         try {
@@ -214,7 +222,9 @@ bool JournalThreads::append(protocol::Time& deadline) {
 }
 
 void JournalThreads::read(dataplane::topics::SharedState& shared_state) {
-    Drowse drowse("bowline-replay", reader_alarm_);
+    constexpr protocol::Duration kIdleNap = protocol::Duration::ms(10);
+    os::confine_this_thread(cpus_);
+    Drowse drowse("bowline-replay", reader_alarm_, never_sleeps_ ? std::optional(kIdleNap) : std::nullopt);
     const control::journaling::Replayer::Ring ring = [&](dataplane::PeerIndex peer) {
         if (peer < shared_state.spread.peers()) {
             shared_state.ring_worker(peer);

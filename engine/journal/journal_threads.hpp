@@ -4,6 +4,7 @@
 #include <chrono>
 #include <memory>
 #include <thread>
+#include <vector>
 
 #include "bowline/config.hpp"
 #include "bowline/result.hpp"
@@ -11,11 +12,13 @@
 #include "engine/threads/alarm.hpp"
 #include "engine/threads/clock.hpp"
 #include "journal/posix_disk.hpp"
+#include "os/cpus.hpp"
 
 namespace bowline::engine {
 
 /// An engine's journal on a real disk, with one thread that writes and one that reads, so that a sync holds up no
-/// replay. While there is traffic they take short naps, and nobody has to wake them.
+/// replay. While there is traffic they take short naps, and nobody has to wake them. With the setting `prefault` they
+/// always do. They run on the CPUs that the caller of open() had.
 ///
 /// Thread: the owner.
 class JournalThreads {
@@ -42,7 +45,8 @@ public:
     void close();
 
 private:
-    JournalThreads(const Clock& clock, Alarm& owner) : clock_(clock), owner_(owner) {}
+    JournalThreads(const Clock& clock, Alarm& owner, bool never_sleeps)
+        : clock_(clock), owner_(owner), never_sleeps_(never_sleeps) {}
     void write();
     /// Returns whether there was something to do.
     bool append(protocol::Time& deadline);
@@ -52,6 +56,8 @@ private:
 
     const Clock& clock_;
     Alarm& owner_;
+    const bool never_sleeps_;
+    const std::vector<int> cpus_ = os::allowed_cpus();
     journal::PosixDisk disk_{std::chrono::milliseconds(0)};  ///< one busy file must not hold up the other topics
     std::unique_ptr<control::journaling::Journal> journal_;
     control::topics::JournalBells* bells_ = nullptr;

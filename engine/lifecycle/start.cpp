@@ -21,9 +21,9 @@
 #include "engine/etcd/http.hpp"
 #include "engine/journal/journal_threads.hpp"
 #include "engine/lifecycle/address_check.hpp"
+#include "engine/lifecycle/idle_memory.hpp"
 #include "engine/lifecycle/node_setup.hpp"
 #include "engine/lifecycle/trial_start.hpp"
-#include "engine/lifecycle/trim.hpp"
 #include "engine/multicast/setup.hpp"
 #include "engine/observe/log.hpp"
 #include "engine/observe/telemetry.hpp"
@@ -33,6 +33,7 @@
 #include "engine/transport/kernel_paths.hpp"
 #include "os/limits.hpp"
 #include "os/memory_limit.hpp"
+#include "os/prefault.hpp"
 #include "os/standard_descriptors.hpp"
 #include "os/threads.hpp"
 #include "protocol/printable.hpp"
@@ -63,8 +64,9 @@ Result<void> check_start(const Config& config) {
 /// The steps of a start. It is a transaction: after a failure, the destructor of the state undoes whatever was done.
 class Start {
 public:
-    Start(EngineState& state, const StartOptions& options)
-        : state_(state), runtime_(*state.runtime), config_(state.config), options_(options) {
+    /// `prefaulting` began before `state` was made.
+    Start(EngineState& state, const StartOptions& options, const os::PrefaultScope& prefaulting)
+        : state_(state), runtime_(*state.runtime), config_(state.config), options_(options), prefaulting_(prefaulting) {
         state_.logger = make_logger(config_);
         log_ = make_log_sink(state_.logger);
     }
@@ -77,7 +79,8 @@ public:
     /// The steps that no peer notices.
     Result<void> acquire() {
         return take({&Start::read_secrets, &Start::listen, &Start::open_journal, &Start::size, &Start::open,
-                     &Start::join_host_group, &Start::make_records, &Start::make_workers, &Start::make_observers});
+                     &Start::join_host_group, &Start::make_records, &Start::make_workers, &Start::plan_memory,
+                     &Start::make_observers});
     }
 
 private:
@@ -96,6 +99,7 @@ private:
     Result<void> join_host_group();
     Result<void> make_records();
     Result<void> make_workers();
+    Result<void> plan_memory();
     Result<void> make_observers();
     Result<void> start_threads();
     Result<void> serve();
@@ -105,6 +109,7 @@ private:
     Runtime& runtime_;
     const Config& config_;
     const StartOptions& options_;
+    const os::PrefaultScope& prefaulting_;
     control::LogSink log_;
 };
 
@@ -224,6 +229,24 @@ Result<void> Start::make_workers() {
     return has_buffers ? Result<void>() : no_address_space(config_);
 }
 
+Result<void> Start::plan_memory() {
+    IdleMemory memory(state_.roster, *state_.owner.poller, runtime_.transport());
+    if (config_.prefault == Config::Prefault::off) {
+        state_.control->trim_with([memory] { memory.trim(); });
+        return {};
+    }
+    BOWLINE_TRY(prefaulting_.result("lower 'packet_pool', 'active_peers' or 'peers_max'"));
+    BOWLINE_TRY(memory.prefault());
+    os::touch_code();
+    state_.control->prefault_with([memory, log = log_]() mutable {
+        if (const Result<void> done = memory.prefault(); !done) {
+            log(control::LogLevel::warning,
+                "long messages of a new peer may cause page faults: " + done.error().message);
+        }
+    });
+    return {};
+}
+
 Result<void> Start::make_observers() {
     // Any request wakes the control thread. If there is no room for one, it is awake already.
     const auto wake = [&control = *state_.control] { static_cast<void>(control.post({})); };
@@ -231,8 +254,6 @@ Result<void> Start::make_observers() {
         peer_specs(config_), HostNames::Parts{state_.roster, *runtime_.controller, resolve_by_system, wake, log_});
     state_.control->follow(*runtime_.host_names);
     state_.control->follow(state_.roster);
-    state_.control->trim_with([&roster = state_.roster, &poller = *state_.owner.poller,
-                               &transport = runtime_.transport()] { trim_memory(roster, poller, transport); });
     if (config_.views == Config::Views::etcd) {
         runtime_.discovery =
             std::make_unique<Discovery>(Discovery::Parts{config_, state_.roster, *runtime_.controller, *state_.control,
@@ -318,8 +339,9 @@ void delete_unless_inherited(const EngineState* state) {
 /// May throw when a limit of the process is reached.
 Result<Engine> build_engine(const Config& config, const StartOptions& options) {
     BOWLINE_TRY(check_start(config));
+    const os::PrefaultScope prefaulting(config.prefault == Config::Prefault::on);
     std::shared_ptr<EngineState> state(new EngineState(config), delete_unless_inherited);
-    BOWLINE_TRY(Start(*state, options).run());
+    BOWLINE_TRY(Start(*state, options, prefaulting).run());
     return detail::Access::handle(std::move(state));
 }
 
@@ -365,8 +387,9 @@ Result<void> try_start(const Config& config, unsigned own_threads) {
         Config without_journal = whole;
         without_journal.journal.clear();
         const StartOptions options{.require_operator_sockets = true};
+        const os::PrefaultScope prefaulting(whole.prefault == Config::Prefault::on);
         const auto state = std::make_shared<EngineState>(without_journal);
-        const Result<void> acquired = Start(*state, options).acquire();
+        const Result<void> acquired = Start(*state, options, prefaulting).acquire();
         return acquired ? check_remaining_steps(whole, own_threads) : acquired;
     });
 }

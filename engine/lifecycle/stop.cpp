@@ -235,6 +235,9 @@ void end_threads(EngineState& engine) {
     if (engine.journal != nullptr) {
         engine.journal->close();
     }
+    if (engine::Topics* const topics = engine.topics.get()) {
+        topics->end_thread();
+    }
     if (engine.control != nullptr) {
         engine.control->join();
     }

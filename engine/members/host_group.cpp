@@ -63,6 +63,7 @@ Result<std::unique_ptr<HostGroup>> HostGroup::open(const Config& config, Roster&
         group->members_.emplace(roster, protocol::Duration::ns(config.retain_time_ns));
         meshing.assignment_for = std::bind_front(&HostGroup::assignment_for, group.get());
     }
+    meshing.prefaults = config.prefault == Config::Prefault::on;
     meshing.on_change = [raw = group.get()] { raw->wake_(); };
     Result<std::unique_ptr<host::Mesh>> mesh = host::Mesh::open(group->folder_, meshing);
     if (!mesh) {

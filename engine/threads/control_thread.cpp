@@ -34,6 +34,8 @@ constexpr Duration kCommandWaits = Duration::us(50);
 // Poll interval while a snapshot is pending. The worker does not signal completion, which saves it a check for waiters
 // on every turn.
 constexpr Duration kSnapshot = Duration::us(200);
+// Poll interval for notices, if the worker does not wake this thread. A handshake takes a few of these.
+constexpr Duration kPollNotices = Duration::ms(5);
 
 /// A frame for a peer on this machine has to leave through the worker that has the link.
 dataplane::PeerIndex peer_of(const dataplane::Command& command) {
@@ -143,6 +145,7 @@ bool ControlThread::step(Time now) {
     snapshots_.collect(
         [this](Answer& answer) { give_report(answer, [this] { return make_report_(&snapshots_.snapshot()); }); });
     publish_view();
+    prefault_();
     push_commands(worked);
     if (stopping_ && controller_.stop_said() && all_obeyed()) {
         farewell_said_.store(true, std::memory_order_release);
@@ -210,7 +213,9 @@ void ControlThread::sleep(Time now) {
     } else if (asked || has_notices()) {
         alarm_.disarm();
     } else {
-        const Duration idle = std::max(std::min({controller_.next_deadline(), tend_at_, members_at_}) - now, kSleepMin);
+        const Time notices_at = polls_notices_ ? now + kPollNotices : Time::never();
+        const Duration idle =
+            std::max(std::min({controller_.next_deadline(), tend_at_, members_at_, notices_at}) - now, kSleepMin);
         const bool awaits_link = host_ != nullptr && host_->is_waiting(controller_);
         alarm_.sleep(snapshots_.awaited() ? std::min(idle, kSnapshot) : awaits_link ? kSleepMin : idle);
     }

@@ -35,7 +35,8 @@ class Roster;
 
 /// The thread that drives the Controller: notices of the workers in, commands out, deadlines; follows the link; and
 /// does what the application and operators ask (post()). It sleeps when there is nothing to do, and whoever has
-/// something for it wakes it (worker_turned(), begin_stop(), post()): no decision waits for a tick.
+/// something for it wakes it (worker_turned(), begin_stop(), post()): no decision waits for a tick, unless the
+/// setting `prefault` is on.
 ///
 /// While there is no memory, the thread waits between two steps. If memory runs out within a step, the controller may
 /// be half changed. The thread then fails: it tells the application, and never calls the controller again.
@@ -71,6 +72,12 @@ public:
     void follow(const Roster& roster) { roster_ = &roster; }
     /// Before start(). `trim` is called every few seconds, to give back memory that has been idle meanwhile.
     void trim_with(std::function<void()> trim) { trim_ = std::move(trim); }
+    /// Before start(), instead of trim_with(). `prefault` is called before a new peer's commands reach a worker. An
+    /// inline worker then makes no system call to wake this thread, which looks for notices every few milliseconds.
+    void prefault_with(std::function<void()> prefault) {
+        prefault_ = std::move(prefault);
+        polls_notices_ = worker_alarm_ != nullptr;
+    }
     /// Before start(). True if `bowline share` connects the host group to a network.
     bool follow(HostGroup& host);
     /// Before start(), in inline mode. `alarm` wakes the worker's thread.
@@ -91,7 +98,7 @@ public:
     [[nodiscard]] static Error failure();
     /// Worker: call after each turn with its own link. Wakes the control thread if notices are pending.
     void worker_turned(const WorkerLink& link) {
-        if (alarm_.armed() && !link.notices.empty()) [[unlikely]] {
+        if (alarm_.armed() && !link.notices.empty() && !polls_notices_) [[unlikely]] {
             alarm_.ring();
         }
     }
@@ -178,6 +185,7 @@ private:
     dataplane::Spread spread_;
     Clock clock_;
     FutexAlarm alarm_;
+    bool polls_notices_ = false;
     ControlInbox inbox_;
     JoinedGroups groups_;
     dataplane::WorkerSnapshot snapshot_;  ///< owner: this thread and the workers in turn
@@ -200,7 +208,8 @@ private:
     std::uint64_t link_epoch_ = 0;  ///< that the controller knows; 0: it has not begun, since the link was never up
     bool stopping_ = false;
     protocol::Time tend_at_;
-    std::function<void()> trim_;
+    std::function<void()> trim_ = [] {};
+    std::function<void()> prefault_ = [] {};
     protocol::Time trim_at_;
     HostGroup* host_ = nullptr;
     Discovery* discovery_ = nullptr;

@@ -18,6 +18,7 @@
 #include "journal/posix_disk.hpp"
 #include "os/entropy.hpp"
 #include "os/epoll_wait.hpp"
+#include "os/prefault.hpp"
 #include "os/threads.hpp"
 #include "os/wall_clock.hpp"
 
@@ -26,6 +27,11 @@ namespace bowline::engine {
 using TopicItem = control::topics::Item;
 
 namespace {
+
+/// With `prefault`, for the records of subscribers and feeds. More of them are allocated from the heap.
+constexpr std::size_t kRecordsBytes = std::size_t{16} << 20U;
+
+void pause_briefly() { std::this_thread::sleep_for(std::chrono::microseconds(20)); }
 
 /// Returns the result of `work`, which may wait for a disk. In inline mode it runs on a second thread, so that the
 /// owner can send heartbeats. The owner must not poll instead: a poll would end the program's claims and its open
@@ -70,9 +76,27 @@ Result<std::unique_ptr<Topics>> Topics::open(const Setup& setup) {
     if (!epoll || !timer || ::epoll_ctl(epoll.get(), EPOLL_CTL_ADD, timer.get(), &expiry) != 0) {
         return Error{Error::Kind::system, "no descriptor to wait for: " + os::explain_errno(errno)};
     }
+    const os::PrefaultScope prefaulting(setup.prefaults);
     Result<std::unique_ptr<OwnLogs>> logs = OwnLogs::open(setup.mesh);
     BOWLINE_TRY(logs);
-    return std::unique_ptr<Topics>(new Topics(setup, *std::move(logs), std::move(epoll), std::move(timer)));
+    std::unique_ptr<Topics> topics(new Topics(setup, *std::move(logs), std::move(epoll), std::move(timer)));
+    if (setup.prefaults) {
+        BOWLINE_TRY(topics->reserve_mailboxes());
+        BOWLINE_TRY(prefaulting.result("lower 'peers_max' or 'window'"));
+    }
+    if (setup.mesh != nullptr && topics->page_thread_.start()) {
+        topics->borrowed_.borrow_from(*setup.mesh, [&thread = topics->page_thread_] { thread.wake(); });
+    }
+    return topics;
+}
+
+Result<void> Topics::reserve_mailboxes() {
+    for (dataplane::PeerIndex peer = 0; peer < shared_state_.spread.peers(); ++peer) {
+        if (!shared_state_.reserve_mailbox(peer)) {
+            return Error{Error::Kind::system, "no address space: " + os::explain_errno(ENOMEM)};
+        }
+    }
+    return {};
 }
 
 Topics::Topics(const Setup& setup, std::unique_ptr<OwnLogs> logs, os::Descriptor epoll, os::Descriptor timer)
@@ -84,13 +108,16 @@ Topics::Topics(const Setup& setup, std::unique_ptr<OwnLogs> logs, os::Descriptor
       epoll_(std::move(epoll)),
       timer_(std::move(timer)),
       logs_(std::move(logs)),
-      borrowed_(setup.mesh, epoll_.get(), setup.spread.peers(),
+      borrowed_(epoll_.get(), setup.spread.peers(),
                 [this](protocol::topics::TopicId id) {
                     const control::topics::Topic& own = manager_.publishing().topics()[id];
                     return control::topics::SharedLog{own.writer.view(), &logs_->activity_ring(), {}, own.journal};
                 }),
+      prefaults_(setup.prefaults),
+      page_thread_(borrowed_, setup.prefaults, setup.cpus),
+      records_(setup.prefaults ? dataplane::LargeBuffer(kRecordsBytes) : dataplane::LargeBuffer()),
       shared_state_(setup.spread, setup.packet_bytes_max, logs_->activity_ring(), setup.multicast),
-      manager_(shared_state_, borrowed_, setup.name_of) {
+      manager_(shared_state_, borrowed_, setup.name_of, &record_pool_, pause_briefly) {
     for (std::uint16_t worker = 0; worker < setup.spread.workers(); ++worker) {
         schedulers_.push_back(
             std::make_unique<dataplane::topics::TopicScheduler>(shared_state_, worker, setup.settings));
@@ -99,13 +126,28 @@ Topics::Topics(const Setup& setup, std::unique_ptr<OwnLogs> logs, os::Descriptor
 
 Result<detail::PublisherState*> Topics::publish(detail::EngineState& engine, std::string name,
                                                 control::topics::TopicSettings settings, bool delivers_synced) {
-    const auto handle_of = [&](control::topics::Topic& topic) {
-        return &publishers_.emplace_back(detail::PublisherState{engine, *this, topic.front(), topic});
-    };
+    os::PrefaultScope prefaulting(prefaults_);
+    if (prefaults_ && !prefaulting.has_room_for(settings.shape.bytes() * (delivers_synced ? 2 : 1))) {
+        return prefaulting.result("lower history_bytes, keys_max or keyed_message_max").error();
+    }
+    const Result<control::topics::Topic*> added =
+        add_topic(engine, std::move(name), std::move(settings), delivers_synced);
+    BOWLINE_TRY(added);
+    control::topics::Topic& topic = **added;
+    page_thread_.follow(topic.writer.view());
+    if (topic.stage != nullptr) {
+        page_thread_.follow(topic.front().writer.view());
+    }
+    if (prefaults_ && shared_state_.multicast_context != nullptr) {
+        shared_state_.multicast_context->open_channel(topic.id, topic.name, topic.writer.view());
+    }
+    return &publishers_.emplace_back(detail::PublisherState{engine, *this, topic.front(), topic});
+}
+
+Result<control::topics::Topic*> Topics::add_topic(detail::EngineState& engine, std::string name,
+                                                  control::topics::TopicSettings settings, bool delivers_synced) {
     if (engine.journal != nullptr && engine.journal->journal().keeps(name)) {
-        const Result<control::topics::Topic*> topic =
-            publish_journaled(engine, std::move(name), std::move(settings), delivers_synced);
-        return topic ? Result<detail::PublisherState*>(handle_of(**topic)) : topic.error();
+        return publish_journaled(engine, std::move(name), std::move(settings), delivers_synced);
     }
     if (delivers_synced) {
         return Error{Error::Kind::configuration,
@@ -115,8 +157,8 @@ Result<detail::PublisherState*> Topics::publish(detail::EngineState& engine, std
     }
     const Result<std::span<std::byte>> memory = add_log(settings.shape);
     BOWLINE_TRY(memory);
-    return handle_of(manager_.publish(clock_.now(), std::move(name), std::move(settings), *memory,
-                                      control::topics::epoch_from(os::entropy())));
+    return &manager_.publish(clock_.now(), std::move(name), std::move(settings), *memory,
+                             control::topics::epoch_from(os::entropy()));
 }
 
 Result<std::span<std::byte>> Topics::add_log(const dataplane::topics::LogShape& shape) {

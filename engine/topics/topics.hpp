@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "control/topics/manager.hpp"
+#include "dataplane/block_pool.hpp"
 #include "dataplane/topics/scheduler.hpp"
 #include "engine/api/batch.hpp"
 #include "engine/journal/journal_threads.hpp"
@@ -21,6 +22,7 @@
 #include "engine/threads/poller.hpp"
 #include "engine/topics/borrowed_logs.hpp"
 #include "engine/topics/own_logs.hpp"
+#include "engine/topics/page_thread.hpp"
 #include "engine/topics/topic_counters.hpp"
 #include "engine/topics/topics_slot.hpp"
 #include "engine/waiting/waiter.hpp"
@@ -60,6 +62,8 @@ public:
         Alarm& alarm;
         const Clock& clock;
         std::optional<dataplane::multicast::Setup> multicast;
+        bool prefaults;
+        const std::vector<int>& cpus;  ///< for the PageThread
     };
 
     static Result<std::unique_ptr<Topics>> open(const Setup& setup);
@@ -115,6 +119,8 @@ public:
 
     /// Between two polls of a stop. `is_unread`: nobody takes events any more.
     [[nodiscard]] bool drain(bool is_unread);
+    /// Before the mesh goes.
+    void end_thread() { page_thread_.end(); }
     /// Any thread.
     [[nodiscard]] TopicCounters counters() const;
 
@@ -131,6 +137,10 @@ private:
             journal_->on_published();
         }
     }
+    /// Allocates what the first packet of each peer would.
+    Result<void> reserve_mailboxes();
+    Result<control::topics::Topic*> add_topic(detail::EngineState& engine, std::string name,
+                                              control::topics::TopicSettings settings, bool delivers_synced);
     /// For the next topic.
     Result<std::span<std::byte>> add_log(const dataplane::topics::LogShape& shape);
     Result<control::topics::Topic*> publish_journaled(detail::EngineState& engine, std::string name,
@@ -162,6 +172,10 @@ private:
     JournalThreads* journal_ = nullptr;  ///< once a topic has one
     std::vector<dataplane::LargeBuffer> stages_;
     BorrowedLogs borrowed_;
+    const bool prefaults_;
+    PageThread page_thread_;
+    dataplane::LargeBuffer records_;  ///< of subscribers and feeds; empty unless it prefaults
+    dataplane::BlockPool record_pool_{records_.bytes()};
     dataplane::topics::SharedState shared_state_;
     std::vector<std::unique_ptr<dataplane::topics::TopicScheduler>> schedulers_;
     control::topics::TopicManager manager_;

@@ -52,6 +52,7 @@ dataplane::dpdk::DeviceOptions device_options(const Config& config, const Sizing
     options.rx_timestamps = config.rx_timestamps == Config::RxTimestamps::auto_
                                 ? congestion_of(config) == Config::Congestion::swift
                                 : config.rx_timestamps == Config::RxTimestamps::on;
+    options.prefaults = config.prefault == Config::Prefault::on;
     options.multicast = multicast_groups(config);
     for (const control::Subnet& subnet : parse_subnets(config.address)) {
         options.endpoints.push_back(dpdk::UdpEndpoint::of(subnet.ip, config.port));

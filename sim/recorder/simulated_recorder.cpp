@@ -81,7 +81,7 @@ void SimulatedRecorder::on_item(const std::string& publisher, const control::top
     }
     const journal::Recorder::Source source(publisher, feed.name);
     if (item.is_message()) {
-        parts_.machine.recording().on_message({feed.name, publisher}, feed.epoch, item.number);
+        parts_.machine.recording().on_message({std::string(feed.name), publisher}, feed.epoch, item.number);
         const auto key = item.kind == Kind::keyed_message ? std::optional(item.second) : std::nullopt;
         recorder_->on_message(source, item.number, key, {item.bytes, item.size});
     } else if (item.kind == Kind::gap) {
@@ -91,7 +91,7 @@ void SimulatedRecorder::on_item(const std::string& publisher, const control::top
         for (const auto& [epoch, first] : feed.epochs) {
             epochs.push_back({.id = epoch, .first = first});
         }
-        parts_.machine.recording().on_started({feed.name, publisher}, item.number);
+        parts_.machine.recording().on_started({std::string(feed.name), publisher}, item.number);
         recorder_->on_started(source, {.id = item.second, .first = item.number}, 0, std::move(epochs));
     }
 }

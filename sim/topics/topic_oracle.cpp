@@ -187,10 +187,10 @@ bool TopicOracle::is_epoch_list_of(const LogRecord& log, const std::vector<topic
 
 void TopicOracle::on_item(NodeId node, NodeId publisher, const topics::Feed& feed, const Item& item) {
     const LogRecord* const log = log_of(publisher, feed.name, feed.epoch);
-    const std::string wrong = earliest_for(node, feed.name) == nullptr ? "no subscription matches"
-                              : log == nullptr
-                                  ? "it never had that epoch"
-                                  : take_item(node, *log, readings_[{node, publisher, feed.name}], feed, item);
+    const std::string wrong =
+        earliest_for(node, feed.name) == nullptr ? "no subscription matches"
+        : log == nullptr                         ? "it never had that epoch"
+                         : take_item(node, *log, readings_[{node, publisher, std::string(feed.name)}], feed, item);
     if (!wrong.empty()) {
         fail(node, fmt::format("in {} of {}, {}", feed.name, names_[publisher], wrong));
     }

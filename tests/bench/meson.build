@@ -25,6 +25,11 @@ if (cpp.get_id() == 'gcc' and cpp.version().startswith('12.') and get_option('bu
       implicit_include_directories: false)]
   test('topic-instructions', python, args: [files('topic_instructions_test.py'), topic_instructions],
     kwargs: under_valgrind)
+  if prometheus.found()
+    test('longest-poll', python,
+      args: [files('longest_poll_test.py'), executable('longest-poll', 'longest_poll.cpp', kwargs: through_the_api)],
+      kwargs: under_valgrind)
+  endif
   if dpdk.found()
     test('lone-message', python,
       args: [files('lone_message_test.py'), executable('lone-message', 'lone_message.cpp', kwargs: through_the_api)],

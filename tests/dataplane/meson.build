@@ -4,6 +4,7 @@ endif
 
 dataplane_tests = executable('dataplane-tests',
   files(
+    'block_pool_test.cpp',
     'deadline_wheel_test.cpp',
     'doorbell_listener_test.cpp',
     'doorbells_test.cpp',

@@ -1,7 +1,9 @@
 #!/usr/bin/env python3
 """Follows a page's instructions in the current directory: saves its files and types its commands.
 
-    console_page.py PAGE.md
+    console_page.py PAGE.md [HEADING]
+
+With a heading, it follows only the section `## HEADING`.
 
 In a block ```console, what follows `# ` or `$ ` is typed into a terminal, `^C` is Ctrl-C, and the other lines must appear
 in the output, in order; numbers, times and sizes may differ, and `…` matches anything. ```console terminal-2 selects
@@ -108,9 +110,11 @@ def pattern_of(line):
     return pattern + re.escape(line[end:])
 
 
-def main(page):
+def main(page, heading=None):
     terminals = {}
-    for language, word, text in BLOCK.findall(open(page).read()):
+    whole = open(page).read()
+    section = whole.split(f"\n## {heading}\n")[1].split("\n## ")[0] if heading else whole
+    for language, word, text in BLOCK.findall(section):
         if language in ("toml", "cpp", "python") and word:
             with open(word, "w") as file:
                 file.write(text)
@@ -134,4 +138,4 @@ def main(page):
 
 
 if __name__ == "__main__":
-    main(sys.argv[1])
+    main(*sys.argv[1:])

@@ -56,6 +56,7 @@ e2e_seconds = {
   'topics': 300,
   'topics_network': 300,
   'topics_page': 200,
+  'tuning_page': 200,
   'tutorial': 400,
   'udp': 120,
   'udp_loopback': 300,
@@ -91,11 +92,11 @@ e2e_slow += e2e_quick_part.keys()
 e2e_devices = ['capture', 'embedded', 'interface_returns', 'kernel_devices', 'memif_cat', 'memif_faults', 'moody_card',
   'observe', 'unready_machine', 'veth_cat_loss', 'workers']
 e2e_slow += ['embedded', 'moody_card', 'peer_restart', 'journal', 'journal_catch_up', 'journal_disk', 'journal_orders']
-e2e_slow += ['journal_file_systems']
+e2e_slow += ['journal_file_systems', 'tuning_page']
 # These need neither DPDK, etcd nor metrics.
 e2e_small = ['commands_on_udp', 'topics', 'udp', 'udp_loopback']
 # CI runs these on the release build too.
-e2e_release = ['journal_page', 'topics', 'veth_cat_loss']
+e2e_release = ['journal_page', 'topics', 'tuning_page', 'veth_cat_loss']
 embedded = executable('embedded', 'embedded.c',
   link_with: shared_lib,
   include_directories: public_include,

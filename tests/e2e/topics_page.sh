@@ -11,4 +11,4 @@ cd "$work"
 # A private /run, with the default group in it, so that no other node is met.
 # shellcheck disable=SC2016 # expanded by the inner shell
 unshare --mount --net sh -c 'mount -t tmpfs -o mode=755 tmpfs /run && mkdir -p /run/bowline-host/default &&
-    exec python3 "$@"' sh "$source_root/tests/e2e/console_page.py" "$source_root/docs/learn/${1:-TOPICS.md}"
+    exec python3 "$@"' sh "$source_root/tests/e2e/console_page.py" "$source_root/docs/learn/${1:-TOPICS.md}" "${@:2}"

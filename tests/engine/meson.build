@@ -108,6 +108,9 @@ test('journal-reader', executable('journal-reader-tests', 'journal_reader/reader
 subdir('log')
 subdir('promise')
 subdir('topics')
+if not is_sanitized  # a sanitizer has its own heap, and takes page faults for its own records
+  subdir('steady')
+endif
 
 # Tests the shared library as a C program sees it: C11, with its C headers only.
 as_c = {

@@ -12,6 +12,7 @@ timed = {
   'operating': [python, [files('../tools/operating_test.py'), bowline.full_path(), 'Hangup']],
   'python': [python, [files('../python/asyncio_test.py'), '-k', 'an_idle_engine_sleeps']],
   'sim': [sim_tests, '--gtest_filter=*LinearTime'],
+  'steady': [python, [steady_test, steady_node, bowline.full_path(), 'KeepsAhead']],
   'tools': [tools_tests, '--gtest_filter=*LinearTime'],
   'udp_loopback': [files('../e2e/udp_loopback.sh'), 'a_waiting_program_sleeps_and_is_woken'],
 }
@@ -22,7 +23,7 @@ foreach name, command : timed
   test('timing-' + name, command[0], args: command[1],
     env: e2e_environment + ['BOWLINE_TIMING=1', 'MALLOC_PERTURB_=0', 'PYTHONDONTWRITEBYTECODE=1',
       'BOWLINE_LIBRARY=' + shared_lib.full_path(), 'PYTHONPATH=' + meson.project_source_root() / 'python'],
-    depends: [bowline, shared_lib, embedded],
+    depends: [bowline, shared_lib, embedded, steady_node],
     workdir: meson.project_source_root(),
     suite: 'timing',
     is_parallel: false,

@@ -15,6 +15,7 @@
 #include "os/descriptor.hpp"
 #include "os/limits.hpp"
 #include "os/open_descriptors.hpp"
+#include "os/prefault.hpp"
 #include "os/unix_socket.hpp"
 
 namespace bowline::dataplane::dpdk {
@@ -78,11 +79,12 @@ void keep_from_children(const std::string& path) {
 
 }  // namespace
 
-MemifLink::MemifLink(MemifSocket socket, std::string path, const std::atomic<int>& open_devices)
+MemifLink::MemifLink(MemifSocket socket, std::string path, const std::atomic<int>& open_devices, bool prefaults)
     : socket_(std::move(socket)),
       path_(std::move(path)),
       folder_(std::filesystem::path(path_).parent_path()),
-      open_devices_(open_devices) {}
+      open_devices_(open_devices),
+      prefaults_(prefaults) {}
 
 MemifLink::~MemifLink() {
     watched_.reset();
@@ -271,6 +273,9 @@ void MemifLink::come_up() {
     }
     for (const auto& gate : *gates_) {
         gate->memif_rings = watched_ ? MemifRings::find(port_id_) : MemifRings();
+        if (prefaults_) {
+            os::touch_pages(gate->memif_rings.region(), os::PageAccess::write);
+        }
         gate->reopen();
     }
     up_ = true;

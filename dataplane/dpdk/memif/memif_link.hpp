@@ -36,7 +36,8 @@ public:
 
     /// `open_devices`: the process's count of open devices. Another device may need DPDK's interrupt thread, so the
     /// thread is not held while one is open. A disconnect can then hit a worker mid-burst, as in any DPDK program.
-    MemifLink(MemifSocket socket, std::string path, const std::atomic<int>& open_devices);
+    /// With `prefaults`, the memory of each connection is touched before the workers get it.
+    MemifLink(MemifSocket socket, std::string path, const std::atomic<int>& open_devices, bool prefaults = false);
     /// Destroy after closing the device, with DPDK's interrupt thread held.
     ~MemifLink();
     MemifLink(const MemifLink&) = delete;
@@ -77,6 +78,7 @@ private:
     std::array<std::optional<os::Rights>, 2> rights_;  ///< of a server's socket and lock file, when last seen
     std::chrono::steady_clock::time_point rights_due_;
     const std::atomic<int>& open_devices_;
+    bool prefaults_;
     std::uint16_t port_id_ = 0;
     std::vector<std::unique_ptr<PortGate>>* gates_ = nullptr;
     bool started_ = false;

@@ -21,6 +21,8 @@ public:
     MemifRings(std::span<std::byte> region, std::size_t rx_offset, std::size_t tx_offset, std::size_t slots);
 
     explicit operator bool() const { return rx_ != nullptr; }
+    /// The shared memory, with the rings and their buffers.
+    [[nodiscard]] std::span<const std::byte> region() const { return region_; }
     /// Where the receiver masks its interrupt. Needs rings.
     [[nodiscard]] std::uint16_t* rx_flags() const;
 

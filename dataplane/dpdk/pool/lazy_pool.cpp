@@ -16,6 +16,7 @@
 #include <sys/mman.h>
 
 #include "dataplane/large_buffer.hpp"
+#include "os/prefault.hpp"
 
 namespace bowline::dataplane::dpdk {
 namespace {
@@ -47,7 +48,10 @@ public:
         const unsigned entries = std::bit_ceil(pool->size + 1);
         const auto ring_bytes = static_cast<std::size_t>(rte_ring_get_memsize(entries));
         const std::size_t bytes = ring_bytes + stride_ * (pool->size - packets_in_dpdk_);
-        mapping_ = LargeBuffer(bytes);
+        {
+            const os::PrefaultScope after_the_advice(false);
+            mapping_ = LargeBuffer(bytes);
+        }
         std::byte* const start = mapping_.bytes().data();
         if (start == nullptr) {
             return false;
@@ -56,6 +60,8 @@ public:
         const std::size_t small = std::min(bytes, RTE_ALIGN_FLOOR(ring_bytes, 1U << 16U) + kSmallPagesBytes);
         madvise(start, small, MADV_NOHUGEPAGE);
         madvise(start + small, bytes - small, MADV_HUGEPAGE);
+        os::PrefaultScope::touch(mapping_.bytes());
+        os::PrefaultScope::touch({in_dpdk_, packets_in_dpdk_ * stride_});
         returned_ = static_cast<rte_ring*>(static_cast<void*>(start));
         return rte_ring_init(returned_, kLazyOps, entries, 0) == 0;
     }

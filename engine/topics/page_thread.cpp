@@ -1,0 +1,112 @@
+#include "engine/topics/page_thread.hpp"
+
+#include <algorithm>
+#include <iterator>
+#include <stdexcept>
+#include <utility>
+
+#include <pthread.h>
+
+#include "os/cpus.hpp"
+#include "os/memory_limit.hpp"
+#include "os/threads.hpp"
+
+namespace bowline::engine {
+
+using protocol::Duration;
+
+namespace {
+
+constexpr Duration kFirstCallPause = Duration::us(50);
+/// While a log grows. Each wake-up takes CPU time that a polling thread may have wanted, so this is no shorter.
+constexpr Duration kBusyPause = Duration::ms(10);
+constexpr Duration kQuietPause = Duration::ms(100);
+constexpr Duration kIdlePause = Duration::s(10);
+constexpr unsigned kQuietAfterSteps = 20;
+
+/// The least that is touched ahead of a writer. A few logs can take 10 MB/s after a quiet pause, and a thousand idle
+/// ones stay small.
+std::size_t lead_bytes_for(std::size_t logs) {
+    return std::clamp<std::size_t>((std::size_t{4} << 20U) / (logs + 1), 8U << 10U, 1U << 20U);
+}
+
+}  // namespace
+
+bool PageThread::start() try {
+    if (!thread_.joinable()) {
+        thread_ = os::start_thread([this] {
+            ::pthread_setname_np(::pthread_self(), "bowline-pages");
+            os::confine_this_thread(cpus_);
+            os::outlast_memory_shortage([this] { run(); });
+        });
+    }
+    return true;
+} catch (const std::runtime_error&) {
+    return false;
+}
+
+void PageThread::end() {
+    is_ending_ = true;
+    if (thread_.joinable()) {
+        alarm_.ring();
+        thread_.join();
+    }
+    borrowed_.end();
+    logs_.clear();
+}
+
+void PageThread::follow(const dataplane::topics::LogView& log) {
+    if (prefaults_ || !start()) {
+        return;
+    }
+    LogPages pages(log, os::PageAccess::write);
+    pages.keep_ahead(lead_bytes_for(log_count_++));
+    os::try_allocating([&] {
+        const std::lock_guard lock(mutex_);
+        added_.push_back({pages, nullptr});
+    });
+    alarm_.ring();
+}
+
+void PageThread::run() {
+    for (alarm_.arm(); !is_ending_; alarm_.arm()) {
+        alarm_.sleep(step());
+    }
+}
+
+void PageThread::on_mapped(const control::topics::SharedLog& shared) {
+    LogPages pages(shared.log, os::PageAccess::read);
+    if (prefaults_) {
+        const auto* const start = static_cast<const std::byte*>(static_cast<const void*>(&shared.log.header()));
+        os::touch_pages({start, shared.log.shape().bytes()}, os::PageAccess::read);
+    }
+    pages.keep_ahead(prefaults_ ? shared.log.shape().history_bytes : lead_bytes_for(log_count_));
+    logs_.push_back({pages, shared.keep});
+    ++log_count_;
+}
+
+Duration PageThread::step() {
+    {
+        const std::lock_guard lock(mutex_);
+        quiet_steps_ = added_.empty() ? quiet_steps_ : 0;
+        std::ranges::move(added_, std::back_inserter(logs_));
+        added_.clear();
+    }
+    const BorrowedLogs::Progress calls = borrowed_.serve([this](const auto& shared) { on_mapped(shared); });
+    const std::size_t lead_bytes = lead_bytes_for(log_count_);
+    bool has_grown = calls.has_worked;
+    log_count_ -= std::erase_if(logs_, [&](Followed& log) {
+        has_grown = log.pages.keep_ahead(lead_bytes) || has_grown;
+        // The last reference is dropped here, because unmapping takes long.
+        return log.mapping != nullptr ? log.mapping.use_count() == 1 : log.pages.is_complete();
+    });
+    quiet_steps_ = has_grown ? 0 : quiet_steps_ + 1;
+    call_pause_ = calls.has_worked ? kFirstCallPause : std::clamp(call_pause_ * 2, kFirstCallPause, kBusyPause);
+    // Without wake-ups, the owner's next request usually follows an answer closely.
+    if (calls.is_waiting || prefaults_) {
+        return call_pause_;
+    }
+    return logs_.empty() ? kIdlePause : quiet_steps_ < kQuietAfterSteps ? kBusyPause : kQuietPause;
+}
+
+}  // namespace bowline::engine

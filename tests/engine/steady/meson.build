@@ -1,0 +1,11 @@
+# Counts the page faults, allocations, locks and system calls of an application's thread.
+steady_node = executable('steady-node', 'steady_node.cpp', export_dynamic: true,
+  kwargs: as_a_program + {'dependencies': threads})
+steady_test = files('steady_test.py')
+if is_complete
+  foreach name, suite : {'OnHost': ['dpdk'], 'OnOtherDevices': ['release']}
+    # MALLOC_PERTURB_ would touch all that is allocated.
+    test('steady-' + name, python, args: [steady_test, steady_node, bowline.full_path(), name],
+      env: 'MALLOC_PERTURB_=0', depends: bowline, suite: suite, timeout: 300)
+  endforeach
+endif
