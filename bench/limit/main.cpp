@@ -11,6 +11,7 @@
 #include <CLI/CLI.hpp>
 #include <sched.h>
 
+#include "bench/limit/cold_start.hpp"
 #include "bench/limit/frame.hpp"
 #include "bench/limit/options.hpp"
 #include "bench/limit/run.hpp"
@@ -151,6 +152,10 @@ int main(int argc, char** argv) {
     ping.add_option("--rate", options.rate, "packets per second, timed from when each was due; 0: back to back")
         ->check(CLI::NonNegativeNumber);
     bowline::bench::add_working_set(ping, options.working_set);
+    for (CLI::App* command : {&ping, app.get_subcommand("serve")}) {
+        command->add_option("--cold-start", options.cold_start,
+                            "time pings at --rate from the very first; `serve` creates this file when it is ready");
+    }
     for (CLI::App* command : {&ping, &flood}) {
         bowline::tools::add_integer(*command, "--leave", options.next,
                                     "afterwards tell the other end's `serve` to exit and print this number")
@@ -161,6 +166,10 @@ int main(int argc, char** argv) {
         app.parse(argc, argv);
     } catch (const CLI::ParseError& error) {
         return app.exit(error) == 0 ? 0 : kUsage;
+    }
+    if (options.role == LimitOptions::Role::ping && !options.cold_start.empty() &&
+        !bowline::bench::ColdStart::is_possible(options.rate, options.seconds)) {
+        return kUsage;
     }
     struct sigaction action {};
     action.sa_handler = on_signal;

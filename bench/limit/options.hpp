@@ -24,6 +24,7 @@ struct LimitOptions {
     bool leave = false;                ///< ping and flood: tell the remote `serve` to exit
     std::uint64_t next = 0;            ///< number that `serve` prints on exit
     int cpu = -1;                      ///< CPU for the polling thread; -1: not pinned
+    std::string cold_start;            ///< the file that `serve` creates when it is ready; empty: no cold start
     bool verbose = false;
 };
 

@@ -2,6 +2,7 @@
 #include <cinttypes>
 #include <cstdio>
 
+#include "bench/limit/cold_start.hpp"
 #include "bench/limit/exchange.hpp"
 #include "bench/limit/schedule.hpp"
 #include "dataplane/histogram.hpp"
@@ -64,9 +65,44 @@ std::uint64_t run_first_laps(const LimitOptions& options, const Clock& clock, Dp
     return number;
 }
 
+int ping_from_cold_start(const LimitOptions& options, const Device& device, DpdkPort& port) {
+    ColdStart cold(options.rate, options.seconds, stop_requested);
+    const auto send = [&](std::uint64_t number) {
+        Packet* packet = port.alloc();
+        if (packet == nullptr) {
+            return false;
+        }
+        write_frame(frame_in(port, packet, options.size), options.size, MessageKind::ping, number);
+        const bool sent = port.tx_burst(&packet, 1) == 1;
+        if (!sent) {
+            port.free(packet);
+        }
+        return sent;
+    };
+    const auto poll = [&](const auto& on_reply) {
+        std::array<Packet*, kBurst> received{};
+        const std::uint16_t count = port.rx_burst(received.data(), kBurst);
+        for (std::uint16_t i = 0; i < count; ++i) {
+            const auto frame = port.rx_frame(received[i]);
+            if (std::uint64_t number = 0; read_frame(frame.data, frame.length, MessageKind::pong, number)) {
+                on_reply(number);
+            }
+            port.free(received[i]);
+        }
+    };
+    if (!cold.run(options.cold_start, options.wait_seconds, send, poll)) {
+        return 1;
+    }
+    cold.print(options.size, device_json(device));
+    return take_leave(options, Clock(), port) ? 0 : 1;
+}
+
 }  // namespace
 
 int ping(const LimitOptions& options, Device& device, DpdkPort& port) {
+    if (!options.cold_start.empty()) {
+        return ping_from_cold_start(options, device, port);
+    }
     const Clock clock;
     tools::WorkingSet working_set(options.working_set);
     dataplane::Histogram<10> rtt;

@@ -2,6 +2,7 @@
 #include <cinttypes>
 #include <cstdio>
 
+#include "bench/limit/cold_start.hpp"
 #include "bench/limit/exchange.hpp"
 
 namespace bowline::bench {
@@ -86,6 +87,9 @@ int serve(const LimitOptions& options, DpdkPort& port) {
     const Deadline deadline(clock, options.seconds);
     const std::uint64_t linger = clock.ticks(kLingerSeconds);
     Server server(clock, port);
+    if (!announce_ready(options.cold_start)) {
+        return 1;
+    }
     std::uint64_t last_packet = Clock::now();
     for (std::uint64_t now = last_packet; !deadline.passed(now); now = Clock::now()) {
         if (server.turn(now)) {

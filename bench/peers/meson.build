@@ -14,6 +14,7 @@ peer_libraries = {
   'enet': [dependency('libenet', required: get_option('bench_peers'))],
   'fabric': [dependency('libfabric', required: get_option('bench_peers'))],
   'iceoryx': iceoryx,
+  'bowline': [engine_dep],
   'log': [transports_dep],
   'socket': [],
   'topics': [engine_dep],
@@ -29,8 +30,8 @@ peer_options = static_library('peer-options', 'options.cpp',
   build_by_default: false)
 bench_peers = []
 foreach name, libraries : peer_libraries
-  # The raw limits of `host` and `udp`, and the engine's own topics, need no other library.
-  found = name in ['log', 'socket', 'topics'] or not get_option('bench_peers').disabled()
+  # The raw limits of `host` and `udp`, and the engine itself, need no other library.
+  found = name in ['bowline', 'log', 'socket', 'topics'] or not get_option('bench_peers').disabled()
   foreach library : libraries
     found = found and library.found()
   endforeach

@@ -3,6 +3,7 @@
 #include <CLI/CLI.hpp>
 #include <sched.h>
 
+#include "bench/limit/cold_start.hpp"
 #include "bench/limit/working_set_option.hpp"
 #include "bench/peers/peer.hpp"
 #include "tools/integer_option.hpp"
@@ -12,6 +13,8 @@ namespace bowline::bench {
 volatile std::sig_atomic_t peer_stopped = 0;
 
 namespace {
+
+cpu_set_t cpus_at_start;
 
 void on_signal(int /*signal*/) { peer_stopped = 1; }
 
@@ -45,9 +48,22 @@ void bind(CLI::App& command, PeerOptions& o) {
     tools::add_integer(command, "--own-port", o.own_port, "and port");
     tools::add_integer(command, "--datagram", o.datagram_bytes, "bare socket: bytes a datagram, at most")
         ->check(CLI::Range(128U, 65'507U));
+    command.add_option("--cold-start", o.cold_start,
+                       "time pings at --rate from the very first; the server creates this file when it is ready");
+    CLI::Option* const topic = command.add_flag("--topic", o.topic, "Bowline: a topic each way instead of unicast");
+    command.add_option("--journal", o.journal, "Bowline: a directory for the topic's journal")->needs(topic);
+    command.add_option("--multicast", o.multicast, "Bowline: the topic's multicast groups")->needs(topic);
+    command.add_flag("--prefault", o.prefault, "Bowline: turn the setting `prefault` on");
 }
 
 }  // namespace
+
+AnyCpu::AnyCpu() {
+    sched_getaffinity(0, sizeof(pinned_), &pinned_);
+    sched_setaffinity(0, sizeof(cpus_at_start), &cpus_at_start);
+}
+
+AnyCpu::~AnyCpu() { sched_setaffinity(0, sizeof(pinned_), &pinned_); }
 
 std::optional<PeerOptions> peer_options(int argc, char** argv, const char* what) {
     PeerOptions options;
@@ -70,6 +86,11 @@ std::optional<PeerOptions> peer_options(int argc, char** argv, const char* what)
         app.exit(error);
         return std::nullopt;
     }
+    if (options.role == Role::ping && !options.cold_start.empty() &&
+        !ColdStart::is_possible(options.rate, options.seconds)) {
+        return std::nullopt;
+    }
+    sched_getaffinity(0, sizeof(cpus_at_start), &cpus_at_start);
     if (options.cpu >= 0 && !pin(options.cpu)) {
         std::fprintf(stderr, "there is no CPU %d that this process may run on\n", options.cpu);
         return std::nullopt;

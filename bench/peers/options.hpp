@@ -6,6 +6,8 @@
 #include <string>
 #include <vector>
 
+#include <sched.h>
+
 namespace bowline::bench {
 
 /// Command-line options of a peer program.
@@ -25,11 +27,30 @@ struct PeerOptions {
     int cpu = -1;                        ///< for the whole process; -1: any
     unsigned burst = 64;                 ///< messages of a flood between two flushes
     std::optional<std::uint64_t> leave;  ///< afterwards, have the server print this number and exit
+    std::string cold_start;              ///< the file that the server creates when it is ready; empty: no cold start
 
     // For a transport whose two ends are alike. To its server, `address` and `port` are the client's.
     std::vector<std::string> own_addresses = {"0.0.0.0", "::"};
     std::uint16_t own_port = 7900;
     std::uint32_t datagram_bytes = 1452;
+
+    // For Bowline.
+    bool topic = false;     ///< instead of unicast
+    std::string journal;    ///< the directory in which to create the topic's journal; empty: none
+    std::string multicast;  ///< the topic's multicast groups; empty: none
+    bool prefault = false;
+};
+
+/// While this object exists, --cpu does not apply, so threads that start meanwhile may run on any CPU.
+class AnyCpu {
+public:
+    AnyCpu();
+    AnyCpu(const AnyCpu&) = delete;
+    AnyCpu& operator=(const AnyCpu&) = delete;
+    ~AnyCpu();
+
+private:
+    cpu_set_t pinned_{};
 };
 
 /// Fatal error: the transport is unusable.

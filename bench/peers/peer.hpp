@@ -1,6 +1,7 @@
 #pragma once
 
 #include <algorithm>
+#include <array>
 #include <cinttypes>
 #include <csignal>
 #include <cstdio>
@@ -8,6 +9,7 @@
 #include <vector>
 
 #include "bench/limit/clock.hpp"
+#include "bench/limit/cold_start.hpp"
 #include "bench/limit/message.hpp"
 #include "bench/limit/schedule.hpp"
 #include "bench/limit/tally.hpp"
@@ -22,6 +24,7 @@
 //   void progress()                                  flushes buffered messages; called once per turn
 //   void receive(on_message)                         calls on_message(const std::byte*, uint32) for each
 //   std::string setting() const                      describes the setup, for the report
+//   static constexpr bool kSendsWhileReceiving       optional; true: on_message may call send()
 namespace bowline::bench {
 
 extern volatile std::sig_atomic_t peer_stopped;
@@ -37,35 +40,38 @@ public:
 
     int serve() {
         Tally tally;
-        std::vector<std::byte> answer(std::max<std::size_t>(message_.size(), options_.datagram_bytes));
-        std::uint32_t answer_bytes = 0;  // only one ping is in flight at a time
+        message_.resize(std::max<std::size_t>(message_.size(), options_.datagram_bytes));
+        std::array<std::byte, kWordBytes> answer{};  // to anything but a ping
+        bool has_answer = false;
         std::uint64_t next = 0;
         std::uint64_t leave_at = ~std::uint64_t{0};
+        if (!announce_ready(options_.cold_start)) {
+            return 1;
+        }
         for (std::uint64_t now = Clock::now(); peer_stopped == 0 && now < leave_at; now = Clock::now()) {
             transport_.receive([&](const std::byte* message, std::uint32_t bytes) {
                 std::uint64_t number = 0;
                 const MessageKind kind = kind_of(message, bytes);
-                if (kind == MessageKind::none || bytes > answer.size() || !read_message(message, bytes, kind, number)) {
+                if (kind == MessageKind::none || bytes > message_.size() ||
+                    !read_message(message, bytes, kind, number)) {
                     return;
                 }
                 if (kind == MessageKind::flood) {
                     tally.on_message(number, bytes, now);
                 } else if (kind == MessageKind::ping) {
-                    write_message(answer.data(), bytes, MessageKind::pong, number);
-                    answer_bytes = bytes;
+                    on_ping(number, bytes);
                 } else if (kind == MessageKind::finish) {
                     write_report(answer.data(), number, tally.count(clock_));
-                    answer_bytes = kWordBytes;
+                    has_answer = true;
                 } else if (kind == MessageKind::leave) {
                     write_message(answer.data(), kWordBytes, MessageKind::left, number);
-                    answer_bytes = kWordBytes;
+                    has_answer = true;
                     next = number;
                     leave_at = now + clock_.ticks(kLingerSeconds);
                 }
             });
-            if (answer_bytes != 0 && transport_.send(answer.data(), answer_bytes)) {
-                answer_bytes = 0;
-            }
+            send_pongs();
+            has_answer = has_answer && !transport_.send(answer.data(), kWordBytes);
             transport_.progress();
         }
         std::printf("{\"next\":%" PRIu64 "}\n", next);
@@ -108,6 +114,27 @@ public:
                     "\"setting\":\"%s\"}\n",
                     rtt.count(), options_.size, lost, ns(rtt.percentile(50)), ns(rtt.percentile(90)),
                     ns(rtt.percentile(99)), ns(rtt.percentile(99.9)), ns(rtt.max()), transport_.setting().c_str());
+        return take_leave();
+    }
+
+    int ping_from_cold_start() {
+        ColdStart cold(options_.rate, options_.seconds, peer_stopped);
+        const auto send = [&](std::uint64_t number) {
+            write_message(message_.data(), options_.size, MessageKind::ping, number);
+            return transport_.send(message_.data(), options_.size);
+        };
+        const auto poll = [&](const auto& on_reply) {
+            transport_.progress();
+            transport_.receive([&](const std::byte* message, std::uint32_t bytes) {
+                if (std::uint64_t number = 0; read_message(message, bytes, MessageKind::pong, number)) {
+                    on_reply(number);
+                }
+            });
+        };
+        if (!cold.run(options_.cold_start, options_.wait_seconds, send, poll)) {
+            return 1;
+        }
+        cold.print(options_.size, ",\"setting\":\"" + transport_.setting() + "\"");
         return take_leave();
     }
 
@@ -158,6 +185,26 @@ private:
     static int complain(const char* what) {
         std::fprintf(stderr, "%s\n", what);
         return 1;
+    }
+
+    /// Pings that are not yet answered have consecutive numbers. After a loss or a repeat, the earlier ones are
+    /// dropped.
+    void on_ping(std::uint64_t number, std::uint32_t bytes) {
+        next_pong_ = number == pongs_end_ ? next_pong_ : number;
+        pongs_end_ = number + 1;
+        pong_bytes_ = bytes;
+        if constexpr (requires { requires Transport::kSendsWhileReceiving; }) {
+            send_pongs();
+        }
+    }
+
+    void send_pongs() {
+        for (; next_pong_ != pongs_end_; ++next_pong_) {
+            write_message(message_.data(), pong_bytes_, MessageKind::pong, next_pong_);
+            if (!transport_.send(message_.data(), pong_bytes_)) {
+                return;
+            }
+        }
     }
 
     int take_leave() {
@@ -244,6 +291,9 @@ private:
     Clock clock_;
     std::uint64_t lost_after_ = clock_.ticks(kLostAfterSeconds);
     std::vector<std::byte> message_;
+    std::uint64_t next_pong_ = 0;  ///< the server owes replies from this number up to, but not including, `pongs_end_`
+    std::uint64_t pongs_end_ = 0;
+    std::uint32_t pong_bytes_ = 0;
 };
 
 /// main() for a peer program.
@@ -260,7 +310,7 @@ int run_peer(int argc, char** argv, const char* what) {
             case PeerOptions::Role::serve:
                 return run.serve();
             case PeerOptions::Role::ping:
-                return run.ping();
+                return options->cold_start.empty() ? run.ping() : run.ping_from_cold_start();
             case PeerOptions::Role::flood:
                 return run.flood();
         }

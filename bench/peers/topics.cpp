@@ -158,14 +158,11 @@ public:
             poll(latest);
         }
         ask(Word::of(Word::Kind::ping, Way::one_stopped, 0));  // the last that the third node reads
-        for (std::size_t way = 0; way < results_.size(); ++way) {
-            warm_up(static_cast<Way>(way));
-        }
         const std::uint64_t slice = clock_.ticks(options_.seconds / kRounds);
         for (std::size_t turn = 0; turn < kRounds * results_.size(); ++turn) {
             const auto way = static_cast<Way>(turn % results_.size());
             Figures& figures = results_[turn % results_.size()];
-            floods_ ? flood(way, slice, UINT64_MAX, figures) : ping(way, slice, figures);
+            floods_ ? flood(way, slice, figures) : ping(way, slice, figures);
         }
         print();
         end_.engine.stop([](const Message& /*message*/) {}, {});
@@ -180,12 +177,6 @@ private:
     static constexpr std::size_t kRounds = 5;
     static constexpr double kPatienceSeconds = 30;
     static constexpr unsigned kSendsPerTurn = 256;
-
-    /// Goes round the log once, so that no page is new to either end.
-    void warm_up(Way way) {
-        Figures ignored;
-        flood(way, clock_.ticks(1), PublishOptions().history_bytes / options_.size, ignored);
-    }
 
     void poll_once() {
         end_.engine.poll([this](const Message& message) { answer_ = end_.word_of(message.bytes()).value_or(0); });
@@ -227,7 +218,7 @@ private:
     }
 
     /// The time runs until the other end has read the last message.
-    void flood(Way way, std::uint64_t ticks, std::uint64_t most, Figures& figures) {
+    void flood(Way way, std::uint64_t ticks, Figures& figures) {
         const std::uint64_t start = Clock::now();
         std::uint64_t sent = 0;
         do {
@@ -235,7 +226,7 @@ private:
                 ++sent;
             }
             poll_once();
-        } while (sent < most && Clock::now() - start < ticks);
+        } while (Clock::now() - start < ticks);
         if (const std::uint64_t seen = Word::number(ask(Word::of(Word::Kind::finish, way, 0))); seen != sent) {
             throw PeerError("of " + std::to_string(sent) + " messages the other end saw " + std::to_string(seen) +
                             " whole and in order");

@@ -43,6 +43,57 @@ def lines(*cases):
     return bench_page.table(report(*cases)).splitlines()[4:]
 
 
+def tail(ns):
+    return {"rtt_ns": {key: around(ns * times, 0.9) for times, key in enumerate(("p50", "p99", "p99.9", "max"), 1)}}
+
+
+def entrant(name, figures, samples=5, **more):
+    return {"name": name, "samples": samples, "against": "unicast", "is_bowline": name.startswith("topic"),
+            "setting": "v1 <fast>", "ratios": {"p99": {**around(1.05), "samples": samples}}, **figures, **more}
+
+
+def side_by_side(figures, *peers, **more):
+    one = {**case(), **figures, "size": 64, "rate": 20000.0, "peers": list(peers), **more}
+    return {**report(one), "sample_ms": 1000}
+
+
+def cold_start(*peers):
+    return side_by_side({"cores": "near", "class_pairs": 5, "engine": tail(400), "raw": tail(300),
+                         "ratios": {"p99": around(1.3)}}, *peers)
+
+
+class SideBySide(unittest.TestCase):
+    def test_a_cold_start_has_a_row_for_each_contestant_however_noisy(self):
+        cold = cold_start(entrant("topic", tail(500)), entrant("A|B", tail(100), samples=2))
+        text = bench_page.table({**report(), "cold_start": cold})
+        self.assertIn("the first 1,000 ms of 64 B messages at 20,000 a second", text)
+        self.assertEqual([line for line in text.splitlines() if line.startswith(("| host", "- "))], [
+            "| host | raw device | near, 5 | 300 ns | 600 ns | 900 ns | 1.2 µs | – | – |",
+            "| host | unicast | near, 5 | 400 ns | 800 ns | 1.2 µs | 1.6 µs | raw device | 1.3 (1.2 to 1.4) |",
+            "| host | topic | near, 5 | 500 ns | 1.0 µs | 1.5 µs | 2.0 µs | unicast | 1.1 (0.95 to 1.2) |",
+            r"| host | A\|B | near, 2 | – | – | – | – | unicast | – |",
+            r"- **A\|B**, on `host`: v1 \<fast\>."])
+
+    def test_the_headline_has_the_best_of_another_products_settings_also_where_it_wins(self):
+        small = tail(200)
+        small["rtt_ns"]["p99.9"] = around(9000)
+        cold = cold_start(entrant("topic", tail(500)), entrant("topic, journal", tail(900)),
+                          entrant("X 1, small", small), entrant("X 1, large", tail(250)),
+                          entrant("X 1, failed", {}, samples=0))
+        rates = side_by_side(flood(), entrant("X 1, small", {"msgs_per_s": around(60e6)}),
+                             entrant("X 1, large", {"msgs_per_s": around(70e6)}), name="host one way 64 B",
+                             kind="one way")
+        whole = {**report(case(trips())), "cold_start": cold, "comparison": rates}
+        self.assertEqual([line.split(" | ", 1)[1] for line in bench_page.headline(whole).splitlines()[10:]], [
+            "Bowline unicast | 400 ns | 800 ns | 1.2 µs | 52 million |",
+            "Bowline topic | 500 ns | 1.0 µs | 1.5 µs | – |",
+            "X 1 | 200 ns | 400 ns | 750 ns | 70 million |",
+            "raw device | 300 ns | 600 ns | 900 ns | 26 million |"])
+        self.assertIn("| host one way 64 B | X 1, small | near, 5 | 60 M/s | – | unicast |", bench_page.table(whole))
+        rates["results"][0]["cores"] = "far"
+        self.assertIn("| 70 million (cores that share no cache) |", bench_page.headline(whole))
+
+
 class BenchPage(unittest.TestCase):
     def test_a_row_has_the_engine_the_raw_device_and_any_others_best_first(self):
         self.assertEqual(lines(case(trips(peers=[other("slow", 6400), other("new", 280)]))),

@@ -136,6 +136,24 @@ class GenerateDocs(unittest.TestCase):
             self.assertTrue(self.read(page).startswith(rest))
             self.assertEqual(self.read("README.md"), readme)
 
+    def test_the_cold_start_and_the_rest_replace_only_their_own_rows(self):
+        page = "docs/reference/BENCHMARKING.md"
+        report = json.loads(self.read("bench/report.json"))
+        others = [line for line in self.read(page).splitlines() if line.startswith(("| host round", "| journal"))]
+        times = {"rtt_ns": {key: {"median": 777} for key in ("p50", "p99", "p99.9", "max")}}
+        case = {"medium": "host", "size": 64, "rate": 1000, "cores": "near", "class_pairs": 5, "raw": times,
+                "engine": times, "ratios": {}, "peers": []}
+        cold = {"when": "2001-02-03 04:05:06 UTC", "machine": report["machine"], "build": report["build"],
+                "sample_ms": 10, "results": [case]}
+        nothing = {"journal": None, "cold_start": None, "comparison": None}
+        self.write("cold.json", json.dumps({**report, **nothing, "results": [], "cold_start": cold}))
+        self.write("rest.json", json.dumps({**report, **nothing}))
+        for name in ("cold.json", "rest.json"):
+            self.generate(0, "--report", name)
+            self.assertIn("| host | unicast | near, 5 | 780 ns |", self.read(page))
+            self.assertIn("| Bowline unicast | 780 ns | 780 ns | 780 ns |", self.read("README.md"))
+            self.assertLessEqual(set(others), set(self.read(page).splitlines()))
+
     def test_a_file_that_is_no_report_is_refused(self):
         self.assertIn("README.md: expected the report.json", self.generate(1, "--report", "README.md"))
 

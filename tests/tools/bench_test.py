@@ -13,6 +13,7 @@ import socket
 import subprocess
 import sys
 import tempfile
+import time
 import unittest
 
 BOWLINE = ""
@@ -39,7 +40,9 @@ class BenchTest(unittest.TestCase):
         self.assertIn("/nowhere/limit", done.stderr)
         for wrong, named in [(["--cpus", "0,0"], "--cpus"), (["--pairs", "0"], "--pairs"),
                              (["--journal-folder", "/nowhere"], "/nowhere"),
-                             (["--only", "tcp"], "udp"), (["--responder"], "device"), (["--peer", "b=10.0.0.2"], "device"),
+                             (["--only", "tcp"], "udp"), (["--responder"], "device"),
+                             (["--peer", "b=10.0.0.2"], "device"), (["--compare", "X=/nowhere"], "no program"),
+                             (["--only", "host", "--compare", "X=/bin/true"], "cold-start or comparison"),
                              (["--device", "null", "--address", "10.0.0.1/24"], "--peer"),
                              (["--device", "null", "--address", "10.0.0.1/24", "--peer", "b=10.0.0.2", "--peer",
                                "c=10.0.0.3"], "--peer"),
@@ -56,11 +59,11 @@ class BenchTest(unittest.TestCase):
         self.assertRegex(done.stderr, "left out: .*af_xdp.*(CAP_NET_RAW|need root|namespace|netns)")
 
     def test_a_udp_peer_repeats_its_first_ping(self):
-        program = os.path.join(os.path.dirname(BOWLINE), "..", "bench", "peers", "peer-udp")
         with socket.socket(type=socket.SOCK_DGRAM) as server:
             server.bind(("127.0.0.1", 0))
             server.settimeout(5)
-            with subprocess.Popen([program, "ping", "--address", "127.0.0.1", "--port", str(server.getsockname()[1])]) as client:
+            port = str(server.getsockname()[1])
+            with subprocess.Popen([peer_program("udp"), "ping", "--address", "127.0.0.1", "--port", port]) as client:
                 try:
                     self.assertEqual(server.recv(2048), server.recv(2048))
                 finally:
@@ -171,6 +174,98 @@ class JournalTest(unittest.TestCase):
             self.assertGreater(case["ratio"]["median"], 0, case)
             self.assertIn(case["name"], page)
             self.assertIn(case["name"], done.stdout)
+
+
+def peer_program(name):
+    return os.path.join(os.path.dirname(BOWLINE), "..", "bench", "peers", f"peer-{name}")
+
+
+class HarnessTest(unittest.TestCase):
+    """The cold start of the peer programs, without `bowline bench` around it."""
+
+    def start(self, role, folder, *more):
+        child = subprocess.Popen(
+            [peer_program("bowline"), role, "--provider", f"host:{folder}", "--cold-start", f"{folder}/ready",
+             "--wait", "60", *more], stdout=subprocess.PIPE, text=True, env=dict(os.environ, XDG_RUNTIME_DIR=folder))
+        self.addCleanup(child.communicate)
+        self.addCleanup(child.kill)
+        return child
+
+    def figures_of(self, client, server):
+        figures = json.loads(client.communicate(timeout=120)[0])
+        server.terminate()
+        self.assertEqual((client.returncode, server.wait(timeout=60)), (0, 0))
+        return figures
+
+    def test_every_message_is_timed_and_a_journal_is_removed(self):
+        with tempfile.TemporaryDirectory() as folder, tempfile.TemporaryDirectory() as disk:
+            for way in ([], ["--topic", "--prefault", "--journal", disk]):
+                server = self.start("serve", folder, *way)
+                figures = self.figures_of(self.start("ping", folder, "--rate", "20000", "--time", "20ms", *way), server)
+                os.remove(f"{folder}/ready")
+                self.assertEqual((figures["count"], figures["lost"]), (400, 0))
+                self.assertEqual(sum(count for _, count in figures["histogram_ns"]), 400)
+                self.assertTrue(1 <= figures["histogram_ns"][-1][0] / figures["rtt_ns"]["max"] <= 1.01)
+                self.assertEqual(os.listdir(disk), [])
+
+    def test_a_stall_counts_against_every_message_that_it_delays(self):
+        with tempfile.TemporaryDirectory() as folder, socket.socket(type=socket.SOCK_DGRAM) as server:
+            server.bind(("127.0.0.1", 0))
+            server.settimeout(60)
+            with subprocess.Popen([peer_program("socket"), "ping", "--own-address", "127.0.0.1", "--own-port", "0",
+                                   "--port", str(server.getsockname()[1]), "--cold-start", folder, "--rate", "1000",
+                                   "--time", "20ms", "--wait", "60"], stdout=subprocess.PIPE) as client:
+                pings = b""
+                while len(pings) < 20 * 66:  # all are sent although none is answered; each has two bytes of length
+                    datagram, address = server.recvfrom(65536)
+                    pings += datagram
+                time.sleep(0.05)  # the stall
+                for at in range(0, len(pings), 66):
+                    server.sendto(pings[at:at + 6] + b"\2" + pings[at + 7:at + 66], address)  # its kind becomes pong
+                figures = json.loads(client.communicate(timeout=60)[0])
+        self.assertEqual(figures["count"], 20)
+        self.assertGreater(figures["histogram_ns"][0][0], 50e6)
+        self.assertGreater(figures["rtt_ns"]["max"], 68e6)
+
+    def test_a_cold_start_needs_a_rate(self):
+        done = subprocess.run([peer_program("bowline"), "ping", "--cold-start", "x"], capture_output=True, text=True,
+                              timeout=60, check=False)
+        self.assertEqual(done.returncode, 2)
+        self.assertIn("--rate", done.stderr)
+
+
+class SideBySideTest(unittest.TestCase):
+    def test_the_cold_start_and_the_comparison_with_two_outside_programs(self):
+        with tempfile.TemporaryDirectory() as output, tempfile.TemporaryDirectory() as disk:
+            programs = {"bare": f'case "$*" in *"--provider udp"*) exec {peer_program("socket")} "$@";; esac\n'
+                                f'exec {peer_program("log")} "$@"',
+                        "wrong": """echo '{"rtt_ns":7,"msgs_per_s":"many"}'"""}
+            for name, text in programs.items():
+                with open(f"{output}/{name}", "w", encoding="utf-8") as file:
+                    file.write(f"#!/bin/sh\n{text}\n")
+                os.chmod(f"{output}/{name}", 0o755)
+            done = bench("--only", "cold-start,comparison", "--pairs", "1", "--time", "20ms", "--output", output,
+                         "--journal-folder", disk, "--compare", f"<Bare>={output}/bare", "--compare",
+                         f"Wrong={output}/wrong")
+            self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+            self.assertEqual(os.listdir(disk), [])
+            report, page = report_in(output)
+            files = {os.path.basename(path) for path in glob.glob(f"{output}/*.hgrm")}
+        cold, comparison = report["cold_start"]["results"], report["comparison"]["results"]
+        self.assertEqual((report["results"], report["journal"]), ([], None))
+        self.assertEqual([result["medium"] for result in cold], ["host", "memif", "udp"])
+        self.assertEqual(len(comparison), 8)
+        self.assertRegex(" ".join(report["warnings"]), "Wrong failed: its output has no valid 'rtt_ns/p50'")
+        self.assertNotIn("<Bare>", page)
+        for result in cold + comparison:
+            self.assertIn(result["name"], page)
+            self.assertIn(result["name"], done.stdout)
+            self.assertEqual([(peer["name"], peer["failure"]) for peer in result["peers"]
+                              if "failure" in peer and peer["name"] != "Wrong"], [])
+        for result in cold:
+            self.assertEqual(result["pairs"][0]["engine"]["count"], 400)
+        # Busy cores leave no valid sample, and so no distribution.
+        self.assertEqual(len(files), sum(len(result["distributions"]) for result in cold))
 
 
 def ip(*args):

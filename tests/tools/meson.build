@@ -65,9 +65,11 @@ endif
 bench_tests = executable('bench-tests',
   files(
     'bench/contestant_test.cpp',
+    'bench/distribution_test.cpp',
     'bench/machine_test.cpp',
     'bench/matrix_test.cpp',
     'bench/report_test.cpp',
+    'bench/side_by_side_test.cpp',
     'bench/statistics_test.cpp',
   ),
   link_with: bench_lib,
@@ -95,6 +97,7 @@ test('trial', python, args: [files('trial_test.py'), bowline], depends: bowline_
   is_parallel: false, timeout: 120)
 bench_parts = {
   'bench-udp': {'class': 'UdpTest', 'suite': ['dpdk', 'small'], 'needs': peer_socket},
+  'bench-harness': {'class': 'HarnessTest', 'suite': ['dpdk', 'small'], 'needs': peer_bowline},
   'bench-journal': {'class': 'JournalTest', 'suite': ['dpdk', 'slow'], 'needs': journal_bench},
 }
 if dpdk.found()
@@ -102,6 +105,7 @@ if dpdk.found()
     workdir: meson.project_source_root())
   bench_parts += {
     'bench': {'class': 'TwoHostsTest', 'suite': ['dpdk', 'slow']},
+    'bench-side-by-side': {'class': 'SideBySideTest', 'suite': ['dpdk', 'slow']},
     'bench-matrix': {'class': 'BenchTest', 'suite': ['dpdk', 'slow']},
   }
 endif

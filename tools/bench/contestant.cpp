@@ -86,6 +86,20 @@ CommandLine node_options(int end, const BenchCase& bench_case, const BenchSetup&
     return options;
 }
 
+/// Where this end of `udp` and the other one are, for a peer program.
+CommandLine socket_options(int end, const BenchSetup& setup) {
+    const std::string port = std::to_string(setup.udp_port);
+    return {"--own-address", udp_address(end, setup),     "--own-port", port,
+            "--address",     udp_address(1 - end, setup), "--port",     port};
+}
+
+/// For both ends.
+CommandLine cold_start_options(const BenchCase& bench_case, const BenchSetup& setup) {
+    return bench_case.suite == BenchCase::Suite::cold_start
+               ? CommandLine{"--cold-start", fmt::format("{}/{}", setup.folder, kReadyFile)}
+               : CommandLine();
+}
+
 /// The raw limit at one end, with all that its roles have in common.
 CommandLine raw_end(int end, const char* role, const BenchCase& bench_case, const BenchSetup& setup) {
     CommandLine line = at_end(end, bench_case, setup, {bench_case.on_sockets ? setup.socket : setup.limit, role});
@@ -94,10 +108,9 @@ CommandLine raw_end(int end, const char* role, const BenchCase& bench_case, cons
         return line;
     }
     append(line, {"--cpu", cpu_of(end, setup)});
+    append(line, cold_start_options(bench_case, setup));
     if (bench_case.on_sockets) {
-        const std::string port = std::to_string(setup.udp_port);
-        append(line, {"--own-address", udp_address(end, setup), "--own-port", port, "--address",
-                      udp_address(1 - end, setup), "--port", port});
+        append(line, socket_options(end, setup));
         append(line, {"--datagram", std::to_string(bench_case.datagram_bytes())});
         return line;
     }
@@ -150,6 +163,10 @@ CommandLine trial_command(BenchCase::Medium medium, const BenchSetup& setup) {
 }
 
 BenchCommands engine_commands(const BenchCase& bench_case, const BenchSetup& setup) {
+    if (bench_case.is_side_by_side()) {
+        return peer_commands({.name = "", .program = setup.engine, .options = {}, .is_bowline = true}, bench_case,
+                             setup);
+    }
     const bool one_way = bench_case.kind == Kind::one_way;
     const bool is_remote = bench_case.medium == Medium::device;
     CommandLine client =
@@ -173,13 +190,20 @@ BenchCommands peer_commands(const BenchPeer& peer, const BenchCase& bench_case, 
         append(line, peer.options);
         append(line,
                {"--folder", setup.folder, "--cpu", cpu_of(end, setup), "--size", std::to_string(bench_case.size)});
-        if (!peer.shares_memory) {
+        if (bench_case.is_side_by_side()) {
+            append(line, {"--provider", peer.is_bowline ? device_of(bench_case, setup) : name_of(bench_case.medium)});
+            append(line, bench_case.on_sockets ? socket_options(end, setup) : CommandLine());
+            append(line, cold_start_options(bench_case, setup));
+        } else if (!peer.shares_memory) {
             append(line, {"--address", Wires::kernel_address(1, bridged), "--interface", bridged ? "eth3" : "eth1"});
         }
         return line;
     };
     CommandLine client = command(0, bench_case.kind == Kind::one_way ? "flood" : "ping");
     append(client, timing_of(bench_case, setup));
+    if (bench_case.is_side_by_side() && bench_case.kind == Kind::one_way) {
+        append(client, {"--burst", "256"});  // as many as a poll delivers
+    }
     return {command(1, "serve"), client};
 }
 

@@ -10,7 +10,11 @@ namespace bowline::tools {
 
 using CommandLine = std::vector<std::string>;
 
-/// Another messaging transport, compared with the engine on the same medium.
+/// What a side-by-side case calls its raw device and its engine.
+inline constexpr const char* kRawName = "raw device";
+inline constexpr const char* kUnicastName = "unicast";
+
+/// Another messaging transport, or another way of using Bowline, compared with the engine on the same medium.
 struct BenchPeer {
     std::string name;     ///< such as "kernel TCP"
     std::string program;  ///< path of a bench/peers program
@@ -18,6 +22,8 @@ struct BenchPeer {
     bool shares_memory = false;
     bool is_reliable = true;
     std::uint64_t size_max = 16U << 20U;
+    bool is_bowline = false;
+    std::string against = {};  ///< side by side: the name of the contestant that its figures are divided by
 
     [[nodiscard]] bool takes_part_in(const BenchCase& bench_case) const;
 };
@@ -41,7 +47,9 @@ struct BenchSetup {
     std::string log;               ///< bench/peers/log.cpp
     std::string socket;            ///< bench/peers/socket.cpp
     std::string topics;            ///< bench/peers/topics.cpp; empty: topics are left out
+    std::string engine;            ///< bench/peers/bowline.cpp
     std::string folder;            ///< existing directory shared by both ends
+    std::string journal_folder;    ///< existing directory for the journals of a cold start
     std::string namespaces;        ///< virtual wires: name prefix; the ends add "-a" and "-b". Empty: none
     std::uint16_t udp_port = 0;    ///< free at both ends
     int cpus[2] = {0, 1};          ///< polling CPUs: client, server
@@ -61,6 +69,9 @@ struct BenchCommands {
 [[nodiscard]] BenchCommands topic_commands(const BenchCase& bench_case, const BenchSetup& setup);
 /// Opens the raw device of a medium of DPDK's and closes it again, or fails and says why.
 [[nodiscard]] CommandLine trial_command(BenchCase::Medium medium, const BenchSetup& setup);
+
+/// The file in BenchSetup::folder that the server of a cold start creates.
+inline constexpr const char* kReadyFile = "server.ready";
 
 /// What the raw device's client tells the responder to run next: `limit ... --leave`.
 enum class NextServer : std::uint8_t { none = 0, echo = 1, sink = 2 };

@@ -23,6 +23,7 @@
 #include "tools/bench/programs.hpp"
 #include "tools/bench/report.hpp"
 #include "tools/bench/runner.hpp"
+#include "tools/bench/side_by_side.hpp"
 #include "tools/bench/trial.hpp"
 #include "tools/bench/trial_node.hpp"
 #include "tools/bench/two_hosts.hpp"
@@ -112,15 +113,15 @@ Ground prepare_ground(const BenchOptions& options, BenchSetup& setup, std::vecto
         return ground;
     }
     const auto can_compare = [&](Medium medium, const std::string& path, const char* program) {
-        if (options.wants(medium) && path.empty()) {
+        if (options.uses(medium) && path.empty()) {
             warnings.push_back(fmt::format("left out: {}: the program '{}' was not found", name_of(medium), program));
         }
-        return options.wants(medium) && !path.empty();
+        return options.uses(medium) && !path.empty();
     };
     ground.extent.with_host = can_compare(Medium::host, setup.log, "peer-log");
     ground.extent.with_udp = can_compare(Medium::udp, setup.socket, "peer-socket");
-    ground.extent.with_memif = kBuiltWithDpdk && options.wants(Medium::memif);
-    if (setup.topics.empty() && (ground.extent.with_host || ground.extent.with_memif)) {
+    ground.extent.with_memif = kBuiltWithDpdk && options.uses(Medium::memif);
+    if (setup.topics.empty() && (options.wants(Medium::host) || options.wants(Medium::memif))) {
         warnings.emplace_back("left out: topics: the program 'peer-topics' was not found");
     }
     if (!kBuiltWithDpdk && options.wants_dpdk()) {
@@ -129,13 +130,20 @@ Ground prepare_ground(const BenchOptions& options, BenchSetup& setup, std::vecto
     lay_wires(options, setup, ground, warnings);
     if (ground.extent.with_udp && !ground.wires) {
         warnings.emplace_back("udp was measured over loopback instead of veth");
+        if (options.wants_cold_start()) {
+            warnings.emplace_back("left out: multicast on udp: it needs the veth pair");
+        }
     }
     return ground;
 }
 
-std::vector<BenchSeries> series_of(const BenchExtent& extent, const std::vector<BenchPeer>& peers) {
+std::vector<BenchSeries> series_of(const BenchOptions& options, const BenchExtent& extent,
+                                   const std::vector<BenchPeer>& peers) {
     std::vector<BenchSeries> series;
     for (const BenchCase& bench_case : bench_cases(extent)) {
+        if (!options.wants(bench_case.medium)) {
+            continue;
+        }
         BenchSeries one;
         one.bench_case = bench_case;
         for (const BenchPeer& peer : peers) {
@@ -186,6 +194,34 @@ Json measure_disk(const BenchOptions& options, const BenchPrograms& programs, co
                            warnings);
 }
 
+/// Measures the cold start and the comparison, as far as they are wanted, and adds their cases to `series`.
+Result<void> measure_side_by_side(const BenchOptions& options, const BenchPrograms& programs, const BenchExtent& extent,
+                                  BenchSetup setup, BenchContext& context, std::vector<BenchSeries>& series) {
+    if (!options.wants_cold_start() && !options.wants_comparison()) {
+        return {};
+    }
+    const TemporaryFolder journals("bowline-bench", options.journal_folder);
+    if (setup.engine.empty() || journals.path().empty()) {
+        context.warnings.push_back(fmt::format("left out: cold start and comparison: {}",
+                                               setup.engine.empty() ? "the program 'peer-bowline' was not found"
+                                                                    : "cannot create a directory for the journals"));
+        return {};
+    }
+    setup.journal_folder = journals.path();
+    const auto run_suite = [&](BenchCase::Suite suite, std::int64_t time_ms) {
+        setup.time_ms = time_ms;
+        std::vector<BenchSeries> more = side_by_side_series(suite, extent, setup, programs.compared);
+        Result<void> measured = run_bench(more, setup, side_by_side_budget(more, setup, options.pairs),
+                                          [](const BenchCase& /*bench_case*/) { return Result<void>(); });
+        series.insert(series.end(), more.begin(), more.end());
+        return measured;
+    };
+    context.cold_start_ms = options.time < Duration::ms(1) ? 1'000 : context.sample_ms;
+    const Result<void> cold =
+        options.wants_cold_start() ? run_suite(BenchCase::Suite::cold_start, context.cold_start_ms) : Result<void>();
+    return cold && options.wants_comparison() ? run_suite(BenchCase::Suite::comparison, context.sample_ms) : cold;
+}
+
 /// Sets up the case's packet loss or extra peers.
 Result<void> prepare_case(const BenchCase& bench_case, Ground& ground, const BenchSetup& setup) {
     if (bench_case.medium == Medium::bridge) {
@@ -201,8 +237,8 @@ Result<void> prepare_case(const BenchCase& bench_case, Ground& ground, const Ben
 }
 
 Result<void> print_and_write(const Json& report, const BenchOptions& options) {
-    for (const Json& result : report.at("results")) {
-        fmt::print("{}\n", case_line(result));
+    for (const Json* result : all_results(report)) {
+        fmt::print("{}\n", case_line(*result));
     }
     if (const Json& journal = report.at("journal"); journal.is_object()) {
         for (const Json& one : journal.at("cases")) {
@@ -210,7 +246,7 @@ Result<void> print_and_write(const Json& report, const BenchOptions& options) {
         }
     }
     for (const Json& warning : report.at("warnings")) {
-        fmt::print("warning: {}\n", warning.get<std::string>());
+        fmt::print("warning: {}\n", protocol::printable(warning.get<std::string>()));
     }
     const Json& distance = report.at("core_distance");
     fmt::print("{} pairs discarded, {} samples repeated: the CPUs were moved or in use meanwhile\n",
@@ -242,15 +278,18 @@ Result<void> measure(const BenchOptions& options, const BenchPrograms& programs,
         setup.udp_port = *port;
     }
     std::vector<BenchSeries> series =
-        series_of(ground.extent, options.no_peers ? std::vector<BenchPeer>() : programs.peers);
+        series_of(options, ground.extent, options.no_peers ? std::vector<BenchPeer>() : programs.peers);
     // A quick run that asks for more pairs gets the time for them, and more samples of the other transports.
     const std::size_t pairs = std::max<std::size_t>(options.pairs, 5);
     const BenchBudget budget = {options.pairs, options.quick ? pairs / 3 : 3,
                                 options.quick ? std::chrono::seconds(20 * pairs) : std::chrono::minutes(16)};
     const CpuWatch watch(cpus);
     const auto begin = std::chrono::steady_clock::now();
-    const Result<void> measured = run_bench(
+    Result<void> measured = run_bench(
         series, setup, budget, [&](const BenchCase& bench_case) { return prepare_case(bench_case, ground, setup); });
+    if (measured) {
+        measured = measure_side_by_side(options, programs, ground.extent, setup, context, series);
+    }
     // Report partial results if the other host was lost, but not after an interrupt.
     const bool any = std::any_of(series.begin(), series.end(), [](const auto& one) { return !one.pairs.empty(); });
     if (!measured && (stop_requested() || !any)) {
@@ -294,14 +333,22 @@ Result<void> check_only(const BenchOptions& options) {
                                    Medium::veth, Medium::af_xdp, Medium::bridge};
     for (const std::string& name : options.only) {
         const std::string word = protocol::lower_case(name);
-        if (word != "journal" && std::ranges::none_of(kMedia, [&](Medium medium) { return word == name_of(medium); })) {
-            return usage_error(
-                fmt::format("--only '{}': must be host, udp, memif, veth, af_xdp, bridge or journal", name));
+        if (word != "journal" && word != "cold-start" && word != "comparison" &&
+            std::ranges::none_of(kMedia, [&](Medium medium) { return word == name_of(medium); })) {
+            return usage_error(fmt::format(
+                "--only '{}': must be host, udp, memif, veth, af_xdp, bridge, journal, cold-start or comparison",
+                name));
         }
     }
     if (!options.journal_folder.empty() && TemporaryFolder("bowline-bench", options.journal_folder).path().empty()) {
         return usage_error(fmt::format("--journal-folder '{}': must be a directory that this user may write to",
                                        protocol::printable(options.journal_folder)));
+    }
+    if (!options.compare.empty() &&
+        (options.between_hosts() || !(options.wants_cold_start() || options.wants_comparison()))) {
+        return usage_error(
+            "--compare applies to the cold start and the comparison, which run on one machine; with "
+            "--only, name cold-start or comparison");
     }
     if (!options.only.empty() && options.memif_only) {
         return usage_error("--only and --memif-only both choose the media: give one of them");
@@ -370,7 +417,7 @@ Result<void> run(const BenchOptions& options) {
         return start_trial(options, setup);
     }
     const bool needs_limit = options.between_hosts() ? !setup.device.is_udp : kBuiltWithDpdk && options.wants_dpdk();
-    const Result<BenchPrograms> programs = find_programs(options.limit, needs_limit);
+    const Result<BenchPrograms> programs = find_programs(options.limit, needs_limit, options.compare);
     if (!programs) {
         return programs.error();
     }
@@ -384,6 +431,7 @@ Result<void> run(const BenchOptions& options) {
     setup.log = programs->log;
     setup.socket = programs->socket;
     setup.topics = programs->topics;
+    setup.engine = programs->engine;
     return options.responder ? respond(setup.device, *programs, folder.path())
                              : measure(options, *programs, std::move(setup));
 }

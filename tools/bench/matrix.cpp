@@ -20,6 +20,8 @@ constexpr std::uint32_t kEthernetBytes = 14;
 constexpr std::uint32_t kHeaderBytes = 20 + 8 + protocol::wire::kHeaderBytes + protocol::wire::kFrameHeaderBytes;
 
 constexpr double kRareRate = 200;
+// Every medium sustains it, and a sample of one second has 20 round trips beyond its p99.9.
+constexpr double kColdStartRate = 20'000;
 // Beyond what a core has to itself, and walked in a fraction of the time between two rare messages.
 constexpr std::uint64_t kWorkingSetBytes = 8U << 20U;
 
@@ -173,7 +175,8 @@ std::string BenchCase::name() const {
     const std::string others = peers > 1 ? fmt::format(", {} peers", peers) : "";
     const std::string jumbo = medium != Medium::device && mtu != 1500 ? fmt::format(", MTU {}", mtu) : "";
     const std::string work = working_set != 0 ? ", working set " + protocol::format_size(working_set) : "";
-    return fmt::format("{} {}{} {}{}{}{}{}", name_of(medium), name_of(kind), at, bytes, loss, others, jumbo, work);
+    const char* const what = suite == Suite::cold_start ? "cold start" : name_of(kind);
+    return fmt::format("{} {}{} {}{}{}{}{}", name_of(medium), what, at, bytes, loss, others, jumbo, work);
 }
 
 std::optional<BenchCase> BenchCase::baseline() const {
@@ -217,6 +220,26 @@ std::vector<BenchCase> bench_cases(const BenchExtent& extent) {
     for (BenchCase& one : cases) {
         one.on_sockets = one.medium == Medium::udp || (one.medium == Medium::device && extent.device_is_udp);
         one.mtu = one.medium == Medium::device ? extent.mtu : one.mtu;
+    }
+    return cases;
+}
+
+std::vector<BenchCase> side_by_side_cases(BenchCase::Suite suite, const BenchExtent& extent) {
+    Cases cases;
+    for (const auto& [medium, wanted] : {std::pair(Medium::host, extent.with_host),
+                                         {Medium::memif, extent.with_memif},
+                                         {Medium::udp, extent.with_udp}}) {
+        if (wanted && suite == BenchCase::Suite::cold_start) {
+            cases.push_back(make(Kind::offered_rate, medium, 64, kColdStartRate));
+        } else if (wanted && medium != Medium::memif) {  // other products have no memif
+            for (const Kind kind : {Kind::round_trip, Kind::one_way}) {
+                cases.insert(cases.end(), {make(kind, medium, 64), make(kind, medium, 1024)});
+            }
+        }
+    }
+    for (BenchCase& one : cases) {
+        one.suite = suite;
+        one.on_sockets = one.medium == Medium::udp;
     }
     return cases;
 }

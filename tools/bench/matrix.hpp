@@ -23,6 +23,11 @@ struct BenchCase {
         udp,     ///< `device = "udp"` on a pair of kernel interfaces, or else on loopback
         af_xdp,  ///< af_xdp on a pair of kernel interfaces
     };
+    enum class Suite : std::uint8_t {
+        matrix,      ///< sizes, rates, losses and peers, measured by `bowline ping` and `bowline flood`
+        cold_start,  ///< an offered rate from the first message on; see side_by_side.hpp
+        comparison,  ///< round trips and rates beside other products; see side_by_side.hpp
+    };
     Kind kind = Kind::round_trip;
     Medium medium = Medium::memif;
     std::uint64_t size = 64;        ///< bytes per message
@@ -32,11 +37,13 @@ struct BenchCase {
     std::uint32_t mtu = 1500;       ///< bytes
     bool on_sockets = false;        ///< the device is `udp`, whose raw limit is a bare socket that packs messages
     std::uint64_t working_set = 0;  ///< bytes that the client walks after each answer
+    Suite suite = Suite::matrix;
 
     bool operator==(const BenchCase&) const = default;
 
     /// Whether the message fits in one packet and is thus comparable with a raw packet.
     [[nodiscard]] bool is_one_packet() const;
+    [[nodiscard]] bool is_side_by_side() const { return suite != Suite::matrix; }
     /// Whether messages are so far apart that the caches forget them.
     [[nodiscard]] bool is_rare() const;
     /// Whether a topic with one subscriber is measured too.
@@ -71,5 +78,7 @@ struct BenchExtent {
 
 /// Returns the cases in the order that a round runs them, including every baseline().
 [[nodiscard]] std::vector<BenchCase> bench_cases(const BenchExtent& extent);
+/// The same for the cold start or the comparison.
+[[nodiscard]] std::vector<BenchCase> side_by_side_cases(BenchCase::Suite suite, const BenchExtent& extent);
 
 }  // namespace bowline::tools

@@ -1,6 +1,7 @@
 # `bowline bench`: its report; what it measures and how it runs both ends; and the helper program itself.
 bench_report_lib = static_library('bowline-bench-report',
   files(
+    'distribution.cpp',
     'page.cpp',
     'page_tables.cpp',
     'plots.cpp',
@@ -21,6 +22,7 @@ bench_lib = static_library('bowline-bench-runner',
     'programs.cpp',
     'runner.cpp',
     'sampler.cpp',
+    'side_by_side.cpp',
     'wires.cpp',
   ),
   link_with: bench_report_lib,

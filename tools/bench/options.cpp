@@ -8,7 +8,7 @@ void bind_bench(Command& command, BenchOptions& options) {
     const Option trial =
         command.add_flag("--trial", options.trial,
                          "try the NICs of two hosts: check delivery, measure latency and rate, and write one report");
-    command.add_flag("--quick", options.quick, "run only the main cases: about 2 minutes instead of about 20")
+    command.add_flag("--quick", options.quick, "run only the main cases: about 2 minutes instead of about 25")
         .excludes(trial);
     command.add_option("--pairs", options.pairs, "valid raw/engine sample pairs per case; --quick allows 20 s for each")
         .excludes(trial)
@@ -16,7 +16,7 @@ void bind_bench(Command& command, BenchOptions& options) {
         .type_name("N")
         .capture_default_str();
     add_duration(command, "--time", options.time,
-                 "duration of a sample; 0s: 500 ms, 100 ms with --quick, 5 s with --trial");
+                 "duration of a sample; 0s: 500 ms, 100 ms with --quick, 1 s from a cold start, 5 s with --trial");
     command.add_option("--output", options.output, "directory for report.json and index.html, or for nic-trial.json")
         .type_name("FOLDER")
         .capture_default_str();
@@ -33,9 +33,16 @@ void bind_bench(Command& command, BenchOptions& options) {
         .type_name("FOLDER");
     command
         .add_option("--only", options.only,
-                    "measure only these: host, udp, memif, veth (af_packet), af_xdp, bridge, journal")
+                    "measure only these: host, udp, memif, veth (af_packet), af_xdp, bridge, journal, cold-start, "
+                    "comparison")
         .delimiter(',')
         .type_name("MEDIUM,...");
+    command
+        .add_option("--compare", options.compare,
+                    "also measure this program, in the cold start and the comparison; may be given several times")
+        .excludes(trial)
+        .one_each_time()
+        .type_name("NAME=PROGRAM");
     command.add_flag("--memif-only", options.memif_only, "skip the cases that need root").excludes(trial);
     command.add_flag("--no-peers", options.no_peers, "skip the comparison with other transports").excludes(trial);
     command.add_flag("--responder", options.responder,
@@ -47,6 +54,8 @@ void bind_bench(Command& command, BenchOptions& options) {
         "af_packet and af_xdp on a veth pair in its own network namespaces. It then compares the journal with plain\n"
         "file writes and reads, which needs 13 GiB of disk space, or about 1 GiB with --quick. The two CPUs that it\n"
         "uses should be otherwise idle.\n\n"
+        "Without --quick, it also measures latency from a cold start: at a fixed rate, from the first message on, for\n"
+        "unicast and topics. `--only cold-start` measures only that, in about 3 minutes.\n\n"
         "Between two hosts, each with its device, address and peer:\n"
         "  bowline bench --responder --device pci:0000:3b:00.0 --address 10.0.0.2/24 --peer a=10.0.0.1\n"
         "  bowline bench             --device pci:0000:3b:00.0 --address 10.0.0.1/24 --peer b=10.0.0.2\n\n"

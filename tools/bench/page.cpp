@@ -1,12 +1,16 @@
 #include "tools/bench/page.hpp"
 
 #include <algorithm>
+#include <array>
+#include <cmath>
 #include <map>
 #include <vector>
 
 #include <fmt/format.h>
 
 #include "protocol/settings_text.hpp"
+#include "tools/bench/contestant.hpp"
+#include "tools/bench/distribution.hpp"
 #include "tools/bench/page_style.hpp"
 #include "tools/bench/page_tables.hpp"
 #include "tools/bench/plots.hpp"
@@ -21,7 +25,6 @@ using Pick = std::function<bool(const Json&)>;
 using PlotFigure = std::function<std::optional<double>(const Json& result, const std::string& contestant)>;
 
 constexpr const char* kEngine = "Bowline";
-constexpr const char* kRaw = "raw device";
 
 Results select(const Json& report, const Pick& pick) {
     Results results;
@@ -44,7 +47,7 @@ Pick of(const char* medium, const char* kind, int mtu = 1500) {
 /// Returns a contestant's results for a case, as written by statistics.cpp, or null if it did not run.
 const Json& figures_of(const Json& result, const std::string& contestant) {
     static const Json none;
-    if (contestant == kEngine || contestant == kRaw) {
+    if (contestant == kEngine || contestant == kRawName) {
         return result.at(contestant == kEngine ? "engine" : "raw");
     }
     for (const Json& peer : result.at("peers")) {
@@ -69,15 +72,15 @@ PlotFigure latency(const char* percentile) {
 }
 
 std::optional<double> bits(const Json& result, const std::string& contestant) {
-    return median_at(figures_of(result, contestant), contestant == kRaw ? "bits_per_s" : "payload_bits_per_s");
+    return median_at(figures_of(result, contestant), contestant == kRawName ? "bits_per_s" : "payload_bits_per_s");
 }
 std::optional<double> messages(const Json& result, const std::string& contestant) {
-    return median_at(figures_of(result, contestant), contestant == kRaw ? "packets_per_s" : "msgs_per_s");
+    return median_at(figures_of(result, contestant), contestant == kRawName ? "packets_per_s" : "msgs_per_s");
 }
 
 /// Lists the contestants in these cases: the engine, the raw device, then the peers.
 std::vector<std::string> contestants(const Results& results) {
-    std::vector<std::string> names = {kEngine, kRaw};
+    std::vector<std::string> names = {kEngine, kRawName};
     for (const Json* result : results) {
         for (const Json& peer : result->at("peers")) {
             const std::string name = peer.at("name");
@@ -91,7 +94,7 @@ std::vector<std::string> contestants(const Results& results) {
 
 std::string style_of(const std::vector<std::string>& names, const std::string& name) {
     const auto index = std::find(names.begin(), names.end(), name) - names.begin();
-    return index == 0 ? "c-engine" : index == 1 ? "c-raw" : fmt::format("c-{}", (index - 2) % 6);
+    return index == 0 ? "c-engine" : index == 1 ? "c-raw" : fmt::format("c-{}", (index - 2) % 7);
 }
 
 std::string size_text(const Json& result) {
@@ -205,6 +208,53 @@ std::string loss_section(const Json& report) {
     return "<h2>Loss</h2><p>A bridge between the two ends drops packets at random, each way. The raw device does not "
            "retransmit: its line shows what arrives.</p>\n" +
            plots(inside) + result_tables({}, offered, floods);
+}
+
+/// Each label stands for a tenth as many round trips as the one before. A line ends where its round trips run out.
+std::string distribution_plot(const Json& result) {
+    constexpr std::size_t kSteps = 8;  // from one label to the next
+    constexpr std::array kLabels = {"0%", "90%", "99%", "99.9%", "99.99%", "99.999%"};
+    LinePlot plot{result.at("name"), "percentile", {}, {}, true, micro, kSteps};
+    for (std::size_t i = 0; i <= kSteps * (kLabels.size() - 1); ++i) {
+        plot.places.emplace_back(kLabels.at(i / kSteps));
+    }
+    std::vector<std::string> names = {kUnicastName, kRawName};
+    for (const Json& peer : result.at("peers")) {
+        names.push_back(peer.at("name"));
+    }
+    for (const Json& distribution : result.at("distributions")) {
+        const std::string name = distribution.at("name");
+        PlotLine line{name, style_of(names, name), {}};
+        for (std::size_t i = 0; i < plot.places.size(); ++i) {
+            const double one_in = std::pow(10, static_cast<double>(i) / kSteps);
+            if (one_in <= distribution.at("count").get<double>()) {
+                line.values.emplace_back(latency_at(distribution, 100 - 100 / one_in));
+            }
+        }
+        plot.lines.push_back(std::move(line));
+    }
+    return line_plot(plot);
+}
+
+std::string side_by_side_sections(const Json& report) {
+    std::string html;
+    if (const Json& cold = report.at("cold_start"); cold.is_object()) {
+        std::string inside;
+        for (const Json& result : cold.at("results")) {
+            inside += distribution_plot(result);
+        }
+        html += fmt::format(
+                    "<h2>Cold start</h2><p>Round trips at a fixed rate for {} ms, from the first message between two "
+                    "new processes, each timed from when it was due. The raw device's tail is the machine's own. The "
+                    "plots pool all samples, and the tables give the median of the samples.</p>\n",
+                    cold.at("sample_ms").get<std::int64_t>()) +
+                plots(inside) + side_by_side_tables(cold.at("results"));
+    }
+    if (const Json& comparison = report.at("comparison"); comparison.is_object()) {
+        html += "<h2>Comparison</h2><p>One harness measures all of these, one after the other in every round.</p>\n" +
+                side_by_side_tables(comparison.at("results"));
+    }
+    return html;
 }
 
 /// Cost relative to a single peer, by peer count.
@@ -351,7 +401,8 @@ std::string html_page(const Json& report) {
                            "Two processes on the device <code>udp</code>, over a virtual wire or, without root, over "
                            "loopback. The raw limit is a bare socket that packs and segments too, and repeats nothing; "
                            "its messages count as raw packets.");
-    html += topics_section(report) + journal_section(report) + loss_section(report) + scale_section(report);
+    html += topics_section(report) + side_by_side_sections(report) + journal_section(report);
+    html += loss_section(report) + scale_section(report);
     return html + settings_section(report) + facts_section(report) + "</body></html>\n";
 }
 

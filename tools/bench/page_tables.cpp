@@ -7,6 +7,7 @@
 
 #include "tools/bench/journal.hpp"
 #include "tools/bench/plots.hpp"
+#include "tools/bench/report.hpp"
 #include "tools/bench/statistics.hpp"
 #include "tools/progress.hpp"
 
@@ -196,6 +197,35 @@ std::string topics_section(const Json& report) {
                      head({"topic", "unicast", "ratio", "one stopped", "pairs"}) + rows + "</table>\n";
 }
 
+std::string side_by_side_tables(const Json& results) {
+    std::string html;
+    for (const Json& result : results) {
+        const bool one_way = result.at("kind") == "one way";
+        html += fmt::format("<h3>{} <small>{}</small></h3><div class=wide><table>", text_of(result.at("name")),
+                            text_of(result.at("cores")));
+        html += one_way ? head({"messages/s", "against", "ratio", "samples"})
+                        : head({"p50", "p99", "p99.9", "max", "against", "ratio of p50", "ratio of p99", "samples"});
+        for (const Contestant& one : contestants_of(result)) {
+            const auto ratio = [&](const char* key) {
+                return ratio_cell(one.ratios != nullptr ? one.ratios->at(key) : Json());
+            };
+            html += fmt::format("<tr><td>{}</td>", escaped(one.name));
+            if (one_way) {
+                const Json& rate = one.figures->at(one.ratios != nullptr ? "msgs_per_s" : "packets_per_s");
+                html += number_cell(median(rate), human_count) + cell(one.against) + ratio("messages");
+            } else {
+                for (const char* key : {"p50", "p99", "p99.9", "max"}) {
+                    html += number_cell(median(one.figures->at("rtt_ns").at(key)), micro);
+                }
+                html += cell(one.against) + ratio("p50") + ratio("p99");
+            }
+            html += cell(std::to_string(one.samples)) + "</tr>";
+        }
+        html += "</table></div>\n";
+    }
+    return html;
+}
+
 std::string journal_section(const Json& report) {
     const Json journal = report.value("journal", Json());
     if (!journal.is_object()) {
@@ -233,10 +263,11 @@ std::string scale_table(const Json& report) {
 
 std::string settings_section(const Json& report) {
     std::map<std::string, std::string> settings;
-    for (const Json& result : report.at("results")) {
-        for (const Json& peer : result.at("peers")) {
-            if (peer.contains("setting")) {
-                settings.emplace(peer.at("name"), peer.at("setting"));
+    for (const Json* result : all_results(report)) {
+        const std::string where = result->at("side_by_side").get<bool>() ? " on " + result->value("medium", "") : "";
+        for (const Json& peer : result->at("peers")) {
+            if (peer.contains("setting") && !peer.value("is_bowline", false)) {
+                settings.emplace(peer.at("name").get<std::string>() + where, peer.at("setting"));
             }
         }
     }

@@ -23,6 +23,8 @@ using Json = nlohmann::ordered_json;
 /// Breaks a small round trip down into device, Bowline and remainder, per medium.
 [[nodiscard]] std::string cost_section(const Json& report);
 [[nodiscard]] std::string topics_section(const Json& report);
+/// A row for each contestant of each side-by-side case.
+[[nodiscard]] std::string side_by_side_tables(const Json& results);
 [[nodiscard]] std::string journal_section(const Json& report);
 [[nodiscard]] std::string scale_table(const Json& report);
 /// How each peer was set up.

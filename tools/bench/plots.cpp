@@ -13,7 +13,7 @@ namespace {
 constexpr double kWidth = 560;
 constexpr double kHeight = 300;
 constexpr double kLeft = 84;
-constexpr double kRight = 140;  // margin for labels
+constexpr double kRight = 160;  // margin for labels
 constexpr double kTop = 14;
 constexpr double kBottom = 46;
 constexpr double kPlotWidth = kWidth - kLeft - kRight;
@@ -116,7 +116,7 @@ std::string axes(const LinePlot& plot, const Axis& axis, const std::function<dou
             "<text x=\"{:.0f}\" y=\"{:.1f}\" text-anchor=\"end\">{}</text>",
             kLeft, kLeft + kPlotWidth, y, y, kLeft - 7, y + 4, escaped(plot.human(mark)));
     }
-    for (std::size_t i = 0; i < plot.places.size(); ++i) {
+    for (std::size_t i = 0; i < plot.places.size(); i += plot.label_every) {
         svg += fmt::format("<text x=\"{:.1f}\" y=\"{:.0f}\" text-anchor=\"middle\">{}</text>", x(i),
                            kTop + kPlotHeight + 18, escaped(plot.places[i]));
     }
@@ -174,6 +174,9 @@ std::string line_plot(const LinePlot& plot) {
             }
             y = axis.y(*line->values[i]);
             points += fmt::format("{:.1f},{:.1f} ", x(i), y);
+            if (i % plot.label_every != 0) {
+                continue;
+            }
             dots += fmt::format("<circle cx=\"{:.1f}\" cy=\"{:.1f}\" r=\"3\"><title>{}, {}: {}</title></circle>", x(i),
                                 y, escaped(line->name), escaped(plot.places[i]), escaped(plot.human(*line->values[i])));
         }

@@ -25,6 +25,7 @@ struct LinePlot {
     std::vector<PlotLine> lines;
     bool logarithmic = false;
     Human human;
+    std::size_t label_every = 1;  ///< the places in between have no label and no dot
 };
 /// Empty when no line has a value.
 [[nodiscard]] std::string line_plot(const LinePlot& plot);

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "tools/bench/side_by_side.hpp"
 #include "tools/helper_program.hpp"
 
 namespace bowline::tools {
@@ -21,6 +22,7 @@ constexpr Helper kLimit = {"limit", "../bench/limit"};
 constexpr Helper kLog = {"peer-log", "../bench/peers"};
 constexpr Helper kSocket = {"peer-socket", "../bench/peers"};
 constexpr Helper kTopics = {"peer-topics", "../bench/peers"};
+constexpr Helper kEngine = {"peer-bowline", "../bench/peers"};
 constexpr Helper kScale = {"scale", "../bench/scale"};
 constexpr Helper kJournal = {"journal-bench", "../bench/journal"};
 
@@ -53,8 +55,14 @@ std::string path_of(const Helper& helper) { return find_helper(helper.name, help
 
 }  // namespace
 
-Result<BenchPrograms> find_programs(const std::string& limit, bool needs_limit) {
+Result<BenchPrograms> find_programs(const std::string& limit, bool needs_limit,
+                                    const std::vector<std::string>& compare) {
+    Result<std::vector<BenchPeer>> compared = compared_programs(compare);
+    if (!compared) {
+        return compared.error();
+    }
     BenchPrograms programs;
+    programs.compared = std::move(*compared);
     programs.bowline = command_path();
     programs.limit = limit.empty() ? path_of(kLimit) : fs::absolute(limit).string();
     if (needs_limit && !is_program(programs.limit)) {
@@ -67,6 +75,7 @@ Result<BenchPrograms> find_programs(const std::string& limit, bool needs_limit) 
     programs.log = path_of(kLog);
     programs.socket = path_of(kSocket);
     programs.topics = path_of(kTopics);
+    programs.engine = path_of(kEngine);
     programs.scale = path_of(kScale);
     programs.journal = path_of(kJournal);
     for (const PeerProgram& peer : peer_programs()) {

@@ -10,6 +10,7 @@
 #include <fmt/format.h>
 
 #include "tools/bench/core_distance.hpp"
+#include "tools/bench/distribution.hpp"
 #include "tools/bench/machine.hpp"
 #include "tools/bench/page.hpp"
 #include "tools/build_facts.hpp"
@@ -77,6 +78,17 @@ Json device_of(const std::vector<BenchSeries>& series) {
     return nullptr;
 }
 
+/// Null if the suite was not measured.
+Json side_by_side_report(const std::vector<BenchSeries>& series, BenchCase::Suite suite, std::int64_t sample_ms) {
+    Json results = Json::array();
+    for (const BenchSeries& one : series) {
+        if (one.bench_case.suite == suite) {
+            results.push_back(case_report(one));
+        }
+    }
+    return results.empty() ? Json() : Json{{"sample_ms", sample_ms}, {"results", std::move(results)}};
+}
+
 Result<void> write_file(const fs::path& path, const std::string& text) {
     std::ofstream out(path, std::ios::binary);
     out << text;
@@ -108,20 +120,37 @@ Json bench_report(const std::vector<BenchSeries>& series, const BenchContext& co
     report["core_distance"] = core_distances(series);
     report["scale"] = context.scale;
     report["journal"] = context.journal;
-    // It may be moved into another report, so it says for itself where it is from.
-    for (const char* key : {"when", "machine", "build"}) {
-        if (context.journal.is_object()) {
-            report["journal"][key] = Json(report.at(key));
+    report["cold_start"] = side_by_side_report(series, BenchCase::Suite::cold_start, context.cold_start_ms);
+    report["comparison"] = side_by_side_report(series, BenchCase::Suite::comparison, context.sample_ms);
+    // These may be moved into another report, so each says for itself where it is from.
+    for (const char* part : {"journal", "cold_start", "comparison"}) {
+        for (const char* key : {"when", "machine", "build"}) {
+            if (report.at(part).is_object()) {
+                report[part][key] = Json(report.at(key));
+            }
         }
     }
     report["results"] = Json::array();
     for (const BenchSeries& one : series) {
+        if (one.bench_case.is_side_by_side()) {
+            continue;
+        }
         const std::optional<BenchCase> easy = one.bench_case.baseline();
         const auto baseline = std::find_if(series.begin(), series.end(),
                                            [&](const BenchSeries& other) { return easy && other.bench_case == *easy; });
         report["results"].push_back(case_report(one, baseline == series.end() ? nullptr : &*baseline));
     }
     return report;
+}
+
+std::vector<const Json*> all_results(const Json& report) {
+    std::vector<const Json*> results;
+    for (const Json* part : {&report, &report.at("cold_start"), &report.at("comparison")}) {
+        for (std::size_t i = 0; part->is_object() && i < part->at("results").size(); ++i) {
+            results.push_back(&part->at("results").at(i));
+        }
+    }
+    return results;
 }
 
 Result<void> write_json(const Json& report, const std::string& folder, const std::string& name) {
@@ -137,6 +166,15 @@ Result<void> write_json(const Json& report, const std::string& folder, const std
 Result<void> write_report(const Json& report, const std::string& folder) {
     if (Result<void> done = write_json(report, folder, "report.json"); !done) {
         return done;
+    }
+    for (const Json* result : all_results(report)) {
+        for (const Json& distribution : result->value("distributions", Json::array())) {
+            const std::string name = fmt::format("{}-{}.hgrm", result->at("medium").get<std::string>(),
+                                                 file_stem(distribution.at("name").get<std::string>()));
+            if (Result<void> done = write_file(fs::path(folder) / name, hgrm_text(distribution)); !done) {
+                return done;
+            }
+        }
     }
     return write_file(fs::path(folder) / "index.html", html_page(Json::parse(valid_text(report))));
 }

@@ -1,6 +1,7 @@
 #include "tools/bench/runner.hpp"
 
 #include <algorithm>
+#include <cstdint>
 
 #include <fmt/format.h>
 
@@ -48,18 +49,49 @@ Result<BenchPair> run_pair(const BenchSeries& series, const BenchSetup& setup) {
     return pair;
 }
 
+/// A user's program may print anything.
+Result<void> check_figures(const nlohmann::ordered_json& figures, const BenchCase& bench_case) {
+    using Json = nlohmann::ordered_json;
+    const auto missing = [](const char* what) {
+        return Error{Error::Kind::system, fmt::format("its output has no valid '{}'", what)};
+    };
+    const bool one_way = bench_case.kind == BenchCase::Kind::one_way;
+    std::vector<const char*> numbers = {"/rtt_ns/p50", "/rtt_ns/p90", "/rtt_ns/p99", "/rtt_ns/p99.9", "/rtt_ns/max"};
+    if (one_way) {
+        numbers = {"/msgs_per_s", "/payload_bits_per_s"};
+    }
+    numbers.push_back("/lost");
+    for (const char* path : numbers) {
+        if (const Json::json_pointer pointer(path); !figures.contains(pointer) || !figures.at(pointer).is_number()) {
+            return missing(path + 1);
+        }
+    }
+    if (!figures.value("setting", Json()).is_string()) {
+        return missing("setting");
+    }
+    const auto is_bucket = [](const Json& one) {
+        return one.is_array() && one.size() == 2 && one.at(0).is_number_unsigned() && one.at(1).is_number_unsigned() &&
+               one.at(1).get<std::uint64_t>() <= UINT32_MAX;
+    };
+    const Json histogram = figures.value("histogram_ns", Json());
+    const bool has_histogram = histogram.is_array() && std::all_of(histogram.begin(), histogram.end(), is_bucket);
+    return has_histogram || bench_case.suite != BenchCase::Suite::cold_start ? Result<void>() : missing("histogram_ns");
+}
+
 void run_peers(BenchSeries& series, const BenchSetup& setup, BenchPair& pair, Clock::time_point end) {
     pair.peers.resize(series.peers.size());
     for (std::size_t i = 0; i < series.peers.size() && !stop_requested() && Clock::now() < end; ++i) {
         PeerSeries& peer = series.peers[i];
-        if (!peer.failure.empty()) {
+        if (peer.is_given_up) {
             continue;
         }
         Result<Sample> sample = take_sample(peer_commands(peer.peer, series.bench_case, setup), setup);
-        if (sample) {
+        const Result<void> usable = sample ? check_figures(sample->figures, series.bench_case) : sample.error();
+        if (usable) {
             pair.peers[i] = std::move(*sample);
         } else {
-            peer.failure = sample.error().message;
+            peer.failure = usable.error().message;
+            peer.is_given_up = !series.bench_case.is_side_by_side() || ++peer.failures >= kFailuresMax;
         }
     }
 }
@@ -85,7 +117,7 @@ Result<void> run_bench(std::vector<BenchSeries>& series, const BenchSetup& setup
             const Result<void> ready = prepare(one.bench_case);
             Result<BenchPair> pair = ready ? run_pair(one, setup) : Result<BenchPair>(ready.error());
             if (pair && round < budget.peer_rounds) {
-                run_peers(one, setup, *pair, peers_end);
+                run_peers(one, setup, *pair, one.bench_case.is_side_by_side() ? Clock::time_point::max() : peers_end);
             }
             if (stop_requested()) {
                 return Error{Error::Kind::system, "interrupted before the end of the measurement"};

@@ -39,7 +39,7 @@ Result<Json> figures_in(const std::string& output) {
 /// Rendezvous files from the previous run would mislead the next.
 void clear_meeting_places(const std::string& folder) {
     std::error_code ignored;
-    for (const char* name : {"memif.sock", "client.address", "server.address"}) {
+    for (const char* name : {"memif.sock", "client.address", "server.address", kReadyFile}) {
         std::filesystem::remove(std::filesystem::path(folder) / name, ignored);
     }
 }

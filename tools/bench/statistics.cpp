@@ -5,6 +5,8 @@
 
 #include <fmt/format.h>
 
+#include "protocol/printable.hpp"
+#include "tools/bench/distribution.hpp"
 #include "tools/progress.hpp"
 
 namespace bowline::tools {
@@ -78,6 +80,70 @@ Json against(const Pairs& pairs, const BenchSeries& baseline, bool one_way) {
     return {{"name", baseline.bench_case.name()}, {"ratio", summary_of(ratios)}, {"p99_added_ns", summary_of(added)}};
 }
 
+/// A side-by-side contestant's sample in one pair, or null if it has none at that distance between the cores.
+const Sample* sample_of(const BenchSeries& series, const BenchPair& pair, const std::string& name, CoreClass cores) {
+    if (name == kRawName || name == kUnicastName) {
+        return pair.cores() != cores ? nullptr : name == kRawName ? &pair.raw : &pair.engine;
+    }
+    for (std::size_t i = 0; i < pair.peers.size(); ++i) {
+        if (series.peers[i].peer.name == name && pair.peers[i] && pair.peers[i]->cores() == cores) {
+            return &*pair.peers[i];
+        }
+    }
+    return nullptr;
+}
+
+std::size_t complete_rounds(const BenchSeries& series, CoreClass cores) {
+    std::size_t fewest = pairs_in(series, cores).size();
+    for (const PeerSeries& peer : series.peers) {
+        if (series.bench_case.is_side_by_side() && !peer.is_given_up) {
+            const auto count = std::ranges::count_if(series.pairs, [&](const BenchPair& pair) {
+                return sample_of(series, pair, peer.peer.name, cores) != nullptr;
+            });
+            fewest = std::min(fewest, static_cast<std::size_t>(count));
+        }
+    }
+    return fewest;
+}
+
+/// A peer's figure divided by that of the contestant that it stands against, computed per round.
+Json peer_ratio(const BenchSeries& series, const BenchPeer& peer, CoreClass cores, const Figure& figure) {
+    std::vector<double> values;
+    for (const BenchPair& pair : series.pairs) {
+        const Sample* const own = sample_of(series, pair, peer.name, cores);
+        const Sample* const other = sample_of(series, pair, peer.against, cores);
+        if (own != nullptr && other != nullptr && figure(other->figures) > 0) {
+            values.push_back(figure(own->figures) / figure(other->figures));
+        }
+    }
+    Json summary = summary_of(values);
+    if (!values.empty()) {
+        summary["samples"] = values.size();
+    }
+    return summary;
+}
+
+/// Each contestant's round trips of all samples at one distance between the cores.
+Json distributions(const BenchSeries& series, CoreClass cores) {
+    std::vector<std::string> names = {kUnicastName, kRawName};
+    for (const PeerSeries& peer : series.peers) {
+        names.push_back(peer.peer.name);
+    }
+    Json all = Json::array();
+    for (const std::string& name : names) {
+        std::vector<const Json*> histograms;
+        for (const BenchPair& pair : series.pairs) {
+            if (const Sample* const sample = sample_of(series, pair, name, cores)) {
+                histograms.push_back(&sample->figures.at("histogram_ns"));
+            }
+        }
+        if (Json one = distribution_of(name, histograms); !one.is_null()) {
+            all.push_back(std::move(one));
+        }
+    }
+    return all;
+}
+
 /// A peer's results, and the per-round ratio of engine to peer.
 Json peer_report(const BenchSeries& series, std::size_t index, CoreClass cores, bool one_way) {
     const PeerSeries& peer = series.peers[index];
@@ -117,6 +183,17 @@ Json peer_report(const BenchSeries& series, std::size_t index, CoreClass cores, 
     }
     report["lost"] = all(number("lost"));
     report["engine_ratio"] = summary_of(ratios);
+    if (series.bench_case.is_side_by_side()) {
+        report["is_bowline"] = peer.peer.is_bowline;
+        report["against"] = peer.peer.against;
+        if (one_way) {
+            report["ratios"]["messages"] = peer_ratio(series, peer.peer, cores, figure);
+        } else {
+            for (const char* key : kPercentiles) {
+                report["ratios"][key] = peer_ratio(series, peer.peer, cores, percentile(key));
+            }
+        }
+    }
     return report;
 }
 
@@ -152,10 +229,16 @@ Json topic_report(const Pairs& pairs, bool one_way) {
     return report;
 }
 
+/// The histogram is long, and `distributions` has it.
+Json without_histogram(Json figures) {
+    figures.erase("histogram_ns");
+    return figures;
+}
+
 Json pair_report(const BenchPair& pair) {
     return {{"round", pair.round},
-            {"raw", pair.raw.figures},
-            {"engine", pair.engine.figures},
+            {"raw", without_histogram(pair.raw.figures)},
+            {"engine", without_histogram(pair.engine.figures)},
             {"topic", pair.topic ? pair.topic->figures : Json()},
             {"core_distance_ns", pair.core_distances_ns()},
             {"cores", name_of(pair.cores())},
@@ -171,9 +254,16 @@ Json class_report(const BenchSeries& series, const BenchSeries* baseline, CoreCl
     Json engine;
     Json raw;
     Json ratios;
-    if (one_way) {
-        for (const char* key : {"msgs_per_s", "payload_bits_per_s", "packets", "retransmits", "acks"}) {
+    const auto add = [&](std::initializer_list<const char*> keys) {
+        for (const char* key : keys) {
             engine[key] = over(valid, &BenchPair::engine, number(key));
+        }
+    };
+    const bool counts_packets = !bench_case.is_side_by_side();  // a peer program does not
+    if (one_way) {
+        add({"msgs_per_s", "payload_bits_per_s"});
+        if (counts_packets) {
+            add({"packets", "retransmits", "acks"});
         }
         raw = {{"packets_per_s", over(valid, &BenchPair::raw, number("packets_per_s"))},
                {"bits_per_s", over(valid, &BenchPair::raw, number("bits_per_s"))}};
@@ -187,7 +277,9 @@ Json class_report(const BenchSeries& series, const BenchSeries* baseline, CoreCl
             raw["rtt_ns"][key] = over(valid, &BenchPair::raw, percentile(key));
             ratios[key] = ratio(valid, percentile(key), percentile(key));
         }
-        engine["retransmits"] = over(valid, &BenchPair::engine, number("retransmits"));
+        if (counts_packets) {
+            add({"retransmits"});
+        }
     }
     report["engine"] = std::move(engine);
     report["raw"] = std::move(raw);
@@ -252,7 +344,45 @@ std::string topic_text(const Json& topic) {
     return stopped.is_null() ? text : text + "; beside a stopped subscriber: " + ratio_text(stopped);
 }
 
+/// A line for each contestant.
+std::string side_by_side_text(const Json& report) {
+    std::string text =
+        fmt::format("{} [{} cores]", report.at("name").get<std::string>(), report.at("cores").get<std::string>());
+    for (const Contestant& one : contestants_of(report)) {
+        text += fmt::format("\n  {:36} ", protocol::printable(one.name));
+        const char* compared = "messages";
+        if (one.figures->contains("rtt_ns")) {
+            const auto at = [&](const char* key) { return human_ns(median(one.figures->at("rtt_ns").at(key))); };
+            text += fmt::format("p50 {}, p99 {}, p99.9 {}, max {}", at("p50"), at("p99"), at("p99.9"), at("max"));
+            compared = report.contains("distributions") ? "p99" : "p50";
+        } else {
+            text +=
+                human_count(median(one.figures->at(one.ratios != nullptr ? "msgs_per_s" : "packets_per_s"))) + " msg/s";
+        }
+        if (one.ratios != nullptr) {
+            text += fmt::format("; {} against {}: {}", compared, one.against, ratio_text(one.ratios->at(compared)));
+        }
+        text += fmt::format(" [n={}]", one.samples);
+    }
+    return text;
+}
+
 }  // namespace
+
+std::vector<Contestant> contestants_of(const Json& report) {
+    std::vector<Contestant> all;
+    if (const auto pairs = report.at("class_pairs").get<std::size_t>(); pairs != 0) {
+        all = {{kRawName, pairs, &report.at("raw"), nullptr, ""},
+               {kUnicastName, pairs, &report.at("engine"), &report.at("ratios"), kRawName}};
+    }
+    for (const Json& peer : report.at("peers")) {
+        if (peer.at("samples") != 0) {
+            all.push_back({peer.at("name").get<std::string>(), peer.at("samples").get<std::size_t>(), &peer,
+                           &peer.at("ratios"), peer.at("against").get<std::string>()});
+        }
+    }
+    return all;
+}
 
 std::vector<double> BenchPair::core_distances_ns() const {
     std::vector<double> distances = raw.core_distance_ns;
@@ -263,10 +393,12 @@ std::vector<double> BenchPair::core_distances_ns() const {
 std::size_t BenchSeries::valid() const { return pairs.size() - pairs_in(*this, CoreClass::unsteady).size(); }
 
 CoreClass BenchSeries::main_class() const {
-    return std::ranges::max(kSteadyCoreClasses, {}, [this](CoreClass cores) { return pairs_in(*this, cores).size(); });
+    return std::ranges::max(kSteadyCoreClasses, {}, [this](CoreClass cores) {
+        return std::pair(complete_rounds(*this, cores), pairs_in(*this, cores).size());
+    });
 }
 
-std::size_t BenchSeries::comparable() const { return pairs_in(*this, main_class()).size(); }
+std::size_t BenchSeries::comparable() const { return complete_rounds(*this, main_class()); }
 
 std::size_t BenchSeries::discarded_samples() const {
     std::size_t count = 0;
@@ -302,6 +434,7 @@ Json case_report(const BenchSeries& series, const BenchSeries* baseline) {
                    {"raw_frame_bytes", bench_case.raw_frame_bytes()},
                    {"one_packet", bench_case.is_one_packet()},
                    {"bare_socket", bench_case.on_sockets},
+                   {"side_by_side", bench_case.is_side_by_side()},
                    {"valid_pairs", series.valid()},
                    {"discarded_pairs", series.pairs.size() - series.valid()},
                    {"discarded_samples", series.discarded_samples()}};
@@ -311,6 +444,9 @@ Json case_report(const BenchSeries& series, const BenchSeries* baseline) {
         if (!pairs_in(series, cores).empty()) {
             report["classes"].push_back(class_report(series, baseline, cores));
         }
+    }
+    if (bench_case.suite == BenchCase::Suite::cold_start) {
+        report["distributions"] = distributions(series, series.main_class());
     }
     report["pairs"] = Json::array();
     for (const BenchPair& pair : series.pairs) {
@@ -327,6 +463,9 @@ std::string case_line(const Json& report) {
             : fmt::format("; {} pairs discarded", report.at("discarded_pairs").get<std::size_t>());
     if (report.at("valid_pairs") == 0) {
         return fmt::format("{:38} no valid pair{}", name, discarded);
+    }
+    if (report.at("side_by_side").get<bool>()) {
+        return side_by_side_text(report);
     }
     std::string lines;
     for (const Json& figures : report.at("classes")) {

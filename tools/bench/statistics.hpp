@@ -26,7 +26,9 @@ struct BenchPair {
 
 struct PeerSeries {
     BenchPeer peer;
-    std::string failure;  ///< if set, the peer is not retried
+    std::string failure;  ///< error from the last failed sample; empty: none
+    std::size_t failures = 0;
+    bool is_given_up = false;
 };
 
 /// A case and its samples.
@@ -38,7 +40,7 @@ struct BenchSeries {
     std::size_t failures = 0;
 
     [[nodiscard]] std::size_t valid() const;
-    /// The class that has the most pairs, and how many.
+    /// The class that has the most pairs, and how many. Side by side, the contestant with the fewest samples counts.
     [[nodiscard]] CoreClass main_class() const;
     [[nodiscard]] std::size_t comparable() const;
     /// Counts the runs discarded because of core distance.
@@ -54,6 +56,17 @@ struct BenchSeries {
 
 /// Summarizes a case_report() for the terminal, in one line for each class, and one for its topic.
 [[nodiscard]] std::string case_line(const nlohmann::ordered_json& report);
+
+/// One contestant of a side-by-side case. The pointers lead into the case's report.
+struct Contestant {
+    std::string name;
+    std::size_t samples = 0;
+    const nlohmann::ordered_json* figures = nullptr;  ///< has `rtt_ns`, or else `msgs_per_s`
+    const nlohmann::ordered_json* ratios = nullptr;   ///< by percentile, or `messages`; null for the raw device
+    std::string against;
+};
+/// Those that have samples at the main distance between the cores: the raw device, unicast, and then the peers.
+[[nodiscard]] std::vector<Contestant> contestants_of(const nlohmann::ordered_json& report);
 
 /// The median of a summary in a report; 0 if it has no samples.
 inline double median(const nlohmann::ordered_json& summary) {

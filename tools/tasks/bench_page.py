@@ -3,10 +3,11 @@
 import html
 from typing import Optional
 
+import bench_side_by_side
 from bench_figures import (Figure, Json, Row, each_distance, journal_figures, journal_text, plain, round_trip_p99,
                            rows, topic_row, two_digits)
+from bench_side_by_side import NONE, headline_contestants
 
-NONE = "–"
 MEDIA = {
     "host": "shared memory (host)",
     "memif": "shared memory (DPDK's memif)",
@@ -67,6 +68,19 @@ def journal_lines(journal: Optional[Json]) -> list[str]:
     return lines
 
 
+def side_by_side_lines(report: Json) -> list[str]:
+    lines = []
+    if cold := report.get("cold_start"):
+        case = cold["results"][0]
+        lines += ["", f"The [cold start](#cold-start) was measured {origin(cold)} Each sample is the first "
+                  f"{cold['sample_ms']:,} ms of {case['size']} B messages at {case['rate']:,.0f} a second.",
+                  *bench_side_by_side.cold_start_table(cold)]
+    if comparison := report.get("comparison"):
+        lines += ["", f"The [comparison](#comparing-with-another-product) was measured {origin(comparison)}",
+                  *bench_side_by_side.comparison_table(comparison)]
+    return lines + bench_side_by_side.settings([part for part in (cold, comparison) if part])
+
+
 def table(report: Json) -> str:
     found = rows(report)
     lines = [f"Measured {origin(report)}", "",
@@ -80,12 +94,38 @@ def table(report: Json) -> str:
     shown = {row.case["name"] for row in found}
     if left_out := [case["name"] for case in report["results"] if case["name"] not in shown]:
         lines += ["", f"Too noisy to show: {'; '.join(left_out)}."]
-    return "\n".join(lines + journal_lines(report.get("journal"))) + "\n"
+    return "\n".join(lines + side_by_side_lines(report) + journal_lines(report.get("journal"))) + "\n"
+
+
+def place(medium: str, cores: str) -> str:
+    return f"{MEDIA.get(medium, medium)}, {CORES.get(cores, cores)}"
 
 
 def setup(row: Row) -> str:
-    medium = row.case["medium"]
-    return f"{MEDIA.get(medium, medium)}, {CORES.get(row.cores, row.cores)}"
+    return place(row.case["medium"], row.cores)
+
+
+def cold_start_headline(report: Json) -> list[str]:
+    """The README's second table. Its rates are those of the comparison."""
+    cold = report.get("cold_start") or {"results": []}
+    floods = {case["name"]: case for case in (report.get("comparison") or {}).get("results", [])}
+    lines = []
+    for case in (case for case in cold["results"] if case["medium"] in HEADLINE_MEDIA):
+        flood = floods.get(f"{case['medium']} one way {case['size']} B")
+        note = f" ({CORES[flood['cores']]})" if flood and flood["cores"] != case["cores"] else ""
+        rates = {name: f"{two_digits(one.medians['messages'] / 1e6)} million{note}"
+                 for name, one in headline_contestants(flood).items()}
+        lines += [bench_side_by_side.row(place(case["medium"], case["cores"]), name,
+                                         *map(one.text, ("p50", "p99", "p99.9")), rates.get(name, NONE))
+                  for name, one in headline_contestants(case).items()]
+    if not lines:
+        return []
+    where = "the same kind of machine" if machine(cold) == machine(report) else machine(cold)
+    return ["", f"The next table shows a cold start on {where}. Two new processes exchange "
+            f"{cold['results'][0]['rate']:,.0f} messages a second, and every round trip counts, from the first on. "
+            "The last column comes from a separate run at full speed.",
+            *bench_side_by_side.head("Transport", "Sent with", "Median round trip", "p99", "p99.9",
+                                     "Messages per second from one core"), *lines]
 
 
 def headline(report: Json) -> str:
@@ -103,7 +143,7 @@ def headline(report: Json) -> str:
     for row in (row for trip in shown for row in each_distance(trip.case) if row.engine):
         times = (row.text(figure) if figure else NONE for figure in (row.engine, round_trip_p99(row), row.raw))
         lines.append(f"| {setup(row)} | {' | '.join(times)} | {rates.get(setup(row), NONE)} |")
-    return "\n".join(lines) + "\n"
+    return "\n".join(lines + cold_start_headline(report)) + "\n"
 
 
 def plot(report: Json) -> str:

@@ -40,10 +40,10 @@ def with_listings(text: str, directory: pathlib.Path) -> str:
 
 
 def merged(new: Json) -> Json:
-    """The journal and the rest may be measured apart. What the new report lacks stays."""
+    """The journal, cold start, comparison and the rest may be measured apart. What the new report lacks stays."""
     kept = json.loads(REPORT.read_text()) if REPORT.exists() else new
-    journal = new.get("journal") or kept.get("journal")
-    return {**(new if new["results"] else kept), **({"journal": journal} if journal else {})}
+    parts = {key: part for key in ("journal", "cold_start", "comparison") if (part := new.get(key) or kept.get(key))}
+    return {**(new if new["results"] else kept), **parts}
 
 
 def figures(source: pathlib.Path) -> Files:
