@@ -147,6 +147,8 @@ configure_file(input: 'hugepage-setup/hugepage-setup.8.in', output: 'hugepage-se
 install_data('README.md', 'CHANGELOG.md', install_dir: docdir)
 install_subdir('docs', install_dir: docdir)
 install_subdir('examples', install_dir: docdir, exclude_files: ['meson.build'])
+install_data('monitoring/alerts.yml', 'monitoring/dashboard.json',
+  install_dir: get_option('datadir') / 'bowline' / 'monitoring')
 # Where Wireshark and tshark look for dissectors.
 install_data('wireshark/bowline.lua', install_dir: get_option('libdir') / 'wireshark' / 'plugins')
 if get_option('tests')

@@ -111,7 +111,9 @@ services_lib = static_library('bowline-services',
     'operate/metrics_socket.cpp',
     'operate/services.cpp',
   ),
-  prometheus.found() ? files('operate/metric_families.cpp', 'operate/metrics.cpp') : files('operate/no_metrics.cpp'),
+  prometheus.found()
+    ? files('operate/metric_families.cpp', 'operate/metrics.cpp', 'operate/series_limit.cpp', 'operate/topic_metrics.cpp')
+    : files('operate/no_metrics.cpp'),
   curl.found() ? files('etcd/http.cpp') : files('etcd/no_http.cpp'),
   override_options: cold,
   kwargs: engine_options)

@@ -225,6 +225,10 @@ const std::array kKeys = {
          "none or an address with a port such as '127.0.0.1:9464' or '[::1]:9464'",
          "Where this process serves metrics to Prometheus, by HTTP at `/metrics`. "
          "There is no authentication: use an address that only trusted clients can reach."),
+    text("metrics_topics", &Config::metrics_topics, is_topic_pattern, "a list of up to 16 patterns such as 'orders.>'",
+         "The topics that always have metrics of their own. Other topics have them only within "
+         "[limits](../operate/MONITORING.md#many-topics). `>` removes the limits. Write an array in a file, or a "
+         "comma-separated list with `-o`."),
     shared(keys::kWindow, &Config::window,
            "The maximum number of packets in flight to a peer, and the number of slots in each peer's receive ring. To "
            "keep a link full, you need the bandwidth times the round-trip time, divided by the packet size."),

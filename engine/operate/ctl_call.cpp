@@ -24,7 +24,7 @@ constexpr std::array kCommands = {
     CtlCommand{"view", CtlArgument::none, "show the current view and its members"},
     CtlCommand{"members", CtlArgument::none,
                "list the known nodes, whether they respond, since when, and where they were found"},
-    CtlCommand{"topics", CtlArgument::none,
+    CtlCommand{"topics", CtlArgument::pattern,
                "show published topics with each subscriber's lag and back-pressure, and subscribed topics with gaps"},
     CtlCommand{"install-view", CtlArgument::members,
                "make these nodes, and the node itself, the members of the view (views = \"external\")"},
@@ -65,6 +65,8 @@ const char* field_of(CtlArgument argument) {
             return "reset";
         case CtlArgument::after:
             return "after";
+        case CtlArgument::pattern:
+            return "pattern";
     }
     return "";
 }
@@ -76,6 +78,8 @@ bool read_argument(CtlArgument argument, const nlohmann::json& value, CtlCall& c
     };
     if (argument == CtlArgument::peer && value.is_string()) {
         value.get_to(call.peer);
+    } else if (argument == CtlArgument::pattern && value.is_string()) {
+        call.pattern = value.get<std::string>();
     } else if (argument == CtlArgument::reset && value.is_boolean()) {
         value.get_to(call.reset);
     } else if (argument == CtlArgument::members && is_list(&nlohmann::json::is_string)) {
@@ -91,6 +95,7 @@ bool read_argument(CtlArgument argument, const nlohmann::json& value, CtlCall& c
 const char* shape_of(CtlArgument argument) {
     return argument == CtlArgument::peer      ? "a peer's name"
            : argument == CtlArgument::members ? "a list of names"
+           : argument == CtlArgument::pattern ? "a pattern of topics, such as 'orders.>'"
            : argument == CtlArgument::after   ? "a list of numbers, the 'next' of an earlier answer"
                                               : "true or false";
 }
@@ -151,6 +156,8 @@ std::string write_call(const CtlCall& call) {
             request["reset"] = true;
         } else if (command.argument == CtlArgument::after && !call.after.empty()) {
             request["after"] = call.after;
+        } else if (command.argument == CtlArgument::pattern && call.pattern) {
+            request["pattern"] = *call.pattern;
         }
     }
     return request.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);

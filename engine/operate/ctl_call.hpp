@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -17,13 +18,14 @@ struct CtlCall {
     std::string peer;
     std::vector<std::string> members;
     bool reset = false;
-    std::vector<std::uint64_t> after;  ///< for `events`: `next` from an earlier reply
+    std::vector<std::uint64_t> after;         ///< for `events`: `next` from an earlier reply
+    std::optional<std::string> pattern = {};  ///< for `topics`
 
     bool operator==(const CtlCall&) const = default;
 };
 
 /// The kind of argument that a command takes.
-enum class CtlArgument : std::uint8_t { none, peer, members, reset, after };
+enum class CtlArgument : std::uint8_t { none, peer, members, reset, after, pattern };
 
 struct CtlCommand {
     std::string_view name;

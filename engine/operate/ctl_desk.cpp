@@ -1,11 +1,13 @@
 #include "engine/operate/ctl_desk.hpp"
 
 #include <optional>
+#include <string>
 #include <utility>
 #include <vector>
 
 #include <nlohmann/json.hpp>
 
+#include "bowline/topic.hpp"
 #include "engine/errors.hpp"
 #include "engine/observe/report_json.hpp"
 #include "engine/operate/capture_desk.hpp"
@@ -36,6 +38,18 @@ Result<Json> changes(const Result<Reloaded>& reloaded) {
     return answer;
 }
 
+Result<Json> matching_topics(const Admin& admin, const std::string& pattern) {
+    BOWLINE_TRY(check_topic_pattern(pattern));
+    TopicsReport report = admin.topics();
+    const auto differs = [&](const auto& topic) { return !topic_matches(pattern, topic.name); };
+    std::erase_if(report.published, differs);
+    std::erase_if(report.feeds, differs);
+    std::erase_if(report.journals, differs);
+    Json answer = topics_answer(report);
+    answer["pattern"] = pattern;
+    return answer;
+}
+
 Result<Json> perform(Admin& admin, const RequestStop& request_stop, const CtlCall& call) {
     if (call.command == "peers") {
         return written(admin.peers(), peers_answer);
@@ -50,7 +64,7 @@ Result<Json> perform(Admin& admin, const RequestStop& request_stop, const CtlCal
         return written(admin.view(), members_answer);
     }
     if (call.command == "topics") {
-        return topics_answer(admin.topics());
+        return call.pattern ? matching_topics(admin, *call.pattern) : Result<Json>(topics_answer(admin.topics()));
     }
     if (call.command == "install-view") {
         const std::vector<std::string_view> members(call.members.begin(), call.members.end());

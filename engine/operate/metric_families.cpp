@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "engine/observe/counter_reference.hpp"
+#include "engine/operate/known_metric.hpp"
 
 namespace bowline::engine {
 
@@ -17,22 +18,7 @@ using prometheus::ClientMetric;
 using prometheus::MetricFamily;
 using prometheus::MetricType;
 
-constexpr double kSecond = 1e9;  // ns
-
-template <typename Of>
-struct KnownMetric {
-    const char* name;
-    const char* help;
-    MetricType type;
-    double (*value)(const Of&);
-};
 using PeerMetric = KnownMetric<PeerReport>;
-using TopicMetric = KnownMetric<TopicsReport::Published>;
-using SubscriberMetric = KnownMetric<TopicsReport::Subscriber>;
-using FeedMetric = KnownMetric<TopicsReport::Feed>;
-using JournalMetric = KnownMetric<TopicsReport::Journal>;
-
-constexpr double number(std::uint64_t value) { return static_cast<double>(value); }
 
 constexpr std::array kPeerMetrics = {
     PeerMetric{"bowline_peer_up", "Whether the application has been told that the peer is up.", MetricType::Gauge,
@@ -71,99 +57,6 @@ constexpr std::array kPeerMetrics = {
                [](const PeerReport& p) { return static_cast<double>(p.connection.send.srtt_ns) / kSecond; }},
 };
 
-constexpr std::array kTopicMetrics = {
-    TopicMetric{"bowline_topic_messages_published_total", "Messages that have been published.", MetricType::Counter,
-                [](const TopicsReport::Published& t) { return number(t.sent); }},
-    TopicMetric{"bowline_topic_back_pressured_total", "Sends back-pressured by a subscriber or the journal.",
-                MetricType::Counter, [](const TopicsReport::Published& t) { return number(t.back_pressured); }},
-    TopicMetric{"bowline_topic_kept_messages", "Messages still in the topic log.", MetricType::Gauge,
-                [](const TopicsReport::Published& t) { return number(t.sent + 1 - t.oldest); }},
-    TopicMetric{"bowline_topic_history_bytes", "The size of the topic log.", MetricType::Gauge,
-                [](const TopicsReport::Published& t) { return number(t.history_bytes); }},
-    TopicMetric{"bowline_topic_keys", "Message keys whose newest message is kept.", MetricType::Gauge,
-                [](const TopicsReport::Published& t) { return number(t.keys); }},
-    TopicMetric{"bowline_topic_subscribers", "Nodes that read the topic.", MetricType::Gauge,
-                [](const TopicsReport::Published& t) { return number(t.subscribers.size()); }},
-};
-
-constexpr std::array kSubscriberMetrics = {
-    SubscriberMetric{"bowline_subscriber_lag_messages", "Messages that the subscriber has yet to handle.",
-                     MetricType::Gauge, [](const TopicsReport::Subscriber& s) { return number(s.lag); }},
-    SubscriberMetric{"bowline_subscriber_up", "Whether the subscriber answers.", MetricType::Gauge,
-                     [](const TopicsReport::Subscriber& s) { return s.up ? 1.0 : 0.0; }},
-    SubscriberMetric{"bowline_subscriber_holds", "Whether the subscriber may apply back-pressure.", MetricType::Gauge,
-                     [](const TopicsReport::Subscriber& s) { return s.holds ? 1.0 : 0.0; }},
-    SubscriberMetric{"bowline_subscriber_blocks", "Whether the subscriber is currently blocking the publisher.",
-                     MetricType::Gauge, [](const TopicsReport::Subscriber& s) { return s.blocks ? 1.0 : 0.0; }},
-    SubscriberMetric{"bowline_subscriber_shares_log", "Whether the subscriber reads the topic log in shared memory.",
-                     MetricType::Gauge, [](const TopicsReport::Subscriber& s) { return s.shares_log ? 1.0 : 0.0; }},
-    SubscriberMetric{"bowline_subscriber_replays", "Whether the subscriber is being served from the journal.",
-                     MetricType::Gauge, [](const TopicsReport::Subscriber& s) { return s.replays ? 1.0 : 0.0; }},
-    SubscriberMetric{"bowline_subscriber_multicast", "Whether the subscriber is served by multicast.",
-                     MetricType::Gauge,
-                     [](const TopicsReport::Subscriber& s) { return s.way == "multicast" ? 1.0 : 0.0; }},
-    SubscriberMetric{"bowline_subscriber_repairs_total", "Multicast packets retransmitted to the subscriber.",
-                     MetricType::Counter, [](const TopicsReport::Subscriber& s) { return number(s.repairs); }},
-};
-
-constexpr std::array kFeedMetrics = {
-    FeedMetric{"bowline_feed_open", "Whether the publisher has confirmed that this node reads the topic.",
-               MetricType::Gauge, [](const TopicsReport::Feed& f) { return f.state == "open" ? 1.0 : 0.0; }},
-    FeedMetric{"bowline_feed_handled_message", "The number of the last message that was handled or missed.",
-               MetricType::Gauge, [](const TopicsReport::Feed& f) { return number(f.handled); }},
-    FeedMetric{"bowline_feed_messages_missed_total", "Messages that were reported as gaps.", MetricType::Counter,
-               [](const TopicsReport::Feed& f) { return number(f.missed); }},
-    FeedMetric{"bowline_feed_shares_log", "Whether this node reads the topic log in shared memory.", MetricType::Gauge,
-               [](const TopicsReport::Feed& f) { return f.shares_log ? 1.0 : 0.0; }},
-    FeedMetric{"bowline_feed_multicast", "Whether this node gets the topic by multicast.", MetricType::Gauge,
-               [](const TopicsReport::Feed& f) { return f.way == "multicast" ? 1.0 : 0.0; }},
-};
-
-constexpr std::array kJournalMetrics = {
-    JournalMetric{"bowline_journal_full", "Whether the disk has no room for the topic.", MetricType::Gauge,
-                  [](const TopicsReport::Journal& j) { return j.state == "full" ? 1.0 : 0.0; }},
-    JournalMetric{"bowline_journal_failed", "Whether an error has ended the topic's journal.", MetricType::Gauge,
-                  [](const TopicsReport::Journal& j) { return j.state == "failed" ? 1.0 : 0.0; }},
-    JournalMetric{"bowline_journal_bytes", "The size of the topic's files.", MetricType::Gauge,
-                  [](const TopicsReport::Journal& j) { return number(j.bytes); }},
-    JournalMetric{"bowline_journal_oldest_message", "The number of the oldest message that is kept.", MetricType::Gauge,
-                  [](const TopicsReport::Journal& j) { return number(j.oldest); }},
-    JournalMetric{"bowline_journal_written_message", "The number of the last message that is written.",
-                  MetricType::Gauge, [](const TopicsReport::Journal& j) { return number(j.written); }},
-    JournalMetric{"bowline_journal_synced_message", "The number of the last message that is synced.", MetricType::Gauge,
-                  [](const TopicsReport::Journal& j) { return number(j.synced); }},
-    JournalMetric{"bowline_journal_unsynced_messages", "Messages that are sent and not yet synced.", MetricType::Gauge,
-                  [](const TopicsReport::Journal& j) { return number(j.unsynced); }},
-    JournalMetric{"bowline_journal_last_sync_seconds", "How long the last sync took.", MetricType::Gauge,
-                  [](const TopicsReport::Journal& j) { return number(j.last_sync_ns) / kSecond; }},
-    JournalMetric{"bowline_journal_sync_lag_seconds", "How long the oldest message that is not synced has waited.",
-                  MetricType::Gauge, [](const TopicsReport::Journal& j) { return number(j.sync_lag_ns) / kSecond; }},
-    JournalMetric{"bowline_journal_syncing_seconds_total", "Time that syncs have taken.", MetricType::Counter,
-                  [](const TopicsReport::Journal& j) { return number(j.syncing_ns) / kSecond; }},
-    JournalMetric{"bowline_journal_syncs_total", "Syncs of the topic's files.", MetricType::Counter,
-                  [](const TopicsReport::Journal& j) { return number(j.syncs); }},
-    JournalMetric{"bowline_journal_written_bytes_total", "Bytes written to the topic's files.", MetricType::Counter,
-                  [](const TopicsReport::Journal& j) { return number(j.written_bytes); }},
-    JournalMetric{"bowline_journal_messages_skipped_total", "Messages not journaled because the disk was full.",
-                  MetricType::Counter, [](const TopicsReport::Journal& j) { return number(j.skipped); }},
-    JournalMetric{"bowline_journal_replayed_bytes_total", "Bytes read for subscribers that catch up.",
-                  MetricType::Counter, [](const TopicsReport::Journal& j) { return number(j.replayed_bytes); }},
-    JournalMetric{"bowline_journal_read_errors_total", "Times a replay found damaged data or failed to read.",
-                  MetricType::Counter, [](const TopicsReport::Journal& j) { return number(j.read_errors); }},
-};
-
-ClientMetric labelled(std::vector<ClientMetric::Label> labels) {
-    ClientMetric metric;
-    metric.label = std::move(labels);
-    return metric;
-}
-
-ClientMetric valued(MetricType type, double value, std::vector<ClientMetric::Label> labels = {}) {
-    ClientMetric metric = labelled(std::move(labels));
-    (type == MetricType::Counter ? metric.counter.value : metric.gauge.value) = value;
-    return metric;
-}
-
 void add_peers(std::vector<MetricFamily>& families, const Report& report) {
     for (const PeerMetric& known : kPeerMetrics) {
         MetricFamily& family = families.emplace_back(MetricFamily{known.name, known.help, known.type, {}});
@@ -200,38 +93,6 @@ void add_members(std::vector<MetricFamily>& families, const Report& report) {
         }
     }
     families.insert(families.end(), {listed, answers, since});
-}
-
-void add_topics(std::vector<MetricFamily>& families, const TopicsReport& report) {
-    // A family exists from its first series on, so a node without topics has none.
-    const auto add = [&families](const auto& known, const auto& of, std::vector<ClientMetric::Label> labels) {
-        if (families.back().name != known.name) {
-            families.push_back({known.name, known.help, known.type, {}});
-        }
-        families.back().metric.push_back(valued(known.type, known.value(of), std::move(labels)));
-    };
-    for (const TopicMetric& known : kTopicMetrics) {
-        for (const TopicsReport::Published& topic : report.published) {
-            add(known, topic, {{"topic", topic.name}});
-        }
-    }
-    for (const SubscriberMetric& known : kSubscriberMetrics) {
-        for (const TopicsReport::Published& topic : report.published) {
-            for (const TopicsReport::Subscriber& subscriber : topic.subscribers) {
-                add(known, subscriber, {{"topic", topic.name}, {"peer", subscriber.peer}});
-            }
-        }
-    }
-    for (const FeedMetric& known : kFeedMetrics) {
-        for (const TopicsReport::Feed& feed : report.feeds) {
-            add(known, feed, {{"topic", feed.name}, {"peer", feed.publisher}});
-        }
-    }
-    for (const JournalMetric& known : kJournalMetrics) {
-        for (const TopicsReport::Journal& journal : report.journals) {
-            add(known, journal, {{"topic", journal.name}});
-        }
-    }
 }
 
 // Adds one family per counter in `bowline ctl counters`.
@@ -275,8 +136,10 @@ void add_timings(std::vector<MetricFamily>& families, const Records& records) {
             families.push_back(
                 {.name = name, .help = help_of(timing.what), .type = MetricType::Histogram, .metric = {}});
         }
-        ClientMetric metric = labelled(timing.peer.empty() ? std::vector<ClientMetric::Label>()
-                                                           : std::vector<ClientMetric::Label>{{"peer", timing.peer}});
+        ClientMetric metric;
+        if (!timing.peer.empty()) {
+            metric.label = {{"peer", timing.peer}};
+        }
         metric.histogram = histogram_of(timing.durations);
         families.back().metric.push_back(std::move(metric));
     }
@@ -284,8 +147,7 @@ void add_timings(std::vector<MetricFamily>& families, const Records& records) {
 
 }  // namespace
 
-std::vector<MetricFamily> metric_families(const Result<Report>& report, const TopicsReport& topics,
-                                          const Records& records) {
+std::vector<MetricFamily> metric_families(const Result<Report>& report, const Records& records) {
     std::vector<MetricFamily> families;
     families.push_back({.name = "bowline_answering",
                         .help = "Whether the node's worker answers: 0 while the application does not poll.",
@@ -298,7 +160,6 @@ std::vector<MetricFamily> metric_families(const Result<Report>& report, const To
         }
         add_counters(families, *report);
     }
-    add_topics(families, topics);
     add_timings(families, records);
     return families;
 }

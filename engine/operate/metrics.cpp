@@ -10,6 +10,7 @@
 #include <new>
 #include <string>
 #include <system_error>
+#include <utility>
 #include <vector>
 
 #include <arpa/inet.h>
@@ -23,6 +24,7 @@
 #include "engine/errors.hpp"
 #include "engine/operate/metric_families.hpp"
 #include "engine/operate/metrics_socket.hpp"
+#include "engine/operate/topic_metrics.hpp"
 #include "os/descriptor.hpp"
 #include "os/limits.hpp"
 #include "os/memory_limit.hpp"
@@ -36,11 +38,14 @@ namespace {
 /// Called by the Prometheus library on each scrape.
 class Collector final : public prometheus::Collectable {
 public:
-    explicit Collector(Admin& admin) : admin_(admin) {}
+    Collector(const Config& config, Admin& admin) : admin_(admin), topic_metrics_(config.metrics_topics) {}
     [[nodiscard]] std::vector<prometheus::MetricFamily> Collect() const override {
         // A stalled worker gives no statistics, but its flight recorder is still readable.
         try {
-            return metric_families(admin_.peers(), admin_.topics(), admin_.records());
+            std::vector<prometheus::MetricFamily> families = metric_families(admin_.peers(), admin_.records());
+            const std::lock_guard lock(mutex_);
+            topic_metrics_.add_to(families, admin_.topics(), std::chrono::steady_clock::now());
+            return families;
         } catch (const std::bad_alloc&) {
             return {};  // the server is written in C
         }
@@ -48,6 +53,9 @@ public:
 
 private:
     Admin& admin_;
+    /// Only scrapes take it. They read the topics one at a time, so that no older report follows a newer one.
+    mutable std::mutex mutex_;
+    mutable TopicMetrics topic_metrics_;
 };
 
 /// The HTTP server does not tell its descriptor. -1: not found.
@@ -111,8 +119,8 @@ std::unique_ptr<prometheus::Exposer> start_server(const std::string& address) {
 // of the loopback, and gets another socket.
 class Endpoint final : public MetricsEndpoint {
 public:
-    Endpoint(const std::string& address, Admin& admin)
-        : collector_(std::make_shared<Collector>(admin)),
+    Endpoint(const std::string& address, std::shared_ptr<Collector> collector)
+        : collector_(std::move(collector)),
           first_address_(address.starts_with('[') ? "127.0.0.1:0" : address),
           exposer_(start_server(first_address_)),
           listener_(find_tcp_listener(first_address_.substr(0, first_address_.find(':')),
@@ -134,14 +142,16 @@ private:
 
 }  // namespace
 
-Result<std::unique_ptr<MetricsEndpoint>> MetricsEndpoint::open(const std::string& address, Admin& admin) {
+Result<std::unique_ptr<MetricsEndpoint>> MetricsEndpoint::open(const Config& config, Admin& admin) {
+    const std::string& address = config.metrics;
     if (const std::string shortage = os::descriptor_shortage(kMetricsDescriptors); !shortage.empty()) {
         return Error{Error::Kind::system, fmt::format("metrics = '{}': {}", address, shortage)};
     }
     // The server overlooks it if its accepting thread is refused, and then never stops.
     os::require_threads(kMetricsThreads);
     try {
-        return std::unique_ptr<MetricsEndpoint>(std::make_unique<Endpoint>(address, admin));
+        return std::unique_ptr<MetricsEndpoint>(
+            std::make_unique<Endpoint>(address, std::make_shared<Collector>(config, admin)));
     } catch (const std::exception& error) {
         // The server does not say why it failed, so ask the kernel.
         BOWLINE_TRY(listen_for_metrics(address));

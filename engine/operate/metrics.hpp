@@ -1,8 +1,8 @@
 #pragma once
 
 #include <memory>
-#include <string>
 
+#include "bowline/config.hpp"
 #include "bowline/result.hpp"
 #include "engine/observe/admin.hpp"
 
@@ -14,7 +14,7 @@ class MetricsEndpoint {
 public:
     /// `admin` must outlive the endpoint. Fails if the address is not local or the port is in use. Throws as
     /// os::start_thread() does.
-    static Result<std::unique_ptr<MetricsEndpoint>> open(const std::string& address, Admin& admin);
+    static Result<std::unique_ptr<MetricsEndpoint>> open(const Config& config, Admin& admin);
     virtual ~MetricsEndpoint() = default;
     MetricsEndpoint(const MetricsEndpoint&) = delete;
     MetricsEndpoint& operator=(const MetricsEndpoint&) = delete;

@@ -6,9 +6,9 @@
 
 namespace bowline::engine {
 
-Result<std::unique_ptr<MetricsEndpoint>> MetricsEndpoint::open(const std::string& address, Admin& /*admin*/) {
+Result<std::unique_ptr<MetricsEndpoint>> MetricsEndpoint::open(const Config& config, Admin& /*admin*/) {
     return Error{Error::Kind::configuration,
-                 "metrics = '" + address +
+                 "metrics = '" + config.metrics +
                      "': this Bowline was built without metrics (-Dmetrics=disabled): read them with "
                      "`bowline ctl counters`, or use a build with metrics"};
 }

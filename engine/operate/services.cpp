@@ -48,7 +48,7 @@ Result<void> Services::serve(Admin& admin, const Reload& reload) {
     if (config_.metrics == "none") {
         return {};
     }
-    Result<std::unique_ptr<MetricsEndpoint>> metrics = MetricsEndpoint::open(config_.metrics, admin);
+    Result<std::unique_ptr<MetricsEndpoint>> metrics = MetricsEndpoint::open(config_, admin);
     if (!metrics) {
         return do_without("metrics", metrics.error());
     }

@@ -69,6 +69,9 @@ step "the command, its manual pages, its completion"
 ! nm -C "$installed/bin/bowline" | grep -E 'bowline::sim::|run_bench' || fail "the command contains the above"
 "$installed/sbin/hugepage-setup" --help >/dev/null
 [[ -f $libraries/wireshark/plugins/bowline.lua ]] || fail "the dissector is not where Wireshark looks"
+for file in alerts.yml dashboard.json; do
+    same_file "$source_root/monitoring/$file" "$installed/share/bowline/monitoring/$file"
+done
 bash -c "source '$installed/share/bash-completion/completions/bowline.bash' && complete -p bowline" >/dev/null
 for page in bowline bowline.toml hugepage-setup; do
     warnings=$(MANPATH=$installed/share/man MANROFFSEQ='' MANWIDTH=80 man --warnings -E UTF-8 "$page" 2>&1 >"$work/$page.txt")

@@ -33,6 +33,7 @@ e2e_seconds = {
   'market_data': 120,
   'memif_cat': 300,
   'memif_faults': 120,
+  'monitoring': 400,
   'moody_card': 180,
   'multicast': 600,
   'multicast_page': 200,
@@ -85,6 +86,7 @@ e2e_quick_part = {
   'kernel_devices': ['generic_xdp'],
   'memif_cat': ['quick'],
   'memif_faults': ['third_process'],
+  'monitoring': ['quick'],
   'python': ['package'],
   'replay': ['quick'],
 }

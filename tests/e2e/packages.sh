@@ -42,6 +42,7 @@ contains bowline usr/bin/bowline usr/libexec/bowline/limit usr/sbin/hugepage-set
     etc/bowline/ usr/share/man/man1/bowline.1.gz usr/share/man/man5/bowline.toml.5.gz usr/share/man/man8/hugepage-setup.8.gz \
     usr/share/bash-completion/completions/bowline.bash 'usr/lib/.*/wireshark/plugins/bowline.lua'
 contains bowline usr/share/doc/bowline/CHANGELOG.md usr/share/doc/bowline/docs/operate/INSTALL.md
+contains bowline usr/share/bowline/monitoring/alerts.yml usr/share/bowline/monitoring/dashboard.json
 contains libbowline1 'usr/lib/.*/libbowline.so.1'
 contains libbowline-dev usr/include/bowline/bowline.hpp usr/include/bowline/bowline.h 'usr/lib/.*/libbowline.a' \
     'usr/lib/.*/pkgconfig/bowline.pc' usr/share/doc/libbowline-dev/examples/hello.cpp

@@ -24,6 +24,17 @@ config_tests = executable('config-tests',
   implicit_include_directories: false)
 test('config', config_tests, timeout: 120)
 
+if prometheus.found()
+  test('topic-metrics', executable('topic-metrics-tests',
+    files('../../engine/operate/series_limit.cpp', '../../engine/operate/topic_metrics.cpp',
+      'operate/series_limit_test.cpp', 'operate/topic_metrics_test.cpp'),
+    link_with: protocol_lib,
+    dependencies: [config, gtest, prometheus],
+    cpp_args: engine_args + isa_args,
+    override_options: unoptimized,
+    implicit_include_directories: false))
+endif
+
 sender_queue_tests = executable('sender-queue-tests',
   files('../../engine/threads/futex_alarm.cpp', 'api/sender_queue_test.cpp'),
   dependencies: [dataplane_dep, gtest, threads],

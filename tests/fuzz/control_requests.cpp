@@ -24,6 +24,7 @@ void check_accepted(const CtlCall& call) {
     BOWLINE_CHECK(call.members.empty() || command->argument == CtlArgument::members);
     BOWLINE_CHECK(!call.reset || command->argument == CtlArgument::reset);
     BOWLINE_CHECK(call.after.empty() || command->argument == CtlArgument::after);
+    BOWLINE_CHECK(!call.pattern || command->argument == CtlArgument::pattern);
 
     const std::string line = write_call(call);
     BOWLINE_CHECK(is_one_line(line));

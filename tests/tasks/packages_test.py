@@ -30,7 +30,7 @@ FAKES = {
         for package in "${@:3}"; do
             case $2 in
                 --remove) echo config-files >"$ROOT/dpkg/$package" ;;
-                --purge) rm -f "$ROOT/dpkg/$package"; [[ $package != etcd-server ]] || rm "$ROOT/etc/etcd-enabled" ;;
+                --purge) rm -f "$ROOT/dpkg/$package" "$ROOT/etc/${package%-server}-enabled" ;;
             esac
         done
     """,
@@ -51,6 +51,7 @@ FAKES = {
         for package in "${packages[@]}"; do
             echo installed >"$ROOT/dpkg/$package"
             [[ $package != dpdk ]] || : >"$ROOT/etc/dpdk-enabled"
+            [[ $package != prometheus ]] || : >"$ROOT/etc/prometheus-enabled"
             if [[ $package == etcd-server ]]; then
                 : >"$ROOT/etc/etcd-enabled"
                 PATH=${path:-$PATH} invoke-rc.d etcd start
@@ -168,7 +169,7 @@ class Installing(Machine):
         self.assertEqual(self.shell("ensure_deps demo", STALE="1").returncode, 0)
         self.assertEqual(self.files()["dpkg/ethtool"], "installed\n")
 
-    def test_adds_packages_and_neither_starts_nor_enables_etcd(self):
+    def test_adds_packages_and_neither_starts_nor_enables_a_service(self):
         before = self.files()
         self.words("ensure_deps test")
         added = {f"dpkg/{name}": "installed\n" for name in [*self.words("deps_of test"), "libextra"]}

@@ -113,6 +113,16 @@ void bind(Command& command, CtlOptions& options) {
             case engine::CtlArgument::after:
                 sub.add_flag("--follow", options.follow, "keep printing new events until interrupted");
                 break;
+            case engine::CtlArgument::pattern:
+                sub.add_option_function(
+                       "pattern",
+                       [&options](const std::string& pattern) {
+                           options.call.pattern = pattern;
+                           return std::string();  // the node checks it
+                       },
+                       "show only the topics that match, such as 'orders.>' or 'md.*'")
+                    .type_name("PATTERN");
+                break;
         }
         sub.callback([&options, name = known.name] { options.call.command = name; });
     }

@@ -141,6 +141,10 @@ std::string topics_text(const Json& answer) {
     }
     const std::string text = spaced(published) + subscribers_text(answer) + journals_text(answer) +
                              patterns_text(answer) + spaced(feeds) + multicast_text(answer);
+    if (answer.contains("pattern") && published.empty() && feeds.empty()) {
+        return "this node neither publishes nor receives a topic that matches '" + cell(answer, "pattern") + "'\n" +
+               text;
+    }
     return text.empty() ? "this node has no topics and no subscriptions\n" : text.substr(1);
 }
 

@@ -73,7 +73,7 @@ apt_install() (
 
     # The tests need only the programs of these packages, so their services must not come up with the next boot. A unit
     # in /etc is the administrator's. With --root, systemctl needs no running systemd.
-    for package in etcd-server dpdk; do
+    for package in etcd-server dpdk prometheus; do
         unit=${package%-server}.service
         if [[ -n ${state_before[$package]:-} && ! -e ${BOWLINE_DEPS_ROOT:-}/etc/systemd/system/$unit ]]; then
             apt_as_root systemctl --quiet "--root=${BOWLINE_DEPS_ROOT:-/}" disable "$unit" || exit 1

@@ -47,6 +47,7 @@ declare -gA upstream=(
     [man-db]="command man - man-db"
     [systemd]="command systemctl,systemd-analyze - systemd"
     [etcd-server]="command etcd - etcd"
+    [prometheus]="command prometheus,promtool - Prometheus"
     [openssl]="command openssl - OpenSSL's command"
     [libfaketime]="library faketime/libfaketimeMT.so.1 - libfaketime"
     [make]="command make - GNU Make"

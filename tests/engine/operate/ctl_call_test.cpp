@@ -26,6 +26,9 @@ TEST(CtlCall, OfEveryCommandSurvivesTheWire) {
         if (command.argument == CtlArgument::members) {
             call.members = {"a", "b"};
         }
+        if (command.argument == CtlArgument::pattern) {
+            call.pattern = "md.>";
+        }
         call.reset = command.argument == CtlArgument::reset;
         const std::string line = write_call(call);
         EXPECT_EQ(line.find('\n'), std::string::npos);
@@ -42,6 +45,15 @@ TEST(CtlCall, NeedsNoResetAndTakesAnEmptyView) {
     const Result<CtlCall> view = parse_call(R"({"command":"install-view","members":[]})");
     ASSERT_TRUE(view);
     EXPECT_TRUE(view->members.empty());
+}
+
+TEST(CtlCall, ForTopicsHasAPatternOnlyIfOneIsGiven) {
+    const Result<CtlCall> all = parse_call(R"({"command":"topics"})");
+    ASSERT_TRUE(all);
+    EXPECT_FALSE(all->pattern);
+    EXPECT_EQ(write_call(*all), R"({"command":"topics"})") << "released nodes refuse the field";
+    EXPECT_EQ(error_of(R"({"command":"topics","pattern":7})"),
+              "topics: 'pattern' must be a pattern of topics, such as 'orders.>'");
 }
 
 TEST(CtlCall, ThatIsNoObjectIsRefused) {

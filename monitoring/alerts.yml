@@ -1,0 +1,161 @@
+# Prometheus alert rules for Bowline nodes. docs/operate/MONITORING.md says how to load them, and what to do about each
+# alert. The rules for topics use the metrics bowline_overall_*, which cover every topic, however many there are.
+groups:
+  - name: bowline-nodes
+    rules:
+      - alert: BowlineNodeDown
+        expr: up{job=~".*bowline.*"} == 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "Prometheus cannot read the metrics of {{ $labels.instance }}."
+          runbook: docs/operate/MONITORING.md#bowlinenodedown
+
+      - alert: BowlineNotPolling
+        expr: bowline_answering == 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "The application of {{ $labels.instance }} does not poll, or its worker is stuck."
+          runbook: docs/operate/MONITORING.md#bowlinenotpolling
+
+      - alert: BowlineLinkDown
+        expr: bowline_device_link_up == 0
+        for: 30s
+        labels:
+          severity: critical
+        annotations:
+          summary: "The network link of {{ $labels.instance }} is down."
+          runbook: docs/operate/MONITORING.md#bowlinelinkdown
+
+      - alert: BowlineEtcdDisconnected
+        expr: bowline_etcd_connected == 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} gets no updates from etcd."
+          runbook: docs/operate/MONITORING.md#bowlineetcddisconnected
+
+  - name: bowline-peers
+    rules:
+      # A node keeps listing a peer that has left for good, so this rule only looks at peers that were up recently.
+      - alert: BowlinePeerDown
+        expr: bowline_peer_up == 0 and max_over_time(bowline_peer_up[15m]) == 1
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} has lost its peer {{ $labels.peer }}."
+          runbook: docs/operate/MONITORING.md#bowlinepeerdown
+
+      - alert: BowlinePeerStalled
+        expr: |
+          bowline_peer_stalled{reason=~"no_answer|device_full|pool_empty|peer_not_reading"} == 1
+          and ignoring (reason) bowline_peer_up == 1
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} cannot send to {{ $labels.peer }}: {{ $labels.reason }}."
+          runbook: docs/operate/MONITORING.md#bowlinepeerstalled
+
+      - alert: BowlinePacketLoss
+        expr: |
+          rate(bowline_peer_lost_packets_total[5m]) / rate(bowline_peer_sent_packets_total[5m]) > 0.01
+          and increase(bowline_peer_lost_packets_total[5m]) > 10
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "More than 1% of the packets from {{ $labels.instance }} to {{ $labels.peer }} are lost."
+          runbook: docs/operate/MONITORING.md#bowlinepacketloss
+
+  - name: bowline-topics
+    rules:
+      # Either messages are waiting and the subscriber handles none, or it has disappeared. A publisher that does not
+      # poll learns of no progress, so its figures are ignored.
+      - alert: BowlineSubscriberStopped
+        expr: |
+          (
+            (
+              bowline_overall_subscriber_max_lag_messages > 0
+              and changes(bowline_overall_subscriber_handled_messages[1m]) == 0
+            )
+            or
+            (max_over_time(bowline_overall_subscriber_topics[15m]) unless bowline_overall_subscriber_topics)
+          )
+          and ignoring (peer) bowline_answering == 1
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.peer }} has stopped reading the topics of {{ $labels.instance }}."
+          runbook: docs/operate/MONITORING.md#bowlinesubscriberstopped
+
+      - alert: BowlineSubscriberLagging
+        expr: bowline_overall_subscriber_max_lag_messages > 10000
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.peer }} is more than 10,000 messages behind on a topic of {{ $labels.instance }}."
+          runbook: docs/operate/MONITORING.md#bowlinesubscriberlagging
+
+      - alert: BowlinePublisherBackPressured
+        expr: rate(bowline_overall_topic_back_pressured_total[1m]) > 0
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: "A subscriber or the journal keeps {{ $labels.instance }} from publishing."
+          runbook: docs/operate/MONITORING.md#bowlinepublisherbackpressured
+
+      - alert: BowlineMessagesMissed
+        expr: increase(bowline_overall_feed_messages_missed_total[5m]) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} has missed messages of a topic."
+          runbook: docs/operate/MONITORING.md#bowlinemessagesmissed
+
+  - name: bowline-journal
+    rules:
+      - alert: BowlineJournalFull
+        expr: bowline_overall_journal_full_topics > 0
+        for: 30s
+        labels:
+          severity: critical
+        annotations:
+          summary: "The journal of {{ $labels.instance }} has no room on its disk."
+          runbook: docs/operate/MONITORING.md#bowlinejournalfull
+
+      - alert: BowlineJournalFailed
+        expr: bowline_overall_journal_failed_topics > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: "An error has ended the journal of a topic of {{ $labels.instance }}."
+          runbook: docs/operate/MONITORING.md#bowlinejournalfailed
+
+      - alert: BowlineJournalSlow
+        expr: |
+          bowline_overall_journal_max_sync_lag_seconds > 5
+          and bowline_overall_journal_full_topics == 0
+          and bowline_overall_journal_failed_topics == 0
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Messages of {{ $labels.instance }} wait more than 5 seconds to be synced."
+          runbook: docs/operate/MONITORING.md#bowlinejournalslow
+
+      - alert: BowlineJournalReadErrors
+        expr: increase(bowline_overall_journal_read_errors_total[15m]) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: "A replay could not read the journal of {{ $labels.instance }}."
+          runbook: docs/operate/MONITORING.md#bowlinejournalreaderrors

@@ -1,0 +1,14 @@
+#!/usr/bin/env bash
+# The alert rules are valid and pass their unit tests, and each has a test and a section in the manual.
+source "$(dirname "$0")/../e2e/lib.sh"
+need_command promtool
+rules=$source_root/monitoring/alerts.yml
+tests=$source_root/tests/monitoring/alerts_test.yml
+
+promtool check rules --lint-fatal "$rules"
+promtool test rules "$tests"
+
+sed -n 's/^ *- alert: //p' "$rules" | sort >"$work/alerts"
+sed -n 's/^ *alertname: //p' "$tests" | sort -u | diff "$work/alerts" - || fail "every alert needs a test in which it fires"
+sed -n 's/^### \(Bowline\)/\1/p' "$source_root/docs/operate/MONITORING.md" | sort | diff "$work/alerts" - ||
+    fail "every alert needs a section in MONITORING.md"

@@ -1,0 +1,356 @@
+# For `promtool test rules`: when each alert fires, when it does not, and when it ends. `1x3` is four samples.
+rule_files: [../../monitoring/alerts.yml]
+evaluation_interval: 15s
+tests:
+  - name: a node cannot be scraped, and other jobs do not count
+    interval: 15s
+    input_series:
+      - series: 'up{job="bowline",instance="feed"}'
+        values: 1x3 0x7 1x3
+      - series: 'up{job="database",instance="db"}'
+        values: 0x15
+    alert_rule_test:
+      - {eval_time: 1m45s, alertname: BowlineNodeDown, exp_alerts: []}
+      - eval_time: 2m
+        alertname: BowlineNodeDown
+        exp_alerts:
+          - exp_labels: {severity: critical, job: bowline, instance: feed}
+            exp_annotations:
+              summary: "Prometheus cannot read the metrics of feed."
+              runbook: docs/operate/MONITORING.md#bowlinenodedown
+      - {eval_time: 3m, alertname: BowlineNodeDown, exp_alerts: []}
+
+  - name: the application stops polling
+    interval: 15s
+    input_series:
+      - series: 'bowline_answering{job="bowline",instance="feed"}'
+        values: 1 0 1 1 0x7 1
+    alert_rule_test:
+      - {eval_time: 1m45s, alertname: BowlineNotPolling, exp_alerts: []}
+      - eval_time: 2m
+        alertname: BowlineNotPolling
+        exp_alerts:
+          - exp_labels: {severity: critical, job: bowline, instance: feed}
+            exp_annotations:
+              summary: "The application of feed does not poll, or its worker is stuck."
+              runbook: docs/operate/MONITORING.md#bowlinenotpolling
+      - {eval_time: 3m, alertname: BowlineNotPolling, exp_alerts: []}
+
+  - name: the link goes down
+    interval: 15s
+    input_series:
+      - series: 'bowline_device_link_up{job="bowline",instance="feed"}'
+        values: 1 0 1 1 0x3 1
+    alert_rule_test:
+      - {eval_time: 1m15s, alertname: BowlineLinkDown, exp_alerts: []}
+      - eval_time: 1m30s
+        alertname: BowlineLinkDown
+        exp_alerts:
+          - exp_labels: {severity: critical, job: bowline, instance: feed}
+            exp_annotations:
+              summary: "The network link of feed is down."
+              runbook: docs/operate/MONITORING.md#bowlinelinkdown
+      - {eval_time: 2m, alertname: BowlineLinkDown, exp_alerts: []}
+
+  - name: etcd is away
+    interval: 15s
+    input_series:
+      - series: 'bowline_etcd_connected{job="bowline",instance="feed"}'
+        values: 1x3 0x23 1
+    alert_rule_test:
+      - {eval_time: 5m45s, alertname: BowlineEtcdDisconnected, exp_alerts: []}
+      - eval_time: 6m
+        alertname: BowlineEtcdDisconnected
+        exp_alerts:
+          - exp_labels: {severity: warning, job: bowline, instance: feed}
+            exp_annotations:
+              summary: "feed gets no updates from etcd."
+              runbook: docs/operate/MONITORING.md#bowlineetcddisconnected
+      - {eval_time: 7m, alertname: BowlineEtcdDisconnected, exp_alerts: []}
+
+  - name: a peer goes down, another restarts, and a third was never up
+    interval: 15s
+    input_series:
+      - series: 'bowline_peer_up{job="bowline",instance="feed",peer="risk"}'
+        values: 1x3 0x80
+      - series: 'bowline_peer_up{job="bowline",instance="feed",peer="screen"}'
+        values: 1x3 0 0 1x80
+      - series: 'bowline_peer_up{job="bowline",instance="feed",peer="spare"}'
+        values: 0x80
+    alert_rule_test:
+      - {eval_time: 1m45s, alertname: BowlinePeerDown, exp_alerts: []}
+      - eval_time: 2m
+        alertname: BowlinePeerDown
+        exp_alerts:
+          - exp_labels: {severity: warning, job: bowline, instance: feed, peer: risk}
+            exp_annotations:
+              summary: "feed has lost its peer risk."
+              runbook: docs/operate/MONITORING.md#bowlinepeerdown
+      - {eval_time: 16m, alertname: BowlinePeerDown, exp_alerts: []}
+
+  - name: a peer does not read; a full window and a peer that is down are no stall
+    interval: 15s
+    input_series:
+      - series: 'bowline_peer_up{job="bowline",instance="feed",peer="risk"}'
+        values: 1x15
+      - series: 'bowline_peer_stalled{job="bowline",instance="feed",peer="risk",reason="peer_not_reading"}'
+        values: 0x3 1x7 0
+      - series: 'bowline_peer_stalled{job="bowline",instance="feed",peer="risk",reason="window"}'
+        values: 1x15
+      - series: 'bowline_peer_up{job="bowline",instance="feed",peer="spare"}'
+        values: 0x15
+      - series: 'bowline_peer_stalled{job="bowline",instance="feed",peer="spare",reason="no_answer"}'
+        values: 1x15
+    alert_rule_test:
+      - {eval_time: 1m45s, alertname: BowlinePeerStalled, exp_alerts: []}
+      - eval_time: 2m
+        alertname: BowlinePeerStalled
+        exp_alerts:
+          - exp_labels: {severity: warning, job: bowline, instance: feed, peer: risk, reason: peer_not_reading}
+            exp_annotations:
+              summary: "feed cannot send to risk: peer_not_reading."
+              runbook: docs/operate/MONITORING.md#bowlinepeerstalled
+      - {eval_time: 3m, alertname: BowlinePeerStalled, exp_alerts: []}
+
+  - name: 2% of the packets are lost; 0.5% and a single packet of a quiet peer are tolerated
+    interval: 15s
+    input_series:
+      - series: 'bowline_peer_sent_packets_total{job="bowline",instance="feed",peer="risk"}'
+        values: 0+1000x40
+      - series: 'bowline_peer_lost_packets_total{job="bowline",instance="feed",peer="risk"}'
+        values: 0+20x40
+      - series: 'bowline_peer_sent_packets_total{job="bowline",instance="feed",peer="screen"}'
+        values: 0+1000x40
+      - series: 'bowline_peer_lost_packets_total{job="bowline",instance="feed",peer="screen"}'
+        values: 0+5x40
+      - series: 'bowline_peer_sent_packets_total{job="bowline",instance="feed",peer="quiet"}'
+        values: 0+1x40
+      - series: 'bowline_peer_lost_packets_total{job="bowline",instance="feed",peer="quiet"}'
+        values: 0 1x15 2x15 3x8
+    alert_rule_test:
+      - {eval_time: 5m, alertname: BowlinePacketLoss, exp_alerts: []}
+      - eval_time: 7m
+        alertname: BowlinePacketLoss
+        exp_alerts:
+          - exp_labels: {severity: warning, job: bowline, instance: feed, peer: risk}
+            exp_annotations:
+              summary: "More than 1% of the packets from feed to risk are lost."
+              runbook: docs/operate/MONITORING.md#bowlinepacketloss
+
+  - name: a subscriber handles nothing; one that is behind but reads, and one without messages, are fine
+    interval: 15s
+    input_series:
+      - series: 'bowline_answering{job="bowline",instance="feed"}'
+        values: 1x20
+      - series: 'bowline_overall_subscriber_topics{job="bowline",instance="feed",peer="risk"}'
+        values: 3x20
+      - series: 'bowline_overall_subscriber_max_lag_messages{job="bowline",instance="feed",peer="risk"}'
+        values: 0x4 10+10x10 0x4
+      - series: 'bowline_overall_subscriber_handled_messages{job="bowline",instance="feed",peer="risk"}'
+        values: 0+10x4 40x10 160+10x4
+      - series: 'bowline_overall_subscriber_topics{job="bowline",instance="feed",peer="slow"}'
+        values: 3x20
+      - series: 'bowline_overall_subscriber_max_lag_messages{job="bowline",instance="feed",peer="slow"}'
+        values: 500x20
+      - series: 'bowline_overall_subscriber_handled_messages{job="bowline",instance="feed",peer="slow"}'
+        values: 0+10x20
+      - series: 'bowline_overall_subscriber_topics{job="bowline",instance="feed",peer="idle"}'
+        values: 1x20
+      - series: 'bowline_overall_subscriber_max_lag_messages{job="bowline",instance="feed",peer="idle"}'
+        values: 0x20
+      - series: 'bowline_overall_subscriber_handled_messages{job="bowline",instance="feed",peer="idle"}'
+        values: 7x20
+    alert_rule_test:
+      - {eval_time: 2m30s, alertname: BowlineSubscriberStopped, exp_alerts: []}
+      - eval_time: 3m15s
+        alertname: BowlineSubscriberStopped
+        exp_alerts:
+          - exp_labels: {severity: critical, job: bowline, instance: feed, peer: risk}
+            exp_annotations:
+              summary: "risk has stopped reading the topics of feed."
+              runbook: docs/operate/MONITORING.md#bowlinesubscriberstopped
+      - {eval_time: 4m, alertname: BowlineSubscriberStopped, exp_alerts: []}
+
+  - name: a subscriber disappears, and another restarts quickly
+    interval: 15s
+    input_series:
+      - series: 'bowline_answering{job="bowline",instance="feed"}'
+        values: 1x80
+      - series: 'bowline_overall_subscriber_topics{job="bowline",instance="feed",peer="risk"}'
+        values: 3x3 stale
+      - series: 'bowline_overall_subscriber_max_lag_messages{job="bowline",instance="feed",peer="risk"}'
+        values: 0x3 stale
+      - series: 'bowline_overall_subscriber_handled_messages{job="bowline",instance="feed",peer="risk"}'
+        values: 0+10x3 stale
+      - series: 'bowline_overall_subscriber_topics{job="bowline",instance="feed",peer="screen"}'
+        values: 3x3 stale _ 3x80
+      - series: 'bowline_overall_subscriber_max_lag_messages{job="bowline",instance="feed",peer="screen"}'
+        values: 0x3 stale _ 0x80
+      - series: 'bowline_overall_subscriber_handled_messages{job="bowline",instance="feed",peer="screen"}'
+        values: 0+10x3 stale _ 60+10x80
+    alert_rule_test:
+      - {eval_time: 1m45s, alertname: BowlineSubscriberStopped, exp_alerts: []}
+      - eval_time: 2m
+        alertname: BowlineSubscriberStopped
+        exp_alerts:
+          - exp_labels: {severity: critical, job: bowline, instance: feed, peer: risk}
+            exp_annotations:
+              summary: "risk has stopped reading the topics of feed."
+              runbook: docs/operate/MONITORING.md#bowlinesubscriberstopped
+      - eval_time: 15m
+        alertname: BowlineSubscriberStopped
+        exp_alerts:
+          - exp_labels: {severity: critical, job: bowline, instance: feed, peer: risk}
+            exp_annotations:
+              summary: "risk has stopped reading the topics of feed."
+              runbook: docs/operate/MONITORING.md#bowlinesubscriberstopped
+      - {eval_time: 16m, alertname: BowlineSubscriberStopped, exp_alerts: []}
+
+  - name: the subscriber is not blamed when the publisher does not poll
+    interval: 15s
+    input_series:
+      - series: 'bowline_answering{job="bowline",instance="feed"}'
+        values: 0x20
+      - series: 'bowline_overall_subscriber_topics{job="bowline",instance="feed",peer="risk"}'
+        values: 3x20
+      - series: 'bowline_overall_subscriber_max_lag_messages{job="bowline",instance="feed",peer="risk"}'
+        values: 10x20
+      - series: 'bowline_overall_subscriber_handled_messages{job="bowline",instance="feed",peer="risk"}'
+        values: 40x20
+    alert_rule_test:
+      - {eval_time: 4m, alertname: BowlineSubscriberStopped, exp_alerts: []}
+
+  - name: the subscriber is not blamed when the publisher is down
+    interval: 15s
+    input_series:
+      - series: 'bowline_answering{job="bowline",instance="feed"}'
+        values: 1x3 stale
+      - series: 'bowline_overall_subscriber_topics{job="bowline",instance="feed",peer="risk"}'
+        values: 3x3 stale
+      - series: 'bowline_overall_subscriber_max_lag_messages{job="bowline",instance="feed",peer="risk"}'
+        values: 0x3 stale
+      - series: 'bowline_overall_subscriber_handled_messages{job="bowline",instance="feed",peer="risk"}'
+        values: 0+10x3 stale
+    alert_rule_test:
+      - {eval_time: 4m, alertname: BowlineSubscriberStopped, exp_alerts: []}
+
+  - name: a subscriber stays far behind, and another catches up
+    interval: 15s
+    input_series:
+      - series: 'bowline_overall_subscriber_max_lag_messages{job="bowline",instance="feed",peer="risk"}'
+        values: 0x3 10001x11 10000
+      - series: 'bowline_overall_subscriber_max_lag_messages{job="bowline",instance="feed",peer="screen"}'
+        values: 50000x5 0x12
+    alert_rule_test:
+      - {eval_time: 2m45s, alertname: BowlineSubscriberLagging, exp_alerts: []}
+      - eval_time: 3m
+        alertname: BowlineSubscriberLagging
+        exp_alerts:
+          - exp_labels: {severity: warning, job: bowline, instance: feed, peer: risk}
+            exp_annotations:
+              summary: "risk is more than 10,000 messages behind on a topic of feed."
+              runbook: docs/operate/MONITORING.md#bowlinesubscriberlagging
+      - {eval_time: 4m, alertname: BowlineSubscriberLagging, exp_alerts: []}
+
+  - name: back-pressure goes on, after a burst that is tolerated
+    interval: 15s
+    input_series:
+      - series: 'bowline_overall_topic_back_pressured_total{job="bowline",instance="feed"}'
+        values: 0 50x14 60+10x15 210x10
+    alert_rule_test:
+      - {eval_time: 2m15s, alertname: BowlinePublisherBackPressured, exp_alerts: []}
+      - {eval_time: 5m45s, alertname: BowlinePublisherBackPressured, exp_alerts: []}
+      - eval_time: 6m
+        alertname: BowlinePublisherBackPressured
+        exp_alerts:
+          - exp_labels: {severity: warning, job: bowline, instance: feed}
+            exp_annotations:
+              summary: "A subscriber or the journal keeps feed from publishing."
+              runbook: docs/operate/MONITORING.md#bowlinepublisherbackpressured
+      - {eval_time: 9m, alertname: BowlinePublisherBackPressured, exp_alerts: []}
+
+  - name: messages are missed, and a restart is no new gap
+    interval: 15s
+    input_series:
+      - series: 'bowline_overall_feed_messages_missed_total{job="bowline",instance="feed"}'
+        values: 0x3 40x27 0x8
+    alert_rule_test:
+      - {eval_time: 45s, alertname: BowlineMessagesMissed, exp_alerts: []}
+      - eval_time: 1m
+        alertname: BowlineMessagesMissed
+        exp_alerts:
+          - exp_labels: {severity: warning, job: bowline, instance: feed}
+            exp_annotations:
+              summary: "feed has missed messages of a topic."
+              runbook: docs/operate/MONITORING.md#bowlinemessagesmissed
+      - {eval_time: 7m, alertname: BowlineMessagesMissed, exp_alerts: []}
+      - {eval_time: 9m, alertname: BowlineMessagesMissed, exp_alerts: []}
+
+  - name: the disk is full
+    interval: 15s
+    input_series:
+      - series: 'bowline_overall_journal_full_topics{job="bowline",instance="feed"}'
+        values: 0 1 0 0 2x3 0
+    alert_rule_test:
+      - {eval_time: 1m15s, alertname: BowlineJournalFull, exp_alerts: []}
+      - eval_time: 1m30s
+        alertname: BowlineJournalFull
+        exp_alerts:
+          - exp_labels: {severity: critical, job: bowline, instance: feed}
+            exp_annotations:
+              summary: "The journal of feed has no room on its disk."
+              runbook: docs/operate/MONITORING.md#bowlinejournalfull
+      - {eval_time: 2m, alertname: BowlineJournalFull, exp_alerts: []}
+
+  - name: a journal fails
+    interval: 15s
+    input_series:
+      - series: 'bowline_overall_journal_failed_topics{job="bowline",instance="feed"}'
+        values: 0x3 1x3 0
+    alert_rule_test:
+      - {eval_time: 45s, alertname: BowlineJournalFailed, exp_alerts: []}
+      - eval_time: 1m
+        alertname: BowlineJournalFailed
+        exp_alerts:
+          - exp_labels: {severity: critical, job: bowline, instance: feed}
+            exp_annotations:
+              summary: "An error has ended the journal of a topic of feed."
+              runbook: docs/operate/MONITORING.md#bowlinejournalfailed
+      - {eval_time: 2m, alertname: BowlineJournalFailed, exp_alerts: []}
+
+  - name: syncs are slow; a full disk and a failure have their own alerts
+    interval: 15s
+    input_series:
+      - series: 'bowline_overall_journal_max_sync_lag_seconds{job="bowline",instance="feed"}'
+        values: 0.01x3 8x20
+      - series: 'bowline_overall_journal_full_topics{job="bowline",instance="feed"}'
+        values: 0x11 1x3 0x8
+      - series: 'bowline_overall_journal_failed_topics{job="bowline",instance="feed"}'
+        values: 0x15 1x8
+    alert_rule_test:
+      - {eval_time: 1m45s, alertname: BowlineJournalSlow, exp_alerts: []}
+      - eval_time: 2m
+        alertname: BowlineJournalSlow
+        exp_alerts:
+          - exp_labels: {severity: warning, job: bowline, instance: feed}
+            exp_annotations:
+              summary: "Messages of feed wait more than 5 seconds to be synced."
+              runbook: docs/operate/MONITORING.md#bowlinejournalslow
+      - {eval_time: 3m, alertname: BowlineJournalSlow, exp_alerts: []}
+      - {eval_time: 5m30s, alertname: BowlineJournalSlow, exp_alerts: []}
+
+  - name: a replay finds damage
+    interval: 15s
+    input_series:
+      - series: 'bowline_overall_journal_read_errors_total{job="bowline",instance="feed"}'
+        values: 0x3 1x70
+    alert_rule_test:
+      - {eval_time: 45s, alertname: BowlineJournalReadErrors, exp_alerts: []}
+      - eval_time: 1m
+        alertname: BowlineJournalReadErrors
+        exp_alerts:
+          - exp_labels: {severity: warning, job: bowline, instance: feed}
+            exp_annotations:
+              summary: "A replay could not read the journal of feed."
+              runbook: docs/operate/MONITORING.md#bowlinejournalreaderrors
+      - {eval_time: 17m, alertname: BowlineJournalReadErrors, exp_alerts: []}
