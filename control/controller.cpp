@@ -57,7 +57,8 @@ Controller::Controller(const protocol::Settings& settings, const LocalNode& loca
                  .incarnation = local.incarnation,
                  .max_packet = local.max_packet,
                  .ack_delay_us = static_cast<std::uint32_t>(settings.ack_delay.ns() / 1'000),
-                 .message_max = settings.message_max},
+                 .message_max = settings.message_max,
+                 .advertises = local.advertised.has_value()},
       random_(random),
       log_(std::move(log)),
       addresses_(activity.size()),
@@ -258,6 +259,8 @@ void Controller::on_associated(Time now, PeerIndex index) {
     if (has_restarted) counters_.add(Counter::peers_restarted);
     const bool was_up = liveness_.watches(index) && !has_restarted;
     peer.incarnation = incarnation;
+    peer.advertises = (terms.features & wire::kAdvertises) != 0;
+    peer.greetings_from_elsewhere = 0;
     if (!was_up) peer.changed_at = now;
     peer.restart_due = has_restarted && !mutated(protocol::Mutant::r8_dead_comes_up);
     link_->end_greeting(index);

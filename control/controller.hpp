@@ -208,6 +208,7 @@ private:
         protocol::Time changed_at{};
         std::optional<protocol::wire::MacAddress> static_mac{};
         dataplane::DownReason out_reason = dataplane::DownReason::excluded;  ///< why the peer is out of view
+        std::uint8_t greetings_from_elsewhere = 0;                           ///< since it last answered
         bool configured : 1 = false;    ///< false: no handshake is started or answered
         bool adopt_due : 1 = false;     ///< added, worker not yet told
         bool part_due : 1 = false;      ///< removed, worker not yet told
@@ -218,6 +219,7 @@ private:
         bool close_connections_due : 1 = false;
         bool rotate_due : 1 = false;
         bool forget_due : 1 = false;
+        bool advertises : 1 = false;   ///< as far as its greetings tell
         bool restart_due : 1 = false;  ///< the worker may still have the association of its dead predecessor
     };
 
@@ -233,11 +235,13 @@ private:
         std::vector<std::unique_ptr<PeerKeys>> peers;
         std::uint64_t version = 0;
         std::size_t halts_due = 0;
+        TokenBucket trials{protocol::Duration::us(50), 4096};  ///< of keys, in search of a key message's sender
+        std::size_t next_trial = 0;                            ///< the peer with which that search goes on
     };
 
     /// A frame for this node.
     struct Frame : protocol::wire::ParsedFrame {
-        dataplane::PeerIndex sender = dataplane::kNoPeer;  ///< of a datagram: by its key, or else by its address
+        dataplane::PeerIndex sender = dataplane::kNoPeer;  ///< of a datagram: by its content, or else by its address
     };
 
     /// Length of the reply to send in a notice's packet; 0 returns the packet to its pool.
@@ -245,7 +249,7 @@ private:
 
     // — frames —
     [[nodiscard]] ReplyBytes on_frame(protocol::Time now, const dataplane::Notice& notice);
-    void on_greeting(protocol::Time now, const Frame& frame);
+    void on_greeting(protocol::Time now, Frame frame);
     void warn_of_stranger(protocol::Time now, std::string_view name, const protocol::wire::UdpAddress& from);
     void on_hello(protocol::Time now, dataplane::PeerIndex index, const Frame& frame,
                   const protocol::wire::Hello& hello);
@@ -260,6 +264,15 @@ private:
     [[nodiscard]] bool parse_datagram(const dataplane::Notice& notice, Frame& frame, protocol::wire::Segment& segment);
     void refuse(protocol::Time now, protocol::HandshakeRefusal refusal, dataplane::PeerIndex index,
                 const protocol::wire::Hello& hello);
+
+    // — senders whose address is translated: each may replace `frame.sender` —
+    void find_sender_by_name(protocol::Time now, Frame& frame, const protocol::wire::Hello& hello);
+    void find_sender_by_key(protocol::Time now, Frame& frame, const protocol::KeyMessage& message);
+    void find_sender_by_number(protocol::Time now, Frame& frame, dataplane::PeerIndex index);
+    void find_sender_of_reset(protocol::Time now, Frame& frame, const protocol::wire::Header& header);
+    void set_sender(protocol::Time now, Frame& frame, dataplane::PeerIndex index);
+    void note_greeting(protocol::Time now, const Frame& frame);
+    [[nodiscard]] bool is_translated(bool peer_advertises) const;
 
     // — security —
     [[nodiscard]] bool is_secured() const { return settings_.security != protocol::Security::none; }

@@ -97,7 +97,7 @@ Controller::ReplyBytes Controller::on_frame(Time now, const Notice& notice) {
 }
 
 /// Handles a datagram that the worker cannot match by tag. Only handshake packets are accepted.
-void Controller::on_greeting(Time now, const Frame& frame) {
+void Controller::on_greeting(Time now, Frame frame) {
     if (mutated(protocol::Mutant::greeted_in_one_family) &&
         frame.dst_ip.is_v6() != local_.address.subnets.front().ip.is_v6())
         return;
@@ -107,13 +107,15 @@ void Controller::on_greeting(Time now, const Frame& frame) {
     const bool has_hello = type == wire::Type::hello || type == wire::Type::hello_ack;
     if (!has_hello && type != wire::Type::hello_done) return counters_.add(Counter::unexpected_type);
 
-    const PeerIndex index = frame.sender;
     if (!has_hello) {
-        if (index == dataplane::kNoPeer) return counters_.add(Counter::hello_unknown_address);
-        return on_hello_done(now, index, frame, *segment);
+        if (!is_secured()) find_sender_by_number(now, frame, dataplane::peer_of_slot(segment->header.slot));
+        if (frame.sender == dataplane::kNoPeer) return counters_.add(Counter::hello_unknown_address);
+        return on_hello_done(now, frame.sender, frame, *segment);
     }
     const wire::Decoded<wire::Hello> hello = wire::decode_hello(type, segment->content);
     if (!hello) return counters_.add(hello.error());
+    if (!is_secured()) find_sender_by_name(now, frame, *hello);
+    const PeerIndex index = frame.sender;
     if (index == dataplane::kNoPeer) {
         counters_.add(Counter::hello_unknown_address);
         if (is_expected(now, hello->from.view(), frame.src_ip) || discovers_) return;
@@ -132,8 +134,10 @@ void Controller::warn_of_stranger(Time now, std::string_view name, const wire::U
         std::ranges::find_if(peers_, [&](const Peer& peer) { return peer.configured && peer.name() == name; });
     const std::string advice = namesake == peers_.end()
                                    ? "To accept it, add a peer with that name and address"
-                                   : fmt::format("The configuration has that peer at {}: correct its address or port",
-                                                 where(static_cast<PeerIndex>(namesake - peers_.begin())));
+                                   : fmt::format(
+                                         "The configuration has that peer at {}: correct its address or port, or set "
+                                         "`advertise` there if it is behind a NAT",
+                                         where(static_cast<PeerIndex>(namesake - peers_.begin())));
     warn(now, fmt::format("'{}' greets from {}, which is the address of no configured peer; it is not answered. {}",
                           name, from.to_string(local_.udp_port), advice));
 }
@@ -143,6 +147,7 @@ void Controller::on_hello(Time now, PeerIndex index, const Frame& frame, const w
     const HandshakeRefusal refusal = peer.handshake.on_hello(now, hello);
     if (refusal != HandshakeRefusal::none) refuse(now, refusal, index, hello);
     if (refusal != HandshakeRefusal::none && refusal != HandshakeRefusal::simultaneous) return;
+    peer.advertises = peer.advertises || (hello.features & wire::kAdvertises) != 0;
     link_->on_greeted(now, index, Route::back_from(frame));
     service(now, index);
 }
@@ -198,6 +203,9 @@ void Controller::on_unknown_tag(Time now, const Notice& notice) {
     if (type == wire::Type::reset || type == wire::Type::hello || type == wire::Type::hello_ack) {
         return counters_.add(Counter::unexpected_type);
     }
+    if (!is_secured() && !mutated(protocol::Mutant::published_tag_by_address)) {
+        find_sender_by_number(now, frame, dataplane::peer_of_slot(segment.header.slot));
+    }
     const PeerIndex index = frame.sender;
     if (index == dataplane::kNoPeer) return counters_.add(Counter::reset_unknown_address);
     Route back = Route::back_from(frame);
@@ -217,6 +225,7 @@ void Controller::on_reset(Time now, const Notice& notice) {
     wire::Segment segment;
     if (!parse_datagram(notice, frame, segment)) return;
     if (segment.header.type != wire::Type::reset) return counters_.add(Counter::unexpected_type);
+    if (!is_secured()) find_sender_of_reset(now, frame, segment.header);
     const PeerIndex index = frame.sender;
     if (index == dataplane::kNoPeer) return counters_.add(Counter::hello_unknown_address);
     protocol::Handshake& handshake = peers_[index].handshake;

@@ -25,7 +25,7 @@ void Controller::secure(Keyring keyring, protocol::Entropy entropy, std::uint64_
                    .key = keyring.own,
                    .level = settings_.security,
                    .rekey_after = settings_.rekey_after,
-                   .max_packet = local_.max_packet,
+                   .max_packet = local_.advertised ? KeyMessage::kAdvertises : local_.max_packet,
                    .entropy = std::move(entropy),
                    .first_stamp = first_stamp};
     KeyTrust trust(terms.name, std::move(keyring));
@@ -158,14 +158,25 @@ void Controller::on_key_notice(Time now, const Notice& notice) {
 void Controller::on_unproven(Time now, const Notice& notice) {
     Frame frame;
     if (stopping_ || !parse_ours(notice, frame)) return;
-    const PeerIndex index = frame.sender;
     const std::optional<KeyMessage> message = KeyMessage::decode(frame.payload);
+    if (message) {
+        find_sender_by_key(now, frame, *message);
+    } else if (wire::is_envelope(frame.payload)) {
+        find_sender_by_number(now, frame, wire::nonce_of(frame.payload).session.peer);
+    }
+    const PeerIndex index = frame.sender;
     if (index == dataplane::kNoPeer) {
         counters_.add(Counter::key_unknown_address);
         if (!message || is_expected(now, {}, frame.src_ip) || discovers_) return;
-        return warn(now, fmt::format("a node asks for keys from {}, which is the address of no configured peer; it is "
-                                     "not answered",
-                                     wire::UdpAddress{frame.src_ip, frame.src_port}.to_string(local_.udp_port)));
+        return warn(
+            now,
+            fmt::format(
+                "a node asks for keys from {}, which is the address of no configured peer; it is "
+                "not answered{}",
+                wire::UdpAddress{frame.src_ip, frame.src_port}.to_string(local_.udp_port),
+                is_translated(message->max_packet == KeyMessage::kAdvertises)
+                    ? ". It is not recognized by its key either: check the names, the keys and `security` on both nodes"
+                    : ""));
     }
     if (message) return on_key_message(now, index, frame, *message);
     if (wire::is_envelope(frame.payload)) {

@@ -21,7 +21,7 @@ struct KeyTerms {
     protocol::PrivateKey key;
     protocol::Security level;
     protocol::Duration rekey_after;
-    std::uint16_t max_packet;
+    std::uint16_t max_packet;  ///< as in KeyMessage
     protocol::Entropy entropy;
     std::uint64_t first_stamp;  ///< the time of day at the start, in ns. A wrong one only costs a round trip
 };
@@ -73,6 +73,10 @@ public:
     void want(protocol::Time now);
     /// There is a new way to the peer, so an unanswered INIT is repeated at once.
     void hasten(protocol::Time now);
+    /// Whether the peer has signed the message. It costs one HMAC, and changes nothing in the exchange.
+    [[nodiscard]] bool is_from_peer(const protocol::KeyMessage& message) {
+        return derive_mac() && mac_->verifies(message);
+    }
     [[nodiscard]] Outcome on_message(protocol::Time now, const protocol::KeyMessage& message);
     /// Opens the packet that came behind a RESPONSE. Call it right after on_message() has taken that.
     [[nodiscard]] std::optional<std::vector<std::byte>> open_first(protocol::ByteView envelope);

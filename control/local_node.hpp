@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 
 #include "control/own_address.hpp"
 #include "dataplane/routing.hpp"
@@ -19,6 +20,8 @@ struct LocalNode {
     std::uint16_t max_packet = 0;                               ///< largest UDP payload we accept, bytes
     dataplane::Routing routing = dataplane::Routing::ethernet;  ///< chooses the LinkLayer
     bool is_found_by_name = false;  ///< all addresses are made up, and only host links lead to peers
+    /// Where peers reach this node, if it has the setting `advertise`. The IP address of a host name is unspecified.
+    std::optional<protocol::wire::UdpAddress> advertised{};
 };
 
 }  // namespace bowline::control

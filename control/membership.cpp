@@ -32,6 +32,7 @@ Membership::Membership(Controller& controller, std::span<const PeerSpec> configu
     for (const Subnet& subnet : local.address.subnets) {
         fixed_holders_.emplace(wire::UdpAddress{subnet.ip, local.udp_port}, local.name.view());
     }
+    if (local.advertised) fixed_holders_.emplace(*local.advertised, local.name.view());
     for (const PeerSpec& peer : configured) {
         fixed_names_.emplace(peer.name.view());
         fixed_holders_.emplace(peer.address(local.udp_port), peer.name.view());

@@ -65,6 +65,7 @@ wire::Hello Handshake::own_hello(std::uint64_t nonce, std::uint32_t tag, bool gr
     wire::Hello hello;
     hello.features = wire::kFeatures;
     if (greets_returned && !mutated(Mutant::r8_return_untold)) hello.features |= wire::kGreetsReturned;
+    if (own_->advertises) hello.features |= wire::kAdvertises;
     hello.incarnation = own_->incarnation;
     hello.nonce = nonce;
     hello.tag = tag;

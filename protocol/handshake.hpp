@@ -40,6 +40,7 @@ struct OwnTerms {
     std::uint16_t max_packet = 0;  ///< largest UDP payload we accept, bytes
     std::uint32_t ack_delay_us = 0;
     std::uint32_t message_max = 0;  ///< longest message we accept, bytes
+    bool advertises = false;        ///< see wire::kAdvertises
 };
 
 /// One end's record of an association.

@@ -102,6 +102,12 @@ enum class Mutant : std::uint8_t {
     source_follows_any_hello,   ///< a HELLO that proves nothing moves the source address of a peer that is up
     source_outlives_peer,       ///< the address that a peer has asked stays in use while the peer is down
     named_peer_stays_if_heard,  ///< a peer keeps an address of its host name at which no handshake has completed
+    // Nodes with the setting `advertise`
+    published_peer_by_address,     ///< a greeting from such a node is taken only from the address that it advertises
+    published_node_trusts_source,  ///< such a node takes greetings only from its peers' addresses
+    published_keys_by_address,     ///< a key message is tried only with the key of the peer at its source address
+    published_tag_by_address,      ///< an unknown tag from such a node gets a RESET only if its address is known
+    published_reset_by_address,    ///< a RESET from such a node counts only if its address is known
     // Receive timestamps
     own_wait_is_congestion,  ///< the time that an ack lay in our own device counts as delay of the path
     // Swift with `swift_queue_delay`

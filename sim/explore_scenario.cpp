@@ -160,6 +160,7 @@ private:
         }
         // A node whose kernel prefers an unknown address meets only peers that greet it, and from a known one.
         bool has_second_address = false;
+        Random containers(scenario_.seed ^ 0x4e617421);  // "Nat!"
         for (NodeId node = 0; node < scenario_.nodes.size(); ++node) {
             if (chance(random, 50)) {
                 set(node, "port", 7700 + 10 * std::uint64_t{node});
@@ -170,7 +171,7 @@ private:
             });
             if (std::string_view(udp) != "two_addresses" ||
                 (!is_forgotten && !std::exchange(has_second_address, true))) {
-                set(node, "udp", udp);
+                set(node, "udp", chance(containers, 25) ? "published" : udp);
             }
             if (chance(random, 70)) {
                 set(node, "swift_queue_delay", between(random, Duration::us(10), Duration::ms(2)));

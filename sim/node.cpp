@@ -84,7 +84,10 @@ Node::Process::Process(const Node& node, std::uint64_t incarnation_of_it, NodePo
            .udp_port = node.network_.stations().address_of(node.id_).port,
            .vlan = protocol::wire::kNoVlan,
            .max_packet = packet_bytes_of(node.config_),
-           .routing = node.config_.station.has_kernel() ? dataplane::Routing::kernel : dataplane::Routing::ethernet},
+           .routing = node.config_.station.has_kernel() ? dataplane::Routing::kernel : dataplane::Routing::ethernet,
+           .advertised = node.config_.station.udp == Station::Udp::published
+                             ? std::optional(node.network_.stations().address_of(node.id_))
+                             : std::nullopt},
           node.config_.discovers ? peers.first(0) : peers, protocol::Random(incarnation ^ 0xC0), activity,
           [&node](control::LogLevel level, const std::string& text) {
               if (node.log_) {

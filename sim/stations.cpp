@@ -18,6 +18,7 @@ namespace wire = protocol::wire;
 namespace {
 
 constexpr NodeId kSecondAddress = 250;  // as a node's number; there are fewer nodes
+constexpr NodeId kBridge = 251;         // the source of everything that a container receives
 constexpr std::uint16_t kNatPort = 65'535;
 constexpr wire::Verify kUnverified{.ip_checksum = false, .udp_checksum = false};
 
@@ -37,22 +38,30 @@ Stations::Bytes make_datagram(const wire::Endpoints& endpoints, std::span<const 
 }  // namespace
 
 NodeId Stations::first_on_machine_of(NodeId node) const {
-    if (of(node).udp != Station::Udp::shared) {
+    if (!of(node).shares_machine()) {
         return node;
     }
-    return static_cast<NodeId>(std::ranges::find(stations_, Station::Udp::shared, &Station::udp) - stations_.begin());
+    return static_cast<NodeId>(std::ranges::find(stations_, of(node).udp, &Station::udp) - stations_.begin());
 }
 
 wire::MacAddress Stations::mac_of(NodeId node) const { return Network::mac_of(first_on_machine_of(node)); }
 
 wire::UdpAddress Stations::address_of(NodeId node, bool ipv6) const {
-    const int offset = of(node).udp == Station::Udp::shared ? node : 0;
+    const int offset = of(node).shares_machine() ? node : 0;
     return {Network::ip_of(first_on_machine_of(node), ipv6), static_cast<std::uint16_t>(of(node).port + offset)};
 }
 
 wire::IpAddress Stations::preferred_ip(NodeId node, bool ipv6) const {
     return of(node).udp == Station::Udp::two_addresses ? Network::ip_of(kSecondAddress, ipv6)
                                                        : address_of(node, ipv6).ip;
+}
+
+/// Masquerading may give a container the port that is published for another one. Here it always does.
+std::uint16_t Stations::source_port_of(NodeId node) const {
+    if (of(node).udp == Station::Udp::behind_nat) {
+        return kNatPort;
+    }
+    return address_of(of(node).udp == Station::Udp::published ? first_on_machine_of(node) : node).port;
 }
 
 bool Stations::listens_at(NodeId node, const wire::UdpAddress& address) const {
@@ -77,7 +86,7 @@ Stations::Bytes Stations::frame_between(NodeId from, NodeId to, bool ipv6, std::
 }
 
 NodeId Stations::receiver_behind(NodeId first, std::span<const std::byte> frame) const {
-    if (of(first).udp != Station::Udp::shared) {
+    if (!of(first).shares_machine()) {
         return first;
     }
     const wire::ParsedFrame parsed = wire::parse_frame(frame, kUnverified);
@@ -99,7 +108,7 @@ Stations::Bytes Stations::send(NodeId from, std::span<const std::byte> made_up) 
                                                      : wire::MacAddress(),
                           .src_ip = source,
                           .dst_ip = frame.dst_ip,
-                          .src_port = of(from).udp == Station::Udp::behind_nat ? kNatPort : frame.src_port,
+                          .src_port = source_port_of(from),
                           .dst_port = frame.dst_port},
                          frame.payload, true);
 }
@@ -110,9 +119,11 @@ Stations::Bytes Stations::receive(NodeId to, std::span<const std::byte> frame) c
     if (parsed.kind != wire::FrameClass::udp || !(is_for_group || listens_at(to, {parsed.dst_ip, parsed.dst_port}))) {
         return {};
     }
-    return make_datagram(
-        {wire::kKernelMac, wire::kOwnMac, parsed.src_ip, parsed.dst_ip, parsed.src_port, parsed.dst_port},
-        parsed.payload, false);
+    const wire::UdpAddress source = of(to).udp == Station::Udp::published && !is_for_group
+                                        ? wire::UdpAddress{Network::ip_of(kBridge, parsed.src_ip.is_v6()), kNatPort}
+                                        : wire::UdpAddress{parsed.src_ip, parsed.src_port};
+    return make_datagram({wire::kKernelMac, wire::kOwnMac, source.ip, parsed.dst_ip, source.port, parsed.dst_port},
+                         parsed.payload, false);
 }
 
 Stations::Bytes Stations::answer_arp(NodeId to, std::span<const std::byte> frame) const {

@@ -18,11 +18,13 @@ struct Station {
         shared,         ///< on one machine with the other such nodes, at `port` plus its number
         two_addresses,  ///< it listens on a wildcard, and its kernel prefers an address that no peer knows
         behind_nat,     ///< its datagrams come from another port than the one that it listens on
+        published,      ///< like `shared`, but in a container: it advertises, and source addresses are translated
     };
     Udp udp = Udp::off;
     std::uint16_t port = 7727;
 
     [[nodiscard]] bool has_kernel() const { return udp != Udp::off; }
+    [[nodiscard]] bool shares_machine() const { return udp == Udp::shared || udp == Udp::published; }
 };
 
 /// The addresses of a network's nodes, and the kernels of those that have one. A kernel turns its node's made-up frames
@@ -56,6 +58,7 @@ public:
 private:
     [[nodiscard]] NodeId first_on_machine_of(NodeId node) const;
     [[nodiscard]] protocol::wire::MacAddress mac_of(NodeId node) const;
+    [[nodiscard]] std::uint16_t source_port_of(NodeId node) const;
     [[nodiscard]] bool listens_at(NodeId node, const protocol::wire::UdpAddress& address) const;
     [[nodiscard]] NodeId node_at(const protocol::wire::UdpAddress& address) const;
 

@@ -176,6 +176,7 @@ local f = {
     feature_handled = ProtoField.bool("bowline.hello.features.handled", "Tells what is handled", 32, nil, 2),
     feature_topics = ProtoField.bool("bowline.hello.features.topics", "Accepts topics", 32, nil, 4),
     feature_all_drops = ProtoField.bool("bowline.hello.features.all_drops", "States every dirty drop", 32, nil, 8),
+    feature_advertises = ProtoField.bool("bowline.hello.features.advertises", "Advertises an address", 32, nil, 0x40000000),
     feature_returned = ProtoField.bool("bowline.hello.features.returned", "Greets a returned process", 32, nil, 0x80000000),
     hello_reserved = ProtoField.uint32("bowline.hello.reserved", "Reserved", base.HEX),
     incarnation = ProtoField.uint64("bowline.hello.incarnation", "Incarnation", base.HEX),
@@ -694,6 +695,7 @@ local function add_hello(tvb, tree, at, packet)
     features:add_le(f.feature_handled, tvb(at, 4))
     features:add_le(f.feature_topics, tvb(at, 4))
     features:add_le(f.feature_all_drops, tvb(at, 4))
+    features:add_le(f.feature_advertises, tvb(at, 4))
     features:add_le(f.feature_returned, tvb(at, 4))
     tree:add_le(f.hello_reserved, tvb(at + 4, 4))
     tree:add_le(f.incarnation, tvb(at + 8, 8))

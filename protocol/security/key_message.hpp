@@ -22,6 +22,8 @@ struct KeyMessage {
         refusal,   ///< keys or levels differ; only ever logged
     };
     using Bytes = std::array<std::byte, wire::kKeyMessageBytes>;
+    /// In `max_packet`, this has the meaning of wire::kAdvertises. Older releases accept a new value in no other field.
+    static constexpr std::uint16_t kAdvertises = 1;
 
     /// Safe on any input. Only a RESPONSE may have more bytes behind it.
     [[nodiscard]] static std::optional<KeyMessage> decode(ByteView payload);

@@ -50,6 +50,8 @@ inline constexpr std::uint32_t kFeatures = kFeatureAckDelay | kFeatureHandled | 
 /// The sender has dropped the recipient's stream because another process had taken the recipient's name (R8). This bit
 /// is in `features` because older releases ignore unknown bits only there.
 inline constexpr std::uint32_t kGreetsReturned = 0x8000'0000;
+/// The sender has the setting `advertise`, so the source address of its packets does not identify it.
+inline constexpr std::uint32_t kAdvertises = 0x4000'0000;
 
 /// The parameters that a HELLO or HELLO_ACK sets for the life of the association: how to address its sender, and what
 /// the sender remembers.

@@ -33,7 +33,8 @@ constexpr std::array<std::string_view, 3> kHostWords = {"off", "on", "log"};
 constexpr std::array<std::string_view, 2> kHostReadsWords = {"in_place", "copy"};
 constexpr std::array<std::string_view, 3> kMulticastWords = {"off", "on", "aliased"};
 constexpr std::array<std::string_view, 3> kLineBWords = {"off", "on", "vlan"};
-constexpr std::array<std::string_view, 5> kUdpWords = {"off", "on", "shared", "two_addresses", "behind_nat"};
+constexpr std::array<std::string_view, 6> kUdpWords = {"off",           "on",         "shared",
+                                                       "two_addresses", "behind_nat", "published"};
 constexpr std::array<std::string_view, 2> kWhenFullWords = {"hold", "gap"};
 
 using Setter = void (*)(NodeSettings& settings, std::int64_t value);
