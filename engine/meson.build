@@ -8,6 +8,7 @@ config_sources = files(
   'config/etcd.cpp',
   'config/keys.cpp',
   'config/multicast.cpp',
+  'config/nodes.cpp',
   'config/origin.cpp',
   'config/paths.cpp',
   'config/peer.cpp',

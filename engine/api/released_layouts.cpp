@@ -13,6 +13,7 @@
 
 #include "bowline/engine.hpp"
 #include "engine/config/device.hpp"
+#include "engine/config/nodes.hpp"
 #include "protocol/check.hpp"
 
 namespace bowline::released_layouts {
@@ -219,6 +220,9 @@ Result<void> check_fits_v3(const Config& config, const char* release) {
 
 /// Refuses the settings that are newer than version 0.2.0. The error names `release`.
 Result<void> check_fits_v2(const Config& config, const char* release) {
+    if (engine::awaits_node(config)) {
+        return lacking(release, "[[node]] tables");
+    }
     if (config.expire_after_ns != 0) {
         return lacking(release, "key 'expire_after'");
     }

@@ -148,6 +148,14 @@ std::optional<PeerAddress> parse_peer_address(std::string_view text) {
     return is_host_name(address.host) ? std::optional(address) : std::nullopt;
 }
 
+std::optional<PeerAddress> advertised_address(const Config& config) {
+    std::optional<PeerAddress> address = parse_peer_address(config.advertise);
+    if (address && address->port == 0) {
+        address->port = config.port;
+    }
+    return address;
+}
+
 control::OwnAddress own_address(const Config& config, protocol::wire::MacAddress mac) {
     if (has_udp_device(config)) {
         return {.mac = mac, .subnets = udp_subnets(config)};

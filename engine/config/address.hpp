@@ -43,6 +43,9 @@ struct PeerAddress {
 /// `web:7728`. What looks like a mistyped number is no host name.
 std::optional<PeerAddress> parse_peer_address(std::string_view text);
 
+/// What `advertise` says, with `port` in place of a port that it leaves out. Nullopt if it is empty.
+std::optional<PeerAddress> advertised_address(const Config& config);
+
 /// Combines `address` and `gateway`, which must be well-formed. On `udp`, no address means the wildcard of each family.
 /// On `host` it means a made-up one.
 control::OwnAddress own_address(const Config& config, protocol::wire::MacAddress mac = {});

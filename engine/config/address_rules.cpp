@@ -64,10 +64,9 @@ Problem check_udp_keys(const Config& config, const control::OwnAddress& own) {
     if (config.etcd_publish_mac == Config::PublishMac::on) {
         return "key 'etcd_publish_mac': a node on udp has no MAC address of its own: leave it out";
     }
-    if (own.has_wildcard() && config.views == Config::Views::etcd) {
+    if (own.has_wildcard() && config.views == Config::Views::etcd && config.advertise.empty()) {
         return "key 'address': views = 'etcd' publishes it, so it cannot be a wildcard or left out: give the address "
-               "at "
-               "which the other nodes reach this one";
+               "at which the other nodes reach this one, here or in 'advertise'";
     }
     if (own.has_wildcard() && !config.host.empty()) {
         return "key 'address': the processes of a 'host' group find each other by it, so it cannot be a wildcard or "
@@ -194,6 +193,36 @@ Problem check_peers(const Here& here) {
     return std::nullopt;
 }
 
+Problem check_advertise(const Config& config) {
+    const std::optional<PeerAddress> address = advertised_address(config);
+    if (!address) {
+        return std::nullopt;
+    }
+    const std::string key = "key 'advertise': ";
+    if (has_host_device(config) || !config.host.empty()) {
+        return key +
+               "the processes of a host group find each other by name or by 'address': leave it out, or leave the host "
+               "group";
+    }
+    if (config.etcd_publish_mac == Config::PublishMac::on) {
+        return key + "this node's MAC address does not belong to the advertised address: leave 'etcd_publish_mac' out";
+    }
+    if (!address->host.empty() && config.views == Config::Views::etcd) {
+        return key + "an entry in etcd has no host name: give the IP address of '" + address->host + "'";
+    }
+    if (address->host.empty() && own_address(config).subnet_for(address->ip) == nullptr) {
+        return key + lacks_family(address->ip);
+    }
+    const std::string own = canonical_address(config.advertise, config.port);
+    for (const PeerConfig& peer : config.peers) {
+        if (canonical_address(peer.address, config.port) == own) {
+            return key + "peer '" + protocol::excerpt(peer.name) + "' has the same address " + config.advertise +
+                   ": publish each node under a port of its own";
+        }
+    }
+    return std::nullopt;
+}
+
 /// What a node without an address cannot do.
 Problem check_without_address(const Config& config) {
     const std::string missing = "key 'address' is missing: ";
@@ -217,7 +246,7 @@ Problem check_without_address(const Config& config) {
 
 std::optional<std::string> check_addresses(const Config& config) {
     if (is_found_by_name(config)) {
-        const Problem wrong = check_without_address(config);
+        const Problem wrong = config.advertise.empty() ? check_without_address(config) : check_advertise(config);
         return wrong ? wrong : check_peers({config, own_address(config)});
     }
     if (config.views == Config::Views::host) {
@@ -235,7 +264,8 @@ std::optional<std::string> check_addresses(const Config& config) {
     if (here.own.ipv6() && config.mtu != 0 && config.mtu < protocol::wire::least_mtu(true)) {
         return "key 'mtu': " + std::to_string(config.mtu) + " is less than the 1280 that IPv6 requires";
     }
-    return check_peers(here);
+    const Problem wrong = check_advertise(config);
+    return wrong ? wrong : check_peers(here);
 }
 
 }  // namespace bowline::engine

@@ -11,6 +11,7 @@
 #include "engine/config/address.hpp"
 #include "engine/config/device.hpp"
 #include "engine/config/keys.hpp"
+#include "engine/config/nodes.hpp"
 #include "engine/config/origin.hpp"
 #include "engine/config/peer.hpp"
 #include "engine/config/security.hpp"
@@ -117,18 +118,15 @@ public:
         BOWLINE_TRY(check_unique(document));
         for (const bool reads_peers : {false, true}) {
             for (const auto& [key, node] : document) {
-                if (protocol::same_word(key.str(), "peer") != reads_peers) {
+                if (protocol::same_word(key.str(), "peer") != reads_peers || protocol::same_word(key.str(), "node")) {
                     continue;
                 }
                 BOWLINE_TRY(reads_peers ? read_peers(key, node) : read_key(key, node));
             }
         }
-        const toml::node* const port = find_setting(document, "port");
-        const toml::node* const address = find_setting(document, "address");
-        const auto both = engine::parse_address_and_port(address != nullptr ? address->value_or("") : "");
-        if (both && port != nullptr && both->port != port->value_or(both->port)) {
-            return error(address->source(),
-                         about_key("address", "has another port than the key 'port': leave one out"));
+        BOWLINE_TRY(check_port(document));
+        if (const toml::node* const nodes = find_setting(document, "node")) {
+            return read_nodes(*nodes);
         }
         return std::move(config_);
     }
@@ -150,18 +148,36 @@ private:
         return {};
     }
 
+    Result<void> check_port(const toml::table& table) const {
+        const toml::node* const port = find_setting(table, "port");
+        const toml::node* const address = find_setting(table, "address");
+        const auto both = engine::parse_address_and_port(address != nullptr ? address->value_or("") : "");
+        if (both && port != nullptr && both->port != port->value_or(both->port)) {
+            return error(address->source(),
+                         about_key("address", "has another port than the key 'port': leave one out"));
+        }
+        return {};
+    }
+
     Result<void> read_key(const toml::key& name, const toml::node& node) {
         if (protocol::same_word(name.str(), "public_key")) {
-            return error(name.source(), about_key("public_key", "belongs to a peer: move it into its [[peer]]"));
+            return error(name.source(),
+                         about_key("public_key", "belongs to a peer: move it into its [[peer]] or [[node]]"));
         }
         const Key* const key = engine::find_key(name.str());
         if (key == nullptr) {
-            return error(name.source(), unknown_key(name.str(), key_names()));
+            std::vector<std::string_view> known = key_names();
+            known.emplace_back("node");
+            return error(name.source(), unknown_key(name.str(), known));
         }
-        const std::optional<Value> value = scalar(*key, node);
+        return read_value(config_, *key, node);
+    }
+
+    Result<void> read_value(Config& config, const Key& key, const toml::node& node) const {
+        const std::optional<Value> value = scalar(key, node);
         const std::optional<std::string> wrong =
-            value ? engine::assign(config_, *key, *value, true) : wrong_type(engine::allowed_text(*key), node);
-        return wrong ? Result<void>(error(node.source(), about_key(key->name, *wrong))) : Result<void>();
+            value ? engine::assign(config, key, *value, true) : wrong_type(engine::allowed_text(key), node);
+        return wrong ? Result<void>(error(node.source(), about_key(key.name, *wrong))) : Result<void>();
     }
 
     Result<void> read_peers(const toml::key& name, const toml::node& node) {
@@ -231,6 +247,57 @@ private:
         return error(name.source(), unknown_key(name.str(), known) + " (in [[peer]])");
     }
 
+    // Comes last, so the shared settings are known. Every table is checked, whichever node is going to be selected.
+    Result<Config> read_nodes(const toml::node& node) {
+        const toml::array* const tables = node.as_array();
+        if (tables == nullptr || !tables->is_array_of_tables()) {
+            return error(node.source(), about_key("node", "nodes are written as [[node]], with double brackets"));
+        }
+        engine::NodeList list{.source = source_, .shared = config_, .nodes = {}};
+        for (const toml::node& table : *tables) {
+            Result<engine::NodeTable> entry = read_node(*table.as_table());
+            BOWLINE_TRY(entry);
+            if (const auto wrong = peer_check_.refusal(config_.peers, entry->as_peer)) {
+                return error(table.source(), *wrong);
+            }
+            config_.peers.push_back(entry->as_peer);
+            list.nodes.push_back(*std::move(entry));
+        }
+        return engine::config_of(std::move(list));
+    }
+
+    Result<engine::NodeTable> read_node(const toml::table& table) const {
+        BOWLINE_TRY(check_unique(table));
+        BOWLINE_TRY(check_port(table));
+        engine::NodeTable entry;
+        entry.line = table.source().begin.line;
+        Config own{.address = config_.address, .port = config_.port, .advertise = config_.advertise};
+        for (const auto& [name, node] : table) {
+            if (protocol::same_word(name.str(), "name") || protocol::same_word(name.str(), "mac")) {
+                BOWLINE_TRY(read_peer_field(entry.as_peer, name, node));
+            } else if (protocol::same_word(name.str(), "public_key")) {
+                entry.public_key = node.value_or(std::string());
+                if (const auto wrong = engine::check_public_key(entry.public_key)) {
+                    return error(node.source(), about_key("public_key", *wrong));
+                }
+            } else if (const Key* const key = engine::find_key(name.str())) {
+                BOWLINE_TRY(read_value(own, *key, node));
+                entry.settings.emplace_back(key, *scalar(*key, node));
+            } else {
+                std::vector<std::string_view> known = {"public_key", "mac"};
+                for (const Key& setting : engine::config_keys()) {
+                    known.push_back(setting.name);
+                }
+                return error(name.source(), unknown_key(name.str(), known) + " (in [[node]])");
+            }
+        }
+        if (entry.as_peer.name.empty()) {
+            return error(table.source(), "[[node]] has no 'name'");
+        }
+        entry.as_peer.address = engine::address_for_peers(own);
+        return entry;
+    }
+
     const std::string& source_;
     Config config_;
     engine::PeerListCheck peer_check_;
@@ -276,6 +343,10 @@ Result<void> Config::set(std::string_view setting, std::string_view value) {
     const Key* const known = engine::find_key(setting);
     if (known == nullptr) {
         return configuration_error(unknown_key(setting, key_names()));
+    }
+    if (const auto wrong = known->name == "name" && known->legal(value) ? engine::select_node(*this, std::string(value))
+                                                                        : std::nullopt) {
+        return configuration_error(*wrong);
     }
     if (const auto wrong = engine::assign(*this, *known, std::string(value), false)) {
         return configuration_error(about_key(setting, *wrong));

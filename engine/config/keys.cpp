@@ -64,6 +64,11 @@ bool is_cpu_list(std::string_view text) { return parse_cpu_list(text).has_value(
 bool is_network(std::string_view text) {
     return text.empty() || !parse_udp_addresses(text).empty() || parse_address_and_port(text).has_value();
 }
+bool is_advertised(std::string_view text) {
+    const std::optional<PeerAddress> address = parse_peer_address(text);
+    return text.empty() ||
+           (address && (!address->host.empty() || is_unicast(address->ip) || address->ip.is_loopback()));
+}
 
 struct Range {
     std::int64_t min;
@@ -106,7 +111,8 @@ bool is_topic_pattern(std::string_view text) { return protocol::topics::fault_of
 
 const std::array kKeys = {
     text("name", &Config::name, is_legal_name, "1 to 63 printable ASCII characters without space",
-         "This node's name, by which its peers know it."),
+         "This node's name, by which its peers know it. If the file has [`[[node]]` "
+         "tables](#several-nodes-in-one-file), it selects one of them."),
     text("device", &Config::device, is_device, "a device such as 'udp', 'host' or 'af_packet:eth1'",
          "The [device](../operate/DEVICES.md) to run on, such as `udp` for the kernel's sockets, `host` for the "
          "processes of this machine, or `pci:0000:3b:00.0`. `bowline devices` lists what this machine has."),
@@ -134,6 +140,12 @@ const std::array kKeys = {
          "or anywhere on the link if `address` is a /32 or /128. An IPv6 gateway can be link-local."),
     number("port", &Config::port, {1, 65535},
            "This node's UDP port. It is also used for each peer whose address does not include a port."),
+    text("advertise", &Config::advertise, is_advertised,
+         "empty, or a unicast address or host name with an optional port, such as '10.0.0.5:9001'",
+         "Where peers reach this node if that differs from `address` and `port`, as in a "
+         "[container](../operate/CONTAINERS.md) with a published port. It is used in etcd and in place of a "
+         "`[[node]]`'s `address`. This node and its peers then recognize each other by name or encryption key, "
+         "whatever source address a NAT gives their packets. Empty: this node's address is not translated."),
     or_auto(shared(keys::kMtu, &Config::mtu,
                    "The maximum IP packet size in bytes. Two peers use the smaller of their values. Only shared-memory "
                    "devices (memif, ring) allow more than 9216. `auto` selects 9000 on those devices, and the "
@@ -635,9 +647,29 @@ std::string configuration_reference() {
         "  You do not have to list such peers at all.\n"
         "- With [security](../operate/SECURITY.md), a peer also has a `public_key`.\n"
         "  On the command line, write `-o public_key=NAME=KEY`.\n\n"
+        "## Several nodes in one file\n\n"
+        "A file can describe [a whole deployment](../operate/DESK.md), with one `[[node]]` table for each node.\n"
+        "The setting `name` selects a table, as in `--config desk.toml --name feed`, and the other nodes become "
+        "peers.\n\n"
+        "```toml\n"
+        "device = \"udp\"\n\n"
+        "[[node]]\n"
+        "name = \"feed\"\n"
+        "address = \"10.0.0.1\"\n\n"
+        "[[node]]\n"
+        "name = \"gateway\"\n"
+        "address = \"10.0.0.2\"\n"
+        "journal = \"/var/lib/gateway\"\n"
+        "```\n\n"
+        "- The settings before the first table apply to every node.\n"
+        "- A `[[node]]` table has a `name`, and can have any other setting, which replaces the shared value.\n"
+        "- It can also have a `public_key` and a `mac`, which the other nodes use as they would in `[[peer]]`.\n"
+        "- The other nodes reach a node at its `advertise`, or else at its `address` and `port`.\n"
+        "- `[[peer]]` tables add peers to every node.\n\n"
         "## Restrictions on `udp`\n\n"
         "The device `udp` does not accept `gateway`, `vlan`, `etcd_publish_mac` or a peer's `mac`.\n"
-        "If you combine it with the setting `host` or with etcd, it needs an `address` that is not a wildcard.\n";
+        "If you combine it with the setting `host`, it needs an `address` that is not a wildcard.\n"
+        "With etcd, it needs such an `address` or `advertise`.\n";
     return page;
 }
 

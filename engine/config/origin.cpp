@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 
 #include "engine/config/keys.hpp"
+#include "engine/config/nodes.hpp"
 #include "engine/config/paths.hpp"
 #include "protocol/printable.hpp"
 
@@ -69,10 +70,10 @@ void keep_peers(const Config& loaded, const Config& given, Config& fresh, std::v
 }  // namespace
 
 void note_origin(Config& config, const std::string& path) {
-    config.origin = std::make_shared<detail::ConfigOrigin>(
-        detail::ConfigOrigin{.path = (std::filesystem::path(starting_directory()) / path).string(),
-                             .loaded = std::make_shared<Config>(config),
-                             .set_keys = {}});
+    detail::ConfigOrigin origin =
+        config.origin != nullptr ? *config.origin : detail::ConfigOrigin{.loaded = std::make_shared<Config>(config)};
+    origin.path = (std::filesystem::path(starting_directory()) / path).string();
+    config.origin = std::make_shared<detail::ConfigOrigin>(std::move(origin));
 }
 
 void note_setting(Config& config, std::string_view key) {
@@ -83,14 +84,20 @@ void note_setting(Config& config, std::string_view key) {
     }
 }
 
-Result<Config> read_origin(const detail::ConfigOrigin& origin) {
+Result<Config> read_origin(const detail::ConfigOrigin& origin, const std::string& name) {
     // A pipe has been drained, and whatever comes through it next is not meant for this engine.
     if (struct stat file{}; stat(origin.path.c_str(), &file) == 0 && !S_ISREG(file.st_mode)) {
         return Error{Error::Kind::configuration,
                      protocol::printable(origin.path) +
                          " is not a regular file and cannot be read again; restart to apply changes"};
     }
-    return Config::load(origin.path);
+    Result<Config> config = Config::load(origin.path);
+    const std::optional<std::string> wrong =
+        config ? select_node(*config, origin.node.empty() ? name : origin.node) : std::nullopt;
+    if (wrong) {
+        return Error{Error::Kind::configuration, protocol::printable(*wrong)};
+    }
+    return config;
 }
 
 std::vector<std::string> keep_settings(const Config& given, Config& fresh) {

@@ -11,12 +11,19 @@
 
 // Reading a configuration's file again without losing what the program has set on top of it. Any thread.
 
+namespace bowline::engine {
+struct NodeList;
+}
+
 namespace bowline::detail {
 
 struct ConfigOrigin {
-    std::string path;                      ///< absolute; links are not resolved, since deployments swap them
-    std::shared_ptr<const Config> loaded;  ///< what the file said
-    std::set<std::string_view> set_keys;   ///< by Config::set(), perhaps to the value that they had
+    /// Absolute; links are not resolved, since deployments swap them. Empty for text that has [[node]] tables.
+    std::string path{};
+    std::shared_ptr<const Config> loaded;             ///< what the file said
+    std::set<std::string_view> set_keys{};            ///< by Config::set(), perhaps to the value that they had
+    std::shared_ptr<const engine::NodeList> nodes{};  ///< null unless the file has [[node]] tables
+    std::string node{};                               ///< the one that is selected; empty: none yet
 };
 
 }  // namespace bowline::detail
@@ -28,8 +35,8 @@ void note_origin(Config& config, const std::string& path);
 /// Config::set() has set this key. `key` has static storage.
 void note_setting(Config& config, std::string_view key);
 
-/// What the file says at present. Errors begin with its path.
-Result<Config> read_origin(const detail::ConfigOrigin& origin);
+/// What the file says at present about the node that runs as `name`. Errors name the file.
+Result<Config> read_origin(const detail::ConfigOrigin& origin, const std::string& name);
 
 /// Carries over to `fresh` whatever `given`, which has an origin, does not have from its file. Returns the names of
 /// what has changed in the file and is overruled thereby.

@@ -7,6 +7,7 @@
 #include "dataplane/device/device_spelling.hpp"
 #include "engine/config/address.hpp"
 #include "engine/config/keys.hpp"
+#include "engine/config/nodes.hpp"
 #include "protocol/letter_case.hpp"
 
 namespace bowline::engine {
@@ -24,6 +25,7 @@ std::string normalized_value(std::string_view setting, std::string_view value) {
 }
 
 Config normalized(Config config) {
+    select_node(config, config.name);  // check_nodes() reports an error
     for (const Key& key : config_keys()) {
         if (const auto* const field = std::get_if<std::string Config::*>(&key.field)) {
             std::string& value = config.*(*field);

@@ -13,8 +13,8 @@ namespace bowline::engine {
 [[nodiscard]] std::string normalized_value(std::string_view setting, std::string_view value);
 
 /// Gives the fields that a program has filled in the form that Config::set() would have stored: fixed words are in
-/// lower case, and a port in `address` moves to `port`. Wrong values stay for Config::validate() to report, and so does
-/// an `address` whose port contradicts `port`.
+/// lower case, `name` selects its [[node]], and a port in `address` moves to `port`. Wrong values stay for
+/// Config::validate() to report, and so does an `address` whose port contradicts `port`.
 [[nodiscard]] Config normalized(Config config);
 
 }  // namespace bowline::engine

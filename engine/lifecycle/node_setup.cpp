@@ -66,6 +66,9 @@ std::unique_ptr<control::Controller> make_controller(const Config& config, const
     local.vlan = config.vlan == 0 ? wire::kNoVlan : config.vlan;
     local.max_packet = worker.packet_bytes_max;
     local.is_found_by_name = is_found_by_name(config);
+    if (const std::optional<PeerAddress> advertised = advertised_address(config)) {
+        local.advertised = {advertised->ip, advertised->port};
+    }
     auto controller = std::make_unique<control::Controller>(worker.settings, local, peer_specs(config),
                                                             protocol::Random(os::entropy()), activity, std::move(log));
     if (views_of(config) == Config::Views::host) {

@@ -163,14 +163,15 @@ Result<std::vector<ConfigChange>> apply_config(EngineState& engine, const Config
 
 Result<engine::Reloaded> reload_origin(EngineState& engine) try {
     std::unique_lock lock(engine.reloading.mutex);
-    if (engine.reloading.given == nullptr) {
+    if (engine.reloading.given == nullptr || engine.reloading.given->origin->path.empty()) {
         return Error{Error::Kind::misuse,
                      "this program has no file to read again: its configuration did not come from Config::load(), or "
                      "it is C++ that was compiled against Bowline 0.2.0 or older; restart it to apply changes"};
     }
     const std::shared_ptr<const detail::ConfigOrigin> origin = engine.reloading.given->origin;
+    const std::string name = engine.reloading.given->name;
     lock.unlock();  // a slow disk must not hold up the owner
-    Result<Config> wanted = engine::read_origin(*origin);
+    Result<Config> wanted = engine::read_origin(*origin, name);
     BOWLINE_TRY(wanted);
     lock.lock();
     if (engine.stop.has_begun()) {

@@ -25,6 +25,12 @@ control::LogSink log_of(const Discovery::Parts& parts) {
 }
 
 control::MemberEntry entry_of(const control::LocalNode& local) {
+    if (local.advertised) {
+        return {.name = std::string(local.name.view()),
+                .incarnation = local.incarnation,
+                .ip = local.advertised->ip,
+                .port = local.advertised->port};
+    }
     return {.name = std::string(local.name.view()),
             .incarnation = local.incarnation,
             .ip = local.address.subnets.front().ip,

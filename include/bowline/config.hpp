@@ -377,7 +377,7 @@ struct [[gnu::abi_tag("v4")]] Config {
     /// Sets `journal_retain_age_ns`.
     void set_journal_retain_age(std::chrono::nanoseconds value) { journal_retain_age_ns = value.count(); }
 
-    /// Reads a TOML file.
+    /// Reads a TOML file. If it has `[[node]]` tables, `set("name", NAME)` then selects one of those nodes.
     static Result<Config> load(const std::string& path);
     /// Parses TOML text. Errors use `source` as the file name.
     static Result<Config> parse(std::string_view text, const std::string& source);

@@ -54,6 +54,7 @@ void check_server(const Config& config, const std::string& endpoint, const Gatew
 void check_members(const Config& config, bool runs, const std::vector<control::MemberEntry>& entries,
                    Findings& findings) {
     const control::OwnAddress own = engine::own_address(config);
+    const std::optional<engine::PeerAddress> advertised = engine::advertised_address(config);
     std::set<std::string> names;
     for (const PeerConfig& peer : config.peers) {
         names.insert(peer.name);
@@ -63,7 +64,8 @@ void check_members(const Config& config, bool runs, const std::vector<control::M
             continue;
         }
         const bool has_our_address =
-            entry.port == config.port && (own.has(entry.ip) || (entry.ip6 && own.has(*entry.ip6)));
+            advertised ? entry.port == advertised->port && entry.has(advertised->ip)
+                       : entry.port == config.port && (own.has(entry.ip) || (entry.ip6 && own.has(*entry.ip6)));
         if (!entry.readable) {
             findings.push_back(
                 {"etcd members", Verdict::unreachable, entry.name + " is unreadable", "delete that key"});
@@ -74,7 +76,7 @@ void check_members(const Config& config, bool runs, const std::vector<control::M
                                     fmt::format("'{}' has only an {} address", entry.name, entry.ip.family()),
                                     "add one of that family to `address`"});
             }
-        } else if (!runs || entry.name != config.name || !(has_our_address || own.has_wildcard())) {
+        } else if (!runs || entry.name != config.name || !(has_our_address || (own.has_wildcard() && !advertised))) {
             findings.push_back(
                 {"etcd members", Verdict::slows,
                  fmt::format("'{}' at {} has this node's name or address", entry.name, entry.ip.to_string()),

@@ -157,6 +157,7 @@ void PeerCheck::make_greeting(Time now) {
     own.incarnation = context_.random.next() | 1U;
     own.max_packet = static_cast<std::uint16_t>(config_.mtu - wire::ip_udp_bytes(context_.own.ipv6().has_value()));
     own.message_max = static_cast<std::uint32_t>(config_.message_max);
+    own.advertises = !config_.advertise.empty();
     protocol::Handshake handshake(own, *wire::NodeName::make(peer_.name), 0, context_.random);
     handshake.greet(now);
     protocol::Handshake::Outgoing greeting;
@@ -174,6 +175,9 @@ void PeerCheck::make_greeting(Time now) {
 protocol::KeyMessage PeerCheck::make_init() {
     protocol::KeyMessage init{
         .type = protocol::KeyMessage::Type::init, .level = engine::security_of(config_), .ticket = 2};
+    if (!config_.advertise.empty()) {
+        init.max_packet = protocol::KeyMessage::kAdvertises;
+    }
     pair_mac_ = protocol::PairMac::make(config_.name, context_.keyring->own, peer_.name,
                                         context_.keyring->peers.at(peer_.name));
     if (pair_mac_) {
@@ -316,7 +320,7 @@ std::string PeerCheck::own_address_there() const {
 }
 
 std::uint32_t PeerCheck::peer_mtu() const {
-    const bool is_told = key_message_ && key_message_->max_packet != 0;
+    const bool is_told = key_message_ && key_message_->max_packet > protocol::KeyMessage::kAdvertises;
     const std::uint32_t payload = is_told  ? key_message_->max_packet + wire::trailer_bytes(key_message_->level)
                                   : hello_ ? hello_->max_packet
                                            : 0;
@@ -336,21 +340,31 @@ void PeerCheck::on_arp(const wire::Arp& arp) {
 }
 
 void PeerCheck::on_ip(const wire::ParsedFrame& frame) {
-    if (frame.src_ip != to_.dst_ip || !context_.own.takes(frame.dst_ip)) {
+    if (!context_.own.takes(frame.dst_ip)) {
         return;
     }
-    if (frame.kind == wire::FrameClass::stray && frame.stray == wire::Stray::other_protocol) {
+    const bool has_its_ip = frame.src_ip == to_.dst_ip;
+    if (has_its_ip && frame.kind == wire::FrameClass::stray && frame.stray == wire::Stray::other_protocol) {
         on_icmp(frame.payload);
-    } else if (frame.kind == wire::FrameClass::udp && frame.dst_port == to_.src_port &&
-               frame.src_port == to_.dst_port) {
-        if (!key_message_) {
-            key_message_ = protocol::KeyMessage::decode(frame.payload);
+    }
+    if (frame.kind != wire::FrameClass::udp || frame.dst_port != to_.src_port) {
+        return;
+    }
+    // If either node advertises, the name or the key tells who the sender is, as in the engine.
+    const bool has_its_address = has_its_ip && frame.src_port == to_.dst_port;
+    const bool we_advertise = !config_.advertise.empty();
+    if (const auto message = protocol::KeyMessage::decode(frame.payload); message && !key_message_) {
+        const bool is_translated = we_advertise || message->max_packet == protocol::KeyMessage::kAdvertises;
+        if (has_its_address || (is_translated && pair_mac_ && pair_mac_->verifies(*message))) {
+            key_message_ = message;
         }
-        const auto segment = wire::decode(frame.payload);
-        if (segment && (segment->header.type == wire::Type::hello || segment->header.type == wire::Type::hello_ack)) {
-            if (const auto hello = wire::decode_hello(segment->header.type, segment->content); hello) {
-                hello_ = *hello;
-            }
+    }
+    const auto segment = wire::decode(frame.payload);
+    if (segment && (segment->header.type == wire::Type::hello || segment->header.type == wire::Type::hello_ack)) {
+        const auto hello = wire::decode_hello(segment->header.type, segment->content);
+        const bool is_translated = hello && (we_advertise || (hello->features & wire::kAdvertises) != 0);
+        if (hello && (has_its_address || (is_translated && hello->from.view() == peer_.name))) {
+            hello_ = *hello;
         }
     }
 }
