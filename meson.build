@@ -146,7 +146,8 @@ configure_file(input: 'hugepage-setup/hugepage-setup.8.in', output: 'hugepage-se
   install_dir: get_option('mandir') / 'man8')
 install_data('README.md', 'CHANGELOG.md', install_dir: docdir)
 install_subdir('docs', install_dir: docdir)
-install_subdir('examples', install_dir: docdir, exclude_files: ['meson.build'])
+install_subdir('examples', install_dir: docdir, exclude_files: ['meson.build', 'desk/.gitignore'],
+  exclude_directories: ['desk/journals', 'desk/keys'])
 install_data('monitoring/alerts.yml', 'monitoring/dashboard.json',
   install_dir: get_option('datadir') / 'bowline' / 'monitoring')
 # Where Wireshark and tshark look for dissectors.

@@ -7,7 +7,10 @@ e2e_seconds = {
   'clang': 600,
   'closed_descriptors': 120,
   'commands_on_udp': 120,
+  'containers': 300,
   'ctl': 180,
+  'desk': 300,
+  'desk_manifests': 600,
   'doctor': 180,
   'embedded': 180,
   'etcd': 600,
@@ -72,9 +75,12 @@ e2e_seconds = {
 e2e_alone = ['goodput_under_loss', 'hugepage_setup', 'workers']
 e2e_slow = ['clang', 'goodput_under_loss', 'multicast', 'multicast_switch', 'observe_journal', 'observe_multicast',
   'observe_topics', 'tutorial', 'udp_loopback', 'udp_network']
-e2e_other_suite = {'install': 'packages', 'packages': 'packages', 'udp_released': 'old-releases'}
+e2e_other_suite = {'install': 'packages', 'packages': 'packages', 'udp_released': 'old-releases',
+  'desk_manifests': 'manifests'}
 # These scripts try many variants of one feature. They are slow, and the quick tests run them with these arguments.
 e2e_quick_part = {
+  'containers': ['quick'],
+  'desk': ['quick'],
   'doctor': ['quick'],
   'etcd': ['-k', 'join_stop_die_restart_move', '-k', 'operators_see', '-k', 'tls_with', '-k', 'a_password_from',
     '-k', 'killed_and_restarted', '-k', 'is_revoked_by_its_key', '-k', '.Keys.', '-k', '.Released.', '-k', '.Topics.',

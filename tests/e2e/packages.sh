@@ -61,7 +61,7 @@ step "the container recipe's user and folder: shared memory without capabilities
 recipe() {
     sed -n "s/^$1 //p" "$source_root/packaging/Containerfile" | grep -v apt-get
 }
-# contained ARGUMENTS…: runs the command with the restrictions that docs/operate/INSTALL.md gives to podman.
+# contained ARGUMENTS…: runs the command with the restrictions that docs/operate/CONTAINERS.md gives to podman.
 contained() {
     in_machine unshare --net --ipc --pid --fork --mount-proc --propagation unchanged sh -c \
         'mount -o remount,bind,ro / && mount -o remount,bind,ro /tmp && exec "$@"' sh \

@@ -25,7 +25,7 @@ foreach name, suites : {
   'mutant': ['mutants'], 'parser': ['fuzz'], 'lean': ['small'], 'bounds': ['release'], 'scripts': ['tasks'],
   'some-seeds': ['explore'], 'every-order': ['mutants', 'slow'], 'api': ['tsan-api'], 'old': ['old-releases'],
   'interpreter': ['pythons'], 'packages': ['packages'], 'faults': ['chaos'], 'timed': ['timing'],
-  'tidy': ['tidy'],
+  'tidy': ['tidy'], 'compose': ['manifests'],
 }
   test(name, note, args: name, suite: suites, depends: program, is_parallel: name not in ['device', 'guest'])
 endforeach
@@ -48,7 +48,7 @@ STAND_INS = {
 QUICK = ["device", "nodes", "plain", "threads"]
 CI = ["bounds", "mutant", "plain", "some-seeds", "threads", "threads"]
 SLOW = sorted(CI + ["api", "device", "every-order", "faults", "feed", "guest", "interpreter", "lean", "nodes", "old",
-                    "packages", "parser", "promises", "scripts", "seeds", "tidy", "timed"])
+                    "packages", "parser", "promises", "scripts", "seeds", "tidy", "timed", "compose"])
 
 
 class Stages(unittest.TestCase):

@@ -1,0 +1,7 @@
+# The desk's programs, on top of the image that packaging/Containerfile makes. The configuration and the keys are
+# mounted when a container starts.
+ARG BASE=bowline
+FROM ${BASE}
+WORKDIR /desk
+COPY desk.py ./
+ENTRYPOINT ["python3", "desk.py", "containers.toml"]

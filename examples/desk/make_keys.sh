@@ -1,0 +1,15 @@
+#!/bin/sh
+# Creates a secret key in keys/ for each node of a configuration file, and lists the public keys in keys/public.txt.
+# A node that already has a key keeps it. Usage: make_keys.sh [FILE]
+set -eu
+
+bowline=${BOWLINE:-bowline}
+names=$(sed -n 's/^name *= *"\([^"]*\)".*/\1/p' "${1:-desk.toml}")
+mkdir -p keys
+for name in $names; do
+    [ -e "keys/$name.key" ] || "$bowline" key new "keys/$name.key" >/dev/null
+done
+for file in keys/*.key; do
+    "$bowline" key show "$file" --name "$(basename "$file" .key)"
+done >keys/public.txt.new
+mv keys/public.txt.new keys/public.txt

@@ -1,0 +1,130 @@
+#!/usr/bin/env bash
+# Runs examples/desk, in namespaces of its own, because the example's ports and names are fixed.
+if [[ -z ${in_own_network:-} ]] && ((EUID == 0)) && unshare --net --mount true; then
+    in_own_network=1 exec unshare --net --mount "$0" "$@"
+fi
+source "$(dirname "$0")/lib.sh"
+need_bowline
+[[ -n ${in_own_network:-} ]] || leave_out "needs root, for a network namespace"
+need_command ip
+let_nodes_sleep_longer
+ip link set lo up
+mount -t tmpfs -o mode=755 tmpfs /run
+export BOWLINE BOWLINE_LIBRARY=$build_root/engine/libbowline.so.1
+export PYTHONPATH=$source_root/python PYTHONDONTWRITEBYTECODE=1
+example=$source_root/examples/desk
+cd "$work"
+
+# as NAME SUBCOMMAND…: becomes the command, as that node of the desk.
+as() {
+    exec "$BOWLINE" "${@:2}" --config "${config:-desk.toml}" --name "$1"
+}
+
+ctl() {
+    "$BOWLINE" ctl --name "$1" "${@:2}"
+}
+
+recorded() {
+    "$BOWLINE" journal cat journals/recorder "$1" --lines 2>/dev/null | grep "$2" >/dev/null
+}
+
+start_desk() {
+    local name
+    rm -rf journals
+    for name in feed gateway strategy-1 strategy-2; do
+        start "$name" python3 -S "$example/desk.py" desk.toml "$name"
+    done
+    start recorder as recorder sub '>' --journal journals/recorder
+}
+
+# stop NAME…
+stop() {
+    local name
+    for name in "$@"; do
+        kill -TERM "${pids[$name]}"
+    done
+    for name in "$@"; do
+        finish_ok "$name" 60
+    done
+}
+
+stop_desk() {
+    stop recorder
+    stop strategy-1 strategy-2 gateway feed
+}
+
+desk_trades() {
+    local name
+    for name in strategy-1 strategy-2; do
+        wait_for 60 "a fill for $name" says "$name" "^filled: $name buy (acme|globex) at [0-9]+$"
+        wait_for 60 "the recorder to have an order of $name" recorded orders "^$name buy"
+    done
+    [[ $("$BOWLINE" journal list journals/gateway --json | grep -o '"topic": *"[a-z.]*"' | tr -d ' ') == '"topic":"orders"' ]] ||
+        fail "the gateway's journal must have orders, and nothing else"
+    start intern as intern sub 'prices.>' --lines --count 3
+    finish_ok intern 60
+}
+
+every_node_is_scraped() {
+    start ops as ops node
+    start intern as intern node
+    python3 -S - "$example" <<'EOT' || fail "prometheus.yml does not fit the nodes"
+import pathlib, re, sys, time, tomllib, urllib.request
+example = pathlib.Path(sys.argv[1])
+targets = dict(re.findall(r"- (\S+)  # (\S+)", (example / "prometheus.yml").read_text()))
+assert targets == {node["metrics"]: node["name"] for node in tomllib.loads((example / "desk.toml").read_text())["node"]}
+names = set(targets.values())
+opener, give_up_at = urllib.request.build_opener(urllib.request.ProxyHandler({})), time.monotonic() + 120
+while targets:
+    target, name = next(iter(targets.items()))
+    try:
+        peers = set(re.findall(r'peer="(.*?)"', opener.open(f"http://{target}/metrics").read().decode()))
+        assert peers == names - {name}, (name, peers)
+        del targets[target]
+    except OSError:
+        assert time.monotonic() < give_up_at, f"{name} serves no metrics"
+        time.sleep(0.05)
+EOT
+    stop ops intern
+}
+
+a_node_joins_by_reload() {
+    printf '\n[[node]]\nname = "screen"\naddress = "127.0.0.1:7708"\nkey = "keys/screen.key"\n' >>desk.toml
+    "$example/make_keys.sh"
+    ctl feed reload | grep "peer 'screen' at 127.0.0.1:7708 is new" >/dev/null || fail "the feed has not added the node"
+    start screen as screen sub 'prices.>' --lines --count 3
+    finish_ok screen 60
+    echo 'window = 3' >>desk.toml
+    ! ctl feed reload >reload.err 2>&1 || fail "a wrong file was reloaded"
+    grep -q "desk.toml:$(wc -l <desk.toml):10: key 'window'" reload.err || fail "the error does not name the line"
+}
+
+step "on udp"
+cp "$example/desk.toml" .
+"$example/make_keys.sh"
+start_desk
+desk_trades
+every_node_is_scraped
+a_node_joins_by_reload
+stop_desk
+
+step "on host"
+sed -e 's/^device = .*/device = "host"/' -e '/^address/d' "$example/desk.toml" >desk.toml
+start_desk
+desk_trades
+stop_desk
+
+end_of_quick_part "$@"
+
+step "on af_packet"
+ip link add bridge0 up type bridge
+for i in {1..7}; do
+    ip link add "port$i" up master bridge0 type veth peer name "eth$i"
+    ip link set "eth$i" up
+done
+sed -e 's/^device = .*/hugepages = "off"\nwindow = 64\nsend_queue = 64/' \
+    -e 's|^address = "127.0.0.1:770\(.\)"|address = "10.0.0.\1/24"\ndevice = "af_packet:eth\1"|' \
+    "$example/desk.toml" >desk.toml
+start_desk
+desk_trades
+stop_desk
