@@ -259,6 +259,20 @@ enum class Mutant : std::uint8_t {
     r28_oldest_log_resumed,      ///< a restarted recorder continues the oldest log of a topic
     r28_epochs_merged,           ///< the publisher's list of epochs is ignored
     r28_log_per_attempt,         ///< each attempt to create a log may leave an empty one
+    // R29: a topic goes only where the rules allow
+    r29_any_rule_allows,     ///< a later rule allows what the first matching rule does not
+    r29_unmatched_is_open,   ///< a topic that no rule matches is open to all
+    r29_names_offered,       ///< a topic is offered to a node that may not read it
+    r29_open_unchecked,      ///< an open is accepted without a look at the rules
+    r29_any_publisher,       ///< a subscriber takes a topic from any publisher
+    r29_reader_stays,        ///< a subscriber that has lost its permission is still served
+    r29_halt_waits,          ///< it is served until its worker gets to the command that halts it
+    r29_feed_stays,          ///< a publisher that has lost its permission is still read
+    r29_grant_not_offered,   ///< a node that has gained the permission is not offered the topic
+    r29_withdrawn_once,      ///< a withdrawal that was lost with its stream is not repeated
+    r29_log_stays_lent,      ///< a node that has lost its permission keeps the shared log
+    r29_restricted_is_cast,  ///< a restricted topic gets a channel
+    r29_channel_stays,       ///< a channel goes on after its topic has become restricted
     // Membership (docs/operate/MEMBERSHIP.md)
     members_obey_source,       ///< a peer that answers is moved or removed on the source's word
     members_oldest_wins,       ///< the entry of a dead incarnation hides that of its successor

@@ -11,6 +11,7 @@
 #include "protocol/random.hpp"
 #include "protocol/settings_text.hpp"
 #include "sim/multicast/plan.hpp"
+#include "sim/topics/permission_plan.hpp"
 #include "sim/topics/plan.hpp"
 
 namespace bowline::sim {
@@ -470,6 +471,7 @@ private:
     void use_topics() {
         TopicPlan plan = plan_topics(scenario_.seed, static_cast<NodeId>(scenario_.nodes.size()), planned_, kActive);
         plan_multicast(scenario_.seed, static_cast<NodeId>(scenario_.nodes.size()), kActive, plan);
+        plan_permissions(scenario_.seed, scenario_.nodes, kActive, plan);
         std::ranges::move(plan.settings, std::back_inserter(scenario_.settings));
         for (Action& action : plan.actions) {
             end_ = std::max(end_, action.time);

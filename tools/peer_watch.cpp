@@ -66,6 +66,14 @@ std::string describe(const Event& event) {
             return fmt::format("messages {}..{} of '{}' are left out of the journal", event.first, event.last, topic);
         case Event::Kind::journal_failed:
             return fmt::format("the journal has failed: no message of '{}' from {} on is synced", topic, event.first);
+        case Event::Kind::subscription_denied:
+            return fmt::format("permission denied: this node may not subscribe to '{}' of '{}'", topic, name);
+        case Event::Kind::publisher_denied:
+            return fmt::format("permission denied: '{}' may not publish '{}'", name, topic);
+        case Event::Kind::subscriber_denied:
+            return fmt::format("permission denied: '{}' may not subscribe to '{}'", name, topic);
+        case Event::Kind::publication_denied:
+            return fmt::format("permission denied: the rules of '{}' do not let this node publish '{}'", name, topic);
     }
     return fmt::format("event {} of '{}'", static_cast<int>(event.kind), name);
 }

@@ -53,7 +53,8 @@ public:
     virtual void give_up(PeerIndex /*peer*/, protocol::topics::TopicId /*topic*/) {}
 };
 
-/// What this node reads, or has read, of one publisher under one name. It outlasts the publisher's epochs.
+/// What this node reads, or has read, of one publisher under one name. It outlasts the publisher's epochs. A
+/// pattern that the publisher has refused also gets one, which stays closed and only names the event.
 ///
 /// Whatever frames it is given, the items that it makes of them cover each number once and in order (R15).
 struct Feed {
@@ -135,6 +136,8 @@ struct Feed {
     std::pmr::vector<std::pair<std::uint64_t, std::uint64_t>> left_at;
     /// The publisher's epochs, oldest first, if they were asked for. The list is complete once the feed has started.
     std::vector<JournalLink::Epoch> epochs;
+    /// The last refusal that the application was told since the last start, with its subscription.
+    std::pair<protocol::topics::Denial, std::uint64_t> denial = {};
 };
 
 inline void Feed::add_run(const std::byte* records, protocol::topics::RunSize run, std::vector<Item>& items) {

@@ -33,6 +33,10 @@ struct Item {
         journal_full,
         journal_gap,  ///< up to `second`
         journal_failed,
+        subscription_denied,  ///< `number`: the first message that is not delivered; 0 if reading had not started
+        publisher_denied,     ///< the same
+        subscriber_denied,
+        publication_denied,
     };
 
     [[nodiscard]] bool is_message() const { return kind <= Kind::keyed_message; }

@@ -23,6 +23,7 @@ constexpr std::size_t kRefillItems = 256;
 constexpr std::size_t kItemsReserved = 2 * kRefillItems + protocol::topics::kTopicsMax;
 /// A peer that asks and takes no answers is not listened to. One that is only slow never has this many waiting.
 constexpr std::size_t kBacklogMax = 16 * protocol::topics::kTopicsMax;
+constexpr Frame kHello{.kind = FrameKind::hello, .flags = protocol::topics::kHelloPermissions};
 
 /// Removes the first `count` messages from a run.
 void drop_messages(Item& run, std::size_t count) {
@@ -41,8 +42,9 @@ TopicManager::TopicManager(dataplane::topics::SharedState& shared_state, Neighbo
     : shared_state_(shared_state),
       items_(kItemsReserved),
       outbox_(shared_state, memory),
-      publishing_(outbox_, shared_state.activity_ring, items_, name_of, memory),
-      subscribing_(outbox_, neighbours, items_, name_of, memory),
+      guard_(outbox_, items_, name_of),
+      publishing_(outbox_, guard_, shared_state.activity_ring, items_, name_of, memory),
+      subscribing_(outbox_, guard_, neighbours, items_, name_of, memory),
       inputs_(shared_state.spread.peers()),
       ready_peers_(memory),
       borrowed_(memory),
@@ -51,7 +53,7 @@ TopicManager::TopicManager(dataplane::topics::SharedState& shared_state, Neighbo
     items_.clear();  // its room has been touched
     ready_peers_.reserve(inputs_.size());
     borrowed_.reserve(2 * inputs_.size());  // a peer whose items were cancelled can be in it twice
-    outbox_.send(outbox_.self(), {.kind = FrameKind::hello});
+    outbox_.send(outbox_.self(), kHello);
 }
 
 Topic& TopicManager::publish(Time now, std::string name, TopicSettings settings, std::span<std::byte> memory,
@@ -82,6 +84,39 @@ void TopicManager::cancel(std::uint64_t subscription) {
     }
 }
 
+// — permissions —
+
+/// A poll already looks at the journal's flag, so new rules use that one too.
+void TopicManager::set_permissions(protocol::topics::Permissions rules) {
+    const std::lock_guard lock(lock_);
+    next_rules_ = std::move(rules);
+    has_next_rules_ = true;
+    publishing_.journal_bells().has_news = true;
+}
+
+void TopicManager::apply_permissions(Time now) {
+    const std::lock_guard lock(lock_);
+    take_permissions(now);
+}
+
+void TopicManager::take_permissions(Time now) {
+    if (has_next_rules_.exchange(false)) {
+        const protocol::topics::Permissions before = guard_.replace_rules(std::exchange(next_rules_, {}));
+        publishing_.on_rules(now, before);
+        subscribing_.on_rules(before);
+    }
+}
+
+bool TopicManager::dispatch_permission(Time now, PeerIndex peer, const Frame& frame) {
+    using protocol::topics::PermissionNotice;
+    if (const auto notice = static_cast<PermissionNotice>(frame.flags);
+        notice == PermissionNotice::pattern || notice == PermissionNotice::declined) {
+        return publishing_.on_permission(now, peer, frame);
+    }
+    subscribing_.on_permission(peer, frame);
+    return true;
+}
+
 // — a poll —
 
 std::span<const Item> TopicManager::collect(Time now, std::size_t limit) {
@@ -101,12 +136,13 @@ std::span<const Item> TopicManager::collect(Time now, std::size_t limit) {
     return has_items();
 }
 
-[[gnu::noinline]] void TopicManager::serve_journal(Time now) {
+[[gnu::noinline]] void TopicManager::serve_other_threads(Time now) {
     publishing_.on_journal_news();
-    if (!publishing_.has_searches()) {
+    if (!publishing_.has_searches() && !has_next_rules_) {
         return;
     }
     if (const std::unique_lock lock(lock_, std::try_to_lock); lock) {
+        take_permissions(now);
         publishing_.answer_searches(now);
     } else {
         publishing_.journal_bells().has_news = true;
@@ -370,7 +406,8 @@ bool TopicManager::read_packet(Time now, PeerIndex peer, std::span<const std::by
         const std::uint64_t incarnation = shared_state_.mailbox(peer)->incarnation();
         const bool has_restarted = std::exchange(input.incarnation, incarnation) != incarnation;
         outbox_.begin_generation(peer, state.generation);
-        outbox_.send(peer, {.kind = FrameKind::hello});
+        guard_.set_known_to(peer, false);
+        outbox_.send(peer, kHello);
         publishing_.on_new_stream(now, peer, has_restarted);
         subscribing_.on_new_stream(peer, has_restarted);
     }
@@ -412,8 +449,11 @@ bool TopicManager::dispatch_control(Time now, PeerIndex peer, const Frame& frame
         case FrameKind::progress:
             return publishing_.on_progress(peer, frame);
         case FrameKind::hello:
+            guard_.set_known_to(peer, (frame.flags & protocol::topics::kHelloPermissions) != 0);
             publishing_.on_hello(peer);
             return true;
+        case FrameKind::permission:
+            return dispatch_permission(now, peer, frame);
         case FrameKind::offer:
             return subscribing_.on_offer(now, peer, frame);
         case FrameKind::start:

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "control/topics/figures_lock.hpp"
+#include "control/topics/permission_guard.hpp"
 #include "control/topics/publishing.hpp"
 #include "control/topics/subscribing.hpp"
 #include "control/topics/work_budget.hpp"
@@ -82,6 +83,18 @@ public:
     [[nodiscard]] Publishing& publishing() { return publishing_; }
     [[nodiscard]] const Publishing& publishing() const { return publishing_; }
     [[nodiscard]] const Subscribing& subscribing() const { return subscribing_; }
+
+    /// Before the first topic or subscription.
+    void set_permission_hooks(PermissionGuard::Hooks hooks) { guard_.hooks = std::move(hooks); }
+    /// Any thread. The rules take effect at the next apply_permissions() or poll.
+    void set_permissions(protocol::topics::Permissions rules);
+    /// Items that are already waiting stay, ahead of the events that this causes.
+    void apply_permissions(protocol::Time now);
+    [[nodiscard]] const PermissionGuard& guard() const { return guard_; }
+    /// Whether the peer may read this node's topic of that name, and so may learn the name.
+    [[nodiscard]] bool may_subscribe(PeerIndex peer, std::string_view topic) const {
+        return publishing_.may_subscribe(peer, topic);
+    }
 
     /// Calls `take(item, index)` for the next messages and events, at most `limit`, and returns their number. `take`
     /// must not subscribe or publish a new topic. Their bytes are valid until confirm(), which must follow.
@@ -160,7 +173,8 @@ private:
     bool keep_items();
     void pass_items(protocol::Time now, std::size_t count);
     void serve_deadlines(protocol::Time now);
-    void serve_journal(protocol::Time now);
+    void serve_other_threads(protocol::Time now);
+    void take_permissions(protocol::Time now);
     void answer_bells();
     void read_mailboxes(protocol::Time now);
     void read_logs();
@@ -178,6 +192,7 @@ private:
     /// Nothing if the frame has to wait for a later poll. Otherwise whether it was well-formed.
     std::optional<bool> try_dispatch(protocol::Time now, PeerIndex peer, protocol::topics::Frame frame);
     bool dispatch_control(protocol::Time now, PeerIndex peer, const protocol::topics::Frame& frame);
+    bool dispatch_permission(protocol::Time now, PeerIndex peer, const protocol::topics::Frame& frame);
     void release();
     void apply_cancels();
 
@@ -185,6 +200,7 @@ private:
     std::vector<Item> items_;
     std::size_t first_ = 0;  ///< the next to be handed out
     Outbox outbox_;
+    PermissionGuard guard_;
     Publishing publishing_;
     Subscribing subscribing_;
     std::vector<PeerInput> inputs_;
@@ -198,11 +214,13 @@ private:
     WorkBudget budget_;      ///< for frames from peers
     WorkBudget own_budget_;  ///< for frames from the node itself
     mutable FiguresLock lock_;
+    protocol::topics::Permissions next_rules_;  ///< under the lock
+    std::atomic<bool> has_next_rules_{false};
 };
 
 [[gnu::always_inline]] inline void TopicManager::prepare(protocol::Time now) {
     if (publishing_.has_journal_news()) [[unlikely]] {
-        serve_journal(now);
+        serve_other_threads(now);
     }
     if (items_.empty() || !keep_items()) [[likely]] {
         if (shared_state_.application.may_have_rung()) {

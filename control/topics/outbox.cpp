@@ -26,6 +26,12 @@ void Outbox::halt(PeerIndex peer, protocol::topics::TopicId topic) {
     give(peer, {.kind = TopicCommand::Kind::halt, .frame = {.topic = topic}, .log = {}, .reading = {}});
 }
 
+void Outbox::set_barred(PeerIndex peer, protocol::topics::TopicId topic, bool is_barred) {
+    if (peer != self()) {
+        shared_state_.mailbox(peer)->set_barred(topic, is_barred);
+    }
+}
+
 void Outbox::cast(PeerIndex peer, protocol::topics::TopicId topic, bool holds) {
     give(peer,
          {.kind = TopicCommand::Kind::cast, .frame = {.topic = topic, .a = holds ? 1U : 0U}, .log = {}, .reading = {}});

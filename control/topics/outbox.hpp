@@ -31,6 +31,8 @@ public:
     void run(PeerIndex peer, protocol::topics::TopicId topic, const dataplane::topics::LogView& log,
              const dataplane::topics::Reading& reading);
     void halt(PeerIndex peer, protocol::topics::TopicId topic);
+    /// See Mailbox::set_barred().
+    void set_barred(PeerIndex peer, protocol::topics::TopicId topic, bool is_barred);
     /// nullptr without multicast.
     [[nodiscard]] dataplane::multicast::MulticastContext* multicast_context() const {
         return shared_state_.multicast_context.get();

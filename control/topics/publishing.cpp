@@ -40,9 +40,10 @@ Topic& Publishing::add(Time now, std::string name, TopicSettings settings, std::
     for (auto& [peer, offered] : greeted_) {
         if (offered == topic.id) {  // otherwise continue_offers() gets there
             ++offered;
-            offer(now, topic, peer);
+            introduce(now, topic, peer);
         }
     }
+    report_denied_patterns(topic);
     return topic;
 }
 
@@ -109,8 +110,11 @@ void Publishing::offer(Time now, const Topic& topic, PeerIndex peer) {
 }
 
 void Publishing::on_hello(PeerIndex peer) {
-    if (greeted_.try_emplace(peer, 0).second && !topics_.empty()) {
-        ++peers_owed_offers_;
+    if (greeted_.try_emplace(peer, 0).second) {
+        peers_owed_offers_ += topics_.empty() ? 0U : 1U;
+        if (guard_.rules().has_rules() && peer != outbox_.self()) {
+            guard_.notify(peer, protocol::topics::PermissionNotice::has_rules);
+        }
     }
 }
 
@@ -121,7 +125,7 @@ bool Publishing::owes_offers(PeerIndex peer) const {
 
 void Publishing::offer_next(Time now, PeerIndex peer) {
     if (owes_offers(peer)) {
-        offer(now, topics_[greeted_.at(peer)++], peer);
+        introduce(now, topics_[greeted_.at(peer)++], peer);
         peers_owed_offers_ -= owes_offers(peer) ? 0U : 1U;
     }
 }
@@ -140,12 +144,17 @@ void Publishing::offer_next(Time now, PeerIndex peer) {
 void Publishing::on_new_stream(Time now, PeerIndex peer, bool has_restarted) {
     peers_owed_offers_ -= owes_offers(peer) ? 1U : 0U;
     greeted_.erase(peer);
+    patterns_.erase(peer);
     std::erase_if(searches_, [peer](const auto& entry) { return entry.first.first == peer; });
     if (!openers_.contains(peer)) {
         return;
     }
     for (Topic& topic : topics_) {
         topic.refused.erase(peer);
+        if (has_restarted) {
+            topic.denied.erase(peer);
+            topic.declined.erase(peer);
+        }
         const auto found = topic.subscribers.find(peer);
         if (!has_restarted || found == topic.subscribers.end()) {
             continue;
@@ -211,6 +220,13 @@ bool Publishing::on_open(Time now, PeerIndex peer, const Frame& asked) {
     }
     Topic& topic = topics_[asked.topic];
     openers_.insert(peer);
+    if (!may_subscribe(peer, topic.name) && !protocol::mutated(protocol::Mutant::r29_open_unchecked)) {
+        report_denied(topic, peer);
+        outbox_.send(peer, {.kind = FrameKind::refuse, .topic = topic.id, .a = asked.a});
+        return true;
+    }
+    topic.declined.erase(peer);
+    outbox_.set_barred(peer, topic.id, false);
     searches_.erase({peer, topic.id});
     if (asked.b == protocol::topics::kFromTime) {
         search(topic, peer, asked);
@@ -275,6 +291,7 @@ bool Publishing::on_open(Time now, PeerIndex peer, const Frame& asked) {
 void Publishing::offer_channel(const Topic& topic, PeerIndex peer, Subscriber& subscriber) {
     dataplane::multicast::MulticastContext* const context = outbox_.multicast_context();
     if (context != nullptr && !subscriber.shares_log && peer != outbox_.self() &&
+        (may_multicast(guard_.rules(), topic) || protocol::mutated(protocol::Mutant::r29_restricted_is_cast)) &&
         context->open_channel(topic.id, topic.name, topic.writer.view())) {
         subscriber.listens_as = peer;
         outbox_.cast(peer, topic.id, subscriber.holds);
@@ -333,7 +350,11 @@ bool Publishing::on_close(Time now, PeerIndex peer, const Frame& frame) {
     if (!on_progress(peer, frame)) {
         return false;
     }
-    Topic& topic = topics_[frame.topic];
+    remove_subscriber(now, topics_[frame.topic], peer);
+    return true;
+}
+
+void Publishing::remove_subscriber(Time now, Topic& topic, PeerIndex peer) {
     topic.refused.erase(peer);
     searches_.erase({peer, topic.id});
     if (const auto found = topic.subscribers.find(peer); found != topic.subscribers.end()) {
@@ -343,7 +364,6 @@ bool Publishing::on_close(Time now, PeerIndex peer, const Frame& frame) {
             outbox_.halt(peer, topic.id);
         }
     }
-    return true;
 }
 
 void Publishing::tell(Item::Kind kind, const Topic& topic, PeerIndex peer, const Subscriber& subscriber) {

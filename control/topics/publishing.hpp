@@ -16,6 +16,7 @@
 
 #include "control/topics/item.hpp"
 #include "control/topics/outbox.hpp"
+#include "control/topics/permission_guard.hpp"
 #include "control/topics/topic.hpp"
 #include "control/topics/work_budget.hpp"
 #include "protocol/time.hpp"
@@ -32,9 +33,10 @@ public:
     using NameOf = std::function<std::string_view(PeerIndex)>;
 
     /// Events are added to `items`. Whatever a peer makes it keep is allocated from `memory`.
-    Publishing(Outbox& outbox, dataplane::topics::ActivityRing& activity_ring, std::vector<Item>& items, NameOf name_of,
-               std::pmr::memory_resource* memory)
+    Publishing(Outbox& outbox, PermissionGuard& guard, dataplane::topics::ActivityRing& activity_ring,
+               std::vector<Item>& items, NameOf name_of, std::pmr::memory_resource* memory)
         : outbox_(outbox),
+          guard_(guard),
           activity_ring_(activity_ring),
           items_(items),
           name_of_(std::move(name_of)),
@@ -86,6 +88,16 @@ public:
     bool on_progress(PeerIndex peer, const protocol::topics::Frame& frame);
     bool on_close(protocol::Time now, PeerIndex peer, const protocol::topics::Frame& frame);
 
+    // — permissions: publishing_permissions.cpp —
+
+    /// Whether the peer may read this node's topic of that name, and so may learn the name.
+    [[nodiscard]] bool may_subscribe(PeerIndex peer, std::string_view topic) const;
+    [[nodiscard]] bool may_multicast(const protocol::topics::Permissions& rules, const Topic& topic) const;
+    /// The guard has new rules in place of `before`.
+    void on_rules(protocol::Time now, const protocol::topics::Permissions& before);
+    /// `pattern` and `declined`. False for a frame that no subscriber sends.
+    bool on_permission(protocol::Time now, PeerIndex peer, const protocol::topics::Frame& frame);
+
     // — the journal: publishing_journal.cpp —
 
     /// For every JournalLink of this node.
@@ -112,6 +124,12 @@ private:
         const JournalLink::Reader* reader;
     };
 
+    /// A peer's subscription. It is known only to a node that has rules, and serves only to report refusals.
+    struct Pattern {
+        std::pmr::string text;
+        bool is_denied = false;
+    };
+
     [[gnu::noinline]] Refusal make_any_room(Topic& topic, std::size_t size, std::optional<std::uint64_t> key);
     [[gnu::noinline]] void activate(Topic& topic);
     bool send_offers(protocol::Time now, PeerIndex peer, WorkBudget& budget);
@@ -133,8 +151,21 @@ private:
     void end_hold(const Topic& topic, Subscriber& subscriber);
     bool tend_holds(protocol::Time now, Topic& topic);
     void tend_soon(Topic& topic);
+    void remove_subscriber(protocol::Time now, Topic& topic, PeerIndex peer);
+
+    /// The first word about a topic on the peer's present stream: an offer, a withdrawal, or nothing.
+    void introduce(protocol::Time now, const Topic& topic, PeerIndex peer);
+    [[nodiscard]] bool is_introduced(const Topic& topic, PeerIndex peer) const;
+    void follow_rules(protocol::Time now, Topic& topic, const protocol::topics::Permissions& before);
+    void revoke(protocol::Time now, Topic& topic, PeerIndex peer);
+    void tell_withdrawn(protocol::Time now, const Topic& topic, PeerIndex peer, bool was_reading);
+    void judge_pattern(PeerIndex peer, std::uint64_t subscription, Pattern& pattern);
+    /// Reports the peers whose denied patterns match a new topic.
+    void report_denied_patterns(Topic& topic);
+    void report_denied(Topic& topic, PeerIndex peer);
 
     Outbox& outbox_;
+    PermissionGuard& guard_;
     dataplane::topics::ActivityRing& activity_ring_;
     std::vector<Item>& items_;
     NameOf name_of_;
@@ -143,7 +174,7 @@ private:
     /// The peers whose present streams have said hello, each with the number of topics that it has been offered.
     std::pmr::map<PeerIndex, std::size_t> greeted_{memory_};
     std::size_t peers_owed_offers_ = 0;
-    std::pmr::set<PeerIndex> openers_{memory_};  ///< they have opened some topic; no other peer is in a Topic
+    std::pmr::set<PeerIndex> openers_{memory_};  ///< they have asked for some topic; no other peer is in a Topic
     std::pmr::vector<Topic*> active_{memory_};   ///< with room for all
     std::pmr::set<protocol::topics::TopicId> held_{memory_};  ///< a hold may have to be timed
     protocol::Time look_at_ = protocol::Time::never();        ///< whether the active ones still are
@@ -152,6 +183,8 @@ private:
     bool is_stopping_ = false;
     std::vector<Topic*> journaled_;
     std::pmr::map<std::pair<PeerIndex, protocol::topics::TopicId>, Search> searches_{memory_};
+    /// On the present streams, by subscription.
+    std::pmr::map<PeerIndex, std::pmr::map<std::uint64_t, Pattern>> patterns_{memory_};
     alignas(dataplane::kCacheLine) JournalBells bells_;
 };
 

@@ -47,9 +47,14 @@ bool keeps_hold_at_stop(const Feed& feed) {
 
 }  // namespace
 
-Subscribing::Subscribing(Outbox& outbox, Neighbours& neighbours, std::vector<Item>& items, NameOf name_of,
-                         std::pmr::memory_resource* memory)
-    : outbox_(outbox), neighbours_(neighbours), items_(items), name_of_(std::move(name_of)), memory_(memory) {
+Subscribing::Subscribing(Outbox& outbox, PermissionGuard& guard, Neighbours& neighbours, std::vector<Item>& items,
+                         NameOf name_of, std::pmr::memory_resource* memory)
+    : outbox_(outbox),
+      guard_(guard),
+      neighbours_(neighbours),
+      items_(items),
+      name_of_(std::move(name_of)),
+      memory_(memory) {
     sources_.reserve(outbox.self() + 1U);
     while (sources_.size() <= outbox.self()) {
         sources_.emplace_back(memory);
@@ -61,6 +66,7 @@ Subscribing::Subscribing(Outbox& outbox, Neighbours& neighbours, std::vector<Ite
 std::uint64_t Subscribing::subscribe(Time now, Interest interest) {
     const std::uint64_t id = ++last_id_;
     const std::string& pattern = subscriptions_.try_emplace(id, std::move(interest), now).first->second.first.pattern;
+    announce(id, pattern);
     for (PeerIndex peer = 0; peer < sources_.size(); ++peer) {
         for (TopicId topic = 0; topic < sources_[peer].offers.size(); ++topic) {
             const Feed* const feed = feed_of(peer, topic);
@@ -84,6 +90,7 @@ std::vector<Label> Subscribing::cancel(std::uint64_t id) {
     if (subscriptions_.erase(id) == 0) {
         return closed;
     }
+    announce(id, {});
     for (Feed& feed : feeds_) {
         if (feed.subscription == id && (feed.subscription = earliest_for(feed.name)) == 0) {
             close(feed);
@@ -138,12 +145,26 @@ bool Subscribing::on_offer(Time now, PeerIndex peer, const Frame& frame) {
     return true;
 }
 
+Feed* Subscribing::feed_named(PeerIndex peer, std::string_view name) {
+    Source& source = sources_[peer];
+    if (const auto named = source.by_name.find(name); named != source.by_name.end()) {
+        return named->second;
+    }
+    if (feeds_.size() == kFeedsMax) {
+        items_.push_back({.peer = peer, .kind = Item::Kind::refused});
+        return nullptr;
+    }
+    by_label_.resize(feeds_.size() + 2);
+    Feed& made = feeds_.emplace_back(static_cast<Label>(feeds_.size() + 1), peer, name, memory_);
+    by_label_[made.label] = &made;
+    return source.by_name.emplace(made.name, &made).first->second;
+}
+
 /// Answers an offer.
 void Subscribing::consider(PeerIndex peer, TopicId topic) {
     Source& source = sources_[peer];
     const Offer& offer = source.offers[topic];
     const std::uint64_t subscription = has_left_ ? 0 : earliest_for(offer.name);
-    auto named = source.by_name.find(offer.name);
     if (subscription == 0) {
         // Its close may have gone down with the last stream (R16).
         if (const Feed* const feed = feed_of(peer, topic);
@@ -152,18 +173,16 @@ void Subscribing::consider(PeerIndex peer, TopicId topic) {
         }
         return;
     }
-    if (named == source.by_name.end()) {
-        if (feeds_.size() == kFeedsMax) {
-            return items_.push_back({.peer = peer, .kind = Item::Kind::refused});
-        }
-        by_label_.resize(feeds_.size() + 2);
-        Feed& made = feeds_.emplace_back(static_cast<Label>(feeds_.size() + 1), peer, offer.name, memory_);
-        by_label_[made.label] = &made;
-        named = source.by_name.emplace(made.name, &made).first;
+    Feed* const named = feed_named(peer, offer.name);
+    if (named == nullptr) {
+        return;
     }
-    Feed& feed = *named->second;
+    Feed& feed = *named;
     if (feed.topic != topic && feed_of(peer, feed.topic) == &feed) {
         return;  // the peer has offered one name under two numbers
+    }
+    if (decline(feed, topic, subscription)) {
+        return;
     }
     source.feeds.resize(std::max<std::size_t>(source.feeds.size(), topic + 1U));
     source.feeds[topic] = &feed;
@@ -298,6 +317,7 @@ bool Subscribing::on_answer(PeerIndex peer, const Frame& frame) {
 
 void Subscribing::start(Feed& feed, const Frame& frame) {
     feed.state = Feed::State::open;
+    feed.denial = {};
     feed.is_prompt = (frame.flags & protocol::topics::kStartPrompt) != 0;
     if (is_rollback(feed, frame)) {
         if (feed.has_started()) {
@@ -367,6 +387,7 @@ void Subscribing::end_log(Feed& feed) {
 void Subscribing::on_new_stream(PeerIndex peer, bool has_restarted) {
     Source& source = sources_[peer];
     source.offers.clear();
+    source.wants_patterns = false;
     for (Feed* const feed : source.feeds) {
         if (feed == nullptr) {
             continue;

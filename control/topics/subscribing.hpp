@@ -18,6 +18,7 @@
 #include "control/topics/feed.hpp"
 #include "control/topics/figures_lock.hpp"
 #include "control/topics/outbox.hpp"
+#include "control/topics/permission_guard.hpp"
 #include "control/topics/work_budget.hpp"
 
 namespace bowline::control::topics {
@@ -48,8 +49,8 @@ public:
     static constexpr std::size_t kFeedsMax = 65'536;
 
     /// Messages and events are added to `items`. Whatever a peer makes it keep is allocated from `memory`.
-    Subscribing(Outbox& outbox, Neighbours& neighbours, std::vector<Item>& items, NameOf name_of,
-                std::pmr::memory_resource* memory);
+    Subscribing(Outbox& outbox, PermissionGuard& guard, Neighbours& neighbours, std::vector<Item>& items,
+                NameOf name_of, std::pmr::memory_resource* memory);
 
     [[nodiscard]] const std::map<std::uint64_t, std::pair<Interest, protocol::Time>>& subscriptions() const {
         return subscriptions_;
@@ -89,6 +90,13 @@ public:
     void on_channel_frame(PeerIndex peer, const protocol::topics::Frame& frame);
     /// on_data() for a frame that has come by a channel.
     bool on_cast_data(PeerIndex peer, const protocol::topics::Frame& frame);
+
+    // — permissions: subscribing_permissions.cpp —
+
+    /// The guard has new rules in place of `before`.
+    void on_rules(const protocol::topics::Permissions& before);
+    /// `has_rules`, `pattern_denied` and `withdrawn`.
+    void on_permission(PeerIndex peer, const protocol::topics::Frame& frame);
 
     // — each poll —
 
@@ -138,6 +146,7 @@ private:
         std::pmr::map<std::string_view, Feed*> by_name;  ///< the names are the feeds' own
         bool is_up = true;
         bool has_stopped = false;
+        bool wants_patterns = false;  ///< on the present stream
     };
     /// An ActivityRing of a peer with shared logs.
     struct Watch {
@@ -153,6 +162,8 @@ private:
     void update_given_positions(const Feed& feed);
     /// Sets Feed::reports_stored, if any matching subscription asks for that.
     void choose_progress(Feed& feed);
+    /// Makes the feed if there is none. nullptr, after an event, if there are too many.
+    [[nodiscard]] Feed* feed_named(PeerIndex peer, std::string_view name);
     void consider(PeerIndex peer, protocol::topics::TopicId topic);
     void begin(Feed& feed, const Offer& offer, std::uint64_t subscription);
     void open(Feed& feed);
@@ -193,7 +204,16 @@ private:
     void owe_progress(Feed& feed);
     bool tell_progress(protocol::Time now, Feed& feed);
 
+    /// Tells the peers that have rules. An empty pattern: it has been cancelled.
+    void announce(std::uint64_t subscription, std::string_view pattern);
+    void deny_pattern(PeerIndex peer, std::uint64_t subscription);
+    /// Returns whether this node's rules make it decline the offer of that topic.
+    bool decline(Feed& feed, protocol::topics::TopicId topic, std::uint64_t subscription);
+    void suspend(Feed& feed);
+    void report_denied(Feed& feed, protocol::topics::Denial denial, std::uint64_t subscription, PeerIndex decider);
+
     Outbox& outbox_;
+    PermissionGuard& guard_;
     Neighbours& neighbours_;
     std::vector<Item>& items_;
     NameOf name_of_;

@@ -121,13 +121,14 @@ bool Subscribing::read(Feed& feed, std::span<std::byte>& buffer, std::size_t sha
         end_log(feed);
         return false;
     }
+    const bool has_moved = feed.cursor->log().header().has_moved.load(std::memory_order_acquire) != 0;
     if (is_stranded) {  // the log stays mapped, to show when it has caught up
         feed.cursor.reset();
         feed.is_replaying = true;
     } else {
         unshare(feed);
     }
-    feed.shuns_sharing = !is_sound;
+    feed.shuns_sharing = !is_sound && !has_moved;
     feed.state = Feed::State::away;
     if (sources_[feed.peer].is_up && feed.is_offered) {
         open(feed);

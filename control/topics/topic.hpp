@@ -49,6 +49,12 @@ struct Subscriber {
     protocol::Time hold_ends = protocol::Time::never();  ///< while it blocks or is down
 };
 
+/// A process that one of this node's topics has been refused to.
+struct DeniedPeer {
+    bool is_reported = false;
+    bool was_reading = false;  ///< so it knows the topic, and is told again on each new stream
+};
+
 /// A topic's journal, as the topic is made with it.
 struct Journaling {
     JournalLink* link = nullptr;  ///< nullptr: it has none
@@ -72,7 +78,9 @@ struct Topic {
           born(now),
           subscribers(records),
           refused(records),
-          journal(link) {}
+          journal(link),
+          denied(records),
+          declined(records) {}
 
     /// The topic to which the application sends: this one, or its stage.
     [[nodiscard]] Topic& front();
@@ -93,6 +101,8 @@ struct Topic {
     JournalLink* const journal;
     const std::atomic<std::uint64_t>* taken = nullptr;  ///< no later message may be dropped; nullptr: any may
     std::unique_ptr<Stage> stage;
+    std::pmr::map<PeerIndex, DeniedPeer> denied;  ///< by this node's rules
+    std::pmr::set<PeerIndex> declined;  ///< their own rules keep them from reading, and that has been reported
 };
 
 /// The private log of a topic that delivers only what is synced. The journal reads this one. The topic's own log gets

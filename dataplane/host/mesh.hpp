@@ -97,6 +97,10 @@ public:
     /// Neighbours with which this member shares logs get these when they ask. Call set_exports() first.
     void set_exports(TopicExports exports);
     void export_log(std::uint16_t topic, os::Descriptor log);
+    /// From now on only these places get the topic's log. Returns false if another place has already been given it.
+    [[nodiscard]] bool restrict_log(std::uint16_t topic, std::function<bool(std::uint32_t place)> may_read);
+    /// Stops handing out the topic's log, and returns its descriptor. That is empty if it was not exported.
+    [[nodiscard]] os::Descriptor withdraw_log(std::uint16_t topic);
     /// A socket on which the answer will come; empty unless the place has a link with logs.
     [[nodiscard]] os::Descriptor ask_for_topic(std::uint32_t place, std::uint16_t topic);
 
@@ -129,7 +133,7 @@ private:
     void answer(os::Descriptor socket, const ReceivedGreeting& received);
     [[nodiscard]] std::optional<std::uint32_t> place_for(const ReceivedGreeting& received);
     void refuse(const os::Descriptor& socket, const ReceivedGreeting& received);
-    void lend_topic(const os::Descriptor& socket, const ReceivedGreeting& received) const;
+    void lend_topic(const os::Descriptor& socket, const ReceivedGreeting& received);
     void on_place(std::uint32_t number);
     [[nodiscard]] bool is_usable(const ReceivedGreeting& received, const std::string& who);
     bool greet(const os::Descriptor& socket, Greeting::Kind kind, const Assignment& assignment,

@@ -1,5 +1,6 @@
 // Part of Mesh: passing the logs of topics to neighbours.
 #include <algorithm>
+#include <functional>
 #include <utility>
 
 #include "dataplane/host/mesh.hpp"
@@ -16,6 +17,20 @@ void Mesh::export_log(std::uint16_t topic, os::Descriptor log) {
     exports_.logs[topic] = std::move(log);
 }
 
+bool Mesh::restrict_log(std::uint16_t topic, std::function<bool(std::uint32_t place)> may_read) {
+    const std::lock_guard lock(mutex_);
+    TopicReaders& readers = exports_.readers[topic];
+    readers.may_read = std::move(may_read);
+    return std::ranges::all_of(readers.borrowers, std::cref(readers.may_read));
+}
+
+os::Descriptor Mesh::withdraw_log(std::uint16_t topic) {
+    const std::lock_guard lock(mutex_);
+    exports_.readers[topic].borrowers.clear();
+    auto exported = exports_.logs.extract(topic);
+    return exported ? std::move(exported.mapped()) : os::Descriptor();
+}
+
 os::Descriptor Mesh::ask_for_topic(std::uint32_t place, std::uint16_t topic) {
     const std::lock_guard lock(mutex_);
     const auto found = places_.find(place);
@@ -28,8 +43,8 @@ os::Descriptor Mesh::ask_for_topic(std::uint32_t place, std::uint16_t topic) {
     return socket && greet(socket, Greeting::Kind::topic, assignment) ? std::move(socket) : os::Descriptor();
 }
 
-/// Only a process that has a link with logs gets one. Any other just sees the socket close.
-void Mesh::lend_topic(const os::Descriptor& socket, const ReceivedGreeting& received) const {
+/// Only a process that has a link with logs, and may read the topic, gets one. Any other just sees the socket close.
+void Mesh::lend_topic(const os::Descriptor& socket, const ReceivedGreeting& received) {
     const auto is_linked = [&](const std::string& name) {
         const auto found = by_name_.find(name);
         const Connection* const connection =
@@ -37,8 +52,18 @@ void Mesh::lend_topic(const os::Descriptor& socket, const ReceivedGreeting& rece
         return connection != nullptr && connection->own_log && pid_behind(connection->socket) == pid_behind(socket);
     };
     const auto log = exports_.logs.find(received.greeting.lane);
-    if (log != exports_.logs.end() && std::ranges::any_of(received.greeting.names(received.node), is_linked) &&
-        greet(socket, Greeting::Kind::topic_memory, {}, {log->second.get(), exports_.activity_ring.get()})) {
+    const std::vector<std::string> names = received.greeting.names(received.node);
+    const auto linked = std::ranges::find_if(names, is_linked);
+    if (log == exports_.logs.end() || linked == names.end()) {
+        return;
+    }
+    const std::uint32_t place = by_name_.find(*linked)->second;
+    TopicReaders& readers = exports_.readers[log->first];
+    if (readers.may_read && !readers.may_read(place)) {
+        return;
+    }
+    readers.borrowers.insert(place);
+    if (greet(socket, Greeting::Kind::topic_memory, {}, {log->second.get(), exports_.activity_ring.get()})) {
         greet(socket, Greeting::Kind::topic_memory, {}, {exports_.sleepers.get(), exports_.alarm.get()});
     }
 }

@@ -77,6 +77,7 @@ public:
     std::atomic<std::uint64_t> seek_to{0};
     std::atomic<bool> is_held{false};           ///< a subscriber that holds the publisher limits the channel
     std::atomic<bool> wants_heartbeats{false};  ///< restarts the heartbeats with the shortest gap
+    std::atomic<bool> is_restricted{false};     ///< it sends no messages, whoever wants them
 
     alignas(kCacheLine) SendState sending;
     QueueLink<MulticastChannel> watched;

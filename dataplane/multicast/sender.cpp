@@ -62,7 +62,7 @@ void MulticastSender::begin_turn(Time now) {
         has_catching_up = has_catching_up || demand.has_catching_up.load(std::memory_order_relaxed);
         sending.has_unheard = sending.has_unheard || demand.has_unheard.load(std::memory_order_relaxed);
     }
-    sending.limit = std::min(fastest, holders);
+    sending.limit = channel.is_restricted.load(std::memory_order_relaxed) ? 0 : std::min(fastest, holders);  // R29
     channel.is_held.store(holders != protocol::multicast::kPacketNumberLimit, std::memory_order_relaxed);
     const bool had_subscribers = std::exchange(sending.has_subscribers, fastest != 0);
     const std::uint64_t wanted = channel.seek_to.exchange(0, std::memory_order_relaxed);

@@ -66,6 +66,7 @@ struct LogHeader {
     std::atomic<std::uint32_t> keys;
 
     alignas(128) std::array<std::atomic<std::uint64_t>, kSegments> first_numbers;
+    std::atomic<std::uint32_t> has_moved;  ///< see mark_as_moved()
 };
 static_assert(sizeof(LogHeader) <= LogShape::kHeaderBytes);
 

@@ -2,6 +2,7 @@
 
 #include <array>
 #include <atomic>
+#include <bit>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -98,8 +99,23 @@ public:
         return ends_of_ == incarnation ? number : 0;
     }
 
+    /// A barred topic's cursor is halted as soon as the worker looks at any command, however many come before the
+    /// `halt`. That `halt` must follow.
+    void set_barred(TopicId topic, bool is_barred) {
+        const std::uint64_t bit = std::uint64_t{1} << (topic % 64U);
+        is_barred ? barred_[topic / 64U].fetch_or(bit) : barred_[topic / 64U].fetch_and(~bit);
+    }
+
     // — the worker —
 
+    template <typename Visit>
+    void for_each_barred(Visit&& visit) const {
+        for (std::size_t word = 0; word < barred_.size(); ++word) {
+            for (std::uint64_t bits = barred_[word].load(); bits != 0; bits &= bits - 1) {
+                visit(static_cast<TopicId>(64 * word + static_cast<std::size_t>(std::countr_zero(bits))));
+            }
+        }
+    }
     void set_end(std::uint64_t incarnation, TopicId topic, std::uint64_t number) {
         if (ends_of_ != incarnation) {
             ends_of_ = 0;
@@ -139,6 +155,7 @@ private:
     std::atomic<std::uint64_t> incarnation_{0};
     std::atomic<std::uint64_t> ends_of_{0};  ///< an incarnation
     std::atomic<std::uint32_t> state_{0};
+    std::array<std::atomic<std::uint64_t>, protocol::topics::kTopicsMax / 64> barred_{};
 };
 
 }  // namespace bowline::dataplane::topics

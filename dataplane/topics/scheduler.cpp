@@ -365,6 +365,11 @@ void TopicScheduler::check_invariants() const {
     if (stream.mailbox.wants_room.exchange(false, std::memory_order_acq_rel)) {
         ring(stream.index);
     }
+    stream.mailbox.for_each_barred([&](TopicId id) {  // R29
+        if (stream.is_made[id]) {
+            halt_reader(stream.reader(id));
+        }
+    });
     return bytes;
 }
 

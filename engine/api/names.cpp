@@ -85,6 +85,14 @@ KindNames names_of_kind(Event::Kind kind) {
             return {"JournalGap", "journal_gap"};
         case Event::Kind::journal_failed:
             return {"JournalFailed", "journal_failed"};
+        case Event::Kind::subscription_denied:
+            return {"SubscriptionDenied", "subscription_denied"};
+        case Event::Kind::publisher_denied:
+            return {"PublisherDenied", "publisher_denied"};
+        case Event::Kind::subscriber_denied:
+            return {"SubscriberDenied", "subscriber_denied"};
+        case Event::Kind::publication_denied:
+            return {"PublicationDenied", "publication_denied"};
     }
     return {"unknown", "unknown"};
 }

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <bit>
 #include <chrono>
+#include <mutex>
 #include <new>
 
 #include <fmt/format.h>
@@ -11,6 +12,7 @@
 #include "dataplane/copy_message.hpp"
 #include "engine/errors.hpp"
 #include "engine/multicast/setup.hpp"
+#include "engine/observe/log.hpp"
 #include "engine/state.hpp"
 #include "engine/topics/topics.hpp"
 #include "os/memory_limit.hpp"
@@ -32,6 +34,7 @@ void wake_for_topics(detail::EngineState& engine) {
 
 Result<engine::Topics*> topics_of(detail::EngineState& engine) {
     if (engine::Topics* const topics = engine.topics.get()) {
+        topics->apply_permissions();
         return topics;
     }
     engine::Runtime& runtime = *engine.runtime;
@@ -47,12 +50,18 @@ Result<engine::Topics*> topics_of(detail::EngineState& engine) {
          .clock = engine.clock,
          .multicast = engine::multicast_setup(engine),
          .prefaults = engine.config.prefault == Config::Prefault::on,
-         .cpus = engine.cpus_at_start});
+         .cpus = engine.cpus_at_start,
+         .log = engine::make_log_sink(engine.logger)});
     BOWLINE_TRY(opened);
     if (engine.owner.waiter != nullptr) {
         BOWLINE_TRY(engine.owner.waiter->watch(**opened));
     }
-    engine.topics.fill(*std::move(opened));
+    {
+        const std::lock_guard lock(engine.reloading.mutex);  // a reload either finds the topics, or has finished
+        (*opened)->set_permissions(engine.config.permissions);
+        (*opened)->apply_permissions();
+        engine.topics.fill(*std::move(opened));
+    }
     runtime.workers->attach_topics(engine.topics.get()->schedulers());
     engine.owner.add_topics_to_polls();
     return engine.topics.get();
@@ -202,6 +211,11 @@ Result<Publisher> Engine::publish(std::string_view name, const PublishOptions& o
         return failure(topics.error().kind, topics.error().message);
     }
     const control::topics::Publishing& publishing = (*topics)->manager().publishing();
+    if (!(*topics)->manager().guard().rules().may_publish(state_->config.name, name)) {
+        return failure(Error::Kind::configuration,
+                       "permission denied; add '" + state_->config.name +
+                           "' to `publish` in the first [[permission]] that matches it, or add such a rule");
+    }
     if (publishing.find(name) != nullptr) {
         return failure(Error::Kind::misuse, "this node publishes it already; copy that Publisher");
     }

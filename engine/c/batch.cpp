@@ -46,8 +46,15 @@ struct bowline_batch {  // NOLINT(readability-identifier-naming): named by the C
     static void on_event(void* context, const bowline_event* event) {
         bowline_batch& batch = ready(context);
         const char* const topic = bowline_event_topic(event);
-        batch.items.push_back({event->peer, event->first, event->last, 0, static_cast<int32_t>(event->kind),
-                               event->certainty, topic != nullptr ? batch.number_of(topic) : event->down});
+        bowline_batch_item item{event->peer,      event->first, event->last, 0, static_cast<int32_t>(event->kind),
+                                event->certainty, event->down};
+        // The Python package of 0.3.0 takes `down` for a bowline_down in every event that it does not know.
+        if (topic != nullptr && event->kind >= BOWLINE_EVENT_SUBSCRIPTION_DENIED) {
+            item.last = batch.number_of(topic);
+        } else if (topic != nullptr) {
+            item.down = batch.number_of(topic);
+        }
+        batch.items.push_back(item);
     }
     void add_published(const bowline_message& message, const bowline::Message& known, uint32_t topic) {
         const std::optional<uint64_t> key = known.key();

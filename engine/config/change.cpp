@@ -2,9 +2,11 @@
 
 #include <string_view>
 #include <unordered_map>
+#include <utility>
 
 #include "engine/config/address.hpp"
 #include "engine/config/keys.hpp"
+#include "engine/config/permissions.hpp"
 #include "engine/config/security.hpp"
 #include "protocol/letter_case.hpp"
 #include "protocol/printable.hpp"
@@ -76,6 +78,9 @@ std::vector<ConfigChange> compare_configs(const Config& running, const Config& w
     for (std::size_t i = keys; i < changes.size(); ++i) {
         changes[i].needs_restart = !peers_can_change(running);
     }
+    for (ConfigChange& change : compare_permissions(running.permissions, wanted.permissions)) {
+        changes.push_back(std::move(change));
+    }
     return changes;
 }
 
@@ -92,6 +97,7 @@ Config merge_configs(const Config& running, const Config& wanted) {
     if (security_of(running) == security_of(wanted)) {
         merged.public_keys = wanted.public_keys;
     }
+    merged.permissions = wanted.permissions;
     return merged;
 }
 

@@ -14,6 +14,8 @@
 #include "engine/config/nodes.hpp"
 #include "engine/config/origin.hpp"
 #include "engine/config/peer.hpp"
+#include "engine/config/permission_tables.hpp"
+#include "engine/config/permissions.hpp"
 #include "engine/config/security.hpp"
 #include "engine/config/source.hpp"
 #include "engine/errors.hpp"
@@ -53,7 +55,7 @@ std::string unknown_key(std::string_view word, std::span<const std::string_view>
 }
 
 std::vector<std::string_view> key_names() {
-    std::vector<std::string_view> names = {"peer"};
+    std::vector<std::string_view> names = {"peer", "permission"};
     for (const Key& key : engine::config_keys()) {
         names.push_back(key.name);
     }
@@ -163,6 +165,9 @@ private:
         if (protocol::same_word(name.str(), "public_key")) {
             return error(name.source(),
                          about_key("public_key", "belongs to a peer: move it into its [[peer]] or [[node]]"));
+        }
+        if (protocol::same_word(name.str(), "permission")) {
+            return engine::read_permission_tables(node, source_, config_.permissions);
         }
         const Key* const key = engine::find_key(name.str());
         if (key == nullptr) {
@@ -338,6 +343,10 @@ Result<void> Config::set(std::string_view setting, std::string_view value) {
     }
     if (protocol::same_word(setting, "public_key")) {
         const std::optional<std::string> wrong = engine::set_public_key(*this, value);
+        return wrong ? Result<void>(configuration_error(about_key(setting, *wrong))) : Result<void>();
+    }
+    if (protocol::same_word(setting, "permission")) {
+        const std::optional<std::string> wrong = engine::append_permission(permissions, value);
         return wrong ? Result<void>(configuration_error(about_key(setting, *wrong))) : Result<void>();
     }
     const Key* const known = engine::find_key(setting);

@@ -12,6 +12,7 @@
 #include "engine/config/keys.hpp"
 #include "engine/config/nodes.hpp"
 #include "engine/config/paths.hpp"
+#include "engine/config/permissions.hpp"
 #include "protocol/printable.hpp"
 
 namespace bowline::engine {
@@ -117,6 +118,9 @@ std::vector<std::string> keep_settings(const Config& given, Config& fresh) {
     }
     keep_peers(loaded, given, fresh, overruled);
     keep_entries(loaded.public_keys, given.public_keys, fresh.public_keys, "public key of", overruled);
+    if (keep_permissions(loaded.permissions, given.permissions, fresh.permissions)) {
+        overruled.emplace_back("permission");
+    }
     return overruled;
 }
 

@@ -11,6 +11,7 @@
 #include "engine/config/keys.hpp"
 #include "engine/config/multicast.hpp"
 #include "engine/config/nodes.hpp"
+#include "engine/config/permissions.hpp"
 #include "engine/config/security.hpp"
 #include "engine/config/spelling.hpp"
 #include "engine/members/roster.hpp"
@@ -119,9 +120,10 @@ Problem check_device_keys(const Config& config) {
 Result<void> Config::validate() const {
     const Config config = engine::normalized(*this);
     // The order matters: a check may rely on those before it.
-    for (const auto check : {engine::check_nodes, check_device_behind_address, check_keys, engine::check_addresses,
-                             check_device_keys, check_swift, check_workers, engine::check_etcd_keys,
-                             engine::check_security_keys, engine::check_multicast_keys, check_times}) {
+    for (const auto check :
+         {engine::check_nodes, check_device_behind_address, check_keys, engine::check_addresses, check_device_keys,
+          check_swift, check_workers, engine::check_etcd_keys, engine::check_security_keys,
+          engine::check_multicast_keys, check_times, engine::check_permissions}) {
         if (const Problem wrong = check(config)) {
             return Error{Error::Kind::configuration, protocol::printable(*wrong)};
         }

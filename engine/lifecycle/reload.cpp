@@ -25,6 +25,7 @@
 #include "engine/operate/serving.hpp"
 #include "engine/security/key_files.hpp"
 #include "engine/state.hpp"
+#include "engine/topics/topics.hpp"
 #include "os/memory_limit.hpp"
 #include "protocol/check.hpp"
 #include "protocol/letter_case.hpp"
@@ -151,6 +152,11 @@ Result<std::vector<ConfigChange>> apply_config(EngineState& engine, const Config
     engine.config.public_keys = std::move(merged.public_keys);
     engine.config.public_keys_file = merged.public_keys_file;
     engine.config.peers = std::move(merged.peers);
+    if (engine::Topics* const topics = engine.topics.get();
+        topics != nullptr && engine.config.permissions != merged.permissions) {
+        topics->set_permissions(merged.permissions);
+    }
+    engine.config.permissions = std::move(merged.permissions);
     engine.config.log_level = merged.log_level;
     engine.config.log_format = merged.log_format;
     engine::configure_logger(*engine.logger, engine.config);
@@ -205,6 +211,9 @@ Result<std::vector<ConfigChange>> Engine::reload(const Config& wanted) try {
     Result<std::vector<ConfigChange>> changes = apply_config(*state_, config);
     BOWLINE_TRY(changes);
     reloading.given = std::move(given);
+    if (engine::Topics* const topics = state_->topics.get(); topics != nullptr && !state_->stop.has_begun()) {
+        topics->apply_permissions();
+    }
     return changes;
 } catch (const std::bad_alloc&) {
     return os::no_memory();

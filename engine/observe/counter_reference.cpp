@@ -83,6 +83,15 @@ constexpr Meaning kTopics[] = {
     {"topic_rx_packets", "Packets received on topic streams."},
     {"topic_retransmits", "Packets retransmitted on topic streams."},
     {"topic_malformed", "Packets on topic streams with a frame that is truncated or has invalid values."},
+    {"topic_subscriptions_denied",
+     "Times that this node was refused a topic or a whole subscription, because it is not permitted to read it."},
+    {"topic_publishers_denied",
+     "Times that this node stopped reading a topic, or did not start, because its publisher is not permitted to "
+     "publish it."},
+    {"topic_subscribers_denied", "Times that a peer wanted to read a topic of this node without the permission."},
+    {"topic_publications_denied",
+     "Times that this node was told that it is not permitted to publish a topic, by a peer or by its own reloaded "
+     "rules."},
 };
 
 constexpr Meaning kMulticast[] = {

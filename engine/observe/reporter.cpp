@@ -87,6 +87,10 @@ std::vector<Counter> Reporter::counters_with(const dataplane::WorkerSnapshot& fi
     counters.push_back({"topic_rx_packets", of_topics.rx_packets});
     counters.push_back({"topic_retransmits", of_topics.retransmits});
     counters.push_back({"topic_malformed", of_topics.malformed});
+    counters.push_back({"topic_subscriptions_denied", of_topics.subscriptions_denied});
+    counters.push_back({"topic_publishers_denied", of_topics.publishers_denied});
+    counters.push_back({"topic_subscribers_denied", of_topics.subscribers_denied});
+    counters.push_back({"topic_publications_denied", of_topics.publications_denied});
     for_each_counter(
         [&](const char* name, std::uint64_t value) {
             counters.push_back({name, value});

@@ -117,7 +117,11 @@ Topics::Topics(const Setup& setup, std::unique_ptr<OwnLogs> logs, os::Descriptor
       page_thread_(borrowed_, setup.prefaults, setup.cpus),
       records_(setup.prefaults ? dataplane::LargeBuffer(kRecordsBytes) : dataplane::LargeBuffer()),
       shared_state_(setup.spread, setup.packet_bytes_max, logs_->activity_ring(), setup.multicast),
-      manager_(shared_state_, borrowed_, setup.name_of, &record_pool_, pause_briefly) {
+      manager_(shared_state_, borrowed_, setup.name_of, &record_pool_, pause_briefly),
+      mesh_(setup.mesh),
+      name_of_(setup.name_of) {
+    manager_.set_permission_hooks(
+        {.log = setup.log, .restrict_log = [this](const control::topics::Topic& topic) { follow_permissions(topic); }});
     for (std::uint16_t worker = 0; worker < setup.spread.workers(); ++worker) {
         schedulers_.push_back(
             std::make_unique<dataplane::topics::TopicScheduler>(shared_state_, worker, setup.settings));
@@ -138,7 +142,8 @@ Result<detail::PublisherState*> Topics::publish(detail::EngineState& engine, std
     if (topic.stage != nullptr) {
         page_thread_.follow(topic.front().writer.view());
     }
-    if (prefaults_ && shared_state_.multicast_context != nullptr) {
+    if (prefaults_ && shared_state_.multicast_context != nullptr &&
+        manager_.publishing().may_multicast(manager_.guard().rules(), topic)) {
         shared_state_.multicast_context->open_channel(topic.id, topic.name, topic.writer.view());
     }
     return &publishers_.emplace_back(detail::PublisherState{engine, *this, topic.front(), topic});
@@ -155,14 +160,16 @@ Result<control::topics::Topic*> Topics::add_topic(detail::EngineState& engine, s
                          ? "it is to deliver what is synced, but this node has no journal: set the key 'journal'"
                          : "it is to deliver what is synced, but no pattern of 'journal_topics' matches it: add one"};
     }
-    const Result<std::span<std::byte>> memory = add_log(settings.shape);
+    const Result<std::span<std::byte>> memory = add_log(name, settings.shape);
     BOWLINE_TRY(memory);
     return &manager_.publish(clock_.now(), std::move(name), std::move(settings), *memory,
                              control::topics::epoch_from(os::entropy()));
 }
 
-Result<std::span<std::byte>> Topics::add_log(const dataplane::topics::LogShape& shape) {
-    return logs_->add(static_cast<protocol::topics::TopicId>(manager_.publishing().topics().size()), shape.bytes());
+Result<std::span<std::byte>> Topics::add_log(const std::string& name, const dataplane::topics::LogShape& shape) {
+    const auto id = static_cast<protocol::topics::TopicId>(manager_.publishing().topics().size());
+    restrict_log(id, name);
+    return logs_->add(id, shape.bytes());
 }
 
 Result<control::topics::Topic*> Topics::publish_journaled(detail::EngineState& engine, std::string name,
@@ -184,7 +191,7 @@ Result<control::topics::Topic*> Topics::publish_journaled(detail::EngineState& e
     if (!log) {
         return error_of(log.fault());
     }
-    const Result<std::span<std::byte>> memory = add_log(settings.shape);
+    const Result<std::span<std::byte>> memory = add_log(name, settings.shape);
     BOWLINE_TRY(memory);
     return &journal.journal().publish(clock_.now(), manager_, *std::move(log), std::move(name), std::move(settings),
                                       *memory, stages_.emplace_back(std::move(stage)).bytes());
@@ -262,6 +269,10 @@ void Topics::add_message(detail::Batch& batch, detail::PeerState& publisher, con
         {TopicItem::Kind::journal_full, Event::Kind::journal_full},
         {TopicItem::Kind::journal_gap, Event::Kind::journal_gap},
         {TopicItem::Kind::journal_failed, Event::Kind::journal_failed},
+        {TopicItem::Kind::subscription_denied, Event::Kind::subscription_denied},
+        {TopicItem::Kind::publisher_denied, Event::Kind::publisher_denied},
+        {TopicItem::Kind::subscriber_denied, Event::Kind::subscriber_denied},
+        {TopicItem::Kind::publication_denied, Event::Kind::publication_denied},
     });
     const auto* const known = std::ranges::find_if(kKinds, [&](const auto& kinds) { return kinds.first == item.kind; });
     return {.kind = known != kKinds.end() ? known->second : Event::Kind::topic_gap,
@@ -305,7 +316,12 @@ bool Topics::drain(bool is_unread) {
 }
 
 TopicCounters Topics::counters() const {
-    TopicCounters sum{.malformed = manager_.malformed()};
+    const control::topics::PermissionGuard& guard = manager_.guard();
+    TopicCounters sum{.malformed = manager_.malformed(),
+                      .subscriptions_denied = guard.denials(TopicItem::Kind::subscription_denied),
+                      .publishers_denied = guard.denials(TopicItem::Kind::publisher_denied),
+                      .subscribers_denied = guard.denials(TopicItem::Kind::subscriber_denied),
+                      .publications_denied = guard.denials(TopicItem::Kind::publication_denied)};
     for (const std::unique_ptr<dataplane::topics::TopicScheduler>& scheduler : schedulers_) {
         sum.tx_packets += scheduler->counters().tx_packets;
         sum.tx_bytes += scheduler->counters().tx_bytes;

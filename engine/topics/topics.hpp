@@ -12,6 +12,8 @@
 #include <utility>
 #include <vector>
 
+#include "bowline/config.hpp"
+#include "control/log.hpp"
 #include "control/topics/manager.hpp"
 #include "dataplane/block_pool.hpp"
 #include "dataplane/topics/scheduler.hpp"
@@ -64,6 +66,7 @@ public:
         std::optional<dataplane::multicast::Setup> multicast;
         bool prefaults;
         const std::vector<int>& cpus;  ///< for the PageThread
+        control::LogSink log;
     };
 
     static Result<std::unique_ptr<Topics>> open(const Setup& setup);
@@ -91,6 +94,12 @@ public:
         return is_inline_ && has_published_;
     }
     void transmit();
+
+    // — permissions: permissions.cpp —
+
+    /// Any thread. The rules take effect at the next apply_permissions() or poll.
+    void set_permissions(const std::vector<TopicPermission>& rules);
+    void apply_permissions() { manager_.apply_permissions(clock_.now()); }
 
     // — a poll: the peers' items are read, add_items(), the handler, take_back(), the peers' are ended, end_poll() —
 
@@ -142,7 +151,10 @@ private:
     Result<control::topics::Topic*> add_topic(detail::EngineState& engine, std::string name,
                                               control::topics::TopicSettings settings, bool delivers_synced);
     /// For the next topic.
-    Result<std::span<std::byte>> add_log(const dataplane::topics::LogShape& shape);
+    Result<std::span<std::byte>> add_log(const std::string& name, const dataplane::topics::LogShape& shape);
+    /// Returns false if a neighbour has been given the log, and may not read it under the rules in force.
+    bool restrict_log(protocol::topics::TopicId id, const std::string& name);
+    void follow_permissions(const control::topics::Topic& topic);
     Result<control::topics::Topic*> publish_journaled(detail::EngineState& engine, std::string name,
                                                       control::topics::TopicSettings settings, bool delivers_synced);
     /// `run`: its index for TopicManager::collected().
@@ -180,6 +192,8 @@ private:
     std::vector<std::unique_ptr<dataplane::topics::TopicScheduler>> schedulers_;
     control::topics::TopicManager manager_;
     std::deque<detail::PublisherState> publishers_;
+    dataplane::host::Mesh* const mesh_;
+    const control::topics::Publishing::NameOf name_of_;
     /// A Message cannot grow, so the address of one of these, as its buffer, says which of the poll's runs it is in.
     /// Each run has two, and the odd one is for messages with a key.
     alignas(2) std::array<std::byte, 2 * detail::Batch::kMost> marks_{};

@@ -24,7 +24,8 @@ typedef struct bowline_batch bowline_batch;
  * Only a node that publishes or subscribes gets items that belong to topics. In the following, T is the topic's number
  * for bowline_batch_topic(). A topic message has the `kind` `-4 - 256 * T`. If it has a message key, its `kind` is
  * `-5 - 256 * T` and the message key is in `last`. `certainty` contains the low 32 bits of the topic log's epoch, and
- * `down` contains the high 32 bits. A topic event has T in `down`.
+ * `down` contains the high 32 bits. A topic event has T in `down`, except that the four events from
+ * BOWLINE_EVENT_SUBSCRIPTION_DENIED to BOWLINE_EVENT_PUBLICATION_DENIED have it in `last`.
  */
 typedef struct bowline_batch_item {
     bowline_peer* peer; /**< the sender of a message, or the peer that an event is about */

@@ -194,7 +194,18 @@ typedef enum bowline_event_kind {
     /** Messages `first` to `last` of this node's topic were left out of the journal because the disk was full. */
     BOWLINE_EVENT_JOURNAL_GAP = 14,
     /** The journal of this node's topic has failed. Message `first` and all later ones will not be synced. */
-    BOWLINE_EVENT_JOURNAL_FAILED = 15
+    BOWLINE_EVENT_JOURNAL_FAILED = 15,
+    /**
+     * This node is not permitted to read the peer's topic, or any topic of the pattern that the event names. `first` is
+     * the first message that is not delivered, or 0 if reading had not started.
+     */
+    BOWLINE_EVENT_SUBSCRIPTION_DENIED = 16,
+    /** The peer is not permitted to publish this topic, so this node does not read it from that peer. */
+    BOWLINE_EVENT_PUBLISHER_DENIED = 17,
+    /** The peer wants to read this node's topic, and is not permitted to. */
+    BOWLINE_EVENT_SUBSCRIBER_DENIED = 18,
+    /** The rules of the peer, which may be this node, do not permit this node to publish the topic. */
+    BOWLINE_EVENT_PUBLICATION_DENIED = 19
 } bowline_event_kind;
 
 /** What the sender knows about a message that was reported to it as possibly lost. */

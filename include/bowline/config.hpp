@@ -382,7 +382,7 @@ struct [[gnu::abi_tag("v4")]] Config {
     /// Parses TOML text. Errors use `source` as the file name.
     static Result<Config> parse(std::string_view text, const std::string& source);
     /// Changes one setting from text, as `-o KEY=VALUE` does. Write durations as `10us`, `5ms` or `2s`, and sizes as
-    /// `64KiB` or `16MiB`.
+    /// `64KiB` or `16MiB`. The key `permission` appends a rule, such as `orders publish=gateway subscribe=risk,audit`.
     Result<void> set(std::string_view key, std::string_view value);
     /// Checks the configuration as a whole (missing name, duplicate peer, unreachable address, ...).
     [[nodiscard]] Result<void> validate() const;

@@ -406,6 +406,18 @@ struct Event {
         /// The journal of this node's topic has failed. Message `first` and all later ones will not be synced.
         /// Publisher::journal_error() gives the reason.
         journal_failed,
+        /// This node is not permitted to read the peer's topic. If a whole subscription is refused, topic() is its
+        /// pattern, and `peer` is this node if its own rules refuse it. `first` is the first message that is not
+        /// delivered, or 0 if reading had not started. The subscription stays, and continues when a reload permits it.
+        subscription_denied,
+        /// The peer is not permitted to publish this topic, so this node does not read it from that peer. `first` is
+        /// as for `subscription_denied`.
+        publisher_denied,
+        /// The peer wants to read this node's topic, and is not permitted to.
+        subscriber_denied,
+        /// The peer's rules do not permit this node to publish the topic, so the peer does not read it. If `peer` is
+        /// this node, a reload of its own rules has taken the permission away, and no subscriber gets the topic.
+        publication_denied,
     };
     /// Why a peer is down.
     enum class Down : std::uint8_t {
@@ -596,9 +608,9 @@ public:
     /// `name` consists of parts separated by dots, such as `md.xnas`. It has up to 127 printable ASCII characters, and
     /// must not contain a space, `*` or `>`.
     ///
-    /// Fails if the name or an option is invalid, if this node already publishes that name or 1,024 topics, or if the
-    /// journal returns an error. Also fails if memory or file descriptors run out, on the wrong thread, or if the
-    /// engine is stopping.
+    /// Fails if the name or an option is invalid, if this node already publishes that name or 1,024 topics, if
+    /// Config::permissions does not let it publish the topic, or if the journal returns an error. Also fails if memory
+    /// or file descriptors run out, on the wrong thread, or if the engine is stopping.
     Result<Publisher> publish(std::string_view name, const PublishOptions& options);
     /// An overload that uses the default options.
     Result<Publisher> publish(std::string_view name);
@@ -629,12 +641,15 @@ public:
     /// if this node had stopped, and goes down with the reason `excluded`. If you add that peer again, its old handle
     /// still refers to it.
     ///
+    /// New Config::permissions apply to running topics and subscriptions before the call returns.
+    ///
     /// Fails if `wanted` is invalid, either by itself or combined with the settings that cannot change, or if there
     /// would be more than `peers_max` peers. Also fails on the wrong thread, if the engine is stopping, or if too many
     /// requests are pending. A failed call changes nothing.
     Result<std::vector<ConfigChange>> reload(const Config& wanted);
     /// Rereads the file that Config::load() read and applies it like reload(). `bowline ctl reload` does the same.
-    /// Settings, peers and public keys that the program set after loading the file are kept. Any thread.
+    /// Settings, peers and public keys that the program set after loading the file are kept, and so are its
+    /// permissions. New permissions take effect at the owner's next poll. Any thread.
     ///
     /// Fails for the same reasons as reload(), if the configuration did not come from a regular file, or if the file is
     /// unreadable or invalid. A failed call changes nothing.

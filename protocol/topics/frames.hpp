@@ -30,17 +30,33 @@ enum class FrameKind : std::uint8_t {
     // From a publisher, after kOpenEpochList.
     epochs =
         11,  ///< a: serial. b: how many entries came before. bytes: entries of a u64 epoch and its u64 first number
+    // From either end, to a peer whose hello has kHelloPermissions.
+    permission = 12,  ///< flags: a PermissionNotice
     // From a publisher, after kOpenMulticast.
     source = 16,  ///< the topic has a channel. a: what its packets name as their source. b: the log's size in bytes
     cast = 17,    ///< the channel goes on from here. a: with this packet
     uncast = 18,  ///< the stream does
 };
 
-inline constexpr std::uint8_t kOpenLatest = 1;      ///< the newest of each key, when behind
-inline constexpr std::uint8_t kOpenShared = 2;      ///< the subscriber reads the log itself: send no records
-inline constexpr std::uint8_t kOpenReplay = 4;      ///< from the journal, when behind
-inline constexpr std::uint8_t kOpenEpoch = 8;       ///< the number is one of an earlier epoch, which the bytes name
-inline constexpr std::uint8_t kOpenMulticast = 16;  ///< the subscriber can join a group
+/// What a `permission` frame says.
+enum class PermissionNotice : std::uint8_t {
+    // From a publisher.
+    has_rules = 1,       ///< it asks for the peer's patterns
+    pattern_denied = 2,  ///< a: the subscription, which may read none of the topics that it matches
+    withdrawn = 3,       ///< the topic's offer is void. b: a Denial
+    // From a subscriber.
+    pattern = 4,   ///< a: a subscription. bytes: its pattern; none if it has been cancelled
+    declined = 5,  ///< it does not take the topic's offer. b: a Denial
+};
+/// Which end lacks the permission.
+enum class Denial : std::uint8_t { none = 0, subscriber = 1, publisher = 2 };
+
+inline constexpr std::uint8_t kHelloPermissions = 1;  ///< the node knows the frame `permission`
+inline constexpr std::uint8_t kOpenLatest = 1;        ///< the newest of each key, when behind
+inline constexpr std::uint8_t kOpenShared = 2;        ///< the subscriber reads the log itself: send no records
+inline constexpr std::uint8_t kOpenReplay = 4;        ///< from the journal, when behind
+inline constexpr std::uint8_t kOpenEpoch = 8;         ///< the number is one of an earlier epoch, which the bytes name
+inline constexpr std::uint8_t kOpenMulticast = 16;    ///< the subscriber can join a group
 inline constexpr std::uint8_t kOfferJournaled = 1;
 inline constexpr std::uint8_t kStartPrompt = 1;    ///< as by `ask`
 inline constexpr std::uint8_t kStartSnapshot = 2;  ///< reading begins with the newest of each key

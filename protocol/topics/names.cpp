@@ -57,4 +57,31 @@ bool matches(std::string_view pattern, std::string_view name) {
     return pattern.empty() && name.empty();
 }
 
+bool covers(std::string_view wide, std::string_view narrow) {
+    while (!wide.empty() && !narrow.empty()) {
+        const std::string_view wanted = take_part(wide);
+        if (wanted == ">") {
+            return true;
+        }
+        if (const std::string_view part = take_part(narrow); part == ">" || (wanted != "*" && wanted != part)) {
+            return false;
+        }
+    }
+    return wide.empty() && narrow.empty();
+}
+
+bool overlaps(std::string_view one, std::string_view other) {
+    while (!one.empty() && !other.empty()) {
+        const std::string_view a = take_part(one);
+        const std::string_view b = take_part(other);
+        if (a == ">" || b == ">") {
+            return true;
+        }
+        if (a != b && a != "*" && b != "*") {
+            return false;
+        }
+    }
+    return one.empty() && other.empty();
+}
+
 }  // namespace bowline::protocol::topics

@@ -14,5 +14,9 @@ inline constexpr std::size_t kNameBytesMax = 127;
 [[nodiscard]] const char* fault_of_pattern(std::string_view pattern);
 /// Both must be without fault.
 [[nodiscard]] bool matches(std::string_view pattern, std::string_view name);
+/// Whether `wide` matches every name that `narrow` matches. Both are patterns without fault.
+[[nodiscard]] bool covers(std::string_view wide, std::string_view narrow);
+/// Whether some name matches both patterns.
+[[nodiscard]] bool overlaps(std::string_view one, std::string_view other);
 
 }  // namespace bowline::protocol::topics

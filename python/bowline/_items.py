@@ -11,7 +11,8 @@ from typing import TYPE_CHECKING, Any, NamedTuple, TypeVar
 
 from ._calls import HEADER_BYTES, REQUEST_MARK, id_in
 from ._inbox import KEYED, UNKEYED, Parcel, has_only_messages, kinds_of
-from ._library import BATCH_ITEM, FIRST_FRAGMENT, JOURNAL_FAILED, LATER_FRAGMENT, MESSAGE, TOPIC_STARTED, Data
+from ._library import (BATCH_ITEM, FIRST_FRAGMENT, JOURNAL_FAILED, LATER_FRAGMENT, MESSAGE, PUBLICATION_DENIED,
+                       TOPIC_STARTED, Data)
 
 if TYPE_CHECKING:
     from ._peer import Peer
@@ -34,6 +35,10 @@ class EventKind(enum.Enum):
     JOURNAL_FULL = 13  # the disk has no room for message `first` of this node's topic
     JOURNAL_GAP = 14  # messages `first` to `last` of this node's topic are left out of the journal
     JOURNAL_FAILED = 15  # none of them from `first` on is synced; see Publisher.journal_error()
+    SUBSCRIPTION_DENIED = 16  # this node may not read the peer's topic, from message `first` on; 0: it had not started
+    PUBLISHER_DENIED = 17  # the peer may not publish the topic, so this node does not read it from that peer
+    SUBSCRIBER_DENIED = 18  # the peer wants to read this node's topic, and may not
+    PUBLICATION_DENIED = 19  # the rules of the peer, which may be this node, do not let this node publish the topic
     UNKNOWN = -1  # from a library that is newer than this package
 
     @classmethod
@@ -209,6 +214,8 @@ def unpack(parcel: Parcel, peers: Mapping[int, Peer], topics: Mapping[int, str])
                                       last if kind & 0xff == KEYED else None))
         elif TOPIC_STARTED <= kind <= JOURNAL_FAILED:
             items.append(TopicEvent(peers[handle], EventKind(kind), first, last, topic=topics[down] if down else ""))
+        elif JOURNAL_FAILED < kind <= PUBLICATION_DENIED:
+            items.append(TopicEvent(peers[handle], EventKind(kind), first, 0, topic=topics[last]))
         elif kind < 0:
             fragment = Fragment(peers[handle], first, read(length))
             fragment.is_first, fragment.remaining = kind == FIRST_FRAGMENT, last

@@ -13,6 +13,7 @@ from ._library import c_string, check, library, new_handle
 Value = str | int | float | bool | timedelta | Collection[str | int] | os.PathLike[str] | None
 
 _TOO_LARGE = 4
+_TABLES = "peer", "public_key", "permission"  # each use of these keys adds an entry
 
 
 def new_config(file: str | os.PathLike[str] | None = None) -> c_void_p:
@@ -25,7 +26,7 @@ def new_config(file: str | os.PathLike[str] | None = None) -> c_void_p:
 def _require_known(key: str) -> None:
     """A misspelt key is an error whatever its value."""
     lib, config = library(), new_config()
-    if key not in ("peer", "public_key") and lib.bowline_config_get(config, c_string(key), None, 0, None) != _TOO_LARGE:
+    if key not in _TABLES and lib.bowline_config_get(config, c_string(key), None, 0, None) != _TOO_LARGE:
         check(lib.bowline_config_set(config, c_string(key), b""))
 
 
@@ -73,7 +74,10 @@ def set_keys(config: c_void_p, peers: Mapping[str, str] | None, public_keys: Map
     for key, value in keys.items():
         key = key.lower() if isinstance(key, str) else key
         _require_known(key)
-        if value is not None:
+        if key == "permission" and isinstance(value, (list, tuple)):
+            for rule in value:
+                assign(key, _text_of("a rule in permission", rule))
+        elif value is not None:
             assign(key, _value_of(key, value))
     for name, address in (peers or {}).items():
         assign("peer", _text_of("a name in peers", name) + "=" + _text_of(f"the address of peer {name!r}", address))

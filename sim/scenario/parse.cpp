@@ -569,17 +569,35 @@ void Parser::expect_event(Expectation& expectation) {
         known.emplace_back(name_of(static_cast<AppEvent>(i)));
     }
     const std::string_view word = in_.word("an event");
-    known.insert(known.end(), {"peer_up", "peer_down", "undelivered", "gap", "view_changed", "topic_started",
-                               "topic_gap", "topic_refused", "subscriber_joined", "subscriber_left", "hold_expired",
-                               "topic_rewound", "topic_deferred", "journal_full", "journal_gap", "journal_failed"});
-    static_assert(kAppEvents == 16, "each event has both spellings, in the same order");
+    known.insert(known.end(), {"peer_up",
+                               "peer_down",
+                               "undelivered",
+                               "gap",
+                               "view_changed",
+                               "topic_started",
+                               "topic_gap",
+                               "topic_refused",
+                               "subscriber_joined",
+                               "subscriber_left",
+                               "hold_expired",
+                               "topic_rewound",
+                               "topic_deferred",
+                               "journal_full",
+                               "journal_gap",
+                               "journal_failed",
+                               "subscription_denied",
+                               "publisher_denied",
+                               "subscriber_denied",
+                               "publication_denied"});
+    static_assert(kAppEvents == 20, "each event has both spellings, in the same order");
     const auto found = protocol::find_word(known, word);
     if (found == known.end()) {
         return in_.fail_unknown("event", word, known);
     }
     expectation.event = static_cast<AppEvent>(static_cast<std::size_t>(found - known.begin()) % kAppEvents);
     // These concern the node itself, so the peer is optional.
-    const bool is_own = expectation.event == AppEvent::view_changed || expectation.event >= AppEvent::journal_full;
+    const bool is_own = expectation.event == AppEvent::view_changed ||
+                        (expectation.event >= AppEvent::journal_full && expectation.event <= AppEvent::journal_failed);
     expectation.peer = is_own && in_.done() ? expectation.node : node("the peer of the event");
     if (expectation.is && in_.peek().find_first_of("=<>") == 0) {
         expectation.counted = true;

@@ -175,6 +175,10 @@ bool Runner::prepare() {
             }
         });
     }
+    simulation_.topics().has_permissions = std::ranges::any_of(scenario_.statements, [](const Statement& statement) {
+        const Action* const action = std::get_if<Action>(&statement.what);
+        return action != nullptr && action->kind == Action::Kind::permit;
+    });
     simulation_.topics().listener = [this](NodeId id, NodeId peer, std::string_view topic,
                                            const control::topics::Item& item) {
         observed_.note(id, peer, event_for(item));

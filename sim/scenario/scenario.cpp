@@ -149,10 +149,26 @@ bool holds(std::uint64_t seen, Comparison comparison, std::uint64_t number) {
 }
 
 const char* name_of(AppEvent event) {
-    static constexpr std::array names = {"PeerUp",           "PeerDown",       "Undelivered", "Gap",
-                                         "ViewChanged",      "TopicStarted",   "TopicGap",    "TopicRefused",
-                                         "SubscriberJoined", "SubscriberLeft", "HoldExpired", "TopicRewound",
-                                         "TopicDeferred",    "JournalFull",    "JournalGap",  "JournalFailed"};
+    static constexpr std::array names = {"PeerUp",
+                                         "PeerDown",
+                                         "Undelivered",
+                                         "Gap",
+                                         "ViewChanged",
+                                         "TopicStarted",
+                                         "TopicGap",
+                                         "TopicRefused",
+                                         "SubscriberJoined",
+                                         "SubscriberLeft",
+                                         "HoldExpired",
+                                         "TopicRewound",
+                                         "TopicDeferred",
+                                         "JournalFull",
+                                         "JournalGap",
+                                         "JournalFailed",
+                                         "SubscriptionDenied",
+                                         "PublisherDenied",
+                                         "SubscriberDenied",
+                                         "PublicationDenied"};
     static_assert(names.size() == kAppEvents);
     return names[static_cast<std::size_t>(event)];
 }

@@ -122,10 +122,11 @@ struct Action {
         replace,     ///< node
         bring_back,  ///< node
         disk,        ///< node, disk
-        topic,       ///< this and the next three: node, topic
+        topic,       ///< this and the next four: node, topic
         publish,
         subscribe,
         unsubscribe,
+        permit,
     };
     When when = When::at;
     Duration time;
@@ -150,11 +151,11 @@ struct Action {
 };
 /// The action keywords in scenario files.
 inline constexpr std::array kActionWords = {
-    "send",   "drop",    "dup",     "corrupt", "delay",  "hold",    "release",  "clear",     "cut",        "heal",
-    "link",   "view",    "close",   "forget",  "rotate", "rekey",   "scribble", "tear",      "pause",      "resume",
-    "stall",  "unstall", "crash",   "restart", "stop",   "exhaust", "restore",  "exit",      "die",        "withdraw",
-    "remove", "add",     "replace", "return",  "disk",   "topic",   "publish",  "subscribe", "unsubscribe"};
-static_assert(kActionWords.size() == static_cast<std::size_t>(Action::Kind::unsubscribe) + 1);
+    "send",   "drop",    "dup",     "corrupt", "delay",  "hold",    "release",  "clear",     "cut",         "heal",
+    "link",   "view",    "close",   "forget",  "rotate", "rekey",   "scribble", "tear",      "pause",       "resume",
+    "stall",  "unstall", "crash",   "restart", "stop",   "exhaust", "restore",  "exit",      "die",         "withdraw",
+    "remove", "add",     "replace", "return",  "disk",   "topic",   "publish",  "subscribe", "unsubscribe", "permit"};
+static_assert(kActionWords.size() == static_cast<std::size_t>(Action::Kind::permit) + 1);
 [[nodiscard]] inline const char* name_of(Action::Kind kind) { return kActionWords[static_cast<std::size_t>(kind)]; }
 /// Nothing for an action that does not concern topics.
 [[nodiscard]] inline std::optional<TopicDeed::Kind> deed_of(Action::Kind kind) {
@@ -197,9 +198,13 @@ enum class AppEvent : std::uint8_t {
     topic_deferred,
     journal_full,
     journal_gap,
-    journal_failed
+    journal_failed,
+    subscription_denied,
+    publisher_denied,
+    subscriber_denied,
+    publication_denied
 };
-inline constexpr std::size_t kAppEvents = 16;
+inline constexpr std::size_t kAppEvents = 20;
 [[nodiscard]] const char* name_of(AppEvent event);
 
 /// A condition that must hold at its position in the script.

@@ -5,13 +5,14 @@
 #include <string>
 #include <vector>
 
+#include "protocol/topics/permissions.hpp"
 #include "sim/clock.hpp"
 
 namespace bowline::sim {
 
 /// What a simulated application does with topics, beside the node and the kind of action. Plain data.
 struct TopicDeed {
-    enum class Kind : std::uint8_t { open, publish, subscribe, unsubscribe };
+    enum class Kind : std::uint8_t { open, publish, subscribe, unsubscribe, permit };
     static constexpr std::uint32_t kKeysMax = 256;
     static constexpr std::uint32_t kHistoryBytesMax = 16U << 20U;
 
@@ -42,6 +43,9 @@ struct TopicDeed {
     /// It stores its positions so long after it has handled a message, and holds until then. Nothing: in the handler.
     std::optional<Duration> stores_after = {};
     bool records = false;  ///< a recorder gets the messages, and `stores_after` is the delay of its syncs
+
+    // permit
+    std::vector<protocol::topics::PermissionRule> rules = {};  ///< they replace the node's earlier ones
 
     bool operator==(const TopicDeed&) const = default;
 };

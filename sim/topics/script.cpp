@@ -96,6 +96,37 @@ void parse_subscribe_option(TopicDeed& deed, LineReader& in) {
     }
 }
 
+/// `KEY=A,B*`, or `KEY=-` for none.
+std::vector<std::string> parse_node_list(LineReader& in, std::string_view key) {
+    in.keyword(key);
+    in.keyword("=");
+    const std::string_view list = in.word("a list of nodes");
+    std::vector<std::string> nodes;
+    for (std::size_t at = 0; list != "-" && at <= list.size(); at += nodes.back().size() + 1) {
+        const std::string& entry = nodes.emplace_back(list.substr(at, list.find(',', at) - at));
+        if (const char* const fault = protocol::topics::fault_of_node_pattern(entry)) {
+            in.fail(fmt::format("'{}' {}", protocol::printable(entry), fault));
+        }
+    }
+    return nodes;
+}
+
+std::string format_node_list(const std::vector<std::string>& nodes) {
+    std::string list = nodes.empty() ? "-" : "";
+    for (const std::string& node : nodes) {
+        list.append(list.empty() ? "" : ",").append(node);
+    }
+    return list;
+}
+
+TopicDeed parse_rules(LineReader& in) {
+    TopicDeed deed{.kind = TopicDeed::Kind::permit, .name = {}};
+    while (!in.done() && !in.failed()) {
+        deed.rules.push_back({parse_pattern(in), parse_node_list(in, "publish"), parse_node_list(in, "subscribe")});
+    }
+    return deed;
+}
+
 }  // namespace
 
 std::uint32_t parse_bytes(LineReader& in, std::string_view key) {
@@ -117,6 +148,9 @@ std::string parse_topic_name(LineReader& in) {
 
 TopicDeed parse_deed(TopicDeed::Kind kind, LineReader& in, const std::function<NodeId()>& node) {
     using Kind = TopicDeed::Kind;
+    if (kind == Kind::permit) {
+        return parse_rules(in);
+    }
     const bool is_publishers = kind == Kind::open || kind == Kind::publish;
     TopicDeed deed{.kind = kind, .name = is_publishers ? parse_topic_name(in) : parse_pattern(in)};
     if (kind == Kind::publish) {
@@ -134,6 +168,10 @@ std::string format(const TopicDeed& deed, const std::vector<std::string>& nodes)
     const TopicDeed usual;
     std::string text = deed.name;
     const auto add = [&text](bool is_said, const std::string& words) { text += is_said ? ' ' + words : ""; };
+    for (const protocol::topics::PermissionRule& rule : deed.rules) {
+        text += fmt::format("{}{} publish={} subscribe={}", text.empty() ? "" : " ", rule.topics,
+                            format_node_list(rule.publish), format_node_list(rule.subscribe));
+    }
     add(deed.history_bytes != usual.history_bytes, "history=" + protocol::format_size(deed.history_bytes));
     add(deed.hold_for_all, "hold_for=*");
     for (const NodeId node : deed.hold_for) {

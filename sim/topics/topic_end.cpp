@@ -22,6 +22,7 @@ TopicEnd::TopicEnd(TopicWorld& world, Options options, const protocol::Settings&
       manager_(shared_state_, *this,
                [this](dataplane::PeerIndex peer) { return std::string_view(world_.names[node_of(peer)]); }) {
     world_.ends[options_.node] = this;
+    begin_with_permissions();
     if (Machine* const machine = world_.machines[options_.node].get()) {
         journal_.emplace(JournalEnd::Parts{options_.node, world_.names[options_.node], world_.clock, *machine,
                                            world_.oracle, manager_, shared_state_, options_.log});
@@ -39,12 +40,15 @@ TopicEnd::~TopicEnd() {
 }
 
 TopicEnd::Answer TopicEnd::share(dataplane::PeerIndex peer, protocol::topics::TopicId topic, std::uint64_t epoch) {
-    const TopicEnd* const other = world_.ends[node_of(peer)];
+    TopicEnd* const other = world_.ends[node_of(peer)];
     if (other == nullptr || (other != this && !options_.is_neighbour(peer))) {
         return {};
     }
     if (other != this && random_.below(3) == 0) {
         return {.shared = std::nullopt, .is_pending = true};
+    }
+    if (other != this && world_.has_permissions) {
+        return other->lend(options_.node, topic, epoch);
     }
     const std::shared_ptr<Memory>& memory = other->memory_;
     const std::optional<dataplane::topics::LogView> log =
@@ -83,6 +87,7 @@ void TopicEnd::turn(Time local, bool polls) {
         publish(local, job);
     }
     std::erase_if(jobs_, [](const Job& job) { return job.done == job.deed.count; });
+    show_what_is_exposed();
 }
 
 void TopicEnd::carry_out(Time local, const TopicDeed& deed) {
@@ -97,6 +102,8 @@ void TopicEnd::carry_out(Time local, const TopicDeed& deed) {
             return;
         case TopicDeed::Kind::subscribe:
             return subscribe(local, deed);
+        case TopicDeed::Kind::permit:
+            return permit(local, deed);
         case TopicDeed::Kind::unsubscribe:
             if (recorder_ && recorder_->pattern() == deed.name) {
                 recorder_->close(false);
@@ -114,6 +121,9 @@ void TopicEnd::carry_out(Time local, const TopicDeed& deed) {
 const TopicEnd::Own* TopicEnd::open(Time local, const TopicDeed& deed) {
     if (const auto found = topics_.find(deed.name); found != topics_.end()) {
         return &found->second;
+    }
+    if (!manager_.guard().rules().may_publish(world_.names[options_.node], deed.name)) {
+        return nullptr;
     }
     topics::TopicSettings settings;
     settings.shape = {.history_bytes = deed.history_bytes, .keys_max = TopicDeed::kKeysMax, .keyed_message_max = 4096};
@@ -283,7 +293,9 @@ void TopicEnd::poll(Time local) {
 }
 
 void TopicEnd::handle(const topics::Item& item) {
-    if (item.label < topics::kOwnLabel) {
+    if (item.kind == topics::Item::Kind::subscription_denied || item.kind == topics::Item::Kind::publisher_denied) {
+        world_.oracle.on_denied(options_.node, node_of(item.peer), std::string(manager_.name_of(item.label)), item);
+    } else if (item.label < topics::kOwnLabel) {
         world_.oracle.on_item(options_.node, node_of(item.peer), manager_.subscribing().feeds().at(item.label - 1),
                               item);
         if (recorder_) {

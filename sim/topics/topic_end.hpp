@@ -23,6 +23,7 @@
 #include "sim/journal/machine.hpp"
 #include "sim/recorder/simulated_recorder.hpp"
 #include "sim/topics/deed.hpp"
+#include "sim/topics/lent_log.hpp"
 #include "sim/topics/topic_oracle.hpp"
 
 namespace bowline::sim {
@@ -43,6 +44,7 @@ struct TopicWorld {
     const std::vector<std::string>& names;
     TopicOracle oracle;
     std::vector<bool> knows_topics;
+    bool has_permissions = false;                    ///< some node is going to have rules
     std::vector<std::unique_ptr<Machine>> machines;  ///< nullptr: that node has no journal
     std::vector<TopicEnd*> ends;                     ///< nullptr: that process uses no topics
     /// What each node has stored, by publisher and name.
@@ -114,7 +116,7 @@ private:
         return node_of_peer(options_.node, world_.names.size(), peer);
     }
     void carry_out(Time local, const TopicDeed& deed);
-    /// nullptr if the journal refuses.
+    /// nullptr if the journal or the permissions refuse.
     const Own* open(Time local, const TopicDeed& deed);
     void subscribe(Time local, const TopicDeed& deed);
     void record(Time local, const TopicDeed& deed, const control::topics::Interest& interest);
@@ -126,6 +128,14 @@ private:
     void poll(Time local);
     void handle(const control::topics::Item& item);
     void wake_neighbours() const;
+
+    // topic_end_permissions.cpp
+    void begin_with_permissions();
+    void permit(Time local, const TopicDeed& deed);
+    [[nodiscard]] Answer lend(NodeId reader, protocol::topics::TopicId topic, std::uint64_t epoch);
+    void restrict_log(const control::topics::Topic& topic);
+    /// Brings the lent logs up to date, and shows the oracle what has got into them and into the channels.
+    void show_what_is_exposed();
 
     TopicWorld& world_;
     const Options options_;
@@ -143,6 +153,8 @@ private:
     std::uint64_t newest_serial_ = 0;  ///< among the feeds, at the last poll
     std::deque<TopicDeed> deeds_;
     std::vector<Job> jobs_;
+    std::map<protocol::topics::TopicId, LentLog> lent_;                            ///< only with permissions
+    std::map<protocol::topics::TopicId, protocol::multicast::PacketNumber> cast_;  ///< the next to show the oracle
     bool is_due_ = false;
     bool is_stopping_ = false;
 };

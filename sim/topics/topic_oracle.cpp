@@ -71,7 +71,8 @@ void TopicOracle::on_holders(LogId id) {
         }
         // A publisher that has restarted with its journal takes the subscriber's next message for its progress.
         if (const Reading& read = reading(node, log.node, log.name);
-            !log.journal && read.stored && read.epoch == log.epoch && subscriber.handled > *read.stored) {
+            !log.journal && read.stored && read.epoch == log.epoch && subscriber.handled > *read.stored &&
+            !permissions_.was_ever_denied(log.node, node, log.name)) {
             fail(node, fmt::format("it has released message {} of {}, but has stored only {}",
                                    subscriber.handled.load(), log.name, *read.stored));
         }
@@ -80,6 +81,45 @@ void TopicOracle::on_holders(LogId id) {
         holds[node] = goes_on ? before->second : Hold{subscriber.serial, log.shown + 1};
     }
     log.holds = std::move(holds);
+}
+
+// — permissions —
+
+void TopicOracle::on_exposed(LogId id, std::uint64_t number, NodeId reader) {
+    const LogRecord& log = logs_[id - 1];
+    if (const auto sent = log.messages.find(number);
+        sent != log.messages.end() &&
+        !permissions_.has_allowed(log.node, log.node, reader, log.name, sent->second.published)) {
+        fail(log.node, reader == kNoNode
+                           ? fmt::format("it multicasts message {} of the restricted topic {}", number, log.name)
+                           : fmt::format("{} can see message {} of {} in shared memory without permission",
+                                         names_[reader], number, log.name));
+    }
+}
+
+void TopicOracle::on_denied(NodeId node, NodeId publisher, const std::string& name, const Item& item) {
+    Reading& read = readings_[{node, publisher, name}];
+    read.is_denied = true;
+    if (item.number != 0 && read.is_open && item.number != read.next) {
+        fail(node, fmt::format("it is denied {} from {} on, but {} is due", name, item.number, read.next));
+    }
+    if (protocol::topics::fault_of_name(name) == nullptr && !permissions_.was_ever_denied(publisher, node, name)) {
+        fail(node, fmt::format("it is denied {} of {} although all rules allow it", name, names_[publisher]));
+    }
+}
+
+/// A message may be on its way while the rules change. So it is enough that each end has allowed it at some time since
+/// it was published. For an event, which reveals the topic's name, any time will do.
+std::string TopicOracle::check_permission(NodeId node, const LogRecord& log, const Item& item) const {
+    const auto sent = item.is_message() ? log.messages.find(item.number) : log.messages.end();
+    const Time since = sent != log.messages.end() ? sent->second.published : Time();
+    if (!permissions_.has_allowed(log.node, log.node, node, log.name, since)) {
+        return fmt::format("it is handed number {}, which the publisher's rules do not allow", item.number);
+    }
+    if (!permissions_.has_allowed(node, log.node, node, log.name, since)) {
+        return fmt::format("it is handed number {}, which its own rules do not allow", item.number);
+    }
+    return {};
 }
 
 // — subscribers —
@@ -198,7 +238,11 @@ void TopicOracle::on_item(NodeId node, NodeId publisher, const topics::Feed& fee
 
 std::string TopicOracle::take_item(NodeId node, const LogRecord& log, Reading& reading, const topics::Feed& feed,
                                    const Item& item) {
-    std::string wrong;
+    std::string wrong = check_permission(node, log, item);
+    if (!wrong.empty()) {
+        return wrong;
+    }
+    reading.is_denied = false;
     if (item.kind == Item::Kind::refused) {
         reading.is_refused = true;
     } else if (item.kind == Item::Kind::rewound) {
@@ -356,9 +400,12 @@ const char* TopicOracle::owed(NodeId node, NodeId publisher) const {
                 subscriber.is_listed && node_of_peer(publisher, names_.size(), peer) == node ? &subscriber : listed;
         }
         const Reading& read = reading(node, publisher, log.name);
-        if (earliest_for(node, log.name) == nullptr) {
+        if (earliest_for(node, log.name) == nullptr || !permissions_.is_allowed(publisher, node, log.name)) {
             if (listed != nullptr) {
                 return "leaving a topic";
+            }
+            if (read.is_open && read.epoch == log.epoch && !log.journal && !read.is_denied && !read.is_refused) {
+                return "hearing that it has lost a permission";
             }
         } else if (read.is_refused && listed == nullptr && subscribers >= log.topic->settings.subscribers_max) {
             continue;

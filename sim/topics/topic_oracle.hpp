@@ -18,12 +18,13 @@
 #include "journal/reader.hpp"
 #include "sim/clock.hpp"
 #include "sim/ranges.hpp"
+#include "sim/topics/permission_oracle.hpp"
 #include "sim/topics/records.hpp"
 
 namespace bowline::sim {
 
-/// Checks the contract of topics against what applications do and are handed (R15 to R18, R20 to R23). It keeps its own
-/// record of every log, and only records violations. Thread: the one that runs the simulation.
+/// Checks the contract of topics against what applications do and are handed (R15 to R18, R20 to R23, R29). It keeps
+/// its own record of every log, and only records violations. Thread: the one that runs the simulation.
 class TopicOracle {
 public:
     /// What a process has had of one publisher under one name, over all epochs.
@@ -35,6 +36,7 @@ public:
         std::uint64_t next = 0;
         bool is_open = false;
         bool is_refused = false;
+        bool is_denied = false;  ///< it has been told so, and has had nothing since
         bool wants_latest = false;
         bool wants_replay = false;
         std::optional<std::uint64_t> stored;  ///< the last message, if it holds until it has stored
@@ -82,6 +84,14 @@ public:
     [[nodiscard]] LogId id_of(NodeId node, std::string_view name) const {
         return static_cast<LogId>(latest_log(node, name) - logs_.data()) + 1;
     }
+
+    // — permissions —
+
+    [[nodiscard]] PermissionOracle& permissions() { return permissions_; }
+    /// The message has been put into memory that the reader has, or sent to a group if that is kNoNode.
+    void on_exposed(LogId id, std::uint64_t number, NodeId reader);
+    /// on_item() for `subscription_denied` and `publisher_denied`. `name` may be a pattern.
+    void on_denied(NodeId node, NodeId publisher, const std::string& name, const control::topics::Item& item);
 
     // — subscribers —
 
@@ -140,6 +150,7 @@ private:
     // Each of these returns what is wrong, or nothing.
     [[nodiscard]] std::string take_item(NodeId node, const LogRecord& log, Reading& reading,
                                         const control::topics::Feed& feed, const Item& item);
+    [[nodiscard]] std::string check_permission(NodeId node, const LogRecord& log, const Item& item) const;
     [[nodiscard]] std::string check_start(NodeId node, const LogRecord& log, const Reading& reading,
                                           const Item& item) const;
     [[nodiscard]] std::string check_next(NodeId node, const LogRecord& log, const Reading& reading,
@@ -162,6 +173,7 @@ private:
     const Clock& clock_;
     const std::vector<std::string>& names_;
     Time origin_;
+    PermissionOracle permissions_{clock_, names_};
     std::vector<LogRecord> logs_;
     std::vector<DiskRecord> disks_;
     std::map<NodeId, std::map<std::string, LogRecord>> backups_;   ///< the records at the last backup, by name

@@ -49,6 +49,8 @@ e2e_seconds = {
   'packages': 180,
   'pause': 120,
   'peer_restart': 180,
+  'permissions': 180,
+  'permissions_page': 120,
   'positions': 120,
   'python': 300,
   'quick_start': 120,

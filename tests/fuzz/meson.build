@@ -27,6 +27,7 @@ fuzz_targets = {
     {'link_with': report_lib}),
   'envelopes': {'link_with': conversation_lib, 'dependencies': sim_dep},
   'journal': {'dependencies': sim_disk_dep},
+  'permissions': {'dependencies': config},
   'packets': {'sources': files('topic_checks.cpp'), 'link_with': conversation_lib, 'dependencies': sim_dep},
   'scenarios': {'dependencies': sim_dep},
   'shared_memory': {'sources': files('greeting_checks.cpp', 'log_checks.cpp', 'neighbours.cpp'),

@@ -36,6 +36,7 @@ TARGETS = {
     "envelopes": Target(500, 1024, listings=("released/*/envelopes.txt",), prefix=b"\0\0"),
     "journal": Target(300, 256),
     "packets": Target(1500, 2048, listings=("released/*/packets.txt",), prefix=b"\0"),
+    "permissions": Target(1000, 1024),
     "scenarios": Target(4000, 2048, files=("scenarios/*.scn",)),
     "shared_memory": Target(1500, 512),
 }

@@ -7,8 +7,10 @@
 #include <map>
 #include <optional>
 #include <span>
+#include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "../control/topics/lone_manager.hpp"
 #include "dataplane/multicast/setup.hpp"
@@ -112,7 +114,7 @@ public:
     void step(Input& input) {
         switch (input.choice<TopicStep>()) {
             case TopicStep::frame:
-                return node_.receive({.kind = static_cast<FrameKind>(input.u8() % 12),
+                return node_.receive({.kind = static_cast<FrameKind>(input.u8() % 13),
                                       .flags = input.u8(),
                                       .topic = static_cast<protocol::topics::TopicId>(input.u8() % 2),
                                       .a = number(input),
@@ -135,7 +137,7 @@ public:
                                         {.pattern = "md", .wants_latest = input.u8() % 2 != 0, .positions = {}});
                 return;
             case TopicStep::cancel:
-                return node_.manager.cancel(input.u8());
+                return cancel_or_permit(input.u8());
             case TopicStep::publish:
                 return publish(input);
             case TopicStep::write_log:
@@ -176,6 +178,19 @@ private:
     static std::uint32_t seqno(Input& input) {
         const std::uint32_t low = input.u8();
         return low < 200 ? low % 12 : low < 240 ? input.u16() % 4200U : input.u32();
+    }
+
+    /// No script makes as many as 128 subscriptions, so the higher numbers choose rules instead.
+    void cancel_or_permit(std::uint8_t choice) {
+        const auto nodes = [choice](unsigned bit) {
+            return std::vector<std::string>{(choice & bit) != 0 ? "*" : "self"};
+        };
+        if (choice < 128) {
+            node_.manager.cancel(choice);
+        } else {
+            node_.manager.set_permissions(
+                protocol::topics::Permissions({{"md", nodes(1), nodes(2)}, {">", nodes(4), nodes(8)}}));
+        }
     }
 
     void listen() {

@@ -169,6 +169,21 @@ class Sending(Pair):
         items = poll_both(self.b, self.a, lambda items: events_in(items, EventKind.HOLD_EXPIRED))
         self.assertEqual([(it.peer.name, it.topic) for it in events_in(items, EventKind.HOLD_EXPIRED)], [("b", "md.x")])
 
+    def test_a_refusal_by_the_permissions_is_an_event_at_both_ends(self):
+        rules = ["orders publish=gateway subscribe=risk", "> publish=* subscribe=*"]
+        gateway = self.started("gateway", permission=rules)
+        gateway.publish("orders")
+        self.b.subscribe("orders")
+        heard = []
+
+        def both_have_heard(items):
+            heard.extend(events_in(self.b.poll(), EventKind.SUBSCRIPTION_DENIED))
+            return heard and events_in(items, EventKind.SUBSCRIBER_DENIED)
+
+        heard += events_in(poll_both(self.a, gateway, both_have_heard), EventKind.SUBSCRIBER_DENIED)
+        self.assertEqual([(it.peer.name, it.topic, it.first, it.last) for it in heard],
+                         [("gateway", "orders", 0, 0), ("b", "orders", 0, 0)])
+
     def test_one_subscriber_too_many_is_refused(self):
         self.joined(subscribers_max=1)
         self.a.subscribe("md.x")

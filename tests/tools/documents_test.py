@@ -37,7 +37,7 @@ def known(*subcommands):
 @functools.cache
 def keys():
     listed = subprocess.run([BOWLINE, "keys"], capture_output=True, text=True, check=True).stdout
-    return {"node", "peer", *re.findall(r"^([a-z_]+)\b", listed, re.MULTILINE)}
+    return {"node", "peer", "permission", *re.findall(r"^([a-z_]+)\b", listed, re.MULTILINE)}
 
 
 def commands(text):

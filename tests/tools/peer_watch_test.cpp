@@ -27,8 +27,8 @@ TEST(Describe, NamesTheTopicAndTheNumbersOfItsEvents) {
     event.last = 7;
     event.kind = Event::Kind::topic_gap;
     EXPECT_EQ(describe(event), "messages 3..7 of 'md.x' from 'a' are skipped");
-    for (auto kind = static_cast<int>(Event::Kind::topic_gap); kind <= static_cast<int>(Event::Kind::journal_failed);
-         ++kind) {
+    for (auto kind = static_cast<int>(Event::Kind::topic_gap);
+         kind <= static_cast<int>(Event::Kind::publication_denied); ++kind) {
         event.kind = static_cast<Event::Kind>(kind);
         EXPECT_NE(describe(event).find("'md.x'"), std::string::npos) << event.name();
     }

@@ -211,6 +211,8 @@ void Publication::on_event(const Event& event) {
     }
     if (event.kind == Kind::journal_full || event.kind == Kind::journal_gap || event.kind == Kind::journal_failed) {
         topics_[places_.at(event.topic())].on_journal_event(event);
+    } else if (event.kind == Kind::subscriber_denied || event.kind == Kind::publication_denied) {
+        topics_[places_.at(event.topic())].tell_of_denial(event);
     } else if (!is_stopping_ && (event.kind == Kind::subscriber_joined || event.kind == Kind::subscriber_left ||
                                  event.kind == Kind::hold_expired)) {
         topics_[places_.at(event.topic())].on_subscriber_event(event);

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "tools/json_object.hpp"
+#include "tools/peer_watch.hpp"
 #include "tools/standard_error.hpp"
 #include "tools/support/text.hpp"
 
@@ -55,6 +56,11 @@ void PublishedTopic::tell_of_subscriber(const Event& event) const {
         say("'{}' {} after message {}{}\n", event.peer.name(),
             event.kind == Event::Kind::hold_expired ? "holds no more" : "has left", event.last, of_topic_);
     }
+}
+
+void PublishedTopic::tell_of_denial(const Event& event) const {
+    const JsonObject line = {{"event", event.name()}, {"topic", publisher_.name()}, {"subscriber", event.peer.name()}};
+    say("{}\n", settings_.json ? line.as_event() : describe(event));
 }
 
 bool PublishedTopic::look() {

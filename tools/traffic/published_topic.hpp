@@ -38,6 +38,8 @@ public:
     [[nodiscard]] std::uint64_t messages() const { return publisher_.status().sent + 1 - first_; }
 
     void on_subscriber_event(const Event& event);
+    /// `subscriber_denied` and `publication_denied`.
+    void tell_of_denial(const Event& event) const;
     /// Reads how far the subscribers are. Returns whether one for which the topic holds has moved on.
     bool look();
     /// How many nodes have subscribed, and how many of them are known to have reached the last message.

@@ -8,6 +8,7 @@
 #include <nlohmann/json.hpp>
 
 #include "tools/json_object.hpp"
+#include "tools/peer_watch.hpp"
 #include "tools/progress.hpp"
 #include "tools/shell_word.hpp"
 #include "tools/standard_error.hpp"
@@ -64,6 +65,10 @@ void SubReport::refused(const Event& event) {
     lines_ += json_ ? json_about_log("topic_refused", event, nlohmann::ordered_json::object())
                     : fmt::format("'{}' of '{}' has no room for another subscriber: waiting for one to leave\n",
                                   event.topic(), event.peer.name());
+}
+
+void SubReport::denied(const Event& event) {
+    lines_ += json_ ? json_about_log(event.name(), event, {{"first", event.first}}) : describe(event) + '\n';
 }
 
 void SubReport::publisher_down(const Event& event) {

@@ -24,6 +24,8 @@ public:
     void rewound(const Event& event);
     void deferred(const Event& event, std::uint64_t first);
     void refused(const Event& event);
+    /// `subscription_denied` and `publisher_denied`.
+    void denied(const Event& event);
     void publisher_down(const Event& event);
     /// Of a recorder's own journal.
     void journal_full(const RecorderWarning& full);

@@ -105,6 +105,9 @@ bool TopicFeed::take(const Message& message) {
         return false;
     }
     deferred_.on_message(message);
+    if (!denials_.empty()) {
+        lift_denials(message.peer(), message.topic());
+    }
     if (message.number() < floor_of(message.peer(), message.topic())) {
         return false;
     }
@@ -128,6 +131,12 @@ void TopicFeed::on_event(const Event& event) {
         report_.rewound(event);
     } else if (event.kind == Kind::topic_refused) {
         report_.refused(event);
+    } else if (event.kind == Kind::subscription_denied || event.kind == Kind::publisher_denied) {
+        report_.denied(event);
+        // To ignore a publisher that has never been read is no failure.
+        if (event.kind == Kind::subscription_denied || event.first != 0) {
+            denials_.insert({event.first != 0 ? std::string(event.peer.name()) : "", std::string(event.topic())});
+        }
     } else if (event.kind == Kind::peer_up || event.kind == Kind::peer_down) {
         Source& source = sources_[event.peer];
         source.down = event.down;
@@ -136,6 +145,12 @@ void TopicFeed::on_event(const Event& event) {
             report_.publisher_down(event);
         }
     }
+}
+
+void TopicFeed::lift_denials(Peer publisher, std::string_view topic) {
+    std::erase_if(denials_, [&](const auto& denial) {
+        return (denial.first.empty() || denial.first == publisher.name()) && topic_matches(denial.second, topic);
+    });
 }
 
 void TopicFeed::on_range(const Event& event) {
@@ -149,6 +164,7 @@ void TopicFeed::on_range(const Event& event) {
 
 void TopicFeed::on_started(const Event& event) {
     sources_[event.peer].publishes = true;
+    lift_denials(event.peer, event.topic());
     const auto [at, is_new] = logs_.try_emplace({std::string(event.peer.name()), std::string(event.topic())},
                                                 Log{.epoch = event.last, .floor = beginning_.number});
     // A journal goes on in another epoch with the numbers that it had.
@@ -231,6 +247,10 @@ Result<void> TopicFeed::finish(const Result<void>& outcome, const std::vector<To
             fmt::format("{} messages have not come; they are in the publisher's journal, for when it runs "
                         "again",
                         deferred));
+    }
+    if (!denials_.empty()) {
+        losses.push_back(fmt::format("permission denied for '{}'{}", denials_.begin()->second,
+                                     denials_.size() > 1 ? " and other topics" : ""));
     }
     std::string text;
     for (const std::string& loss : losses) {

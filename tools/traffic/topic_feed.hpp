@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 #include <string_view>
 #include <unordered_map>
@@ -98,6 +99,7 @@ private:
     Result<void> check_for_a_stop();
     void on_started(const Event& event);
     void on_range(const Event& event);
+    void lift_denials(Peer publisher, std::string_view topic);
     Result<void> look_for_the_end(Clock::time_point now);
 
     Engine& engine_;
@@ -105,6 +107,8 @@ private:
     Beginning beginning_;
     Deadline deadline_;
     SubReport report_;
+    /// Refusals after which nothing has been read: the publisher, or "" for any, and the topic or pattern.
+    std::set<std::pair<std::string, std::string>> denials_;
     DeferredMessages deferred_;
     int descriptor_ = -1;
     std::vector<Subscription> subscriptions_;

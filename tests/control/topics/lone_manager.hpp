@@ -75,7 +75,8 @@ public:
             std::span<const std::byte> frames =
                 type != protocol::wire::Type::cast_report ? segment->content : std::span<const std::byte>();
             cum_ack += type == protocol::wire::Type::topic_data && segment->header.seqno == cum_ack ? 1U : 0U;
-            while (protocol::topics::take_frame(frames)) {
+            while (const std::optional<protocol::topics::Frame> frame = protocol::topics::take_frame(frames)) {
+                sent_kinds.push_back(frame->kind);
             }
             BOWLINE_CHECK(frames.empty());
         };
@@ -106,6 +107,7 @@ public:
     std::uint32_t timestamp = 0;
     std::uint16_t window = TopicWorker::kWindow;
     std::size_t longest_sent = 0;  ///< bytes of a packet
+    std::vector<protocol::topics::FrameKind> sent_kinds;
     dataplane::topics::ActivityRing activity_ring{};
     dataplane::topics::SharedState shared_state;
     dataplane::topics::TopicScheduler scheduler{shared_state, 0, TopicWorker::settings()};

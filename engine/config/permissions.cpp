@@ -1,0 +1,256 @@
+#include "engine/config/permissions.hpp"
+
+#include <algorithm>
+#include <array>
+#include <set>
+#include <span>
+#include <utility>
+
+#include "engine/config/keys.hpp"
+#include "engine/config/permission_tables.hpp"
+#include "protocol/letter_case.hpp"
+#include "protocol/printable.hpp"
+#include "protocol/topics/names.hpp"
+
+namespace bowline::engine {
+
+namespace {
+
+using RuleFault = std::optional<std::string>;
+
+constexpr std::array<std::string_view, 3> kRuleKeys = {"topics", "publish", "subscribe"};
+
+RuleFault fault_of_topics(std::string_view pattern) {
+    const char* const fault = protocol::topics::fault_of_pattern(pattern);
+    return fault != nullptr ? "the pattern '" + protocol::excerpt(pattern) + "' " + fault : RuleFault();
+}
+
+RuleFault fault_of_node(std::string_view entry) {
+    const char* const fault = protocol::topics::fault_of_node_pattern(entry);
+    return fault != nullptr ? "'" + protocol::excerpt(entry) + "' " + fault : RuleFault();
+}
+
+/// Why a well-formed rule cannot follow the `earlier` ones.
+RuleFault fault_of_order(std::span<const TopicPermission> earlier, const TopicPermission& rule) {
+    if (earlier.size() >= protocol::topics::kPermissionRulesMax) {
+        return "there are more than " + std::to_string(protocol::topics::kPermissionRulesMax) +
+               " rules: let one pattern cover several topics";
+    }
+    const auto wider = std::ranges::find_if(
+        earlier, [&](const TopicPermission& other) { return protocol::topics::covers(other.topics, rule.topics); });
+    if (wider == earlier.end()) {
+        return std::nullopt;
+    }
+    return "the rule for '" + rule.topics + "' would never apply, because the earlier rule for '" + wider->topics +
+           "' matches all its topics: " + (wider->topics == rule.topics ? "merge the two" : "put it before that rule");
+}
+
+RuleFault fault_of_rule(std::span<const TopicPermission> earlier, const TopicPermission& rule) {
+    RuleFault fault = fault_of_topics(rule.topics);
+    for (const std::vector<std::string>* const list : {&rule.publish, &rule.subscribe}) {
+        for (auto entry = list->begin(); entry != list->end() && !fault; ++entry) {
+            fault = fault_of_node(*entry);
+        }
+    }
+    return fault ? fault : fault_of_order(earlier, rule);
+}
+
+/// Removes the first word from `text`. Empty if there is none.
+std::string_view take_rule_word(std::string_view& text) {
+    constexpr std::string_view kBlanks = " \t\r\n";
+    text.remove_prefix(std::min(text.find_first_not_of(kBlanks), text.size()));
+    const std::string_view word = text.substr(0, text.find_first_of(kBlanks));
+    text.remove_prefix(word.size());
+    return word;
+}
+
+std::vector<std::string> split_nodes(std::string_view list) {
+    std::vector<std::string> nodes;
+    for (std::size_t at = 0; !list.empty() && at <= list.size(); at += nodes.back().size() + 1) {
+        nodes.emplace_back(list.substr(at, list.find(',', at) - at));
+    }
+    return nodes;
+}
+
+/// Reads the `[[permission]]` tables of one file.
+class RuleReader {
+public:
+    explicit RuleReader(const std::string& source) : source_(source) {}
+
+    [[nodiscard]] Error error(const toml::source_region& at, const std::string& message) const {
+        return {Error::Kind::configuration, protocol::printable(source_ + ':' + std::to_string(at.begin.line) + ':' +
+                                                                std::to_string(at.begin.column) + ": " + message)};
+    }
+
+    [[nodiscard]] Result<TopicPermission> read(const toml::table& table) const {
+        TopicPermission rule;
+        std::set<std::string> seen;
+        for (const auto& [key, node] : table) {
+            const std::string name = protocol::lower_case(key.str());
+            if (std::ranges::find(kRuleKeys, name) == kRuleKeys.end()) {
+                return key_error(key.source(), key.str(), explain_unknown(name));
+            }
+            if (!seen.insert(name).second) {
+                return key_error(key.source(), key.str(), "is also written in another letter case: keep only one");
+            }
+            BOWLINE_TRY(name == "topics" ? read_pattern(node, rule.topics)
+                                         : read_nodes(name, node, name == "publish" ? rule.publish : rule.subscribe));
+        }
+        for (const std::string_view key : kRuleKeys) {
+            if (!seen.contains(std::string(key))) {
+                return error(table.source(),
+                             "[[permission]] has no '" + std::string(key) + "': " +
+                                 (key == "topics" ? "give the name of a topic, or a pattern"
+                                                  : R"(list the nodes, or write ["*"] for all or [] for none)"));
+            }
+        }
+        return rule;
+    }
+
+private:
+    [[nodiscard]] Error key_error(const toml::source_region& at, std::string_view key, const std::string& wrong) const {
+        return error(at, "key '" + protocol::excerpt(key) + "' of [[permission]]: " + wrong);
+    }
+
+    static std::string explain_unknown(const std::string& key) {
+        if (find_key(key) != nullptr) {
+            return "belongs to the node, not to a rule: move it above the first table";
+        }
+        const auto meant = closest(key, kRuleKeys);
+        return meant ? "unknown key; did you mean '" + std::string(*meant) + "'?"
+                     : "unknown key; a rule has 'topics', 'publish' and 'subscribe'";
+    }
+
+    Result<void> read_pattern(const toml::node& node, std::string& pattern) const {
+        if (!node.is_string()) {
+            return key_error(node.source(), "topics", R"(must be one name or pattern in quotes, such as "orders.>")");
+        }
+        pattern = node.as_string()->get();
+        const RuleFault fault = fault_of_topics(pattern);
+        return fault ? key_error(node.source(), "topics", *fault) : Result<void>();
+    }
+
+    Result<void> read_nodes(const std::string& key, const toml::node& node, std::vector<std::string>& nodes) const {
+        constexpr const char* kShape = R"(must be a list of names in quotes, such as ["risk", "strategy-*"])";
+        if (!node.is_array()) {
+            return key_error(node.source(), key, kShape);
+        }
+        for (const toml::node& element : *node.as_array()) {
+            if (const RuleFault fault = element.is_string() ? fault_of_node(element.as_string()->get()) : kShape) {
+                return key_error(element.source(), key, *fault);
+            }
+            nodes.push_back(element.as_string()->get());
+        }
+        return {};
+    }
+
+    const std::string& source_;
+};
+
+}  // namespace
+
+Result<void> read_permission_tables(const toml::node& node, const std::string& source,
+                                    std::vector<TopicPermission>& rules) {
+    const RuleReader reader(source);
+    // An empty array is refused too: it looks as if it allowed nothing.
+    if (!node.is_array_of_tables()) {
+        return reader.error(node.source(), "key 'permission': write each rule as [[permission]], with double brackets");
+    }
+    for (const toml::node& element : *node.as_array()) {
+        Result<TopicPermission> rule = reader.read(*element.as_table());
+        BOWLINE_TRY(rule);
+        if (const RuleFault fault = fault_of_order(rules, *rule)) {
+            return reader.error(element.source(), "[[permission]]: " + *fault);
+        }
+        rules.push_back(*std::move(rule));
+    }
+    return {};
+}
+
+std::optional<std::string> append_permission(std::vector<TopicPermission>& rules, std::string_view text) {
+    const std::string malformed =
+        "must be a pattern and two lists of nodes, such as 'orders publish=gateway subscribe=risk,strategy-*', not '" +
+        protocol::excerpt(text) + "'";
+    TopicPermission rule{.topics = std::string(take_rule_word(text))};
+    std::set<std::string> seen;
+    for (std::string_view word = take_rule_word(text); !word.empty(); word = take_rule_word(text)) {
+        const std::size_t equals = word.find('=');
+        const std::string key = protocol::lower_case(word.substr(0, equals));
+        if (equals == std::string_view::npos || (key != "publish" && key != "subscribe") || !seen.insert(key).second) {
+            return malformed;
+        }
+        (key == "publish" ? rule.publish : rule.subscribe) = split_nodes(word.substr(equals + 1));
+    }
+    RuleFault fault = seen.size() == 2 ? fault_of_rule(rules, rule) : malformed;
+    if (!fault) {
+        rules.push_back(std::move(rule));
+    }
+    return fault;
+}
+
+std::string permission_text(const TopicPermission& rule) {
+    const auto joined = [](const std::vector<std::string>& nodes) {
+        std::string list;
+        for (const std::string& node : nodes) {
+            list.append(list.empty() ? "" : ",").append(node);
+        }
+        return list;
+    };
+    return rule.topics + " publish=" + joined(rule.publish) + " subscribe=" + joined(rule.subscribe);
+}
+
+std::optional<std::string> check_permissions(const Config& config) {
+    for (std::size_t i = 0; i < config.permissions.size(); ++i) {
+        if (const RuleFault fault = fault_of_rule(std::span(config.permissions).first(i), config.permissions[i])) {
+            return "permission " + std::to_string(i + 1) + ": " + *fault;
+        }
+    }
+    return std::nullopt;
+}
+
+std::vector<ConfigChange> compare_permissions(const std::vector<TopicPermission>& running,
+                                              const std::vector<TopicPermission>& wanted) {
+    std::vector<ConfigChange> changes;
+    const auto add_missing = [&](const std::vector<TopicPermission>& rules, const std::vector<TopicPermission>& others,
+                                 const char* verdict) {
+        for (const TopicPermission& rule : rules) {
+            if (std::ranges::find(others, rule) == others.end()) {
+                changes.push_back({"permission '" + protocol::printable(permission_text(rule)) + "' is " + verdict});
+            }
+        }
+    };
+    add_missing(running, wanted, "gone");
+    add_missing(wanted, running, "new");
+    if (changes.empty() && running != wanted) {
+        changes.push_back({"the permissions are in another order"});
+    } else if (!changes.empty() && wanted.empty()) {
+        changes.push_back({"no permission rule is left, so every node may publish and read every topic"});
+    }
+    return changes;
+}
+
+bool keep_permissions(const std::vector<TopicPermission>& loaded, const std::vector<TopicPermission>& given,
+                      std::vector<TopicPermission>& fresh) {
+    const auto [unmatched, appended] = std::ranges::mismatch(loaded, given);
+    if (unmatched != loaded.end()) {
+        const std::vector<TopicPermission> of_file = std::exchange(fresh, given);
+        return of_file != loaded && of_file != given;
+    }
+    for (const TopicPermission& rule : std::span(appended, given.end())) {
+        if (std::ranges::find(fresh, rule) == fresh.end()) {
+            fresh.push_back(rule);
+        }
+    }
+    return false;
+}
+
+protocol::topics::Permissions permissions_of(const std::vector<TopicPermission>& rules) {
+    std::vector<protocol::topics::PermissionRule> converted;
+    converted.reserve(rules.size());
+    for (const TopicPermission& rule : rules) {
+        converted.push_back({rule.topics, rule.publish, rule.subscribe});
+    }
+    return protocol::topics::Permissions(std::move(converted));
+}
+
+}  // namespace bowline::engine

@@ -1,0 +1,53 @@
+#pragma once
+
+#include <cstddef>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+/// Which nodes may publish and read which topics (R29). Pure; any thread.
+namespace bowline::protocol::topics {
+
+inline constexpr std::size_t kPermissionRulesMax = 1024;
+
+/// In the lists, an entry that ends in `*` stands for every node whose name begins with the rest.
+struct PermissionRule {
+    std::string topics;  ///< a pattern without fault
+    std::vector<std::string> publish;
+    std::vector<std::string> subscribe;
+
+    bool operator==(const PermissionRule&) const = default;
+};
+
+/// What is wrong with an entry of such a list, as the end of a sentence; nullptr if nothing is.
+[[nodiscard]] const char* fault_of_node_pattern(std::string_view entry);
+
+/// An ordered list of rules. The first rule that matches a topic decides, and a topic that none matches is closed to
+/// all nodes. An empty list allows everything.
+class Permissions {
+public:
+    Permissions() = default;
+    explicit Permissions(std::vector<PermissionRule> rules) : rules_(std::move(rules)) {}
+
+    [[nodiscard]] bool has_rules() const { return !rules_.empty(); }
+    /// These two are exact for a topic's name. For a pattern, false means that no topic that it matches is allowed.
+    [[nodiscard]] bool may_publish(std::string_view node, std::string_view topics) const {
+        return allows(&PermissionRule::publish, node, topics);
+    }
+    [[nodiscard]] bool may_subscribe(std::string_view node, std::string_view topics) const {
+        return allows(&PermissionRule::subscribe, node, topics);
+    }
+    /// Whether any node may read the topic, whatever its name. Otherwise the topic is *restricted*.
+    [[nodiscard]] bool is_public(std::string_view topic) const;
+    /// A list of at most one rule that decides the same for this topic. It answers faster.
+    [[nodiscard]] Permissions for_topic(std::string_view topic) const;
+
+private:
+    [[nodiscard]] bool allows(std::vector<std::string> PermissionRule::*list, std::string_view node,
+                              std::string_view topics) const;
+
+    std::vector<PermissionRule> rules_;
+};
+
+}  // namespace bowline::protocol::topics
