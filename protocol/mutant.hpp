@@ -150,6 +150,7 @@ enum class Mutant : std::uint8_t {
     r16_offers_cut_short,       ///< offers that do not fit in one poll wait for something else to happen
     r16_deferred_frame_lost,    ///< the frame at which a poll stops reading is skipped
     r16_closes_once,            ///< nor is its end
+    r16_lists_once,             ///< nor is a request for the list of topics
     r16_cursor_outlives_close,  ///< the publisher sends on to a subscriber that has left
     r16_progress_revives,       ///< a late word of progress brings back a subscriber that has left
     r16_sent_to_old_peer,       ///< the stream of topics goes to a peer that has not announced it
@@ -273,6 +274,8 @@ enum class Mutant : std::uint8_t {
     r29_log_stays_lent,      ///< a node that has lost its permission keeps the shared log
     r29_restricted_is_cast,  ///< a restricted topic gets a channel
     r29_channel_stays,       ///< a channel goes on after its topic has become restricted
+    r29_names_listed,        ///< a list names a topic that the asking node may not read
+    r29_any_list_believed,   ///< a list keeps the topics of a node that may not publish them
     // Membership (docs/operate/MEMBERSHIP.md)
     members_obey_source,       ///< a peer that answers is moved or removed on the source's word
     members_oldest_wins,       ///< the entry of a dead incarnation hides that of its successor

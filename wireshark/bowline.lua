@@ -27,6 +27,7 @@ local close_reasons = { [1] = "idle", [2] = "orderly stop", [3] = "excluded" }
 local topic_kinds = {
     "hello", "offer", "start", "refuse", "records", "part", "ask", "open", "progress", "close", "epochs",
     [16] = "source", [17] = "cast", [18] = "uncast",
+    [20] = "list", [21] = "list_topic", [22] = "list_figures", [23] = "list_subscriber", [24] = "list_end",
 }
 local T_OFFER, T_START, T_OPEN, T_CLOSE = 2, 3, 8, 10 -- a subscriber sends the kinds from T_OPEN to T_CLOSE
 
@@ -155,6 +156,21 @@ local f = {
     topic_message = ProtoField.uint64("bowline.topic.message", "Message number", base.DEC),
     topic_key = ProtoField.uint64("bowline.topic.key", "Key", base.DEC),
     topic_data = ProtoField.bytes("bowline.topic.data", "Bytes"),
+    topic_lists = ProtoField.bool("bowline.topic.flags.lists", "Answers a request for its topics", 8, nil, 2),
+    list_serial = ProtoField.uint64("bowline.topic.list.serial", "Serial of the request", base.DEC),
+    list_pattern = ProtoField.string("bowline.topic.list.pattern", "Pattern"),
+    list_sent = ProtoField.uint64("bowline.topic.list.sent", "Last message", base.DEC),
+    list_oldest = ProtoField.uint64("bowline.topic.list.oldest", "Oldest message that is kept", base.DEC),
+    list_synced = ProtoField.uint64("bowline.topic.list.synced", "Last synced message", base.DEC),
+    list_bytes = ProtoField.uint64("bowline.topic.list.journal_bytes", "Size of the journal's files", base.DEC),
+    list_journal = ProtoField.uint8("bowline.topic.list.journal", "Journal", base.DEC,
+        { [0] = "none", "writing", "full", "failed" }),
+    list_subscriber = ProtoField.string("bowline.topic.list.subscriber", "Subscriber"),
+    list_lag = ProtoField.uint64("bowline.topic.list.lag", "Lag", base.DEC),
+    list_up = ProtoField.bool("bowline.topic.flags.up", "Is up", 8, nil, 1),
+    list_holds = ProtoField.bool("bowline.topic.flags.holds", "Applies back-pressure", 8, nil, 2),
+    list_blocks = ProtoField.bool("bowline.topic.flags.blocks", "Blocks the publisher", 8, nil, 4),
+    list_replays = ProtoField.bool("bowline.topic.flags.replays", "Is served from the journal", 8, nil, 8),
     record = ProtoField.none("bowline.topic.record", "Record"),
     record_length = ProtoField.uint32("bowline.topic.record.length", "Length", base.DEC, nil, RECORD_PRESENT - 1),
     part_offset = ProtoField.uint32("bowline.topic.part.offset", "Offset in the record", base.DEC),
@@ -861,16 +877,21 @@ local function add_part(item, frame)
     frame.detail = string.format("%s at %d of %d", tostring(frame.a:le_uint64()), offset, total)
 end
 
-local function add_offer(item, frame)
-    item:add_le(f.topic_epoch, frame.a)
-    item:add_le(f.topic_age, frame.b)
+local function add_topic_name(item, frame)
     local name = frame.length > 0 and frame.tvb:raw(frame.at, frame.length) or ""
     if #name > TOPIC_NAME_MAX or name:find("[^!-~]") or name:find("[*>]") or ("." .. name .. "."):find("..", 1, true) then
         return "a name is 1 to 127 printable characters without space, * and >, and no part of it is empty"
     end
     item:add(f.topic_name, frame.tvb(frame.at, frame.length))
     frame.name = name
-    frame.detail = flag(frame.flags, 1) and "journaled" or nil
+end
+
+local function add_offer(item, frame)
+    item:add_le(f.topic_epoch, frame.a)
+    item:add_le(f.topic_age, frame.b)
+    local fault = add_topic_name(item, frame)
+    frame.detail = not fault and flag(frame.flags, 1) and "journaled" or nil
+    return fault
 end
 
 local function add_start(item, frame)
@@ -944,7 +965,55 @@ local topic_bodies = {
     refuse = function(item, frame) item:add_le(f.topic_serial, frame.a) end,
     ask = function(item, frame) item:add_le(f.topic_end, frame.a) end,
 }
+-- The frames of a list of topics (§12.8).
+function topic_bodies.list(item, frame)
+    frame.is_about_topic = false
+    item:add_le(f.list_serial, frame.a)
+    if frame.length == 0 or frame.length > TOPIC_NAME_MAX or frame.tvb:raw(frame.at, frame.length):find("[^!-~]") then
+        return "a pattern is 1 to 127 printable characters without space"
+    end
+    item:add(f.list_pattern, frame.tvb(frame.at, frame.length))
+end
+
+function topic_bodies.list_topic(item, frame)
+    item:add_le(f.list_serial, frame.a)
+    item:add_le(f.topic_epoch, frame.b)
+    return add_topic_name(item, frame)
+end
+
+function topic_bodies.list_figures(item, frame)
+    item:add_le(f.list_serial, frame.a)
+    item:add_le(f.list_sent, frame.b)
+    if frame.length < 33 then
+        return "the figures of a topic are cut off"
+    end
+    for i, field in ipairs({ f.topic_age, f.list_oldest, f.list_synced, f.list_bytes }) do
+        item:add_le(field, frame.tvb(frame.at + 8 * (i - 1), 8))
+    end
+    item:add(f.list_journal, frame.tvb(frame.at + 32, 1))
+    frame.detail = "sent=" .. tostring(frame.b:le_uint64())
+end
+
+function topic_bodies.list_subscriber(item, frame)
+    item:add_le(f.list_serial, frame.a)
+    item:add_le(f.topic_handled, frame.b)
+    local name = frame.length > 8 and frame.tvb:raw(frame.at + 8, frame.length - 8) or ""
+    if #name == 0 or #name > 63 or name:find("[^!-~]") then
+        return "a subscriber's name is 1 to 63 printable characters without space"
+    end
+    item:add_le(f.list_lag, frame.tvb(frame.at, 8))
+    item:add(f.list_subscriber, frame.tvb(frame.at + 8, #name))
+    frame.detail = name .. " lag=" .. tostring(frame.tvb(frame.at, 8):le_uint64())
+end
+
+function topic_bodies.list_end(item, frame)
+    frame.is_about_topic = false
+    item:add_le(f.list_serial, frame.a)
+end
+
 local topic_flags = {
+    [1] = { f.topic_lists }, -- hello
+    [23] = { f.list_up, f.list_holds, f.list_blocks, f.list_replays }, -- list_subscriber
     [T_OFFER] = { f.topic_journaled },
     [T_START] = { f.topic_prompt, f.topic_snapshot, f.topic_rewound },
     [T_OPEN] = { f.topic_latest, f.topic_shared, f.topic_replay, f.topic_names_epoch, f.topic_multicast,

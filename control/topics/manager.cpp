@@ -4,6 +4,8 @@
 #include <mutex>
 #include <utility>
 
+#include "control/topics/list_answering.hpp"
+#include "control/topics/list_asking.hpp"
 #include "protocol/mutant.hpp"
 #include "protocol/topics/records.hpp"
 
@@ -23,7 +25,8 @@ constexpr std::size_t kRefillItems = 256;
 constexpr std::size_t kItemsReserved = 2 * kRefillItems + protocol::topics::kTopicsMax;
 /// A peer that asks and takes no answers is not listened to. One that is only slow never has this many waiting.
 constexpr std::size_t kBacklogMax = 16 * protocol::topics::kTopicsMax;
-constexpr Frame kHello{.kind = FrameKind::hello, .flags = protocol::topics::kHelloPermissions};
+constexpr Frame kHello{.kind = FrameKind::hello,
+                       .flags = protocol::topics::kHelloPermissions | protocol::topics::kHelloLists};
 
 /// Removes the first `count` messages from a run.
 void drop_messages(Item& run, std::size_t count) {
@@ -49,12 +52,16 @@ TopicManager::TopicManager(dataplane::topics::SharedState& shared_state, Neighbo
       ready_peers_(memory),
       borrowed_(memory),
       copies_(kCopiesBytes),
-      lock_(pause) {
+      lock_(pause),
+      list_answering_(std::make_unique<ListAnswering>(outbox_, publishing_, name_of, memory)),
+      list_asking_(std::make_unique<ListAsking>(outbox_, shared_state, guard_, memory)) {
     items_.clear();  // its room has been touched
     ready_peers_.reserve(inputs_.size());
     borrowed_.reserve(2 * inputs_.size());  // a peer whose items were cancelled can be in it twice
     outbox_.send(outbox_.self(), kHello);
 }
+
+TopicManager::~TopicManager() = default;
 
 Topic& TopicManager::publish(Time now, std::string name, TopicSettings settings, std::span<std::byte> memory,
                              std::uint64_t epoch, const Journaling& journaling) {
@@ -160,6 +167,7 @@ std::span<const Item> TopicManager::collect(Time now, std::size_t limit) {
     if (subscribing_.deadline() <= now) {
         subscribing_.on_deadline(now);
     }
+    list_answering_->serve(now);
 }
 
 [[gnu::flatten]] void TopicManager::pass_items(Time now, std::size_t count) {
@@ -410,6 +418,8 @@ bool TopicManager::read_packet(Time now, PeerIndex peer, std::span<const std::by
         outbox_.send(peer, kHello);
         publishing_.on_new_stream(now, peer, has_restarted);
         subscribing_.on_new_stream(peer, has_restarted);
+        list_answering_->on_new_stream(peer);
+        list_asking_->on_new_stream(peer);
     }
     if (std::exchange(input.is_up, state.is_up) != state.is_up) {
         publishing_.on_liveness(now, peer, state.is_up);
@@ -451,6 +461,7 @@ bool TopicManager::dispatch_control(Time now, PeerIndex peer, const Frame& frame
         case FrameKind::hello:
             guard_.set_known_to(peer, (frame.flags & protocol::topics::kHelloPermissions) != 0);
             publishing_.on_hello(peer);
+            list_asking_->on_hello(peer, frame);
             return true;
         case FrameKind::permission:
             return dispatch_permission(now, peer, frame);
@@ -470,6 +481,13 @@ bool TopicManager::dispatch_control(Time now, PeerIndex peer, const Frame& frame
         case FrameKind::uncast:
             subscribing_.on_channel_frame(peer, frame);
             return true;
+        case FrameKind::list:
+            return list_answering_->on_request(now, peer, frame);
+        case FrameKind::list_topic:
+        case FrameKind::list_figures:
+        case FrameKind::list_subscriber:
+        case FrameKind::list_end:
+            return list_asking_->on_answer(peer, frame);
         default:
             return true;  // of a later version
     }
@@ -484,6 +502,7 @@ void TopicManager::begin_stop() {
                                 [](const Item& item) { return item.label < kOwnLabel; }),
                  items_.end());
     publishing_.begin_stop();
+    list_answering_->begin_stop();
 }
 
 bool TopicManager::is_drained() const {

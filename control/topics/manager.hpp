@@ -4,6 +4,7 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <memory_resource>
 #include <optional>
 #include <span>
@@ -19,6 +20,9 @@
 #include "protocol/check.hpp"
 
 namespace bowline::control::topics {
+
+class ListAnswering;
+class ListAsking;
 
 /// All that a node decides about topics. It reads what the workers have received, hands frames to the two sides, and
 /// keeps their items until the application has had them.
@@ -67,6 +71,7 @@ public:
     TopicManager(dataplane::topics::SharedState& shared_state, Neighbours& neighbours,
                  const Publishing::NameOf& name_of, std::pmr::memory_resource* memory = std::pmr::new_delete_resource(),
                  FiguresLock::Pause pause = nullptr);
+    ~TopicManager();
 
     /// See Publishing::add().
     Topic& publish(protocol::Time now, std::string name, TopicSettings settings, std::span<std::byte> memory,
@@ -83,6 +88,8 @@ public:
     [[nodiscard]] Publishing& publishing() { return publishing_; }
     [[nodiscard]] const Publishing& publishing() const { return publishing_; }
     [[nodiscard]] const Subscribing& subscribing() const { return subscribing_; }
+    [[nodiscard]] ListAsking& list_asking() { return *list_asking_; }
+    [[nodiscard]] const ListAsking& list_asking() const { return *list_asking_; }
 
     /// Before the first topic or subscription.
     void set_permission_hooks(PermissionGuard::Hooks hooks) { guard_.hooks = std::move(hooks); }
@@ -216,6 +223,8 @@ private:
     mutable FiguresLock lock_;
     protocol::topics::Permissions next_rules_;  ///< under the lock
     std::atomic<bool> has_next_rules_{false};
+    const std::unique_ptr<ListAnswering> list_answering_;
+    const std::unique_ptr<ListAsking> list_asking_;
 };
 
 [[gnu::always_inline]] inline void TopicManager::prepare(protocol::Time now) {

@@ -110,6 +110,8 @@ public:
 
     [[nodiscard]] protocol::Time deadline() const { return deadline_; }
     void on_deadline(protocol::Time now);
+    /// Lets other work share deadline() until the next on_deadline(), so that a poll has no further time to compare.
+    void advance_deadline(protocol::Time time) { deadline_ = earlier(deadline_, time); }
 
     /// Asks every subscriber to tell its progress promptly.
     void begin_stop();

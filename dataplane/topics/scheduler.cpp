@@ -106,6 +106,10 @@ PeerIndex TopicScheduler::take_changed() {
 
 void TopicScheduler::follow(Time now, const Peer& peer) {
     const bool is_associated = association_of(peer).local_tag != 0;
+    if (const TopicStream* const known = entries_[peer.index].stream;
+        !is_associated || known == nullptr || !known->has_association_of(peer)) {
+        shared_state_.set_uses_no_topics(peer.index, peer.associated && !is_associated);
+    }
     if (entries_[peer.index].stream == nullptr) {
         return is_associated ? ring(peer.index) : void();  // for a mailbox
     }
@@ -171,6 +175,7 @@ TopicStream* TopicScheduler::receive(Time now, PeerIndex peer, const protocol::w
     }
     if (!protocol::mutated(protocol::Mutant::r19_unwanted_for_ever) && std::exchange(stream->is_unwanted, false)) {
         stream->send.open_unnumbered(now);  // what was sent has been thrown away
+        shared_state_.set_uses_no_topics(peer, false);
     }
     return stream;
 }
@@ -183,6 +188,7 @@ TopicStream* TopicScheduler::receive(Time now, PeerIndex peer, const protocol::w
         take_farewell(*stream, segment.content);
     } else if (stream != nullptr && stream->up && segment.header.type == Type::topic_ack) {
         stream->is_unwanted = !stream->has_heard;  // otherwise this is from before the peer began
+        shared_state_.set_uses_no_topics(stream->index, stream->is_unwanted);
         enlist(*stream);
     } else if (stream != nullptr && stream->up && multicast_ != nullptr) {
         multicast::MulticastPeer& remote = *multicast_->context.peer_state(stream->index);

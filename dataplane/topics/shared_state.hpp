@@ -31,7 +31,8 @@ public:
                      : nullptr),
           application(shares.peers()),
           mailboxes_(shares.peers()),
-          owned_(shares.peers()) {
+          owned_(shares.peers()),
+          uses_no_topics_(shares.peers()) {
         for (std::uint16_t worker = 0; worker < shares.workers(); ++worker) {
             workers_.push_back(std::make_unique<Doorbells>(shares.peers()));
         }
@@ -50,6 +51,14 @@ public:
         is_inline ? application.answer<false>(answer) : application.answer(answer);
     }
     [[nodiscard]] Doorbells& worker_bells(std::uint16_t worker) { return *workers_[worker]; }
+    /// Any thread: whether the peer has said that it uses no topics, or is of a release without them.
+    [[nodiscard]] bool uses_no_topics(PeerIndex peer) const {
+        return uses_no_topics_[peer].load(std::memory_order_relaxed);
+    }
+    /// The peer's worker.
+    void set_uses_no_topics(PeerIndex peer, bool uses_none) {
+        uses_no_topics_[peer].store(uses_none, std::memory_order_relaxed);
+    }
 
     const Spread spread;
     const std::size_t device_packet_bytes;
@@ -63,6 +72,7 @@ private:
     std::vector<std::unique_ptr<Doorbells>> workers_;
     std::vector<std::atomic<Mailbox*>> mailboxes_;
     std::vector<std::unique_ptr<Mailbox>> owned_;
+    std::vector<std::atomic<bool>> uses_no_topics_;
 };
 
 }  // namespace bowline::dataplane::topics

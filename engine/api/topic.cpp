@@ -10,6 +10,7 @@
 #include <fmt/format.h>
 
 #include "dataplane/copy_message.hpp"
+#include "engine/api/use_topics.hpp"
 #include "engine/errors.hpp"
 #include "engine/multicast/setup.hpp"
 #include "engine/observe/log.hpp"
@@ -190,6 +191,12 @@ const control::topics::Item* item_behind(const detail::PeerState& peer, const de
 }
 
 }  // namespace
+
+Result<engine::Topics*> detail::use_topics(EngineState& engine) {
+    Result<engine::Topics*> topics = topics_of(engine);
+    wake_for_topics(engine);
+    return topics;
+}
 
 // — Engine —
 

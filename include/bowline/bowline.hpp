@@ -10,3 +10,4 @@
 #include "bowline/result.hpp"      // IWYU pragma: export
 #include "bowline/sender.hpp"      // IWYU pragma: export
 #include "bowline/topic.hpp"       // IWYU pragma: export
+#include "bowline/topic_list.hpp"  // IWYU pragma: export

@@ -36,6 +36,12 @@ enum class FrameKind : std::uint8_t {
     source = 16,  ///< the topic has a channel. a: what its packets name as their source. b: the log's size in bytes
     cast = 17,    ///< the channel goes on from here. a: with this packet
     uncast = 18,  ///< the stream does
+    // A list of topics, which only a node with kHelloLists is asked for. See protocol/wire/topic_list.hpp.
+    list = 20,
+    list_topic = 21,
+    list_figures = 22,
+    list_subscriber = 23,
+    list_end = 24,
 };
 
 /// What a `permission` frame says.
@@ -52,6 +58,7 @@ enum class PermissionNotice : std::uint8_t {
 enum class Denial : std::uint8_t { none = 0, subscriber = 1, publisher = 2 };
 
 inline constexpr std::uint8_t kHelloPermissions = 1;  ///< the node knows the frame `permission`
+inline constexpr std::uint8_t kHelloLists = 2;        ///< the node answers `list`
 inline constexpr std::uint8_t kOpenLatest = 1;        ///< the newest of each key, when behind
 inline constexpr std::uint8_t kOpenShared = 2;        ///< the subscriber reads the log itself: send no records
 inline constexpr std::uint8_t kOpenReplay = 4;        ///< from the journal, when behind

@@ -19,6 +19,7 @@ from ._publisher import Publisher, SubscriberStatus
 from ._sender import Report, Sender
 from ._status import PeerStatus
 from ._subscription import Subscription
+from ._topic_list import ListedJournal, ListedNode, ListedState, ListedSubscriber, ListedTopic
 from ._topic_names import check_topic_name, check_topic_pattern, topic_matches
 from ._watermarks import PublisherStatus
 
@@ -26,7 +27,7 @@ __all__ = ["BackPressured", "Change", "Claim", "Closed", "Config", "Configuratio
            "Event", "EventKind", "Excluded", "Fragment", "GapCause", "Group", "Health",
            "Item", "JournalEpoch", "JournalFailed",
            "JournalGap", "JournalItem", "JournalLog", "JournalMessage", "JournalReader", "JournalRestarted",
-           "JournalRewound",
+           "JournalRewound", "ListedJournal", "ListedNode", "ListedState", "ListedSubscriber", "ListedTopic",
            "JournalState", "Member", "Message", "Peer", "PeerStatus", "Publisher", "PublisherStatus", "Report",
            "Request", "RequestFailed", "RequestTimedOut", "Sender", "SubscriberStatus", "Subscription", "TooLarge",
            "TooManyKeys", "TopicEvent", "TopicMessage", "TopicPosition", "View", "ViewMember", "library_path",

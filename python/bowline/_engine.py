@@ -19,7 +19,7 @@ from ._interrupts import MAY_DROP_RESULTS
 from ._health import Health, read_health
 from ._items import Down, Event, EventKind, Message
 from ._keys import Value
-from ._library import c_strings, check, new_handle
+from ._library import c_string, c_strings, check, new_handle
 from ._log import default_logger
 from ._members import Member, View, read_members, read_view
 from ._node import LINGER
@@ -30,6 +30,7 @@ from ._publisher import Publisher, publish_options
 from ._receiver import Peers, Receiver
 from ._status import PeerStatus
 from ._subscription import Subscription
+from ._topic_list import ListedNode, read_topic_list
 from ._waiting import reading_ahead
 
 if TYPE_CHECKING:
@@ -120,6 +121,22 @@ class Engine(Receiver):
         With `hold_until_stored`, a message is reported as handled only after Subscription.mark_stored() has covered it.
         """
         return Subscription(self._shared, pattern, start, when_behind, positions, hold_until_stored)
+
+    def request_topic_list(self, pattern: str = ">") -> None:
+        """Asks every peer, and this node, for its topics that match, without subscribing to them.
+
+        It does not wait: later polls collect the answers, and also ask the peers that come up later. It discards the
+        answers to the previous request.
+        """
+        check(self._node.library.bowline_engine_request_topic_list(self._node.enter(), c_string(pattern)))
+
+    def is_topic_list_complete(self) -> bool:
+        """Whether a list has been requested, and no node that is up still has to answer."""
+        return bool(self._node.library.bowline_engine_is_topic_list_complete(self._node.enter()))
+
+    def topic_list(self) -> list[ListedNode]:
+        """The answers to request_topic_list() so far: one for each peer and one for this node, sorted by name."""
+        return read_topic_list(self._node.enter())
 
     def open_group(self, names: Iterable[str]) -> Group:
         """With mode="dedicated": gives these peers to another thread."""

@@ -328,9 +328,13 @@ const char* ScenarioObserver::topic_unrest(NodeId node, NodeId publisher) const 
         return it.alive() && !it.paused() && !it.application().stalled() &&
                (from == to || (reaches(from, to) && it.worker().peer(it.peer_of(to)).in_view()));
     };
-    return simulation_.topics().ends[publisher] != nullptr && serves(node, publisher) && serves(publisher, node)
-               ? simulation_.topics().oracle.owed(node, publisher)
-               : nullptr;
+    const TopicWorld& world = simulation_.topics();
+    if ((world.ends[node] == nullptr && world.ends[publisher] == nullptr) || !serves(node, publisher) ||
+        !serves(publisher, node)) {
+        return nullptr;
+    }
+    const char* const owed = world.ends[publisher] != nullptr ? world.oracle.owed(node, publisher) : nullptr;
+    return owed == nullptr && world.ends[node] != nullptr ? world.ends[node]->list_owed(publisher) : owed;
 }
 
 bool ScenarioObserver::unrest_anywhere() const {

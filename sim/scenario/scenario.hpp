@@ -88,7 +88,7 @@ struct Action {
     };
     enum class Kind : std::uint8_t {
         send,  ///< node, peer, count, size, packed
-        drop,  ///< this and the next four: link, packet, nth, count, message
+        drop,  ///< this and the next five: link, packet, nth, count, message
         dup,
         corrupt,
         delay,     ///< also time_by
@@ -126,6 +126,7 @@ struct Action {
         publish,
         subscribe,
         unsubscribe,
+        list,
         permit,
     };
     When when = When::at;
@@ -151,10 +152,11 @@ struct Action {
 };
 /// The action keywords in scenario files.
 inline constexpr std::array kActionWords = {
-    "send",   "drop",    "dup",     "corrupt", "delay",  "hold",    "release",  "clear",     "cut",         "heal",
-    "link",   "view",    "close",   "forget",  "rotate", "rekey",   "scribble", "tear",      "pause",       "resume",
-    "stall",  "unstall", "crash",   "restart", "stop",   "exhaust", "restore",  "exit",      "die",         "withdraw",
-    "remove", "add",     "replace", "return",  "disk",   "topic",   "publish",  "subscribe", "unsubscribe", "permit"};
+    "send",    "drop",      "dup",         "corrupt", "delay",  "hold",    "release", "clear",    "cut",
+    "heal",    "link",      "view",        "close",   "forget", "rotate",  "rekey",   "scribble", "tear",
+    "pause",   "resume",    "stall",       "unstall", "crash",  "restart", "stop",    "exhaust",  "restore",
+    "exit",    "die",       "withdraw",    "remove",  "add",    "replace", "return",  "disk",     "topic",
+    "publish", "subscribe", "unsubscribe", "list",    "permit"};
 static_assert(kActionWords.size() == static_cast<std::size_t>(Action::Kind::permit) + 1);
 [[nodiscard]] inline const char* name_of(Action::Kind kind) { return kActionWords[static_cast<std::size_t>(kind)]; }
 /// Nothing for an action that does not concern topics.

@@ -12,7 +12,7 @@ namespace bowline::sim {
 
 /// What a simulated application does with topics, beside the node and the kind of action. Plain data.
 struct TopicDeed {
-    enum class Kind : std::uint8_t { open, publish, subscribe, unsubscribe, permit };
+    enum class Kind : std::uint8_t { open, publish, subscribe, unsubscribe, list, permit };
     static constexpr std::uint32_t kKeysMax = 256;
     static constexpr std::uint32_t kHistoryBytesMax = 16U << 20U;
 

@@ -20,6 +20,7 @@ public:
     PermissionOracle(const Clock& clock, const std::vector<std::string>& names)
         : clock_(clock), names_(names), periods_(names.size(), std::vector<Period>(1)) {}
 
+    [[nodiscard]] Time now() const { return clock_.now(); }
     void on_rules(NodeId node, Rules rules) { periods_[node].push_back({clock_.now(), std::move(rules)}); }
     [[nodiscard]] const Rules& rules(NodeId node) const { return periods_[node].back().rules; }
 

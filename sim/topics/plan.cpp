@@ -40,6 +40,11 @@ public:
                 action.topic.stores_after = up_to(Duration::ms(2));
             }
         }
+        for (std::uint64_t lists = one_in(3) ? 1 + random_.below(4) : 0; lists > 0; --lists) {
+            const Duration at = up_to(active_);
+            const NodeId node = any_node();
+            act(at, Action::Kind::list, node, any_of(kPatterns));
+        }
         return std::move(plan_);
     }
 

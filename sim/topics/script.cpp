@@ -156,7 +156,7 @@ TopicDeed parse_deed(TopicDeed::Kind kind, LineReader& in, const std::function<N
     if (kind == Kind::publish) {
         deed.count = in.number("the number of messages", 1);
     }
-    while (kind != Kind::unsubscribe && !in.done() && !in.failed()) {
+    while (kind < Kind::unsubscribe && !in.done() && !in.failed()) {
         kind == Kind::open      ? parse_topic_option(deed, in, node)
         : kind == Kind::publish ? parse_publish_option(deed, in)
                                 : parse_subscribe_option(deed, in);

@@ -102,6 +102,9 @@ void TopicEnd::carry_out(Time local, const TopicDeed& deed) {
             return;
         case TopicDeed::Kind::subscribe:
             return subscribe(local, deed);
+        case TopicDeed::Kind::list:
+            list_oracle_.on_request(deed.name);
+            return manager_.list_asking().request(deed.name);
         case TopicDeed::Kind::permit:
             return permit(local, deed);
         case TopicDeed::Kind::unsubscribe:

@@ -24,6 +24,7 @@
 #include "sim/recorder/simulated_recorder.hpp"
 #include "sim/topics/deed.hpp"
 #include "sim/topics/lent_log.hpp"
+#include "sim/topics/list_oracle.hpp"
 #include "sim/topics/topic_oracle.hpp"
 
 namespace bowline::sim {
@@ -75,6 +76,9 @@ public:
     [[nodiscard]] dataplane::topics::TopicScheduler& scheduler() { return scheduler_; }
     [[nodiscard]] const dataplane::topics::TopicScheduler& scheduler() const { return scheduler_; }
     [[nodiscard]] const control::topics::TopicManager& manager() const { return manager_; }
+
+    /// What its list of topics still lacks of that node; nullptr if nothing.
+    [[nodiscard]] const char* list_owed(NodeId publisher) const { return list_oracle_.owed(publisher); }
 
     /// Done in the next turn.
     void order(const TopicDeed& deed) { deeds_.push_back(deed); }
@@ -144,6 +148,7 @@ private:
     dataplane::topics::SharedState shared_state_;
     dataplane::topics::TopicScheduler scheduler_;
     control::topics::TopicManager manager_;
+    ListOracle list_oracle_{world_, options_.node, manager_.list_asking()};
     std::optional<JournalEnd> journal_;
     std::optional<SimulatedRecorder> recorder_;
     std::map<std::string, Own, std::less<>> topics_;

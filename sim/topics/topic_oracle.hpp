@@ -88,6 +88,7 @@ public:
     // — permissions —
 
     [[nodiscard]] PermissionOracle& permissions() { return permissions_; }
+    [[nodiscard]] const PermissionOracle& permissions() const { return permissions_; }
     /// The message has been put into memory that the reader has, or sent to a group if that is kNoNode.
     void on_exposed(LogId id, std::uint64_t number, NodeId reader);
     /// on_item() for `subscription_denied` and `publisher_denied`. `name` may be a pattern.

@@ -33,6 +33,7 @@ e2e_seconds = {
   'kernel_devices': 180,
   'kernel_neighbour': 180,
   'key_advice': 60,
+  'listing_topics': 180,
   'market_data': 120,
   'memif_cat': 300,
   'memif_faults': 120,

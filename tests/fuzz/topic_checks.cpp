@@ -13,10 +13,12 @@
 #include <vector>
 
 #include "../control/topics/lone_manager.hpp"
+#include "control/topics/list_asking.hpp"
 #include "dataplane/multicast/setup.hpp"
 #include "dataplane/topics/log_writer.hpp"
 #include "protocol/check.hpp"
 #include "protocol/multicast/packets.hpp"
+#include "protocol/printable.hpp"
 
 namespace bowline::fuzz {
 namespace {
@@ -40,6 +42,8 @@ enum class TopicStep : std::uint8_t {
     associate,
     liveness,
     wait,
+    request_list,
+    list_frame,
     count
 };
 
@@ -151,6 +155,12 @@ public:
                 return node_.associate(input.u8() % 2 + 1U);
             case TopicStep::liveness:
                 return node_.worker.toggle_liveness(0);
+            case TopicStep::request_list:
+                node_.receive({.kind = FrameKind::hello, .flags = protocol::topics::kHelloLists});
+                ++list_serial_;
+                return node_.manager.list_asking().request(input.u8() % 2 != 0 ? ">" : "md");
+            case TopicStep::list_frame:
+                return receive_list_frame(input);
             default:
                 node_.now = node_.now + protocol::Duration::ms(input.u16());
         }
@@ -247,6 +257,30 @@ private:
         }
     }
 
+    /// Mostly with bytes that suit its kind.
+    void receive_list_frame(Input& input) {
+        const auto kind = static_cast<FrameKind>(static_cast<int>(FrameKind::list) + input.u8() % 5);
+        Bytes bytes(kind == FrameKind::list_figures ? 32 : kind == FrameKind::list_subscriber ? 8 : 0);
+        bytes.resize(input.u8() < 240 ? bytes.size() : 0);
+        const ByteView rest =
+            input.u8() < 160 ? std::as_bytes(std::span(std::string_view(kind == FrameKind::list_figures ? "\1" : "md")))
+                             : input.bytes(input.u8());
+        bytes.insert(bytes.end(), rest.begin(), rest.end());
+        node_.receive({.kind = kind,
+                       .flags = input.u8(),
+                       .topic = static_cast<protocol::topics::TopicId>(input.u8() % 2),
+                       .a = input.u8() < 200 ? list_serial_ : number(input),
+                       .b = number(input),
+                       .bytes = bytes});
+        poll();
+        for (const topics::ListAsking::Entry& entry : node_.manager.list_asking().topics_of(0)) {
+            BOWLINE_CHECK(protocol::is_printable(entry.name) && entry.figures.synced <= entry.figures.sent);
+            for (const protocol::wire::SubscriberFigures& subscriber : entry.subscribers) {
+                BOWLINE_CHECK(protocol::is_printable(subscriber.name));
+            }
+        }
+    }
+
     void publish(Input& input) {
         const std::size_t size = input.u8() * 4U;
         const std::optional<std::uint64_t> key = size % 8 != 0 ? std::optional(input.u8()) : std::nullopt;
@@ -298,6 +332,7 @@ private:
     topics::Topic& own_ = node_.publish(true);
     std::map<topics::Label, std::uint64_t> next_;
     Bytes message_;
+    std::uint64_t list_serial_ = 0;
 };
 
 }  // namespace

@@ -13,6 +13,7 @@ from bowline._library import SIGNATURES
 from bowline._positions import PositionStruct
 from bowline._publisher import PublishOptions
 from bowline._subscription import SubscribeOptions
+from bowline._topic_list import ListedNodeStruct, ListedSubscriberStruct, ListedTopicStruct
 from bowline._watermarks import StatusStruct
 
 ROOT = pathlib.Path(__file__).parents[2]
@@ -59,7 +60,7 @@ def header(name):
     return re.sub(r"/\*.*?\*/", "", (ROOT / "include/bowline" / name).read_text(), flags=re.DOTALL)
 
 
-HEADERS = header("bowline.h") + header("topic.h") + header("batch.h") + header("journal.h")
+HEADERS = header("bowline.h") + header("topic.h") + header("batch.h") + header("journal.h") + header("topic_list.h")
 
 
 def enumerators(prefix):
@@ -94,13 +95,17 @@ class Surface(unittest.TestCase):
         self.assertEqual({down.name: down.value for down in bowline.Down}, enumerators("BOWLINE_DOWN_"))
         self.assertEqual({cause.name: cause.value for cause in bowline.GapCause}, enumerators("BOWLINE_CAUSE_"))
         self.assertEqual({it.name: it.value for it in bowline.JournalState}, enumerators("BOWLINE_JOURNAL_STATE_"))
+        self.assertEqual({it.name: it.value for it in bowline.ListedState}, enumerators("BOWLINE_LISTED_STATE_"))
+        self.assertEqual({it.name: it.value for it in bowline.ListedJournal}, enumerators("BOWLINE_LISTED_JOURNAL_"))
         self.assertIs(BY_STATUS[enumerators("BOWLINE_")["TOO_MANY_KEYS"]], bowline.TooManyKeys)
         self.assertIs(BY_STATUS[enumerators("BOWLINE_")["JOURNAL_FAILED"]], bowline.JournalFailed)
 
     def test_the_options_have_the_fields_of_the_headers(self):
         for name, struct in [("publish_options", PublishOptions), ("subscribe_options", SubscribeOptions),
                              ("topic_position", PositionStruct), ("publisher_status", StatusStruct),
-                             ("journal_entry", EntryStruct), ("journal_log", LogStruct)]:
+                             ("journal_entry", EntryStruct), ("journal_log", LogStruct),
+                             ("listed_node", ListedNodeStruct), ("listed_topic", ListedTopicStruct),
+                             ("listed_subscriber", ListedSubscriberStruct)]:
             fields = re.search(rf"struct bowline_{name} {{(.*?)}}", HEADERS, re.S)[1]
             self.assertEqual([field for field, _ in struct._fields_], re.findall(r"(\w+);", fields))
 

@@ -87,6 +87,26 @@ class Pair(Nodes):
         return [position.next for position in self.subscription.positions()]
 
 
+class Listing(Pair):
+    def test_the_list_has_the_topics_and_subscribers_of_every_node(self):
+        self.assertFalse(self.b.is_topic_list_complete())
+        self.assertRaisesRegex(bowline.Error, "request_topic_list", self.b.topic_list)
+        self.assertRaisesRegex(bowline.Error, "empty part", self.b.request_topic_list, "a..b")
+        publisher = self.joined(**HELD)
+        self.a.publish("other", **SMALL)
+        publisher.send_many([b"1", b"2"])
+        poll_both(self.a, self.b, lambda _: publisher.subscribers()[0].handled == 2)
+        self.b.request_topic_list("md.>")
+        self.assertIs(self.b.topic_list()[0].state, bowline.ListedState.PENDING)
+        poll_both(self.a, self.b, lambda _: self.b.is_topic_list_complete())
+        a, b = self.b.topic_list()
+        self.assertEqual(b, ("b", 0, bowline.ListedState.ANSWERED, []))
+        self.assertEqual((a.name, a.state, len(a.topics)), ("a", bowline.ListedState.ANSWERED, 1))
+        self.assertGreater(a.topics[0].age, 0)
+        self.assertEqual(a.topics[0]._replace(age=0), ("md.x", publisher.epoch, 1, 2, 0, bowline.ListedJournal.NONE, 0,
+                                                       0, [("b", 2, 0, True, True, False, False)]))
+
+
 class Sending(Pair):
     def test_every_way_arrives_with_its_topic_epoch_and_key(self):
         publisher = self.joined()

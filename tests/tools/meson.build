@@ -40,7 +40,7 @@ tools_tests = executable('tools-tests',
 test('tools', tools_tests, timeout: 120)
 
 bowline_on_public_api = executable('bowline-on-public-api', 'public_api_main.cpp',
-  link_with: [unicast_commands_lib, topic_commands_lib, file_commands_lib, shared_lib],
+  link_with: [unicast_commands_lib, topic_commands_lib, topic_list_lib, file_commands_lib, shared_lib],
   override_options: unoptimized,
   kwargs: on_public_api)
 # `pub` reads its input to the end, and meson would pass on its own, which may be a terminal.
@@ -51,8 +51,8 @@ test('commands-on-public-api', find_program('sh'),
 # These tests start an engine and thus DPDK's EAL, which is incompatible with AddressSanitizer.
 if dpdk.found() and get_option('b_sanitize') == 'none'
   with_engine_tests = executable('tools-with-engine-tests',
-    files('empty_pool_test.cpp', 'peer_watch_test.cpp'),
-    link_with: [session_lib, unicast_commands_lib, topic_commands_lib],
+    files('empty_pool_test.cpp', 'peer_watch_test.cpp', 'traffic/topic_list_report_test.cpp'),
+    link_with: [session_lib, unicast_commands_lib, topic_commands_lib, topic_list_lib],
     dependencies: [engine_dep, json, gtest, threads],
     include_directories: include_directories('../..'),
     cpp_args: tools_args,

@@ -143,6 +143,25 @@ class DissectorTest(unittest.TestCase):
         shown = self.shown(frames, "topic.flags.epoch_list", "topic.epochs_before", "topic.first", "malformed.kind")
         self.assertEqual(shown, [["1"], ["7", "1,50"], ["9", "bad_topic_frame"], ["9", "0", "bad_topic_frame"]])
 
+    def test_a_list_of_topics(self):
+        frame = packets.topic_frame
+        contents = (frame(packets.T_HELLO, flags=2),
+                    frame(20, 0, 7, 0, b"md.*"),
+                    frame(21, 3, 7, 0xE1, b"md.x") + frame(22, 3, 7, 50, struct.pack("<4QB", 1, 2, 40, 4096, 2)),
+                    frame(23, 3, 7, 45, struct.pack("<Q", 5) + b"screen", flags=5) + frame(24, 0, 7),
+                    frame(20, 0, 7, 0, b"a b"), frame(21, 4, 7, 1, b"md.*"), frame(22, 3, 7, 1, bytes(32)),
+                    frame(23, 3, 7, 1, bytes(8) + b"a\x1b"))
+        frames = [packets.ethernet(1, 2, packets.header(packets.TOPIC_DATA, packets.F_ACK, seqno=seqno, window=1) + it)
+                  for seqno, it in enumerate(contents)]
+        shown = self.shown(frames, "_ws.col.Info", "topic.flags.lists", "topic.list.pattern", "topic.list.synced",
+                           "topic.list.journal", "topic.flags.blocks", "malformed.kind")
+        self.assertEqual([[info.partition("win=1 ")[2], *rest] for info, *rest in shown[:4]], [
+            ["hello", "1"],
+            ["list", "md.*"],
+            ["list_topic md.x, list_figures md.x sent=50", "40", "2"],
+            ["list_subscriber md.x screen lag=5, list_end", "1"]])
+        self.assertEqual([line[-1] for line in shown[4:]], ["bad_topic_frame"] * 4)
+
     def test_a_channel_with_two_lines_a_loss_and_its_repair(self):
         source, frame = 2**63 + 5, packets.topic_frame
 

@@ -171,7 +171,8 @@ def pages(xml: pathlib.Path, include: pathlib.Path) -> dict[str, str]:
     made["README.md"] = "\n".join([
         "# API reference", "", NOTICE, "",
         "C++ programs include `bowline/bowline.hpp`, and `bowline/request.hpp` for requests; all names are in the",
-        "namespace `bowline`. C programs include `bowline/bowline.h`, `bowline/topic.h` for topics, and",
+        "namespace `bowline`. C programs include `bowline/bowline.h`, `bowline/topic.h` for topics,",
+        "`bowline/topic_list.h` to list the topics of all nodes, and",
         "`bowline/journal.h` to read a journal. `./run docs` also writes this reference as HTML,",
         "with links and search, to `build-docs/html/`.", "",
         "| header | types |", "|---|---|", *(row for _, row in sorted(listed)), ""])
