@@ -65,6 +65,74 @@ desk_trades() {
     finish_ok intern 60
 }
 
+# has_listed NAME: runs `bowline topics`, and succeeds if the feed and the gateway have both answered. It writes the
+# topics' names to NAME.topics. The command itself fails, because either ops or intern is not running.
+has_listed() {
+    { (as "$1" topics --json --timeout 1s --interval 10ms) 2>"$1-topics.err" || true; } | python3 -S -c '
+import json, sys
+listed = json.load(sys.stdin)
+states = {node["name"]: node["state"] for node in listed["nodes"]}
+print(*sorted(topic["name"] for topic in listed["topics"]))
+sys.exit(not states.get("feed") == states.get("gateway") == "complete")' >"$1.topics"
+}
+
+intern_is_connected_to() {
+    "$BOWLINE" ctl --socket "$work/intern.sock" members --json 2>/dev/null | python3 -S -c '
+import json, sys
+sys.exit(not any(member["name"] == sys.argv[1] and member["answers"] for member in json.load(sys.stdin)["members"]))' "$1"
+}
+
+count_orders() {
+    { "$BOWLINE" journal cat journals/recorder orders --publisher gateway --lines 2>/dev/null || true; } | wc -l
+}
+
+has_orders() {
+    (($(count_orders) >= $1))
+}
+
+# Waits until the intern has been connected to a node for as long as the desk takes to record four more orders.
+trade_while_connected_to() {
+    await_node intern
+    wait_for 60 "the intern to connect to $1" intern_is_connected_to "$1"
+    wait_for 60 "more orders" has_orders $(($(count_orders) + 4))
+}
+
+intern_cannot_see_orders() {
+    wait_for 60 "the list of ops" has_listed ops
+    [[ $(<ops.topics) == "fills orders prices.acme prices.globex" ]] || fail "ops sees: $(<ops.topics)"
+    config=intern.toml wait_for 60 "the list of the intern" has_listed intern
+    [[ $(<intern.topics) == "prices.acme prices.globex" ]] || fail "the intern sees: $(<intern.topics)"
+}
+
+intern_cannot_read_orders() {
+    config=intern.toml start intern as intern sub '>' orders --from first --lines --label \
+        -o "control_socket=$work/intern.sock"
+    trade_while_connected_to gateway
+    wait_for 60 "the intern to get prices" lines_in intern.out 1
+    kill -TERM "${pids[intern]}"
+    finish intern 60
+    ! grep -v '^feed prices\.' intern.out || fail "the intern has read more than prices"
+}
+
+intern_cannot_forge_orders() {
+    echo "strategy-1 sell everything" >forged
+    config=intern.toml input=forged start intern as intern pub orders --lines --stay -o "control_socket=$work/intern.sock"
+    trade_while_connected_to recorder
+    kill -TERM "${pids[intern]}"
+    finish intern 60
+    "$BOWLINE" journal list journals/recorder --json >recorded.json
+    ! grep -q '"publisher": *"intern"' recorded.json || fail "the recorder has accepted orders from the intern"
+}
+
+# The intern has deleted the rules from its own copy of the file.
+intern_is_kept_from_orders() {
+    sed '/^\[\[permission\]\]/,/^$/d' desk.toml >intern.toml
+    ! grep -q '^subscribe' intern.toml || fail "the intern's copy still has rules"
+    intern_cannot_see_orders
+    intern_cannot_read_orders
+    intern_cannot_forge_orders
+}
+
 every_node_is_scraped() {
     start ops as ops node
     start intern as intern node
@@ -104,6 +172,7 @@ cp "$example/desk.toml" .
 "$example/make_keys.sh"
 start_desk
 desk_trades
+intern_is_kept_from_orders
 every_node_is_scraped
 a_node_joins_by_reload
 stop_desk
@@ -112,6 +181,7 @@ step "on host"
 sed -e 's/^device = .*/device = "host"/' -e '/^address/d' "$example/desk.toml" >desk.toml
 start_desk
 desk_trades
+intern_is_kept_from_orders
 stop_desk
 
 end_of_quick_part "$@"
@@ -127,4 +197,5 @@ sed -e 's/^device = .*/hugepages = "off"\nwindow = 64\nsend_queue = 64/' \
     "$example/desk.toml" >desk.toml
 start_desk
 desk_trades
+intern_is_kept_from_orders
 stop_desk
