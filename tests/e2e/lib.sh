@@ -97,6 +97,18 @@ need_command() {
     done
 }
 
+# check_metrics FILE: promtool accepts the metrics. Its status 3 is advice on style. It takes the word "us" and the line
+# "b" in some released names for units, and any other advice is a failure.
+check_metrics() {
+    local status=0
+    need_command promtool
+    promtool check metrics <"$1" >"$work/promtool" 2>&1 || status=$?
+    if ((status != 0 && status != 3)) ||
+        grep -qvE '^bowline_(control_not_for_us|multicast_b)_[a-z_]+ .* abbreviated units$' "$work/promtool"; then
+        fail "promtool objects to the metrics: $(cat "$work/promtool")"
+    fi
+}
+
 need_bowline() {
     [[ -x $BOWLINE ]] || fail "$BOWLINE does not exist; ./run build makes it"
 }

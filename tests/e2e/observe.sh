@@ -123,12 +123,7 @@ in_file "$work/metrics" '^# TYPE bowline_turn_seconds histogram' || fail "no his
 exec 4<>"/dev/tcp/127.0.0.1/$port" 5<>"/dev/tcp/127.0.0.1/$port" 6<>"/dev/tcp/127.0.0.1/$port"
 curl --silent --fail --max-time 20 "http://127.0.0.1:$port/metrics" >/dev/null || fail "silent clients keep others out"
 exec 4>&- 5>&- 6>&-
-# Status 3 is advice on style. promtool takes the word "us" and the line "b" in some released names for units.
-status=0
-promtool check metrics <"$work/metrics" >"$work/promtool" 2>&1 || status=$?
-((status == 0 || status == 3)) || fail "promtool objects: $(cat "$work/promtool")"
-! grep -vE '^bowline_(control_not_for_us|multicast_b)_[a-z_]+ metric names should not contain abbreviated units$' \
-    "$work/promtool" >&2 || fail "promtool objects"
+check_metrics "$work/metrics"
 status=0
 b_is "null"
 "$BOWLINE" node "${node_options[@]}" -o control_socket=none -o "metrics=127.0.0.1:$port" >"$work/second.out" 2>"$work/second.err" || status=$?

@@ -122,9 +122,7 @@ scrape
 shows "bowline_journal_bytes\{topic=\"t\"\} $bytes"
 shows 'bowline_journal_synced_message\{topic="t"\} 1000'
 shows 'bowline_subscriber_replays\{topic="t",peer="b"\} 1'
-if command -v promtool >/dev/null; then
-    promtool check metrics <"$work/shown" >&2 || fail "promtool objects"
-fi
+check_metrics "$work/shown"
 kill_hard b
 
 step "a recorder's folder, and a snapshot, each start a publisher"

@@ -94,9 +94,7 @@ scrape "$port_a"
 has_line "bowline_topic_messages_published_total{$label} $((10000 + lag))"
 has_line "bowline_subscriber_lag_messages{$label,peer=\"b\"} $lag"
 has_line "bowline_subscriber_blocks{$label,peer=\"b\"} 1"
-if command -v promtool >/dev/null; then
-    promtool check metrics <"$work/shown" >&2 || fail "promtool objects"
-fi
+check_metrics "$work/shown"
 wait_for 20 "stat" stat_into shown
 sed -Ei 's/ b +(yes|no) / b /' "$work/shown" # b may be down by now
 has_line "$topic b 10000 $lag yes yes yes"
