@@ -433,7 +433,7 @@ bool TopicManager::read_packet(Time now, PeerIndex peer, std::span<const std::by
 [[gnu::noinline]] void TopicManager::read_own(Time now) {
     const std::unique_lock lock(lock_, std::try_to_lock);
     own_budget_.refill(now);
-    while (lock && outbox_.has_own() && own_budget_.spend(WorkBudget::kControl / 2)) {
+    while (lock && outbox_.has_own() && own_budget_.spend(WorkBudget::kControl)) {
         Outbox::TopicCommand command = outbox_.take_own();
         command.frame.bytes = std::as_bytes(std::span(command.name)).first(command.name_bytes);
         dispatch_control(now, outbox_.self(), command.frame);
@@ -450,8 +450,9 @@ bool TopicManager::read_packet(Time now, PeerIndex peer, std::span<const std::by
                                                     : std::nullopt;
     }
     const std::unique_lock lock(lock_, std::try_to_lock);
-    return lock && budget_.spend(WorkBudget::kControl) ? std::optional(dispatch_control(now, peer, frame))
-                                                       : std::nullopt;
+    const bool opens_feed = frame.kind == FrameKind::offer || frame.kind == FrameKind::start;
+    const std::int64_t units = (opens_feed ? 2 : 1) * WorkBudget::kControl;
+    return lock && budget_.spend(units) ? std::optional(dispatch_control(now, peer, frame)) : std::nullopt;
 }
 
 bool TopicManager::dispatch_control(Time now, PeerIndex peer, const Frame& frame) {

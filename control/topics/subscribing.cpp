@@ -135,6 +135,9 @@ bool Subscribing::on_offer(Time now, PeerIndex peer, const Frame& frame) {
     if (protocol::topics::fault_of_name(name) != nullptr || !is_consistent) {
         return false;
     }
+    if (frame.topic >= kFewFeeds) {
+        source.offers.reserve(protocol::topics::kTopicsMax);  // moving many of them would make a long poll
+    }
     while (source.offers.size() <= frame.topic) {
         source.offers.push_back({.name = std::pmr::string(memory_)});
     }
@@ -529,7 +532,7 @@ bool Subscribing::continue_sharing(std::pmr::deque<Feed*>& waiting) {
         if (is_waiting) {
             send_open(feed);
         }
-        if (!budget_.spend(is_waiting ? WorkBudget::kControl : WorkBudget::kLook)) {
+        if (!budget_.spend(is_waiting ? 2 * WorkBudget::kControl : WorkBudget::kLook)) {
             return false;
         }
     }

@@ -1,5 +1,6 @@
 // Part of Subscribing: feeds whose log is in this process's memory.
 #include <algorithm>
+#include <array>
 #include <mutex>
 #include <utility>
 
@@ -61,8 +62,9 @@ void Subscribing::share(Feed& feed, std::uint64_t snapshot_end) {
             read_activity(activity_ring);
         }
     }
-    for (const Feed* const feed : watched_) {
+    for (Feed*& feed : watched_) {
         if (needs_reading(*feed)) {
+            std::swap(feed, watched_.front());  // read_shared() looks only at the first few
             return true;
         }
     }
@@ -71,19 +73,22 @@ void Subscribing::share(Feed& feed, std::uint64_t snapshot_end) {
 
 [[gnu::flatten, gnu::noinline]] void Subscribing::read_shared(std::span<std::byte> buffer, FiguresLock& lock) {
     constexpr std::size_t kShareMin = 2048;
+    constexpr std::size_t kTurnsMax = 48;
     const std::size_t share = std::max(kShareMin, buffer.size() / std::max<std::size_t>(watched_.size(), 1));
-    std::size_t served = 0;
-    std::size_t kept = 0;
-    for (Feed* const feed : watched_) {
-        const bool has_turn = buffer.size() >= share;
-        feed->is_watched = !has_turn || read(*feed, buffer, share, lock);
-        watched_[kept] = feed;
-        kept += feed->is_watched ? 1 : 0;
-        served = has_turn ? kept : served;
+    const std::size_t turns_max = std::min(watched_.size(), kTurnsMax);
+    std::array<Feed*, kTurnsMax> kept;  // NOLINT(cppcoreguidelines-pro-type-member-init): written before it is read
+    std::size_t turns = 0;
+    std::size_t count = 0;
+    for (; turns != turns_max && buffer.size() >= share; ++turns) {
+        Feed& feed = *watched_[turns];
+        feed.is_watched = !needs_reading(feed) || read(feed, buffer, share, lock);
+        kept[count] = &feed;
+        count += feed.is_watched ? 1 : 0;
     }
-    watched_.resize(kept);
-    // Those for which there was no room come first the next time.
-    std::rotate(watched_.begin(), watched_.begin() + static_cast<std::ptrdiff_t>(served), watched_.end());
+    // Those that had no turn come first the next time.
+    const auto rest_end =
+        std::copy(watched_.begin() + static_cast<std::ptrdiff_t>(turns), watched_.end(), watched_.begin());
+    watched_.erase(std::copy_n(kept.begin(), count, rest_end), watched_.end());
 }
 
 /// Returns whether to go on watching.

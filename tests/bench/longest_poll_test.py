@@ -15,21 +15,26 @@ from free_port import free_port  # noqa: E402
 # The bounds of topic_instructions_test.py: for a round trip of a topic, and for a message in a flood.
 ROUND_TRIP = {"host": 1930, "udp": 3950}
 MESSAGE = {"host": 156, "udp": 183}
+LONE_MESSAGE = 300  # alone on its topic, so that it needs a cursor's turn and a frame of its own
 ROUND_TRIPS_MAX = 20
 PHASES = 6
+# A local subscriber looks at the log of each active topic in every poll, and takes note of each that becomes active.
+EXTRA = {"host, subscriber: every topic has a message": 1000 * 65,
+         "host, subscriber: every topic becomes idle": 1000 * 30}
 
 
 def longest_polls(program, device):
     ports = [str(free_port()) for _ in range(3 if device == "udp" else 1)]
     with tempfile.TemporaryDirectory(prefix="bowline-polls.") as folder:
         subprocess.run(["valgrind", "-q", "--tool=callgrind", "--instr-atstart=no", "--collect-atstart=no",
-                        "--combine-dumps=yes", "--dump-line=no", f"--callgrind-out-file={folder}/counts",
+                        "--combine-dumps=yes", f"--callgrind-out-file={folder}/counts",
                         program, folder, *ports], check=True)
         text = pathlib.Path(folder, "counts").read_text(errors="replace")
     longest = {}
     for messages, name, total in re.findall(r"^desc: Trigger: Client Request: (\d+) (.*?)$.*?^totals: (\d+)", text,
                                             re.M | re.S):
-        longest[name] = max(longest.get(name, 0), int(total) - int(messages) * MESSAGE[device])
+        each = LONE_MESSAGE if name.endswith("every topic has a message") else MESSAGE[device]
+        longest[name] = max(longest.get(name, 0), int(total) - int(messages) * each)
     return longest
 
 
@@ -39,9 +44,11 @@ def main(program):
     is_bounded = True
     for device, round_trip in ROUND_TRIP.items():
         longest = longest_polls(program, device)
+        is_bounded &= len(longest) == 2 * PHASES
         for name, count in longest.items():
-            print(f"{device}, {name}: {count}, at most {ROUND_TRIPS_MAX * round_trip}")
-        is_bounded &= len(longest) == 2 * PHASES and max(longest.values()) <= ROUND_TRIPS_MAX * round_trip
+            bound = ROUND_TRIPS_MAX * round_trip + EXTRA.get(f"{device}, {name}", 0)
+            print(f"{device}, {name}: {count}, at most {bound}")
+            is_bounded &= count <= bound
     return not is_bounded
 
 
