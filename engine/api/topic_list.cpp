@@ -5,10 +5,14 @@
 #include <array>
 #include <new>
 
+#include <unistd.h>
+
 #include "bowline/topic.hpp"
 #include "control/topics/list_asking.hpp"
+#include "dataplane/host/greeting.hpp"
 #include "engine/api/use_topics.hpp"
 #include "engine/errors.hpp"
+#include "engine/members/host_group.hpp"
 #include "os/memory_limit.hpp"
 
 namespace bowline {
@@ -28,11 +32,19 @@ Result<const ListAsking*> requested_list(const detail::EngineState* engine) {
     return &topics->manager().list_asking();
 }
 
+/// A member of the host group becomes a peer only when it answers, which a suspended process does not.
+bool is_silent_member(const detail::EngineState& engine, std::size_t peer) {
+    const engine::HostGroup* const group = engine.runtime->host.get();
+    return group != nullptr && engine.roster.follows_folder() &&
+           ::access((group->folder() + '/' + dataplane::host::socket_name(engine.roster.name(peer))).c_str(), F_OK) ==
+               0;
+}
+
 /// The peers, and then the node itself.
-std::vector<dataplane::PeerIndex> nodes_to_list(const detail::EngineState& engine) {
+std::vector<dataplane::PeerIndex> nodes_to_list(const detail::EngineState& engine, bool with_silent_members) {
     std::vector<dataplane::PeerIndex> nodes;
     for (std::size_t peer = 0; peer < engine.roster.size(); ++peer) {
-        if (engine.roster.is_configured(peer)) {
+        if (engine.roster.is_configured(peer) || (with_silent_members && is_silent_member(engine, peer))) {
             nodes.push_back(static_cast<dataplane::PeerIndex>(peer));
         }
     }
@@ -102,7 +114,7 @@ Result<void> request_topic_list(Engine& engine, std::string_view pattern) try {
 bool is_topic_list_complete(const Engine& engine) try {
     const detail::EngineState* const state = detail::Access::pointer(engine);
     const Result<const ListAsking*> list = requested_list(state);
-    return list && std::ranges::none_of(nodes_to_list(*state), [&](dataplane::PeerIndex node) {
+    return list && std::ranges::none_of(nodes_to_list(*state, false), [&](dataplane::PeerIndex node) {
                return listed_state(*state, **list, node) == ListedNode::State::pending;
            });
 } catch (const std::bad_alloc&) {
@@ -114,7 +126,7 @@ Result<std::vector<ListedNode>> topic_list(const Engine& engine) try {
     const Result<const ListAsking*> list = requested_list(state);
     BOWLINE_TRY(list);
     std::vector<ListedNode> nodes;
-    for (const dataplane::PeerIndex index : nodes_to_list(*state)) {
+    for (const dataplane::PeerIndex index : nodes_to_list(*state, true)) {
         ListedNode& node = nodes.emplace_back(ListedNode{.name = state->name_of(index),
                                                          .incarnation = state->peers[index].incarnation,
                                                          .state = listed_state(*state, **list, index)});

@@ -41,7 +41,7 @@ exits_with() {
     local status=0
     list "${@:3}" || status=$?
     ((status == $1)) || fail "topics ${*:3} has exited with $status: $(cat "$work/complaints")"
-    grep -F -- "$2" "$work/complaints" >/dev/null || fail "no '$2' in: $(cat "$work/complaints")"
+    grep -- "$2" "$work/complaints" >/dev/null || fail "no '$2' in: $(cat "$work/complaints")"
 }
 
 step "wrong arguments, and a group without nodes"
@@ -81,6 +81,7 @@ kill -STOP "${pids[screen]}"
 wait_for 20 "the subscriber to stand still" grep -q '^State:.T' "/proc/${pids[screen]}/status"
 seq 11 100 >&3
 watched 'not answer["complete"] and states["screen"] == "pending" and topics[odd]["subscribers"][0]["lag"] == 90'
+exits_with 1 "cannot reach .*'screen'" --timeout 100ms # which it has never met
 kill -CONT "${pids[screen]}"
 watched 'states["screen"] == "answered" and topics[odd]["subscribers"][0]["lag"] == 0'
 
