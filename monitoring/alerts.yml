@@ -30,8 +30,9 @@ groups:
           summary: "The network link of {{ $labels.instance }} is down."
           runbook: docs/operate/MONITORING.md#bowlinelinkdown
 
+      # A node that does not use etcd has the same metrics, and all of them are 0.
       - alert: BowlineEtcdDisconnected
-        expr: bowline_etcd_connected == 0
+        expr: bowline_etcd_connected == 0 and (bowline_etcd_revision > 0 or bowline_etcd_failures_total > 0)
         for: 5m
         labels:
           severity: warning

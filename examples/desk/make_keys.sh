@@ -4,7 +4,12 @@
 set -eu
 
 bowline=${BOWLINE:-bowline}
-names=$(sed -n 's/^name *= *"\([^"]*\)".*/\1/p' "${1:-desk.toml}")
+file=${1:-desk.toml}
+names=$(sed -n "s/^[[:space:]]*name *= *[\"']\([^\"']*\)[\"'].*/\1/p" "$file")
+if [ -z "$names" ]; then
+    echo "make_keys.sh: $file has no line such as: name = \"feed\"" >&2
+    exit 1
+fi
 mkdir -p keys
 for name in $names; do
     [ -e "keys/$name.key" ] || "$bowline" key new "keys/$name.key" >/dev/null

@@ -15,6 +15,9 @@ scrape_configs:
           - 127.0.0.1:9703  # strategy-2
           - 127.0.0.1:9704  # gateway
           - 127.0.0.1:9705  # recorder
+    # These two peers come and go, which is no reason for an alert.
+    metric_relabel_configs:
+      - {source_labels: [peer], regex: ops|intern, action: drop}
 
   # These nodes run only now and then. The alert for a node that is down covers only jobs with "bowline" in their name.
   - job_name: occasional-nodes

@@ -30,7 +30,6 @@ recorded() {
 
 start_desk() {
     local name
-    rm -rf journals
     for name in feed gateway strategy-1 strategy-2; do
         start "$name" python3 -S "$example/desk.py" desk.toml "$name"
     done
@@ -51,6 +50,7 @@ stop() {
 stop_desk() {
     stop recorder
     stop strategy-1 strategy-2 gateway feed
+    rm -rf journals/recorder journals/gateway/*
 }
 
 desk_trades() {
@@ -73,7 +73,7 @@ import json, sys
 listed = json.load(sys.stdin)
 states = {node["name"]: node["state"] for node in listed["nodes"]}
 print(*sorted(topic["name"] for topic in listed["topics"]))
-sys.exit(not states.get("feed") == states.get("gateway") == "complete")' >"$1.topics"
+sys.exit(not states.get("feed") == states.get("gateway") == "answered")' >"$1.topics"
 }
 
 intern_is_connected_to() {
@@ -157,14 +157,45 @@ EOT
 }
 
 a_node_joins_by_reload() {
-    printf '\n[[node]]\nname = "screen"\naddress = "127.0.0.1:7708"\nkey = "keys/screen.key"\n' >>desk.toml
+    printf '\n[[node]]\nname = '"'screen'"'\naddress = "127.0.0.1:7708"\nkey = "keys/screen.key"\n' >>desk.toml
     "$example/make_keys.sh"
     ctl feed reload | grep "peer 'screen' at 127.0.0.1:7708 is new" >/dev/null || fail "the feed has not added the node"
+    "$BOWLINE" ctl --socket ./recorder.sock reload >/dev/null || fail "the recorder cannot be reloaded"
     start screen as screen sub 'prices.>' --lines --count 3
     finish_ok screen 60
+    sed -i 's/^subscribe = \["recorder", "ops"\]/subscribe = ["recorder", "opps"]/' desk.toml
+    ctl feed reload >/dev/null
+    wait_for 60 "a warning about the name" says feed "names 'opps', which is no .* did you mean 'ops'"
     echo 'window = 3' >>desk.toml
     ! ctl feed reload >reload.err 2>&1 || fail "a wrong file was reloaded"
     grep -q "desk.toml:$(wc -l <desk.toml):10: key 'window'" reload.err || fail "the error does not name the line"
+}
+
+has_result() {
+    running prometheus || fail "Prometheus has ended"
+    [[ $(curl --silent --noproxy '*' http://127.0.0.1:9090/api/v1/query \
+        --data-urlencode "query=$1") == *'"value":'* ]] || { sleep 0.5 && false; }
+}
+
+# The example's own Prometheus configuration, with the rules as they are shipped.
+alerts_fire() {
+    need_command curl prometheus
+    start prometheus prometheus "--config.file=$example/prometheus.yml" "--storage.tsdb.path=$work/samples" \
+        --web.listen-address=127.0.0.1:9090
+    wait_for 60 "Prometheus to see both strategies" has_result \
+        'count(bowline_overall_subscriber_handled_messages{instance="127.0.0.1:9701", peer=~"strategy-.*"} > 0) == 2'
+    # On busy cores, a late acknowledgement counts as a loss.
+    wait_for 60 "a desk without alerts" has_result 'absent(ALERTS{alertname!="BowlinePacketLoss"})'
+    has_result 'absent({peer="intern"})' || fail "a node that comes and goes can raise alerts"
+    kill -STOP "${pids[strategy-2]}"
+    ! cat /dev/zero >journals/gateway/ballast 2>/dev/null || fail "the disk has no end"
+    wait_for 240 "the alert for the full disk" has_result \
+        'ALERTS{alertname="BowlineJournalFull", alertstate="firing", instance="127.0.0.1:9704"}'
+    wait_for 240 "the alert for the stopped subscriber" has_result \
+        'ALERTS{alertname="BowlineSubscriberStopped", alertstate="firing", instance="127.0.0.1:9701", peer="strategy-2"}'
+    rm journals/gateway/ballast
+    kill -CONT "${pids[strategy-2]}"
+    stop prometheus
 }
 
 step "on udp"
@@ -185,6 +216,15 @@ intern_is_kept_from_orders
 stop_desk
 
 end_of_quick_part "$@"
+
+step "a stopped subscriber and a full disk fire their alerts"
+mount -t tmpfs -o size=16m tmpfs journals/gateway
+on_exit "umount --lazy '$work/journals/gateway'"
+sed 's/^journal = .*/&\njournal_segment_bytes = "64KiB"/' "$example/desk.toml" >desk.toml
+start_desk
+desk_trades
+alerts_fire
+stop_desk
 
 step "on af_packet"
 ip link add bridge0 up type bridge

@@ -9,7 +9,7 @@ e2e_seconds = {
   'commands_on_udp': 120,
   'containers': 300,
   'ctl': 180,
-  'desk': 300,
+  'desk': 600,
   'desk_manifests': 600,
   'doctor': 180,
   'embedded': 180,

@@ -57,6 +57,10 @@ tests:
     input_series:
       - series: 'bowline_etcd_connected{job="bowline",instance="feed"}'
         values: 1x3 0x23 1
+      - {series: 'bowline_etcd_revision{job="bowline",instance="feed"}', values: 7x30}
+      - {series: 'bowline_etcd_connected{job="bowline",instance="without-etcd"}', values: 0x30}
+      - {series: 'bowline_etcd_revision{job="bowline",instance="without-etcd"}', values: 0x30}
+      - {series: 'bowline_etcd_failures_total{job="bowline",instance="without-etcd"}', values: 0x30}
     alert_rule_test:
       - {eval_time: 5m45s, alertname: BowlineEtcdDisconnected, exp_alerts: []}
       - eval_time: 6m
@@ -67,6 +71,21 @@ tests:
               summary: "feed gets no updates from etcd."
               runbook: docs/operate/MONITORING.md#bowlineetcddisconnected
       - {eval_time: 7m, alertname: BowlineEtcdDisconnected, exp_alerts: []}
+
+  - name: a node has never reached etcd
+    interval: 15s
+    input_series:
+      - {series: 'bowline_etcd_connected{job="bowline",instance="feed"}', values: 0x30}
+      - {series: 'bowline_etcd_revision{job="bowline",instance="feed"}', values: 0x30}
+      - {series: 'bowline_etcd_failures_total{job="bowline",instance="feed"}', values: 1+1x30}
+    alert_rule_test:
+      - eval_time: 5m
+        alertname: BowlineEtcdDisconnected
+        exp_alerts:
+          - exp_labels: {severity: warning, job: bowline, instance: feed}
+            exp_annotations:
+              summary: "feed gets no updates from etcd."
+              runbook: docs/operate/MONITORING.md#bowlineetcddisconnected
 
   - name: a peer goes down, another restarts, and a third was never up
     interval: 15s
