@@ -67,7 +67,7 @@ std::string describe(const Event& event) {
         case Event::Kind::journal_failed:
             return fmt::format("the journal has failed: no message of '{}' from {} on is synced", topic, event.first);
         case Event::Kind::subscription_denied:
-            return fmt::format("permission denied: this node may not subscribe to '{}' of '{}'", topic, name);
+            return fmt::format("permission denied: this node may not subscribe to '{}'", topic);
         case Event::Kind::publisher_denied:
             return fmt::format("permission denied: '{}' may not publish '{}'", name, topic);
         case Event::Kind::subscriber_denied:

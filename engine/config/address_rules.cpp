@@ -33,7 +33,7 @@ Problem check_form(const Config& config, bool is_udp) {
     if (!is_udp && parse_subnets(config.address).empty()) {
         return "key 'address': must be an address with the length of its network's prefix such as '10.0.0.1/24' or "
                "'fd00::1/64', or one of each, not '" +
-               config.address + "'; only device = 'udp' needs no prefix";
+               config.address + "'; only device = 'udp' needs no prefix, and 'host' needs no address";
     }
     return std::nullopt;
 }

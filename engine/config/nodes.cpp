@@ -116,6 +116,36 @@ std::optional<std::string> select_node(Config& config, const std::string& name) 
     return std::nullopt;
 }
 
+std::vector<std::string> warnings_about_rules(const Config& config) {
+    const NodeList* const list = list_of(config);
+    if (list == nullptr || config.views == Config::Views::etcd) {
+        return {};
+    }
+    std::vector<std::string_view> names = node_names(*list);
+    for (const PeerConfig& peer : list->shared.peers) {
+        names.push_back(peer.name);
+    }
+    std::ranges::sort(names);
+    std::set<std::string_view> entries;
+    for (const TopicPermission& rule : config.permissions) {
+        entries.insert(rule.publish.begin(), rule.publish.end());
+        entries.insert(rule.subscribe.begin(), rule.subscribe.end());
+    }
+    std::vector<std::string> warnings;
+    for (const std::string_view entry : entries) {
+        const bool is_prefix = entry.ends_with('*');
+        const std::string_view text = entry.substr(0, entry.size() - (is_prefix ? 1 : 0));
+        const auto next = std::ranges::lower_bound(names, text);
+        if (next == names.end() || !(is_prefix ? next->starts_with(text) : *next == text)) {
+            const auto meant = closest(entry, names);
+            warnings.push_back(protocol::printable(
+                "a [[permission]] names '" + std::string(entry) + "', which is no node of " + list->source + "; " +
+                (meant ? "did you mean '" + std::string(*meant) + "'?" : "check its spelling")));
+        }
+    }
+    return warnings;
+}
+
 std::optional<std::string> check_nodes(const Config& config) {
     const NodeList* const list = list_of(config);
     if (list == nullptr) {

@@ -46,5 +46,7 @@ std::optional<std::string> select_node(Config& config, const std::string& name);
 
 /// For Config::validate(): a node must be selected, and must know where the others are.
 std::optional<std::string> check_nodes(const Config& config);
+/// One for each name in the permissions that matches no node of a file with `[[node]]` tables.
+std::vector<std::string> warnings_about_rules(const Config& config);
 
 }  // namespace bowline::engine

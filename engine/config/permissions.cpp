@@ -26,6 +26,9 @@ RuleFault fault_of_topics(std::string_view pattern) {
 }
 
 RuleFault fault_of_node(std::string_view entry) {
+    if (entry == ">") {
+        return "'>' stands for topics, not for nodes: write * for every node";
+    }
     const char* const fault = protocol::topics::fault_of_node_pattern(entry);
     return fault != nullptr ? "'" + protocol::excerpt(entry) + "' " + fault : RuleFault();
 }

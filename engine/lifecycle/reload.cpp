@@ -16,6 +16,7 @@
 #include "bowline/engine.hpp"
 #include "engine/config/address.hpp"
 #include "engine/config/change.hpp"
+#include "engine/config/nodes.hpp"
 #include "engine/config/origin.hpp"
 #include "engine/config/paths.hpp"
 #include "engine/config/peer.hpp"
@@ -164,6 +165,9 @@ Result<std::vector<ConfigChange>> apply_config(EngineState& engine, const Config
         engine::route_driver_log(engine.config, engine::make_driver_log_sink(*engine.logger, engine.config));
     }
     engine.records->format_dump(engine.config);
+    for (const std::string& warning : engine::warnings_about_rules(wanted)) {
+        engine::make_log_sink(engine.logger)(control::LogLevel::warning, warning);
+    }
     return differences;
 }
 

@@ -12,6 +12,7 @@
 #include "bowline/engine.hpp"
 #include "dataplane/device/device_spec.hpp"
 #include "engine/config/device.hpp"
+#include "engine/config/nodes.hpp"
 #include "engine/config/paths.hpp"
 #include "engine/config/peer.hpp"
 #include "engine/config/security.hpp"
@@ -235,7 +236,7 @@ Result<void> Start::plan_memory() {
         state_.control->trim_with([memory] { memory.trim(); });
         return {};
     }
-    BOWLINE_TRY(prefaulting_.result("lower 'packet_pool', 'active_peers' or 'peers_max'"));
+    BOWLINE_TRY(prefaulting_.result("lower 'peers_max' or 'packet_pool'"));
     BOWLINE_TRY(memory.prefault());
     os::touch_code();
     state_.control->prefault_with([memory, log = log_]() mutable {
@@ -248,6 +249,9 @@ Result<void> Start::plan_memory() {
 }
 
 Result<void> Start::make_observers() {
+    for (const std::string& warning : warnings_about_rules(config_)) {
+        log_(control::LogLevel::warning, warning);
+    }
     // Any request wakes the control thread. If there is no room for one, it is awake already.
     const auto wake = [&control = *state_.control] { static_cast<void>(control.post({})); };
     runtime_.host_names = std::make_unique<HostNames>(

@@ -378,9 +378,11 @@ Result<std::string> choose_node(const std::string& socket, const std::string& na
                                                      (name.empty() ? "--name NAME or " : "") + "--socket PATH"};
     }
     if (!sockets.empty()) {
-        return Error{Error::Kind::configuration, fmt::format("no node '{}' listens here; found: {}. A node elsewhere "
-                                                             "needs --socket PATH, and another user's needs root",
-                                                             name, listed(sockets))};
+        return Error{Error::Kind::configuration,
+                     fmt::format("no node '{}' listens here; found: {}. A node elsewhere "
+                                 "needs --socket PATH, and another user's needs root. A command such as pub or sub "
+                                 "listens only with the setting control_socket",
+                                 name, listed(sockets))};
     }
     std::string looked_in;
     for (const std::string& folder : folders) {

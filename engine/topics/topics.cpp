@@ -132,7 +132,8 @@ Result<detail::PublisherState*> Topics::publish(detail::EngineState& engine, std
                                                 control::topics::TopicSettings settings, bool delivers_synced) {
     os::PrefaultScope prefaulting(prefaults_);
     if (prefaults_ && !prefaulting.has_room_for(settings.shape.bytes() * (delivers_synced ? 2 : 1))) {
-        return prefaulting.result("lower history_bytes, keys_max or keyed_message_max").error();
+        return prefaulting.result("lower history_bytes (--history), keys_max (--keys-max) or keyed_message_max")
+            .error();
     }
     const Result<control::topics::Topic*> added =
         add_topic(engine, std::move(name), std::move(settings), delivers_synced);

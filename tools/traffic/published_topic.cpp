@@ -6,7 +6,6 @@
 #include <fmt/format.h>
 
 #include "tools/json_object.hpp"
-#include "tools/peer_watch.hpp"
 #include "tools/standard_error.hpp"
 #include "tools/support/text.hpp"
 
@@ -58,9 +57,12 @@ void PublishedTopic::tell_of_subscriber(const Event& event) const {
     }
 }
 
+/// For people, the engine has logged a warning.
 void PublishedTopic::tell_of_denial(const Event& event) const {
     const JsonObject line = {{"event", event.name()}, {"topic", publisher_.name()}, {"subscriber", event.peer.name()}};
-    say("{}\n", settings_.json ? line.as_event() : describe(event));
+    if (settings_.json) {
+        say("{}\n", line.as_event());
+    }
 }
 
 bool PublishedTopic::look() {

@@ -13,7 +13,6 @@
 #include "tools/json_object.hpp"
 #include "tools/keep_polling.hpp"
 #include "tools/nap.hpp"
-#include "tools/peer_watch.hpp"
 #include "tools/progress.hpp"
 #include "tools/session.hpp"
 #include "tools/standard_error.hpp"
@@ -190,8 +189,6 @@ public:
         } else if (event.kind == Event::Kind::topic_refused) {
             say("bowline record: '{}' has no room for another subscriber of '{}'; waiting for one to leave\n",
                 event.peer.name(), event.topic());
-        } else if (event.kind == Event::Kind::subscription_denied || event.kind == Event::Kind::publisher_denied) {
-            say("bowline record: {}\n", describe(event));
         } else if (event.kind == Event::Kind::peer_up) {
             gone_at_.erase(event.peer);
         } else if (event.kind == Event::Kind::peer_down) {

@@ -8,7 +8,6 @@
 #include <nlohmann/json.hpp>
 
 #include "tools/json_object.hpp"
-#include "tools/peer_watch.hpp"
 #include "tools/progress.hpp"
 #include "tools/shell_word.hpp"
 #include "tools/standard_error.hpp"
@@ -67,8 +66,9 @@ void SubReport::refused(const Event& event) {
                                   event.topic(), event.peer.name());
 }
 
+/// For people, the engine has logged a warning.
 void SubReport::denied(const Event& event) {
-    lines_ += json_ ? json_about_log(event.name(), event, {{"first", event.first}}) : describe(event) + '\n';
+    lines_ += json_ ? json_about_log(event.name(), event, {{"first", event.first}}) : "";
 }
 
 void SubReport::publisher_down(const Event& event) {

@@ -37,6 +37,7 @@ TEST(PermissionSetting, AMistakeInAFileIsAnErrorWithItsLine) {
         {"port = 1", "a.toml:6:1: key 'port' of [[permission]]: belongs to the node"},
         {"topics = 'orders*'", "a.toml:6:10: key 'topics' of [[permission]]: the pattern 'orders*' has * or >"},
         {"topics = ['a']", "a.toml:6:10: key 'topics' of [[permission]]: must be one name or pattern"},
+        {"publish = ['>']", "a.toml:6:12: key 'publish' of [[permission]]: '>' stands for topics"},
         {"publish = 'a'", "a.toml:6:11: key 'publish' of [[permission]]: must be a list"},
         {"publish = ['a',\n1]", "a.toml:7:1: key 'publish' of [[permission]]: must be a list"},
         {"publish = ['*-a']", "a.toml:6:12: key 'publish' of [[permission]]: '*-a' has a * before its end"},
