@@ -451,7 +451,7 @@ bool TopicManager::read_packet(Time now, PeerIndex peer, std::span<const std::by
     }
     const std::unique_lock lock(lock_, std::try_to_lock);
     const bool opens_feed = frame.kind == FrameKind::offer || frame.kind == FrameKind::start;
-    const std::int64_t units = (opens_feed ? 2 : 1) * WorkBudget::kControl;
+    const std::int64_t units = opens_feed ? WorkBudget::kOpen : WorkBudget::kControl;
     return lock && budget_.spend(units) ? std::optional(dispatch_control(now, peer, frame)) : std::nullopt;
 }
 

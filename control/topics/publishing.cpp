@@ -132,7 +132,7 @@ void Publishing::offer_next(Time now, PeerIndex peer) {
 
 [[gnu::noinline]] bool Publishing::send_offers(Time now, PeerIndex peer, WorkBudget& budget) {
     while (owes_offers(peer) && outbox_.backlog(peer) == 0) {  // after a backlog, the worker rings when there is room
-        if (!budget.spend(2 * WorkBudget::kOffer)) {
+        if (!budget.spend(WorkBudget::kOffer)) {
             return !protocol::mutated(protocol::Mutant::r16_offers_cut_short);
         }
         offer_next(now, peer);

@@ -532,7 +532,7 @@ bool Subscribing::continue_sharing(std::pmr::deque<Feed*>& waiting) {
         if (is_waiting) {
             send_open(feed);
         }
-        if (!budget_.spend(is_waiting ? 2 * WorkBudget::kControl : WorkBudget::kLook)) {
+        if (!budget_.spend(is_waiting ? WorkBudget::kOpen : WorkBudget::kLook)) {
             return false;
         }
     }
