@@ -34,8 +34,7 @@ public:
     /// The same for the room that a vector has reserved.
     template <typename Element>
     static void touch_capacity(const std::vector<Element>& reserved) {
-        touch({static_cast<const std::byte*>(static_cast<const void*>(reserved.data())),
-               reserved.capacity() * sizeof(Element)});
+        touch(std::as_bytes(std::span(reserved.data(), reserved.capacity())));
     }
 
     /// Whether `bytes` more can be touched. If not, result() is an error from now on.

@@ -8,6 +8,7 @@
 
 #include "engine/config/keys.hpp"
 #include "engine/config/permission_tables.hpp"
+#include "protocol/check.hpp"
 #include "protocol/letter_case.hpp"
 #include "protocol/printable.hpp"
 #include "protocol/topics/names.hpp"
