@@ -49,13 +49,13 @@ TEST(WorkBudget, SpreadsTheFramesOfOnePacketOverSeveralPolls) {
     test::LoneManager node;
     node.poll();
     node.manager.subscribe(node.now, {.pattern = ">", .positions = {}});
-    node.receive(offers(12));
-    for (const std::size_t feeds : {5U, 10U, 12U}) {
+    node.receive(offers(8));
+    for (const std::size_t feeds : {3U, 6U, 8U}) {
         EXPECT_TRUE(node.manager.has_work());
         node.manager.confirm(node.now, node.manager.collect(node.now, SIZE_MAX).size());
         EXPECT_EQ(node.manager.subscribing().feeds().size(), feeds);
     }
-    EXPECT_EQ(node.manager.subscribing().feeds().back().name, "t111");
+    EXPECT_EQ(node.manager.subscribing().feeds().back().name, "t107");
     EXPECT_EQ(node.manager.malformed(), 0U);
 }
 

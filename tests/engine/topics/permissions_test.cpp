@@ -93,7 +93,10 @@ TEST_P(TopicPermissions, AReloadCutsOffOneReaderAndTheOtherMissesNothing) {
         until([&] { return c->has_heard("subscription_denied a:md.x 21") && b_shares_log() == shares_logs(); }));
     EXPECT_TRUE(a->has_heard("subscriber_denied c:md.x") && a->has_heard("subscriber_left c:md.x"));
     EXPECT_EQ(c->logs["a:md.x"].messages, 20U);
-    EXPECT_EQ(mapped_logs("r--s").size(), shares_logs() ? 1U : 0U);
+    EXPECT_TRUE(until([&] {  // another thread unmaps the old memory
+        const std::multiset<std::string> mapped = mapped_logs("r--s");
+        return shares_logs() ? mapped.size() == 1 && !lent.contains(*mapped.begin()) : mapped.empty();
+    }));
 
     permit(*a, "a", "md.x publish=a subscribe=b,c");
     ASSERT_TRUE(publish(20, 100) && catch_up(*b) && catch_up(*c));
