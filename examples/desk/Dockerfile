@@ -3,5 +3,5 @@
 ARG BASE=bowline
 FROM ${BASE}
 WORKDIR /desk
-COPY desk.py ./
-ENTRYPOINT ["python3", "desk.py", "containers.toml"]
+COPY programs.py ./
+ENTRYPOINT ["python3", "programs.py", "containers.toml"]

@@ -31,7 +31,7 @@ recorded() {
 start_desk() {
     local name
     for name in feed gateway strategy-1 strategy-2; do
-        start "$name" python3 -S "$example/desk.py" desk.toml "$name"
+        start "$name" python3 -S "$example/programs.py" desk.toml "$name"
     done
     start recorder as recorder sub '>' --journal journals/recorder
 }

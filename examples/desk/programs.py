@@ -1,4 +1,4 @@
-"""The programs of the desk. Usage: desk.py CONFIG NAME, where NAME is feed, gateway or strategy-N."""
+"""The programs of the desk. Usage: programs.py CONFIG NAME, where NAME is feed, gateway or strategy-N."""
 
 import itertools
 import random
