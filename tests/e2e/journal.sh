@@ -76,7 +76,8 @@ done
 (($(figure patient messages) == total && $(figure hasty missed) > 0)) || fail "wrong gaps"
 
 step "a subscriber fails if the publisher stops with messages still to come, and has them later"
-subscribe_slowly left by_name left sub md.xnas --from first --until-end --wait 5min
+# The default window would take the whole replay.
+subscribe_slowly left by_name left sub md.xnas --from first --until-end --wait 5min -o window=8
 await_number left 1
 stop_publisher a
 release left
