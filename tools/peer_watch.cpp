@@ -73,6 +73,9 @@ std::string describe(const Event& event) {
         case Event::Kind::subscriber_denied:
             return fmt::format("permission denied: '{}' may not subscribe to '{}'", name, topic);
         case Event::Kind::publication_denied:
+        case Event::Kind::topic_ended:
+        case Event::Kind::topic_closed:
+        case Event::Kind::topic_keys_added:
             return fmt::format("permission denied: the rules of '{}' do not let this node publish '{}'", name, topic);
     }
     return fmt::format("event {} of '{}'", static_cast<int>(event.kind), name);

@@ -93,6 +93,12 @@ KindNames names_of_kind(Event::Kind kind) {
             return {"SubscriberDenied", "subscriber_denied"};
         case Event::Kind::publication_denied:
             return {"PublicationDenied", "publication_denied"};
+        case Event::Kind::topic_ended:
+            return {"TopicEnded", "topic_ended"};
+        case Event::Kind::topic_closed:
+            return {"TopicClosed", "topic_closed"};
+        case Event::Kind::topic_keys_added:
+            return {"TopicKeysAdded", "topic_keys_added"};
     }
     return {"unknown", "unknown"};
 }

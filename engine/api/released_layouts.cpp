@@ -1,10 +1,13 @@
-// The functions that take or return Config or PeerStatus, under the symbols and with the layouts of versions 0.1.0
-// (v1), 0.2.0 (v2) and 0.3.0 (v3). Only the shared library has them. See "Compatibility" in CONTRIBUTING.md.
+// The functions that take or return Config, PeerStatus or the options of topics, under the symbols and with the layouts
+// of versions 0.1.0 (v1), 0.2.0 (v2) and 0.3.0 (v3). Only the shared library has them. See "Compatibility" in
+// CONTRIBUTING.md.
 
+#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <map>
 #include <memory>
+#include <new>
 #include <string>
 #include <string_view>
 #include <tuple>
@@ -12,8 +15,10 @@
 #include <vector>
 
 #include "bowline/engine.hpp"
+#include "bowline/topic.hpp"
 #include "engine/config/device.hpp"
 #include "engine/config/nodes.hpp"
+#include "os/memory_limit.hpp"
 #include "protocol/check.hpp"
 
 namespace bowline::released_layouts {
@@ -403,6 +408,44 @@ Result<void> validate(const ConfigV3& self) { return from_v3(self).validate(); }
 Result<Engine> start(const ConfigV3& config) { return Engine::start(from_v3(config)); }
 
 Result<std::vector<ConfigChange>> reload(Engine& self, const ConfigV3& wanted) { return self.reload(from_v3(wanted)); }
+
+/// Never changes.
+struct OldPublishOptions {
+    std::size_t history_bytes;
+    std::vector<std::string> hold_for;
+    bool hold_for_all;
+    std::chrono::nanoseconds hold_limit;
+    std::uint32_t keys_max;
+    std::uint32_t keyed_message_max;
+    std::uint32_t subscribers_max;
+    Deliver deliver;
+};
+
+/// Never changes.
+struct OldSubscribeOptions {
+    From from;
+    Behind when_behind;
+    std::vector<TopicPosition> positions;
+    std::chrono::system_clock::time_point since;
+};
+
+Result<Publisher> publish(Engine& self, std::string_view name, const OldPublishOptions& options) asm(
+    "_ZN7bowline6Engine7publishESt17basic_string_viewIcSt11char_traitsIcEERKNS_14PublishOptionsE");
+Result<Subscription> subscribe(Engine& self, std::string_view pattern, const OldSubscribeOptions& options) asm(
+    "_ZN7bowline6Engine9subscribeESt17basic_string_viewIcSt11char_traitsIcEERKNS_16SubscribeOptionsE");
+
+Result<Publisher> publish(Engine& self, std::string_view name, const OldPublishOptions& options) try {
+    return self.publish(name, {options.history_bytes, options.hold_for, options.hold_for_all, options.hold_limit,
+                               options.keys_max, options.keyed_message_max, options.subscribers_max, options.deliver});
+} catch (const std::bad_alloc&) {
+    return os::no_memory();
+}
+
+Result<Subscription> subscribe(Engine& self, std::string_view pattern, const OldSubscribeOptions& options) try {
+    return self.subscribe(pattern, {options.from, options.when_behind, options.positions, options.since});
+} catch (const std::bad_alloc&) {
+    return os::no_memory();
+}
 
 }  // namespace v3
 }  // namespace bowline::released_layouts

@@ -1,6 +1,9 @@
 // The public checks of topic names and patterns, which need no engine.
+#include <charconv>
+#include <cstdint>
 #include <new>
 #include <string_view>
+#include <system_error>
 
 #include <fmt/format.h>
 
@@ -32,5 +35,20 @@ Result<void> check_topic_pattern(std::string_view pattern) {
 }
 
 bool topic_matches(std::string_view pattern, std::string_view name) { return protocol::topics::matches(pattern, name); }
+
+std::uint64_t symbol_key(std::string_view symbol) {
+    std::uint64_t number = 0;
+    const char* const end = symbol.data() + symbol.size();
+    const auto [stopped, error] = std::from_chars(symbol.data(), end, number);
+    // 0700 and 700 are different symbols.
+    if (error == std::errc{} && stopped == end && (symbol.size() == 1 || symbol.front() != '0')) {
+        return number;
+    }
+    std::uint64_t hash = 0xCBF29CE484222325U;
+    for (const char letter : symbol) {
+        hash = (hash ^ static_cast<unsigned char>(letter)) * 0x100000001B3U;
+    }
+    return hash;
+}
 
 }  // namespace bowline

@@ -5,6 +5,8 @@
 #include "bowline/config.hpp"      // IWYU pragma: export
 #include "bowline/engine.hpp"      // IWYU pragma: export
 #include "bowline/journal.hpp"     // IWYU pragma: export
+#include "bowline/message.hpp"     // IWYU pragma: export
+#include "bowline/peer.hpp"        // IWYU pragma: export
 #include "bowline/peer_group.hpp"  // IWYU pragma: export
 #include "bowline/recorder.hpp"    // IWYU pragma: export
 #include "bowline/result.hpp"      // IWYU pragma: export

@@ -19,63 +19,22 @@
 #include <vector>
 
 #include "bowline/config.hpp"
+#include "bowline/message.hpp"  // IWYU pragma: export
+#include "bowline/peer.hpp"     // IWYU pragma: export
 #include "bowline/result.hpp"
 
 namespace bowline {
 
-class Engine;
-class PeerGroup;
 class Publisher;
 class Sender;
 class Subscription;
-struct PublishOptions;
-struct SubscribeOptions;
+struct [[gnu::abi_tag("v2")]] PublishOptions;
+struct [[gnu::abi_tag("v2")]] SubscribeOptions;
 
 namespace engine {
 class Admin;
 Admin& admin_of(Engine& engine);
 }  // namespace engine
-
-class HeldMessage;
-class Message;
-
-namespace detail {
-struct EngineState;
-struct PeerState;
-struct Group;
-class Batch;
-struct Item;
-struct PeerHash;
-struct Access;  // gives the C API access to handle internals
-struct Opaque;  // a packet buffer
-inline constexpr std::uint32_t kLaterFragment = 1U << 31U;
-}  // namespace detail
-
-/// The result of a send. Only `accepted` has any effect: a rejected message is not sent and gets no sequence number.
-enum class SendStatus : std::uint8_t {
-    accepted,        ///< the message has a sequence number; the peer will handle it, or an event will report it
-    back_pressured,  ///< the queue, window or packet pool is full: poll, then try again
-    excluded,        ///< the peer is not in the view
-    closed,          ///< the engine is stopping or has stopped
-    too_large,       ///< the message exceeds `message_max`, or a claim exceeds claim_max() once the peer is up
-    wrong_thread,    ///< called from a thread that does not own this engine
-    wrong_process,   ///< called in a forked child, on the engine of its parent
-    too_many_keys,   ///< the message key is new, and the topic already has `keys_max` message keys
-    journal_failed,  ///< the topic's journal has failed, and the topic may not continue without it
-};
-/// Returns the status as text, such as "back-pressured".
-const char* to_string(SendStatus status);
-
-/// The value that a send returns. It converts to true if the message was accepted.
-struct SendResult {
-    SendStatus status = SendStatus::closed;  ///< `accepted`, or the reason for the rejection
-    std::uint64_t number = 0;                ///< the accepted message's sequence number: 1, 2, 3 and so on
-
-    /// Whether the status is `accepted`.
-    [[nodiscard]] bool accepted() const { return status == SendStatus::accepted; }
-    /// The same as accepted().
-    explicit operator bool() const { return accepted(); }
-};
 
 /// The reason why Engine::wait_for() returned.
 enum class WaitStatus : std::uint8_t {
@@ -98,368 +57,6 @@ struct WaitResult {
     /// The same as ready().
     explicit operator bool() const { return ready(); }
 };
-
-/// Part of a message for Peer::send_pieces(): a view of bytes or text.
-struct Piece {
-    /// Creates a piece from any value that converts to a span of bytes.
-    template <std::convertible_to<std::span<const std::byte>> Bytes>
-    Piece(const Bytes& from) : bytes(from) {}  // NOLINT(google-explicit-constructor): reads as the bytes
-    /// Creates a piece from any value that converts to a string view.
-    template <std::convertible_to<std::string_view> Text>
-    Piece(const Text& from)  // NOLINT(google-explicit-constructor): reads as the text
-        : bytes(std::as_bytes(std::span<const char>(std::string_view(from)))) {}
-    /// Creates a piece from `size` bytes at `data`.
-    Piece(const void* data, std::size_t size) : bytes(static_cast<const std::byte*>(data), size) {}
-
-    std::span<const std::byte> bytes;  ///< not owned: the bytes must stay valid until the send returns
-};
-
-/// Space that is reserved for one message in an outgoing packet or shared-memory log. Write the message there to avoid
-/// a copy, then call commit(). A claim that is not committed is discarded.
-///
-/// Thread: the engine's owner. Each peer can have one open claim at a time. Commit or discard the claim before the next
-/// send to that peer, and before the next poll.
-class Claim {
-public:
-    /// Takes over the claim.
-    Claim(Claim&& other) noexcept : peer_(std::exchange(other.peer_, nullptr)), bytes_(other.bytes_) {}
-    /// Discards this claim and takes over `other`.
-    Claim& operator=(Claim&& other) noexcept {
-        peer_ = std::exchange(other.peer_, nullptr);
-        bytes_ = other.bytes_;
-        return *this;
-    }
-    /// Discards the claim unless it was committed.
-    ~Claim();
-
-    /// The buffer to write the message into.
-    [[nodiscard]] std::span<std::byte> bytes() const { return bytes_; }
-    /// Sends the message. Returns `closed` once the engine is stopping.
-    SendResult commit();
-
-private:
-    friend class Peer;
-    Claim(detail::PeerState* peer, std::span<std::byte> bytes) : peer_(peer), bytes_(bytes) {}
-    detail::PeerState* peer_;
-    std::span<std::byte> bytes_;
-};
-
-/// A peer's status as of the last poll. `sent`, `acknowledged`, `delivered` and `handled` are sequence numbers of
-/// messages, where 0 means that there has been no such message yet.
-///
-/// The watermarks `acknowledged` and `handled` also advance past messages that were reported as undelivered or
-/// uncertain, but only after a poll has delivered that report. Only `handled` is final. An acknowledged message can
-/// still be reported, if the peer's process ends before its application has received the message.
-struct [[gnu::abi_tag("v2")]] PeerStatus {
-    bool up = false;                   ///< the handshake is complete and the peer is responding
-    std::uint64_t sent = 0;            ///< the last message that a send accepted
-    std::uint64_t acknowledged = 0;    ///< all messages up to this one reached the peer's receive ring or were reported
-    std::uint64_t delivered = 0;       ///< the last message from the peer that this application received
-    std::uint64_t queued_packets = 0;  ///< packets that are waiting to be sent
-    std::uint64_t in_flight_packets = 0;  ///< packets that were sent and are not yet acknowledged
-    std::uint64_t packets_sent = 0;       ///< data packets, including retransmissions
-    std::uint64_t retransmits = 0;        ///< data packets that were retransmitted
-    std::uint64_t acks_received = 0;      ///< acknowledgements from the peer
-    std::int64_t srtt_ns = 0;             ///< smoothed round-trip time (RFC 6298); 0: not measured yet
-    /// All messages up to this one were handed to the peer's application or were reported. A peer of version 0.2.0 or
-    /// older does not say what it has handled, so for such a peer this field equals `acknowledged`.
-    std::uint64_t handled = 0;
-};
-
-/// A handle through which you send messages to a peer. It is cheap to copy and valid for the engine's lifetime. A
-/// default-constructed handle behaves as if its engine had stopped.
-///
-/// Thread: the engine's owner (the thread that polls), or the group's thread if the peer is in a PeerGroup. On any
-/// other thread, send() returns `wrong_thread`.
-class Peer {
-public:
-    /// Creates a handle that refers to no peer.
-    Peer() = default;
-
-    /// Sends a message for exactly-once, in-order delivery. The result says whether the message was accepted or
-    /// rejected. The call never blocks, and it copies `bytes` once.
-    SendResult send(std::span<const std::byte> bytes);
-    /// An overload for text.
-    SendResult send(std::string_view text) { return send(std::as_bytes(std::span(text.data(), text.size()))); }
-    /// Sends the pieces as one message. If their total size exceeds claim_max(), they are first concatenated on the
-    /// heap.
-    SendResult send_pieces(std::span<const Piece> pieces);
-    /// An overload for a list of pieces in braces.
-    SendResult send_pieces(std::initializer_list<Piece> pieces) {
-        return send_pieces(std::span(pieces.begin(), pieces.size()));
-    }
-    /// Sends a message without waiting for the next poll. This is send() followed by transmit().
-    SendResult send_now(std::span<const std::byte> bytes);
-    /// An overload for text.
-    SendResult send_now(std::string_view text) { return send_now(std::as_bytes(std::span(text.data(), text.size()))); }
-    /// Immediately passes to the device the messages that this thread has sent or committed to the peer. Without this
-    /// call, they are transmitted by the next poll, or at the end of the current poll. Commit or discard an open claim
-    /// first.
-    ///
-    /// You still have to poll. Messages wait for a poll if the peer's window, congestion control or the device has no
-    /// room for them, or if they were queued through a Sender. Only a poll retransmits lost packets.
-    ///
-    /// The call does nothing in dedicated mode, where the worker transmits by itself. It also does nothing on the wrong
-    /// thread, or once the engine is stopping.
-    void transmit();
-
-    /// Warms the CPU cache for the next message, with a dry run of sending `bytes` and receiving a reply. Nothing is
-    /// sent, no sequence number is used, no counter changes, and an open claim stays open. Call it from the place where
-    /// your program would call send(), so that your own code stays in the cache too. See also the setting `warm_every`.
-    ///
-    /// In dedicated mode, the call only prefetches the data that this thread uses. It does nothing on the wrong thread,
-    /// or once the engine is stopping.
-    void warm(std::span<const std::byte> bytes = {});
-    /// An overload for text.
-    void warm(std::string_view text) { warm(std::as_bytes(std::span(text.data(), text.size()))); }
-
-    /// Reserves space for a message of `size` bytes, so that you can write the message in place. Returns `std::nullopt`
-    /// if send() would reject the message. `why`, unless it is null, then receives the reason.
-    ///
-    /// In inline mode, a claim must fit in one packet, and the packet size is negotiated in the handshake. Until the
-    /// peer is up, a claim that exceeds claim_max() but fits this node's `mtu` fails with `back_pressured`. In that
-    /// case, poll and try again, or use send(). In dedicated mode, any size up to `message_max` can be claimed from the
-    /// start.
-    std::optional<Claim> try_claim(std::size_t size, SendStatus* why = nullptr);
-    /// Returns the largest size, in bytes, that try_claim() currently accepts. Returns 0 on the wrong thread and once
-    /// the engine stops.
-    [[nodiscard]] std::size_t claim_max() const;
-
-    /// Withdraws a message that has not been transmitted yet. The message is reported to you as `undelivered`, and the
-    /// peer gets a `gap` event together with the next message. The setting `expire_after` withdraws messages
-    /// automatically by age.
-    ///
-    /// Returns true if a poll is still going to report the message as `undelivered`, whether because of this call or
-    /// for another reason. Otherwise returns false: the message was already transmitted, it is addressed to this node
-    /// itself, the caller is the wrong thread, or the engine has stopped. In dedicated mode, the call waits for one
-    /// iteration of the worker's loop.
-    bool withdraw(std::uint64_t number);
-
-    /// Turns off reassembly for this peer. The handler then gets one Message for each fragment of a long message, and
-    /// reads it in the packet in which it arrived. See Message::remaining(). The change applies from the next message
-    /// that poll() has not started to read.
-    ///
-    /// Fails on the wrong thread, or if the engine is stopping.
-    Result<void> deliver_fragments(bool on = true);
-
-    // The next three calls queue a request for the control thread and return. Any results arrive as events. The calls
-    // fail on the wrong thread, if the engine is stopping, or if too many requests are pending.
-
-    /// Closes the connections to and from the peer, as if they had been idle for conn_expiry. The peer stays in the
-    /// view, nothing is lost, and the next message opens a new connection without delay.
-    Result<void> close();
-    /// Gives the connection to the peer a new id and retransmits all unacknowledged data under it.
-    Result<void> rotate();
-    /// Drops the association with the peer and all state of its stream. If the peer reconnects, it may have to report
-    /// its sent but unacknowledged messages as uncertain.
-    Result<void> forget();
-
-    /// The peer's name, valid for the engine's lifetime. Any thread.
-    [[nodiscard]] std::string_view name() const;
-    /// Returns the status of the streams to and from the peer. All fields are zero on the wrong thread and after the
-    /// engine has stopped.
-    [[nodiscard]] PeerStatus status() const;
-
-    /// False for a default-constructed handle. It does not say whether the peer is up: see status().
-    explicit operator bool() const { return state_ != nullptr; }
-    /// Handles are equal if they refer to the same peer of the same engine.
-    bool operator==(const Peer&) const = default;
-    /// Defines a fixed order, for sorted containers. Unordered containers use `std::hash<Peer>`.
-    std::strong_ordering operator<=>(const Peer& other) const { return std::compare_three_way()(state_, other.state_); }
-
-private:
-    friend struct detail::PeerHash;
-    friend class Engine;
-    friend class PeerGroup;
-    friend class Message;
-    friend class HeldMessage;
-    friend struct detail::Item;
-    friend class detail::Batch;
-    friend struct detail::Access;
-    explicit Peer(detail::PeerState* state) : state_(state) {}
-    detail::PeerState* state_ = nullptr;
-};
-
-/// A message that was retained with Message::hold(). Its bytes stay valid after the poll that delivered them, at most
-/// until the engine stops. The destructor releases the buffer. It must run on the owner thread, before the engine is
-/// destroyed.
-class HeldMessage {
-public:
-    /// Takes over the bytes.
-    HeldMessage(HeldMessage&& other) noexcept;
-    /// Exchanges the two messages.
-    HeldMessage& operator=(HeldMessage&& other) noexcept;
-    /// Releases the bytes.
-    ~HeldMessage();
-
-    /// The payload.
-    [[nodiscard]] std::span<const std::byte> bytes() const { return bytes_; }
-    /// The message's sequence number in the sender's stream.
-    [[nodiscard]] std::uint64_t number() const { return number_; }
-    /// The sender.
-    [[nodiscard]] Peer peer() const { return peer_; }
-
-private:
-    friend class Message;
-    HeldMessage(Peer peer, std::uint64_t number, std::span<const std::byte> bytes, detail::Opaque* buffer)
-        : peer_(peer), number_(number), bytes_(bytes), buffer_(buffer) {}
-    void release();
-    Peer peer_;
-    std::uint64_t number_;
-    std::span<const std::byte> bytes_;
-    detail::Opaque* buffer_;
-};
-
-/// A received message, as it is passed to the handler. It is valid until the handler returns.
-class Message {
-public:
-    /// The sender.
-    [[nodiscard]] Peer peer() const { return peer_; }
-    /// The message's sequence number in the sender's stream, starting at 1.
-    [[nodiscard]] std::uint64_t number() const { return number_; }
-    /// The name of the message's topic, or an empty string for a unicast message. The name is valid for the engine's
-    /// lifetime. For a topic message, peer() is the publisher, and number() is the sequence number in that publisher's
-    /// topic log.
-    [[nodiscard]] std::string_view topic() const;
-    /// The epoch of the publisher's topic log (see Publisher::epoch()), or 0 for a unicast message.
-    [[nodiscard]] std::uint64_t epoch() const;
-    /// The message key, if the message was published with one.
-    [[nodiscard]] std::optional<std::uint64_t> key() const;
-    /// The payload. It may be unaligned: copy a struct out instead of casting.
-    [[nodiscard]] std::span<const std::byte> bytes() const { return {data_, size_}; }
-    /// The payload as text.
-    [[nodiscard]] std::string_view text() const {
-        return {static_cast<const char*>(static_cast<const void*>(data_)), size_};
-    }
-    /// Whether this fragment is the first of its message. Always true unless Peer::deliver_fragments() is on.
-    ///
-    /// A message is complete only when remaining() is 0. If the sender dies or gives up before that, the rest never
-    /// arrives, and the next fragment for which is_first() is true starts a new message.
-    [[nodiscard]] bool is_first() const { return (fragment_ & detail::kLaterFragment) == 0; }
-    /// How many bytes of the message follow this fragment. Always 0 unless Peer::deliver_fragments() is on.
-    [[nodiscard]] std::size_t remaining() const { return fragment_ & ~detail::kLaterFragment; }
-    /// Retains the message, so that its bytes stay valid after the handler returns. The bytes are copied only if the
-    /// message was reassembled from fragments, belongs to a topic, or is read from a local peer's shared-memory log.
-    ///
-    /// Returns `std::nullopt` if `held_max` messages are already retained. The limit exists because retained messages
-    /// occupy buffers of the receive pool.
-    [[nodiscard]] std::optional<HeldMessage> hold() const;
-
-private:
-    friend struct detail::Item;
-    Message(Peer peer, std::uint64_t number, const std::byte* data, std::size_t size, detail::Opaque* buffer,
-            std::uint32_t fragment)
-        : peer_(peer), number_(number), data_(data), size_(size), buffer_(buffer), fragment_(fragment) {}
-    Peer peer_;
-    std::uint64_t number_;
-    const std::byte* data_;
-    std::size_t size_;
-    detail::Opaque* buffer_;
-    std::uint32_t fragment_;  ///< the library must not read this: programs built against 0.1.0 lack it
-};
-
-/// What the sender knows about a message that was reported to it as possibly lost.
-enum class Certainty : std::uint8_t {
-    undelivered,  ///< the peer's application has not received the message, and never will
-    uncertain,    ///< the message was transmitted, but the peer has not confirmed that it was handled
-};
-
-/// A notification about a peer, a topic or the view. Events are delivered in order with the messages that they concern.
-struct Event {
-    /// The type of an event. It determines the meaning of `first` and `last`.
-    enum class Kind : std::uint8_t {
-        peer_up,  ///< the handshake is complete and messages can flow. `first` is the incarnation of the peer's process
-        /// The peer is down. `down` gives the reason. Your messages from `first` on were sent after it went down.
-        peer_down,
-        /// Your messages `first` to `last` to this peer were given up or withdrawn. `certainty` says whether the peer
-        /// may have received them.
-        undelivered,
-        gap,           ///< the peer gave up or withdrew its messages `first` to `last`
-        view_changed,  ///< a new view has taken effect. `first` is its id, and `peer` is this node. See Engine::view()
-        /// This node starts to read the peer's topic() at message `first`. `last` is the epoch of the topic log. A
-        /// second such event for the same peer and topic, with a different epoch, means that the publisher has
-        /// restarted. Its sequence numbers then start over, unless it has a journal.
-        topic_started,
-        /// This node has missed messages `first` to `last` of the peer's topic.
-        topic_gap,
-        /// The peer's topic already has `subscribers_max` subscribers. This node starts to read it when one of them
-        /// leaves.
-        topic_refused,
-        /// The peer has subscribed to this node's topic, starting at message `first`.
-        subscriber_joined,
-        /// A subscriber has cancelled, stopped or gone down. It had handled all messages up to `last`.
-        subscriber_left,
-        /// A subscriber has blocked this node's topic for `hold_limit`, and no longer applies back-pressure. It had
-        /// handled all messages up to `last`.
-        hold_expired,
-        /// Messages `first` to `last`, which lie before this node's position, were rolled back. The publisher crashed
-        /// before it had synced them, or its journal was restored or replaced. Their sequence numbers will come again.
-        topic_rewound,
-        /// The publisher stopped before messages `first` to `last` reached this node. They are in its journal, and will
-        /// be delivered when the publisher is back.
-        topic_deferred,
-        /// The disk has no room for message `first` of this node's topic. See the setting `journal_when_full`.
-        /// A temporary error that has lasted for a second, such as a lack of file descriptors, also causes this event.
-        journal_full,
-        /// Messages `first` to `last` of this node's topic were left out of the journal because the disk was full.
-        journal_gap,
-        /// The journal of this node's topic has failed. Message `first` and all later ones will not be synced.
-        /// Publisher::journal_error() gives the reason.
-        journal_failed,
-        /// This node is not permitted to read the peer's topic. If a whole subscription is refused, topic() is its
-        /// pattern, and `peer` is this node if its own rules refuse it. `first` is the first message that is not
-        /// delivered, or 0 if reading had not started. The subscription stays, and continues when a reload permits it.
-        subscription_denied,
-        /// The peer is not permitted to publish this topic, so this node does not read it from that peer. `first` is
-        /// as for `subscription_denied`.
-        publisher_denied,
-        /// The peer wants to read this node's topic, and is not permitted to.
-        subscriber_denied,
-        /// The peer's rules do not permit this node to publish the topic, so the peer does not read it. If `peer` is
-        /// this node, a reload of its own rules has taken the permission away, and no subscriber gets the topic.
-        publication_denied,
-    };
-    /// Why a peer is down.
-    enum class Down : std::uint8_t {
-        none,       ///< the event is of another kind
-        stopped,    ///< the peer shut down cleanly
-        silent,     ///< nothing was received from the peer for `suspect_after`
-        restarted,  ///< a new process has replaced the peer
-        gave_up,    ///< the peer acknowledged nothing for `give_up`
-        excluded,   ///< the peer is not in the installed view
-    };
-
-    Kind kind = Kind::peer_up;  ///< the type of the event
-    Peer peer = {};             ///< the peer that the event is about
-    std::uint64_t first = 0;    ///< see Kind
-    std::uint64_t last = 0;     ///< the last message of a range, inclusive; if restarted(), the previous incarnation
-    Certainty certainty = Certainty::undelivered;  ///< set in an `undelivered` event
-    Down down = Down::none;                        ///< set in a `peer_down` event
-    std::uint32_t topic_id = 0;                    ///< the engine's internal id for topic(); 0: no topic
-
-    /// The name of the topic that the event is about, or an empty string if there is none. The name is valid for the
-    /// engine's lifetime. Thread: the engine's owner.
-    [[nodiscard]] std::string_view topic() const;
-
-    /// Whether this is a `peer_up` event for a peer that now runs as a new process. It does not matter whether the
-    /// previous process was killed, stopped or replaced. The new process has received none of your messages, and its
-    /// own messages are numbered from 1. The result is also true when a process returns after another had replaced it,
-    /// but that process keeps its earlier incarnation and continues its numbering.
-    [[nodiscard]] bool restarted() const { return kind == Kind::peer_up && last != 0; }
-
-    /// Returns the enumerator's name, such as "peer_up". Diagnostic logs, scenarios and the manual use this spelling.
-    static const char* name_of(Kind value);
-    /// Returns the name of a reason why a peer is down, such as "gave_up".
-    static const char* name_of(Down value);
-    /// The name of this event's kind.
-    [[nodiscard]] const char* name() const { return name_of(kind); }
-};
-/// Returns the name as version 0.1.0 spelled it, such as "PeerUp". Prefer Event::name().
-const char* to_string(Event::Kind kind);
-/// Returns the name as version 0.1.0 spelled it, such as "gave up". Prefer Event::name_of().
-const char* to_string(Event::Down down);
-/// Returns "undelivered" or "uncertain".
-const char* to_string(Certainty certainty);
 
 /// A member of the view, as seen by this node.
 struct ViewMember {
@@ -539,10 +136,6 @@ struct Callbacks {
     OnMessage& on_message;
     OnEvent& on_event;
 };
-
-struct PeerHash {
-    std::size_t operator()(const Peer& peer) const noexcept { return std::hash<const void*>()(peer.state_); }
-};
 }  // namespace detail
 
 /// An engine is one node of the cluster, running on one device.
@@ -602,8 +195,8 @@ public:
     Result<Sender> open_sender(Peer peer, std::size_t queue_bytes = std::size_t{1} << 20U);
 
     /// Opens a topic for publishing. A topic is a sequence of numbered messages to which any peer, and this node
-    /// itself, can subscribe. It exists for the engine's lifetime. If a `journal` is configured, the call reads the
-    /// disk, and the topic continues from where it ended. Include `bowline/topic.hpp` to use this function.
+    /// itself, can subscribe. It exists until Publisher::close() or the stop. If a `journal` is configured, the call
+    /// reads the disk, and the topic continues from where it ended. Include `bowline/topic.hpp` to use this function.
     ///
     /// `name` consists of parts separated by dots, such as `md.xnas`. It has up to 127 printable ASCII characters, and
     /// must not contain a space, `*` or `>`.
@@ -619,9 +212,11 @@ public:
     ///
     /// In the pattern, `*` matches one part of a name, and a final `>` matches one or more parts. If several
     /// subscriptions match a topic, its messages are delivered once, with the options of the earliest subscription.
+    /// A subscription with `keys` or `conflate_after` cannot share a topic with another one.
     ///
-    /// Fails if the pattern or a position is invalid, if this node already has 1,024 subscriptions, on the wrong
-    /// thread, or if the engine is stopping.
+    /// Fails if the pattern or an option is invalid, if the pattern overlaps that of a subscription with which it
+    /// cannot share a topic, if this node already has 1,024 subscriptions, on the wrong thread, or if the engine is
+    /// stopping.
     Result<Subscription> subscribe(std::string_view pattern, const SubscribeOptions& options);
     /// An overload that uses the default options.
     Result<Subscription> subscribe(std::string_view pattern);
@@ -888,9 +483,3 @@ void Engine::stop(Handler&& handler, std::chrono::nanoseconds linger) {
 }
 
 }  // namespace bowline
-
-/// @cond
-// This specialization is partial, so that a program that defines its own full specialization still compiles.
-template <std::same_as<bowline::Peer> Peer>
-struct std::hash<Peer> : bowline::detail::PeerHash {};
-/// @endcond

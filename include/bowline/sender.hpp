@@ -14,9 +14,13 @@ namespace detail {
 class SenderQueue;
 }
 
-/// Lets a thread that does not poll send messages to one peer. Create it with Engine::open_sender(). Messages wait in a
-/// bounded, lock-free queue until the engine's owner next polls, and they keep their order. A send wakes the owner if
-/// the owner is waiting.
+/// Lets a thread that does not poll send messages to one peer, or publish them on one topic. Create it with
+/// Engine::open_sender() or Publisher::open_sender(). Messages wait in a bounded, lock-free queue until the engine's
+/// owner next polls, and they keep their order. A send wakes the owner if the owner is waiting.
+///
+/// For a topic, a message counts as acknowledged once it is in the topic log. It counts as handled at the same time, or
+/// once it is synced if the topic has a journal. A message that the topic rejects is reported as undelivered, for
+/// example if its message key exceeds `keys_max`. One that a failed journal has not synced is reported as uncertain.
 ///
 /// A Sender may outlive the engine. Messages that are queued when the Sender is destroyed are still sent.
 ///
@@ -44,6 +48,11 @@ public:
     /// expires, and signals do not end the wait. On the engine's owner thread the call does not sleep, because only
     /// that thread's polls make room in the queue.
     SendResult send_within(Piece message, std::chrono::nanoseconds timeout);
+    /// Like send(), for a message with a message key. See Publisher::send_keyed(). Peers have no message keys, so a
+    /// Sender to a peer returns `too_many_keys`.
+    SendResult send_keyed(std::uint64_t key, Piece message);
+    /// Like send_within(), for a message with a message key.
+    SendResult send_keyed_within(std::uint64_t key, Piece message, std::chrono::nanoseconds timeout);
     /// Removes and returns the next report, if there is one. The call takes a lock only if there is a report. Once
     /// 1,024 reports are unread, further reports are merged into the last one, which becomes a single `uncertain`
     /// range.
@@ -56,6 +65,7 @@ public:
 
 private:
     friend class Engine;
+    friend class Publisher;
     explicit Sender(std::shared_ptr<detail::SenderQueue> queue) : queue_(std::move(queue)) {}
     std::shared_ptr<detail::SenderQueue> queue_;
 };

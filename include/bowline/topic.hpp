@@ -3,6 +3,7 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <initializer_list>
 #include <optional>
 #include <span>
 #include <string>
@@ -12,6 +13,7 @@
 
 #include "bowline/engine.hpp"
 #include "bowline/result.hpp"
+#include "bowline/sender.hpp"
 
 namespace bowline {
 
@@ -27,6 +29,10 @@ Result<void> check_topic_pattern(std::string_view pattern);
 /// thread.
 [[nodiscard]] bool topic_matches(std::string_view pattern, std::string_view name);
 
+/// Returns the message key for a symbol, as `bowline pub --keyed` and `bowline sub --key` compute it. A decimal number
+/// without leading zeros is its own key. Any other text is hashed with the 64-bit FNV-1a. Any thread.
+[[nodiscard]] std::uint64_t symbol_key(std::string_view symbol);
+
 /// When subscribers get a message.
 enum class Deliver : std::uint8_t {
     at_once,  ///< immediately, without waiting for the journal
@@ -34,7 +40,7 @@ enum class Deliver : std::uint8_t {
 };
 
 /// The options of a topic. See Engine::publish().
-struct PublishOptions {
+struct [[gnu::abi_tag("v2")]] PublishOptions {
     /// The size of the topic log, which keeps the most recent messages in memory. It must be a power of two from 64 KiB
     /// to 1 GiB. Memory is used only as the topic log fills. The largest message is 1/64 of this size, minus 16 bytes.
     std::size_t history_bytes = std::size_t{16} << 20U;
@@ -45,7 +51,8 @@ struct PublishOptions {
     /// How long such a subscriber may block the publisher, or be down. After that, it applies no back-pressure until it
     /// has caught up again.
     std::chrono::nanoseconds hold_limit = std::chrono::seconds(10);
-    /// The maximum number of distinct message keys, up to 65,536. The topic keeps the newest message for each.
+    /// The maximum number of distinct message keys, up to 2,097,152. The topic keeps the newest message for each. Each
+    /// key that is in use takes `keyed_message_max` bytes of memory, plus about 30.
     std::uint32_t keys_max = 4096;
     /// The maximum size in bytes of a message that has a message key, up to 65,536.
     std::uint32_t keyed_message_max = 1024;
@@ -53,6 +60,12 @@ struct PublishOptions {
     std::uint32_t subscribers_max = 1024;
     /// When subscribers get a message. `synced` requires the setting `journal`.
     Deliver deliver = Deliver::at_once;
+    /// Whether each message carries the time at which it was sent. See Message::send_time(). The time takes 8 bytes of
+    /// the largest message.
+    bool timestamps = false;
+    /// Whether Engine::publish() reads the whole journal to find the newest message for each message key. Otherwise a
+    /// restarted publisher knows only the messages that it has sent itself. Requires the setting `journal`.
+    bool restore_latest = false;
 };
 
 /// Where a subscriber starts in a topic that existed before the subscription. A topic that is opened after the
@@ -85,11 +98,29 @@ struct TopicPosition {
 };
 
 /// The options of a subscription. See Engine::subscribe().
-struct SubscribeOptions {
+struct [[gnu::abi_tag("v2")]] SubscribeOptions {
     From from = From::now;                             ///< where to start in a topic that is not in `positions`
     Behind when_behind = Behind::replay;               ///< what happens if the subscriber is too slow
     std::vector<TopicPosition> positions = {};         ///< where to resume, as returned by Subscription::positions()
     std::chrono::system_clock::time_point since = {};  ///< the start time for From::time, by the publisher's clock
+    /// The message keys to deliver, up to 2,097,152. Messages without a message key are always delivered. The numbers
+    /// of the other messages are passed over, and are not a gap. Without a value, all messages are delivered. An empty
+    /// list is valid: Subscription::add_keys() can extend it.
+    std::optional<std::vector<std::uint64_t>> keys = {};
+    /// Whether each of `keys`, and each key that is added later, begins with its newest earlier message. See
+    /// Message::is_initial_value(). A publisher of version 0.3.0 sends no such messages.
+    bool initial_values = false;
+    /// Conflation by lag. Once a message has waited this long for the application, waiting messages are dropped if a
+    /// newer one has the same message key. They are counted, and are not a gap. `when_behind` is then ignored, and
+    /// works as Behind::latest. 0: no conflation by lag.
+    std::chrono::nanoseconds conflate_after = {};
+};
+
+/// What a subscription has left out because it was asked to. The counts cover all its topics.
+struct SubscriptionStatus {
+    std::uint64_t keys = 0;       ///< how many message keys it has now; 0 also if it does not select by key
+    std::uint64_t filtered = 0;   ///< messages that had another message key
+    std::uint64_t conflated = 0;  ///< messages that a newer one with the same message key has replaced
 };
 
 /// A subscriber as its publisher sees it.
@@ -194,6 +225,20 @@ public:
     /// In inline mode, immediately passes the published messages to the device and wakes sleeping subscribers. Without
     /// this call, the next poll does that. A local subscriber that is polling sees the messages without either call.
     void transmit();
+    /// Opens a queue through which another thread can publish on this topic. `queue_bytes` must be a power of two from
+    /// 4 KiB to 1 GiB. One message can take up to a quarter of the queue.
+    ///
+    /// Fails if the size is invalid, if the topic is closed, on the wrong thread, or if the engine is stopping.
+    Result<Sender> open_sender(std::size_t queue_bytes = std::size_t{1} << 20U);
+    /// Ends the topic. Sends return `closed` from now on, but the messages that Senders have queued are still
+    /// published. Subscribers get the remaining messages, and then a `topic_ended` event. A subscriber that has not
+    /// finished within `hold_limit` gets a gap for the rest.
+    ///
+    /// The call does not wait. Keep polling: a `topic_closed` event says that the journal is synced, and that the
+    /// topic's name and memory are free. The handle stays valid. Closing a topic again does nothing.
+    ///
+    /// Fails on the wrong thread, or if the engine is stopping.
+    Result<void> close();
 
     /// The topic's name, valid for the engine's lifetime. Any thread.
     [[nodiscard]] std::string_view name() const;
@@ -263,6 +308,27 @@ public:
     /// You may call this from a handler. It has no effect after cancel() or after the engine has stopped. Fails on the
     /// wrong thread, or if hold_until_stored() has not been called.
     Result<void> mark_stored(const std::vector<TopicPosition>& positions);
+
+    /// Adds message keys to a subscription that has SubscribeOptions::keys. Keys that it has already are ignored.
+    /// Returns the number of this call, counted from 1. For each topic that is being read, a `topic_keys_added` event
+    /// with that number then says from which message on the keys are delivered.
+    ///
+    /// Fails if the subscription does not select by key or is cancelled, if it would have more than 2,097,152 keys, on
+    /// the wrong thread, or if the engine is stopping. A failed call changes nothing.
+    Result<std::uint64_t> add_keys(std::span<const std::uint64_t> keys);
+    /// An overload for a list in braces.
+    Result<std::uint64_t> add_keys(std::initializer_list<std::uint64_t> keys) {
+        return add_keys(std::span(keys.begin(), keys.size()));
+    }
+    /// Removes message keys. Keys that the subscription does not have are ignored. Messages that were already waiting
+    /// for a poll are still delivered. Fails for the same reasons as add_keys().
+    Result<void> remove_keys(std::span<const std::uint64_t> keys);
+    /// An overload for a list in braces.
+    Result<void> remove_keys(std::initializer_list<std::uint64_t> keys) {
+        return remove_keys(std::span(keys.begin(), keys.size()));
+    }
+    /// Returns what the subscription has left out so far. All fields are zero after cancel() and on the wrong thread.
+    [[nodiscard]] SubscriptionStatus status() const;
 
     /// False for a default-constructed handle.
     explicit operator bool() const { return engine_ != nullptr; }

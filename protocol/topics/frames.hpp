@@ -125,25 +125,39 @@ inline std::size_t encode_frame_header(const Frame& frame, std::size_t length, s
 }
 
 /// A message as it lies in a log and on the wire alike, so that a run of them is sent with one copy: this word, a key
-/// of 8 bytes if it has one, the message, and padding to a multiple of 4.
+/// of 8 bytes if it has one, the message, a timestamp of 8 bytes if it has one, and padding to a multiple of 4.
 struct RecordWord {
     static constexpr std::uint32_t kKeyed = 8U << 28U;
     static constexpr std::uint32_t kPresent = 1U << 27U;
-    static constexpr std::uint32_t kLengthMask = kPresent - 1;
+    /// The length then includes the timestamp. To a release up to 0.3.0, the record is longer than any segment.
+    static constexpr std::uint32_t kStamped = 1U << 26U;
+    static constexpr std::uint32_t kLengthMask = kStamped - 1;
     /// In a log only: it goes on in the next segment. As a record it would be longer than any segment.
-    static constexpr std::uint32_t kNextSegment = kPresent | kLengthMask;
+    static constexpr std::uint32_t kNextSegment = kPresent | kStamped | kLengthMask;
     static constexpr std::size_t kBytes = 4;
     static constexpr std::size_t kKeyBytes = 8;
+    static constexpr std::size_t kStampBytes = 8;  ///< an i64 of ns since 1970
 
-    [[nodiscard]] static constexpr RecordWord of(std::size_t length, bool is_keyed) {
-        return {kPresent | (is_keyed ? kKeyed : 0) | static_cast<std::uint32_t>(length)};
+    /// `length`: of the message alone.
+    [[nodiscard]] static constexpr RecordWord of(std::size_t length, bool is_keyed, bool is_stamped = false) {
+        return {(kPresent | (is_keyed ? kKeyed : 0)) + (is_stamped ? kStamped + std::uint32_t{kStampBytes} : 0) +
+                static_cast<std::uint32_t>(length)};
     }
-    [[nodiscard]] constexpr bool is_record() const { return (value & ~(kKeyed | kLengthMask)) == kPresent; }
+    [[nodiscard]] constexpr bool is_record() const { return is_unstamped_record() || is_stamped_record(); }
     [[nodiscard]] constexpr bool is_keyed() const { return (value & kKeyed) != 0; }
-    [[nodiscard]] constexpr std::uint32_t length() const { return value & kLengthMask; }
+    [[nodiscard]] constexpr bool is_stamped() const { return (value & kStamped) != 0; }
+    /// Of the message alone.
+    [[nodiscard]] constexpr std::uint32_t length() const { return (value & kLengthMask) - (value >> 23U & 8U); }
     [[nodiscard]] constexpr std::size_t message_offset() const { return kBytes + (value >> 28U); }
     /// Of the whole record.
-    [[nodiscard]] constexpr std::size_t size() const { return (message_offset() + length() + 3) & ~std::size_t{3}; }
+    [[nodiscard]] constexpr std::size_t size() const {
+        return (message_offset() + (value & kLengthMask) + 3) & ~std::size_t{3};
+    }
+    [[nodiscard]] constexpr RecordWord without_stamp() const { return of(length(), is_keyed()); }
+    [[nodiscard]] constexpr bool is_unstamped_record() const { return (value & ~(kKeyed | kLengthMask)) == kPresent; }
+    [[nodiscard]] constexpr bool is_stamped_record() const {
+        return (value & ~(kKeyed | kLengthMask)) == (kPresent | kStamped) && (value & kLengthMask) >= kStampBytes;
+    }
 
     std::uint32_t value = 0;  ///< 0 in a log: nothing has been written here yet
 };

@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <span>
 
 #include "protocol/topics/frames.hpp"
@@ -14,6 +15,20 @@ struct RunSize {
     std::size_t bytes = 0;
     std::uint64_t count = 0;
 };
+
+// Each of these takes the address of a well-formed record.
+[[nodiscard]] inline RecordWord word_of(const std::byte* record) { return {wire::load_le32(record)}; }
+[[nodiscard]] inline std::optional<std::uint64_t> key_of(const std::byte* record) {
+    return word_of(record).is_keyed() ? std::optional(wire::load_le64(record + RecordWord::kBytes)) : std::nullopt;
+}
+/// In ns since 1970.
+[[nodiscard]] inline std::optional<std::int64_t> stamp_of(const std::byte* record) {
+    const RecordWord word = word_of(record);
+    if (!word.is_stamped()) {
+        return std::nullopt;
+    }
+    return static_cast<std::int64_t>(wire::load_le64(record + word.message_offset() + word.length()));
+}
 
 /// Measures the whole, well-formed records with which `bytes` begins. It reads nothing behind record `count_max`.
 [[nodiscard]] inline RunSize measure_run(std::span<const std::byte> bytes, std::uint64_t count_max = UINT64_MAX) {

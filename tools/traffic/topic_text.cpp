@@ -50,18 +50,6 @@ std::optional<TopicPosition> parse_position(std::string_view text) {
     return TopicPosition{std::string(publisher), std::string(topic), *epoch, *next};
 }
 
-std::uint64_t key_of_line(std::string_view line) {
-    const std::string_view field = line.substr(0, line.find_first_of(" \t,"));
-    // 0700 and 700 are different symbols.
-    const bool has_leading_zero = field.size() > 1 && field.front() == '0';
-    if (const std::optional<std::uint64_t> number = whole_number(field, 10); number && !has_leading_zero) {
-        return *number;
-    }
-    std::uint64_t hash = 0xCBF29CE484222325U;
-    for (const char letter : field) {
-        hash = (hash ^ static_cast<unsigned char>(letter)) * 0x100000001B3U;
-    }
-    return hash;
-}
+std::uint64_t key_of_line(std::string_view line) { return symbol_key(line.substr(0, line.find_first_of(" \t,"))); }
 
 }  // namespace bowline::tools
