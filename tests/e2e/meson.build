@@ -108,6 +108,8 @@ e2e_slow += ['journal_file_systems', 'tuning_page']
 e2e_small = ['commands_on_udp', 'topics', 'udp', 'udp_loopback']
 # CI runs these on the release build too.
 e2e_release = ['journal_page', 'topics', 'tuning_page', 'veth_cat_loss']
+# These depend on what the drivers do to a process, or on the machine as a user finds it.
+e2e_all_drivers = ['bad_input', 'closed_descriptors', 'containers', 'doctor', 'guest', 'quick_start', 'unready_machine']
 embedded = executable('embedded', 'embedded.c',
   link_with: shared_lib,
   include_directories: public_include,
@@ -133,6 +135,7 @@ foreach scenario, seconds : e2e_seconds
   if not is_complete and scenario not in e2e_small
     continue
   endif
+  variables = e2e_environment + (scenario in e2e_all_drivers ? [] : virtual_drivers)
   test(scenario, files(scenario + '.sh'),
     suite: [e2e_other_suite.get(scenario, 'e2e')] + (scenario in e2e_slow ? ['slow'] : [])
       + (scenario in e2e_devices ? ['devices'] : [])
@@ -140,11 +143,11 @@ foreach scenario, seconds : e2e_seconds
     is_parallel: scenario not in e2e_alone,
     priority: scenario in e2e_alone ? 0 : seconds,  # the longest start first
     timeout: seconds,
-    env: e2e_environment,
+    env: variables,
     depends: [bowline, shared_lib] + e2e_needs.get(scenario, []))
   if scenario in e2e_quick_part
     test(scenario + '-quick', files(scenario + '.sh'), args: e2e_quick_part[scenario], suite: 'e2e', priority: seconds,
-      timeout: seconds, env: e2e_environment, depends: [bowline, shared_lib] + e2e_needs.get(scenario, []))
+      timeout: seconds, env: variables, depends: [bowline, shared_lib] + e2e_needs.get(scenario, []))
   endif
 endforeach
 if is_complete

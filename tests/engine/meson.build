@@ -103,7 +103,7 @@ test('engine-dedicated', engine_tests, env: 'BOWLINE_TEST_DEDICATED=1',
 
 embedding_tests = executable('embedding-tests', 'embedding_test.cpp', 'reflector_main.cpp', 'waiting/waiter_test.cpp',
   kwargs: as_a_program)
-test('embedding', embedding_tests, suite: threaded_suites + 'devices', timeout: 300)
+test('embedding', embedding_tests, env: virtual_drivers, suite: threaded_suites + 'devices', timeout: 300)
 # Two processes, since DPDK's memory cannot grow for a later engine.
 threads_tests = executable('engine-threads-tests', 'fork_test.cpp', 'idle_test.cpp', 'reflector_main.cpp', 'threads_test.cpp',
   kwargs: as_a_library)
@@ -160,7 +160,7 @@ if dpdk.found()
   # Starts engines in forked children, so the parent must not run any DPDK code.
   test('memory', executable('memory-tests', 'memory_test.cpp', kwargs: as_a_library), suite: 'dpdk', timeout: 120)
   test('restart', executable('restart-tests', 'reflector_main.cpp', 'restart_test.cpp', kwargs: as_a_library),
-    suite: ['dpdk', 'devices'], timeout: 300)
+    env: virtual_drivers, suite: ['dpdk', 'devices'], timeout: 300)
   test('python-processes', python, args: files('processes_test.py'),
     env: ['BOWLINE_LIBRARY=' + shared_lib.full_path()],
     depends: shared_lib,

@@ -81,6 +81,7 @@ foreach version, local_peer : {'0.2.0': '0.2.0/programs/neighbour.py', '0.3.0': 
 endforeach
 
 # Each of these takes the data of all releases in one run.
-test('released-answers', python, args: [files('answers_test.py'), bowline], depends: whole_command, kwargs: released)
+test('released-answers', python, args: [files('answers_test.py'), bowline], depends: whole_command,
+  env: virtual_drivers, kwargs: released)
 test('released-configuration', python, args: [files('configuration_test.py'), shared_lib], kwargs: released)
 test('released-journals', python, args: files('journals_test.py'), env: environment + todays_package, kwargs: with_library)

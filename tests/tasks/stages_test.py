@@ -174,5 +174,19 @@ class Stages(unittest.TestCase):
             self.assertIn(said, output)
 
 
+class Apart(unittest.TestCase):
+    def drivers(self, **variables):
+        listing = 'cd "$(pkg-config --variable=libdir libdpdk)"/dpdk/pmds-* && ls -L'
+        return set(subprocess.check_output([ROOT / "tests/apart.sh", "sh", "-c", listing],
+                                           env={**os.environ, **variables}, text=True).split())
+
+    def test_only_the_test_that_asks_for_it_lacks_the_drivers_of_cards(self):
+        if os.geteuid() != 0 or subprocess.run(["unshare", "--mount", "true"]).returncode != 0:
+            self.skipTest("needs a mount namespace")
+        both = {"librte_net_memif.so", "librte_net_ixgbe.so"}
+        self.assertEqual(self.drivers(BOWLINE_TEST_DRIVERS="virtual") & both, {"librte_net_memif.so"})
+        self.assertEqual(self.drivers() & both, both)
+
+
 if __name__ == "__main__":
     unittest.main()

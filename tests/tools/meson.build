@@ -102,7 +102,7 @@ bench_parts = {
 }
 if dpdk.found()
   test('operating', python, args: [files('operating_test.py'), bowline], suite: 'dpdk', timeout: 240,
-    workdir: meson.project_source_root())
+    env: virtual_drivers, workdir: meson.project_source_root())
   bench_parts += {
     'bench': {'class': 'TwoHostsTest', 'suite': ['dpdk', 'slow']},
     'bench-side-by-side': {'class': 'SideBySideTest', 'suite': ['dpdk', 'slow']},
