@@ -28,6 +28,7 @@ if (cpp.get_id() == 'gcc' and cpp.version().startswith('12.') and get_option('bu
   if prometheus.found()
     test('longest-poll', python,
       args: [files('longest_poll_test.py'), executable('longest-poll', 'longest_poll.cpp', kwargs: through_the_api)],
+      priority: 1000,  # the longest of its stage, so it starts before the tests of whole processes
       kwargs: under_valgrind)
   endif
   if dpdk.found()

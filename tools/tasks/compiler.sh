@@ -45,7 +45,8 @@ header=$root/tools/tasks/precompiled.hpp
 if [[ $path == *clang* ]]; then
     flags+=(-fpch-instantiate-templates)
     use=(-include-pch "$result")
-elif [[ " $* " != *" -O0 "* && ($* != *layers/@(control|general)* || $* != *-fPIC* || $* == *@(BOWLINE_FEW_HEADERS| -Os )*) ]]; then
+elif [[ $* == *BOWLINE_FEW_HEADERS* ||
+    (" $* " != *" -O0 "* && ($* != *layers/@(control|general)* || $* != *-fPIC* || $* == *" -Os "*)) ]]; then
     # GCC instantiates the header's templates again in each unit. For the lower layers, and for the few optimized
     # programs, that takes longer than reading the headers that they need.
     exec "$compiler" "$@"

@@ -1,6 +1,6 @@
 # Counts the page faults, allocations, locks and system calls of an application's thread.
 steady_node = executable('steady-node', 'steady_node.cpp', export_dynamic: true,
-  kwargs: as_a_program + {'dependencies': threads})
+  kwargs: as_a_program + {'dependencies': threads, 'cpp_args': few_headers})
 steady_test = files('steady_test.py')
 if is_complete
   foreach name, suite : {'OnHost': ['dpdk'], 'OnOtherDevices': ['release']}
