@@ -11,7 +11,10 @@ sim_options = {
   'implicit_include_directories': false,
 }
 # Reading and planning a scenario takes little of a test's time, except under a sanitizer.
-simulator_setup = is_for_tests and not is_sanitized ? unoptimized : cold_simulated
+simulator_setup = is_for_tests ? unoptimized : cold_simulated
+if get_option('b_sanitize').contains('address')
+  simulator_setup = batched
+endif
 sim_cold_lib = static_library('bowline-sim-cold',
   files(
     'abort_note.cpp',

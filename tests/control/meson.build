@@ -31,4 +31,10 @@ control_tests = executable('control-tests',
   cpp_args: control_args + isa_args,
   override_options: unoptimized,
   implicit_include_directories: false)
-test('control', control_tests, suite: 'unit', timeout: 300)
+if is_sanitized
+  # Other cases run the same code with fewer subscribers.
+  test('control', control_tests, args: '--gtest_filter=-Multicast.Sixteen*', suite: 'unit', timeout: 300)
+  test('control-large', control_tests, args: '--gtest_filter=Multicast.Sixteen*', suite: 'slow', timeout: 300)
+else
+  test('control', control_tests, suite: 'unit', timeout: 300)
+endif

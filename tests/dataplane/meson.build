@@ -43,9 +43,12 @@ dataplane_tests = executable('dataplane-tests',
   cpp_args: dataplane_args + isa_args,
   override_options: unoptimized,
   implicit_include_directories: false)
-compared = 'WorkerFastPath.SendsAndHandsOutTheSameToTheByteAsWithoutIt'
-test('dataplane', dataplane_tests, args: '--gtest_filter=-' + compared, suite: 'unit', timeout: 600, priority: 1)
-test('dataplane-compared', dataplane_tests, args: '--gtest_filter=' + compared, suite: ['unit', 'slow'], timeout: 600)
+searches = 'WorkerFastPath.SendsAndHandsOutTheSameToTheByteAsWithoutIt'
+if is_sanitized
+  searches += ':WorkerCommands.AnyNumberOfAssociations*'
+endif
+test('dataplane', dataplane_tests, args: '--gtest_filter=-' + searches, suite: 'unit', timeout: 600, priority: 1)
+test('dataplane-searches', dataplane_tests, args: '--gtest_filter=' + searches, suite: ['unit', 'slow'], timeout: 600)
 
 # Tests of state shared between threads, also meant for ThreadSanitizer.
 dataplane_thread_tests = executable('dataplane-thread-tests',

@@ -25,7 +25,13 @@ config_tests = executable('config-tests',
   cpp_args: engine_args + isa_args + ['-DBOWLINE_SOURCE_DIR="' + meson.project_source_root() + '"'],
   override_options: unoptimized,
   implicit_include_directories: false)
-test('config', config_tests, timeout: 120)
+if is_sanitized
+  # Other cases run the same code on smaller inputs.
+  test('config', config_tests, args: '--gtest_filter=-*LinearTime', timeout: 120)
+  test('config-large', config_tests, args: '--gtest_filter=*LinearTime', suite: 'slow', timeout: 300)
+else
+  test('config', config_tests, timeout: 120)
+endif
 
 if prometheus.found()
   test('topic-metrics', executable('topic-metrics-tests',

@@ -16,7 +16,7 @@ build() {
     case $folder in
         build) configure_release ;;
         build-test) configure_for_tests ;;
-        build-asan) configure_sanitized "$folder" address,undefined -Ddpdk=disabled ;;
+        build-asan) configure_sanitized "$folder" address,undefined -Ddpdk=disabled -Doptimize_cold=false ;;
         build-tsan) configure_sanitized "$folder" thread -Ddpdk=disabled ;;
         build-small) configure_quickly "$folder" -Doptimization=0 -D{dpdk,etcd,metrics}=disabled ;;
     esac
