@@ -4,6 +4,7 @@ it. Usage: tidy_test.py PLUGIN"""
 import json
 import os
 import pathlib
+import re
 import shutil
 import subprocess
 import sys
@@ -13,6 +14,7 @@ import unittest
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 PLUGIN = ""
 MARK = "tools/tasks/tidy_mark.txt"
+TESTS_MARK = "tools/tasks/tidy_tests_mark.txt"
 FLAGS = "-std=c++20 -Wall -Werror -I. -I.. -isystem ../build/library -DBOWLINE_MUTANTS"
 BAD_NAME = "inline int bad() {\n    int BadName = 1;\n    return BadName;\n}\n"
 PROJECT = {
@@ -36,7 +38,9 @@ class Tidy(unittest.TestCase):
         shutil.copy(ROOT / ".clang-tidy", self.root)
         self.add("build/compile_commands.json", json.dumps([{"file": "x-unity0.cpp", "command": f"c++ {FLAGS} -MD"}]))
         self.git("init", "--initial-branch=main")
-        self.add(MARK, self.commit())
+        first = self.commit()
+        self.add(MARK, first)
+        self.add(TESTS_MARK, first)
 
     def add(self, name, text):
         (self.root / name).parent.mkdir(parents=True, exist_ok=True)
@@ -113,8 +117,8 @@ class Tidy(unittest.TestCase):
             self.add("protocol/c.hpp", f'#include "protocol/new{number}.hpp"\n')
         said = self.tidy(0, "--all")
         self.assertIn(" 52 also alone", said)
-        subprocess.run(said.partition("commit this: ")[2], shell=True, cwd=self.root, check=True)
-        self.assertEqual((self.root / MARK).read_text(), head)
+        subprocess.run("\n".join(re.findall("commit this: (.*)", said)), shell=True, cwd=self.root, check=True)
+        self.assertEqual([(self.root / mark).read_text() for mark in (MARK, TESTS_MARK)], [head, head])
 
     def test_the_files_that_changed_last_are_checked_alone_and_the_rest_is_counted(self):
         for number in range(30):
@@ -130,14 +134,31 @@ class Tidy(unittest.TestCase):
         self.add("tests/fixture.hpp", "#pragma once\n")
         (self.root / "build/compile_commands.json").write_text(json.dumps(
             [{"file": name, "command": f"c++ {FLAGS} -MD"} for name in ("x-unity0.cpp", "../tests/a_test.cpp")]))
-        self.add(MARK, self.commit())
-        self.assertIn(" 1 units of unchanged tests", self.tidy(0))
+        marked = self.commit()
+        self.add(MARK, marked)
+        self.add(TESTS_MARK, marked)
+        self.assertIn(" 1 sources of unchanged tests", self.tidy(0))
         self.assertIn("failed on tests/a_test.cpp", self.tidy(1, "--all"))
         for name in ("tests/fixture.hpp", ".clang-tidy"):
             with self.subTest(name):
                 self.add(name, "\n")
                 self.assertIn("failed on tests/a_test.cpp", self.tidy(1))
                 self.git("checkout", "--quiet", name)
+
+    def test_only_the_changed_sources_of_a_batch_of_tests_are_read(self):
+        for name in "ab":
+            self.add(f"tests/{name}_test.cpp", f"namespace {name} {{\n{BAD_NAME}}}\n")
+            self.add("build/t-unity0.cpp", f"#include<../tests/{name}_test.cpp>\n")
+        (self.root / "build/compile_commands.json").write_text(json.dumps(
+            [{"file": name, "command": f"c++ {FLAGS} -MD"} for name in ("x-unity0.cpp", "t-unity0.cpp")]))
+        self.add(TESTS_MARK, self.commit())
+        self.add("tests/b_test.cpp", "\n")
+        self.add(MARK, self.commit())  # so that nothing is checked by itself
+        said = self.tidy(1)
+        self.assertIn("b_test.cpp:3:9: error: invalid case style", said)
+        self.assertNotIn("a_test.cpp", said)
+        self.add(TESTS_MARK, "0123456789" * 4)
+        self.assertIn("a_test.cpp:3:9: error: invalid case style", self.tidy(1))
 
     def test_both_sides_of_a_switch(self):
         for condition in ("ifdef BOWLINE_MUTANTS", "ifndef BOWLINE_MUTANTS", "if defined(BOWLINE_DCHECKS)"):

@@ -7,8 +7,9 @@ common headers precompiled. Both hide a missing include, and clang looks for unu
 it was given. Every source and header that differs from the commit in tidy_mark.txt is therefore checked once more, by
 itself.
 
-Without --all the time is bounded: tests that have not changed are left out, and only the files that changed last are
-checked by themselves. The output says how much was left out. Run in the project's root."""
+Without --all the time is bounded: tests that have not changed since they passed, at the commit in tidy_tests_mark.txt,
+are left out, and only the files that changed last are checked by themselves. The output says how much was left out.
+Run in the project's root."""
 
 import concurrent.futures
 import os
@@ -20,6 +21,7 @@ from source_graph import HEADERS, SourceGraph
 from tidy_units import Unit, alone_units, built_units, switched_units, unbuilt_units, without_unchanged_tests
 
 MARK = Path("tools/tasks/tidy_mark.txt")
+TESTS_MARK = Path("tools/tasks/tidy_tests_mark.txt")
 PRECOMPILED = Path("tools/tasks/precompiled.hpp")
 CHECKS = Path(".clang-tidy")
 ALONE_MAX = 30  # units of about three seconds; more need --all, and then the mark should move
@@ -35,8 +37,8 @@ def git(*arguments: str) -> str | None:
         return None
 
 
-def marked_commit() -> str:
-    return MARK.read_text().split()[-1]
+def marked_commit(mark: Path = MARK) -> str:
+    return mark.read_text().split()[-1]
 
 
 def changed_since(commit: str) -> set[Path] | None:
@@ -54,12 +56,12 @@ def latest_first(units: list[Unit], commit: str) -> list[Unit]:
     return sorted(units, key=lambda unit: age.get(unit.file, len(age)))
 
 
-def advice() -> str:
+def advice(mark: Path) -> str:
     """Names a commit that a rebase of this branch does not take away."""
     shared = git("merge-base", "HEAD", "@{upstream}") or git("merge-base", "HEAD", "main") or git("rev-parse", "HEAD")
-    if not shared or shared.strip() == marked_commit():
+    if not shared or shared.strip() == marked_commit(mark):
         return ""
-    return f"To make the next run quicker, commit this: sed -i '$s/.*/{shared.strip()}/' {MARK}\n"
+    return f"To make the next run quicker, commit this: sed -i '$s/.*/{shared.strip()}/' {mark}\n"
 
 
 def precompile(unit: Unit, folder: Path) -> list[str]:
@@ -97,6 +99,10 @@ def check(unit: Unit, folder: Path, plugin: Path, precompiled: list[str]) -> str
     return f"{done.stderr}{done.stdout}clang-tidy failed on {unit.file}{' by itself' if unit.alone else ''}\n"
 
 
+def count_sources(units: list[Unit]) -> int:
+    return len({source for unit in units for source in unit.sources})
+
+
 def main(folder: Path, plugin: Path, checks_all: bool) -> int:
     graph = SourceGraph()
     units = built_units(folder, graph) + unbuilt_units(graph)
@@ -111,11 +117,12 @@ def main(folder: Path, plugin: Path, checks_all: bool) -> int:
     alone = alone_units(covered if changed is None else covered & changed, units, graph)
     switched = switched_units(covered, units, graph)
     precompiled = precompile(units[0], folder)  # the lowest layer has only the flags that all share
-    all_units, all_alone = len(units), len(alone)
+    all_sources, all_alone = count_sources(units), len(alone)
     if not checks_all:
         alone = latest_first(alone, marked_commit())[:ALONE_MAX]
-        if changed is not None and CHECKS not in changed:
-            units = without_unchanged_tests(units, changed, graph)
+        unread = changed_since(marked_commit(TESTS_MARK))
+        if unread is not None and CHECKS not in unread:
+            units = without_unchanged_tests(units, unread, graph)
     units.sort(key=lambda unit: -len(unit.sources))  # the longest start first
     with concurrent.futures.ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
         results = pool.map(lambda unit: check(unit, folder, plugin, precompiled), units + switched + alone)
@@ -125,11 +132,13 @@ def main(folder: Path, plugin: Path, checks_all: bool) -> int:
     checked = graph.seen_by(source for unit in units for source in unit.sources)
     print(f"{len(checked)} files in {len(units)} units; {len(switched)} also with other switches, and {len(alone)} "
           "also alone")
-    if len(units) < all_units or len(alone) < all_alone:
-        print(f"Left to `./run lint --all`: {all_units - len(units)} units of unchanged tests, and "
+    if count_sources(units) < all_sources or len(alone) < all_alone:
+        print(f"Left to `./run lint --all`: {all_sources - count_sources(units)} sources of unchanged tests, and "
               f"{all_alone - len(alone)} changed files by themselves")
     elif not faults and len(alone) > ALONE_MAX:
-        print(advice(), end="")
+        print(advice(MARK), end="")
+    if not faults:
+        print(advice(TESTS_MARK), end="")
     return 1 if faults else 0
 
 

@@ -65,15 +65,26 @@ def unbuilt_units(graph: SourceGraph) -> list[Unit]:
             for name, command in UNBUILT.items() if Path(name) in graph.text]
 
 
+def part_of(batch: Unit, sources: list[Path]) -> Unit:
+    """Writes a smaller batch beside the given one."""
+    file = batch.file.with_name(f"part-of-{batch.file.name}")
+    file.write_text("".join(f'#include "{source.resolve()}"\n' for source in sources))
+    return Unit(file, sources, batch.flags)
+
+
 def without_unchanged_tests(units: list[Unit], changed: set[Path], graph: SourceGraph) -> list[Unit]:
-    """Keeps a unit of tests if it reads a changed file that only tests read. The fuzz targets always stay, since
+    """Keeps the source of a test if it reads a changed file that only tests read. The fuzz targets always stay, since
     nothing else in CI compiles them."""
     def is_test(unit: Unit) -> bool:
         return any(source.is_relative_to("tests") for source in unit.sources) and not any(
             source.is_relative_to("tests/fuzz") for source in unit.sources)
 
-    unchecked = changed - graph.seen_by(source for unit in units if not is_test(unit) for source in unit.sources)
-    return [unit for unit in units if not is_test(unit) or unchecked & graph.seen_by(unit.sources)]
+    kept = [unit for unit in units if not is_test(unit)]
+    unchecked = changed - graph.seen_by(source for unit in kept for source in unit.sources)
+    for unit in filter(is_test, units):
+        if sources := [source for source in unit.sources if unchecked & graph.seen_by([source])]:
+            kept.append(unit if sources == unit.sources else part_of(unit, sources))
+    return kept
 
 
 def flags_of(file: Path, units: list[Unit], graph: SourceGraph) -> list[str]:
