@@ -7,7 +7,7 @@ namespace bowline::protocol {
 /// Deliberate violations of the rules (§9 of docs/PROTOCOL.md), each modelled on a real or plausible protocol
 /// bug. Only the mutation-test build (`-Dmutants=true`) can enable one; in other builds mutated() is constant false and
 /// compiles away. A test checks that the simulation catches each one.
-enum class Mutant : std::uint8_t {
+enum class Mutant : std::uint16_t {
     none,
     // R1: admit, then acknowledge
     r1_ack_discarded,    ///< JGRP-126: data without a window is dropped but acknowledged
@@ -276,6 +276,28 @@ enum class Mutant : std::uint8_t {
     r29_channel_stays,       ///< a channel goes on after its topic has become restricted
     r29_names_listed,        ///< a list names a topic that the asking node may not read
     r29_any_list_believed,   ///< a list keeps the topics of a node that may not publish them
+    // R30: a subscriber gets exactly its keys
+    r30_filtered_is_gap,      ///< the publisher does not say that it has left numbers out for their keys
+    r30_gap_is_filtered,      ///< an overrun is passed off as filtering
+    r30_filtered_untold,      ///< numbers that were filtered out wait for the next wanted message
+    r30_subscriber_trusts,    ///< the subscriber does not filter for itself
+    r30_added_too_early,      ///< new keys count as delivered before the publisher has them
+    r30_mark_at_told,         ///< they count from the last number that was told, although later ones were filtered out
+    r30_keys_sent_once,       ///< a key set is not sent again on a new stream
+    r30_stale_initial_value,  ///< an initial value follows a newer message of its key
+    r30_request_sent_once,    ///< a request for initial values that was lost with its stream is not repeated
+    // R31: conflation drops only what is superseded
+    r31_drops_newest,        ///< conflation keeps the oldest message of a key
+    r31_drops_unkeyed,       ///< it drops messages without a key
+    r31_unkeyed_superseded,  ///< an overrun that takes messages without a key is not a gap
+    r31_no_lag,              ///< messages are dropped before they have waited
+    r31_pass_restarts,       ///< a pass is conflated again before it is done, so that busy keys starve
+    r31_oldest_restored,     ///< a restarted publisher restores the oldest message of a key
+    // R32: a topic ends after its last message
+    r32_ends_early,        ///< the end is told before the remaining messages
+    r32_waits_for_nobody,  ///< a closed topic is freed before its subscribers have finished
+    r32_end_sent_once,     ///< an end that was lost with its stream is not repeated
+    r32_rest_untold,       ///< what a subscriber has not had when the topic is freed is no gap
     // Membership (docs/operate/MEMBERSHIP.md)
     members_obey_source,       ///< a peer that answers is moved or removed on the source's word
     members_oldest_wins,       ///< the entry of a dead incarnation hides that of its successor

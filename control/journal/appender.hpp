@@ -32,6 +32,10 @@ public:
     bool sync();
     /// Retention. About once a second.
     void tend(std::uint64_t wall_ns);
+    /// Whether try_close() has no messages left to wait for.
+    [[nodiscard]] bool may_close() const {
+        return link_.state == State::failed || writer_->synced() == log_.next_number();
+    }
     /// Writes and syncs the rest. No message may follow. The end is clean unless that fails.
     void close(std::uint64_t wall_ns);
     /// Like close(), but gives nothing up, so it may be repeated. Returns the fault that is worth waiting for, if any.

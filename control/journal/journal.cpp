@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "control/journal/latest_values.hpp"
 #include "protocol/mutant.hpp"
 #include "protocol/printable.hpp"
 #include "protocol/topics/names.hpp"
@@ -22,9 +23,9 @@ bool Journal::keeps(std::string_view topic) const {
     return settings_.patterns.empty() || std::ranges::any_of(settings_.patterns, fits);
 }
 
-journal::Outcome<std::unique_ptr<Journal::Log>> Journal::open(topics::TopicManager& manager, const std::string& topic,
-                                                              bool delivers_synced, std::uint64_t entropy,
-                                                              std::uint64_t wall_ns) {
+journal::Outcome<std::unique_ptr<Journal::Opened>> Journal::open(topics::TopicManager& manager,
+                                                                 const std::string& topic, bool delivers_synced,
+                                                                 std::uint64_t entropy, std::uint64_t wall_ns) {
     journal::Outcome<std::unique_ptr<journal::Writer>> writer =
         journal::Writer::open(*folder_, {.name = {topic, settings_.publisher},
                                          .epoch = topics::epoch_from(entropy),
@@ -36,7 +37,7 @@ journal::Outcome<std::unique_ptr<Journal::Log>> Journal::open(topics::TopicManag
                                          .retain_age_ns = settings_.retain_age_ns,
                                          .may_create_later = !protocol::mutated(protocol::Mutant::r21_full_refuses)});
     BOWLINE_TRY(writer);
-    auto log = std::make_unique<Log>();
+    auto log = std::make_unique<Opened>();
     log->writer = *std::move(writer);
     report_recovery(topic, *log->writer);
     std::vector<topics::JournalLink::Epoch> epochs;
@@ -76,16 +77,80 @@ void Journal::report_recovery(const std::string& topic, const journal::Writer& w
     }
 }
 
-topics::Topic& Journal::publish(protocol::Time now, topics::TopicManager& manager, std::unique_ptr<Log> log,
+journal::Outcome<void> Journal::restore_latest(const Opened& log, const std::string& topic,
+                                               const dataplane::topics::LogShape& shape,
+                                               std::array<std::span<std::byte>, 2> memories) {
+    std::vector<dataplane::topics::TopicWriter> writers;
+    for (const std::span<std::byte> memory : memories) {
+        if (!memory.empty()) {
+            writers.emplace_back(memory, shape, log.writer->epoch(), log.link->first);
+        }
+    }
+    const auto restored = restore_latest_values(folder_->disk(), log.writer->path(), log.link->first, writers);
+    BOWLINE_TRY(restored);
+    if (restored->has_too_many_keys || restored->too_long != 0) {
+        return journal::Fault{
+            journal::Fault::Kind::refused,
+            restored->has_too_many_keys
+                ? fmt::format("its journal has more than {} message keys to restore: raise keys_max (--keys-max)",
+                              shape.keys_max)
+                : fmt::format("its journal has a message of {} bytes to restore: raise keyed_message_max "
+                              "(--keyed-message-max) to {}",
+                              restored->too_long, restored->too_long + protocol::topics::RecordWord::kStampBytes)};
+    }
+    if (restored->lost_first != 0) {
+        report_(
+            LogLevel::warning,
+            fmt::format("topic '{}': its journal lacks messages {} to {}, so a restored value from before those may "
+                        "be outdated; see `bowline journal verify`",
+                        topic, restored->lost_first, restored->lost_last));
+    }
+    return {};
+}
+
+topics::Topic& Journal::publish(protocol::Time now, topics::TopicManager& manager, std::unique_ptr<Opened> log,
                                 std::string name, topics::TopicSettings settings, std::span<std::byte> memory,
                                 std::span<std::byte> stage) {
-    Log& kept = *(logs_[count_] = std::move(log));  // before the topic points at it, and whatever throws
-    topics::Topic& topic = manager.publish(now, std::move(name), std::move(settings), memory, kept.writer->epoch(),
-                                           {kept.link.get(), stage});
-    kept.replayer.emplace(folder_->disk(), kept.writer->path(), *kept.link, topic.writer.view(), report_);
-    kept.appender.emplace(std::move(kept.writer), *kept.link, topic.front().writer.view(), report_);
-    ++count_;
+    const auto is_free = [](const std::unique_ptr<Log>& it) { return !it->is_written && !it->is_read; };
+    const auto place = static_cast<std::size_t>(std::ranges::find_if(logs(), is_free) - logs().begin());
+    if (place == count_) {
+        logs_.at(place) = std::make_unique<Log>();
+        ++count_;
+    }
+    Log& kept = *logs_[place];
+    kept.link = links_.emplace_back(std::move(log->link)).get();  // before the topic points at it, and whatever throws
+    topics::Topic& topic =
+        manager.publish(now, std::move(name), std::move(settings), memory, log->writer->epoch(), {kept.link, stage});
+    kept.replayer.emplace(folder_->disk(), log->writer->path(), *kept.link, topic.writer.view(), report_);
+    kept.appender.emplace(std::move(log->writer), *kept.link, topic.front().writer.view(), report_);
+    kept.is_read = kept.is_written = true;
+    ++published_;
     return topic;
+}
+
+namespace {
+
+/// The calling thread is done with a closed topic.
+void let_go(std::atomic<bool>& is_used, topics::JournalLink& link) {
+    is_used = false;
+    --link.threads;
+    link.bells.has_news = true;
+}
+
+}  // namespace
+
+bool Journal::close_ended(std::uint64_t wall_ns) {
+    bool has_closed = false;
+    for (const std::unique_ptr<Log>& log : logs()) {
+        if (log->is_written.load(std::memory_order_acquire) && log->link->is_ending && log->appender->may_close() &&
+            log->appender->try_close(wall_ns)) {
+            log->appender->close(wall_ns);
+            log->appender.reset();
+            let_go(log->is_written, *log->link);
+            has_closed = true;
+        }
+    }
+    return has_closed;
 }
 
 Replayer::Progress Journal::replay(protocol::Time now, const Replayer::Ring& ring) {
@@ -94,7 +159,12 @@ Replayer::Progress Journal::replay(protocol::Time now, const Replayer::Ring& rin
     const std::span<const std::unique_ptr<Log>> all = logs();
     for (std::size_t index = turn_, end = turn_ + all.size(); index != end; ++index) {
         const protocol::Time before = budget_.opens_at();
-        all[index % all.size()]->replayer->serve(now, budget_, ring, progress);
+        if (Log& log = *all[index % all.size()]; log.is_read.load(std::memory_order_acquire) && log.link->is_ending) {
+            log.replayer.reset();
+            let_go(log.is_read, *log.link);
+        } else if (log.is_read.load(std::memory_order_acquire)) {
+            log.replayer->serve(now, budget_, ring, progress);
+        }
         turn_ = budget_.opens_at() != before ? (index + 1) % all.size() : turn_;
     }
     return progress;
@@ -104,7 +174,8 @@ journal::Outcome<void> Journal::try_close(std::uint64_t wall_ns) {
     journal::Outcome<void> outcome;
     for (const std::unique_ptr<Log>& log : logs()) {
         log->replayer.reset();  // which frees its descriptors
-        if (auto closed = log->appender->try_close(wall_ns); closed.is(journal::Fault::Kind::busy)) {
+        if (auto closed = log->appender ? log->appender->try_close(wall_ns) : journal::Outcome<void>();
+            closed.is(journal::Fault::Kind::busy)) {
             outcome = std::move(closed);
         }
     }

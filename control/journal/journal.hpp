@@ -33,12 +33,18 @@ struct JournalSettings {
 /// it, and none waits for another. Pure: disk, time and entropy come from outside.
 class Journal {
 public:
-    /// One topic's part.
-    struct Log {
-        std::unique_ptr<journal::Writer> writer;  ///< until the Appender has it
+    /// A topic's files, between open() and publish().
+    struct Opened {
+        std::unique_ptr<journal::Writer> writer;
         std::unique_ptr<topics::JournalLink> link;
+    };
+    /// One topic's part. A thread uses it only while its flag is set, so a later topic can take its place.
+    struct Log {
+        topics::JournalLink* link = nullptr;
         std::optional<Appender> appender;
         std::optional<Replayer> replayer;
+        std::atomic<bool> is_written{false};
+        std::atomic<bool> is_read{false};
     };
 
     /// `report` is called on each of the threads.
@@ -48,23 +54,33 @@ public:
 
     [[nodiscard]] bool keeps(std::string_view topic) const;
     /// Recovers the topic's log, or makes it. This is the one time that this thread waits for the disk.
-    journal::Outcome<std::unique_ptr<Log>> open(topics::TopicManager& manager, const std::string& topic,
-                                                bool delivers_synced, std::uint64_t entropy, std::uint64_t wall_ns);
+    journal::Outcome<std::unique_ptr<Opened>> open(topics::TopicManager& manager, const std::string& topic,
+                                                   bool delivers_synced, std::uint64_t entropy, std::uint64_t wall_ns);
+    /// Optional, after open(): see restore_latest_values(). `memories`: the topic's log, and its stage or nothing.
+    journal::Outcome<void> restore_latest(const Opened& log, const std::string& topic,
+                                          const dataplane::topics::LogShape& shape,
+                                          std::array<std::span<std::byte>, 2> memories);
     /// TopicManager::publish() for what open() has returned. `stage`: as much memory again, if it delivers what is
     /// synced.
-    topics::Topic& publish(protocol::Time now, topics::TopicManager& manager, std::unique_ptr<Log> log,
+    topics::Topic& publish(protocol::Time now, topics::TopicManager& manager, std::unique_ptr<Opened> log,
                            std::string name, topics::TopicSettings settings, std::span<std::byte> memory,
                            std::span<std::byte> stage);
 
-    // — any thread —
-
-    /// The writing thread drives their Appenders.
-    [[nodiscard]] std::span<const std::unique_ptr<Log>> logs() const {
-        return std::span(logs_).first(count_.load(std::memory_order_acquire));
-    }
-
     // — the writing thread —
 
+    /// Calls `visit(appender, link)` for each topic that is being written.
+    template <typename Visit>
+    void for_each_appender(Visit&& visit) const {
+        for (const std::unique_ptr<Log>& log : logs()) {
+            if (log->is_written.load(std::memory_order_acquire)) {
+                visit(*log->appender, *log->link);
+            }
+        }
+    }
+    /// How many topics it has had. Any thread.
+    [[nodiscard]] std::size_t published() const { return published_; }
+    /// Closes the files of the closed topics that are synced, or cannot be. Returns whether there were any.
+    bool close_ended(std::uint64_t wall_ns);
     /// For the logs that have no Appender. Not to be used after close().
     [[nodiscard]] journal::FolderRetention& retention() { return retention_; }
 
@@ -79,6 +95,9 @@ public:
     void close(std::uint64_t wall_ns);
 
 private:
+    [[nodiscard]] std::span<const std::unique_ptr<Log>> logs() const {
+        return std::span(logs_).first(count_.load(std::memory_order_acquire));
+    }
     void report_recovery(const std::string& topic, const journal::Writer& writer) const;
 
     std::unique_ptr<journal::Folder> folder_;
@@ -88,6 +107,8 @@ private:
                                         [this](const std::string& line) { report_(LogLevel::warning, line); }};
     std::array<std::unique_ptr<Log>, protocol::topics::kTopicsMax> logs_;
     std::atomic<std::size_t> count_{0};
+    std::atomic<std::size_t> published_{0};
+    std::vector<std::unique_ptr<topics::JournalLink>> links_;  ///< also of closed topics, whose handles read them
     ReplayBudget budget_;
     std::size_t turn_ = 0;  ///< of the log after the last that has spent of the budget
 };

@@ -15,6 +15,7 @@
 
 #include "control/topics/item.hpp"
 #include "control/topics/journal_link.hpp"
+#include "control/topics/selection.hpp"
 #include "dataplane/topics/activity_ring.hpp"
 #include "dataplane/topics/cursor.hpp"
 #include "protocol/time.hpp"
@@ -69,7 +70,7 @@ struct Feed {
     using Bytes = std::pmr::vector<std::byte>;
 
     Feed(Label number, PeerIndex publisher, std::string_view called, std::pmr::memory_resource* memory)
-        : label(number), peer(publisher), name(called, memory), parts(memory), left_at(memory) {}
+        : label(number), peer(publisher), name(called, memory), scratch(memory), parts(memory), left_at(memory) {}
 
     /// Takes a `records` frame. False if it is malformed; what is left out then becomes a gap.
     bool take_records(std::uint64_t number, std::span<const std::byte> records, std::vector<Item>& items);
@@ -95,6 +96,8 @@ struct Feed {
     std::uint64_t next = 0;  ///< the number after the last item; 0 until the publisher has stated the first
     std::atomic<std::uint64_t> handled{0};
     std::atomic<std::uint64_t> missed{0};  ///< messages in gaps, over all epochs
+    std::atomic<std::uint64_t> filtered{0};
+    std::atomic<std::uint64_t> conflated{0};
 
     // These change under the topic manager's lock.
     std::uint64_t epoch = 0;
@@ -110,6 +113,7 @@ struct Feed {
     std::uint64_t serial = 0;
     std::uint64_t from = 0;      ///< as in the `open` frame
     std::uint64_t stops_at = 0;  ///< the number after the last, once the publisher has said that it is stopping
+    std::uint64_t ends_at = 0;   ///< the same, once it has said that the topic is closed
     std::uint64_t told = 0;      ///< progress(), to the publisher
     std::uint64_t stored = 0;    ///< the last message that the application has stored
     protocol::Time told_at;
@@ -125,11 +129,16 @@ struct Feed {
     bool is_watched = false;     ///< likewise
     bool shuns_sharing = false;  ///< its shared log held rubbish
     bool was_refused = false;
-    bool has_joined = false;                               ///< its groups have been joined
-    bool is_cast = false;                                  ///< it is served by the channel
-    std::uint64_t untold_bytes = 0;                        ///< from the channel, since progress was last told
-    std::uint64_t prompt_bytes = 0;                        ///< after so many, that is urgent
+    bool owes_end_ack = false;
+    bool has_ended = false;          ///< the application has an item that says so
+    bool is_detached = false;        ///< its topic is gone, so any offer of its name is a new topic
+    bool has_joined = false;         ///< its groups have been joined
+    bool is_cast = false;            ///< it is served by the channel
+    std::uint64_t untold_bytes = 0;  ///< from the channel, since progress was last told
+    std::uint64_t prompt_bytes = 0;  ///< after so many, that is urgent
     std::optional<dataplane::topics::TopicCursor> cursor;  ///< in `shared`
+    std::pmr::vector<std::uint64_t> scratch;               ///< for that cursor's snapshots
+    std::shared_ptr<FeedSelection> selection;              ///< if its subscription leaves messages out
     Bytes parts;                                           ///< of the record `parts_of`
     std::uint64_t parts_of = 0;
     /// The latest earlier epochs, each with its `next`. A publisher's process may return after its successor.

@@ -13,11 +13,11 @@ using dataplane::PeerIndex;
 
 /// Names a topic for as long as the node runs: one of its own, or one that it has read from a peer. 0: none.
 using Label = std::uint32_t;
-inline constexpr Label kOwnLabel = 1U << 31U;  ///< plus a TopicId; the others count feeds from 1
+inline constexpr Label kOwnLabel = 1U << 31U;  ///< plus a count of its topics from 0; the others count feeds from 1
 
 /// A message or an event for the application. In the TopicManager's queue, one item of kind `message` is a *run*:
 /// `count` well-formed records of one feed, which `bytes` and `size` cover. TopicManager::collect() divides it into
-/// messages.
+/// messages. If a Conflator has kept a run, its `second` is the time at which it was read.
 struct Item {
     enum class Kind : std::uint8_t {
         message,
@@ -37,9 +37,14 @@ struct Item {
         publisher_denied,     ///< the same
         subscriber_denied,
         publication_denied,
+        ended,          ///< `second`: the last number
+        closed,         ///< the same
+        keys_added,     ///< `second`: the version of the key set
+        initial_value,  ///< one record like a run, which does not move the position
     };
 
     [[nodiscard]] bool is_message() const { return kind <= Kind::keyed_message; }
+    [[nodiscard]] bool has_records() const { return is_message() || kind == Kind::initial_value; }
     /// The message in one record of this run. `word` is the record's.
     [[nodiscard]] Item message_at(const std::byte* record, protocol::topics::RecordWord word,
                                   std::uint64_t its_number) const {
@@ -61,6 +66,7 @@ struct Item {
     Label label = 0;
     PeerIndex peer = 0;
     Kind kind = Kind::message;
+    bool is_selected = false;  ///< see Subscribing::select_items()
     std::uint32_t count = 1;
 };
 

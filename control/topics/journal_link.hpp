@@ -122,6 +122,10 @@ public:
     const std::uint64_t first;
     const bool may_skip;  ///< the topic goes on while the disk takes nothing
 
+    /// The topic is closed. Each of the journal's threads finishes its part, and then counts `threads` down.
+    std::atomic<bool> is_ending{false};
+    std::atomic<unsigned> threads{2};
+
     // The Appender writes these.
     std::atomic<State> state{State::writing};
     std::atomic<std::uint64_t> oldest;

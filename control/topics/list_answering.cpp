@@ -35,6 +35,7 @@ bool ListAnswering::on_request(protocol::Time now, PeerIndex peer, const protoco
         answers_.emplace(peer, Answer{.serial = frame.a,
                                       .pattern = std::pmr::string(*pattern, memory_),
                                       .topic = 0,
+                                      .label = 0,
                                       .next_subscriber = std::nullopt,
                                       .moved_at = now,
                                       .place = queue_.emplace(now, peer)});
@@ -73,7 +74,7 @@ void ListAnswering::continue_answer(protocol::Time now, PeerIndex peer) {
     } else {
         answer.moved_at = now;
         for (std::size_t steps = 0; steps < kStepsPerPoll; ++steps) {
-            if (answer.topic == publishing_.topics().size()) {
+            if (answer.topic == publishing_.ids_used()) {
                 outbox_.send(peer, {.kind = protocol::topics::FrameKind::list_end, .a = answer.serial});
                 return drop(peer);
             }
@@ -87,7 +88,14 @@ void ListAnswering::continue_answer(protocol::Time now, PeerIndex peer) {
 
 /// Subscribers may come and go between two steps.
 void ListAnswering::step(protocol::Time now, PeerIndex peer, Answer& answer) {
-    const Topic& topic = publishing_.topics()[answer.topic];
+    const Topic* const found = publishing_.at(answer.topic);
+    if (found == nullptr || (answer.next_subscriber && found->label != answer.label)) {  // it has been closed
+        answer.next_subscriber.reset();
+        ++answer.topic;
+        return;
+    }
+    const Topic& topic = *found;
+    answer.label = topic.label;
     auto next = topic.subscribers.end();
     if (is_shown(peer, answer, topic)) {
         next = topic.subscribers.lower_bound(answer.next_subscriber.value_or(0));

@@ -44,6 +44,7 @@ private:
         std::uint64_t serial = 0;
         std::pmr::string pattern;
         std::size_t topic = 0;
+        Label label = 0;                           ///< of that topic, once its first frames have been sent
         std::optional<PeerIndex> next_subscriber;  ///< nothing until the topic's figures have been sent
         protocol::Time moved_at;
         Queue::iterator place;

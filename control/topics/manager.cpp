@@ -7,6 +7,7 @@
 #include "control/topics/list_answering.hpp"
 #include "control/topics/list_asking.hpp"
 #include "protocol/mutant.hpp"
+#include "protocol/topics/names.hpp"
 #include "protocol/topics/records.hpp"
 
 namespace bowline::control::topics {
@@ -25,8 +26,9 @@ constexpr std::size_t kRefillItems = 256;
 constexpr std::size_t kItemsReserved = 2 * kRefillItems + protocol::topics::kTopicsMax;
 /// A peer that asks and takes no answers is not listened to. One that is only slow never has this many waiting.
 constexpr std::size_t kBacklogMax = 16 * protocol::topics::kTopicsMax;
-constexpr Frame kHello{.kind = FrameKind::hello,
-                       .flags = protocol::topics::kHelloPermissions | protocol::topics::kHelloLists};
+constexpr Frame kHello{
+    .kind = FrameKind::hello,
+    .flags = protocol::topics::kHelloPermissions | protocol::topics::kHelloLists | protocol::topics::kHelloSymbols};
 
 /// Removes the first `count` messages from a run.
 void drop_messages(Item& run, std::size_t count) {
@@ -51,7 +53,7 @@ TopicManager::TopicManager(dataplane::topics::SharedState& shared_state, Neighbo
       inputs_(shared_state.spread.peers()),
       ready_peers_(memory),
       borrowed_(memory),
-      copies_(kCopiesBytes),
+      copies_(2 * kCopiesBytes),
       lock_(pause),
       list_answering_(std::make_unique<ListAnswering>(outbox_, publishing_, name_of, memory)),
       list_asking_(std::make_unique<ListAsking>(outbox_, shared_state, guard_, memory)) {
@@ -88,7 +90,24 @@ void TopicManager::cancel(std::uint64_t subscription) {
         const auto is_void = [&](const Item& item) { return std::ranges::binary_search(closed, item.label); };
         items_.erase(std::remove_if(items_.begin() + static_cast<std::ptrdiff_t>(first_), items_.end(), is_void),
                      items_.end());
+        std::ranges::for_each(closed, [this](Label label) { subscribing_.reconsider(label); });
     }
+}
+
+bool TopicManager::is_cancelled(std::uint64_t subscription) const {
+    return !subscribing_.subscriptions().contains(subscription) ||
+           std::ranges::find(cancelled_, subscription) != cancelled_.end();
+}
+
+const std::string* TopicManager::find_rival(const Interest& interest) const {
+    for (const auto& [id, subscription] : subscribing_.subscriptions()) {
+        const Interest& other = subscription.first;
+        if ((interest.selects() || other.selects()) && !is_cancelled(id) &&
+            protocol::topics::overlaps(interest.pattern, other.pattern)) {
+            return &other.pattern;
+        }
+    }
+    return nullptr;
 }
 
 // — permissions —
@@ -157,17 +176,70 @@ std::span<const Item> TopicManager::collect(Time now, std::size_t limit) {
 }
 
 [[gnu::noinline]] void TopicManager::serve_deadlines(Time now) {
-    const std::unique_lock lock(lock_, std::try_to_lock);
-    if (!lock) {
-        return;
+    if (deadline() <= now) {
+        if (const std::unique_lock lock(lock_, std::try_to_lock); lock) {
+            if (publishing_.deadline() <= now) {
+                publishing_.on_deadline(now);
+            }
+            if (subscribing_.deadline() <= now) {
+                subscribing_.on_deadline(now);
+            }
+            list_answering_->serve(now);
+        }
     }
-    if (publishing_.deadline() <= now) {
-        publishing_.on_deadline(now);
+    if (subscribing_.needs_every_poll()) {
+        serve_selections(now);
+    } else {
+        subscribing_.skip_idle_polls();
     }
-    if (subscribing_.deadline() <= now) {
-        subscribing_.on_deadline(now);
+}
+
+/// A poll goes on reading while all that it finds is filtered out, and while it has messages to conflate. So a program
+/// that polls rarely does not fall behind for the sake of messages that it does not want.
+[[gnu::noinline]] void TopicManager::serve_selections(Time now) {
+    constexpr int kRoundsFiltered = 32;
+    constexpr int kRoundsConflated = 1024;
+    subscribing_.select_items(now, first_);
+    for (int round = 0; round < (subscribing_.wants_all_read() ? kRoundsConflated
+                                 : has_items()                 ? 0
+                                                               : kRoundsFiltered) &&
+                        subscribing_.has_selected() && read_more(now);
+         ++round) {
+        subscribing_.select_items(now, first_);
     }
-    list_answering_->serve(now);
+    if (const std::unique_lock lock(lock_, std::try_to_lock); lock) {
+        subscribing_.serve_selections();
+    } else {
+        subscribing_.look_again();
+    }
+    subscribing_.follow_ends();
+    subscribing_.select_items(now, first_);
+    if (!has_items()) {
+        release();
+    }
+    subscribing_.add_conflated(now, first_);
+    subscribing_.advance_over_passed(now, first_);
+}
+
+bool TopicManager::read_more(Time now) {
+    if (!has_items()) {
+        release();
+    }
+    const std::size_t before = items_.size();
+    if (items_.empty()) {
+        read_logs();
+    } else if (subscribing_.read_conflated_logs(std::span(copies_).last(kCopiesBytes), lock_)) {
+        return true;
+    }
+    answer_bells();
+    const std::size_t borrowed = borrowed_.size();
+    if (!ready_peers_.empty()) {
+        read_mailboxes(now);
+    }
+    const bool has_read = items_.size() != before || borrowed_.size() != borrowed;
+    std::ranges::sort(borrowed_);
+    borrowed_.erase(std::unique(borrowed_.begin(), borrowed_.end()), borrowed_.end());
+    return has_read;
 }
 
 [[gnu::flatten]] void TopicManager::pass_items(Time now, std::size_t count) {
@@ -223,12 +295,12 @@ void TopicManager::answer_bells() {
 bool TopicManager::has_work() {
     answer_bells();
     return has_items() || !ready_peers_.empty() || outbox_.has_own() || publishing_.has_journal_news() ||
-           subscribing_.has_shared_news();
+           subscribing_.has_shared_news() || subscribing_.has_selected();
 }
 
 [[gnu::flatten, gnu::noinline]] void TopicManager::read_logs() {
     if (subscribing_.has_shared_news()) {
-        subscribing_.read_shared(copies_, lock_);
+        subscribing_.read_shared(std::span(copies_).first(kCopiesBytes), lock_);
     }
 }
 
@@ -434,8 +506,13 @@ bool TopicManager::read_packet(Time now, PeerIndex peer, std::span<const std::by
     const std::unique_lock lock(lock_, std::try_to_lock);
     own_budget_.refill(now);
     while (lock && outbox_.has_own() && own_budget_.spend(WorkBudget::kControl)) {
-        Outbox::TopicCommand command = outbox_.take_own();
+        Outbox::TopicCommand command = outbox_.next_own();
         command.frame.bytes = std::as_bytes(std::span(command.name)).first(command.name_bytes);
+        if (command.frame.kind == FrameKind::offer &&
+            subscribing_.must_postpone(outbox_.self(), command.frame, first_)) {
+            break;
+        }
+        outbox_.pop_own();
         dispatch_control(now, outbox_.self(), command.frame);
         if (!outbox_.has_own()) {
             publishing_.offer_next(now, outbox_.self());
@@ -449,9 +526,13 @@ bool TopicManager::read_packet(Time now, PeerIndex peer, std::span<const std::by
         return budget_.spend(WorkBudget::kProgress) ? std::optional(publishing_.on_progress(peer, frame))
                                                     : std::nullopt;
     }
+    if (frame.kind == FrameKind::offer && subscribing_.must_postpone(peer, frame, first_)) {
+        return std::nullopt;
+    }
     const std::unique_lock lock(lock_, std::try_to_lock);
     const bool opens_feed = frame.kind == FrameKind::offer || frame.kind == FrameKind::start;
-    const std::int64_t units = opens_feed ? WorkBudget::kOpen : WorkBudget::kControl;
+    const bool is_small = frame.kind == FrameKind::keys || frame.kind == FrameKind::value;
+    const std::int64_t units = opens_feed ? WorkBudget::kOpen : is_small ? WorkBudget::kOffer : WorkBudget::kControl;
     return lock && budget_.spend(units) ? std::optional(dispatch_control(now, peer, frame)) : std::nullopt;
 }
 
@@ -461,6 +542,7 @@ bool TopicManager::dispatch_control(Time now, PeerIndex peer, const Frame& frame
             return publishing_.on_progress(peer, frame);
         case FrameKind::hello:
             guard_.set_known_to(peer, (frame.flags & protocol::topics::kHelloPermissions) != 0);
+            outbox_.set_knows_symbols(peer, (frame.flags & protocol::topics::kHelloSymbols) != 0);
             publishing_.on_hello(peer);
             list_asking_->on_hello(peer, frame);
             return true;
@@ -482,6 +564,18 @@ bool TopicManager::dispatch_control(Time now, PeerIndex peer, const Frame& frame
         case FrameKind::uncast:
             subscribing_.on_channel_frame(peer, frame);
             return true;
+        case FrameKind::end:
+            return subscribing_.on_end(peer, frame);
+        case FrameKind::end_ack:
+            return publishing_.on_end_ack(peer, frame);
+        case FrameKind::keys:
+            return publishing_.on_keys(peer, frame);
+        case FrameKind::value_request:
+            return publishing_.on_value_request(peer, frame);
+        case FrameKind::keys_applied:
+        case FrameKind::value:
+        case FrameKind::values_end:
+            return subscribing_.on_key_frame(peer, frame);
         case FrameKind::list:
             return list_answering_->on_request(now, peer, frame);
         case FrameKind::list_topic:
@@ -519,8 +613,8 @@ bool TopicManager::is_drained() const {
 
 std::string_view TopicManager::name_of(Label label) const {
     if (label >= kOwnLabel) {
-        const std::size_t topic = label - kOwnLabel;
-        return topic < publishing_.topics().size() ? publishing_.topics()[topic].name : std::string_view();
+        const Topic* const topic = publishing_.labelled(label);
+        return topic != nullptr ? topic->name : std::string_view();
     }
     return label - 1 < subscribing_.feeds().size() ? subscribing_.feeds()[label - 1].name : std::string_view();
 }
@@ -538,9 +632,9 @@ TopicManager::Figures TopicManager::figures() const {
             copy(all[index]);
         }
     };
-    copy_each(publishing_.topics(), [&](const Topic& topic) { figures.published.push_back(figures_of(topic)); });
+    copy_each(publishing_.topics(), [&](const Topic* topic) { figures.published.push_back(figures_of(*topic)); });
     copy_each(subscribing_.feeds(), [&](const Feed& feed) {
-        if (feed.subscription != 0) {
+        if (feed.subscription != 0 && !(feed.is_detached && feed.has_ended)) {
             figures.read.push_back(figures_of(feed));
         }
     });
@@ -590,6 +684,8 @@ TopicManager::Figures::Read TopicManager::figures_of(const Feed& feed) const {
                        feed.state,
                        feed.shared && !feed.is_replaying,
                        feed.peer == outbox_.self() || inputs_[feed.peer].is_up};
+    read.filtered = feed.filtered;
+    read.conflated = feed.conflated;
     if (feed.has_joined) {
         const dataplane::multicast::MulticastContext& context = *shared_state_.multicast_context;
         read.way = context.peer_state(feed.peer)->ways_in[feed.topic];

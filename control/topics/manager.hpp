@@ -4,6 +4,7 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <memory_resource>
 #include <optional>
@@ -59,6 +60,8 @@ public:
             bool is_up;  ///< its publisher
             dataplane::multicast::Way way = {};
             std::string group = {};  ///< of line A; empty unless it has been joined
+            std::uint64_t filtered = 0;
+            std::uint64_t conflated = 0;
         };
         std::vector<Published> published;
         std::vector<std::string> patterns;
@@ -84,6 +87,18 @@ public:
     bool mark_stored(std::uint64_t subscription, const Position& position) {
         return subscribing_.mark_stored(subscription, position);
     }
+    /// See Subscribing for these three.
+    std::uint64_t add_keys(std::uint64_t subscription, std::span<const std::uint64_t> keys) {
+        return subscribing_.add_keys(subscription, keys);
+    }
+    void remove_keys(std::uint64_t subscription, std::span<const std::uint64_t> keys) {
+        subscribing_.remove_keys(subscription, keys);
+    }
+    void set_clock(std::function<protocol::Time()> clock) { subscribing_.set_clock(std::move(clock)); }
+    /// Whether it has been cancelled, even if that has not taken effect yet.
+    [[nodiscard]] bool is_cancelled(std::uint64_t subscription) const;
+    /// The pattern of a subscription that could get the same topics as `interest`, where one of the two selects.
+    [[nodiscard]] const std::string* find_rival(const Interest& interest) const;
     void ask_for_epochs() { subscribing_.ask_for_epochs(); }
     [[nodiscard]] Publishing& publishing() { return publishing_; }
     [[nodiscard]] const Publishing& publishing() const { return publishing_; }
@@ -131,7 +146,7 @@ public:
         if (run != nullptr && run->count == count && cancelled_.empty()) [[likely]] {
             subscribing_.on_run_handled(now, *run);
             items_.pop_back();
-            if (!borrowed_.empty() || subscribing_.has_assembled()) {
+            if (!borrowed_.empty() || subscribing_.needs_release()) {
                 release();
             }
         } else if (is_lending() || !cancelled_.empty()) {
@@ -180,6 +195,9 @@ private:
     bool keep_items();
     void pass_items(protocol::Time now, std::size_t count);
     void serve_deadlines(protocol::Time now);
+    void serve_selections(protocol::Time now);
+    /// Returns whether there may be more.
+    bool read_more(protocol::Time now);
     void serve_other_threads(protocol::Time now);
     void take_permissions(protocol::Time now);
     void answer_bells();
@@ -214,8 +232,9 @@ private:
     std::pmr::vector<PeerIndex> ready_peers_;  ///< their mailboxes may have news
     std::pmr::vector<PeerIndex> borrowed_;     ///< items point into their rings
     std::vector<std::uint64_t> cancelled_;
-    std::vector<std::byte> copies_;  ///< out of shared logs
-    std::vector<Item> listed_;       ///< what collect() returns as a list
+    std::vector<std::byte>
+        copies_;                ///< out of shared logs; the second half is for messages that move on to a Conflator
+    std::vector<Item> listed_;  ///< what collect() returns as a list
     bool is_collected_ = false;
     std::atomic<std::uint64_t> malformed_{0};
     WorkBudget budget_;      ///< for frames from peers
@@ -245,7 +264,7 @@ private:
             read_logs();
         }
     }
-    if (publishing_.deadline() <= now || subscribing_.deadline() <= now) [[unlikely]] {
+    if (publishing_.deadline() <= now || subscribing_.poll_deadline() <= now) [[unlikely]] {
         serve_deadlines(now);
     }
     is_collected_ = true;

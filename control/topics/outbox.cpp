@@ -1,12 +1,17 @@
 #include "control/topics/outbox.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace bowline::control::topics {
 
 void Outbox::begin_generation(PeerIndex peer, std::uint32_t generation) {
     generations_[peer] = generation;
+    knows_symbols_[peer] = false;
     waiting_.erase(peer);
+    // The worker has halted the cursors of earlier generations before it showed this one.
+    lent_.erase(lent_.lower_bound({peer, 0}), lent_.upper_bound({peer, protocol::topics::kTopicsMax}));
+    returning_.erase(peer);
 }
 
 void Outbox::send(PeerIndex peer, const protocol::topics::Frame& frame, std::string_view name) {
@@ -17,12 +22,45 @@ void Outbox::send(PeerIndex peer, const protocol::topics::Frame& frame, std::str
     give(peer, command);
 }
 
-void Outbox::run(PeerIndex peer, protocol::topics::TopicId topic, const dataplane::topics::LogView& log,
-                 const dataplane::topics::Reading& reading) {
-    give(peer, {.kind = TopicCommand::Kind::run, .frame = {.topic = topic}, .log = log, .reading = reading});
+void Outbox::run(PeerIndex peer, protocol::topics::TopicId topic, std::uint64_t serial,
+                 const dataplane::topics::LogView& log, const dataplane::topics::Reading& reading,
+                 std::shared_ptr<const void> memory) {
+    take_back(peer, topic);
+    if (memory != nullptr) {
+        lent_[{peer, topic}] = std::move(memory);
+    }
+    give(peer,
+         {.kind = TopicCommand::Kind::run, .frame = {.topic = topic, .b = serial}, .log = log, .reading = reading});
+}
+
+void Outbox::mark(PeerIndex peer, const protocol::topics::Frame& frame) {
+    give(peer, {.kind = TopicCommand::Kind::mark, .frame = frame, .log = {}, .reading = {}});
+}
+
+void Outbox::take_back(PeerIndex peer, protocol::topics::TopicId topic) {
+    if (auto lent = lent_.extract({peer, topic})) {
+        keep_for_worker(peer, std::move(lent.mapped()));
+    }
+}
+
+void Outbox::keep_for_worker(PeerIndex peer, std::shared_ptr<const void> memory) {
+    if (memory != nullptr && peer != self()) {
+        free_returned(peer);
+        returning_.emplace(
+            peer, Returning(shared_state_.mailbox(peer)->commands.pushed() + backlog(peer) + 1, std::move(memory)));
+    }
+}
+
+[[gnu::noinline]] void Outbox::free_returned(PeerIndex peer) {
+    const std::uint64_t taken = shared_state_.mailbox(peer)->commands.popped();
+    for (auto next = returning_.lower_bound(peer);
+         next != returning_.end() && next->first == peer && next->second.first <= taken;) {
+        next = returning_.erase(next);
+    }
 }
 
 void Outbox::halt(PeerIndex peer, protocol::topics::TopicId topic) {
+    take_back(peer, topic);
     give(peer, {.kind = TopicCommand::Kind::halt, .frame = {.topic = topic}, .log = {}, .reading = {}});
 }
 
@@ -44,6 +82,9 @@ void Outbox::set_source(PeerIndex peer, protocol::topics::TopicId topic, std::ui
 
 void Outbox::give(PeerIndex peer, TopicCommand command) {
     command.generation = generations_[peer];
+    if (!returning_.empty() && peer != self()) [[unlikely]] {
+        free_returned(peer);
+    }
     if (peer == self()) {
         if (command.kind == TopicCommand::Kind::send) {
             waiting_[peer].push_back(command);
@@ -78,14 +119,12 @@ std::size_t Outbox::backlog(PeerIndex peer) const {
     return found == waiting_.end() ? 0 : found->second.size();
 }
 
-Outbox::TopicCommand Outbox::take_own() {
+void Outbox::pop_own() {
     const auto found = waiting_.find(self());
-    const TopicCommand command = found->second.front();
     found->second.pop_front();
     if (found->second.empty()) {
         waiting_.erase(found);
     }
-    return command;
 }
 
 }  // namespace bowline::control::topics

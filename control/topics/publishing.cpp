@@ -2,7 +2,9 @@
 
 #include <algorithm>
 #include <array>
+#include <memory>
 
+#include "control/topics/frame_words.hpp"
 #include "protocol/mutant.hpp"
 
 namespace bowline::control::topics {
@@ -17,18 +19,40 @@ namespace {
 /// A topic without a message in this time is no longer polled by its readers.
 constexpr protocol::Duration kRetireAfter = protocol::Duration::ms(100);
 
+/// What a cursor reads beside its log.
+struct CursorMemory {
+    std::pmr::vector<std::uint64_t> scratch;
+    std::shared_ptr<const dataplane::topics::KeySet> keys;
+};
+
 }  // namespace
 
 const Topic* Publishing::find(std::string_view name) const {
-    const auto found = std::ranges::find(topics_, name, &Topic::name);
-    return found != topics_.end() ? &*found : nullptr;
+    for (const std::pmr::vector<Topic*>* const topics : {&topics_, &closing_}) {
+        if (const auto found = std::ranges::find(*topics, name, &Topic::name); found != topics->end()) {
+            return *found;
+        }
+    }
+    return nullptr;
+}
+
+std::optional<protocol::topics::TopicId> Publishing::next_id() const {
+    if (slots_.size() < protocol::topics::kTopicsMax && (has_met_old_peer_ || free_ids_.empty())) {
+        return static_cast<protocol::topics::TopicId>(slots_.size());
+    }
+    return free_ids_.empty() ? std::nullopt : std::optional(free_ids_.front());
 }
 
 Topic& Publishing::add(Time now, std::string name, TopicSettings settings, std::span<std::byte> memory,
                        std::uint64_t epoch, const Journaling& journaling) {
-    active_.reserve(protocol::topics::kTopicsMax);
-    Topic& topic = topics_.emplace_back(static_cast<protocol::topics::TopicId>(topics_.size()), std::move(name),
-                                        std::move(settings), memory, epoch, now, journaling.link, memory_);
+    for (std::pmr::vector<Topic*>* const topics : {&active_, &topics_, &slots_}) {
+        topics->reserve(protocol::topics::kTopicsMax);
+    }
+    Topic& topic = made_.emplace_back(next_id().value(), static_cast<Label>(kOwnLabel + made_.size()), std::move(name),
+                                      std::move(settings), memory, epoch, now, journaling.link, memory_);
+    const bool is_new_id = topic.id == slots_.size();
+    is_new_id ? slots_.push_back(nullptr) : free_ids_.pop_front();
+    topics_.push_back(slots_[topic.id] = &topic);
     if (journaling.link != nullptr) {
         journaled_.push_back(&topic);
         if (journaling.stage.empty()) {
@@ -37,9 +61,9 @@ Topic& Publishing::add(Time now, std::string name, TopicSettings settings, std::
             topic.stage = std::make_unique<Stage>(topic, journaling.stage);
         }
     }
-    for (auto& [peer, offered] : greeted_) {
-        if (offered == topic.id) {  // otherwise continue_offers() gets there
-            ++offered;
+    for (auto& [peer, greeting] : greeted_) {
+        greeting.offered += is_new_id && greeting.offered == topic.id ? 1 : 0;
+        if (greeting.offered > topic.id) {  // otherwise continue_offers() gets there
             introduce(now, topic, peer);
         }
     }
@@ -50,13 +74,16 @@ Topic& Publishing::add(Time now, std::string name, TopicSettings settings, std::
 // — messages —
 
 Refusal Publishing::make_any_room(Topic& topic, std::size_t size, std::optional<std::uint64_t> key) {
-    if (size > topic.message_max || (key && size > topic.settings.shape.keyed_message_max)) {
+    if (topic.is_sealed) {
+        return Refusal::closed;
+    }
+    if (size > topic.message_max || (key && size > topic.keyed_message_max)) {
         return Refusal::too_large;
     }
-    if (key && !topic.writer.slot_for(*key)) {
+    if (key && !topic.writer.has_room_for_key(*key)) {
         return Refusal::too_many_keys;
     }
-    if (topic.writer.has_room(RecordWord::of(size, key.has_value()))) {
+    if (topic.writer.has_room(topic.word_for(size, key.has_value()))) {
         return Refusal::none;
     }
     if (topic.taken != nullptr && !topic.journal->may_skip && topic.journal->state == JournalLink::State::failed) {
@@ -88,7 +115,7 @@ void Publishing::activate(Topic& topic) {
     if (topic.next_at_last_look == 0 || !protocol::mutated(protocol::Mutant::r19_idle_stays_idle)) {
         topic.writer.activate(activity_ring_, topic.id);
     }
-    topic.is_active = true;
+    topic.set_active(true);
     topic.next_at_last_look = 0;
     active_.push_back(&topic);
     if (look_at_.is_never()) {
@@ -96,9 +123,20 @@ void Publishing::activate(Topic& topic) {
     }
 }
 
+void Publishing::retire(Topic& topic) {
+    if (topic.is_active) {
+        topic.set_active(false);
+        topic.writer.retire();
+        std::erase(active_, &topic);
+    }
+}
+
 // — peers —
 
-void Publishing::offer(Time now, const Topic& topic, PeerIndex peer) {
+void Publishing::offer(Time now, Topic& topic, PeerIndex peer) {
+    if (const auto greeting = greeted_.find(peer); greeting != greeted_.end() && greeting->second.spent[topic.id]) {
+        return warn_of_old_peer(topic, peer, "it cannot read a topic that has taken the place of a closed one");
+    }
     const auto age = static_cast<std::uint64_t>(std::max<std::int64_t>((now - topic.born).ns(), 0));
     outbox_.send(peer,
                  {.kind = FrameKind::offer,
@@ -107,11 +145,16 @@ void Publishing::offer(Time now, const Topic& topic, PeerIndex peer) {
                   .a = topic.epoch,
                   .b = age},
                  topic.name);
+    if (topic.phase == Topic::Phase::ending) {
+        tell_end(topic, peer);
+    }
 }
 
 void Publishing::on_hello(PeerIndex peer) {
-    if (greeted_.try_emplace(peer, 0).second) {
-        peers_owed_offers_ += topics_.empty() ? 0U : 1U;
+    if (greeted_.try_emplace(peer).second) {
+        peers_owed_offers_ += slots_.empty() ? 0U : 1U;
+        has_met_old_peer_ = has_met_old_peer_ || !outbox_.knows_symbols(peer);
+        repeat_ends(peer);
         if (guard_.rules().has_rules() && peer != outbox_.self()) {
             guard_.notify(peer, protocol::topics::PermissionNotice::has_rules);
         }
@@ -120,12 +163,18 @@ void Publishing::on_hello(PeerIndex peer) {
 
 bool Publishing::owes_offers(PeerIndex peer) const {
     const auto found = greeted_.find(peer);
-    return found != greeted_.end() && found->second != topics_.size();
+    return found != greeted_.end() && found->second.offered != slots_.size();
 }
 
 void Publishing::offer_next(Time now, PeerIndex peer) {
     if (owes_offers(peer)) {
-        introduce(now, topics_[greeted_.at(peer)++], peer);
+        std::size_t& offered = greeted_.at(peer).offered;
+        for (; offered + 1 < slots_.size() && slots_[offered] == nullptr; ++offered) {
+        }
+        if (Topic* const topic = slots_[offered++]) {
+            introduce(now, *topic, peer);
+        }
+        look_at_closing();
         peers_owed_offers_ -= owes_offers(peer) ? 0U : 1U;
     }
 }
@@ -145,17 +194,31 @@ void Publishing::on_new_stream(Time now, PeerIndex peer, bool has_restarted) {
     peers_owed_offers_ -= owes_offers(peer) ? 1U : 0U;
     greeted_.erase(peer);
     patterns_.erase(peer);
+    key_sets_.erase(peer);
+    if (has_restarted) {
+        std::erase_if(unheard_ends_, [peer](const auto& entry) { return entry.first.first == peer; });
+    }
+    for (Topic* const topic : closing_) {
+        if (has_restarted) {
+            topic->unaware.erase(peer);
+        }
+    }
+    look_at_closing();
     std::erase_if(searches_, [peer](const auto& entry) { return entry.first.first == peer; });
     if (!openers_.contains(peer)) {
         return;
     }
-    for (Topic& topic : topics_) {
+    for (Topic* const each : topics_) {
+        Topic& topic = *each;
         topic.refused.erase(peer);
         if (has_restarted) {
             topic.denied.erase(peer);
             topic.declined.erase(peer);
         }
         const auto found = topic.subscribers.find(peer);
+        if (found != topic.subscribers.end()) {
+            found->second.key_set = 0;
+        }
         if (!has_restarted || found == topic.subscribers.end()) {
             continue;
         }
@@ -171,10 +234,13 @@ void Publishing::on_new_stream(Time now, PeerIndex peer, bool has_restarted) {
 }
 
 void Publishing::on_liveness(Time now, PeerIndex peer, bool is_up) {
+    is_up ? void(down_.erase(peer)) : void(down_.insert(peer));
+    look_at_closing();
     if (!openers_.contains(peer)) {
         return;
     }
-    for (Topic& topic : topics_) {
+    for (Topic* const each : topics_) {
+        Topic& topic = *each;
         const auto found = topic.subscribers.find(peer);
         if (found == topic.subscribers.end() || found->second.has_died) {
             continue;
@@ -214,11 +280,18 @@ Reading Publishing::reading_for(const Topic& topic, const Frame& open) {
 
 bool Publishing::on_open(Time now, PeerIndex peer, const Frame& asked) {
     const bool has_word = asked.b == protocol::topics::kFromTime || (asked.flags & protocol::topics::kOpenEpoch) != 0;
-    if (asked.topic >= topics_.size() ||
-        (has_word && (asked.bytes.size() < 8 || topics_[asked.topic].journal == nullptr))) {
+    const bool is_extended = (asked.flags & protocol::topics::kOpenExtended) != 0;
+    const std::uint64_t key_set = is_extended ? word_in(asked.bytes, 2) : 0;
+    const auto greeting = greeted_.find(peer);
+    if (at(asked.topic) == nullptr || (is_extended && word_in(asked.bytes, 1) != at(asked.topic)->epoch) ||
+        (greeting != greeted_.end() && greeting->second.spent[asked.topic])) {
+        return asked.topic < slots_.size();  // for a topic that has been closed
+    }
+    Topic& topic = *at(asked.topic);
+    if ((has_word && (asked.bytes.size() < 8 || topic.journal == nullptr)) ||
+        (key_set != 0 && key_set_of(peer, key_set) == nullptr)) {
         return false;
     }
-    Topic& topic = topics_[asked.topic];
     openers_.insert(peer);
     if (!may_subscribe(peer, topic.name) && !protocol::mutated(protocol::Mutant::r29_open_unchecked)) {
         report_denied(topic, peer);
@@ -228,11 +301,12 @@ bool Publishing::on_open(Time now, PeerIndex peer, const Frame& asked) {
     topic.declined.erase(peer);
     outbox_.set_barred(peer, topic.id, false);
     searches_.erase({peer, topic.id});
-    if (asked.b == protocol::topics::kFromTime) {
-        search(topic, peer, asked);
-        return true;
-    }
-    Frame frame = asked;
+    asked.b == protocol::topics::kFromTime ? search(topic, peer, asked, key_set)
+                                           : open(now, topic, peer, asked, key_set);
+    return true;
+}
+
+void Publishing::open(Time now, Topic& topic, PeerIndex peer, Frame frame, std::uint64_t key_set) {
     const std::uint8_t rewound = topic.journal != nullptr ? place_in_journal(topic, frame) : 0;
     auto found = topic.subscribers.find(peer);
     const bool succeeds_holder = found != topic.subscribers.end() && found->second.has_died && found->second.holds;
@@ -248,7 +322,7 @@ bool Publishing::on_open(Time now, PeerIndex peer, const Frame& asked) {
             std::ranges::count_if(topic.subscribers, is_listed) >= topic.settings.subscribers_max) {
             topic.refused.insert(peer);
             outbox_.send(peer, {.kind = FrameKind::refuse, .topic = topic.id, .a = frame.a});
-            return true;
+            return;
         }
         found = topic.subscribers.try_emplace(peer).first;
         found->second.serial = frame.a;
@@ -267,39 +341,64 @@ bool Publishing::on_open(Time now, PeerIndex peer, const Frame& asked) {
     subscriber.is_up = true;
     list(topic, peer, subscriber);
     take_progress(topic, subscriber, subscriber.handled);
-    const auto flags =
-        static_cast<std::uint8_t>(rewound | (subscriber.is_named || is_stopping_ ? protocol::topics::kStartPrompt : 0) |
-                                  (reading.snapshot_end != 0 ? protocol::topics::kStartSnapshot : 0));
+    const SubscriberKeys* const keys = key_set_of(peer, subscriber.key_set = key_set);
+    const bool is_prompt = subscriber.is_named || is_stopping_ || topic.phase != Topic::Phase::open;
+    const auto flags = static_cast<std::uint8_t>(rewound | (is_prompt ? protocol::topics::kStartPrompt : 0) |
+                                                 (reading.snapshot_end != 0 ? protocol::topics::kStartSnapshot : 0) |
+                                                 (keys != nullptr ? protocol::topics::kStartKeys : 0));
     if ((frame.flags & protocol::topics::kOpenEpochList) != 0 && topic.journal != nullptr) {
         send_epochs(topic, peer, frame.a);
     }
-    std::array<char, 8> end{};
-    protocol::wire::store_le64(std::as_writable_bytes(std::span(end)).data(), reading.snapshot_end);
+    const std::array words{reading.snapshot_end, keys != nullptr ? keys->version : 0};
     outbox_.send(peer, {.kind = FrameKind::start, .flags = flags, .topic = topic.id, .a = frame.a, .b = reading.first},
-                 {end.data(), reading.snapshot_end != 0 ? end.size() : 0});
-    if (reading.wants_replay && !subscriber.shares_log) {
-        reading.replay = &topic.journal->reader(peer, memory_).queue;
+                 FrameWords(std::span(words).first(keys != nullptr             ? 2
+                                                   : reading.snapshot_end != 0 ? 1
+                                                                               : 0))
+                     .bytes());
+    if (subscriber.shares_log) {
+        return outbox_.halt(peer, topic.id);
     }
-    subscriber.shares_log ? outbox_.halt(peer, topic.id) : outbox_.run(peer, topic.id, topic.writer.view(), reading);
-    if ((frame.flags & protocol::topics::kOpenMulticast) != 0) {
+    // The channel has every message, so its subscribers filter for themselves, also while the stream serves them.
+    const bool may_cast = (frame.flags & protocol::topics::kOpenMulticast) != 0 && open_channel(topic, peer);
+    run_cursor(topic, peer, reading, may_cast ? nullptr : keys);
+    if (may_cast) {
         offer_channel(topic, peer, subscriber);
     }
-    return true;
+}
+
+void Publishing::run_cursor(const Topic& topic, PeerIndex peer, Reading reading, const SubscriberKeys* keys) {
+    std::shared_ptr<CursorMemory> memory;
+    if (reading.wants_latest || keys != nullptr) {
+        const std::size_t words = reading.wants_latest ? dataplane::topics::scratch_words_for(topic.settings.shape) : 0;
+        memory = std::allocate_shared<CursorMemory>(
+            std::pmr::polymorphic_allocator<>(memory_),
+            CursorMemory{std::pmr::vector<std::uint64_t>(words, memory_), keys != nullptr ? keys->keys : nullptr});
+        reading.scratch = memory->scratch;
+        reading.keys = memory->keys.get();
+    }
+    if (reading.wants_replay) {
+        reading.replay = &topic.journal->reader(peer, memory_).queue;
+    }
+    // An earlier process may have written timestamps into the journal.
+    reading.strips_stamps = !outbox_.knows_symbols(peer) && (topic.is_stamped || topic.journal != nullptr);
+    outbox_.run(peer, topic.id, topic.serial(), topic.writer.view(), reading, std::move(memory));
 }
 
 /// Without memory for the channel, the subscriber simply stays on its stream.
-void Publishing::offer_channel(const Topic& topic, PeerIndex peer, Subscriber& subscriber) {
+bool Publishing::open_channel(const Topic& topic, PeerIndex peer) {
     dataplane::multicast::MulticastContext* const context = outbox_.multicast_context();
-    if (context != nullptr && !subscriber.shares_log && peer != outbox_.self() &&
-        (may_multicast(guard_.rules(), topic) || protocol::mutated(protocol::Mutant::r29_restricted_is_cast)) &&
-        context->open_channel(topic.id, topic.name, topic.writer.view())) {
-        subscriber.listens_as = peer;
-        outbox_.cast(peer, topic.id, subscriber.holds);
-        outbox_.send(peer, {.kind = FrameKind::source,
-                            .topic = topic.id,
-                            .a = context->setup.source,
-                            .b = topic.settings.shape.history_bytes});
-    }
+    return context != nullptr && peer != outbox_.self() && (!topic.is_stamped || outbox_.knows_symbols(peer)) &&
+           (may_multicast(guard_.rules(), topic) || protocol::mutated(protocol::Mutant::r29_restricted_is_cast)) &&
+           context->open_channel(topic.id, topic.name, topic.writer.view());
+}
+
+void Publishing::offer_channel(const Topic& topic, PeerIndex peer, Subscriber& subscriber) {
+    subscriber.listens_as = peer;
+    outbox_.cast(peer, topic.id, subscriber.holds);
+    outbox_.send(peer, {.kind = FrameKind::source,
+                        .topic = topic.id,
+                        .a = outbox_.multicast_context()->setup.source,
+                        .b = topic.settings.shape.history_bytes});
 }
 
 /// A channel waits for those who hold.
@@ -311,10 +410,10 @@ void Publishing::set_hold(const Topic& topic, Subscriber& subscriber, bool holds
 
 /// Progress creates nothing, so that a late word cannot bring back a subscriber that has left (R16).
 bool Publishing::on_progress(PeerIndex peer, const Frame& frame) {
-    if (frame.topic >= topics_.size() || frame.b >= topics_[frame.topic].writer.next_number()) {
-        return false;
+    if (at(frame.topic) == nullptr || frame.b >= at(frame.topic)->writer.next_number()) {
+        return frame.topic < slots_.size() && made_.size() != topics_.size();  // it may be about a closed topic
     }
-    Topic& topic = topics_[frame.topic];
+    Topic& topic = *at(frame.topic);
     if (protocol::mutated(protocol::Mutant::r16_progress_revives) && !topic.subscribers.contains(peer)) {
         list(topic, peer, topic.subscribers[peer]);
     }
@@ -328,6 +427,9 @@ bool Publishing::on_progress(PeerIndex peer, const Frame& frame) {
 /// One that is far behind would only stop the publisher, so it has to catch up first.
 void Publishing::take_progress(const Topic& topic, Subscriber& subscriber, std::uint64_t handled) {
     subscriber.handled.store(handled, std::memory_order_relaxed);
+    if (topic.phase == Topic::Phase::ending) [[unlikely]] {
+        look_at_closing();
+    }
     if (!subscriber.holds && subscriber.is_named && subscriber.is_listed &&
         (handled + 1 >= topic.writer.middle_number() || protocol::mutated(protocol::Mutant::r17_holds_from_afar))) {
         set_hold(topic, subscriber, true);
@@ -350,7 +452,9 @@ bool Publishing::on_close(Time now, PeerIndex peer, const Frame& frame) {
     if (!on_progress(peer, frame)) {
         return false;
     }
-    remove_subscriber(now, topics_[frame.topic], peer);
+    if (Topic* const topic = at(frame.topic)) {
+        remove_subscriber(now, *topic, peer);
+    }
     return true;
 }
 
@@ -370,7 +474,7 @@ void Publishing::tell(Item::Kind kind, const Topic& topic, PeerIndex peer, const
     const bool has_joined = kind == Item::Kind::joined;
     items_.push_back({.number = has_joined ? subscriber.handled + 1 : 0,
                       .second = has_joined ? 0 : subscriber.handled.load(),
-                      .label = kOwnLabel | topic.id,
+                      .label = topic.label,
                       .peer = peer,
                       .kind = kind});
 }
@@ -387,6 +491,7 @@ void Publishing::list(Topic& topic, PeerIndex peer, Subscriber& subscriber) {
 
 void Publishing::unlist(Time now, Topic& topic, PeerIndex peer, Subscriber& subscriber) {
     end_hold(topic, subscriber);
+    look_at_closing();
     if (std::exchange(subscriber.is_listed, false)) {
         tell(Item::Kind::left, topic, peer, subscriber);
         for (const PeerIndex refused : std::exchange(topic.refused, {})) {
@@ -435,37 +540,40 @@ void Publishing::on_deadline(Time now) {
     if (look_at_ <= now) {
         std::erase_if(active_, [](Topic* topic) {
             const std::uint64_t next = topic->writer.next_number();
-            topic->is_active = std::exchange(topic->next_at_last_look, next) != next;
-            if (!topic->is_active) {
-                topic->writer.retire();
-            }
+            topic->set_active(std::exchange(topic->next_at_last_look, next) != next);
+            topic->is_active ? topic->writer.stay_active() : topic->writer.retire();
             return !topic->is_active;
         });
         look_at_ = active_.empty() ? Time::never() : now + kRetireAfter;
     }
     deadline_ = look_at_;
-    std::erase_if(held_, [&](protocol::topics::TopicId id) { return !tend_holds(now, topics_[id]); });
+    std::erase_if(held_, [&](protocol::topics::TopicId id) { return !tend_holds(now, *at(id)); });
+    std::erase_if(closing_, [&](Topic* topic) { return continue_closing(now, *topic); });
 }
 
 void Publishing::begin_stop() {
     is_stopping_ = true;
-    for (const Topic& topic : topics_) {
-        for (const auto& [peer, subscriber] : topic.subscribers) {
-            outbox_.send(peer, {.kind = FrameKind::ask, .topic = topic.id, .a = topic.writer.next_number()});
+    for (Topic* const topic : topics_) {
+        retire(*topic);  // so that cursors tell at once what they have filtered out
+        for (const auto& [peer, subscriber] : topic->subscribers) {
+            outbox_.send(peer, {.kind = FrameKind::ask, .topic = topic->id, .a = topic->writer.next_number()});
         }
     }
 }
 
 bool Publishing::is_drained() const {
-    return std::ranges::all_of(topics_, [](const Topic& topic) {
-        const std::uint64_t synced = topic.journal != nullptr ? topic.journal->synced.load() : 0;
-        const bool is_syncing = topic.journal != nullptr && topic.journal->state != JournalLink::State::failed &&
-                                synced + 1 != topic.front().writer.next_number();
-        return !is_syncing && synced < topic.writer.next_number() &&
-               std::ranges::all_of(topic.subscribers, [&](const auto& entry) {
-                   return !entry.second.is_up || entry.second.handled + 1 == topic.writer.next_number();
-               });
-    });
+    // A closed topic's subscribers are owed its end.
+    const auto is_ending = [](const Topic* topic) { return topic->phase < Topic::Phase::gone; };
+    return std::ranges::none_of(closing_, is_ending) && std::ranges::all_of(topics_, [](const Topic* each) {
+               const Topic& topic = *each;
+               const std::uint64_t synced = topic.journal != nullptr ? topic.journal->synced.load() : 0;
+               const bool is_syncing = topic.journal != nullptr && topic.journal->state != JournalLink::State::failed &&
+                                       synced + 1 != topic.front().writer.next_number();
+               return !is_syncing && synced < topic.writer.next_number() &&
+                      std::ranges::all_of(topic.subscribers, [&](const auto& entry) {
+                          return !entry.second.is_up || entry.second.handled + 1 == topic.writer.next_number();
+                      });
+           });
 }
 
 }  // namespace bowline::control::topics

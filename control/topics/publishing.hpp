@@ -1,10 +1,13 @@
 #pragma once
 
+#include <bitset>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <list>
 #include <map>
+#include <memory>
 #include <memory_resource>
 #include <optional>
 #include <set>
@@ -24,7 +27,7 @@
 namespace bowline::control::topics {
 
 /// Why a topic takes no message.
-enum class Refusal : std::uint8_t { none, held, too_large, too_many_keys, journal_failed };
+enum class Refusal : std::uint8_t { none, held, too_large, too_many_keys, journal_failed, closed };
 
 /// The publisher's side: this node's topics, who reads them, and who holds them back. It alone states where a
 /// subscriber begins. Thread: the application's. Pure.
@@ -42,22 +45,51 @@ public:
           name_of_(std::move(name_of)),
           memory_(memory) {}
 
-    [[nodiscard]] const std::deque<Topic>& topics() const { return topics_; }
+    /// What closing a topic needs from outside.
+    struct Hooks {
+        std::function<void()> wake_journal = [] {};
+        /// Calls TopicScheduler::drop_topic() on each worker, and may then free the topic's memory.
+        std::function<void(const Topic&)> release = [](const Topic& /*topic*/) {};
+    };
+
+    /// Those that subscribers can read, oldest first.
+    [[nodiscard]] const std::pmr::vector<Topic*>& topics() const { return topics_; }
+    /// One of those, or nullptr.
+    [[nodiscard]] Topic* at(std::size_t id) const { return id < slots_.size() ? slots_[id] : nullptr; }
+    /// No topic has had this id or a higher one.
+    [[nodiscard]] std::size_t ids_used() const { return slots_.size(); }
+    /// Any topic that the node has ever had, or nullptr.
+    [[nodiscard]] const Topic* labelled(Label label) const {
+        return label - kOwnLabel < made_.size() ? &made_[label - kOwnLabel] : nullptr;
+    }
+    /// Also one that is still being closed.
     [[nodiscard]] const Topic* find(std::string_view name) const;
+    /// That add() is going to give; nothing if all are taken. A release up to 0.3.0 cannot read a topic whose id it has
+    /// seen before, so once there has been such a peer, ids are reused as late as possible.
+    [[nodiscard]] std::optional<protocol::topics::TopicId> next_id() const;
     /// The caller has checked name, settings and limit. `memory`: see TopicWriter.
     Topic& add(protocol::Time now, std::string name, TopicSettings settings, std::span<std::byte> memory,
                std::uint64_t epoch, const Journaling& journaling = {});
+    /// The topic takes no more messages. Polls do the rest, and end with a `closed` item.
+    void close(Topic& topic);
+
+    Hooks hooks;
 
     // — a message: make_room(), write it at writer.message_of(), commit() —
 
     [[nodiscard]] Refusal make_room(Topic& topic, std::size_t size, std::optional<std::uint64_t> key) {
-        if (!key && size <= topic.message_max && topic.writer.has_room(RecordWord::of(size, false))) [[likely]] {
+        if (size <= topic.message_max && topic.writer.has_room(topic.word_for(size, key.has_value())) &&
+            (!key || (size <= topic.keyed_message_max && topic.writer.has_room_for_key(*key)))) [[likely]] {
             return Refusal::none;
         }
         return make_any_room(topic, size, key);
     }
-    std::uint64_t commit(Topic& topic, std::size_t size, std::optional<std::uint64_t> key) {
-        const RecordWord word = RecordWord::of(size, key.has_value());
+    /// `stamp` counts only if the topic has timestamps.
+    std::uint64_t commit(Topic& topic, std::size_t size, std::optional<std::uint64_t> key, std::int64_t stamp = 0) {
+        const RecordWord word = topic.word_for(size, key.has_value());
+        if (topic.is_stamped) [[unlikely]] {
+            protocol::wire::store_le64(topic.writer.message_of(word) + size, static_cast<std::uint64_t>(stamp));
+        }
         const std::uint64_t number = key ? topic.writer.commit_keyed(word, *key) : topic.writer.commit(word);
         if (!topic.is_active) [[unlikely]] {
             activate(topic);
@@ -87,6 +119,10 @@ public:
     bool on_open(protocol::Time now, PeerIndex peer, const protocol::topics::Frame& frame);
     bool on_progress(PeerIndex peer, const protocol::topics::Frame& frame);
     bool on_close(protocol::Time now, PeerIndex peer, const protocol::topics::Frame& frame);
+    /// These three return false likewise. See publishing_keys.cpp and publishing_closing.cpp.
+    bool on_keys(PeerIndex peer, const protocol::topics::Frame& frame);
+    bool on_value_request(PeerIndex peer, const protocol::topics::Frame& frame);
+    bool on_end_ack(PeerIndex peer, const protocol::topics::Frame& frame);
 
     // — permissions: publishing_permissions.cpp —
 
@@ -124,7 +160,19 @@ private:
     struct Search {
         protocol::topics::Frame open;
         const JournalLink::Reader* reader;
+        std::uint64_t key_set;
     };
+    /// A peer whose present stream has said hello.
+    struct Greeting {
+        std::size_t offered = 0;  ///< it has been told of the topics below this id
+        /// Ids that it knows from closed topics, if it is of a release that cannot forget them.
+        std::bitset<protocol::topics::kTopicsMax> spent;
+    };
+    struct SubscriberKeys {
+        std::shared_ptr<dataplane::topics::KeySet> keys;
+        std::uint64_t version = 0;
+    };
+    using PeerKeys = std::pmr::map<std::uint64_t, SubscriberKeys>;
 
     /// A peer's subscription. It is known only to a node that has rules, and serves only to report refusals.
     struct Pattern {
@@ -135,12 +183,19 @@ private:
     [[gnu::noinline]] Refusal make_any_room(Topic& topic, std::size_t size, std::optional<std::uint64_t> key);
     [[gnu::noinline]] void activate(Topic& topic);
     bool send_offers(protocol::Time now, PeerIndex peer, WorkBudget& budget);
-    void offer(protocol::Time now, const Topic& topic, PeerIndex peer);
+    void offer(protocol::Time now, Topic& topic, PeerIndex peer);
     [[nodiscard]] static dataplane::topics::Reading reading_for(const Topic& topic,
                                                                 const protocol::topics::Frame& open);
     /// Turns what an opening asks of a journal into a number. Returns the flags that this adds to the start.
     static std::uint8_t place_in_journal(const Topic& topic, protocol::topics::Frame& open);
-    void search(Topic& topic, PeerIndex peer, const protocol::topics::Frame& open);
+    void search(Topic& topic, PeerIndex peer, const protocol::topics::Frame& open, std::uint64_t key_set);
+    /// Answers an open that has been checked.
+    void open(protocol::Time now, Topic& topic, PeerIndex peer, protocol::topics::Frame frame, std::uint64_t key_set);
+    void run_cursor(const Topic& topic, PeerIndex peer, dataplane::topics::Reading reading, const SubscriberKeys* keys);
+    [[nodiscard]] const SubscriberKeys* key_set_of(PeerIndex peer, std::uint64_t id) const;
+    void pass_journal_events(Topic& topic);
+    /// Until its next message, its readers need not poll it.
+    void retire(Topic& topic);
     void send_epochs(const Topic& topic, PeerIndex peer, std::uint64_t serial);
     void release_synced(Topic& topic);
     void note_room();
@@ -148,6 +203,8 @@ private:
     void list(Topic& topic, PeerIndex peer, Subscriber& subscriber);
     void unlist(protocol::Time now, Topic& topic, PeerIndex peer, Subscriber& subscriber);
     void take_progress(const Topic& topic, Subscriber& subscriber, std::uint64_t handled);
+    /// Returns whether the subscriber may get to use the channel.
+    bool open_channel(const Topic& topic, PeerIndex peer);
     void offer_channel(const Topic& topic, PeerIndex peer, Subscriber& subscriber);
     void set_hold(const Topic& topic, Subscriber& subscriber, bool holds);
     void end_hold(const Topic& topic, Subscriber& subscriber);
@@ -155,12 +212,20 @@ private:
     void tend_soon(Topic& topic);
     void remove_subscriber(protocol::Time now, Topic& topic, PeerIndex peer);
 
+    void look_at_closing() { deadline_ = closing_.empty() ? deadline_ : protocol::Time(); }
+    bool continue_closing(protocol::Time now, Topic& topic);
+    void tell_end(Topic& topic, PeerIndex peer);
+    void tell_gone(protocol::Time now, Topic& topic);
+    void repeat_ends(PeerIndex peer);
+    [[nodiscard]] bool is_read_to_end(const Topic& topic) const;
+    void warn_of_old_peer(const Topic& topic, PeerIndex peer, const char* what) const;
+
     /// The first word about a topic on the peer's present stream: an offer, a withdrawal, or nothing.
-    void introduce(protocol::Time now, const Topic& topic, PeerIndex peer);
+    void introduce(protocol::Time now, Topic& topic, PeerIndex peer);
     [[nodiscard]] bool is_introduced(const Topic& topic, PeerIndex peer) const;
     void follow_rules(protocol::Time now, Topic& topic, const protocol::topics::Permissions& before);
     void revoke(protocol::Time now, Topic& topic, PeerIndex peer);
-    void tell_withdrawn(protocol::Time now, const Topic& topic, PeerIndex peer, bool was_reading);
+    void tell_withdrawn(protocol::Time now, Topic& topic, PeerIndex peer, bool was_reading);
     void judge_pattern(PeerIndex peer, std::uint64_t subscription, Pattern& pattern);
     /// Reports the peers whose denied patterns match a new topic.
     void report_denied_patterns(Topic& topic);
@@ -172,9 +237,16 @@ private:
     std::vector<Item>& items_;
     NameOf name_of_;
     std::pmr::memory_resource* memory_;
-    std::deque<Topic> topics_;
-    /// The peers whose present streams have said hello, each with the number of topics that it has been offered.
-    std::pmr::map<PeerIndex, std::size_t> greeted_{memory_};
+    std::deque<Topic> made_;  ///< by label. A closed one stays, because the application has its name and its handle
+    std::pmr::vector<Topic*> topics_{memory_};
+    std::pmr::vector<Topic*> slots_{memory_};  ///< by id
+    std::pmr::list<protocol::topics::TopicId> free_ids_{memory_};
+    std::pmr::vector<Topic*> closing_{memory_};
+    std::pmr::map<PeerIndex, Greeting> greeted_{memory_};
+    std::pmr::set<PeerIndex> down_{memory_};
+    std::pmr::map<PeerIndex, PeerKeys> key_sets_{memory_};  ///< on the present streams
+    /// The last `end` frames that subscribers have not acknowledged, which each new stream repeats.
+    std::pmr::map<std::pair<PeerIndex, protocol::topics::TopicId>, protocol::topics::Frame> unheard_ends_{memory_};
     std::size_t peers_owed_offers_ = 0;
     std::pmr::set<PeerIndex> openers_{memory_};  ///< they have asked for some topic; no other peer is in a Topic
     std::pmr::vector<Topic*> active_{memory_};   ///< with room for all
@@ -183,6 +255,7 @@ private:
     protocol::Time deadline_ = protocol::Time::never();
     bool has_room_ = false;
     bool is_stopping_ = false;
+    bool has_met_old_peer_ = false;
     std::vector<Topic*> journaled_;
     std::pmr::map<std::pair<PeerIndex, protocol::topics::TopicId>, Search> searches_{memory_};
     /// On the present streams, by subscription.

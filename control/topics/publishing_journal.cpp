@@ -7,6 +7,7 @@
 #include "control/topics/publishing.hpp"
 #include "protocol/mutant.hpp"
 #include "protocol/topics/names.hpp"
+#include "protocol/topics/records.hpp"
 
 namespace bowline::control::topics {
 
@@ -38,13 +39,14 @@ std::uint8_t Publishing::place_in_journal(const Topic& topic, protocol::topics::
     return protocol::topics::kStartRewound;
 }
 
-void Publishing::search(Topic& topic, PeerIndex peer, const protocol::topics::Frame& open) {
+void Publishing::search(Topic& topic, PeerIndex peer, const protocol::topics::Frame& open, std::uint64_t key_set) {
     JournalLink::Reader& reader = topic.journal->reader(peer, memory_);
     reader.since = static_cast<std::int64_t>(protocol::wire::load_le64(open.bytes.data()));
     ++reader.asked;
     bells_.is_awaited = true;
     const auto flags = static_cast<std::uint8_t>(open.flags & ~protocol::topics::kOpenEpoch);
-    searches_[{peer, topic.id}] = {{.kind = open.kind, .flags = flags, .topic = open.topic, .a = open.a}, &reader};
+    searches_[{peer, topic.id}] = {
+        {.kind = open.kind, .flags = flags, .topic = open.topic, .a = open.a}, &reader, key_set};
 }
 
 void Publishing::send_epochs(const Topic& topic, PeerIndex peer, std::uint64_t serial) {
@@ -66,31 +68,39 @@ void Publishing::send_epochs(const Topic& topic, PeerIndex peer, std::uint64_t s
     }
 }
 
-void Publishing::on_journal_news() {
-    bells_.has_news.exchange(false);
-    has_room_ = true;
-    for (Topic* const topic : journaled_) {
-        for (Item event : topic->journal->take_events()) {
-            event.label = kOwnLabel | topic->id;
-            event.peer = outbox_.self();
-            items_.push_back(event);
-            if (event.kind == Item::Kind::journal_failed && !topic->journal->may_skip &&
-                !protocol::mutated(protocol::Mutant::r20_failure_ignored)) {
-                topic->front().writer.end_segment();  // so that the next send looks at the journal
-            }
-        }
-        if (topic->stage != nullptr) {
-            release_synced(*topic);
+void Publishing::pass_journal_events(Topic& topic) {
+    for (Item event : topic.journal->take_events()) {
+        event.label = topic.label;
+        event.peer = outbox_.self();
+        items_.push_back(event);
+        if (event.kind == Item::Kind::journal_failed && !topic.journal->may_skip &&
+            !protocol::mutated(protocol::Mutant::r20_failure_ignored)) {
+            topic.front().writer.end_segment();  // so that the next send looks at the journal
         }
     }
 }
 
+void Publishing::on_journal_news() {
+    bells_.has_news.exchange(false);
+    has_room_ = true;
+    for (Topic* const topic : journaled_) {
+        pass_journal_events(*topic);
+        if (topic->stage != nullptr && topic->phase < Topic::Phase::ending) {
+            release_synced(*topic);
+        }
+    }
+    look_at_closing();
+}
+
 void Publishing::answer_searches(protocol::Time now) {
     for (auto next = searches_.begin(); next != searches_.end();) {
-        auto [key, found] = *next++;  // a copy, since the opening erases it
+        auto [key, found] = *next++;  // a copy, since it is erased
         if (found.reader->answered == found.reader->asked) {
-            found.open.b = std::min(found.reader->found.load(), topics_[key.second].writer.next_number());
-            on_open(now, key.first, found.open);
+            Topic& topic = *at(key.second);
+            found.open.b = std::min(found.reader->found.load(), topic.writer.next_number());
+            searches_.erase(key);
+            open(now, topic, key.first, found.open, found.key_set);
+            look_at_closing();
         }
     }
 }
@@ -109,13 +119,12 @@ void Publishing::release_synced(Topic& topic) {
         dataplane::topics::HeldCursor ahead = stage.cursor;
         const std::span<const std::byte> record = ahead.take(end, 0).records;
         const RecordWord word{protocol::wire::load_le32(record.data())};
-        const std::optional<std::uint64_t> key =
-            word.is_keyed() ? std::optional(protocol::wire::load_le64(&record[RecordWord::kBytes])) : std::nullopt;
+        const std::optional<std::uint64_t> key = protocol::topics::key_of(record.data());
         if (make_room(topic, word.length(), key) != Refusal::none) {
             break;  // by a subscriber that holds; see note_room()
         }
         std::memcpy(topic.writer.message_of(word), record.data() + word.message_offset(), word.length());
-        commit(topic, word.length(), key);
+        commit(topic, word.length(), key, protocol::topics::stamp_of(record.data()).value_or(0));
         stage.cursor = ahead;
         bytes += record.size();
     }

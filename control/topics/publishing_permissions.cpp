@@ -23,7 +23,7 @@ bool Publishing::may_multicast(const Permissions& rules, const Topic& topic) con
     return rules.is_public(topic.name) && rules.may_publish(name_of_(outbox_.self()), topic.name);
 }
 
-void Publishing::introduce(protocol::Time now, const Topic& topic, PeerIndex peer) {
+void Publishing::introduce(protocol::Time now, Topic& topic, PeerIndex peer) {
     if (may_subscribe(peer, topic.name) || protocol::mutated(protocol::Mutant::r29_names_offered)) {
         offer(now, topic, peer);
     }
@@ -35,21 +35,21 @@ void Publishing::introduce(protocol::Time now, const Topic& topic, PeerIndex pee
 
 bool Publishing::is_introduced(const Topic& topic, PeerIndex peer) const {
     const auto found = greeted_.find(peer);
-    return found != greeted_.end() && found->second > topic.id;
+    return found != greeted_.end() && found->second.offered > topic.id;
 }
 
 // — a change of the rules —
 
 void Publishing::on_rules(protocol::Time now, const Permissions& before) {
-    for (Topic& topic : topics_) {
-        follow_rules(now, topic, before);
+    for (Topic* const topic : topics_) {
+        follow_rules(now, *topic, before);
     }
     for (auto& [peer, patterns] : patterns_) {
         for (auto& [subscription, pattern] : patterns) {
             judge_pattern(peer, subscription, pattern);
         }
     }
-    for (const auto& [peer, offered] : greeted_) {
+    for (const auto& [peer, greeting] : greeted_) {
         if (!before.has_rules() && guard_.rules().has_rules() && peer != outbox_.self()) {
             guard_.notify(peer, PermissionNotice::has_rules);
         }
@@ -71,8 +71,7 @@ void Publishing::follow_rules(protocol::Time now, Topic& topic, const Permission
         context->changed_channels.ring(topic.id);
     }
     if (was.may_publish(name_of_(self), topic.name) && !is.may_publish(name_of_(self), topic.name)) {
-        guard_.report({.label = kOwnLabel | topic.id, .peer = self, .kind = Item::Kind::publication_denied}, topic.name,
-                      self);
+        guard_.report({.label = topic.label, .peer = self, .kind = Item::Kind::publication_denied}, topic.name, self);
     }
     // First, or a place that falls free would be offered to one that has just lost its permission.
     const std::set<PeerIndex> waiting(topic.refused.begin(), topic.refused.end());
@@ -123,7 +122,7 @@ void Publishing::revoke(protocol::Time now, Topic& topic, PeerIndex peer) {
 }
 
 /// A release up to 0.3.0 has no frame for this. It answers another offer with an open, and understands the refusal.
-void Publishing::tell_withdrawn(protocol::Time now, const Topic& topic, PeerIndex peer, bool was_reading) {
+void Publishing::tell_withdrawn(protocol::Time now, Topic& topic, PeerIndex peer, bool was_reading) {
     const Denial denial = guard_.judge(outbox_.self(), peer, topic.name);
     guard_.notify(peer, PermissionNotice::withdrawn, {.topic = topic.id, .b = static_cast<std::uint64_t>(denial)});
     if (was_reading && !guard_.is_known_to(peer)) {
@@ -136,14 +135,14 @@ void Publishing::tell_withdrawn(protocol::Time now, const Topic& topic, PeerInde
 bool Publishing::on_permission(protocol::Time now, PeerIndex peer, const protocol::topics::Frame& frame) {
     openers_.insert(peer);
     if (frame.flags == static_cast<std::uint8_t>(PermissionNotice::declined)) {
-        if (frame.topic >= topics_.size()) {
-            return false;
+        if (at(frame.topic) == nullptr) {
+            return frame.topic < slots_.size();
         }
-        Topic& topic = topics_[frame.topic];
+        Topic& topic = *at(frame.topic);
         remove_subscriber(now, topic, peer);
         if (may_subscribe(peer, topic.name) && topic.declined.insert(peer).second) {
             const bool is_own = frame.b == static_cast<std::uint64_t>(Denial::publisher);
-            guard_.report({.label = kOwnLabel | topic.id,
+            guard_.report({.label = topic.label,
                            .peer = peer,
                            .kind = is_own ? Item::Kind::publication_denied : Item::Kind::subscriber_denied},
                           topic.name, peer);
@@ -175,9 +174,9 @@ void Publishing::judge_pattern(PeerIndex peer, std::uint64_t subscription, Patte
         return;
     }
     guard_.notify(peer, PermissionNotice::pattern_denied, {.a = subscription});
-    for (Topic& topic : topics_) {
-        if (protocol::topics::matches(pattern.text, topic.name)) {
-            report_denied(topic, peer);
+    for (Topic* const topic : topics_) {
+        if (protocol::topics::matches(pattern.text, topic->name)) {
+            report_denied(*topic, peer);
         }
     }
 }
@@ -197,7 +196,7 @@ void Publishing::report_denied_patterns(Topic& topic) {
 void Publishing::report_denied(Topic& topic, PeerIndex peer) {
     if (guard_.judge(outbox_.self(), peer, topic.name) == Denial::subscriber &&
         !std::exchange(topic.denied[peer].is_reported, true)) {
-        guard_.report({.label = kOwnLabel | topic.id, .peer = peer, .kind = Item::Kind::subscriber_denied}, topic.name,
+        guard_.report({.label = topic.label, .peer = peer, .kind = Item::Kind::subscriber_denied}, topic.name,
                       outbox_.self());
     }
 }

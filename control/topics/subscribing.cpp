@@ -4,6 +4,7 @@
 #include <array>
 #include <iterator>
 
+#include "control/topics/frame_words.hpp"
 #include "protocol/mutant.hpp"
 #include "protocol/topics/names.hpp"
 
@@ -65,6 +66,9 @@ Subscribing::Subscribing(Outbox& outbox, PermissionGuard& guard, Neighbours& nei
 
 std::uint64_t Subscribing::subscribe(Time now, Interest interest) {
     const std::uint64_t id = ++last_id_;
+    if (interest.selects()) {
+        select(id, interest);
+    }
     const std::string& pattern = subscriptions_.try_emplace(id, std::move(interest), now).first->second.first.pattern;
     announce(id, pattern);
     for (PeerIndex peer = 0; peer < sources_.size(); ++peer) {
@@ -92,19 +96,35 @@ std::vector<Label> Subscribing::cancel(std::uint64_t id) {
     }
     announce(id, {});
     for (Feed& feed : feeds_) {
-        if (feed.subscription == id && (feed.subscription = earliest_for(feed.name)) == 0) {
-            close(feed);
-            update_given_positions(feed);
-            closed.push_back(feed.label);
-        } else if (feed.subscription != 0 && feed.reports_stored) {
+        if (feed.subscription == id) {
+            // A handler may have made another subscription since it cancelled this one.
+            const std::uint64_t heir = earliest_for(feed.name);
+            feed.subscription = selections_.contains(id) || selections_.contains(heir) ? 0 : heir;
+            if (feed.subscription == 0) {
+                close(feed);
+                update_given_positions(feed);
+                closed.push_back(feed.label);
+            }
+        }
+        if (feed.subscription != 0 && feed.reports_stored) {
             choose_progress(feed);
         }
     }
+    drop_selection(id);
     return closed;
+}
+
+void Subscribing::reconsider(Label label) {
+    const Feed& feed = *by_label_[label];
+    if (const std::pmr::vector<Offer>& offers = sources_[feed.peer].offers;
+        feed.topic < offers.size() && offers[feed.topic].name == feed.name && earliest_for(feed.name) != 0) {
+        consider(feed.peer, feed.topic);
+    }
 }
 
 void Subscribing::leave() {
     has_left_ = true;
+    conflating_.clear();
     for (Feed& feed : feeds_) {
         if (feed.is_offered && keeps_hold_at_stop(feed)) {
             outbox_.send(feed.peer,
@@ -126,7 +146,19 @@ bool Subscribing::on_offer(Time now, PeerIndex peer, const Frame& frame) {
     const std::string_view name(static_cast<const char*>(static_cast<const void*>(frame.bytes.data())),
                                 frame.bytes.size());
     Source& source = sources_[peer];
-    // For the life of a process, a name, a number and an epoch go together.
+    // A name, a number and an epoch go together until the topic is closed. A feed that had not started is not told
+    // that.
+    if (outbox_.knows_symbols(peer)) {
+        const auto same_name = source.by_name.find(name);
+        for (Feed* const old :
+             {feed_of(peer, frame.topic), same_name != source.by_name.end() ? same_name->second : nullptr}) {
+            if (old != nullptr && feed_of(peer, old->topic) == old &&
+                (!old->has_started() || old->state == Feed::State::closed) &&
+                (old->topic != frame.topic || old->epoch != frame.a || old->name != name)) {
+                detach(*old);
+            }
+        }
+    }
     const Feed* const numbered = feed_of(peer, frame.topic);
     const auto named = source.by_name.find(name);
     const bool is_consistent =
@@ -192,11 +224,14 @@ void Subscribing::consider(PeerIndex peer, TopicId topic) {
     feed.topic = topic;
     feed.is_offered = true;
     feed.is_journaled = offer.is_journaled;
-    if (feed.subscription == 0 ||
+    if (feed.subscription == 0 || feed.is_detached ||
         (feed.epoch != offer.epoch && !protocol::mutated(protocol::Mutant::r15_epoch_ignored))) {
         begin(feed, offer, subscription);
     } else if (feed.has_started() && protocol::mutated(protocol::Mutant::r16_opens_once)) {
         return;
+    }
+    if (offer.ends_at != 0) {
+        expect_end(feed, offer.ends_at);
     }
     open(feed);
 }
@@ -245,8 +280,10 @@ void Subscribing::begin(Feed& feed, const Offer& offer, std::uint64_t subscripti
     feed.wants_replay = interest.wants_replay;
     feed.next = feed.stops_at = feed.told = 0;
     feed.handled = 0;
-    feed.shuns_sharing = feed.was_refused = false;
+    feed.shuns_sharing = feed.was_refused = feed.has_ended = feed.is_detached = false;
     feed.parts = {};
+    forget_end(feed);
+    attach_selection(feed, subscription);
     choose_progress(feed);
 }
 
@@ -270,6 +307,10 @@ bool Subscribing::ask_neighbours(Feed& feed) {
 
 void Subscribing::send_open(Feed& feed) {
     feed.state = Feed::State::opening;
+    if (feed.selection != nullptr && !prepare_remote_filter(feed)) {
+        return;
+    }
+    const bool is_extended = outbox_.knows_symbols(feed.peer);
     const std::uint64_t from = feed.has_started() ? feed.next : feed.from;
     const bool names_epoch = !feed.has_started() && feed.is_journaled && feed.known_next != 0;
     const auto flags = static_cast<std::uint8_t>(
@@ -277,12 +318,13 @@ void Subscribing::send_open(Feed& feed) {
         (wants_epochs_ && feed.is_journaled && !feed.has_started() ? protocol::topics::kOpenEpochList : 0) |
         (outbox_.multicast_context() != nullptr && !feed.shared ? protocol::topics::kOpenMulticast : 0) |
         (feed.shared && !feed.is_replaying ? protocol::topics::kOpenShared : 0) |
-        (feed.wants_replay ? protocol::topics::kOpenReplay : 0) | (names_epoch ? protocol::topics::kOpenEpoch : 0));
-    std::array<char, 8> word{};
-    protocol::wire::store_le64(std::as_writable_bytes(std::span(word)).data(),
-                               names_epoch ? feed.known_epoch : static_cast<std::uint64_t>(feed.since));
+        (feed.wants_replay ? protocol::topics::kOpenReplay : 0) | (names_epoch ? protocol::topics::kOpenEpoch : 0) |
+        (is_extended ? protocol::topics::kOpenExtended : 0));
+    const std::array words{names_epoch ? feed.known_epoch : static_cast<std::uint64_t>(feed.since), feed.epoch,
+                           feed.selection != nullptr && feed.selection->is_filtered_remotely ? feed.subscription : 0};
+    const std::size_t count = is_extended ? 3 : names_epoch || from == protocol::topics::kFromTime ? 1 : 0;
     outbox_.send(feed.peer, {.kind = FrameKind::open, .flags = flags, .topic = feed.topic, .a = feed.serial, .b = from},
-                 {word.data(), names_epoch || from == protocol::topics::kFromTime ? word.size() : 0});
+                 FrameWords(std::span(words).first(count)).bytes());
 }
 
 bool Subscribing::on_answer(PeerIndex peer, const Frame& frame) {
@@ -293,8 +335,20 @@ bool Subscribing::on_answer(PeerIndex peer, const Frame& frame) {
         look_soon();
         return true;
     }
-    if (feed == nullptr || feed->state != Feed::State::opening || feed->serial != frame.a) {
+    if (feed == nullptr || feed->serial != frame.a) {
         return true;  // to an opening that has been given up
+    }
+    const auto apply_key_version = [&] {
+        if (frame.kind == FrameKind::start && (frame.flags & protocol::topics::kStartKeys) != 0 &&
+            feed->selection != nullptr && frame.b < protocol::topics::kNumberLimit) {
+            apply_additions(*feed, word_in(frame.bytes, 1), frame.b);
+        }
+    };
+    if (feed->state != Feed::State::opening) {
+        if (feed->state == Feed::State::open) {  // it has taken the start of an earlier open for this one's
+            apply_key_version();
+        }
+        return true;
     }
     if (frame.kind == FrameKind::epochs) {
         return wants_epochs_ && feed->take_epochs(frame);
@@ -304,6 +358,7 @@ bool Subscribing::on_answer(PeerIndex peer, const Frame& frame) {
             items_.push_back({.label = feed->label, .peer = peer, .kind = Item::Kind::refused});
         }
         feed->state = Feed::State::closed;
+        end_remote_filter(*feed);
         unshare(*feed);
         return true;
     }
@@ -312,6 +367,7 @@ bool Subscribing::on_answer(PeerIndex peer, const Frame& frame) {
         return false;
     }
     start(*feed, frame);
+    apply_key_version();
     if (feed->shared && !feed->cursor && !feed->is_replaying) {
         share(*feed, is_snapshot ? protocol::wire::load_le64(frame.bytes.data()) : 0);
     }
@@ -348,6 +404,9 @@ void Subscribing::start(Feed& feed, const Frame& frame) {
     feed.was_journaled = feed.is_journaled;
     items_.push_back(
         {.number = frame.b, .second = feed.epoch, .label = feed.label, .peer = feed.peer, .kind = Item::Kind::started});
+    if (feed.selection != nullptr) {
+        start_selection(feed, frame);
+    }
 }
 
 void Subscribing::close(Feed& feed) {
@@ -359,7 +418,18 @@ void Subscribing::close(Feed& feed) {
     feed.state = Feed::State::closed;
     feed.is_offered = false;
     feed.parts = {};
+    end_remote_filter(feed);
     unshare(feed);
+}
+
+void Subscribing::defer_to(Feed& feed, std::uint64_t end) {
+    if (end > feed.next) {
+        items_.push_back({.number = feed.next,
+                          .second = end - 1,
+                          .label = feed.label,
+                          .peer = feed.peer,
+                          .kind = Item::Kind::deferred});
+    }
 }
 
 /// Its publisher's process has ended. A shared log shows how many messages are left unread, and so does an `ask`. Those
@@ -369,21 +439,22 @@ void Subscribing::end_log(Feed& feed) {
     if (feed.is_journaled && feed.wants_replay) {
         const std::uint64_t end = std::min(std::max(feed.stops_at, feed.shared ? feed.shared->log.next_number() : 0),
                                            protocol::topics::kNumberLimit);
-        if (sources_[feed.peer].has_stopped && feed.state != Feed::State::closed && feed.has_started() &&
-            end > feed.next) {
-            items_.push_back({.number = feed.next,
-                              .second = end - 1,
-                              .label = feed.label,
-                              .peer = feed.peer,
-                              .kind = Item::Kind::deferred});
+        if (sources_[feed.peer].has_stopped && feed.state != Feed::State::closed && feed.has_started()) {
+            defer_to(feed, end);
         }
     } else if (feed.cursor) {
         feed.skip_to(std::min(feed.cursor->log().next_number(), protocol::topics::kNumberLimit), items_);
     } else if (feed.state != Feed::State::closed && feed.has_started()) {
         feed.skip_to(feed.stops_at, items_);
     }
+    if (feed.ends_at != 0 && feed.next >= feed.ends_at && !feed.has_ended && feed.state != Feed::State::closed) {
+        tell_end(feed);
+    }
+    forget_end(feed);
+    feed.is_detached = feed.is_detached || feed.has_ended;
     feed.stops_at = 0;  // a journal goes on in the same epoch
     feed.state = Feed::State::closed;
+    end_remote_filter(feed);
     unshare(feed);
 }
 
@@ -391,12 +462,17 @@ void Subscribing::on_new_stream(PeerIndex peer, bool has_restarted) {
     Source& source = sources_[peer];
     source.offers.clear();
     source.wants_patterns = false;
+    if (!protocol::mutated(protocol::Mutant::r30_keys_sent_once)) {
+        uploads_.erase(peer);
+    }
     for (Feed* const feed : source.feeds) {
         if (feed == nullptr) {
             continue;
         }
         feed->is_offered = false;
         leave_groups(*feed);
+        end_remote_filter(*feed);
+        feed->owes_end_ack = false;
         if (has_restarted) {
             end_log(*feed);
             // A journal may go on in the same epoch. What the new process publishes is younger than the subscription.
@@ -463,8 +539,15 @@ bool Subscribing::on_data(PeerIndex peer, const Frame& frame) {
 }
 
 bool Subscribing::take(Feed& feed, const Frame& frame) {
-    return frame.kind == FrameKind::records ? feed.take_records(frame.a, frame.bytes, items_)
-                                            : feed.take_part(frame, items_, assembled_);
+    if (frame.a != feed.next) [[unlikely]] {
+        pass_over(feed, frame.a, frame.flags);
+    }
+    if (frame.kind == FrameKind::records) [[likely]] {
+        return feed.take_records(frame.a, frame.bytes, items_);
+    }
+    const bool is_sound = feed.take_part(frame, items_, assembled_);
+    needs_release_ = needs_release_ || !assembled_.empty();
+    return is_sound;
 }
 
 // — progress —
@@ -477,6 +560,12 @@ void Subscribing::on_handled(Time now, const Item& item, std::size_t count) {
         feed.known_next = 0;
     } else if (item.kind == Item::Kind::rewound) {
         feed.known_next = item.number;
+    } else if (feed.selection != nullptr && item.kind != Item::Kind::keys_added && !item.has_records()) {
+        // An event that stops the reading names the next number, and covers what was left out before that.
+        const std::uint64_t next = item.kind == Item::Kind::ended ? feed.next : std::min(item.number, feed.next);
+        if (next > feed.handled + 1) {
+            advance(now, feed, next - 1);
+        }
     }
 }
 
@@ -578,6 +667,7 @@ void Subscribing::on_deadline(Time now) {
     is_done = is_done && continue_progress(now);
     deadline_ =
         !is_done ? Time() : earlier(next_round_at_, sharing_.empty() ? Time::never() : now + kAskNeighboursAgain);
+    poll_deadline_ = needs_every_poll() ? Time() : deadline_;
 }
 
 }  // namespace bowline::control::topics

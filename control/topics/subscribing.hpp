@@ -5,10 +5,12 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <list>
 #include <map>
 #include <memory>
 #include <memory_resource>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <string_view>
@@ -38,6 +40,11 @@ struct Interest {
     bool wants_replay = false;
     std::optional<std::int64_t> since = {};  ///< in ns since 1970; instead of `from_first`, where there is a journal
     bool holds_until_stored = false;         ///< progress covers only what the application has marked as stored
+    std::optional<std::vector<std::uint64_t>> keys = {};  ///< subscribe() empties the list; see Selection
+    bool wants_initial_values = false;
+    protocol::Duration conflate_after = {};  ///< 0: never. Otherwise `wants_latest` is set
+
+    [[nodiscard]] bool selects() const { return keys || conflate_after != protocol::Duration(); }
 };
 
 /// The subscriber's side: what peers offer, what the application wants, and a Feed wherever the two meet. On each new
@@ -60,10 +67,57 @@ public:
     std::uint64_t subscribe(protocol::Time now, Interest interest);
     /// Returns the feeds that have been closed. Their items are void.
     std::vector<Label> cancel(std::uint64_t id);
+    /// Opens such a feed again if another subscription wants it. Call this once its items have been removed.
+    void reconsider(Label label);
     /// From now on, a feed gets Feed::epochs from a publisher that has a journal. A recorder needs them.
     void ask_for_epochs() { wants_epochs_ = true; }
     /// Closes every feed, and keeps its position.
     void leave();
+
+    // — keys: subscribing_keys.cpp —
+
+    /// nullptr unless the subscription selects.
+    [[nodiscard]] const Selection* selection_of(std::uint64_t id) const;
+    /// Of all subscriptions.
+    [[nodiscard]] std::size_t key_count() const;
+    /// The subscription has keys, and the caller has checked the limit. Returns the new version of its key set.
+    std::uint64_t add_keys(std::uint64_t id, std::span<const std::uint64_t> keys);
+    void remove_keys(std::uint64_t id, std::span<const std::uint64_t> keys);
+    /// `keys_applied`, `value` and `values_end`. False for a frame that no publisher sends.
+    bool on_key_frame(PeerIndex peer, const protocol::topics::Frame& frame);
+
+    // — selecting: subscribing_selecting.cpp. `first` is the first item that the application has not had —
+
+    /// Times the handlers. Without it, a poll hands out as few conflated messages as for the slowest handler.
+    void set_clock(std::function<protocol::Time()> clock) { clock_ = std::move(clock); }
+    /// Whether each poll has to call the next functions, and follow_ends().
+    [[nodiscard]] bool needs_every_poll() const {
+        return !selections_.empty() || !ending_.empty() || !uploads_.empty();
+    }
+    /// Call once it no longer does.
+    void skip_idle_polls() { poll_deadline_ = deadline_; }
+    /// Sends keys, and asks for initial values. It needs the lock. Without that, call look_again().
+    void serve_selections();
+    void look_again() { look_soon(); }
+    /// Removes from the new items what their subscriptions do not want, and moves those that may be conflated away.
+    void select_items(protocol::Time now, std::size_t first);
+    /// Whether messages wait to be conflated, so that all that has arrived should be read now.
+    [[nodiscard]] bool wants_all_read() const;
+    /// Reads on in one shared log whose messages wait to be conflated. Returns whether there was one that had more.
+    bool read_conflated_logs(std::span<std::byte> buffer, FiguresLock& lock);
+    /// Adds this poll's share of the items that select_items() has moved away.
+    void add_conflated(protocol::Time now, std::size_t first);
+    void advance_over_passed(protocol::Time now, std::size_t first);
+    /// Whether a poll has one of those two to do.
+    [[nodiscard]] bool has_selected() const { return !conflating_.empty() || !passing_.empty(); }
+    /// Whether an offer has to wait for a later poll.
+    [[nodiscard]] bool must_postpone(PeerIndex peer, const protocol::topics::Frame& offer, std::size_t first) const;
+
+    // — closed topics: subscribing_ends.cpp —
+
+    /// False for a frame that no publisher sends.
+    bool on_end(PeerIndex peer, const protocol::topics::Frame& frame);
+    void follow_ends();
 
     // — positions: subscribing_positions.cpp —
 
@@ -123,11 +177,17 @@ public:
     void on_run_handled(protocol::Time now, const Item& run) {
         advance(now, *by_label_[run.label], run.number + run.count - 1);
     }
-    /// Whether release() has something to free.
-    [[nodiscard]] bool has_assembled() const { return !assembled_.empty(); }
+    /// Whether release() has something to do.
+    [[nodiscard]] bool needs_release() const { return needs_release_; }
     /// No item is left.
-    void release() { assembled_.clear(); }
+    void release() {
+        if (needs_release_) [[unlikely]] {
+            release_rest();
+        }
+    }
     [[nodiscard]] protocol::Time deadline() const { return deadline_; }
+    /// The deadline, or at once if it needs_every_poll(). So other polls have only this one time to compare.
+    [[nodiscard]] protocol::Time poll_deadline() const { return poll_deadline_; }
     void on_deadline(protocol::Time now);
 
 private:
@@ -136,6 +196,22 @@ private:
         std::uint64_t epoch = 0;
         protocol::Time born = {};  ///< on our clock, and not before the truth
         bool is_journaled = false;
+        std::uint64_t ends_at = 0;  ///< the number after its last, if it is closed
+    };
+    struct KeyChange {
+        std::uint64_t set;
+        KeyList keys;
+        std::uint8_t flags = 0;  ///< of its frames
+        std::uint64_t version = 0;
+        std::size_t sent = 0;  ///< keys
+    };
+    /// The key sets that a publisher has on the present stream, and what it still lacks of them.
+    struct Upload {
+        explicit Upload(std::pmr::memory_resource* memory) : sets(memory), changes(memory), waiting(memory) {}
+
+        std::pmr::set<std::uint64_t> sets;
+        std::pmr::list<KeyChange> changes;
+        std::pmr::vector<Feed*> waiting;  ///< to send their opens
     };
     /// A peer that has offered something.
     struct Source {
@@ -176,9 +252,10 @@ private:
     /// Has on_deadline() look at all feeds by then.
     void look_by(protocol::Time time) {
         deadline_ = earlier(deadline_, time);
+        poll_deadline_ = earlier(poll_deadline_, time);
         next_round_at_ = earlier(next_round_at_, time);
     }
-    void look_soon() { deadline_ = next_round_at_ = protocol::Time(); }
+    void look_soon() { deadline_ = poll_deadline_ = next_round_at_ = protocol::Time(); }
     void start(Feed& feed, const protocol::topics::Frame& frame);
     void share(Feed& feed, std::uint64_t snapshot_end);
     void close(Feed& feed);
@@ -203,6 +280,36 @@ private:
     void tell_or_owe_progress(protocol::Time now, Feed& feed);
     void owe_progress(Feed& feed);
     bool tell_progress(protocol::Time now, Feed& feed);
+
+    void select(std::uint64_t id, Interest& interest);
+    void attach_selection(Feed& feed, std::uint64_t subscription);
+    void drop_selection(std::uint64_t id);
+    void start_selection(Feed& feed, const protocol::topics::Frame& start);
+    [[nodiscard]] std::shared_ptr<std::pmr::vector<std::uint64_t>> make_key_list() const;
+    const KeyList& all_keys_of(Selection& selection) const;
+    void upload_change(const KeyChange& change);
+    void continue_upload(PeerIndex peer, Upload& upload);
+    /// Returns false if the open has to wait until the publisher has the key set.
+    bool prepare_remote_filter(Feed& feed);
+    void end_remote_filter(Feed& feed);
+    void apply_additions(Feed& feed, std::uint64_t version, std::uint64_t first);
+    void add_value_job(Feed& feed, const KeyList& keys, std::uint64_t before);
+    void begin_asking(Feed& feed);
+    void ask_for_values(Feed& feed);
+    bool take_value(Feed& feed, const protocol::topics::Frame& frame);
+
+    void pass_over(Feed& feed, std::uint64_t number, std::uint8_t reason);
+    void note_passed(Feed& feed, std::uint64_t filtered, std::uint64_t conflated);
+    void select_from_run(protocol::Time now, Feed& feed, const Item& run);
+    void keep(protocol::Time now, Feed& feed, Item item);
+    static bool is_newest_taken(FeedSelection& own, std::uint64_t key, std::uint64_t number);
+    void release_rest();
+
+    void expect_end(Feed& feed, std::uint64_t end);
+    void tell_end(Feed& feed);
+    void forget_end(Feed& feed);
+    void detach(Feed& feed);
+    void defer_to(Feed& feed, std::uint64_t end);
 
     /// Tells the peers that have rules. An empty pattern: it has been cancelled.
     void announce(std::uint64_t subscription, std::string_view pattern);
@@ -231,11 +338,26 @@ private:
     std::size_t owing_seen_ = 0;                  ///< in this round, which may take several polls
     std::pmr::vector<Feed::Bytes> assembled_{memory_};
     protocol::Time deadline_ = protocol::Time::never();
+    protocol::Time poll_deadline_ = protocol::Time::never();
+    bool needs_release_ = false;
     protocol::Time next_round_at_ = protocol::Time::never();
     WorkBudget budget_;
     bool has_left_ = false;
     bool wants_epochs_ = false;
     std::pmr::vector<Feed*> by_label_{memory_};  ///< into `feeds_`, because indexing a deque is slow
+
+    std::map<std::uint64_t, Selection> selections_;  ///< by subscription
+    std::pmr::map<PeerIndex, Upload> uploads_{memory_};
+    std::pmr::vector<Feed*> asking_{memory_};      ///< see FeedSelection::is_asking
+    std::pmr::vector<Feed*> passing_{memory_};     ///< see FeedSelection::has_passed
+    std::pmr::vector<Feed*> conflating_{memory_};  ///< their Conflators have items
+    std::pmr::vector<Feed*> ending_{memory_};      ///< see Feed::ends_at
+    std::pmr::vector<Item> unselected_{memory_};
+    Feed::Bytes conflated_{memory_};  ///< the records that add_conflated() has added
+    std::size_t share_ = 16;          ///< how many items it adds
+    std::size_t handed_out_ = 0;      ///< how many it has added, if they are being timed
+    protocol::Time handed_out_at_;
+    std::function<protocol::Time()> clock_;
 };
 
 }  // namespace bowline::control::topics

@@ -15,9 +15,12 @@ using protocol::topics::TopicId;
 void Subscribing::share(Feed& feed, std::uint64_t snapshot_end) {
     const bool wants_replay = feed.wants_replay && feed.is_journaled;
     JournalLink* const own = wants_replay ? feed.shared->journal : nullptr;
-    feed.cursor.emplace(feed.shared->log, feed.topic,
-                        dataplane::topics::Reading{feed.next, feed.wants_latest, snapshot_end, wants_replay,
-                                                   own != nullptr ? &own->reader(feed.peer, memory_).queue : nullptr});
+    feed.scratch.resize(
+        feed.wants_latest || snapshot_end != 0 ? dataplane::topics::scratch_words_for(feed.shared->log.shape()) : 0);
+    feed.cursor.emplace(
+        feed.shared->log, feed.topic,
+        dataplane::topics::Reading{feed.next, feed.wants_latest, snapshot_end, wants_replay,
+                                   own != nullptr ? &own->reader(feed.peer, memory_).queue : nullptr, feed.scratch});
     if (std::ranges::find(watches_, feed.peer, &Watch::peer) == watches_.end()) {
         watches_.push_back(
             {feed.peer, dataplane::topics::ActivityReader(*feed.shared->activity_ring), feed.shared->keep});

@@ -31,12 +31,14 @@ struct TopicSettings {
     bool hold_for_all = false;
     protocol::Duration hold_limit = protocol::Duration::s(10);
     std::uint32_t subscribers_max = 1024;
+    bool has_timestamps = false;  ///< the shape's `keyed_message_max` then includes one
 };
 
 /// A peer that reads one of this node's topics. The atomics change without the topic manager's lock.
 struct Subscriber {
     std::uint64_t serial = 0;  ///< of its opening, which it repeats on a new stream
     dataplane::topics::Reading reading;
+    std::uint64_t key_set = 0;  ///< that its last open has named; 0: none
     std::atomic<std::uint64_t> handled{0};
     std::atomic<bool> holds{false};
     std::atomic<bool> blocks{false};  ///< a send has been refused for its sake
@@ -66,12 +68,25 @@ struct Stage;
 
 /// One of this node's topics.
 struct Topic {
-    Topic(protocol::topics::TopicId number, std::string called, TopicSettings wanted, std::span<std::byte> memory,
-          std::uint64_t log_epoch, protocol::Time now, JournalLink* link = nullptr,
+    enum class Phase : std::uint8_t {
+        open,
+        draining,  ///< it takes no more messages, but its stage may still have some
+        ending,    ///< its subscribers are reading the rest
+        gone,      ///< they have been let go, and its journal is being closed
+        closed,    ///< its log must not be used
+    };
+
+    Topic(protocol::topics::TopicId number, Label own_label, std::string called, TopicSettings wanted,
+          std::span<std::byte> memory, std::uint64_t log_epoch, protocol::Time now, JournalLink* link = nullptr,
           std::pmr::memory_resource* records = std::pmr::new_delete_resource())
-        : writer(memory, wanted.shape, log_epoch, link != nullptr ? link->first : 1),
-          message_max(wanted.shape.message_max()),
+        : writer(memory, wanted.shape, log_epoch, link != nullptr ? link->first : 1, wanted.has_timestamps),
+          message_max(wanted.shape.message_max() -
+                      (wanted.has_timestamps ? protocol::topics::RecordWord::kStampBytes : 0)),
+          keyed_message_max(wanted.shape.keyed_message_max -
+                            (wanted.has_timestamps ? protocol::topics::RecordWord::kStampBytes : 0)),
+          is_stamped(wanted.has_timestamps),
           id(number),
+          label(own_label),
           name(std::move(called)),
           settings(std::move(wanted)),
           epoch(log_epoch),
@@ -80,16 +95,33 @@ struct Topic {
           refused(records),
           journal(link),
           denied(records),
-          declined(records) {}
+          declined(records),
+          unaware(records) {}
 
     /// The topic to which the application sends: this one, or its stage.
     [[nodiscard]] Topic& front();
     [[nodiscard]] const Topic& front() const;
+    /// Tells it from the earlier topics that had its id. Counted from 1.
+    [[nodiscard]] std::uint64_t serial() const { return label - kOwnLabel + 1; }
+    [[nodiscard]] protocol::topics::RecordWord word_for(std::size_t size, bool is_keyed) const {
+        return protocol::topics::RecordWord::of(size, is_keyed, is_stamped);
+    }
+    void set_active(bool active) {
+        is_active = active;
+        takes_plain_sends = active && !is_stamped && !refuses_owner;
+    }
 
     dataplane::topics::TopicWriter writer;
     const std::size_t message_max;
-    bool is_active = false;  ///< see dataplane::topics::ActivityRing
+    const std::size_t keyed_message_max;
+    bool is_active = false;          ///< see dataplane::topics::ActivityRing
+    bool takes_plain_sends = false;  ///< a send has nothing to do but copy and commit
+    const bool is_stamped;
+    bool refuses_owner = false;  ///< the application has closed it, but Senders may still have messages queued
+    bool is_sealed = false;      ///< it takes no message from anybody
+    Phase phase = Phase::open;
     const protocol::topics::TopicId id;
+    const Label label;
     const std::string name;
     const TopicSettings settings;
     const std::uint64_t epoch;
@@ -103,16 +135,19 @@ struct Topic {
     std::unique_ptr<Stage> stage;
     std::pmr::map<PeerIndex, DeniedPeer> denied;  ///< by this node's rules
     std::pmr::set<PeerIndex> declined;  ///< their own rules keep them from reading, and that has been reported
+    std::pmr::set<PeerIndex> unaware;   ///< they have not acknowledged its end
+    protocol::Time gone_at;             ///< at the latest, once it is ending
+    std::uint64_t last = 0;             ///< its last number, once it is not open
 };
 
 /// The private log of a topic that delivers only what is synced. The journal reads this one. The topic's own log gets
 /// each message later, so nothing that reads that, or its keys, needs to know.
 struct Stage {
     Stage(const Topic& shown, std::span<std::byte> memory)
-        : topic(shown.id, shown.name, shown.settings, memory, shown.epoch, shown.born, shown.journal),
+        : topic(shown.id, shown.label, shown.name, shown.settings, memory, shown.epoch, shown.born, shown.journal),
           cursor(topic.writer.view()),
           released(cursor.number() - 1) {
-        topic.is_active = true;  // nobody is to be told of it
+        topic.set_active(true);  // nobody is to be told of it
         topic.taken = &released;
     }
 

@@ -55,4 +55,13 @@ void MulticastChannel::append(std::span<const std::byte> content, Position after
     next_.store(packet + 1, std::memory_order_release);
 }
 
+void MulticastChannel::vacate() {
+    log = {};
+    sending.cursor = {};
+    sending.limit = 0;
+    sending.has_subscribers = sending.has_unheard = false;
+    is_paused = true;
+    seek_to = 0;
+}
+
 }  // namespace bowline::dataplane::multicast

@@ -67,9 +67,14 @@ public:
 
     /// Stores the next packet. Empty content skips a number, which makes every subscriber fall back to unicast.
     void append(std::span<const std::byte> content, Position after);
+    /// Its topic is closed, and no worker has a subscriber left. The packets' numbers go on for the next topic, so that
+    /// a late packet of this one is too old for every subscriber.
+    void vacate();
+    /// Its content does not matter after vacate().
+    [[nodiscard]] std::span<std::byte> memory() const { return memory_.bytes(); }
 
     const TopicId topic;
-    const topics::LogView log;
+    topics::LogView log;                                                      ///< read only while there are subscribers
     std::array<protocol::wire::Group, protocol::multicast::kLines> groups{};  ///< set before any worker sees this
     std::vector<Demand> demands;                                              ///< by worker
     /// A channel without subscribers is paused. To resume it, a worker sets `seek_to` to a subscriber's next message.

@@ -40,11 +40,11 @@ void MulticastSender::begin_turn(Time now) {
         }
     });
     watched_.keep_if([this](MulticastChannel& channel) {
-        const bool is_active = channel.log.is_active();
+        const bool is_active = channel.sending.has_subscribers && channel.log.is_active();
         if (may_send(channel)) {
             ready_.push(channel);
         }
-        return is_active && channel.sending.has_subscribers;
+        return is_active;
     });
     heartbeats_.expire(now, [this](TopicId topic) { ready_.push(*context_.channel(topic)); });
 }

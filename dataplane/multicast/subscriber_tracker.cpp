@@ -101,6 +101,13 @@ void SubscriberTracker::remove(Subscriber& subscriber) {
     set_way(subscriber, Way::unicast);
 }
 
+void SubscriberTracker::forget(TopicId topic) {
+    if (TrackedTopic& closed = topics_[topic]; closed.channel != nullptr) {
+        publish_demand(closed);
+        ticking_.keep_if([&closed](const TrackedTopic& tracked) { return &tracked != &closed; });
+    }
+}
+
 void SubscriberTracker::on_liveness(Time now, MulticastPeer& remote) {
     remote.subscribers.for_each([&](Subscriber& subscriber) {
         if (subscriber.state.way == Way::unheard) {

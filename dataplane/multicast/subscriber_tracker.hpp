@@ -30,6 +30,8 @@ public:
     /// Starts to track a subscriber of a topic that has a channel. A second call only updates `holds`.
     Subscriber& add(MulticastPeer& remote, TopicId topic, bool holds);
     void remove(Subscriber& subscriber);
+    /// The topic is closed, and all its subscribers have been removed. Its log is not read after this.
+    void forget(TopicId topic);
     /// Call when `remote.is_up` has changed.
     void on_liveness(protocol::Time now, MulticastPeer& remote);
     void on_report(protocol::Time now, MulticastPeer& remote, const protocol::wire::Segment& segment);

@@ -1,11 +1,11 @@
 #include "dataplane/topics/cursor.hpp"
 
 #include <algorithm>
-#include <atomic>
 #include <cstring>
 #include <utility>
 
 #include "dataplane/topics/racing_reads.hpp"
+#include "protocol/check.hpp"
 #include "protocol/mutant.hpp"
 
 namespace bowline::dataplane::topics {
@@ -36,19 +36,27 @@ RecordWord pass_records(const std::byte* begin, RecordWord word, std::size_t mos
 
 TopicCursor::TopicCursor(const LogView& log, TopicId topic, const Reading& reading)
     : log_(log),
-      replay_(reading.replay),
       number_(reading.first),
       told_(reading.first),
       topic_(topic),
       state_(State::seeking),
       wants_latest_(reading.wants_latest),
-      wants_replay_(reading.wants_replay) {
+      wants_replay_(reading.wants_replay),
+      strips_stamps_(reading.strips_stamps),
+      replay_(reading.replay),
+      keys_(reading.keys),
+      scratch_(reading.scratch) {
+    BOWLINE_DCHECK(!scratch_.empty() || (!wants_latest_ && reading.snapshot_end == 0));
     if (reading.snapshot_end > reading.first) {
         begin_snapshot(reading.snapshot_end);
     }
 }
 
 bool TopicCursor::has_more_elsewhere() const {
+    if (state_ == State::selecting) {
+        const RacingReads racing;
+        return load_word(log_.ring(position_)).value != 0 || !log_.has_kept(position_) || owes_passed();
+    }
     // front() asks for more if there is none. A packet may have filled up with the very last run.
     return state_ == State::replaying
                ? replay_->front() != nullptr || (piece_at_ == 0 && number_ >= log_.oldest_number())
@@ -87,16 +95,19 @@ bool TopicCursor::has_more_elsewhere() const {
 
 [[gnu::flatten, gnu::noinline]] std::size_t TopicCursor::pack_any(std::span<std::byte> out, std::size_t capacity,
                                                                   RecordRange& known) {
-    // A step that writes nothing is a jump. A writer that laps the cursor again and again must not keep it here.
-    constexpr int kJumpsMax = 4 * kSnapshotBatch;
+    // A step that writes nothing is a jump. A writer that laps the cursor again and again must not keep it here, and
+    // nor must a long run of messages that the subscriber does not want.
+    constexpr int kJumpsMax = 32;
     const RacingReads racing;
     const std::size_t room = out.size();
+    std::byte* previous = nullptr;
     for (int jumps = 0; out.size() >= kRoomMin && jumps < kJumpsMax;) {
         const std::size_t before = out.size();
         const bool goes_on = state_ == State::reading     ? read(out, capacity, known)
+                             : state_ == State::selecting ? read_selected(out, capacity, previous)
                              : state_ == State::seeking   ? seek(out)
                              : state_ == State::snapshot  ? read_snapshot(out, capacity)
-                             : state_ == State::replaying ? read_replay(out, capacity)
+                             : state_ == State::replaying ? read_replay(out, capacity, previous)
                                                           : false;
         if (!goes_on) {
             break;
@@ -122,7 +133,7 @@ bool TopicCursor::read(std::span<std::byte>& out, std::size_t capacity, RecordRa
     if (is_whole) [[likely]] {
         std::memcpy(out.data() + kFrameHeaderBytes, begin, bytes);
     } else if (is_record && (piece_at_ != 0 || kFrameHeaderBytes + word.size() > capacity)) {
-        bytes = copy_piece(out, begin, word.size());
+        bytes = copy_piece(out, begin, word);
     }
     if (!log_.has_kept(position_) && !protocol::mutated(protocol::Mutant::r15_overrun_unchecked)) [[unlikely]] {
         // The next message may still be there, if the cursor stood at the very end of a segment.
@@ -139,7 +150,7 @@ bool TopicCursor::read(std::span<std::byte>& out, std::size_t capacity, RecordRa
         return word.value != 0;
     }
     if (bytes != 0) {
-        position_ += finish_piece(out, number_, word.size(), bytes) ? word.size() : 0;
+        position_ += finish_piece(out, number_, word, bytes) ? word.size() : 0;
         return true;
     }
     if (word.value == RecordWord::kNextSegment && piece_at_ == 0) {
@@ -152,15 +163,20 @@ bool TopicCursor::read(std::span<std::byte>& out, std::size_t capacity, RecordRa
     return false;
 }
 
-std::size_t TopicCursor::copy_piece(std::span<std::byte> out, const std::byte* record, std::size_t size) const {
-    const std::size_t length = std::min(size - piece_at_, out.size() - kFrameHeaderBytes);
+std::size_t TopicCursor::copy_piece(std::span<std::byte> out, const std::byte* record, RecordWord word) const {
+    const std::size_t length = std::min(sent_word(word).size() - piece_at_, out.size() - kFrameHeaderBytes);
     std::memcpy(out.data() + kFrameHeaderBytes, record + piece_at_, length);
+    if (piece_at_ == 0) {
+        protocol::wire::store_le32(out.data() + kFrameHeaderBytes, sent_word(word).value);
+    }
     return length;
 }
 
-bool TopicCursor::finish_piece(std::span<std::byte>& out, std::uint64_t number, std::size_t size, std::size_t length) {
+bool TopicCursor::finish_piece(std::span<std::byte>& out, std::uint64_t number, RecordWord word, std::size_t length) {
+    const std::size_t size = sent_word(word).size();
     const bool is_whole = length == size;
     out = out.subspan(encode_frame_header({.kind = is_whole ? FrameKind::records : FrameKind::part,
+                                           .flags = passed_,
                                            .topic = topic_,
                                            .a = number,
                                            .b = is_whole ? 0 : std::uint64_t{size} << 32U | piece_at_},
@@ -183,29 +199,35 @@ void TopicCursor::fall_behind() {
     if (wants_latest_ && !protocol::mutated(protocol::Mutant::r18_overrun_skips_keys)) {  // R18
         return begin_snapshot(next);
     }
+    passed_ = keys_ != nullptr && protocol::mutated(protocol::Mutant::r30_gap_is_filtered)
+                  ? protocol::topics::kPassedFiltered
+                  : 0;
     number_ = next;
     state_ = State::seeking;
 }
 
 [[gnu::noinline]] bool TopicCursor::seek(std::span<std::byte>& out) {
-    if (!find()) {
-        if (state_ != State::broken) {
-            fall_behind();
-        }
-        return true;
+    if (passed_ == protocol::topics::kPassedFiltered) {  // before a gap can get mixed with them (R30)
+        tell_passed(out);
+    } else if (find()) {
+        state_ = keys_ != nullptr || (strips_stamps_ && log_.is_stamped()) ? State::selecting : State::reading;
+        has_read_ = true;
+        tell_passed(out);
+    } else if (state_ != State::broken) {
+        fall_behind();
     }
-    state_ = State::reading;
-    has_read_ = true;
-    tell_gap(out);
     return true;
 }
 
-/// At once, even if nothing follows it (R19).
-void TopicCursor::tell_gap(std::span<std::byte>& out) {
+/// A gap is told at once, even if nothing follows it (R19).
+void TopicCursor::tell_passed(std::span<std::byte>& out) {
     if (std::exchange(told_, number_) != number_ && !protocol::mutated(protocol::Mutant::r19_gap_waits)) {
-        out = out.subspan(
-            encode_frame_header({.kind = FrameKind::records, .topic = topic_, .a = number_}, 0, out.data()));
+        out = out.subspan(encode_frame_header(
+            {.kind = FrameKind::records, .flags = passed_, .topic = topic_, .a = number_}, 0, out.data()));
     }
+    passed_ = 0;
+    untold_bytes_ = 0;
+    told_activity_ = log_.activity();
 }
 
 bool TopicCursor::find() {
@@ -233,64 +255,6 @@ bool TopicCursor::find() {
     return was_kept && number == number_;
 }
 
-void TopicCursor::begin_snapshot(std::uint64_t end) {
-    state_ = State::snapshot;
-    snapshot_end_ = end;
-    slots_left_ = 0;
-}
-
-/// Sorting all keys would take memory for each cursor, so the next few are picked out again and again.
-void TopicCursor::choose_slots() {
-    std::array<std::pair<std::uint64_t, std::uint16_t>, kSnapshotBatch + 1> heap{};
-    auto* end = heap.begin();
-    for (std::uint32_t slot = 0, keys = log_.keys(); slot < keys; ++slot) {
-        const std::uint64_t number = log_.number_in(slot);
-        const bool is_full = end == heap.begin() + kSnapshotBatch;
-        if (number >= number_ && number < (is_full ? heap.front().first : snapshot_end_)) {
-            *end++ = {number, static_cast<std::uint16_t>(slot)};
-            std::push_heap(heap.begin(), end);
-            if (is_full) {
-                std::pop_heap(heap.begin(), end--);
-            }
-        }
-    }
-    for (; end != heap.begin(); std::pop_heap(heap.begin(), end--)) {
-        slots_[slots_left_++] = heap.front().second;
-    }
-}
-
-/// A slot that changes meanwhile is left out: its new record comes after the snapshot.
-[[gnu::noinline]] bool TopicCursor::read_snapshot(std::span<std::byte>& out, std::size_t capacity) {
-    if (slots_left_ == 0) {
-        choose_slots();
-    }
-    if (slots_left_ == 0) {
-        number_ = snapshot_end_;
-        state_ = State::seeking;
-        return true;
-    }
-    const std::uint16_t slot = slots_[slots_left_ - 1U];
-    const std::uint64_t number = log_.number_in(slot);
-    const RecordWord word = load_word(log_.slot(slot));
-    const bool is_wanted = number >= number_ && number < snapshot_end_;
-    const bool is_record = word.is_record() && word.size() <= log_.shape().slot_bytes() && word.size() > piece_at_;
-    const std::size_t frame_bytes = kFrameHeaderBytes + word.size();
-    if (is_wanted && is_record && piece_at_ == 0 && frame_bytes > out.size() && frame_bytes <= capacity) {
-        return false;
-    }
-    const std::size_t length = is_wanted && is_record ? copy_piece(out, log_.slot(slot), word.size()) : 0;
-    std::atomic_thread_fence(std::memory_order_acquire);
-    if (!is_wanted || log_.number_in(slot) != number) {
-        piece_at_ = 0;
-        --slots_left_;
-    } else if (!is_record) {
-        state_ = State::broken;
-    } else if (finish_piece(out, number, word.size(), length)) {
-        --slots_left_;
-    }
-    return true;
-}
-
 void TopicCursor::resume_at(std::uint64_t number) {
     told_ = number_ = number;
     piece_at_ = 0;
@@ -306,7 +270,7 @@ void TopicCursor::end_replay() {
 
 /// It goes back to the ring by number, so there is no seam. At the ring's very end it would be overrun again, so it
 /// reads on to the middle as long as the queue has something.
-[[gnu::noinline]] bool TopicCursor::read_replay(std::span<std::byte>& out, std::size_t capacity) {
+[[gnu::noinline]] bool TopicCursor::read_replay(std::span<std::byte>& out, std::size_t capacity, std::byte*& previous) {
     const ReplayQueue::Run* const run = replay_->front();
     if (piece_at_ == 0 && number_ >= (run != nullptr ? log_.middle_number() : log_.oldest_number()) &&
         !protocol::mutated(protocol::Mutant::r22_stays_in_files)) {
@@ -321,28 +285,26 @@ void TopicCursor::end_replay() {
     // The files may be ahead of the log, and have what is not to be delivered yet.
     const std::uint64_t end = log_.next_number();
     if (position_ == 0 && run->first > number_ && !protocol::mutated(protocol::Mutant::r21_damage_untold)) {
+        tell_passed(out);
         number_ = std::min(run->first, std::max(number_, log_.oldest_number()));
         if (number_ != run->first) {
             end_replay();  // the log still has what the files lack
         }
-        tell_gap(out);
+        tell_passed(out);
         return true;
     }
     const std::span<const std::byte> records = run->records.subspan(position_);
     const std::size_t most = std::min(records.size(), out.size() - kFrameHeaderBytes);
-    const auto [bytes, count] = measure_run(records.first(most), piece_at_ == 0 ? end - number_ : 0);
+    const bool selects = keys_ != nullptr || strips_stamps_;
+    const auto [bytes, count] = measure_run(records.first(most), piece_at_ == 0 && !selects ? end - number_ : 0);
     if (count != 0) {
         std::memcpy(out.data() + kFrameHeaderBytes, records.data(), bytes);
         out = out.subspan(
             encode_frame_header({.kind = FrameKind::records, .topic = topic_, .a = number_}, bytes, out.data()));
         position_ += bytes;
         told_ = number_ += count;
-    } else if (!records.empty()) {
-        const std::size_t size = RecordWord{protocol::wire::load_le32(records.data())}.size();
-        if (piece_at_ == 0 && kFrameHeaderBytes + size <= capacity) {
-            return false;
-        }
-        position_ += finish_piece(out, number_, size, copy_piece(out, records.data(), size)) ? size : 0;
+    } else if (!records.empty() && !replay_selected(out, capacity, records, end - number_, previous)) {
+        return false;
     }
     if (position_ == run->records.size()) {
         replay_->pop();

@@ -1,11 +1,11 @@
 #pragma once
 
-#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <span>
 
 #include "dataplane/copy_message.hpp"
+#include "dataplane/topics/key_set.hpp"
 #include "dataplane/topics/layout.hpp"
 #include "dataplane/topics/racing_reads.hpp"
 #include "dataplane/topics/record_range.hpp"
@@ -22,7 +22,13 @@ struct Reading {
     std::uint64_t snapshot_end = 0;  ///< not 0: it begins with those, and goes on in the log with this number
     bool wants_replay = false;       ///< when behind, it skips nothing: it reads `replay`, or else stops
     ReplayQueue* replay = nullptr;
+    std::span<std::uint64_t> scratch = {};  ///< needed for snapshots; see scratch_words_for()
+    const KeySet* keys = nullptr;           ///< it leaves out the messages that have other keys
+    bool strips_stamps = false;             ///< for a release that does not know them
 };
+
+/// With this much scratch memory, a snapshot looks at each key at most nine times.
+[[nodiscard]] inline std::size_t scratch_words_for(const LogShape& shape) { return shape.keys_max / 8 + 1; }
 
 /// One subscriber's place in a log. pack() turns what lies ahead into frames, which a worker sends. A subscriber that
 /// has the log in its own memory takes records without frames, and calls pack() only where that fails. So both are
@@ -71,47 +77,75 @@ public:
     void overlap() { overlap_end_ = log_.next_number(); }
     /// The number that the subscriber expects after what has been packed.
     [[nodiscard]] std::uint64_t told() const { return told_; }
+    /// The next number that it is going to look at. It may have passed over some since told().
+    [[nodiscard]] std::uint64_t number() const { return number_; }
     [[nodiscard]] const LogView& log() const { return log_; }
 
 private:
-    enum class State : std::uint8_t { seeking, reading, snapshot, replaying, stranded, broken };
-    static constexpr std::size_t kSnapshotBatch = 64;
+    /// `selecting` replaces `reading` if records may have to be left out or changed.
+    enum class State : std::uint8_t { seeking, reading, selecting, snapshot, replaying, stranded, broken };
+    struct Snapshot {
+        std::uint64_t end = 0;  ///< the log goes on with this number
+        std::uint64_t round_first = 0;
+        std::uint64_t round_end = 0;  ///< 0 while the round's slots are being chosen
+        std::uint32_t looked = 0;     ///< slots
+        std::uint32_t chosen = 0;     ///< entries of the scratch memory
+    };
 
     std::size_t pack_any(std::span<std::byte> out, std::size_t capacity, RecordRange& known);
     [[nodiscard]] std::size_t left_in_segment() const { return (~position_ & (log_.shape().segment_bytes() - 1)) + 1; }
-    /// Each of these four takes one step, and returns false if it needs more room or more messages.
+    /// Each of these takes one step, and returns false if it needs more room or more messages.
     bool seek(std::span<std::byte>& out);
     bool read(std::span<std::byte>& out, std::size_t capacity, RecordRange& known);
     bool read_snapshot(std::span<std::byte>& out, std::size_t capacity);
-    bool read_replay(std::span<std::byte>& out, std::size_t capacity);
+    bool read_replay(std::span<std::byte>& out, std::size_t capacity, std::byte*& previous);
+    bool read_selected(std::span<std::byte>& out, std::size_t capacity, std::byte*& previous);
+    bool replay_selected(std::span<std::byte>& out, std::size_t capacity, std::span<const std::byte> records,
+                         std::uint64_t count, std::byte*& previous);
 
     [[nodiscard]] bool has_more_elsewhere() const;
     /// Finds `number_` in the ring. False if it is not there, or was overwritten meanwhile.
     bool find();
     void fall_behind();
-    void tell_gap(std::span<std::byte>& out);
+    /// Tells the numbers that it has left out, and why.
+    void tell_passed(std::span<std::byte>& out);
     void begin_snapshot(std::uint64_t end);
     void choose_slots();
+    [[nodiscard]] bool wants(const std::byte* record, RecordWord word) const;
+    [[nodiscard]] bool owes_passed() const;
+    void pass_unwanted(std::span<std::byte>& out, protocol::topics::RunSize run);
+    void finish_selected(std::span<std::byte>& out, RecordWord word, std::size_t length, std::byte*& previous);
+    /// A record's word as the subscriber gets it.
+    [[nodiscard]] RecordWord sent_word(RecordWord word) const { return strips_stamps_ ? word.without_stamp() : word; }
+    /// False if the record should wait for an empty packet, instead of being cut into parts.
+    [[nodiscard]] bool may_begin(std::span<std::byte> out, std::size_t capacity, RecordWord word) const {
+        const std::size_t bytes = protocol::topics::kFrameHeaderBytes + sent_word(word).size();
+        return piece_at_ != 0 || bytes <= out.size() || bytes > capacity;
+    }
     /// Copies the next piece of a record behind a frame header, and returns its length.
-    std::size_t copy_piece(std::span<std::byte> out, const std::byte* record, std::size_t size) const;
+    std::size_t copy_piece(std::span<std::byte> out, const std::byte* record, RecordWord word) const;
     /// Makes that a frame of record `number`. True if it was the last piece.
-    bool finish_piece(std::span<std::byte>& out, std::uint64_t number, std::size_t size, std::size_t length);
+    bool finish_piece(std::span<std::byte>& out, std::uint64_t number, RecordWord word, std::size_t length);
 
     LogView log_;
-    ReplayQueue* replay_ = nullptr;
-    std::uint64_t position_ = 0;      ///< in the ring; while it replays, in the queue's first run
-    std::uint64_t number_ = 1;        ///< of the next record
-    std::uint64_t told_ = 1;          ///< the number that the subscriber expects next
-    std::uint64_t snapshot_end_ = 0;  ///< the log goes on with this number
-    std::uint64_t overlap_end_ = 0;
+    std::uint64_t position_ = 0;  ///< in the ring; while it replays, in the queue's first run
+    std::uint64_t number_ = 1;    ///< of the next record
+    std::uint64_t told_ = 1;      ///< the number that the subscriber expects next
     std::uint32_t piece_at_ = 0;  ///< bytes of the next record that have been packed
     TopicId topic_ = 0;
     State state_ = State::broken;
+    std::uint8_t passed_ = 0;  ///< why the numbers from `told_` on were left out, as the flags of a frame
     bool wants_latest_ = false;
     bool wants_replay_ = false;
+    bool strips_stamps_ = false;
     bool has_read_ = false;
-    std::uint8_t slots_left_ = 0;
-    std::array<std::uint16_t, kSnapshotBatch> slots_{};  ///< the next of a snapshot, by falling number
+    std::uint32_t untold_bytes_ = 0;   ///< of records that were filtered out
+    std::uint32_t told_activity_ = 0;  ///< the log's, when those were last told
+    ReplayQueue* replay_ = nullptr;
+    const KeySet* keys_ = nullptr;
+    std::uint64_t overlap_end_ = 0;
+    std::span<std::uint64_t> scratch_;
+    Snapshot snapshot_;
 };
 
 inline bool TopicCursor::has_more() const {

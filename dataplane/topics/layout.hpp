@@ -15,13 +15,13 @@
 /// bytes were still valid.
 namespace bowline::dataplane::topics {
 
+using protocol::topics::kKeysMax;
 using protocol::topics::RecordWord;
 using protocol::topics::TopicId;
 
 inline constexpr std::size_t kSegments = 64;
 inline constexpr std::size_t kHistoryBytesMin = std::size_t{64} << 10U;
 inline constexpr std::size_t kHistoryBytesMax = kSegments * protocol::topics::kRecordBytesMax;
-inline constexpr std::uint32_t kKeysMax = 65'536;
 inline constexpr std::uint32_t kKeyedMessageMax = 65'536;
 
 /// The sizes that a log is made with.
@@ -30,13 +30,14 @@ struct LogShape {
 
     [[nodiscard]] bool is_valid() const {
         return std::has_single_bit(history_bytes) && history_bytes >= kHistoryBytesMin &&
-               history_bytes <= kHistoryBytesMax && keys_max <= kKeysMax && keyed_message_max <= kKeyedMessageMax;
+               history_bytes <= kHistoryBytesMax && keys_max <= kKeysMax &&
+               keyed_message_max <= kKeyedMessageMax + RecordWord::kStampBytes;
     }
     [[nodiscard]] std::size_t segment_bytes() const { return history_bytes / kSegments; }
     /// A segment keeps room for the word that ends it.
     [[nodiscard]] std::size_t message_max() const { return segment_bytes() - 16; }
     [[nodiscard]] std::size_t slot_bytes() const { return RecordWord::of(keyed_message_max, true).size(); }
-    /// Places in the writer's hash table of keys, which lies here so that it costs nothing until it is used.
+    /// Words of room for the writer's hash table of keys, which lies here so that it costs nothing until it is used.
     [[nodiscard]] std::size_t index_places() const { return std::bit_ceil(2 * std::size_t{keys_max} + 1); }
 
     [[nodiscard]] std::size_t numbers_at() const { return kHeaderBytes + history_bytes; }
@@ -46,12 +47,14 @@ struct LogShape {
 
     std::uint32_t history_bytes = 0;
     std::uint32_t keys_max = 0;
-    std::uint32_t keyed_message_max = 0;
+    std::uint32_t keyed_message_max = 0;  ///< with its timestamp
 };
 
 /// A *position* counts the bytes of the ring since the log began. Segments are counted likewise.
 struct LogHeader {
     static constexpr std::uint64_t kMagic = 0x3163'6970'6F74'6C42;  // "Bltopic1"
+    /// "Bltopic2", for a log whose records have timestamps. Releases up to 0.3.0 do not read it.
+    static constexpr std::uint64_t kStampedMagic = 0x3263'6970'6F74'6C42;
 
     std::uint64_t magic;
     std::uint64_t epoch;
@@ -60,10 +63,13 @@ struct LogHeader {
     // Read after every copy, and written once per segment.
     alignas(128) std::atomic<std::uint64_t> tail;  ///< the position before which the ring is overwritten
     std::atomic<std::uint64_t> segment;            ///< the one that is being written
-    std::atomic<std::uint32_t> is_active;          ///< see ActivityRing
+    std::atomic<std::uint32_t> is_active;          ///< see ActivityRing and LogView::activity()
 
     alignas(128) std::atomic<std::uint64_t> next_number;
     std::atomic<std::uint32_t> keys;
+    /// The latest run of numbers whose messages all have keys. Releases up to 0.3.0 leave both 0.
+    std::atomic<std::uint64_t> keyed_first;
+    std::atomic<std::uint64_t> keyed_end;
 
     alignas(128) std::array<std::atomic<std::uint64_t>, kSegments> first_numbers;
     std::atomic<std::uint32_t> has_moved;  ///< see mark_as_moved()
@@ -90,8 +96,10 @@ public:
         const LogShape& shape = view.header().shape;
         view.shape_ = {protocol::wire::read_once(shape.history_bytes), protocol::wire::read_once(shape.keys_max),
                        protocol::wire::read_once(shape.keyed_message_max)};
-        const bool is_good = view.header().magic == LogHeader::kMagic && view.header().epoch == epoch &&
-                             view.shape_.is_valid() && view.shape_.bytes() <= memory.size();
+        const std::uint64_t magic = view.header().magic;
+        const bool is_good = (magic == LogHeader::kMagic || magic == LogHeader::kStampedMagic) &&
+                             view.header().epoch == epoch && view.shape_.is_valid() &&
+                             view.shape_.bytes() <= memory.size();
         return is_good ? std::optional(view) : std::nullopt;
     }
 
@@ -113,7 +121,15 @@ public:
         return first_number(segment < kSegments / 2 ? 0 : segment + 1 - kSegments / 2);
     }
     /// Read this before finding that there is no more, to know that the ActivityRing will tell of more.
-    [[nodiscard]] bool is_active() const { return header().is_active.load(std::memory_order_acquire) != 0; }
+    [[nodiscard]] bool is_active() const { return activity() != 0; }
+    /// 0 unless it is active. Then it changes about every 100 ms, which gives cursors a clock.
+    [[nodiscard]] std::uint32_t activity() const { return header().is_active.load(std::memory_order_acquire); }
+    [[nodiscard]] bool is_stamped() const { return header().magic == LogHeader::kStampedMagic; }
+    /// Whether all messages from `first` to before `end` are known to have keys.
+    [[nodiscard]] bool has_only_keyed(std::uint64_t first, std::uint64_t end) const {
+        return header().keyed_end.load(std::memory_order_acquire) >= end &&
+               header().keyed_first.load(std::memory_order_relaxed) <= first;
+    }
 
     [[nodiscard]] const std::byte* ring(std::uint64_t position) const {
         return memory_ + LogShape::kHeaderBytes + (position & (shape_.history_bytes - 1));

@@ -1,19 +1,39 @@
 #include "dataplane/topics/log_writer.hpp"
 
 #include <algorithm>
+#include <bit>
 #include <cstring>
+#include <utility>
 
 #include "protocol/check.hpp"
 
 namespace bowline::dataplane::topics {
 
-TopicWriter::TopicWriter(std::span<std::byte> memory, const LogShape& shape, std::uint64_t epoch, std::uint64_t first)
+namespace {
+
+/// The bucket of a key among `buckets`, which is not 0.
+std::uint32_t bucket_of(std::uint64_t key, std::uint32_t buckets) {
+    // Keys are often symbols packed into a word, so all of its bytes have to count.
+    std::uint64_t hash = key * 0x9E37'79B9'7F4A'7C15U;
+    hash = (hash ^ hash >> 32U) * 0x9E37'79B9'7F4A'7C15U >> 32U;
+    const std::uint32_t mask = UINT32_MAX >> std::countl_zero(buckets);
+    const std::uint32_t bucket = static_cast<std::uint32_t>(hash) & mask;
+    return bucket < buckets ? bucket : bucket & mask >> 1U;
+}
+
+}  // namespace
+
+TopicWriter::TopicWriter(std::span<std::byte> memory, const LogShape& shape, std::uint64_t epoch, std::uint64_t first,
+                         bool is_stamped)
     : at_(memory.data() + LogShape::kHeaderBytes),
       end_(at_ + shape.segment_bytes()),
       next_number_(first),
       header_(static_cast<LogHeader*>(static_cast<void*>(memory.data()))),
-      memory_(memory.data()) {
-    header_->magic = LogHeader::kMagic;
+      memory_(memory.data()),
+      index_(memory_ + shape.index_at()),
+      slots_(memory_ + shape.slots_at()),
+      slot_bytes_(shape.slot_bytes()) {
+    header_->magic = is_stamped ? LogHeader::kStampedMagic : LogHeader::kMagic;
     header_->epoch = epoch;
     header_->shape = shape;
     header_->first_numbers[0].store(first, std::memory_order_relaxed);
@@ -37,45 +57,57 @@ void TopicWriter::begin_segment() {
     end_ = begin + bytes;
 }
 
-std::byte* TopicWriter::place_of(std::uint64_t key) const {
-    const std::size_t mask = view_.shape().index_places() - 1;
-    // Keys are often symbols packed into a word, so all of its bytes have to count.
-    for (std::size_t place = ((key ^ key >> 32U) * 0x9E37'79B9'7F4A'7C15U) >> 40U;; ++place) {
-        std::byte* const at = memory_ + view_.shape().index_at() + 4 * (place & mask);
-        const std::uint32_t slot = protocol::wire::load_le32(at);
-        if (slot == 0 || protocol::wire::load_le64(view_.slot(slot - 1) + RecordWord::kBytes) == key) {
-            return at;
+std::optional<std::uint32_t> TopicWriter::find_slot(std::uint64_t key) const {
+    const std::uint32_t keys = header_->keys.load(std::memory_order_relaxed);
+    for (std::uint32_t next = keys != 0 ? head_of(bucket_of(key, keys)) : 0; next != 0; next = link_of(next - 1)) {
+        if (key_in(next - 1) == key) {
+            return next - 1;
         }
     }
+    return std::nullopt;
 }
 
-std::optional<std::uint32_t> TopicWriter::slot_for(std::uint64_t key) const {
-    if (const std::uint32_t slot = protocol::wire::load_le32(place_of(key)); slot != 0) {
-        return slot - 1;
+/// The new bucket has the slot's number. It takes its share of the one bucket that it divides.
+[[gnu::noinline]] void TopicWriter::add_to_index(std::uint32_t slot) {
+    link_of(slot) = slot != 0 ? std::exchange(head_of(slot - std::bit_floor(slot)), 0U) : 0;
+    for (std::uint32_t next = slot + 1; next != 0;) {
+        std::uint32_t& head = head_of(bucket_of(key_in(next - 1), slot + 1));
+        const std::uint32_t following = std::exchange(link_of(next - 1), head);
+        head = std::exchange(next, following);
     }
-    return view_.keys() < view_.shape().keys_max ? std::optional(view_.keys()) : std::nullopt;
+    header_->keys.store(slot + 1, std::memory_order_release);
+}
+
+[[gnu::always_inline]] inline void TopicWriter::keep_newest(const std::byte* record, RecordWord word,
+                                                            std::uint64_t number) {
+    const std::optional<std::uint32_t> known = find_slot(protocol::wire::load_le64(record + RecordWord::kBytes));
+    const std::uint32_t slot = known ? *known : view_.keys();
+    const std::atomic_ref its_number(
+        *static_cast<std::uint64_t*>(static_cast<void*>(memory_ + view_.shape().numbers_at() + 8 * std::size_t{slot})));
+    std::byte* const copy = slots_ + slot * slot_bytes_;
+    its_number.store(0, std::memory_order_relaxed);
+    std::atomic_thread_fence(std::memory_order_release);
+    word_at(copy).store(word.value, std::memory_order_relaxed);
+    std::memcpy(copy + RecordWord::kBytes, record + RecordWord::kBytes, word.size() - RecordWord::kBytes);
+    its_number.store(number, std::memory_order_release);
+    if (!known) {
+        add_to_index(slot);
+    }
+    if (header_->keyed_end.load(std::memory_order_relaxed) != number) {
+        header_->keyed_first.store(number, std::memory_order_relaxed);
+    }
+    header_->keyed_end.store(number + 1, std::memory_order_release);
 }
 
 /// The slot comes before the log, so whoever has seen a number finds it, or a later one, among the keys.
-std::uint64_t TopicWriter::commit_keyed(RecordWord word, std::uint64_t key) {
-    const LogShape& shape = view_.shape();
-    std::byte* const place = place_of(key);
-    const bool is_new = protocol::wire::load_le32(place) == 0;
-    const std::uint32_t slot = is_new ? view_.keys() : protocol::wire::load_le32(place) - 1;
-    const std::atomic_ref number(
-        *static_cast<std::uint64_t*>(static_cast<void*>(memory_ + shape.numbers_at() + 8 * std::size_t{slot})));
-    std::byte* const record = memory_ + shape.slots_at() + slot * shape.slot_bytes();
+[[gnu::flatten]] std::uint64_t TopicWriter::commit_keyed(RecordWord word, std::uint64_t key) {
     protocol::wire::store_le64(at_ + RecordWord::kBytes, key);
-    number.store(0, std::memory_order_relaxed);
-    std::atomic_thread_fence(std::memory_order_release);
-    word_at(record).store(word.value, std::memory_order_relaxed);
-    std::memcpy(record + RecordWord::kBytes, at_ + RecordWord::kBytes, word.size() - RecordWord::kBytes);
-    number.store(next_number_, std::memory_order_release);
-    if (is_new) {
-        protocol::wire::store_le32(place, slot + 1);
-        header_->keys.store(slot + 1, std::memory_order_release);
-    }
+    keep_newest(at_, word, next_number_);
     return commit(word);
+}
+
+void TopicWriter::restore(const std::byte* record, std::uint64_t number) {
+    keep_newest(record, {protocol::wire::load_le32(record)}, number);
 }
 
 std::uint64_t TopicWriter::oldest_keyed() const {

@@ -16,8 +16,9 @@ namespace bowline::dataplane::topics {
 /// Appends to a topic's log. Whether a segment may be overwritten is the caller's decision. Thread: the publishing one.
 class TopicWriter {
 public:
-    /// `memory`: shape.bytes() of zeros, aligned to 128.
-    TopicWriter(std::span<std::byte> memory, const LogShape& shape, std::uint64_t epoch, std::uint64_t first = 1);
+    /// `memory`: shape.bytes() of zeros, aligned to 128. It may have keys that another writer has restored there.
+    TopicWriter(std::span<std::byte> memory, const LogShape& shape, std::uint64_t epoch, std::uint64_t first = 1,
+                bool is_stamped = false);
 
     [[nodiscard]] const LogView& view() const { return view_; }
     [[nodiscard]] std::uint64_t next_number() const { return next_number_; }
@@ -50,18 +51,25 @@ public:
         }
     }
 
-    /// The key's slot, which may be the next free one; nothing if there is none.
-    [[nodiscard]] std::optional<std::uint32_t> slot_for(std::uint64_t key) const;
-    /// commit() for a key that has a slot_for() it.
+    /// The key's slot, if it has one.
+    [[nodiscard]] std::optional<std::uint32_t> find_slot(std::uint64_t key) const;
+    [[nodiscard]] bool has_room_for_key(std::uint64_t key) const {
+        return view_.keys() < view_.shape().keys_max || find_slot(key);
+    }
+    /// commit() for a key that it has room for.
     std::uint64_t commit_keyed(RecordWord word, std::uint64_t key);
+    /// Makes an earlier record the newest of its key. It must fit a slot, and there must be room for the key.
+    void restore(const std::byte* record, std::uint64_t number);
     /// The lowest number among the newest of each key; next_number() if there is no key.
     [[nodiscard]] std::uint64_t oldest_keyed() const;
 
     /// Call after a commit, unless it is active.
     void activate(ActivityRing& activity_ring, TopicId id) {
-        header_->is_active.store(1, std::memory_order_relaxed);
+        stay_active();
         activity_ring.announce(id);
     }
+    /// See LogView::activity().
+    void stay_active() { header_->is_active.store(++looks_ << 1U | 1U, std::memory_order_relaxed); }
     void retire() { header_->is_active.store(0, std::memory_order_release); }
 
 private:
@@ -74,8 +82,20 @@ private:
     [[nodiscard]] std::uint64_t first_of_last(std::uint64_t segments) const {
         return view_.first_number(segment_ < segments ? 0 : segment_ + 1 - segments);
     }
-    /// The key's place in the index, which holds its slot plus one, or 0.
-    [[nodiscard]] std::byte* place_of(std::uint64_t key) const;
+    /// Copies a record into the slot of its key. The word may not be in the record yet.
+    void keep_newest(const std::byte* record, RecordWord word, std::uint64_t number);
+
+    // The index is a hash table with chaining that grows by one bucket for each key (linear hashing). So it takes
+    // memory in proportion to the keys, and no message waits for a rehash. Entry n has the head of bucket n and the
+    // link of slot n. Each is a slot plus one, or 0.
+    [[nodiscard]] std::uint32_t& head_of(std::uint32_t bucket) const {
+        return static_cast<std::uint32_t*>(static_cast<void*>(index_))[2 * std::size_t{bucket}];
+    }
+    [[nodiscard]] std::uint32_t& link_of(std::uint32_t slot) const { return (&head_of(slot))[1]; }
+    [[nodiscard]] std::uint64_t key_in(std::uint32_t slot) const {
+        return protocol::wire::load_le64(slots_ + slot * slot_bytes_ + RecordWord::kBytes);
+    }
+    void add_to_index(std::uint32_t slot);
 
     std::byte* at_;
     std::byte* end_;
@@ -84,6 +104,10 @@ private:
     std::byte* memory_;
     std::uint64_t segment_ = 0;
     LogView view_;
+    std::byte* index_;
+    std::byte* slots_;
+    std::size_t slot_bytes_;
+    std::uint32_t looks_ = 0;
 };
 
 }  // namespace bowline::dataplane::topics

@@ -21,7 +21,8 @@ namespace bowline::dataplane::topics {
 struct TopicCommand {
     enum class Kind : std::uint8_t {
         send,        ///< `frame`, with `name` as its bytes
-        run,         ///< a cursor in `log`, which is topic `frame.topic`
+        run,         ///< a cursor in `log`, which is topic `frame.topic`. `frame.b`: its serial among the node's topics
+        mark,        ///< `frame`, with that cursor's next number as `a`
         halt,        ///< that cursor
         cast,        ///< it may give way to the topic's channel. `frame.a`: 1 if its subscriber holds
         set_source,  ///< the peer's topic `frame.topic` is read, and has a channel from source `frame.a`; 0: no longer

@@ -270,7 +270,32 @@ bool TopicScheduler::look_at(TopicId id) {
             last->next_in_topic->next_in_topic = nullptr;
         }
     }
+    for (PeerReader* reader = is_active ? nullptr : topic.first; reader != nullptr; reader = reader->next_in_topic) {
+        if (!reader->is_waiting && reader->cursor.has_more()) {  // it has numbers to tell that it has filtered out
+            reader->stream->queue(*reader);
+            enlist(*reader->stream);
+        }
+    }
     return is_active;
+}
+
+void TopicScheduler::drop_topic(TopicId id, std::uint64_t serial) {
+    topics_[id].dropped = static_cast<std::uint32_t>(serial);
+    topics_[id].next_number = 0;
+    last_packed_ = {};
+    for (const PeerEntry& entry : entries_) {
+        if (entry.stream != nullptr && entry.stream->is_made[id]) {
+            halt_reader(entry.stream->reader(id));
+            entry.stream->reader(id).cursor = {};
+        }
+    }
+    if (multicast::MulticastChannel* const channel =
+            multicast_ != nullptr ? multicast_->context.channel(id) : nullptr) {
+        multicast_->tracker.forget(id);
+        if (multicast_->sender) {
+            channel->vacate();
+        }
+    }
 }
 
 void TopicScheduler::check_invariants() const {
@@ -340,32 +365,22 @@ void TopicScheduler::check_invariants() const {
         if (command->generation != stream.generation) {
             continue;
         }
-        if (command->kind == TopicCommand::Kind::send) {
+        if (command->kind == TopicCommand::Kind::send || command->kind == TopicCommand::Kind::mark) {
             if (protocol::topics::kFrameHeaderBytes + command->name_bytes > out.size() - bytes) {
                 break;
             }
+            protocol::topics::Frame frame = command->frame;
+            if (command->kind == TopicCommand::Kind::mark && stream.is_made[frame.topic] &&
+                !protocol::mutated(protocol::Mutant::r30_mark_at_told)) {
+                frame.a = stream.reader(frame.topic).cursor.number();
+            }
             std::memcpy(&out[bytes] + protocol::topics::kFrameHeaderBytes, command->name.data(), command->name_bytes);
-            bytes += protocol::topics::encode_frame_header(command->frame, command->name_bytes, &out[bytes]);
+            bytes += protocol::topics::encode_frame_header(frame, command->name_bytes, &out[bytes]);
             stream.last_command = stream.next_packet();
-            continue;
-        }
-        if (command->kind == TopicCommand::Kind::cast || command->kind == TopicCommand::Kind::set_source) {
+        } else if (command->kind == TopicCommand::Kind::cast || command->kind == TopicCommand::Kind::set_source) {
             apply_multicast_command(stream, *command);
-            continue;
-        }
-        const TopicId id = command->frame.topic;
-        if (!stream.is_made[id]) {
-            new (&stream.reader(id))
-                PeerReader{{}, &stream, id, nullptr, nullptr, nullptr, nullptr, false, false, false, false};
-            stream.is_made[id] = true;
-        }
-        PeerReader& reader = stream.reader(id);
-        halt_reader(reader);
-        if (command->kind == TopicCommand::Kind::run) {
-            reader.cursor = TopicCursor(command->log, id, command->reading);
-            reader.is_running = true;
-            link(reader);
-            stream.queue(reader);
+        } else {
+            control_cursor(stream, *command);
         }
     }
     if (stream.mailbox.wants_room.exchange(false, std::memory_order_acq_rel)) {
@@ -377,6 +392,24 @@ void TopicScheduler::check_invariants() const {
         }
     });
     return bytes;
+}
+
+/// `run` and `halt`.
+void TopicScheduler::control_cursor(TopicStream& stream, const TopicCommand& command) {
+    const TopicId id = command.frame.topic;
+    if (!stream.is_made[id]) {
+        new (&stream.reader(id))
+            PeerReader{{}, &stream, id, nullptr, nullptr, nullptr, nullptr, false, false, false, false};
+        stream.is_made[id] = true;
+    }
+    PeerReader& reader = stream.reader(id);
+    halt_reader(reader);
+    if (command.kind == TopicCommand::Kind::run && command.frame.b > topics_[id].dropped) {
+        reader.cursor = TopicCursor(command.log, id, command.reading);
+        reader.is_running = true;
+        link(reader);
+        stream.queue(reader);
+    }
 }
 
 void TopicScheduler::link(PeerReader& reader) {

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <memory>
 #include <span>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -108,6 +109,12 @@ public:
     /// size; 0 if none is left. It needs no window, so a subscriber that has stood still hears it too.
     std::size_t write_farewell(PeerIndex peer, protocol::topics::TopicId& next, std::byte* out) const;
 
+    /// Lets go of a closed topic's log, also in commands that are still waiting. `serial`: as in those. The first
+    /// worker must be the last to do this.
+    void drop_topic(protocol::topics::TopicId id, std::uint64_t serial);
+    /// The first worker: if an earlier topic has left a channel under this number, the new one takes it over.
+    void reuse_channel(protocol::topics::TopicId id, std::string_view name, const LogView& log);
+
     /// When begin_turn() next has work, unless a packet, a command or a message comes.
     [[nodiscard]] protocol::Time deadline() const {
         const protocol::Time streams =
@@ -129,6 +136,7 @@ private:
     struct Topic {
         PeerReader* first = nullptr;
         std::uint64_t next_number = 0;  ///< as last seen
+        std::uint32_t dropped = 0;      ///< the serial of the last closed topic with this number
         bool is_watched = false;
     };
     struct PeerEntry {
@@ -145,6 +153,7 @@ private:
     void watch(protocol::topics::TopicId id);
     bool look_at(protocol::topics::TopicId id);
     [[nodiscard]] std::size_t run_commands(TopicStream& stream, std::span<std::byte> out);
+    void control_cursor(TopicStream& stream, const TopicCommand& command);
     void link(PeerReader& reader);
     void unlink(PeerReader& reader);
     void halt_reader(PeerReader& reader);

@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <optional>
 #include <span>
+#include <string_view>
 
 #include "dataplane/topics/scheduler.hpp"
 #include "dataplane/topics/topic_stream.hpp"
@@ -30,6 +31,18 @@ void TopicScheduler::apply_multicast_command(TopicStream& stream, const TopicCom
                                protocol::mutated(protocol::Mutant::r24_any_packet_size);
     if (takes_packets && stream.is_made[topic] && stream.reader(topic).is_running) {
         stream.reader(topic).tracked = &multicast_->tracker.add(remote, topic, command.frame.a != 0);
+    }
+}
+
+void TopicScheduler::reuse_channel(TopicId id, std::string_view name, const LogView& log) {
+    if (multicast::MulticastChannel* const channel =
+            multicast_ != nullptr ? multicast_->context.channel(id) : nullptr) {
+        channel->log = log;
+        channel->sending.headers = {};
+        channel->is_restricted = false;
+        for (std::size_t line = 0; line < multicast_->context.setup.lines.size(); ++line) {
+            channel->groups[line] = multicast_->context.setup.group_of(line, name);
+        }
     }
 }
 

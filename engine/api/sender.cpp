@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <bit>
 
+#include "bowline/topic.hpp"
 #include "engine/api/sender_queue.hpp"
+#include "engine/api/use_topics.hpp"
 #include "engine/errors.hpp"
 #include "engine/state.hpp"
 #include "os/memory_limit.hpp"
@@ -29,23 +31,88 @@ SendStatus admission_of(const PeerState& peer) {
 
 void Senders::add(PeerState& peer, std::shared_ptr<SenderQueue> queue) {
     queue->set_status(admission_of(peer));
-    senders_.push_back({.peer = &peer, .queue = std::move(queue)});
+    senders_.push_back({.peer = &peer, .topic = nullptr, .queue = std::move(queue)});
+}
+
+void Senders::add(PublisherState& topic, std::shared_ptr<SenderQueue> queue) {
+    senders_.push_back({.peer = nullptr, .topic = &topic, .queue = std::move(queue)});
+}
+
+void Senders::close(PublisherState& topic) {
+    for (const OpenSender& sender : senders_) {
+        if (sender.topic == &topic) {
+            sender.queue->set_status(SendStatus::closed);
+        }
+    }
+    close_if_fed(topic);
+}
+
+/// A message that races with the close is queued after this, and is reported.
+void Senders::close_if_fed(PublisherState& topic) {
+    if (std::ranges::none_of(senders_,
+                             [&](const OpenSender& it) { return it.topic == &topic && !it.queue->empty(); })) {
+        topic.topics.manager().publishing().close(topic.shown);
+    }
+}
+
+/// This and the next return whether a message has been accepted.
+bool Senders::feed_peer(OpenSender& sender) {
+    PeerState& peer = *sender.peer;
+    const std::uint64_t before = peer.accepted;
+    sender.blocked =
+        !sender.queue->feed(kFedPerPoll, [&](std::span<const std::byte> bytes, std::chrono::nanoseconds age) {
+            if (peer.engine->owner.expires) {
+                stamp(peer, peer.engine->clock.now() - protocol::Duration::ns(age.count()));
+            }
+            return offer_message(peer, bytes);
+        });
+    return peer.accepted != before;
+}
+
+bool Senders::feed_topic(OpenSender& sender) {
+    const std::uint64_t before = sender.topic->topic.writer.next_number();
+    sender.rooms = sender.topic->topics.rooms();
+    sender.blocked =
+        !sender.queue->feed(kFedPerPoll, [&](std::span<const std::byte> bytes, std::chrono::nanoseconds /*age*/) {
+            const SenderQueue::TopicHeader header = SenderQueue::header_of(bytes);
+            return publish_queued(*sender.topic, bytes, header.is_keyed ? std::optional(header.key) : std::nullopt,
+                                  header.stamp);
+        });
+    return sender.topic->topic.writer.next_number() != before;
+}
+
+/// `is_final`: the journal has synced all that it ever will.
+void Senders::follow_topic(OpenSender& sender, bool is_final) {
+    const control::topics::Topic& topic = sender.topic->topic;
+    const std::uint64_t sent = topic.writer.next_number() - 1;
+    is_final =
+        is_final || (topic.journal != nullptr && topic.journal->state == control::topics::JournalLink::State::failed);
+    const std::uint64_t synced = topic.journal != nullptr ? topic.journal->synced.load() : sent;
+    if (const std::uint64_t first = std::max(synced, sender.reported) + 1; is_final && first <= sent) {
+        sender.queue->on_undelivered(first, sender.reported = sent, Certainty::uncertain);
+    }
+    sender.queue->on_progress(sent, is_final ? sent : synced);
+    if (topic.refuses_owner || sender.topic->engine.stop.has_begun()) {
+        sender.queue->set_status(SendStatus::closed);
+    }
+    sender.blocked = sender.blocked && sender.rooms == sender.topic->topics.rooms();
 }
 
 [[gnu::noinline]] void Senders::feed() {
-    std::erase_if(senders_, [](const OpenSender& sender) { return sender.queue->is_finished(); });
+    std::erase_if(senders_, [](OpenSender& sender) {
+        if (sender.topic != nullptr && sender.topic->is_freed) {
+            follow_topic(sender, true);
+            sender.queue->end();
+            return true;
+        }
+        return sender.queue->is_finished();
+    });
     bool any_fed = false;
     for (OpenSender& sender : senders_) {
-        PeerState& peer = *sender.peer;
-        const std::uint64_t before = peer.accepted;
-        sender.blocked =
-            !sender.queue->feed(kFedPerPoll, [&](std::span<const std::byte> bytes, std::chrono::nanoseconds age) {
-                if (peer.engine->owner.expires) {
-                    stamp(peer, peer.engine->clock.now() - protocol::Duration::ns(age.count()));
-                }
-                return offer_message(peer, bytes);
-            });
-        any_fed = any_fed || peer.accepted != before;
+        any_fed = (sender.peer != nullptr ? feed_peer(sender) : feed_topic(sender)) || any_fed;
+        if (sender.topic != nullptr && sender.topic->topic.refuses_owner) {
+            close_if_fed(*sender.topic);
+        }
     }
     // Under back-pressure the first in line gets all the room, so they take turns.
     if (any_fed) {
@@ -54,7 +121,11 @@ void Senders::add(PeerState& peer, std::shared_ptr<SenderQueue> queue) {
 }
 
 [[gnu::noinline]] void Senders::follow(std::span<const Item> items) {
-    for (const OpenSender& sender : senders_) {
+    for (OpenSender& sender : senders_) {
+        if (sender.topic != nullptr) {
+            follow_topic(sender, sender.topic->is_freed);
+            continue;
+        }
         for (const Item& item : items) {
             if (item.number == 0 && item.peer == sender.peer && item.event().kind == Event::Kind::undelivered) {
                 sender.queue->on_undelivered(item.event().first, item.event().last, item.event().certainty);
@@ -69,7 +140,10 @@ void Senders::add(PeerState& peer, std::shared_ptr<SenderQueue> queue) {
 }
 
 void Senders::end() {
-    for (const OpenSender& sender : senders_) {
+    for (OpenSender& sender : senders_) {
+        if (sender.topic != nullptr) {
+            follow_topic(sender, true);
+        }
         sender.queue->end();
     }
     senders_.clear();
@@ -84,6 +158,11 @@ bool Senders::drained() const {
     return std::ranges::all_of(senders_, [](const OpenSender& sender) { return sender.queue->empty(); });
 }
 
+bool Senders::has_fed_topics() const {
+    return std::ranges::all_of(
+        senders_, [](const OpenSender& sender) { return sender.topic == nullptr || sender.queue->empty(); });
+}
+
 bool Senders::send_to(const PeerState& peer) const {
     return std::ranges::any_of(
         senders_, [&](const OpenSender& sender) { return sender.peer == &peer && !sender.queue->is_finished(); });
@@ -91,22 +170,55 @@ bool Senders::send_to(const PeerState& peer) const {
 
 }  // namespace detail
 
-Result<Sender> Engine::open_sender(Peer peer, std::size_t queue_bytes) try {
-    BOWLINE_TRY(detail::check_running_handle(state_.get()));
-    if (peer.state_ == nullptr || peer.state_->engine != state_.get() || peer.state_->poller != state_->owner.poller) {
-        return Error{Error::Kind::misuse, "a sender needs a peer of this engine that is not in a group"};
-    }
-    if (!std::has_single_bit(queue_bytes) || queue_bytes < (1U << 12U) || queue_bytes > (1U << 30U)) {
+namespace {
+
+Result<std::shared_ptr<detail::SenderQueue>> make_queue(detail::EngineState& engine, std::size_t bytes,
+                                                        std::size_t message_max,
+                                                        std::optional<detail::SenderQueue::TopicLimits> topic) {
+    if (!std::has_single_bit(bytes) || bytes < (1U << 12U) || bytes > (1U << 30U)) {
         return Error{Error::Kind::configuration,
-                     "queue_bytes = " + std::to_string(queue_bytes) + ": expected a power of two from 4 KiB to 1 GiB"};
+                     "queue_bytes = " + std::to_string(bytes) + ": expected a power of two from 4 KiB to 1 GiB"};
     }
-    auto queue = std::make_shared<detail::SenderQueue>(queue_bytes, state_->config.message_max, state_->owner.alarm,
-                                                       state_->config.expire_after());
+    auto queue =
+        std::make_shared<detail::SenderQueue>(bytes, message_max, engine.owner.alarm,
+                                              topic ? std::chrono::nanoseconds() : engine.config.expire_after(), topic);
     if (!queue->is_usable()) {
         return Error{
             Error::Kind::system,
             std::string("no address space for the sender's queue: lower queue_bytes or ") + os::kRaiseMemoryLimit};
     }
+    return queue;
+}
+
+}  // namespace
+
+Result<Sender> Publisher::open_sender(std::size_t queue_bytes) try {
+    BOWLINE_TRY(detail::check_running_topic(state_));
+    const control::topics::Topic& topic = state_->topic;
+    if (topic.refuses_owner) {
+        return Error{Error::Kind::misuse,
+                     "cannot open a sender for " + detail::in_quotes(topic.name) + ": it is closed"};
+    }
+    Result<std::shared_ptr<detail::SenderQueue>> queue =
+        make_queue(state_->engine, queue_bytes, topic.message_max,
+                   detail::SenderQueue::TopicLimits{topic.keyed_message_max, topic.is_stamped});
+    BOWLINE_TRY(queue);
+    state_->engine.owner.senders.add(*state_, *queue);
+    state_->engine.owner.end_plain_polls();
+    return Sender(*std::move(queue));
+} catch (const std::bad_alloc&) {
+    return os::no_memory();
+}
+
+Result<Sender> Engine::open_sender(Peer peer, std::size_t queue_bytes) try {
+    BOWLINE_TRY(detail::check_running_handle(state_.get()));
+    if (peer.state_ == nullptr || peer.state_->engine != state_.get() || peer.state_->poller != state_->owner.poller) {
+        return Error{Error::Kind::misuse, "a sender needs a peer of this engine that is not in a group"};
+    }
+    Result<std::shared_ptr<detail::SenderQueue>> made =
+        make_queue(*state_, queue_bytes, state_->config.message_max, std::nullopt);
+    BOWLINE_TRY(made);
+    std::shared_ptr<detail::SenderQueue> queue = *std::move(made);
     state_->owner.senders.add(*peer.state_, queue);
     state_->owner.end_plain_polls();
     return Sender(std::move(queue));
@@ -135,6 +247,13 @@ SendResult Sender::send(Piece message) {
         return {.status = SendStatus::wrong_process};
     }
     return queue_ != nullptr ? queue_->push(message.bytes) : SendResult{.status = SendStatus::closed};
+}
+
+SendResult Sender::send_keyed(std::uint64_t key, Piece message) { return send_keyed_within(key, message, {}); }
+
+SendResult Sender::send_keyed_within(std::uint64_t key, Piece message, std::chrono::nanoseconds timeout) {
+    return queue_ != nullptr && !detail::is_inherited() ? queue_->push_within(message.bytes, timeout, key)
+                                                        : send(message);
 }
 
 std::optional<Sender::Report> Sender::take_report() {

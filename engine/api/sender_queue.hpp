@@ -18,10 +18,11 @@
 #include "engine/threads/alarm.hpp"
 #include "engine/threads/futex_alarm.hpp"
 #include "os/cycle_clock.hpp"
+#include "os/wall_clock.hpp"
 
 namespace bowline::detail {
 
-/// What a Sender shares with the engine's owner, who moves its messages into the peer's stream.
+/// What a Sender shares with the engine's owner, who moves its messages into the peer's stream or the topic.
 ///
 /// A message gets its number in that stream only then, so the sender has numbers of its own. The owner remembers how
 /// the two correspond until the peer has handled them, and translates the reports and watermarks.
@@ -29,48 +30,70 @@ class SenderQueue {
 public:
     static constexpr std::size_t kReportsMost = 1024;
 
+    /// What a queue for a topic needs to know of it.
+    struct TopicLimits {
+        std::size_t keyed_message_max = 0;
+        bool is_stamped = false;
+    };
+    /// What is queued with a message for a topic.
+    struct TopicHeader {
+        std::uint64_t key = 0;
+        std::int64_t stamp = 0;  ///< ns since 1970
+        bool is_keyed = false;
+    };
+
     /// With `expire_after`, each message is queued with its time.
     SenderQueue(std::size_t bytes, std::size_t message_max, std::shared_ptr<engine::Alarm> alarm,
-                std::chrono::nanoseconds expire_after = {})
+                std::chrono::nanoseconds expire_after = {}, std::optional<TopicLimits> topic = {})
         : ring_(bytes),
           expire_after_(expire_after),
-          stamp_bytes_(expire_after.count() > 0 ? sizeof(Stamp) : 0),
-          message_max_(std::min(message_max, ring_.message_max() - stamp_bytes_)),
+          topic_(topic),
+          header_bytes_(topic                      ? sizeof(TopicHeader)
+                        : expire_after.count() > 0 ? sizeof(Stamp)
+                                                   : 0),
+          message_max_(std::min(message_max, ring_.message_max() - header_bytes_)),
           alarm_(std::move(alarm)) {}
     [[nodiscard]] bool is_usable() const { return ring_.is_usable(); }
 
     // — sender —
 
-    SendResult push(std::span<const std::byte> bytes) {
+    SendResult push(std::span<const std::byte> bytes, std::optional<std::uint64_t> key = {}) {
         if (const SendStatus status = status_.load(); status != SendStatus::accepted) {
             return {.status = status};
         }
-        if (bytes.size() > message_max_) {
+        if (key && !topic_) {
+            return {.status = SendStatus::too_many_keys};
+        }
+        if (bytes.size() > message_max_ || (key && bytes.size() > topic_->keyed_message_max)) {
             return {.status = SendStatus::too_large};
         }
-        std::byte* const room = ring_.try_claim(stamp_bytes_ + bytes.size());
+        std::byte* const room = ring_.try_claim(header_bytes_ + bytes.size());
         if (room == nullptr) {
             return {.status = SendStatus::back_pressured};
         }
-        if (stamp_bytes_ != 0) {
+        if (topic_) {
+            const TopicHeader header{key.value_or(0), topic_->is_stamped ? os::unix_time_ns() : 0, key.has_value()};
+            std::memcpy(room, &header, sizeof header);
+        } else if (header_bytes_ != 0) {
             const Stamp now = stamp_now();
             std::memcpy(room, &now, sizeof now);
         }
-        std::ranges::copy(bytes, room + stamp_bytes_);
-        ring_.commit(stamp_bytes_ + bytes.size());
+        std::ranges::copy(bytes, room + header_bytes_);
+        ring_.commit(header_bytes_ + bytes.size());
         alarm_->ring();
         return {.status = SendStatus::accepted, .number = ++pushed_};
     }
     /// Sleeps while there is no room. A negative timeout never expires.
-    SendResult push_within(std::span<const std::byte> bytes, std::chrono::nanoseconds timeout) {
-        SendResult sent = push(bytes);
+    SendResult push_within(std::span<const std::byte> bytes, std::chrono::nanoseconds timeout,
+                           std::optional<std::uint64_t> key = {}) {
+        SendResult sent = push(bytes, key);
         if (sent.status != SendStatus::back_pressured || timeout.count() == 0 || std::this_thread::get_id() == owner_) {
             return sent;
         }
         const Stamp began = stamp_now();
         for (std::int64_t left_ns = 1; sent.status == SendStatus::back_pressured && left_ns > 0;) {
             room_.arm();
-            sent = push(bytes);
+            sent = push(bytes, key);
             left_ns = timeout.count() < 0 ? INT64_MAX : timeout.count() - (stamp_now() - began);
             room_.sleep(protocol::Duration::ns(sent.status == SendStatus::back_pressured ? left_ns : 0));
         }
@@ -103,9 +126,9 @@ public:
         bool has_room = true;
         for (dataplane::SendRing::Record record; limit > 0 && ring_.front(record); --limit) {
             const std::chrono::nanoseconds age = age_of(record);
-            const bool has_expired = stamp_bytes_ != 0 && age >= expire_after_;
+            const bool has_expired = expire_after_.count() > 0 && age >= expire_after_;
             const SendResult sent =
-                has_expired ? SendResult() : offer(std::span(record.bytes, record.size).subspan(stamp_bytes_), age);
+                has_expired ? SendResult() : offer(std::span(record.bytes, record.size).subspan(header_bytes_), age);
             if (sent.status == SendStatus::back_pressured) {
                 has_room = false;
                 break;
@@ -124,6 +147,12 @@ public:
             room_.ring();
         }
         return has_room;
+    }
+    /// Of a message that feed() is passing on, in a queue for a topic.
+    [[nodiscard]] static TopicHeader header_of(std::span<const std::byte> message) {
+        TopicHeader header;
+        std::memcpy(&header, message.data() - sizeof header, sizeof header);
+        return header;
     }
     /// The stream's messages first..last were given up.
     void on_undelivered(std::uint64_t first, std::uint64_t last, Certainty certainty) {
@@ -168,7 +197,7 @@ private:
 
     static Stamp stamp_now() { return static_cast<Stamp>(os::CycleClock::monotonic_ns()); }
     [[nodiscard]] std::chrono::nanoseconds age_of(const dataplane::SendRing::Record& record) const {
-        if (stamp_bytes_ == 0) {
+        if (expire_after_.count() <= 0) {
             return {};
         }
         Stamp stamp = 0;
@@ -210,7 +239,8 @@ private:
 
     dataplane::SendRing ring_;
     const std::chrono::nanoseconds expire_after_;
-    const std::size_t stamp_bytes_;
+    const std::optional<TopicLimits> topic_;
+    const std::size_t header_bytes_;
     const std::size_t message_max_;
     const std::shared_ptr<engine::Alarm> alarm_;
     const std::thread::id owner_ = std::this_thread::get_id();
@@ -232,7 +262,7 @@ private:
     alignas(dataplane::kCacheLine) std::uint64_t taken_ = 0;  ///< until end()
     std::atomic<std::uint64_t> acknowledged_{0};
     std::atomic<std::uint64_t> handled_{0};
-    std::deque<Run> runs_;  ///< the peer's queue and ring bound it
+    std::deque<Run> runs_;  ///< the peer's queue and ring bound it, or the topic's log
 };
 
 }  // namespace bowline::detail

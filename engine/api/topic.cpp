@@ -1,9 +1,10 @@
-// The calls of topics: what they check, and what they do on the owner's thread.
+// The calls of publishers and of messages: what they check, and what they do on the owner's thread.
 #include "bowline/topic.hpp"
 
 #include <algorithm>
 #include <bit>
 #include <chrono>
+#include <functional>
 #include <mutex>
 #include <new>
 
@@ -17,62 +18,18 @@
 #include "engine/state.hpp"
 #include "engine/topics/topics.hpp"
 #include "os/memory_limit.hpp"
+#include "os/wall_clock.hpp"
 #include "protocol/printable.hpp"
+#include "protocol/topics/records.hpp"
 #include "protocol/wire/control_body.hpp"
 
 namespace bowline {
 
 namespace {
 
+using detail::in_quotes;
 using detail::PublisherState;
-
-/// A call has left work for a poll, for which the owner may be waiting on its descriptor.
-void wake_for_topics(detail::EngineState& engine) {
-    if (engine.owner.waiter != nullptr) {
-        engine.owner.alarm->ring();
-    }
-}
-
-Result<engine::Topics*> topics_of(detail::EngineState& engine) {
-    if (engine::Topics* const topics = engine.topics.get()) {
-        topics->apply_permissions();
-        return topics;
-    }
-    engine::Runtime& runtime = *engine.runtime;
-    Result<std::unique_ptr<engine::Topics>> opened = engine::Topics::open(
-        {.spread = engine.channels.spread,
-         .packet_bytes_max = runtime.node.packet_bytes_max,
-         .settings = runtime.node.settings,
-         .mesh = runtime.host != nullptr ? runtime.host->mesh_for_logs() : nullptr,
-         .name_of = [&engine](dataplane::PeerIndex peer) -> std::string_view { return engine.name_of(peer); },
-         .peers = engine.peers,
-         .poller = *engine.owner.poller,
-         .alarm = *engine.owner.alarm,
-         .clock = engine.clock,
-         .multicast = engine::multicast_setup(engine),
-         .prefaults = engine.config.prefault == Config::Prefault::on,
-         .cpus = engine.cpus_at_start,
-         .log = engine::make_log_sink(engine.logger)});
-    BOWLINE_TRY(opened);
-    if (engine.owner.waiter != nullptr) {
-        BOWLINE_TRY(engine.owner.waiter->watch(**opened));
-    }
-    {
-        const std::lock_guard lock(engine.reloading.mutex);  // a reload either finds the topics, or has finished
-        (*opened)->set_permissions(engine.config.permissions);
-        (*opened)->apply_permissions();
-        engine.topics.fill(*std::move(opened));
-    }
-    runtime.workers->attach_topics(engine.topics.get()->schedulers());
-    engine.owner.add_topics_to_polls();
-    return engine.topics.get();
-}
-
-/// For an error: short, and safe on a terminal.
-std::string in_quotes(std::string_view text) {
-    constexpr std::size_t kShown = 140;
-    return fmt::format("'{}{}'", protocol::printable(text.substr(0, kShown)), text.size() > kShown ? "..." : "");
-}
+using detail::wake_for_topics;
 
 /// Empty if they are usable.
 std::string fault_of(const PublishOptions& options) {
@@ -105,27 +62,12 @@ std::string fault_of(const PublishOptions& options) {
                                                ": a node's name has 1 to 63 printable ASCII characters without space";
 }
 
-std::string fault_of(const SubscribeOptions& options) {
-    if (options.from > From::time || options.when_behind > Behind::latest) {
-        return "from or when_behind is none of its enumerators";
-    }
-    for (const TopicPosition& position : options.positions) {
-        if (const char* const fault = protocol::topics::fault_of_name(position.topic)) {
-            return "the topic " + in_quotes(position.topic) + " of a position " + fault;
-        }
-        if (!protocol::wire::NodeName::make(position.publisher)) {
-            return "the publisher " + in_quotes(position.publisher) + " of a position is no node's name";
-        }
-        if (position.next == 0 || position.next >= protocol::topics::kNumberLimit) {
-            return fmt::format("a position has the number {}: messages are numbered from 1 to 2^63 - 1", position.next);
-        }
-    }
-    return "";
-}
-
 [[gnu::noinline]] SendStatus status_of_refusal(PublisherState& state, control::topics::Refusal refusal) {
     if (refusal == control::topics::Refusal::journal_failed) {
         return SendStatus::journal_failed;
+    }
+    if (refusal == control::topics::Refusal::closed) {
+        return SendStatus::closed;
     }
     if (refusal != control::topics::Refusal::held) {
         return refusal == control::topics::Refusal::too_large ? SendStatus::too_large : SendStatus::too_many_keys;
@@ -143,7 +85,8 @@ std::string fault_of(const SubscribeOptions& options) {
     if (state != nullptr && !state->engine.owner.is_caller()) [[unlikely]] {
         return detail::not_owner_status();
     }
-    return state == nullptr || state->engine.stop.has_begun() ? SendStatus::closed : SendStatus::accepted;
+    return state == nullptr || state->engine.stop.has_begun() || state->topic.refuses_owner ? SendStatus::closed
+                                                                                            : SendStatus::accepted;
 }
 
 [[gnu::always_inline]] inline SendStatus make_topic_room(PublisherState* state, std::size_t size,
@@ -155,9 +98,13 @@ std::string fault_of(const SubscribeOptions& options) {
     return refusal == control::topics::Refusal::none ? SendStatus::accepted : status_of_refusal(*state, refusal);
 }
 
+[[gnu::always_inline]] inline std::int64_t stamp_for(const PublisherState& state) {
+    return state.topic.is_stamped ? os::unix_time_ns() : 0;
+}
+
 [[gnu::always_inline]] inline SendResult commit_to(PublisherState& state, std::size_t size,
-                                                   std::optional<std::uint64_t> key) {
-    const std::uint64_t number = state.topics.manager().publishing().commit(state.topic, size, key);
+                                                   std::optional<std::uint64_t> key, std::int64_t stamp) {
+    const std::uint64_t number = state.topics.manager().publishing().commit(state.topic, size, key, stamp);
     state.topic.writer.prefetch_after(size);
     if (!state.topics.on_published()) [[unlikely]] {
         wake_for_topics(state.engine);
@@ -174,15 +121,11 @@ std::string fault_of(const SubscribeOptions& options) {
     dataplane::copy_message(
         state->topic.writer.message_of(protocol::topics::RecordWord::of(bytes.size(), key.has_value())), bytes.data(),
         bytes.size());
-    return commit_to(*state, bytes.size(), key);
+    return commit_to(*state, bytes.size(), key, stamp_for(*state));
 }
 
 [[gnu::flatten, gnu::noinline]] SendResult send_any_to(PublisherState* state, std::span<const std::byte> bytes) {
     return send_to(state, bytes, std::nullopt);
-}
-
-Error no_subscription_error() {
-    return {Error::Kind::misuse, "this handle names no subscription: get one from Engine::subscribe()"};
 }
 
 const control::topics::Item* item_behind(const detail::PeerState& peer, const detail::Opaque* buffer) {
@@ -192,10 +135,66 @@ const control::topics::Item* item_behind(const detail::PeerState& peer, const de
 
 }  // namespace
 
+Result<engine::Topics*> detail::topics_of(detail::EngineState& engine) {
+    if (engine::Topics* const topics = engine.topics.get()) {
+        topics->apply_permissions();
+        return topics;
+    }
+    engine::Runtime& runtime = *engine.runtime;
+    Result<std::unique_ptr<engine::Topics>> opened = engine::Topics::open(
+        {.spread = engine.channels.spread,
+         .packet_bytes_max = runtime.node.packet_bytes_max,
+         .settings = runtime.node.settings,
+         .mesh = runtime.host != nullptr ? runtime.host->mesh_for_logs() : nullptr,
+         .name_of = [&engine](dataplane::PeerIndex peer) -> std::string_view { return engine.name_of(peer); },
+         .peers = engine.peers,
+         .poller = *engine.owner.poller,
+         .alarm = *engine.owner.alarm,
+         .clock = engine.clock,
+         .multicast = engine::multicast_setup(engine),
+         .prefaults = engine.config.prefault == Config::Prefault::on,
+         .cpus = engine.cpus_at_start,
+         .log = engine::make_log_sink(engine.logger),
+         .between_turns =
+             [&engine](std::size_t worker, const std::function<void()>& work) {
+                 engine.runtime->workers->between_turns(worker, work);
+             }});
+    BOWLINE_TRY(opened);
+    if (engine.owner.waiter != nullptr) {
+        BOWLINE_TRY(engine.owner.waiter->watch(**opened));
+    }
+    {
+        const std::lock_guard lock(engine.reloading.mutex);  // a reload either finds the topics, or has finished
+        (*opened)->set_permissions(engine.config.permissions);
+        (*opened)->apply_permissions();
+        engine.topics.fill(*std::move(opened));
+    }
+    runtime.workers->attach_topics(engine.topics.get()->schedulers());
+    engine.owner.add_topics_to_polls();
+    return engine.topics.get();
+}
+
+std::string detail::in_quotes(std::string_view text) {
+    constexpr std::size_t kShown = 140;
+    return fmt::format("'{}{}'", protocol::printable(text.substr(0, kShown)), text.size() > kShown ? "..." : "");
+}
+
 Result<engine::Topics*> detail::use_topics(EngineState& engine) {
     Result<engine::Topics*> topics = topics_of(engine);
     wake_for_topics(engine);
     return topics;
+}
+
+SendResult detail::publish_queued(PublisherState& state, std::span<const std::byte> bytes,
+                                  std::optional<std::uint64_t> key, std::int64_t stamp) {
+    const control::topics::Refusal refusal =
+        state.topics.manager().publishing().make_room(state.topic, bytes.size(), key);
+    if (refusal != control::topics::Refusal::none) {
+        return {.status = status_of_refusal(state, refusal), .number = 0};
+    }
+    dataplane::copy_message(state.topic.writer.message_of(state.topic.word_for(bytes.size(), key.has_value())),
+                            bytes.data(), bytes.size());
+    return commit_to(state, bytes.size(), key, stamp);
 }
 
 // — Engine —
@@ -213,7 +212,7 @@ Result<Publisher> Engine::publish(std::string_view name, const PublishOptions& o
     if (const std::string fault = fault_of(options); !fault.empty()) {
         return failure(Error::Kind::misuse, fault);
     }
-    const Result<engine::Topics*> topics = topics_of(*state_);
+    const Result<engine::Topics*> topics = detail::topics_of(*state_);
     if (!topics) {
         return failure(topics.error().kind, topics.error().message);
     }
@@ -223,66 +222,34 @@ Result<Publisher> Engine::publish(std::string_view name, const PublishOptions& o
                        "permission denied; add '" + state_->config.name +
                            "' to `publish` in the first [[permission]] that matches it, or add such a rule");
     }
-    if (publishing.find(name) != nullptr) {
-        return failure(Error::Kind::misuse, "this node publishes it already; copy that Publisher");
+    if (const control::topics::Topic* const same = publishing.find(name)) {
+        return failure(Error::Kind::misuse, same->front().refuses_owner
+                                                ? "it is still being closed; poll until its topic_closed event"
+                                                : "this node publishes it already; copy that Publisher");
     }
-    if (publishing.topics().size() == protocol::topics::kTopicsMax) {
-        return failure(Error::Kind::misuse, "a node has at most 1024 topics; tell things apart by keys within one");
+    if (!publishing.next_id()) {
+        return failure(Error::Kind::misuse,
+                       "a node has at most 1024 topics; close one, or tell things apart by keys within one, to which "
+                       "nodes can subscribe");
     }
-    const Result<PublisherState*> made =
-        (*topics)->publish(*state_, std::string(name),
-                           {.shape = {.history_bytes = static_cast<std::uint32_t>(options.history_bytes),
-                                      .keys_max = options.keys_max,
-                                      .keyed_message_max = options.keyed_message_max},
-                            .hold_for = options.hold_for,
-                            .hold_for_all = options.hold_for_all,
-                            .hold_limit = protocol::Duration::ns(options.hold_limit.count()),
-                            .subscribers_max = options.subscribers_max},
-                           options.deliver == Deliver::synced);
+    const std::uint32_t stamp_bytes = options.timestamps ? protocol::topics::RecordWord::kStampBytes : 0;
+    const Result<PublisherState*> made = (*topics)->publish(
+        *state_, {.name = std::string(name),
+                  .settings = {.shape = {.history_bytes = static_cast<std::uint32_t>(options.history_bytes),
+                                         .keys_max = options.keys_max,
+                                         .keyed_message_max = options.keyed_message_max + stamp_bytes},
+                               .hold_for = options.hold_for,
+                               .hold_for_all = options.hold_for_all,
+                               .hold_limit = protocol::Duration::ns(options.hold_limit.count()),
+                               .subscribers_max = options.subscribers_max,
+                               .has_timestamps = options.timestamps},
+                  .delivers_synced = options.deliver == Deliver::synced,
+                  .restores_latest = options.restore_latest});
     if (!made) {
         return failure(made.error().kind, made.error().message);
     }
     wake_for_topics(*state_);
     return Publisher(*made);
-} catch (const std::bad_alloc&) {
-    return os::no_memory();
-}
-
-Result<Subscription> Engine::subscribe(std::string_view pattern) { return subscribe(pattern, {}); }
-
-Result<Subscription> Engine::subscribe(std::string_view pattern, const SubscribeOptions& options) try {
-    BOWLINE_TRY(detail::check_running_handle(state_.get()));
-    const auto failure = [&](Error::Kind kind, const std::string& why) {
-        return Error{kind, "cannot subscribe to " + in_quotes(pattern) + ": " + why};
-    };
-    if (const char* const fault = protocol::topics::fault_of_pattern(pattern)) {
-        return failure(Error::Kind::misuse, std::string("the pattern ") + fault);
-    }
-    if (const std::string fault = fault_of(options); !fault.empty()) {
-        return failure(Error::Kind::misuse, fault);
-    }
-    const Result<engine::Topics*> topics = topics_of(*state_);
-    if (!topics) {
-        return failure(topics.error().kind, topics.error().message);
-    }
-    control::topics::TopicManager& manager = (*topics)->manager();
-    if (manager.subscribing().subscriptions().size() == control::topics::Subscribing::kSubscriptionsMax) {
-        return failure(Error::Kind::misuse, "a node has at most 1024 subscriptions; cancel one, or use a wildcard");
-    }
-    control::topics::Interest interest{.pattern = std::string(pattern),
-                                       .from_first = options.from != From::now,
-                                       .wants_latest = options.when_behind == Behind::latest,
-                                       .positions = {},
-                                       .wants_replay = options.when_behind == Behind::replay};
-    if (options.from == From::time) {
-        interest.since = std::chrono::nanoseconds(options.since.time_since_epoch()).count();
-    }
-    for (const TopicPosition& it : options.positions) {
-        interest.positions.push_back({it.publisher, it.topic, it.epoch, it.next});
-    }
-    const std::uint64_t id = manager.subscribe(state_->clock.now(), std::move(interest));
-    wake_for_topics(*state_);
-    return Subscription(state_.get(), id);
 } catch (const std::bad_alloc&) {
     return os::no_memory();
 }
@@ -298,7 +265,7 @@ Result<Subscription> Engine::subscribe(std::string_view pattern, const Subscribe
     }
     control::topics::Topic& topic = state_->topic;
     const auto word = protocol::topics::RecordWord::of(size, false);
-    if (!topic.is_active || !topic.writer.has_room(word) ||
+    if (!topic.takes_plain_sends || !topic.writer.has_room(word) ||
         !state_->topics.try_note_published(state_->engine.owner.waiter)) [[unlikely]] {
         return send_any_to(state_, bytes);
     }
@@ -342,16 +309,28 @@ SendResult TopicClaim::commit() {
         return {.status = SendStatus::closed, .number = 0};
     }
     // Nothing but a failed journal takes back the room that was granted.
-    if (!state.topic.writer.has_room(protocol::topics::RecordWord::of(bytes_.size(), state.claimed_key.has_value()))) {
+    if (!state.topic.writer.has_room(state.topic.word_for(bytes_.size(), state.claimed_key.has_value()))) {
         return {.status = SendStatus::journal_failed, .number = 0};
     }
-    return commit_to(state, bytes_.size(), state.claimed_key);
+    return commit_to(state, bytes_.size(), state.claimed_key, stamp_for(state));
 }
 
 void Publisher::transmit() {
-    if (admission_to(state_) == SendStatus::accepted) {
+    if (state_ != nullptr && state_->engine.owner.is_caller() && !state_->engine.stop.has_begun()) {
         state_->topics.transmit();
     }
+}
+
+Result<void> Publisher::close() try {
+    BOWLINE_TRY(detail::check_running_topic(state_));
+    if (!std::exchange(state_->topic.refuses_owner, true)) {
+        state_->topic.takes_plain_sends = false;
+        state_->engine.owner.senders.close(*state_);
+        wake_for_topics(state_->engine);
+    }
+    return {};
+} catch (const std::bad_alloc&) {
+    return os::no_memory();
 }
 
 std::string_view Publisher::name() const { return state_ != nullptr ? state_->topic.name : std::string_view(); }
@@ -364,7 +343,13 @@ PublisherStatus Publisher::status() const {
     if (state_ == nullptr || detail::is_inherited()) {
         return {};
     }
-    PublisherStatus status{.oldest = state_->shown.writer.view().oldest_number()};
+    const bool may_race =
+        state_->engine.owner.shared_thread().load(std::memory_order_relaxed) != detail::thread_token();
+    if (may_race) {
+        ++state_->readers;
+    }
+    const bool is_freed = state_->is_freed;
+    PublisherStatus status{.oldest = is_freed ? state_->last_oldest : state_->shown.writer.view().oldest_number()};
     // In this order, so that none is seen to be ahead of the next.
     if (const control::topics::JournalLink* const journal = state_->topic.journal) {
         status.is_journaled = true;
@@ -373,7 +358,10 @@ PublisherStatus Publisher::status() const {
         status.synced = journal->synced;
         status.written = journal->written;
     }
-    status.sent = state_->topic.writer.view().next_number() - 1;
+    status.sent = is_freed ? state_->shown.last : state_->topic.writer.view().next_number() - 1;
+    if (may_race) {
+        --state_->readers;
+    }
     return status;
 }
 
@@ -400,62 +388,6 @@ std::vector<SubscriberStatus> Publisher::subscribers() const try {
     return {};
 }
 
-// — Subscription —
-
-Result<void> Subscription::cancel() try {
-    BOWLINE_TRY(engine_ != nullptr ? engine_->check_running() : no_subscription_error());
-    engine_->topics.get()->manager().cancel(id_);
-    wake_for_topics(*engine_);
-    return {};
-} catch (const std::bad_alloc&) {
-    return os::no_memory();
-}
-
-std::vector<TopicPosition> Subscription::positions() const try {
-    std::vector<TopicPosition> all;
-    if (engine_ != nullptr && engine_->owner.is_caller()) {
-        for (control::topics::Position& it : engine_->topics.get()->manager().subscribing().positions(id_)) {
-            all.push_back({std::move(it.publisher), std::move(it.topic), it.epoch, it.next});
-        }
-    }
-    return all;
-} catch (const std::bad_alloc&) {
-    return {};
-}
-
-Result<void> Subscription::hold_until_stored() try {
-    BOWLINE_TRY(engine_ != nullptr ? engine_->check_running() : no_subscription_error());
-    engine_->topics.get()->manager().hold_until_stored(id_);
-    return {};
-} catch (const std::bad_alloc&) {
-    return os::no_memory();
-}
-
-Result<void> Subscription::mark_stored(const std::vector<TopicPosition>& positions) try {
-    BOWLINE_TRY(engine_ != nullptr ? detail::check_owned_handle(engine_) : no_subscription_error());
-    control::topics::TopicManager& manager = engine_->topics.get()->manager();
-    const auto found = manager.subscribing().subscriptions().find(id_);
-    if (found == manager.subscribing().subscriptions().end() || engine_->stop.has_begun()) {
-        return {};
-    }
-    if (const control::topics::Interest& interest = found->second.first; !interest.holds_until_stored) {
-        return Error{Error::Kind::misuse,
-                     fmt::format("cannot mark positions of {} as stored: the subscription reports each message as soon "
-                                 "as it is handled; use hold_until_stored when you subscribe",
-                                 in_quotes(interest.pattern))};
-    }
-    bool has_progress = false;
-    for (const TopicPosition& it : positions) {
-        has_progress = manager.mark_stored(id_, {it.publisher, it.topic, it.epoch, it.next}) || has_progress;
-    }
-    if (has_progress) {
-        wake_for_topics(*engine_);
-    }
-    return {};
-} catch (const std::bad_alloc&) {
-    return os::no_memory();
-}
-
 // — Message and Event —
 
 std::string_view Message::topic() const {
@@ -474,6 +406,23 @@ std::optional<std::uint64_t> Message::key() const {
         return std::nullopt;
     }
     return protocol::wire::load_le64(data_ - protocol::topics::RecordWord::kKeyBytes);  // the message is in its record
+}
+
+bool Message::is_initial_value() const {
+    const control::topics::Item* const item = item_behind(*peer_.state_, buffer_);
+    return item != nullptr && item->kind == control::topics::Item::Kind::initial_value;
+}
+
+std::optional<std::chrono::system_clock::time_point> Message::send_time() const {
+    using protocol::topics::RecordWord;
+    if (item_behind(*peer_.state_, buffer_) == nullptr) {
+        return std::nullopt;
+    }
+    const bool is_keyed = peer_.state_->engine->topics.get()->is_keyed(buffer_);
+    const std::optional<std::int64_t> stamp =
+        protocol::topics::stamp_of(data_ - RecordWord::of(0, is_keyed).message_offset());
+    return stamp ? std::optional(std::chrono::system_clock::time_point(std::chrono::nanoseconds(*stamp)))
+                 : std::nullopt;
 }
 
 std::string_view Event::topic() const {

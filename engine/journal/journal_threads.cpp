@@ -20,6 +20,9 @@
 
 namespace bowline::engine {
 
+using control::journaling::Appender;
+using control::topics::JournalLink;
+
 namespace {
 
 std::uint64_t wall_time_ns() { return static_cast<std::uint64_t>(std::max<std::int64_t>(os::unix_time_ns(), 0)); }
@@ -150,16 +153,14 @@ void JournalThreads::close() {
 }
 
 void JournalThreads::tell_owner() {
-    if (!journal_->logs().empty() && bells_->has_news) {  // without a log, start() may not have set `bells_`
+    if (journal_->published() != 0 && bells_->has_news) {  // without a log, start() may not have set `bells_`
         owner_.ring();
     }
 }
 
 void JournalThreads::release_files_if_short() {
     if (disk_.is_short_of_descriptors()) {
-        for (const auto& log : journal_->logs()) {
-            log->appender->release_files();
-        }
+        journal_->for_each_appender([](Appender& appender, JournalLink& /*link*/) { appender.release_files(); });
     }
 }
 
@@ -174,16 +175,18 @@ void JournalThreads::write() {
             if (const protocol::Time now = clock_.now(); tend_at <= now) {
                 tend_at = now + kTendEvery;
                 journal_->retention().apply();
-                for (const auto& log : journal_->logs()) {
-                    log->appender->tend(wall_time_ns());
-                }
+                journal_->for_each_appender(
+                    [](Appender& appender, JournalLink& /*link*/) { appender.tend(wall_time_ns()); });
                 tell_owner();
             }
             protocol::Time deadline = tend_at;
             const bool has_worked = append(deadline);
-            if (has_worked || topics != journal_->logs().size()) {
-                topics = journal_->logs().size();
+            if (has_worked || topics != journal_->published()) {
+                topics = journal_->published();
                 release_files_if_short();
+            }
+            if (journal_->close_ended(wall_time_ns())) {
+                tell_owner();
             }
             drowse.after(has_worked, clock_.now(), deadline);
         } catch (const std::bad_alloc&) {
@@ -196,28 +199,28 @@ void JournalThreads::write() {
 bool JournalThreads::append(protocol::Time& deadline) {
     const protocol::Time now = clock_.now();
     bool has_worked = false;
-    for (const auto& log : journal_->logs()) {
-        if (log->appender->has_work(now)) {
-            if (log->link->state == control::topics::JournalLink::State::writing) {
-                log->link->unsynced_since_ns = std::chrono::steady_clock::now().time_since_epoch().count();
+    journal_->for_each_appender([&](Appender& appender, JournalLink& link) {
+        if (appender.has_work(now)) {
+            if (link.state == JournalLink::State::writing) {
+                link.unsynced_since_ns = std::chrono::steady_clock::now().time_since_epoch().count();
             }
-            log->appender->write(now, wall_time_ns());
+            appender.write(now, wall_time_ns());
             has_worked = true;
         }
-        deadline = earlier(deadline, log->appender->deadline());
-    }
+        deadline = earlier(deadline, appender.deadline());
+    });
     if (!has_worked) {
         return false;
     }
     tell_owner();
-    for (const auto& log : journal_->logs()) {
+    journal_->for_each_appender([&](Appender& appender, JournalLink& link) {
         const protocol::Time before = clock_.now();
-        if (log->appender->sync()) {
+        if (appender.sync()) {
             tell_owner();
-            log->link->last_sync_ns = (clock_.now() - before).ns();
-            log->link->sync_ns += log->link->last_sync_ns;
+            link.last_sync_ns = (clock_.now() - before).ns();
+            link.sync_ns += link.last_sync_ns;
         }
-    }
+    });
     return true;
 }
 

@@ -66,12 +66,14 @@ private:
     std::vector<EngineState*> engines_;
 };
 
-bool is_drained(EngineState& engine) {
+bool is_drained(EngineState& engine, bool is_late) {
     // Without a handler only Senders would hear how the peers' applications have fared.
     const bool awaits_handling = !engine.stop.is_unread || !engine.owner.senders.empty();
     engine::Topics* const topics = engine.topics.get();
-    return (topics == nullptr || topics->drain(engine.stop.is_unread)) && engine.answers.drained() &&
-           engine.owner.senders.drained() && engine.runtime->workers->drained(awaits_handling);
+    return (topics == nullptr ||
+            ((is_late || engine.owner.senders.has_fed_topics()) && topics->drain(engine.stop.is_unread))) &&
+           engine.answers.drained() && engine.owner.senders.drained() &&
+           engine.runtime->workers->drained(awaits_handling);
 }
 
 bool owner_has_unread(EngineState& engine) { return !engine.stop.is_unread && engine.owner.poller->has_unread(); }
@@ -95,7 +97,7 @@ void advance(EngineState& engine) {
         case Stop::done:
             break;
         case Stop::draining:
-            if (const bool drained = is_drained(engine); drained || is_late) {
+            if (const bool drained = is_drained(engine, is_late); drained || is_late) {
                 engine.stop.has_lingered = !drained;
                 workers.stop_admitting();
                 engine.stop.stage = Stop::handing_out;

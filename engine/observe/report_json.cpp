@@ -309,7 +309,9 @@ Json topics_answer(const TopicsReport& report) {
                          {"missed", feed.missed},
                          {"shares_log", feed.shares_log},
                          {"way", feed.way},
-                         {"group", text_or_null(feed.group)}});
+                         {"group", text_or_null(feed.group)},
+                         {"filtered", feed.filtered},
+                         {"conflated", feed.conflated}});
     }
     return {{"ok", true},
             {"node", report.node},

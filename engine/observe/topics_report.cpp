@@ -120,7 +120,9 @@ TopicsReport report_topics(const TopicsSlot& slot, const Roster& roster, const C
                                 .missed = feed.missed,
                                 .shares_log = feed.shares_log,
                                 .way = dataplane::multicast::name_of(feed.way),
-                                .group = feed.group});
+                                .group = feed.group,
+                                .filtered = feed.filtered,
+                                .conflated = feed.conflated});
     }
     if (!config.multicast.empty()) {
         report.multicast = multicast_report(config, slot.counters().multicast);

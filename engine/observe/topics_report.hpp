@@ -49,6 +49,8 @@ struct TopicsReport {
         bool shares_log = false;
         std::string way = "unicast";
         std::string group = {};
+        std::uint64_t filtered = 0;   ///< messages whose keys its subscription does not have
+        std::uint64_t conflated = 0;  ///< messages that newer ones have replaced
     };
     /// What is on disk of a published topic. The totals are this process's.
     struct Journal {

@@ -116,6 +116,10 @@ void DedicatedWorkers::attach_topics(Schedulers schedulers) {
     }
 }
 
+void DedicatedWorkers::between_turns(std::size_t worker, const std::function<void()>& work) {
+    workers_[worker]->between_turns([&] { work(); });
+}
+
 bool DedicatedWorkers::withdraw(dataplane::PeerIndex peer, std::uint64_t number) {
     bool withdrawn = false;
     worker_of(peer).between_turns([&] { withdrawn = worker_of(peer).withdraw(peer, number); });

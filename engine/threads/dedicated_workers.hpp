@@ -43,6 +43,7 @@ public:
     void keep_alive(protocol::Duration /*interval*/) override {}
     void end() override;
     void attach_topics(Schedulers schedulers) override;
+    void between_turns(std::size_t worker, const std::function<void()>& work) override;
     bool withdraw(dataplane::PeerIndex peer, std::uint64_t number) override;
     void copy_figures(dataplane::WorkerSnapshot& out) override;
     void add_counters(std::vector<Counter>& counters) const override;

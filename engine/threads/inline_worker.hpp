@@ -4,6 +4,7 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <span>
 #include <type_traits>
@@ -187,6 +188,7 @@ public:
     }
     void end() override {}
     void attach_topics(Schedulers schedulers) override { seated_.worker.attach_topics(*schedulers.front()); }
+    void between_turns(std::size_t /*worker*/, const std::function<void()>& work) override { work(); }
     bool withdraw(dataplane::PeerIndex peer, std::uint64_t number) override {
         return seated_.worker.withdraw(peer, number);
     }

@@ -1,6 +1,8 @@
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <span>
 #include <vector>
@@ -71,6 +73,8 @@ public:
     /// One for each worker, in order. They outlive the workers.
     using Schedulers = std::span<const std::unique_ptr<dataplane::topics::TopicScheduler>>;
     virtual void attach_topics(Schedulers schedulers) = 0;
+    /// Has that worker's thread call `work`, and waits for it.
+    virtual void between_turns(std::size_t worker, const std::function<void()>& work) = 0;
 
     /// The peer's thread: see Worker::withdraw().
     virtual bool withdraw(dataplane::PeerIndex peer, std::uint64_t number) = 0;

@@ -67,7 +67,7 @@ void BorrowedLogs::ring(dataplane::PeerIndex peer) {
 BorrowedLogs::Answer BorrowedLogs::share(dataplane::PeerIndex peer, protocol::topics::TopicId topic,
                                          std::uint64_t epoch) {
     if (peer == self_) {
-        return {.shared = own_log_(topic)};
+        return {.shared = own_log_(topic, epoch)};
     }
     if (mesh_ == nullptr) {
         return {};

@@ -23,7 +23,8 @@ namespace bowline::engine {
 /// PageThread makes the system calls. Whatever fails leaves the topic to the stream.
 class BorrowedLogs final : public control::topics::Neighbours {
 public:
-    using OwnLog = std::function<control::topics::SharedLog(protocol::topics::TopicId)>;
+    using OwnLog =
+        std::function<std::optional<control::topics::SharedLog>(protocol::topics::TopicId, std::uint64_t epoch)>;
     struct Progress {
         bool has_worked = false;
         bool is_waiting = false;  ///< for a publisher's answer

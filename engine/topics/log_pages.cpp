@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <atomic>
+#include <utility>
 
 #include "dataplane/topics/racing_reads.hpp"
 
@@ -56,14 +57,18 @@ std::size_t LogPages::find_written_bytes() {
 /// Only the writer looks at the keys for each message. A topic without keys costs nothing here.
 bool LogPages::keep_keys_ahead() {
     constexpr std::uint32_t kLeadKeys = 64;
+    constexpr std::uint32_t kLeadKeysMax = 32'768;
     const LogShape& shape = log_.shape();
     const std::uint32_t keys = access_ == os::PageAccess::write ? log_.keys() : 0;
-    const std::uint32_t wanted = std::min(shape.keys_max, 2 * keys + kLeadKeys);
+    const std::uint32_t wanted = std::min(shape.keys_max, keys + std::min(keys, kLeadKeysMax) + kLeadKeys);
     if (keys == 0 || wanted <= touched_keys_) {
         return false;
     }
-    touch(touched_keys_ == 0 ? shape.numbers_at() : shape.slots_at() + touched_keys_ * shape.slot_bytes(),
-          shape.slots_at() + wanted * shape.slot_bytes());
+    for (const auto& [start, bytes] :
+         {std::pair(shape.numbers_at(), sizeof(std::uint64_t)), std::pair(shape.index_at(), 2 * sizeof(std::uint32_t)),
+          std::pair(shape.slots_at(), shape.slot_bytes())}) {
+        touch(start + touched_keys_ * bytes, start + wanted * bytes);
+    }
     touched_keys_ = wanted;
     return true;
 }

@@ -7,6 +7,7 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include "dataplane/large_buffer.hpp"
 #include "engine/errors.hpp"
 #include "os/limits.hpp"
 
@@ -15,10 +16,11 @@ namespace bowline::engine {
 Result<std::unique_ptr<OwnLogs>> OwnLogs::open(dataplane::host::Mesh* mesh) {
     std::unique_ptr<OwnLogs> logs(new OwnLogs(mesh));
     dataplane::host::TopicExports exports;
-    const Result<std::span<std::byte>> activity_ring =
-        logs->allocate(sizeof(dataplane::topics::ActivityRing), exports.activity_ring);
+    const Result<Memory> activity_ring = logs->allocate(sizeof(dataplane::topics::ActivityRing), exports.activity_ring);
     BOWLINE_TRY(activity_ring);
-    logs->activity_ring_ = static_cast<dataplane::topics::ActivityRing*>(static_cast<void*>(activity_ring->data()));
+    logs->activity_ring_ =
+        static_cast<dataplane::topics::ActivityRing*>(static_cast<void*>(activity_ring->bytes.data()));
+    logs->activity_memory_ = activity_ring->keep;
     if (mesh != nullptr) {
         BOWLINE_TRY(logs->open_alarm(exports));
         mesh->set_exports(std::move(exports));
@@ -41,13 +43,13 @@ Result<void> OwnLogs::open_alarm(dataplane::host::TopicExports& exports) {
     Result<os::Descriptor> theirs = host::read_only(alarm_in_);
     BOWLINE_TRY(theirs);
     sleepers_ = &mapping->as<host::Sleepers>();
-    memories_.emplace_back(*std::move(mapping));
+    sleepers_memory_ = std::make_shared<host::Mapping>(*std::move(mapping));
     exports.sleepers = *std::move(memory);
     exports.alarm = *std::move(theirs);
     return {};
 }
 
-Result<std::span<std::byte>> OwnLogs::allocate(std::size_t bytes, os::Descriptor& reading) {
+Result<OwnLogs::Memory> OwnLogs::allocate(std::size_t bytes, os::Descriptor& reading) {
     namespace host = dataplane::host;
     if (mesh_ == nullptr) {
         dataplane::LargeBuffer buffer(bytes);
@@ -55,22 +57,20 @@ Result<std::span<std::byte>> OwnLogs::allocate(std::size_t bytes, os::Descriptor
         if (memory.empty()) {
             return Error{Error::Kind::system, "no address space: " + os::explain_errno(ENOMEM)};
         }
-        memories_.emplace_back(std::move(buffer));
-        return memory;
+        return Memory{memory, std::make_shared<dataplane::LargeBuffer>(std::move(buffer))};
     }
     const Result<os::Descriptor> memory = host::make_shared_memory(bytes);
     Result<os::Descriptor> read_only = memory ? host::read_only(*memory) : memory.error();
     Result<host::Mapping> mapping = read_only ? host::Mapping::map(*memory, bytes) : read_only.error();
     BOWLINE_TRY(mapping);
     const std::span<std::byte> mapped(&mapping->as<std::byte>(), bytes);
-    memories_.emplace_back(*std::move(mapping));
     reading = *std::move(read_only);
-    return mapped;
+    return Memory{mapped, std::make_shared<host::Mapping>(*std::move(mapping))};
 }
 
-Result<std::span<std::byte>> OwnLogs::add(protocol::topics::TopicId topic, std::size_t bytes) {
+Result<OwnLogs::Memory> OwnLogs::add(protocol::topics::TopicId topic, std::size_t bytes) {
     os::Descriptor reading;
-    Result<std::span<std::byte>> memory = allocate(bytes, reading);
+    Result<Memory> memory = allocate(bytes, reading);
     // Sharing a log takes a descriptor for as long as the node runs. The last ones are left to the journal, the peers
     // and the application. Local peers then get the topic in packets.
     constexpr protocol::topics::TopicId kFewTopics = 16;

@@ -2,14 +2,11 @@
 
 #include <atomic>
 #include <cstddef>
-#include <deque>
 #include <memory>
 #include <span>
-#include <variant>
 
 #include "bowline/result.hpp"
 #include "dataplane/host/mesh.hpp"
-#include "dataplane/large_buffer.hpp"
 #include "dataplane/topics/activity_ring.hpp"
 #include "os/descriptor.hpp"
 
@@ -19,12 +16,17 @@ namespace bowline::engine {
 /// Thread: the owner.
 class OwnLogs {
 public:
+    struct Memory {
+        std::span<std::byte> bytes;
+        std::shared_ptr<const void> keep;  ///< the bytes are mapped while this or a copy lives
+    };
+
     /// `mesh`: nullptr if no neighbour may see the logs. It has to last until the last add().
     static Result<std::unique_ptr<OwnLogs>> open(dataplane::host::Mesh* mesh);
 
     [[nodiscard]] dataplane::topics::ActivityRing& activity_ring() const { return *activity_ring_; }
     /// Zeros, which cost memory once they are written.
-    Result<std::span<std::byte>> add(protocol::topics::TopicId topic, std::size_t bytes);
+    Result<Memory> add(protocol::topics::TopicId topic, std::size_t bytes);
     /// Call after publishing. No system call unless somebody sleeps, and two however many do.
     void wake_readers() {
         // A read-modify-write, which orders the message before it as a reader's does its next look.
@@ -36,12 +38,13 @@ public:
 private:
     explicit OwnLogs(dataplane::host::Mesh* mesh) : mesh_(mesh) {}
     /// `reading` gets a descriptor for neighbours, if there may be some.
-    Result<std::span<std::byte>> allocate(std::size_t bytes, os::Descriptor& reading);
+    Result<Memory> allocate(std::size_t bytes, os::Descriptor& reading);
     Result<void> open_alarm(dataplane::host::TopicExports& exports);
     void ring() const;
 
     dataplane::host::Mesh* mesh_;
-    std::deque<std::variant<dataplane::LargeBuffer, dataplane::host::Mapping>> memories_;
+    std::shared_ptr<const void> activity_memory_;
+    std::shared_ptr<const void> sleepers_memory_;
     dataplane::topics::ActivityRing* activity_ring_ = nullptr;
     dataplane::host::Sleepers* sleepers_ = nullptr;
     os::Descriptor alarm_in_;

@@ -55,7 +55,7 @@ void PageThread::end() {
     logs_.clear();
 }
 
-void PageThread::follow(const dataplane::topics::LogView& log) {
+void PageThread::follow(const dataplane::topics::LogView& log, std::shared_ptr<const void> memory) {
     if (prefaults_ || !start()) {
         return;
     }
@@ -63,7 +63,7 @@ void PageThread::follow(const dataplane::topics::LogView& log) {
     pages.keep_ahead(lead_bytes_for(log_count_++));
     os::try_allocating([&] {
         const std::lock_guard lock(mutex_);
-        added_.push_back({pages, nullptr});
+        added_.push_back({pages, std::move(memory), true});
     });
     alarm_.ring();
 }
@@ -81,7 +81,7 @@ void PageThread::on_mapped(const control::topics::SharedLog& shared) {
         os::touch_pages({start, shared.log.shape().bytes()}, os::PageAccess::read);
     }
     pages.keep_ahead(prefaults_ ? shared.log.shape().history_bytes : lead_bytes_for(log_count_));
-    logs_.push_back({pages, shared.keep});
+    logs_.push_back({pages, shared.keep, false});
     ++log_count_;
 }
 
@@ -98,7 +98,7 @@ Duration PageThread::step() {
     log_count_ -= std::erase_if(logs_, [&](Followed& log) {
         has_grown = log.pages.keep_ahead(lead_bytes) || has_grown;
         // The last reference is dropped here, because unmapping takes long.
-        return log.mapping != nullptr ? log.mapping.use_count() == 1 : log.pages.is_complete();
+        return log.mapping.use_count() == 1 || (log.is_own && log.pages.is_complete());
     });
     quiet_steps_ = has_grown ? 0 : quiet_steps_ + 1;
     call_pause_ = calls.has_worked ? kFirstCallPause : std::clamp(call_pause_ * 2, kFirstCallPause, kBusyPause);

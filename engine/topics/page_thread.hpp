@@ -32,8 +32,8 @@ public:
     bool start();
     /// Also lets go of the borrowed logs.
     void end();
-    /// One of this node's logs, which outlives end(). Its first pages are touched at once.
-    void follow(const dataplane::topics::LogView& log);
+    /// One of this node's logs, which `memory` keeps mapped. Its first pages are touched at once.
+    void follow(const dataplane::topics::LogView& log, std::shared_ptr<const void> memory);
     /// The BorrowedLogs have a request.
     void wake() {
         if (!prefaults_) {
@@ -44,7 +44,8 @@ public:
 private:
     struct Followed {
         LogPages pages;
-        std::shared_ptr<const void> mapping;  ///< of a borrowed log; nullptr for one's own
+        std::shared_ptr<const void> mapping;
+        bool is_own;
     };
 
     void run();

@@ -5,8 +5,6 @@
 #include <bit>
 #include <cerrno>
 #include <chrono>
-#include <future>
-#include <stdexcept>
 #include <thread>
 #include <utility>
 
@@ -15,12 +13,8 @@
 
 #include "engine/errors.hpp"
 #include "engine/state.hpp"
-#include "journal/posix_disk.hpp"
-#include "os/entropy.hpp"
 #include "os/epoll_wait.hpp"
 #include "os/prefault.hpp"
-#include "os/threads.hpp"
-#include "os/wall_clock.hpp"
 
 namespace bowline::engine {
 
@@ -32,30 +26,6 @@ namespace {
 constexpr std::size_t kRecordsBytes = std::size_t{16} << 20U;
 
 void pause_briefly() { std::this_thread::sleep_for(std::chrono::microseconds(20)); }
-
-/// Returns the result of `work`, which may wait for a disk. In inline mode it runs on a second thread, so that the
-/// owner can send heartbeats. The owner must not poll instead: a poll would end the program's claims and its open
-/// batch.
-template <typename Work>
-auto run_with_heartbeats(detail::EngineState& engine, Work work) {
-    if (engine.config.mode == Config::Mode::dedicated) {
-        return work();
-    }
-    const protocol::Duration interval = protocol::Duration::ns(engine.config.heartbeat_ns);
-    std::packaged_task<decltype(work())()> task(work);
-    auto result = task.get_future();
-    std::thread thread;
-    try {
-        thread = os::start_thread([&task] { task(); });
-    } catch (const std::runtime_error&) {
-        return work();  // the process may have no more threads
-    }
-    do {
-        engine.runtime->workers->keep_alive(interval);
-    } while (result.wait_for(std::chrono::nanoseconds(interval.ns() / 4)) != std::future_status::ready);
-    thread.join();
-    return result.get();
-}
 
 }  // namespace
 
@@ -109,93 +79,24 @@ Topics::Topics(const Setup& setup, std::unique_ptr<OwnLogs> logs, os::Descriptor
       timer_(std::move(timer)),
       logs_(std::move(logs)),
       borrowed_(epoll_.get(), setup.spread.peers(),
-                [this](protocol::topics::TopicId id) {
-                    const control::topics::Topic& own = manager_.publishing().topics()[id];
-                    return control::topics::SharedLog{own.writer.view(), &logs_->activity_ring(), {}, own.journal};
-                }),
+                [this](protocol::topics::TopicId id, std::uint64_t epoch) { return own_log(id, epoch); }),
       prefaults_(setup.prefaults),
       page_thread_(borrowed_, setup.prefaults, setup.cpus),
       records_(setup.prefaults ? dataplane::LargeBuffer(kRecordsBytes) : dataplane::LargeBuffer()),
       shared_state_(setup.spread, setup.packet_bytes_max, logs_->activity_ring(), setup.multicast),
       manager_(shared_state_, borrowed_, setup.name_of, &record_pool_, pause_briefly),
       mesh_(setup.mesh),
-      name_of_(setup.name_of) {
+      name_of_(setup.name_of),
+      between_turns_(setup.between_turns) {
+    manager_.set_clock([this] { return clock_.now(); });
+    manager_.publishing().hooks = {.wake_journal = [this] { journal_->on_published(); },
+                                   .release = [this](const control::topics::Topic& topic) { release(topic); }};
     manager_.set_permission_hooks(
         {.log = setup.log, .restrict_log = [this](const control::topics::Topic& topic) { follow_permissions(topic); }});
     for (std::uint16_t worker = 0; worker < setup.spread.workers(); ++worker) {
         schedulers_.push_back(
             std::make_unique<dataplane::topics::TopicScheduler>(shared_state_, worker, setup.settings));
     }
-}
-
-Result<detail::PublisherState*> Topics::publish(detail::EngineState& engine, std::string name,
-                                                control::topics::TopicSettings settings, bool delivers_synced) {
-    os::PrefaultScope prefaulting(prefaults_);
-    if (prefaults_ && !prefaulting.has_room_for(settings.shape.bytes() * (delivers_synced ? 2 : 1))) {
-        return prefaulting.result("lower history_bytes (--history), keys_max (--keys-max) or keyed_message_max")
-            .error();
-    }
-    const Result<control::topics::Topic*> added =
-        add_topic(engine, std::move(name), std::move(settings), delivers_synced);
-    BOWLINE_TRY(added);
-    control::topics::Topic& topic = **added;
-    page_thread_.follow(topic.writer.view());
-    if (topic.stage != nullptr) {
-        page_thread_.follow(topic.front().writer.view());
-    }
-    if (prefaults_ && shared_state_.multicast_context != nullptr &&
-        manager_.publishing().may_multicast(manager_.guard().rules(), topic)) {
-        shared_state_.multicast_context->open_channel(topic.id, topic.name, topic.writer.view());
-    }
-    return &publishers_.emplace_back(detail::PublisherState{engine, *this, topic.front(), topic});
-}
-
-Result<control::topics::Topic*> Topics::add_topic(detail::EngineState& engine, std::string name,
-                                                  control::topics::TopicSettings settings, bool delivers_synced) {
-    if (engine.journal != nullptr && engine.journal->journal().keeps(name)) {
-        return publish_journaled(engine, std::move(name), std::move(settings), delivers_synced);
-    }
-    if (delivers_synced) {
-        return Error{Error::Kind::configuration,
-                     engine.journal == nullptr
-                         ? "it is to deliver what is synced, but this node has no journal: set the key 'journal'"
-                         : "it is to deliver what is synced, but no pattern of 'journal_topics' matches it: add one"};
-    }
-    const Result<std::span<std::byte>> memory = add_log(name, settings.shape);
-    BOWLINE_TRY(memory);
-    return &manager_.publish(clock_.now(), std::move(name), std::move(settings), *memory,
-                             control::topics::epoch_from(os::entropy()));
-}
-
-Result<std::span<std::byte>> Topics::add_log(const std::string& name, const dataplane::topics::LogShape& shape) {
-    const auto id = static_cast<protocol::topics::TopicId>(manager_.publishing().topics().size());
-    restrict_log(id, name);
-    return logs_->add(id, shape.bytes());
-}
-
-Result<control::topics::Topic*> Topics::publish_journaled(detail::EngineState& engine, std::string name,
-                                                          control::topics::TopicSettings settings,
-                                                          bool delivers_synced) {
-    JournalThreads& journal = *engine.journal;
-    BOWLINE_TRY(journal.start(shared_state_, manager_.publishing().journal_bells()));
-    journal_ = &journal;
-    dataplane::LargeBuffer stage =
-        delivers_synced ? dataplane::LargeBuffer(settings.shape.bytes()) : dataplane::LargeBuffer();
-    if (delivers_synced && stage.bytes().empty()) {
-        return Error{Error::Kind::system, "no address space: " + os::explain_errno(ENOMEM)};
-    }
-    const auto open_log = [&] {
-        return journal.journal().open(manager_, name, delivers_synced, os::entropy(),
-                                      static_cast<std::uint64_t>(os::unix_time_ns()));
-    };
-    auto log = run_with_heartbeats(engine, [&] { return journal::repeat_while_busy(open_log); });
-    if (!log) {
-        return error_of(log.fault());
-    }
-    const Result<std::span<std::byte>> memory = add_log(name, settings.shape);
-    BOWLINE_TRY(memory);
-    return &journal.journal().publish(clock_.now(), manager_, *std::move(log), std::move(name), std::move(settings),
-                                      *memory, stages_.emplace_back(std::move(stage)).bytes());
 }
 
 void Topics::transmit() {
@@ -248,6 +149,8 @@ void Topics::add_message(detail::Batch& batch, detail::PeerState& publisher, con
     added_ = manager_.hand_out(room, [&](const TopicItem& item, std::size_t index) {
         if (item.is_message()) [[likely]] {
             add_message(batch, peers[item.peer], item, index);
+        } else if (item.kind == TopicItem::Kind::initial_value) {
+            add_message(batch, peers[item.peer], item.first_message(), index);
         } else {
             batch.add_event(event_of(item));
         }
@@ -274,6 +177,9 @@ void Topics::add_message(detail::Batch& batch, detail::PeerState& publisher, con
         {TopicItem::Kind::publisher_denied, Event::Kind::publisher_denied},
         {TopicItem::Kind::subscriber_denied, Event::Kind::subscriber_denied},
         {TopicItem::Kind::publication_denied, Event::Kind::publication_denied},
+        {TopicItem::Kind::ended, Event::Kind::topic_ended},
+        {TopicItem::Kind::closed, Event::Kind::topic_closed},
+        {TopicItem::Kind::keys_added, Event::Kind::topic_keys_added},
     });
     const auto* const known = std::ranges::find_if(kKinds, [&](const auto& kinds) { return kinds.first == item.kind; });
     return {.kind = known != kKinds.end() ? known->second : Event::Kind::topic_gap,
@@ -290,6 +196,7 @@ std::size_t Topics::take_back(detail::Batch& batch) {
 void Topics::end_poll(std::size_t had) {
     manager_.confirm(now_, had);
     if (manager_.publishing().take_room()) [[unlikely]] {
+        ++rooms_;
         alarm_.note_room();
         logs_->wake_readers();  // for what has left a stage
     }

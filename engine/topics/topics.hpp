@@ -2,9 +2,10 @@
 
 #include <algorithm>
 #include <array>
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
-#include <deque>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <span>
@@ -35,12 +36,17 @@ namespace bowline::detail {
 struct PublisherState {
     EngineState& engine;
     engine::Topics& topics;
-    control::topics::Topic& topic;        ///< to which it sends
-    const control::topics::Topic& shown;  ///< that subscribers read: the same, unless that is a stage
+    control::topics::Topic& topic;                        ///< to which it sends
+    control::topics::Topic& shown;                        ///< that subscribers read: the same, unless that is a stage
+    std::array<std::shared_ptr<const void>, 2> memories;  ///< of their logs, until it is closed
     // The open claim.
     std::uint64_t ticket = 0;
     std::uint64_t claimed_number = 0;
     std::optional<std::uint64_t> claimed_key = {};
+    // Another thread may ask for the status while the logs are being freed.
+    std::uint64_t last_oldest = 1;  ///< of the log, once `is_freed` is set
+    std::atomic<bool> is_freed = false;
+    std::atomic<unsigned> readers = 0;
 };
 
 }  // namespace bowline::detail
@@ -67,6 +73,14 @@ public:
         bool prefaults;
         const std::vector<int>& cpus;  ///< for the PageThread
         control::LogSink log;
+        /// See Workers::between_turns(). Not used after the stop.
+        std::function<void(std::size_t worker, const std::function<void()>& work)> between_turns;
+    };
+    struct Wanted {
+        std::string name;
+        control::topics::TopicSettings settings;
+        bool delivers_synced = false;
+        bool restores_latest = false;
     };
 
     static Result<std::unique_ptr<Topics>> open(const Setup& setup);
@@ -77,8 +91,7 @@ public:
     }
     [[nodiscard]] control::topics::TopicManager& manager() { return manager_; }
     /// Name, settings and limit have been checked.
-    Result<detail::PublisherState*> publish(detail::EngineState& engine, std::string name,
-                                            control::topics::TopicSettings settings, bool delivers_synced);
+    Result<detail::PublisherState*> publish(detail::EngineState& engine, Wanted wanted);
     /// Call after each message. False if it is the first that needs a poll.
     [[nodiscard]] bool on_published() {
         if (!is_inline_) [[unlikely]] {
@@ -94,6 +107,8 @@ public:
         return is_inline_ && has_published_;
     }
     void transmit();
+    /// Counts the polls that have found that a message which was held may fit now.
+    [[nodiscard]] std::uint64_t rooms() const { return rooms_; }
 
     // — permissions: permissions.cpp —
 
@@ -148,15 +163,17 @@ private:
     }
     /// Allocates what the first packet of each peer would.
     Result<void> reserve_mailboxes();
-    Result<control::topics::Topic*> add_topic(detail::EngineState& engine, std::string name,
-                                              control::topics::TopicSettings settings, bool delivers_synced);
+    /// The memory of a topic's log, and that of its stage if it has one.
+    using Memories = std::array<OwnLogs::Memory, 2>;
+    Result<control::topics::Topic*> add_topic(detail::EngineState& engine, Wanted wanted, Memories& memories);
     /// For the next topic.
-    Result<std::span<std::byte>> add_log(const std::string& name, const dataplane::topics::LogShape& shape);
+    Result<OwnLogs::Memory> add_log(const std::string& name, const dataplane::topics::LogShape& shape);
+    void release(const control::topics::Topic& topic);
+    [[nodiscard]] std::optional<control::topics::SharedLog> own_log(protocol::topics::TopicId id, std::uint64_t epoch);
     /// Returns false if a neighbour has been given the log, and may not read it under the rules in force.
     bool restrict_log(protocol::topics::TopicId id, const std::string& name);
     void follow_permissions(const control::topics::Topic& topic);
-    Result<control::topics::Topic*> publish_journaled(detail::EngineState& engine, std::string name,
-                                                      control::topics::TopicSettings settings, bool delivers_synced);
+    Result<control::topics::Topic*> publish_journaled(detail::EngineState& engine, Wanted wanted, Memories& memories);
     /// `run`: its index for TopicManager::collected().
     void add_message(detail::Batch& batch, detail::PeerState& publisher, const control::topics::Item& message,
                      std::size_t run);
@@ -180,9 +197,11 @@ private:
     protocol::Time timer_at_ = protocol::Time::never();
     protocol::Time blocked_at_;  ///< when arm() first found the device full after `blocked_packets_` packets
     std::uint64_t blocked_packets_ = 0;
+    std::uint64_t rooms_ = 0;
     std::unique_ptr<OwnLogs> logs_;
-    JournalThreads* journal_ = nullptr;  ///< once a topic has one
-    std::vector<dataplane::LargeBuffer> stages_;
+    JournalThreads* journal_ = nullptr;                                ///< once a topic has one
+    std::vector<std::unique_ptr<detail::PublisherState>> publishers_;  ///< by label; nullptr if memory had run out
+    std::vector<Memories> unowned_;                                    ///< of topics that have no PublisherState
     BorrowedLogs borrowed_;
     const bool prefaults_;
     PageThread page_thread_;
@@ -191,9 +210,9 @@ private:
     dataplane::topics::SharedState shared_state_;
     std::vector<std::unique_ptr<dataplane::topics::TopicScheduler>> schedulers_;
     control::topics::TopicManager manager_;
-    std::deque<detail::PublisherState> publishers_;
     dataplane::host::Mesh* const mesh_;
     const control::topics::Publishing::NameOf name_of_;
+    const decltype(Setup::between_turns) between_turns_;
     /// A Message cannot grow, so the address of one of these, as its buffer, says which of the poll's runs it is in.
     /// Each run has two, and the odd one is for messages with a key.
     alignas(2) std::array<std::byte, 2 * detail::Batch::kMost> marks_{};

@@ -19,8 +19,9 @@ class SenderQueue;
 /// owner next polls, and they keep their order. A send wakes the owner if the owner is waiting.
 ///
 /// For a topic, a message counts as acknowledged once it is in the topic log. It counts as handled at the same time, or
-/// once it is synced if the topic has a journal. A message that the topic rejects is reported as undelivered, for
-/// example if its message key exceeds `keys_max`. One that a failed journal has not synced is reported as uncertain.
+/// once PublisherStatus::synced has passed it if the topic has a journal. A message that the topic rejects is reported
+/// as undelivered, for example if its message key exceeds `keys_max`. One that a failed journal has not synced is
+/// reported as uncertain.
 ///
 /// A Sender may outlive the engine. Messages that are queued when the Sender is destroyed are still sent.
 ///

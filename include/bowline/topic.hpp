@@ -103,9 +103,9 @@ struct [[gnu::abi_tag("v2")]] SubscribeOptions {
     Behind when_behind = Behind::replay;               ///< what happens if the subscriber is too slow
     std::vector<TopicPosition> positions = {};         ///< where to resume, as returned by Subscription::positions()
     std::chrono::system_clock::time_point since = {};  ///< the start time for From::time, by the publisher's clock
-    /// The message keys to deliver, up to 2,097,152. Messages without a message key are always delivered. The numbers
-    /// of the other messages are passed over, and are not a gap. Without a value, all messages are delivered. An empty
-    /// list is valid: Subscription::add_keys() can extend it.
+    /// The message keys to deliver. The subscriptions of a node have up to 2,097,152 together. Messages without a
+    /// message key are always delivered. The numbers of the other messages are passed over, and are not a gap. Without
+    /// a value, all messages are delivered. An empty list is valid: Subscription::add_keys() can extend it.
     std::optional<std::vector<std::uint64_t>> keys = {};
     /// Whether each of `keys`, and each key that is added later, begins with its newest earlier message. See
     /// Message::is_initial_value(). A publisher of version 0.3.0 sends no such messages.
@@ -313,8 +313,8 @@ public:
     /// Returns the number of this call, counted from 1. For each topic that is being read, a `topic_keys_added` event
     /// with that number then says from which message on the keys are delivered.
     ///
-    /// Fails if the subscription does not select by key or is cancelled, if it would have more than 2,097,152 keys, on
-    /// the wrong thread, or if the engine is stopping. A failed call changes nothing.
+    /// Fails if the subscription does not select by key or is cancelled, if the node would have more than 2,097,152
+    /// keys, on the wrong thread, or if the engine is stopping. A failed call changes nothing.
     Result<std::uint64_t> add_keys(std::span<const std::uint64_t> keys);
     /// An overload for a list in braces.
     Result<std::uint64_t> add_keys(std::initializer_list<std::uint64_t> keys) {

@@ -32,6 +32,9 @@ enum class FrameKind : std::uint8_t {
         11,  ///< a: serial. b: how many entries came before. bytes: entries of a u64 epoch and its u64 first number
     // From either end, to a peer whose hello has kHelloPermissions.
     permission = 12,  ///< flags: a PermissionNotice
+    // These and the five from `keys` on go only to a peer whose hello has kHelloSymbols.
+    end = 13,      ///< the topic is closed. a: epoch. b: the number after its last
+    end_ack = 14,  ///< a: epoch. flags: as in the `end`
     // From a publisher, after kOpenMulticast.
     source = 16,  ///< the topic has a channel. a: what its packets name as their source. b: the log's size in bytes
     cast = 17,    ///< the channel goes on from here. a: with this packet
@@ -42,6 +45,13 @@ enum class FrameKind : std::uint8_t {
     list_figures = 22,
     list_subscriber = 23,
     list_end = 24,
+    // From a subscriber.
+    keys = 25,           ///< a: a key set. b: see kKeysLast. bytes: keys to add or remove
+    value_request = 26,  ///< a: a token. b: only values below this number are wanted. bytes: keys
+    // From a publisher.
+    keys_applied = 27,  ///< a: from this number on. b: the key set's version
+    value = 28,         ///< the newest record of a key, or a piece of it, as in `part`
+    values_end = 29,    ///< a: the token
 };
 
 /// What a `permission` frame says.
@@ -80,6 +90,24 @@ inline constexpr std::uint64_t kNumberLimit = std::uint64_t{1} << 63U;
 inline constexpr std::uint8_t kOpenEpochList = 32;
 inline constexpr std::size_t kEpochEntryBytes = 16;
 inline constexpr std::size_t kEpochListMax = 16'384;
+
+/// A flag of `hello`: the node knows key sets, timestamps, and topics that end.
+inline constexpr std::uint8_t kHelloSymbols = 4;
+/// A flag of `open`: the bytes are three u64, which are the usual one, the offer's epoch, and a key set or 0.
+inline constexpr std::uint8_t kOpenExtended = 64;
+/// A flag of `start`: the bytes are two u64, which are the snapshot's end and the version of the key set.
+inline constexpr std::uint8_t kStartKeys = 8;
+/// Flags of `records` and `part` that say why the numbers before `a` were left out. Without one, they are a gap.
+inline constexpr std::uint8_t kPassedFiltered = 1;    ///< their keys are not in the subscriber's set
+inline constexpr std::uint8_t kPassedSuperseded = 2;  ///< each has a key, and is unwanted or not the newest of it
+inline constexpr std::uint8_t kKeysRemove = 1;
+inline constexpr std::uint8_t kKeysDrop = 2;  ///< the whole set
+/// The last frame of a change or of a request. In `keys`, `b` is then the set's version, and otherwise how many keys of
+/// the change are left.
+inline constexpr std::uint8_t kKeysLast = 4;
+inline constexpr std::uint8_t kEndGone = 1;  ///< nothing more will be sent, and the topic's number may be reused
+/// In one topic, and in all key sets of one subscriber together.
+inline constexpr std::uint32_t kKeysMax = 1U << 21U;
 
 inline constexpr std::size_t kFrameHeaderBytes = 24;
 

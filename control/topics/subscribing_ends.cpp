@@ -1,0 +1,90 @@
+// Part of Subscribing: topics that their publishers close (R32).
+#include <algorithm>
+#include <utility>
+
+#include "control/topics/subscribing.hpp"
+#include "protocol/mutant.hpp"
+
+namespace bowline::control::topics {
+
+using protocol::topics::FrameKind;
+
+bool Subscribing::on_end(PeerIndex peer, const protocol::topics::Frame& frame) {
+    if (frame.b == 0 || frame.b >= protocol::topics::kNumberLimit) {
+        return false;
+    }
+    const bool is_gone = (frame.flags & protocol::topics::kEndGone) != 0;
+    std::pmr::vector<Offer>& offers = sources_[peer].offers;
+    if (frame.topic < offers.size() && offers[frame.topic].epoch == frame.a) {
+        offers[frame.topic].ends_at = frame.b;
+        if (is_gone) {
+            offers[frame.topic].name.clear();
+        }
+    }
+    Feed* const feed = feed_of(peer, frame.topic);
+    if (feed != nullptr && feed->epoch == frame.a) {
+        expect_end(*feed, frame.b);
+        if (!is_gone) {
+            feed->owes_end_ack = true;
+            return true;
+        }
+        if (feed->state != Feed::State::closed && feed->has_started() && !feed->has_ended) {
+            if (feed->is_journaled && feed->wants_replay) {
+                defer_to(*feed, frame.b);
+            } else if (!protocol::mutated(protocol::Mutant::r32_rest_untold)) {
+                feed->skip_to(frame.b, items_);
+            }
+            tell_end(*feed);
+        }
+        detach(*feed);
+    }
+    outbox_.send(peer, {.kind = FrameKind::end_ack, .flags = frame.flags, .topic = frame.topic, .a = frame.a});
+    return true;
+}
+
+void Subscribing::expect_end(Feed& feed, std::uint64_t end) {
+    feed.stops_at = end;
+    feed.is_prompt = true;
+    if (std::exchange(feed.ends_at, end) == 0) {
+        ending_.push_back(&feed);
+    }
+    look_soon();
+}
+
+void Subscribing::tell_end(Feed& feed) {
+    feed.has_ended = true;
+    items_.push_back({.second = feed.ends_at - 1, .label = feed.label, .peer = feed.peer, .kind = Item::Kind::ended});
+}
+
+void Subscribing::forget_end(Feed& feed) {
+    if (std::exchange(feed.ends_at, 0) != 0) {
+        std::erase(ending_, &feed);
+    }
+    feed.owes_end_ack = false;
+}
+
+/// The feed keeps its position, and starts anew if its name is offered again.
+void Subscribing::detach(Feed& feed) {
+    feed.is_offered = false;
+    close(feed);
+    forget_end(feed);
+    feed.stops_at = 0;
+    feed.is_detached = true;
+    sources_[feed.peer].feeds[feed.topic] = nullptr;
+}
+
+void Subscribing::follow_ends() {
+    for (Feed* const feed : ending_) {
+        const bool is_about_to_open =
+            feed->state == Feed::State::sharing || (feed->selection != nullptr && feed->selection->awaits_upload);
+        if (!is_about_to_open && std::exchange(feed->owes_end_ack, false)) {
+            outbox_.send(feed->peer, {.kind = FrameKind::end_ack, .topic = feed->topic, .a = feed->epoch});
+        }
+        if (!feed->has_ended && feed->subscription != 0 && feed->has_started() && !has_left_ &&
+            (feed->next >= feed->ends_at || protocol::mutated(protocol::Mutant::r32_ends_early))) {
+            tell_end(*feed);
+        }
+    }
+}
+
+}  // namespace bowline::control::topics

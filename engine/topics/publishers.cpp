@@ -1,0 +1,185 @@
+// Part of Topics: the memory and the journal of this node's topics, from publish() until they are closed.
+#include <cerrno>
+#include <chrono>
+#include <future>
+#include <memory>
+#include <stdexcept>
+#include <thread>
+#include <utility>
+
+#include <sys/mman.h>
+
+#include "engine/errors.hpp"
+#include "engine/state.hpp"
+#include "engine/topics/topics.hpp"
+#include "journal/posix_disk.hpp"
+#include "os/entropy.hpp"
+#include "os/prefault.hpp"
+#include "os/threads.hpp"
+#include "os/wall_clock.hpp"
+
+namespace bowline::engine {
+
+namespace {
+
+/// Returns the result of `work`, which may wait for a disk. In inline mode it runs on a second thread, so that the
+/// owner can send heartbeats. The owner must not poll instead: a poll would end the program's claims and its open
+/// batch.
+template <typename Work>
+auto run_with_heartbeats(detail::EngineState& engine, Work work) {
+    if (engine.config.mode == Config::Mode::dedicated) {
+        return work();
+    }
+    const protocol::Duration interval = protocol::Duration::ns(engine.config.heartbeat_ns);
+    std::packaged_task<decltype(work())()> task(work);
+    auto result = task.get_future();
+    std::thread thread;
+    try {
+        thread = os::start_thread([&task] { task(); });
+    } catch (const std::runtime_error&) {
+        return work();  // the process may have no more threads
+    }
+    do {
+        engine.runtime->workers->keep_alive(interval);
+    } while (result.wait_for(std::chrono::nanoseconds(interval.ns() / 4)) != std::future_status::ready);
+    thread.join();
+    return result.get();
+}
+
+}  // namespace
+
+Result<detail::PublisherState*> Topics::publish(detail::EngineState& engine, Wanted wanted) {
+    os::PrefaultScope prefaulting(prefaults_);
+    if (prefaults_ && !prefaulting.has_room_for(wanted.settings.shape.bytes() * (wanted.delivers_synced ? 2 : 1))) {
+        return prefaulting.result("lower history_bytes (--history), keys_max (--keys-max) or keyed_message_max")
+            .error();
+    }
+    // Once the topic exists, its memory has to stay, whatever throws.
+    Memories& memories = unowned_.emplace_back();
+    const Result<control::topics::Topic*> added = add_topic(engine, std::move(wanted), memories);
+    if (!added) {
+        unowned_.pop_back();
+        if (mesh_ != nullptr) {
+            static_cast<void>(mesh_->withdraw_log(manager_.publishing().next_id().value_or(0)));
+        }
+        return added.error();
+    }
+    control::topics::Topic& topic = **added;
+    page_thread_.follow(topic.writer.view(), memories[0].keep);
+    if (topic.stage != nullptr) {
+        page_thread_.follow(topic.front().writer.view(), memories[1].keep);
+    }
+    dataplane::multicast::MulticastContext* const context = shared_state_.multicast_context.get();
+    if (context != nullptr && context->channel(topic.id) != nullptr) {
+        between_turns_(0, [&] { schedulers_.front()->reuse_channel(topic.id, topic.name, topic.writer.view()); });
+    } else if (prefaults_ && context != nullptr &&
+               manager_.publishing().may_multicast(manager_.guard().rules(), topic)) {
+        context->open_channel(topic.id, topic.name, topic.writer.view());
+    }
+    publishers_.resize(topic.serial());
+    publishers_.back().reset(
+        new detail::PublisherState{engine, *this, topic.front(), topic, {memories[0].keep, memories[1].keep}});
+    unowned_.pop_back();
+    return publishers_.back().get();
+}
+
+Result<control::topics::Topic*> Topics::add_topic(detail::EngineState& engine, Wanted wanted, Memories& memories) {
+    if (engine.journal != nullptr && engine.journal->journal().keeps(wanted.name)) {
+        return publish_journaled(engine, std::move(wanted), memories);
+    }
+    if (wanted.delivers_synced || wanted.restores_latest) {
+        return Error{Error::Kind::configuration,
+                     std::string(wanted.delivers_synced ? "it is to deliver what is synced"
+                                                        : "it is to restore its latest values") +
+                         (engine.journal == nullptr ? ", but this node has no journal: set the key 'journal'"
+                                                    : ", but no pattern of 'journal_topics' matches it: add one")};
+    }
+    Result<OwnLogs::Memory> memory = add_log(wanted.name, wanted.settings.shape);
+    BOWLINE_TRY(memory);
+    memories[0] = *std::move(memory);
+    return &manager_.publish(clock_.now(), std::move(wanted.name), std::move(wanted.settings), memories[0].bytes,
+                             control::topics::epoch_from(os::entropy()));
+}
+
+Result<OwnLogs::Memory> Topics::add_log(const std::string& name, const dataplane::topics::LogShape& shape) {
+    const protocol::topics::TopicId id = manager_.publishing().next_id().value_or(0);
+    restrict_log(id, name);
+    return logs_->add(id, shape.bytes());
+}
+
+Result<control::topics::Topic*> Topics::publish_journaled(detail::EngineState& engine, Wanted wanted,
+                                                          Memories& memories) {
+    JournalThreads& journal = *engine.journal;
+    BOWLINE_TRY(journal.start(shared_state_, manager_.publishing().journal_bells()));
+    journal_ = &journal;
+    const dataplane::topics::LogShape& shape = wanted.settings.shape;
+    if (wanted.delivers_synced) {
+        const auto stage = std::make_shared<dataplane::LargeBuffer>(shape.bytes());
+        if (stage->bytes().empty()) {
+            return Error{Error::Kind::system, "no address space: " + os::explain_errno(ENOMEM)};
+        }
+        memories[1] = {stage->bytes(), stage};
+    }
+    const auto open_log = [&] {
+        return journal.journal().open(manager_, wanted.name, wanted.delivers_synced, os::entropy(),
+                                      static_cast<std::uint64_t>(os::unix_time_ns()));
+    };
+    auto log = run_with_heartbeats(engine, [&] { return journal::repeat_while_busy(open_log); });
+    if (!log) {
+        return error_of(log.fault());
+    }
+    Result<OwnLogs::Memory> memory = add_log(wanted.name, shape);
+    BOWLINE_TRY(memory);
+    memories[0] = *std::move(memory);
+    const auto restore = [&] {
+        const journal::Outcome<void> restored = journal::repeat_while_busy([&] {
+            return journal.journal().restore_latest(**log, wanted.name, shape, {memories[0].bytes, memories[1].bytes});
+        });
+        if (!restored) {
+            static_cast<void>((*log)->writer->close());  // or the next attempt would begin a new epoch
+        }
+        return restored;
+    };
+    if (const auto restored = wanted.restores_latest ? run_with_heartbeats(engine, restore) : journal::Outcome<void>();
+        !restored) {
+        return error_of(restored.fault());
+    }
+    return &journal.journal().publish(clock_.now(), manager_, *std::move(log), std::move(wanted.name),
+                                      std::move(wanted.settings), memories[0].bytes, memories[1].bytes);
+}
+
+std::optional<control::topics::SharedLog> Topics::own_log(protocol::topics::TopicId id, std::uint64_t epoch) {
+    const control::topics::Topic* const own = manager_.publishing().at(id);
+    if (own == nullptr || own->epoch != epoch) {
+        return std::nullopt;
+    }
+    const detail::PublisherState* const state =
+        own->serial() <= publishers_.size() ? publishers_[own->serial() - 1].get() : nullptr;
+    return control::topics::SharedLog{own->writer.view(), &logs_->activity_ring(),
+                                      state != nullptr ? state->memories[0] : nullptr, own->journal};
+}
+
+/// The page thread or a feed of this node may still have the memory, and then unmaps it later. Other processes keep
+/// their mappings.
+void Topics::release(const control::topics::Topic& topic) {
+    for (std::size_t worker = schedulers_.size(); worker-- != 0;) {
+        between_turns_(worker, [&] { schedulers_[worker]->drop_topic(topic.id, topic.serial()); });
+    }
+    const dataplane::multicast::MulticastContext* const context = shared_state_.multicast_context.get();
+    if (context != nullptr && context->channel(topic.id) != nullptr && !prefaults_) {
+        const std::span<std::byte> packets = context->channel(topic.id)->memory();
+        ::madvise(packets.data(), packets.size(), MADV_DONTNEED);
+    }
+    if (mesh_ != nullptr) {
+        static_cast<void>(mesh_->withdraw_log(topic.id));
+    }
+    detail::PublisherState& state = *publishers_[topic.serial() - 1];  // only its handle can have closed it
+    state.last_oldest = topic.writer.view().oldest_number();
+    state.is_freed = true;
+    while (state.readers != 0) {
+        std::this_thread::yield();
+    }
+    state.memories = {};
+}
+
+}  // namespace bowline::engine
