@@ -13,6 +13,7 @@
 #include "sim/multicast/plan.hpp"
 #include "sim/topics/permission_plan.hpp"
 #include "sim/topics/plan.hpp"
+#include "sim/topics/selection_plan.hpp"
 
 namespace bowline::sim {
 
@@ -472,6 +473,7 @@ private:
         TopicPlan plan = plan_topics(scenario_.seed, static_cast<NodeId>(scenario_.nodes.size()), planned_, kActive);
         plan_multicast(scenario_.seed, static_cast<NodeId>(scenario_.nodes.size()), kActive, plan);
         plan_permissions(scenario_.seed, scenario_.nodes, kActive, plan);
+        plan_selections(scenario_.seed, kActive, plan);
         std::ranges::move(plan.settings, std::back_inserter(scenario_.settings));
         for (Action& action : plan.actions) {
             end_ = std::max(end_, action.time);

@@ -36,9 +36,10 @@ bool JournalEnd::open_folder(const std::string& name) {
     return true;
 }
 
-control::topics::Topic* JournalEnd::publish(Time local, const std::string& name,
-                                            control::topics::TopicSettings settings, std::span<std::byte> memory,
-                                            bool delivers_synced) {
+control::topics::Topic* JournalEnd::publish(Time local, const TopicDeed& deed, control::topics::TopicSettings settings,
+                                            std::span<std::byte> memory) {
+    const std::string& name = deed.name;
+    const bool delivers_synced = deed.delivers_synced;
     if (has_died() || (journal_ == nullptr && !open_folder(name))) {
         return nullptr;
     }
@@ -54,21 +55,31 @@ control::topics::Topic* JournalEnd::publish(Time local, const std::string& name,
     if (delivers_synced && stage.empty()) {
         throw std::runtime_error("no room for the simulated topic " + name);
     }
+    if (deed.restores_latest && !journal_->restore_latest(**log, name, settings.shape, {memory, stage})) {
+        return nullptr;
+    }
     const std::string path = (*log)->writer->path();
     control::topics::Topic& topic =
         journal_->publish(local, parts_.manager, *std::move(log), name, std::move(settings), memory, stage);
-    kept_.push_back({parts_.oracle.on_recovery(parts_.node, topic, path), path});
+    kept_.push_back({parts_.oracle.on_recovery(parts_.node, topic, path), path, topic.journal});
+    if (deed.restores_latest) {
+        parts_.oracle.on_latest_restored(kept_.back().id);
+    }
     find_newest_file(kept_.back());
     read_back(kept_.back());
     tend_at_ = local;
     return &topic;
 }
 
+void JournalEnd::forget(const control::topics::JournalLink& link) {
+    std::erase_if(kept_, [&link](const Kept& log) { return log.link == &link; });
+}
+
 /// So that a loss is found even if no subscriber asks for the message.
 void JournalEnd::read_back(const Kept& log) {
     const auto reader = journal::Reader::open(parts_.machine.disk(), log.path);
     // A new log has no files until the disk has room. The oracle has checked that no older log was lost.
-    if (reader.may_pass() || (reader.is(journal::Fault::Kind::absent) && journal_->logs().back()->link->first == 1)) {
+    if (reader.may_pass() || (reader.is(journal::Fault::Kind::absent) && log.link->first == 1)) {
         return;
     }
     if (!reader) {
@@ -101,10 +112,13 @@ void JournalEnd::find_newest_file(Kept& log) const {
 
 template <typename Step>
 void JournalEnd::for_each_log(bool may_write, const Step& step) {
-    for (std::size_t index = 0; index != kept_.size() && !has_died(); ++index) {
-        Kept& log = kept_[index];
-        if (!step(*journal_->logs()[index]->appender)) {
-            continue;
+    if (kept_.empty()) {
+        return;
+    }
+    journal_->for_each_appender([&](journaling::Appender& appender, const control::topics::JournalLink& link) {
+        Kept& log = *std::ranges::find(kept_, &link, &Kept::link);
+        if (has_died() || !step(appender)) {
+            return;
         }
         if (may_write) {
             std::string before = log.newest_file;
@@ -112,6 +126,16 @@ void JournalEnd::for_each_log(bool may_write, const Step& step) {
             parts_.oracle.on_write(log.id, std::move(before), log.newest_file, is_closing_);
         }
         if (!has_died()) {
+            parts_.oracle.on_marks(log.id);
+        }
+    });
+}
+
+/// Everything has been written, so the oracle needs to see only the outcome.
+void JournalEnd::close_ended() {
+    const bool has_closed = !has_died() && journal_->close_ended(wall_ns());
+    for (const Kept& log : kept_) {
+        if (has_closed && !has_died() && log.link->is_ending) {
             parts_.oracle.on_marks(log.id);
         }
     }
@@ -133,6 +157,7 @@ void JournalEnd::turn(Time local) {
         write_at_ = local + parts_.machine.times().sync;
     } else if (write_at_ <= local) {
         for_each_log(false, [](journaling::Appender& appender) { return appender.sync(); });
+        close_ended();
         writer_ = Writer::idle;
         write_at_ = Time::never();
         // The engine does this once a second, which is longer than most scenarios.
@@ -185,13 +210,13 @@ Time JournalEnd::deadline(Time local) {
         return has_died() ? local : Time::never();
     }
     Time next = tend_at_;
-    for (const auto& log : journal_->logs()) {
-        if (writer_ == Writer::idle && log->appender->has_work(local)) {
+    journal_->for_each_appender([&](const journaling::Appender& appender, const control::topics::JournalLink& link) {
+        if (writer_ == Writer::idle && (appender.has_work(local) || (link.is_ending && appender.may_close()))) {
             writer_ = Writer::writing;
             write_at_ = local + parts_.machine.times().write;
         }
-        next = writer_ == Writer::idle ? earlier(next, log->appender->deadline()) : next;
-    }
+        next = writer_ == Writer::idle ? earlier(next, appender.deadline()) : next;
+    });
     if (read_at_.is_never() && (parts_.manager.publishing().journal_bells().is_awaited || reader_wakes_at_ <= local)) {
         read_at_ = local + parts_.machine.times().read;
     }

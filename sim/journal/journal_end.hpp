@@ -15,6 +15,7 @@
 #include "dataplane/topics/shared_state.hpp"
 #include "sim/clock.hpp"
 #include "sim/journal/machine.hpp"
+#include "sim/topics/deed.hpp"
 #include "sim/topics/topic_oracle.hpp"
 
 namespace bowline::sim {
@@ -40,8 +41,10 @@ public:
 
     /// Recovers the topic's log, has the oracle read it back, and publishes it. nullptr if the disk does not allow
     /// that.
-    control::topics::Topic* publish(Time local, const std::string& name, control::topics::TopicSettings settings,
-                                    std::span<std::byte> memory, bool delivers_synced);
+    control::topics::Topic* publish(Time local, const TopicDeed& deed, control::topics::TopicSettings settings,
+                                    std::span<std::byte> memory);
+    /// The topic has been closed and freed.
+    void forget(const control::topics::JournalLink& link);
     /// Takes the steps that are due.
     void turn(Time local);
     /// As at the end of a stop.
@@ -58,6 +61,7 @@ private:
     struct Kept {
         LogId id;
         std::string path;
+        const control::topics::JournalLink* link;
         std::string newest_file = {};  ///< even if it has been taken away, since the writer may have it open
     };
 
@@ -67,6 +71,7 @@ private:
     template <typename Step>
     void for_each_log(bool may_write, const Step& step);
     void find_newest_file(Kept& log) const;
+    void close_ended();
     void tend(Time local);
     void replay(Time local);
     [[nodiscard]] std::uint64_t wall_ns() const { return parts_.machine.wall_ns(parts_.clock.now()); }
@@ -74,7 +79,7 @@ private:
     const Parts parts_;
     std::vector<dataplane::LargeBuffer> stages_;
     std::unique_ptr<control::journaling::Journal> journal_;
-    std::vector<Kept> kept_;  ///< as the journal's logs
+    std::vector<Kept> kept_;
     Writer writer_ = Writer::idle;
     bool is_closing_ = false;
     Time write_at_ = Time::never();

@@ -95,8 +95,8 @@ NumberRange messages_of(const Node& sender, const FrameInfo& frame) {
 
 AppEvent event_for(const control::topics::Item& item) {
     using Kind = control::topics::Item::Kind;
-    static_assert(static_cast<int>(Kind::publication_denied) - static_cast<int>(Kind::started) ==
-                  static_cast<int>(AppEvent::publication_denied) - static_cast<int>(AppEvent::topic_started));
+    static_assert(static_cast<int>(Kind::keys_added) - static_cast<int>(Kind::started) ==
+                  static_cast<int>(AppEvent::topic_keys_added) - static_cast<int>(AppEvent::topic_started));
     return static_cast<AppEvent>(static_cast<int>(AppEvent::topic_started) + static_cast<int>(item.kind) -
                                  static_cast<int>(Kind::started));
 }

@@ -588,8 +588,11 @@ void Parser::expect_event(Expectation& expectation) {
                                "subscription_denied",
                                "publisher_denied",
                                "subscriber_denied",
-                               "publication_denied"});
-    static_assert(kAppEvents == 20, "each event has both spellings, in the same order");
+                               "publication_denied",
+                               "topic_ended",
+                               "topic_closed",
+                               "topic_keys_added"});
+    static_assert(kAppEvents == 23, "each event has both spellings, in the same order");
     const auto found = protocol::find_word(known, word);
     if (found == known.end()) {
         return in_.fail_unknown("event", word, known);

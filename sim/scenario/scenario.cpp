@@ -168,7 +168,10 @@ const char* name_of(AppEvent event) {
                                          "SubscriptionDenied",
                                          "PublisherDenied",
                                          "SubscriberDenied",
-                                         "PublicationDenied"};
+                                         "PublicationDenied",
+                                         "TopicEnded",
+                                         "TopicClosed",
+                                         "TopicKeysAdded"};
     static_assert(names.size() == kAppEvents);
     return names[static_cast<std::size_t>(event)];
 }

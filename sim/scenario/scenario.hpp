@@ -122,12 +122,15 @@ struct Action {
         replace,     ///< node
         bring_back,  ///< node
         disk,        ///< node, disk
-        topic,       ///< this and the next four: node, topic
+        topic,       ///< this and all that follow: node, topic
         publish,
         subscribe,
         unsubscribe,
         list,
         permit,
+        unpublish,
+        add_keys,
+        remove_keys,
     };
     When when = When::at;
     Duration time;
@@ -152,12 +155,12 @@ struct Action {
 };
 /// The action keywords in scenario files.
 inline constexpr std::array kActionWords = {
-    "send",    "drop",      "dup",         "corrupt", "delay",  "hold",    "release", "clear",    "cut",
-    "heal",    "link",      "view",        "close",   "forget", "rotate",  "rekey",   "scribble", "tear",
-    "pause",   "resume",    "stall",       "unstall", "crash",  "restart", "stop",    "exhaust",  "restore",
-    "exit",    "die",       "withdraw",    "remove",  "add",    "replace", "return",  "disk",     "topic",
-    "publish", "subscribe", "unsubscribe", "list",    "permit"};
-static_assert(kActionWords.size() == static_cast<std::size_t>(Action::Kind::permit) + 1);
+    "send",    "drop",      "dup",         "corrupt", "delay",  "hold",      "release",  "clear",      "cut",
+    "heal",    "link",      "view",        "close",   "forget", "rotate",    "rekey",    "scribble",   "tear",
+    "pause",   "resume",    "stall",       "unstall", "crash",  "restart",   "stop",     "exhaust",    "restore",
+    "exit",    "die",       "withdraw",    "remove",  "add",    "replace",   "return",   "disk",       "topic",
+    "publish", "subscribe", "unsubscribe", "list",    "permit", "unpublish", "add_keys", "remove_keys"};
+static_assert(kActionWords.size() == static_cast<std::size_t>(Action::Kind::remove_keys) + 1);
 [[nodiscard]] inline const char* name_of(Action::Kind kind) { return kActionWords[static_cast<std::size_t>(kind)]; }
 /// Nothing for an action that does not concern topics.
 [[nodiscard]] inline std::optional<TopicDeed::Kind> deed_of(Action::Kind kind) {
@@ -204,9 +207,12 @@ enum class AppEvent : std::uint8_t {
     subscription_denied,
     publisher_denied,
     subscriber_denied,
-    publication_denied
+    publication_denied,
+    topic_ended,
+    topic_closed,
+    topic_keys_added
 };
-inline constexpr std::size_t kAppEvents = 20;
+inline constexpr std::size_t kAppEvents = 23;
 [[nodiscard]] const char* name_of(AppEvent event);
 
 /// A condition that must hold at its position in the script.

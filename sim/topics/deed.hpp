@@ -12,7 +12,17 @@ namespace bowline::sim {
 
 /// What a simulated application does with topics, beside the node and the kind of action. Plain data.
 struct TopicDeed {
-    enum class Kind : std::uint8_t { open, publish, subscribe, unsubscribe, list, permit };
+    enum class Kind : std::uint8_t {
+        open,
+        publish,
+        subscribe,
+        unsubscribe,
+        list,
+        permit,
+        unpublish,
+        add_keys,
+        remove_keys
+    };
     static constexpr std::uint32_t kKeysMax = 256;
     static constexpr std::uint32_t kHistoryBytesMax = 16U << 20U;
 
@@ -26,6 +36,8 @@ struct TopicDeed {
     Duration hold_limit = Duration::s(10);
     std::uint32_t subscribers_max = 1024;
     bool delivers_synced = false;  ///< only counts with a journal
+    bool restores_latest = false;  ///< the same
+    bool has_timestamps = false;
 
     // publish
     std::uint64_t count = 1;
@@ -43,6 +55,10 @@ struct TopicDeed {
     /// It stores its positions so long after it has handled a message, and holds until then. Nothing: in the handler.
     std::optional<Duration> stores_after = {};
     bool records = false;  ///< a recorder gets the messages, and `stores_after` is the delay of its syncs
+    std::optional<std::vector<std::uint64_t>> key_set = {};  ///< also for add_keys and remove_keys
+    bool wants_initial_values = false;
+    Duration conflate_after = {};
+    Duration handler_time = {};  ///< from now on, the application takes this long for each item of any topic
 
     // permit
     std::vector<protocol::topics::PermissionRule> rules = {};  ///< they replace the node's earlier ones

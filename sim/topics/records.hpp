@@ -99,6 +99,8 @@ struct LogRecord {
     std::uint64_t last = first - 1;
     std::uint64_t shown = last;  ///< the last that subscribers can have
     bool is_stopping = false;
+    bool is_closed = false;   ///< `topic` is then nullptr once it has been freed
+    bool is_end_owed = true;  ///< its process has not ended
     /// With a journal, also those of earlier processes. A number that recovery has passed over has none.
     std::map<std::uint64_t, MessageRecord> messages = {};
     std::map<std::uint64_t, std::uint64_t> newest = {};  ///< numbers, by key

@@ -1,6 +1,9 @@
 #include "sim/topics/script.hpp"
 
+#include <charconv>
 #include <cstdint>
+#include <system_error>
+#include <utility>
 
 #include <fmt/format.h>
 
@@ -33,10 +36,37 @@ std::uint32_t parse_up_to(LineReader& in, std::string_view key, std::uint32_t mo
     return static_cast<std::uint32_t>(number);
 }
 
+/// `1,2,3`, or `-` for none.
+std::vector<std::uint64_t> parse_keys(LineReader& in) {
+    const std::string_view list = in.word("a list of keys");
+    std::vector<std::uint64_t> keys;
+    for (std::size_t at = 0; list != "-" && at <= list.size();) {
+        const std::string_view key = list.substr(at, list.find(',', at) - at);
+        const auto [end, error] = std::from_chars(key.data(), key.data() + key.size(), keys.emplace_back());
+        if (error != std::errc() || end != key.data() + key.size()) {
+            in.fail(fmt::format("'{}' is no key; expected numbers such as 1,2,3", protocol::printable(key)));
+        }
+        at += key.size() + 1;
+    }
+    return keys;
+}
+
+std::string format_keys(const std::vector<std::uint64_t>& keys) {
+    std::string list = keys.empty() ? "-" : "";
+    for (const std::uint64_t key : keys) {
+        list.append(list.empty() ? "" : ",").append(std::to_string(key));
+    }
+    return list;
+}
+
 void parse_topic_option(TopicDeed& deed, LineReader& in, const std::function<NodeId()>& node) {
-    if (in.take("synced")) {
-        deed.delivers_synced = true;
-        return;
+    for (const auto& [word, flag] :
+         {std::pair("synced", &deed.delivers_synced), std::pair("restore", &deed.restores_latest),
+          std::pair("timestamps", &deed.has_timestamps)}) {
+        if (in.take(word)) {
+            *flag = true;
+            return;
+        }
     }
     const std::string key = protocol::lower_case(in.next());
     in.keyword("=");
@@ -54,7 +84,8 @@ void parse_topic_option(TopicDeed& deed, LineReader& in, const std::function<Nod
     } else if (key == "subscribers") {
         deed.subscribers_max = parse_up_to(in, key, 1024);
     } else {
-        in.fail_unknown("key", key, {"history", "hold_for", "hold_limit", "subscribers", "synced"});
+        in.fail_unknown("key", key,
+                        {"history", "hold_for", "hold_limit", "subscribers", "synced", "restore", "timestamps"});
     }
 }
 
@@ -91,8 +122,21 @@ void parse_subscribe_option(TopicDeed& deed, LineReader& in) {
     } else if (in.take("stores")) {
         in.keyword("=");
         deed.stores_after = in.duration("stores");
+    } else if (in.take("keys")) {
+        in.keyword("=");
+        deed.key_set = parse_keys(in);
+    } else if (in.take("takes")) {
+        in.keyword("=");
+        deed.handler_time = in.duration("takes");
+    } else if (in.take("initial")) {
+        deed.wants_initial_values = true;
+    } else if (in.take("conflate")) {
+        in.keyword("=");
+        deed.conflate_after = in.duration("conflate");
     } else {
-        in.fail_unknown("word", in.peek(), {"first", "latest", "gap", "since", "resume", "record", "stores"});
+        in.fail_unknown(
+            "word", in.peek(),
+            {"first", "latest", "gap", "since", "resume", "record", "stores", "keys", "initial", "conflate", "takes"});
     }
 }
 
@@ -151,15 +195,22 @@ TopicDeed parse_deed(TopicDeed::Kind kind, LineReader& in, const std::function<N
     if (kind == Kind::permit) {
         return parse_rules(in);
     }
-    const bool is_publishers = kind == Kind::open || kind == Kind::publish;
+    const bool is_publishers = kind == Kind::open || kind == Kind::publish || kind == Kind::unpublish;
     TopicDeed deed{.kind = kind, .name = is_publishers ? parse_topic_name(in) : parse_pattern(in)};
     if (kind == Kind::publish) {
         deed.count = in.number("the number of messages", 1);
+    }
+    if (kind == Kind::add_keys || kind == Kind::remove_keys) {
+        deed.key_set = parse_keys(in);
     }
     while (kind < Kind::unsubscribe && !in.done() && !in.failed()) {
         kind == Kind::open      ? parse_topic_option(deed, in, node)
         : kind == Kind::publish ? parse_publish_option(deed, in)
                                 : parse_subscribe_option(deed, in);
+    }
+    if ((deed.wants_initial_values && !deed.key_set) ||
+        (deed.records && (deed.key_set || deed.conflate_after != Duration()))) {
+        in.fail("'initial' needs 'keys', and 'record' goes with neither 'keys' nor 'conflate'");
     }
     return deed;
 }
@@ -191,6 +242,14 @@ std::string format(const TopicDeed& deed, const std::vector<std::string>& nodes)
     add(deed.since.has_value(), "since=" + protocol::format_duration(deed.since.value_or(Duration())));
     add(deed.resumes, "resume");
     add(deed.records, "record");
+    add(deed.restores_latest, "restore");
+    add(deed.has_timestamps, "timestamps");
+    if (deed.key_set) {
+        add(true, (deed.kind == TopicDeed::Kind::subscribe ? "keys=" : "") + format_keys(*deed.key_set));
+    }
+    add(deed.handler_time != Duration(), "takes=" + protocol::format_duration(deed.handler_time));
+    add(deed.wants_initial_values, "initial");
+    add(deed.conflate_after != Duration(), "conflate=" + protocol::format_duration(deed.conflate_after));
     add(deed.stores_after.has_value(), "stores=" + protocol::format_duration(deed.stores_after.value_or(Duration())));
     return text;
 }

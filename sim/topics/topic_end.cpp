@@ -23,6 +23,7 @@ TopicEnd::TopicEnd(TopicWorld& world, Options options, const protocol::Settings&
                [this](dataplane::PeerIndex peer) { return std::string_view(world_.names[node_of(peer)]); }) {
     world_.ends[options_.node] = this;
     begin_with_permissions();
+    manager_.publishing().hooks.release = [this](const topics::Topic& topic) { release(topic); };
     if (Machine* const machine = world_.machines[options_.node].get()) {
         journal_.emplace(JournalEnd::Parts{options_.node, world_.names[options_.node], world_.clock, *machine,
                                            world_.oracle, manager_, shared_state_, options_.log});
@@ -51,11 +52,17 @@ TopicEnd::Answer TopicEnd::share(dataplane::PeerIndex peer, protocol::topics::To
         return other->lend(options_.node, topic, epoch);
     }
     const std::shared_ptr<Memory>& memory = other->memory_;
+    const auto buffer = memory->logs.find(topic);
     const std::optional<dataplane::topics::LogView> log =
-        topic < memory->logs.size() ? dataplane::topics::LogView::of(memory->logs[topic].bytes(), epoch) : std::nullopt;
-    topics::JournalLink* const journal = other == this ? manager_.publishing().topics()[topic].journal : nullptr;
-    return {.shared =
-                log ? std::optional(topics::SharedLog{*log, &memory->activity_ring, memory, journal}) : std::nullopt};
+        buffer != memory->logs.end() ? dataplane::topics::LogView::of(buffer->second->bytes(), epoch) : std::nullopt;
+    const topics::Topic* const own = other == this ? manager_.publishing().at(topic) : nullptr;
+    if (!log || (other == this && own == nullptr)) {
+        return {};
+    }
+    return {.shared = topics::SharedLog{
+                *log, &memory->activity_ring,
+                std::make_shared<std::pair<std::shared_ptr<Memory>, decltype(buffer->second)>>(memory, buffer->second),
+                own != nullptr ? own->journal : nullptr}};
 }
 
 // — what the application does —
@@ -78,7 +85,7 @@ void TopicEnd::turn(Time local, bool polls) {
     if (store_at_ <= local) {
         store_delayed_positions();
     }
-    if (polls && has_room_to_read()) {
+    if (polls && has_room_to_read() && handlers_end_ <= local) {
         poll(local);
     }
     const bool has_room = manager_.publishing().take_room();
@@ -107,6 +114,11 @@ void TopicEnd::carry_out(Time local, const TopicDeed& deed) {
             return manager_.list_asking().request(deed.name);
         case TopicDeed::Kind::permit:
             return permit(local, deed);
+        case TopicDeed::Kind::unpublish:
+            return unpublish(deed);
+        case TopicDeed::Kind::add_keys:
+        case TopicDeed::Kind::remove_keys:
+            return change_keys(deed);
         case TopicDeed::Kind::unsubscribe:
             if (recorder_ && recorder_->pattern() == deed.name) {
                 recorder_->close(false);
@@ -123,7 +135,7 @@ void TopicEnd::carry_out(Time local, const TopicDeed& deed) {
 
 const TopicEnd::Own* TopicEnd::open(Time local, const TopicDeed& deed) {
     if (const auto found = topics_.find(deed.name); found != topics_.end()) {
-        return &found->second;
+        return found->second.topic->phase == topics::Topic::Phase::open ? &found->second : nullptr;
     }
     if (!manager_.guard().rules().may_publish(world_.names[options_.node], deed.name)) {
         return nullptr;
@@ -136,29 +148,74 @@ const TopicEnd::Own* TopicEnd::open(Time local, const TopicDeed& deed) {
     settings.hold_for_all = deed.hold_for_all;
     settings.hold_limit = deed.hold_limit;
     settings.subscribers_max = deed.subscribers_max;
-    const std::span<std::byte> memory = memory_->logs.emplace_back(settings.shape.bytes()).bytes();
-    if (memory.empty() || topics_.size() == protocol::topics::kTopicsMax) {
+    settings.has_timestamps = deed.has_timestamps;
+    const auto buffer = std::make_shared<dataplane::LargeBuffer>(settings.shape.bytes());
+    if (buffer->bytes().empty() || !manager_.publishing().next_id()) {
         throw std::runtime_error("no room for the simulated topic " + deed.name);
     }
-    if (!journal_) {
-        topics::Topic& topic =
-            manager_.publish(local, deed.name, std::move(settings), memory, world_.oracle.next_epoch());
-        return &(topics_[deed.name] = {&topic, world_.oracle.on_open(options_.node, topic)});
-    }
-    topics::Topic* const topic = journal_->publish(local, deed.name, std::move(settings), memory, deed.delivers_synced);
+    topics::Topic* const topic = journal_ ? journal_->publish(local, deed, std::move(settings), buffer->bytes())
+                                          : &manager_.publish(local, deed.name, std::move(settings), buffer->bytes(),
+                                                              world_.oracle.next_epoch());
     if (topic == nullptr) {
-        memory_->logs.pop_back();
         return nullptr;
     }
-    return &(topics_[deed.name] = {topic, world_.oracle.id_of(options_.node, deed.name)});
+    memory_->logs[topic->id] = buffer;
+    scheduler_.reuse_channel(topic->id, topic->name, topic->writer.view());
+    const LogId id =
+        journal_ ? world_.oracle.id_of(options_.node, deed.name) : world_.oracle.on_open(options_.node, *topic);
+    return &(topics_[deed.name] = {topic, logs_[topic->label] = id});
+}
+
+void TopicEnd::unpublish(const TopicDeed& deed) {
+    if (const auto found = topics_.find(deed.name); found != topics_.end()) {
+        std::erase_if(jobs_, [&](const Job& job) { return job.own.id == found->second.id; });
+        world_.oracle.on_unpublish(found->second.id);
+        manager_.publishing().close(*found->second.topic);
+    }
+}
+
+void TopicEnd::release(const topics::Topic& topic) {
+    show_what_is_exposed();
+    world_.oracle.on_release(logs_.at(topic.label));
+    scheduler_.drop_topic(topic.id, topic.serial());
+    if (journal_) {
+        journal_->forget(*topic.journal);
+    }
+    lent_.erase(topic.id);
+    memory_->logs.erase(topic.id);
+    topics_.erase(topic.name);
+}
+
+void TopicEnd::change_keys(const TopicDeed& deed) {
+    const auto found = subscriptions_.find(deed.name);
+    const topics::Selection* const selection =
+        found != subscriptions_.end() ? manager_.subscribing().selection_of(found->second) : nullptr;
+    if (selection == nullptr || !selection->keys || !deed.key_set) {
+        return;
+    }
+    if (deed.kind == TopicDeed::Kind::add_keys) {
+        world_.oracle.on_keys_added(options_.node, found->second, *deed.key_set,
+                                    manager_.add_keys(found->second, *deed.key_set));
+    } else {
+        manager_.remove_keys(found->second, *deed.key_set);
+        world_.oracle.on_keys_removed(options_.node, found->second, *deed.key_set);
+    }
 }
 
 void TopicEnd::subscribe(Time local, const TopicDeed& deed) {
+    const bool wants_latest = deed.wants_latest || deed.conflate_after != Duration();
     topics::Interest interest{.pattern = deed.name,
                               .from_first = deed.from_first || deed.since,
-                              .wants_latest = deed.wants_latest,
+                              .wants_latest = wants_latest,
                               .positions = {},
-                              .wants_replay = !deed.wants_latest && !deed.wants_gaps};
+                              .wants_replay = !wants_latest && !deed.wants_gaps,
+                              .keys = deed.key_set,
+                              .wants_initial_values = deed.wants_initial_values,
+                              .conflate_after = deed.conflate_after};
+    if (manager_.find_rival(interest) != nullptr) {
+        return;  // as the engine refuses it
+    }
+    handler_time_ = std::max(handler_time_, deed.handler_time);
     if (deed.since) {
         interest.since = static_cast<std::int64_t>(time_of_day(world_.oracle.origin() + *deed.since));
     }
@@ -242,7 +299,8 @@ void TopicEnd::publish(Time local, Job& job) {
         fill_content(
             {.incarnation = job.own.id, .number = topic.writer.next_number()},
             {topic.writer.message_of(protocol::topics::RecordWord::of(deed.size, key.has_value())), deed.size});
-        world_.oracle.on_publish(job.own.id, manager_.publishing().commit(topic, deed.size, key), deed.size, key);
+        world_.oracle.on_publish(job.own.id, manager_.publishing().commit(topic, deed.size, key, (local - Time()).ns()),
+                                 deed.size, key);
         ++job.done;
         job.due = local + deed.every;
     }
@@ -262,6 +320,7 @@ void TopicEnd::wake_neighbours() const {
 
 void TopicEnd::poll(Time local) {
     std::size_t handled = 0;
+    const bool may_pass = manager_.subscribing().needs_every_poll() && manager_.has_work();  // which moves positions
     const bool may_release = manager_.publishing().has_journal_news();
     const std::span<const topics::Item> items = manager_.collect(local, options_.read_limit);
     for (const auto& [name, own] : topics_) {
@@ -287,8 +346,11 @@ void TopicEnd::poll(Time local) {
         }
     }
     manager_.confirm(local, handled);
-    if (handled != 0) {
+    handlers_end_ = local + handler_time_ * static_cast<std::int64_t>(handled);
+    if (handled != 0 || manager_.subscribing().needs_every_poll()) {
         check_positions();
+    }
+    if (handled != 0 || may_pass) {
         for (const auto& [id, delay] : store_delays_) {
             store_at_ = protocol::earlier(store_at_, local + delay);
         }
@@ -305,9 +367,9 @@ void TopicEnd::handle(const topics::Item& item) {
             recorder_->on_item(world_.names[node_of(item.peer)], manager_.subscribing().feeds()[item.label - 1], item);
         }
     } else if (item.kind >= topics::Item::Kind::journal_full && item.kind <= topics::Item::Kind::journal_failed) {
-        world_.oracle.on_journal_event(topics_.find(manager_.name_of(item.label))->second.id, item);
+        world_.oracle.on_journal_event(logs_.at(item.label), item);
     }
-    if (!item.is_message() && world_.listener) {
+    if (!item.has_records() && world_.listener) {
         world_.listener(options_.node, node_of(item.peer), manager_.name_of(item.label), item);
     }
 }
@@ -334,10 +396,11 @@ Time TopicEnd::deadline(Time local, bool polls) {
     const Time recorder_at = recorder_ ? recorder_->deadline(local) : Time::never();
     is_due_ = !deeds_.empty() || (polls && manager_.has_work());
     const Time journal_at = journal_ ? journal_->deadline(local) : Time::never();
-    if (is_due_) {
+    if (is_due_ && (!deeds_.empty() || handlers_end_ <= local)) {
         return local;
     }
-    Time next = protocol::earlier(scheduler_.deadline(), polls ? manager_.deadline() : Time::never());
+    const Time poll_at = is_due_ ? handlers_end_ : std::max(handlers_end_, manager_.deadline());
+    Time next = protocol::earlier(scheduler_.deadline(), polls ? poll_at : Time::never());
     next = std::min({next, journal_at, recorder_at, store_at_});
     for (const Job& job : jobs_) {
         next = job.is_held ? next : protocol::earlier(next, job.due);

@@ -101,7 +101,7 @@ private:
     /// It stays while a neighbour reads it.
     struct Memory {
         dataplane::topics::ActivityRing activity_ring{};
-        std::vector<dataplane::LargeBuffer> logs;
+        std::map<protocol::topics::TopicId, std::shared_ptr<dataplane::LargeBuffer>> logs;
     };
     struct Own {
         control::topics::Topic* topic;
@@ -122,6 +122,9 @@ private:
     void carry_out(Time local, const TopicDeed& deed);
     /// nullptr if the journal or the permissions refuse.
     const Own* open(Time local, const TopicDeed& deed);
+    void unpublish(const TopicDeed& deed);
+    void release(const control::topics::Topic& topic);
+    void change_keys(const TopicDeed& deed);
     void subscribe(Time local, const TopicDeed& deed);
     void record(Time local, const TopicDeed& deed, const control::topics::Interest& interest);
     [[nodiscard]] bool has_room_to_read() const { return !recorder_ || recorder_->has_room(); }
@@ -152,9 +155,12 @@ private:
     std::optional<JournalEnd> journal_;
     std::optional<SimulatedRecorder> recorder_;
     std::map<std::string, Own, std::less<>> topics_;
+    std::map<control::topics::Label, LogId> logs_;             ///< also of closed topics
     std::multimap<std::string, std::uint64_t> subscriptions_;  ///< ids, by pattern
     std::map<std::uint64_t, Duration> store_delays_;           ///< by id; see TopicDeed::stores_after
     Time store_at_ = Time::never();
+    Duration handler_time_;
+    Time handlers_end_;                ///< it does not poll before this
     std::uint64_t newest_serial_ = 0;  ///< among the feeds, at the last poll
     std::deque<TopicDeed> deeds_;
     std::vector<Job> jobs_;

@@ -31,12 +31,12 @@ void TopicEnd::permit(Time local, const TopicDeed& deed) {
 }
 
 TopicEnd::Answer TopicEnd::lend(NodeId reader, protocol::topics::TopicId topic, std::uint64_t epoch) {
-    const auto& own = manager_.publishing().topics();
+    const control::topics::Topic* const own = manager_.publishing().at(topic);
     const auto peer = static_cast<dataplane::PeerIndex>(reader < options_.node ? reader : reader - 1);
-    if (topic >= own.size() || own[topic].epoch != epoch || !manager_.may_subscribe(peer, own[topic].name)) {
+    if (own == nullptr || own->epoch != epoch || !manager_.may_subscribe(peer, own->name)) {
         return {};
     }
-    LentLog& lent = lent_.try_emplace(topic, own[topic].writer.view()).first->second;
+    LentLog& lent = lent_.try_emplace(topic, own->writer.view()).first->second;
     lent.borrowers.insert(reader);
     show_what_is_exposed();
     return {.shared = control::topics::SharedLog{

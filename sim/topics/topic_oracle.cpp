@@ -100,6 +100,11 @@ void TopicOracle::on_exposed(LogId id, std::uint64_t number, NodeId reader) {
 void TopicOracle::on_denied(NodeId node, NodeId publisher, const std::string& name, const Item& item) {
     Reading& read = readings_[{node, publisher, name}];
     read.is_denied = true;
+    if (const LogRecord* const log = read.is_open ? log_of(publisher, name, read.epoch) : nullptr) {
+        if (const std::string wrong = pass_over(node, *log, read, item.number); !wrong.empty()) {
+            fail(node, fmt::format("in {} of {}, {}", name, names_[publisher], wrong));
+        }
+    }
     if (item.number != 0 && read.is_open && item.number != read.next) {
         fail(node, fmt::format("it is denied {} from {} on, but {} is due", name, item.number, read.next));
     }
@@ -126,6 +131,10 @@ std::string TopicOracle::check_permission(NodeId node, const LogRecord& log, con
 
 void TopicOracle::on_subscribe(NodeId node, std::uint64_t id, const topics::Interest& interest) {
     subscriptions_[node].push_back({.id = id, .interest = interest, .made = clock_.now()});
+    for (const std::uint64_t key : interest.keys.value_or(std::vector<std::uint64_t>())) {
+        subscriptions_[node].back().keys[key] = 0;
+        subscriptions_[node].back().keys_ever.insert(key);
+    }
     for (const LogRecord& log : logs_) {
         if (interest.since && log.journal && !log.is_superseded) {
             subscriptions_[node].back().settled[{log.node, log.name}] = std::min(log.shown, log.journal->synced);
@@ -145,6 +154,7 @@ void TopicOracle::on_cancel(NodeId node, std::uint64_t id) {
         if (std::get<0>(whose) == node && earliest_for(node, std::get<2>(whose)) == nullptr) {
             reading.is_open = reading.is_refused = false;
             reading.rewound.clear();
+            reading.added_at.clear();
         }
     }
 }
@@ -168,9 +178,18 @@ void TopicOracle::on_positions(NodeId node, const std::string& pattern,
                                    found->next, found->epoch, next, due.epoch));
         }
     };
-    for (const auto& [whose, read] : readings_) {
+    for (auto& [whose, read] : readings_) {
         const auto& [reader, publisher, name] = whose;
         if (reader == node && read.is_open && protocol::topics::matches(pattern, name)) {
+            for (const topics::Position& position : positions) {
+                const bool is_its = position.topic == name && position.publisher == names_[publisher] &&
+                                    position.epoch == read.epoch && read.rewound.empty();
+                if (const std::string wrong =
+                        is_its ? pass_over(node, *log_of(publisher, name, read.epoch), read, position.next) : "";
+                    !wrong.empty()) {
+                    fail(node, fmt::format("in {} of {}, {}", name, names_[publisher], wrong));
+                }
+            }
             expect({names_[publisher], name, read.epoch, read.next}, read);
         }
     }
@@ -202,6 +221,7 @@ void TopicOracle::on_end(NodeId node) {
     std::erase_if(readings_, [node](const auto& entry) { return std::get<0>(entry.first) == node; });
     for (LogRecord& log : logs_) {
         log.topic = log.node == node ? nullptr : log.topic;
+        log.is_end_owed = log.is_end_owed && log.node != node;
     }
 }
 
@@ -242,16 +262,20 @@ std::string TopicOracle::take_item(NodeId node, const LogRecord& log, Reading& r
     if (!wrong.empty()) {
         return wrong;
     }
-    reading.is_denied = false;
+    const bool was_kept_out = reading.is_denied || reading.is_refused;  // so it may have missed the end of a topic
+    reading.is_denied = reading.is_denied && item.kind == Item::Kind::keys_added;
+    note_lag(node, log, reading, item);
     if (item.kind == Item::Kind::refused) {
         reading.is_refused = true;
     } else if (item.kind == Item::Kind::rewound) {
         reading.rewound.push_back({item.number, item.second});
         ++rewinds_;
     } else if (item.kind == Item::Kind::started) {
-        wrong = reading.is_open && &log <= log_of(log.node, log.name, reading.epoch) ? "it starts again"
-                : item.second != feed.epoch                                          ? "it starts with another epoch"
-                                            : check_start(node, log, reading, item);
+        wrong =
+            reading.is_open && !reading.has_ended && !was_kept_out && &log <= log_of(log.node, log.name, reading.epoch)
+                ? "it starts again"
+            : item.second != feed.epoch ? "it starts with another epoch"
+                                        : check_start(node, log, reading, item);
         if (wrong.empty() && !feed.epochs.empty() && !is_epoch_list_of(log, feed.epochs)) {
             wrong = "it is told other epochs than the journal has";
         }
@@ -262,11 +286,24 @@ std::string TopicOracle::take_item(NodeId node, const LogRecord& log, Reading& r
             earliest_for(node, log.name)->interest.holds_until_stored ? std::optional(item.number - 1) : std::nullopt;
         reading.is_open = true;
         reading.is_refused = false;
+        reading.has_ended = reading.is_deferred = false;
+        reading.joined_by = log.shown;
+        reading.version_owed = 0;
+        reading.newest.clear();
+        std::ranges::for_each(reading.added_at, [](auto& added) { added.second = 0; });
         reading.wants_latest = feed.wants_latest;
         reading.wants_replay = feed.wants_replay && log.journal;
     } else if (!reading.is_open || reading.epoch != feed.epoch) {
         wrong = fmt::format("number {} comes before a start", item.number);
+    } else if (item.kind >= Item::Kind::ended) {
+        wrong = take_selection_item(node, log, reading, item);
+    } else if (wrong = pass_over(node, log, reading, item.number); !wrong.empty()) {
+        return wrong;
     } else if (wrong = check_next(node, log, reading, item); item.is_message()) {
+        if (wrong.empty() && item.kind == Item::Kind::keyed_message) {
+            wrong = take_keyed(*earliest_for(node, log.name), log, reading, item, false);
+        }
+        reading.is_deferred = false;
         append(reading.messages, {item.number, item.number});
         append(booked_[{node, log.node, log.name}], {item.number, item.number});
         reading.next = item.number + 1;
@@ -278,6 +315,8 @@ std::string TopicOracle::take_item(NodeId node, const LogRecord& log, Reading& r
         append(reading.gaps, {item.number, item.second});
         reading.next = item.second + 1;
         ++gaps_;
+    } else {
+        reading.is_deferred = true;
     }
     return wrong;
 }
@@ -327,7 +366,7 @@ std::string TopicOracle::check_start(NodeId node, const LogRecord& log, const Re
 
 std::string TopicOracle::check_next(NodeId node, const LogRecord& log, const Reading& reading, const Item& item) const {
     const std::uint64_t last = item.is_message() ? item.number : item.second;
-    if (item.number != reading.next || last < item.number || last > log.shown) {
+    if (item.number != reading.next || last < item.number || last > log.shown || reading.has_ended) {
         return fmt::format("{}..{} comes where {} of {} is due", item.number, last, reading.next, log.shown);
     }
     if (item.kind == Item::Kind::deferred) {
@@ -364,7 +403,8 @@ std::string TopicOracle::check_gap(NodeId node, const LogRecord& log, const Read
         return is_kept ? fmt::format("message {} is skipped although it is kept", gap.first) : "";
     }
     for (const auto& [key, number] : log.newest) {
-        if (number >= gap.first && number <= gap.last) {
+        if (number >= gap.first && number <= gap.last &&
+            is_wanted(*earliest_for(node, log.name), reading, key, number)) {
             return fmt::format("message {} is skipped although it is the newest of key {}", number, key);
         }
     }
@@ -386,6 +426,9 @@ std::vector<NumberRange> TopicOracle::booked(NodeId node, NodeId publisher, cons
 
 const char* TopicOracle::owed(NodeId node, NodeId publisher) const {
     for (const LogRecord& log : logs_) {
+        if (const char* const end = log.node == publisher && log.is_closed ? owed_by_closed(node, log) : nullptr) {
+            return end;
+        }
         if (log.node != publisher || log.topic == nullptr) {
             continue;
         }
@@ -415,6 +458,8 @@ const char* TopicOracle::owed(NodeId node, NodeId publisher) const {
             return "reading a topic";
         } else if (listed == nullptr || listed->handled != log.shown) {
             return "telling its progress in a topic";
+        } else if (const char* const selected = owed_by_selection(node, log, read)) {
+            return selected;
         }
     }
     return nullptr;

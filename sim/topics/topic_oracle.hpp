@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <string_view>
@@ -23,8 +24,8 @@
 
 namespace bowline::sim {
 
-/// Checks the contract of topics against what applications do and are handed (R15 to R18, R20 to R23, R29). It keeps
-/// its own record of every log, and only records violations. Thread: the one that runs the simulation.
+/// Checks the contract of topics against what applications do and are handed (R15 to R18, R20 to R23, R29 to R32). It
+/// keeps its own record of every log, and only records violations. Thread: the one that runs the simulation.
 class TopicOracle {
 public:
     /// What a process has had of one publisher under one name, over all epochs.
@@ -40,6 +41,13 @@ public:
         bool wants_latest = false;
         bool wants_replay = false;
         std::optional<std::uint64_t> stored;  ///< the last message, if it holds until it has stored
+        std::uint64_t joined_by = 0;          ///< the last number that a snapshot at its start may have left out
+        std::map<std::uint64_t, std::uint64_t> newest;    ///< the number that it has had last, by key
+        std::map<std::uint64_t, std::uint64_t> added_at;  ///< by version of its key set
+        std::uint64_t version_owed = 0;
+        std::uint64_t conflates_to = 0;  ///< the last number that an overrun or a lag has let it conflate
+        bool is_deferred = false;
+        bool has_ended = false;
     };
 
     /// `names`: of all nodes. Both outlive this.
@@ -59,6 +67,11 @@ public:
     /// Call whenever the topic's holders may have changed.
     void on_holders(LogId id);
 
+    /// The application has closed the topic.
+    void on_unpublish(LogId id);
+    /// Its memory is about to be freed.
+    void on_release(LogId id);
+
     // — journals: sim/journal/journal_oracle.cpp —
 
     [[nodiscard]] DiskRecord& disk(NodeId node) { return disks_[node]; }
@@ -71,6 +84,8 @@ public:
     void on_final_refusal(LogId id) { logs_[id - 1].journal->has_refused = true; }
     /// on_open() for a topic whose log lies at `path`.
     LogId on_recovery(NodeId node, const control::topics::Topic& topic, const std::string& path);
+    /// It has restored the newest message of each key.
+    void on_latest_restored(LogId id);
     /// Each item of the files in turn, right after that.
     void on_read_back(LogId id, const journal::Item& item);
     /// After each step that may have written, also if the process has died of it. See WriteRecord.
@@ -98,6 +113,8 @@ public:
 
     void on_subscribe(NodeId node, std::uint64_t id, const control::topics::Interest& interest);
     void on_cancel(NodeId node, std::uint64_t id);
+    void on_keys_added(NodeId node, std::uint64_t id, std::span<const std::uint64_t> keys, std::uint64_t version);
+    void on_keys_removed(NodeId node, std::uint64_t id, std::span<const std::uint64_t> keys);
     void on_item(NodeId node, NodeId publisher, const control::topics::Feed& feed, const control::topics::Item& item);
 
     /// What a subscription has returned as its positions, at any moment.
@@ -136,6 +153,8 @@ private:
         bool may_inherit = false;  ///< a topic that a cancelled one has begun to read
         /// With `since`: the last message of each publisher's topic that was synced and shown when it was made.
         std::map<std::pair<NodeId, std::string>, std::uint64_t> settled = {};
+        std::map<std::uint64_t, std::uint64_t> keys = {};  ///< each with the version that has added it
+        std::set<std::uint64_t> keys_ever = {};
     };
     using Item = control::topics::Item;
 
@@ -147,8 +166,21 @@ private:
     /// The latest that has this epoch, which a journal keeps across an orderly stop. nullptr if none has.
     [[nodiscard]] const LogRecord* log_of(NodeId node, std::string_view name, std::uint64_t epoch) const;
     [[nodiscard]] const char* owed_by_journal(const LogRecord& log) const;
+    [[nodiscard]] const char* owed_by_selection(NodeId node, const LogRecord& log, const Reading& reading) const;
+    [[nodiscard]] const char* owed_by_closed(NodeId node, const LogRecord& log) const;
+    void note_lag(NodeId node, const LogRecord& log, Reading& reading, const Item& item) const;
+    [[nodiscard]] bool has_waited(const MessageRecord& message, Duration lag) const;
+    [[nodiscard]] static bool is_wanted(const Subscription& subscription, const Reading& reading,
+                                        std::optional<std::uint64_t> key, std::uint64_t number);
 
     // Each of these returns what is wrong, or nothing.
+    /// Moves the reading over the numbers before `end`, if its subscription may leave messages out.
+    [[nodiscard]] std::string pass_over(NodeId node, const LogRecord& log, Reading& reading, std::uint64_t end) const;
+    [[nodiscard]] static std::string take_keyed(const Subscription& subscription, const LogRecord& log,
+                                                Reading& reading, const Item& message, bool is_initial);
+    /// `initial_value`, `keys_added` and `ended`.
+    [[nodiscard]] std::string take_selection_item(NodeId node, const LogRecord& log, Reading& reading,
+                                                  const Item& item);
     [[nodiscard]] std::string take_item(NodeId node, const LogRecord& log, Reading& reading,
                                         const control::topics::Feed& feed, const Item& item);
     [[nodiscard]] std::string check_permission(NodeId node, const LogRecord& log, const Item& item) const;

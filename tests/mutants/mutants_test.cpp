@@ -290,7 +290,7 @@ TEST_P(RuleBroken, IsNoticed) {
 
 std::vector<Mutant> all_mutants() {
     std::vector<Mutant> mutants;
-    for (auto i = static_cast<std::uint8_t>(Mutant::none) + 1; i < static_cast<std::uint8_t>(Mutant::count); ++i) {
+    for (auto i = static_cast<int>(Mutant::none) + 1; i < static_cast<int>(Mutant::count); ++i) {
         mutants.push_back(static_cast<Mutant>(i));
     }
     return mutants;
