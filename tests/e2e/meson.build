@@ -63,6 +63,7 @@ e2e_seconds = {
   'topics': 300,
   'topics_network': 300,
   'topics_page': 200,
+  'symbols_page': 200,
   'tuning_page': 200,
   'tutorial': 400,
   'udp': 120,

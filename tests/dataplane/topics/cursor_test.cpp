@@ -195,7 +195,9 @@ TEST(TopicCursor, SnapshotHasEveryKeyInTheOrderOfNumbers) {
         newest[key] = log.writer.next_number();
         log.add(300, key);
     }
-    NumberReader reader{TopicCursor(log.writer.view(), 0, {.wants_latest = true, .snapshot_end = 1001})};
+    std::vector<std::uint64_t> scratch(scratch_words_for(kSmallLog));
+    NumberReader reader{
+        TopicCursor(log.writer.view(), 0, {.wants_latest = true, .snapshot_end = 1001, .scratch = scratch})};
     reader.read_all(200);
     EXPECT_EQ(reader.newest, newest);
     EXPECT_EQ(reader.numbers.size(), newest.size());
@@ -204,11 +206,15 @@ TEST(TopicCursor, SnapshotHasEveryKeyInTheOrderOfNumbers) {
 TEST(TopicWriter, FullTableTakesOnlyItsOwnKeys) {
     NumberedLog log;
     for (std::uint64_t key = 0; key < kSmallLog.keys_max; ++key) {
-        ASSERT_EQ(log.writer.slot_for(key), key);
+        ASSERT_TRUE(log.writer.has_room_for_key(key));
+        ASSERT_EQ(log.writer.find_slot(key), std::nullopt);
         log.add(1, key);
     }
-    EXPECT_EQ(log.writer.slot_for(kSmallLog.keys_max), std::nullopt);
-    EXPECT_EQ(log.writer.slot_for(0), 0U);
+    EXPECT_FALSE(log.writer.has_room_for_key(kSmallLog.keys_max));
+    for (std::uint64_t key = 0; key < kSmallLog.keys_max; ++key) {
+        ASSERT_TRUE(log.writer.has_room_for_key(key));
+        ASSERT_EQ(log.writer.find_slot(key), key);
+    }
 }
 
 TEST(TopicLogView, RefusesAnotherEpochOrTooLittleMemory) {
@@ -237,7 +243,8 @@ TEST(TopicCursor, HandsOutNothingTornWhileAnotherThreadLapsIt) {
     constexpr std::uint64_t kKeys = 5;
     NumberedLog log;
     NumberReader plain{TopicCursor(log.writer.view(), 0, {})};
-    NumberReader latest{TopicCursor(log.writer.view(), 0, {.wants_latest = true})};
+    std::vector<std::uint64_t> scratch(2);
+    NumberReader latest{TopicCursor(log.writer.view(), 0, {.wants_latest = true, .scratch = scratch})};
     std::atomic<bool> is_done = false;
     std::thread writer([&] {
         for (std::uint64_t number = 1; number <= kMessages; ++number) {

@@ -72,7 +72,7 @@ TEST_F(LogPagesTest, AReaderIsDoneAfterOneLap) {
 TEST_F(LogPagesTest, TouchesThePlacesOfKeysOnceThereIsOne) {
     writer.commit_keyed(protocol::topics::RecordWord::of(8, true), 5);
     EXPECT_TRUE(pages.keep_ahead(kLead));
-    EXPECT_EQ(keys_kib(), 32 + 64 + 68U);  // numbers, index, and 66 slots
+    EXPECT_EQ(keys_kib(), 4 + 4 + 68U);  // the numbers, the index and the slots of 66 keys
 }
 
 TEST_F(LogPagesTest, StaysInsideALogThatHoldsRubbish) {

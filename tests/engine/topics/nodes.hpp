@@ -38,6 +38,12 @@ public:
         std::uint64_t missed = 0;
         std::map<std::uint64_t, std::uint64_t> newest;  ///< by key
     };
+    struct Taken {
+        std::uint64_t number;
+        std::optional<std::uint64_t> key;
+        bool is_initial;
+        std::optional<std::chrono::system_clock::time_point> sent_at;
+    };
 
     explicit TopicNode(const Config& config) : engine(start(config)) {}
 
@@ -48,7 +54,14 @@ public:
             return;
         }
         Log& log = logs[std::string(message.peer().name()) + ":" + std::string(message.topic())];
-        EXPECT_EQ(message.number(), log.next++);
+        if (selects) {
+            taken.push_back({message.number(), message.key(), message.is_initial_value(), message.send_time()});
+        }
+        if (message.is_initial_value()) {
+            return;
+        }
+        EXPECT_EQ(message.number(), selects ? std::max(log.next, message.number()) : log.next);
+        log.next = message.number() + 1;
         EXPECT_EQ(message.epoch(), log.epoch);
         ++log.messages;
         if (const std::optional<std::uint64_t> key = message.key()) {
@@ -60,7 +73,8 @@ public:
         if (event.kind == Event::Kind::topic_started) {
             logs[name] = {.first = event.first, .epoch = event.last, .next = event.first, .newest = {}};
         } else if (event.kind == Event::Kind::topic_gap) {
-            EXPECT_EQ(event.first, std::exchange(logs[name].next, event.last + 1));
+            const std::uint64_t due = std::exchange(logs[name].next, event.last + 1);
+            EXPECT_EQ(event.first, selects ? std::max(due, event.first) : due);
             logs[name].missed += event.last - event.first + 1;
         } else if (!event.topic().empty()) {
             news.push_back(event.name() + (" " + name) + " " + std::to_string(event.first + event.last));
@@ -72,6 +86,8 @@ public:
 
     std::map<std::string, Log> logs;  ///< by "publisher:topic"
     std::vector<std::string> news;
+    bool selects = false;  ///< numbers may be passed over, and `taken` has each message
+    std::vector<Taken> taken;
     std::uint64_t unicasts = 0;
     std::size_t limit = 256;  ///< of its polls; 0 keeps it running, and reads nothing
     Engine engine;
