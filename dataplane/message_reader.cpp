@@ -66,6 +66,18 @@ void MessageReader::rewind(std::size_t count) {
     at_.wants_fragments = wants_fragments;
 }
 
+/// A last fragment is the first frame of its packet. The batch ends before the next long message begins.
+protocol::Packet* MessageReader::packet_of_last_fragment() const {
+    for (std::uint64_t end = at_.position + (at_.offset != 0 ? 1 : 0); end != ring_->consumed(); --end) {
+        const ReceiveRing::Slot& slot = ring_->slot(end - 1);
+        protocol::wire::FrameReader frames({slot.content, slot.bytes});
+        if (!frames.done() && frames.next().kind == protocol::wire::FrameKind::last) {
+            return slot.packet;
+        }
+    }
+    return nullptr;
+}
+
 void MessageReader::finish_unusual_batch() {
     assembly_handed_out_ = batch_is_unusual_ = false;
     if (!at_.assembling) {

@@ -86,6 +86,8 @@ public:
         BOWLINE_DCHECK(!has_work());
         return at_.next_message++;
     }
+    /// What held the last fragment of the present batch's reassembled message. A batch has one such message at most.
+    [[nodiscard]] protocol::Packet* packet_of_last_fragment() const;
     /// The application has had only the first `count` items of the batch. The next read() delivers the others again.
     void rewind(std::size_t count);
     /// Ends the batch, so that its packets can be reclaimed. Returns the position of the first that cannot.

@@ -57,6 +57,7 @@ struct PortTraits {
     bool cuts_short = false;           ///< was_cut_short()
     bool tells_of_packets = false;     ///< has_packet()
     bool stamps_packets = false;       ///< has_timestamps(), waited_ns(packet)
+    bool keeps_arrivals = false;       ///< arrival_ns(packet), set_arrival(packet, ns)
     bool allocates_slowly = false;     ///< alloc() is worth doing ahead of time
     bool allocates_ahead = false;      ///< allocate_ahead()
     bool unrefs_unshared = false;      ///< unref_unshared(packet)
@@ -69,6 +70,7 @@ struct PortTraits {
         return {.cuts_short = cuts_short || more.cuts_short,
                 .tells_of_packets = tells_of_packets || more.tells_of_packets,
                 .stamps_packets = stamps_packets || more.stamps_packets,
+                .keeps_arrivals = keeps_arrivals || more.keeps_arrivals,
                 .allocates_slowly = allocates_slowly || more.allocates_slowly,
                 .allocates_ahead = allocates_ahead || more.allocates_ahead,
                 .unrefs_unshared = unrefs_unshared || more.unrefs_unshared,

@@ -137,6 +137,7 @@ dedicated_lib = static_library('bowline-dedicated',
 engine_lib = static_library('bowline-engine',
   files(
     'api/answers.cpp',
+    'api/arrival_time.cpp',
     'api/batch.cpp',
     'api/engine.cpp',
     'api/names.cpp',

@@ -3,6 +3,7 @@
 #include <atomic>
 #include <chrono>
 #include <cstddef>
+#include <cstdint>
 #include <memory>
 #include <optional>
 #include <span>
@@ -98,6 +99,9 @@ struct EngineState : std::enable_shared_from_this<EngineState> {
 
     std::unique_ptr<engine::Runtime> runtime = std::make_unique<engine::Runtime>();  ///< nullptr after the stop
     std::unique_ptr<engine::Services> services;
+    /// With `arrival_times`, for messages that have no packet; in nanoseconds since 1970.
+    std::int64_t polled_ns = 0;       ///< when the owner's poll had read its batch
+    std::int64_t topics_read_ns = 0;  ///< when a poll had read the topics' waiting items
     ThreadEnd owners_end{[this] { on_owners_end(); }};
 
 private:

@@ -168,6 +168,10 @@ public:
     [[nodiscard]] std::string_view name_of(Label label) const;
     /// Of the log that an item with that label is from.
     [[nodiscard]] std::uint64_t epoch_of(Label label) const { return subscribing_.feeds()[label - 1].epoch; }
+    /// The positions of the first packets in the peer's mailbox and multicast queue that have not been read whole.
+    [[nodiscard]] std::uint64_t stream_read(PeerIndex peer) const { return inputs_[peer].read; }
+    [[nodiscard]] std::uint64_t multicast_read(PeerIndex peer) const { return inputs_[peer].multicast_read; }
+    [[nodiscard]] const dataplane::topics::SharedState& shared_state() const { return shared_state_; }
     [[nodiscard]] Figures figures() const;
     /// As in those, without the lock. Any thread.
     [[nodiscard]] std::uint64_t malformed() const { return malformed_; }

@@ -46,6 +46,7 @@ struct DeviceOptions {
     std::vector<protocol::wire::Group> groups = {};  ///< at first; see Device::set_groups()
     std::vector<UdpEndpoint> endpoints = {};         ///< at first; see Device::take_from_kernel()
     bool prefaults = false;                          ///< the pool and a memif's memory are touched before they are used
+    bool arrival_times = false;                      ///< see DpdkPort::arrival_ns()
 };
 
 /// The properties of an opened device.

@@ -8,6 +8,7 @@
 #include <rte_ip.h>
 #include <rte_mbuf.h>
 
+#include "dataplane/dpdk/arrival_stamps.hpp"
 #include "dataplane/dpdk/device.hpp"
 #include "dataplane/packet_loop.hpp"
 #include "dataplane/port.hpp"
@@ -22,8 +23,11 @@ namespace bowline::dataplane::dpdk {
 class DpdkPort {
 public:
     /// An mbuf is reset field by field, which is what makes alloc() slow.
-    static constexpr PortTraits kTraits{
-        .stamps_packets = true, .allocates_slowly = true, .unrefs_unshared = true, .prefetches_device = true};
+    static constexpr PortTraits kTraits{.stamps_packets = true,
+                                        .keeps_arrivals = true,
+                                        .allocates_slowly = true,
+                                        .unrefs_unshared = true,
+                                        .prefetches_device = true};
 
     explicit DpdkPort(Device& device, std::uint16_t queue = 0)
         : gate_(&device.gate(queue)),
@@ -85,6 +89,10 @@ public:
     [[nodiscard]] bool has_timestamps() const { return rx_timestamps_; }
     /// How long a received packet lay in the device before rx_burst() took it; 0: unknown. Needs has_timestamps().
     static std::uint32_t waited_ns(Packet* p);
+    /// When a received packet arrived, in nanoseconds since 1970. Needs DeviceOptions::arrival_times. Any thread that
+    /// may read the packet.
+    static std::int64_t arrival_ns(Packet* p) { return arrival_stamps::get(mbuf(p)); }
+    static void set_arrival(Packet* p, std::int64_t ns) { arrival_stamps::set(mbuf(p), ns); }
 
     std::byte* payload(Packet* p) { return static_cast<std::byte*>(mbuf(p)->buf_addr) + kTxHeadroom; }
     [[nodiscard]] std::uint32_t payload_capacity() const { return payload_capacity_; }

@@ -8,6 +8,7 @@
 #include <rte_timer.h>
 
 #include "dataplane/device/pci_device.hpp"
+#include "dataplane/dpdk/arrival_stamps.hpp"
 #include "dataplane/dpdk/cards/checksum_hooks.hpp"
 #include "dataplane/dpdk/dpdk_version.hpp"
 #include "dataplane/dpdk/driver_port.hpp"
@@ -131,6 +132,9 @@ Result<void> DriverPort::add_hooks() {
     }
     if (info.rx_timestamps) {
         timestamps.attach(port_id, hooks);
+    }
+    if (options.arrival_times && !arrival_stamps::attach(hooks, info.rx_timestamps)) {
+        return failed("DPDK's packets have no room left for a time of arrival: set 'arrival_times' to 'off'");
     }
     return hooks.complete() ? Result<void>() : failed("DPDK's memory is exhausted: raise 'memory'");
 }

@@ -49,6 +49,7 @@ dpdk_cold_lib = static_library('bowline-dpdk-cold',
   kwargs: dpdk_options)
 bowline_dpdk_lib = static_library('bowline-dpdk',
   files(
+    'arrival_stamps.cpp',
     'cards/card_clock.cpp',
     'cards/checksum_hooks.cpp',
     'cards/flow_isolation.cpp',

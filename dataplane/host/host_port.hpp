@@ -12,6 +12,7 @@
 #include "dataplane/port.hpp"
 #include "dataplane/touch.hpp"
 #include "os/prefault.hpp"
+#include "os/wall_clock.hpp"
 #include "protocol/wire/host_mac.hpp"
 #include "protocol/wire/peek.hpp"
 
@@ -81,6 +82,16 @@ public:
     [[nodiscard]] bool has_log_news() const { return link_poller().has_log_news(); }
     [[nodiscard]] HostCounters& host_counters() { return link_poller().counters; }
     [[nodiscard]] bool has_tap() const { return link_poller().has_tap(); }
+    [[nodiscard]] bool inspects_received() const { return link_poller().inspects_received(); }
+    /// Gives packets that have just been filled from a link their time of arrival, if the node keeps those.
+    void stamp_arrivals(std::span<Packet* const> packets) {
+        if constexpr (P::kTraits.keeps_arrivals) {
+            if (link_poller().keeps_arrival_times() && !packets.empty()) {
+                const std::int64_t now = os::unix_time_ns();
+                std::ranges::for_each(packets, [now](Packet* packet) { P::set_arrival(packet, now); });
+            }
+        }
+    }
     template <typename Begin, typename End>
     void take_log_changes(Begin&& begin, End&& end) {
         link_poller().take_log_changes(begin, end);
@@ -193,10 +204,16 @@ private:
             ring_io_->receive(packets, most, [](const Link& link, const std::byte* bytes, std::uint32_t length) {
                 return speaks_for_itself(link, bytes, length);
             });
-        if (ring_io_->link_poller().has_tap()) [[unlikely]] {
-            std::for_each_n(packets, count, [this](Packet* packet) { show(packet, false); });
+        if (inspects_received()) [[unlikely]] {
+            inspect({packets, count});
         }
         return count;
+    }
+    [[gnu::noinline]] void inspect(std::span<Packet* const> received) {
+        stamp_arrivals(received);
+        if (has_tap()) {
+            std::ranges::for_each(received, [this](Packet* packet) { show(packet, false); });
+        }
     }
 
     [[gnu::noinline]] std::uint16_t from_both(Packet** packets, std::uint16_t most) {

@@ -28,6 +28,9 @@ public:
     /// Link ids are below `places`.
     LinkPoller(std::size_t places, BellWord& bells);
 
+    /// Before the worker starts: what it takes from the links gets a time of arrival.
+    void keep_arrival_times() { inspects_received_ = keeps_arrival_times_ = true; }
+
     // — the control thread —
 
     /// The link's place must be free: any link before it has been released.
@@ -37,12 +40,17 @@ public:
 
     // — any thread —
 
-    void set_tap(FrameTap* to) { tap_.store(to != nullptr ? to : resting_tap_.load(), std::memory_order_release); }
+    void set_tap(FrameTap* to) {
+        tap_.store(to != nullptr ? to : resting_tap_.load(), std::memory_order_release);
+        inspects_received_.store(to != nullptr || keeps_arrival_times_, std::memory_order_relaxed);
+    }
     /// Orders nothing, and so costs a turn nothing.
     [[nodiscard]] bool has_tap() const { return tap_.load(std::memory_order_relaxed) != nullptr; }
+    [[nodiscard]] bool keeps_arrival_times() const { return keeps_arrival_times_; }
+    /// One test for both: what is received is shown to a tap, or gets a time of arrival.
+    [[nodiscard]] bool inspects_received() const { return inspects_received_.load(std::memory_order_relaxed); }
     /// Shows the frame to the tap, if there is one.
     void show(const std::byte* frame, std::uint32_t length, bool outgoing) const;
-    HostCounters counters;
 
     // — every turn —
 
@@ -165,7 +173,14 @@ private:
     std::vector<Link*> watched_;  ///< least recently served first
     std::vector<Link*> by_id_;
     std::atomic<FrameTap*> tap_{nullptr};
+    std::atomic<bool> inspects_received_{false};
+    bool keeps_arrival_times_ = false;
 
+public:
+    /// Any thread. It stands here so that all that a message needs lies in two cache lines.
+    HostCounters counters;
+
+private:
     std::atomic<FrameTap*> resting_tap_{nullptr};
     std::uint32_t review_at_ = kTurnsPerReview;
     std::vector<Link*> attached_;

@@ -43,6 +43,12 @@ public:
         return {as<Buffer>(slot.packet)->after, {slot.content, slot.bytes}};
     }
     void release(std::uint64_t position) { ring_.consume(position); }
+    /// The position of the first packet that has not been released.
+    [[nodiscard]] std::uint64_t released() const { return ring_.consumed(); }
+    /// What set_arrival() said for the packet at an unreleased position.
+    [[nodiscard]] std::int64_t arrival_ns(std::uint64_t position) const {
+        return as<Buffer>(ring_.slot(position).packet)->arrival_ns;
+    }
 
     // — the worker —
 
@@ -54,11 +60,17 @@ public:
     }
     /// The number of packets that are stored, but not yet published.
     [[nodiscard]] std::size_t held() const { return touched_ - free_count_ - (ring_.published() - ring_.reclaimed()); }
+    /// Gives the packets that are stored from now on this time of arrival.
+    void set_arrival(std::int64_t ns) { arrival_ns_ = ns; }
     /// Copies a packet into a buffer, which the caller must publish or free. room() must not be 0.
     [[nodiscard]] BufferId store(std::uint32_t seqno, std::span<const std::byte> content) {
         const BufferId id = free_count_ != 0 ? tables().free[--free_count_] : static_cast<BufferId>(++touched_);
-        *buffer(id) = {.after = 0, .seqno = seqno, .bytes = static_cast<std::uint16_t>(content.size()), .id = id};
-        std::memcpy(buffer(id) + 1, content.data(), content.size());
+        Buffer* const stored = buffer(id);
+        stored->arrival_ns = arrival_ns_;
+        stored->seqno = seqno;
+        stored->bytes = static_cast<std::uint16_t>(content.size());
+        stored->id = id;
+        std::memcpy(stored + 1, content.data(), content.size());
         return id;
     }
     [[nodiscard]] std::uint32_t seqno_of(BufferId id) const { return buffer(id)->seqno; }
@@ -72,7 +84,8 @@ public:
 private:
     /// The start of a buffer. The packet's content follows it.
     struct Buffer {
-        std::uint64_t after;
+        std::uint64_t after;  ///< set by publish()
+        std::int64_t arrival_ns;
         std::uint32_t seqno;
         std::uint16_t bytes;
         BufferId id;
@@ -96,6 +109,7 @@ private:
     const LargeBuffer memory_;  ///< the tables, then the buffers
     std::size_t touched_ = 0;   ///< buffers that have ever been used
     std::size_t free_count_ = 0;
+    std::int64_t arrival_ns_ = 0;
 };
 
 }  // namespace bowline::dataplane::multicast

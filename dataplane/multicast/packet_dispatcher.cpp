@@ -60,6 +60,15 @@ void PacketDispatcher::on_liveness(Time now, MulticastPeer& remote, bool is_same
     return receive(now, *context_.peer_state(*peer), segment->header.cum_ack, *segment) ? peer : std::nullopt;
 }
 
+void PacketDispatcher::set_arrival(std::span<const std::byte> payload, std::int64_t ns) {
+    const protocol::wire::Decoded<protocol::wire::Segment> segment = protocol::wire::decode(payload);
+    const std::optional<PeerIndex> peer =
+        segment ? context_.sources.find(protocol::multicast::source_of(segment->header)) : std::nullopt;
+    if (peer && context_.spread.owner(*peer) == worker_) {
+        context_.peer_state(*peer)->queue.set_arrival(ns);
+    }
+}
+
 bool PacketDispatcher::receive(Time now, MulticastPeer& remote, std::size_t line,
                                const protocol::wire::Segment& segment) {
     MulticastReceiver* receiver = remote.receivers.find(protocol::multicast::topic_of(segment.header));

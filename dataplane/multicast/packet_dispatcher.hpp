@@ -33,6 +33,8 @@ public:
 
     /// Handles a multicast datagram. Returns its publisher if the application now has new packets to read.
     std::optional<PeerIndex> on_datagram(protocol::Time now, std::span<const std::byte> payload);
+    /// Call before on_datagram() if the node keeps times of arrival.
+    void set_arrival(std::span<const std::byte> payload, std::int64_t ns);
     /// Handles a repair or a probe. Returns true if the application now has new packets to read.
     bool on_repair(protocol::Time now, MulticastPeer& remote, const protocol::wire::Segment& segment) {
         return receive(now, remote, MulticastReceiver::kByUnicast, segment);

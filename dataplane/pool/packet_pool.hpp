@@ -37,6 +37,8 @@ struct alignas(kCacheLine) PoolPacket {
     // While it is free.
     std::atomic<std::uint32_t> next_chain{0};  ///< atomic, since a thread that loses the race for it still reads it
     PoolPacket* next_in_chain = nullptr;
+
+    std::int64_t arrival_ns = 0;  ///< see PoolCache::arrival_ns()
 };
 
 /// Packets in ordinary memory, for transports without DPDK. The pool is only address space until its packets are

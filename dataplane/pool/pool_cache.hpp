@@ -70,6 +70,10 @@ public:
         PoolPacket* const of = PoolPacket::of(packet);
         return {of->buffer() + of->frame_at, of->frame_bytes, RxChecksum::unknown, RxChecksum::unknown};
     }
+    /// When a received packet arrived, in nanoseconds since 1970. Only with the setting `arrival_times`. Any thread
+    /// that may read the packet.
+    static std::int64_t arrival_ns(Packet* packet) { return PoolPacket::of(packet)->arrival_ns; }
+    static void set_arrival(Packet* packet, std::int64_t ns) { PoolPacket::of(packet)->arrival_ns = ns; }
     static std::byte* payload(Packet* packet) { return PoolPacket::of(packet)->buffer() + kTxHeadroom; }
     [[nodiscard]] std::uint32_t payload_capacity() const { return payload_capacity_; }
     void seal(Packet* packet, std::uint32_t header_bytes, std::uint32_t payload_bytes) const {

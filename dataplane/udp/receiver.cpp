@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
+#include <ctime>
 #include <utility>
 
 #include <netinet/udp.h>
@@ -33,8 +34,9 @@ T value_of(const cmsghdr* control) {
     return value;
 }
 
-/// Puts the address that was asked into `headers`. Returns the length of a train's datagrams, or 0 if it is none.
-std::size_t read_control(msghdr& message, MadeUpHeaders& headers) {
+/// Puts the address that was asked into `headers`, and a timestamp into `packet`. Returns the length of a train's
+/// datagrams, or 0 if it is none.
+std::size_t read_control(msghdr& message, MadeUpHeaders& headers, Packet* packet) {
     std::size_t each_bytes = 0;
     for (cmsghdr* control = CMSG_FIRSTHDR(&message); control != nullptr; control = CMSG_NXTHDR(&message, control)) {
         if (control->cmsg_level == SOL_UDP && control->cmsg_type == UDP_GRO) {
@@ -43,6 +45,9 @@ std::size_t read_control(msghdr& message, MadeUpHeaders& headers) {
             headers.set_destination(value_of<in_pktinfo>(control).ipi_addr);
         } else if (control->cmsg_level == SOL_IPV6 && control->cmsg_type == IPV6_PKTINFO) {
             headers.set_destination(value_of<in6_pktinfo>(control).ipi6_addr);
+        } else if (control->cmsg_level == SOL_SOCKET && control->cmsg_type == SCM_TIMESTAMPNS) {
+            const auto time = value_of<timespec>(control);
+            PoolCache::set_arrival(packet, time.tv_sec * 1'000'000'000 + time.tv_nsec);
         }
     }
     return each_bytes;
@@ -62,15 +67,16 @@ Receiver::Receiver(Families& families, LargeBuffer sidings) : sidings_(std::move
     for (std::size_t i = 0; i < kReadsMax; ++i) {
         messages_[i].msg_hdr.msg_name = &reads_[i].source;
         messages_[i].msg_hdr.msg_iov = reads_[i].places.data();
-        messages_[i].msg_hdr.msg_control = reads_[i].control.data();
+        messages_[i].msg_hdr.msg_control = controls_[i].bytes.data();
     }
 }
 
 void Receiver::add_inlet(const Socket& socket, Hotline& hotline, protocol::wire::IpAddress address) {
-    readers_[reader_count_++] = {.socket = &socket,
-                                 .hotline = &hotline,
-                                 .headers = MadeUpHeaders(address, socket.port),
-                                 .has_control = socket.offloads.gro || address.is_unspecified()};
+    readers_[reader_count_++] = {
+        .socket = &socket,
+        .hotline = &hotline,
+        .headers = MadeUpHeaders(address, socket.port),
+        .has_control = socket.offloads.gro || socket.has_timestamps || address.is_unspecified()};
 }
 
 std::size_t Receiver::receive(PoolCache& pool, std::span<Packet*> packets) {
@@ -195,7 +201,7 @@ std::size_t Receiver::prepare(const SocketReader& reader, PoolCache& pool, std::
         msghdr& message = messages_[i].msg_hdr;
         message.msg_namelen = sizeof(SocketAddress);
         message.msg_iovlen = takes_trains ? 2 : 1;
-        message.msg_controllen = reader.has_control ? reads_[i].control.size() : 0;
+        message.msg_controllen = reader.has_control ? sizeof(Control) : 0;
     }
     return packets.size();
 }
@@ -239,7 +245,7 @@ bool Receiver::accept(SocketReader& reader, std::size_t index, Packet* packet) {
     Read& got = reads_[index];
     const std::size_t bytes = messages_[index].msg_len;
     const std::size_t room = got.places[0].iov_len;
-    const std::size_t train_each = read_control(messages_[index].msg_hdr, reader.headers);
+    const std::size_t train_each = read_control(messages_[index].msg_hdr, reader.headers, packet);
     const std::size_t each_bytes = train_each != 0 ? std::min(train_each, bytes) : bytes;
     if (bytes == 0 || each_bytes > room || bytes > kSidingBytes) [[unlikely]] {
         counters_.errors.add(bytes == 0 ? 1 : (bytes + each_bytes - 1) / each_bytes);

@@ -3,6 +3,7 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <ctime>
 #include <span>
 
 #include <netinet/in.h>
@@ -67,7 +68,10 @@ private:
     struct Read {
         SocketAddress source;
         std::array<iovec, 2> places;  ///< the packet, then the siding
-        alignas(cmsghdr) std::array<std::byte, CMSG_SPACE(sizeof(int)) + CMSG_SPACE(sizeof(in6_pktinfo))> control;
+    };
+    /// What else the kernel says about a Read: its timestamp or the length of a train's datagrams, and its destination.
+    struct alignas(cmsghdr) Control {
+        std::array<std::byte, CMSG_SPACE(sizeof(timespec)) + CMSG_SPACE(sizeof(in6_pktinfo))> bytes;
     };
     /// What is left of a Read in its siding.
     struct Parked {
@@ -106,6 +110,7 @@ private:
     std::array<mmsghdr, kReadsMax> messages_{};
     std::array<Read, kReadsMax> reads_{};
     std::array<Parked, kReadsMax> parking_;
+    std::array<Control, kReadsMax> controls_{};
 };
 
 }  // namespace bowline::dataplane::udp

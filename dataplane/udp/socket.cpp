@@ -80,8 +80,9 @@ bool create(Socket& socket, const SocketOptions& options) {
         return false;
     }
     Offloads wanted = options.offloads;
-    wanted.gro = wanted.gro && !socket.is_spare;
+    wanted.gro = wanted.gro && !socket.is_spare && !options.timestamps;
     socket.offloads = ask_for(socket.fd, wanted);
+    socket.has_timestamps = options.timestamps && set_option(socket.fd, SOL_SOCKET, SO_TIMESTAMPNS, 1);
     socket.rmem_bytes = grow_buffer(socket.fd, SO_RCVBUF, options.buffer_bytes);
     socket.wmem_bytes = grow_buffer(socket.fd, SO_SNDBUF, options.buffer_bytes);
     return true;

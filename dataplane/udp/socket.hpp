@@ -25,8 +25,9 @@ struct Socket {
     Offloads offloads;             ///< those that were wanted and granted
     std::uint32_t rmem_bytes = 0;  ///< as granted, in the terms of socket_buffer.hpp
     std::uint32_t wmem_bytes = 0;
-    bool is_spare = false;       ///< not bound, but it may share the port: for a Hotline
-    bool is_for_groups = false;  ///< only receives: see Memberships
+    bool is_spare = false;        ///< not bound, but it may share the port: for a Hotline
+    bool is_for_groups = false;   ///< only receives: see Memberships
+    bool has_timestamps = false;  ///< the kernel says when each datagram arrived
 };
 
 struct SocketOptions {
@@ -35,6 +36,7 @@ struct SocketOptions {
     std::uint16_t queues = 1;
     std::uint64_t buffer_bytes = 0;  ///< to ask for, in each direction
     Offloads offloads;
+    bool timestamps = false;  ///< ask for SO_TIMESTAMPNS. It turns UDP_GRO off, because a train has only one timestamp
 };
 
 /// For each queue, a socket for each address. All have one port, which no other program can then take. An address need

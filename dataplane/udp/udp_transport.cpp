@@ -80,7 +80,8 @@ SocketOptions socket_options(const DeviceSpec& spec, const Options& options) {
         .port = options.port,
         .queues = options.queues,
         .buffer_bytes = std::max(rmem_bytes_for(kWindowsInBuffer * options.window_pkts, options.mtu), kBufferBytesMin),
-        .offloads = {.gso = is_wanted(spec, "gso"), .gro = is_wanted(spec, "gro")}};
+        .offloads = {.gso = is_wanted(spec, "gso"), .gro = is_wanted(spec, "gro")},
+        .timestamps = options.arrival_times};
 }
 
 Result<std::unique_ptr<UdpTransport>> UdpTransport::open(const DeviceSpec& spec, const Options& options) {
@@ -89,6 +90,10 @@ Result<std::unique_ptr<UdpTransport>> UdpTransport::open(const DeviceSpec& spec,
     BOWLINE_CHECK(options.queues != 0 && options.mtu <= 0xFFFF);
     auto sockets = open_sockets(socket_options(spec, options));
     BOWLINE_TRY(sockets);
+    if (options.arrival_times && !sockets->front().front().has_timestamps) {
+        return Error{Error::Kind::system,
+                     "key 'arrival_times': this kernel gives sockets no timestamps (SO_TIMESTAMPNS): set it to 'off'"};
+    }
     auto pool =
         PacketPool::make(options.pool_packets, static_cast<std::uint32_t>(kTxHeadroom) + options.mtu, options.queues);
     BOWLINE_TRY(pool);

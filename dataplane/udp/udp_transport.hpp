@@ -33,6 +33,7 @@ struct Options {
     std::uint32_t window_pkts = 0;              ///< of one peer; the sockets' buffers are sized for it
     std::vector<GroupRange> group_ranges = {};  ///< the multicast groups that it may send to, or join
     std::uint16_t group_port = 0;               ///< at which it hears those that it joins; 0: it joins none
+    bool arrival_times = false;                 ///< see PoolCache::arrival_ns()
 };
 
 /// What the sockets of a transport are opened with.

@@ -184,7 +184,12 @@ private:
             log.our_cursor->admit(log.in_conn_id, log.in_rcv_nxt);
         }
         count_admitted(core_);
-        show_admitted(peer, slot);
+        if constexpr (P::kTraits.has_logs) {
+            if (port_.inspects_received()) [[unlikely]] {
+                stamp_copy(slot.packet);
+                show_admitted(peer, slot);
+            }
+        }
         const std::uint64_t position = peer.receive.window().next_position();
         peer.receive.take_record();
         core_.delivery.mark_ready(peer, &peer.ring.append(position, slot));
@@ -283,6 +288,15 @@ private:
             log.wish_granted = wish;
             peer.receive.ask_for_ack();
             core_.pending.mark_dirty(peer);
+        }
+    }
+
+    /// A record that is read in place has no room for a time of arrival.
+    [[gnu::noinline]] void stamp_copy(Packet* handle) {
+        if constexpr (P::kTraits.has_logs && P::kTraits.keeps_arrivals) {
+            if (!is_record(handle)) {
+                port_.stamp_arrivals({&handle, 1});
+            }
         }
     }
 

@@ -133,7 +133,8 @@ private:
         if (parsed.kind == wire::FrameClass::udp) [[likely]] {
             if (parsed.dst_port != core_.config.udp_port || !core_.config.has_address(parsed.dst_ip)) {
                 if (!parsed.dst_ip.is_multicast() ||
-                    !topic_streams_.on_group_datagram(parsed.dst_port, parsed.vlan, parsed.payload)) {
+                    !(topic_streams_.on_group_datagram(parsed.dst_port, parsed.vlan, parsed.payload) ||
+                      topic_streams_.on_timed_group_datagram(packet, parsed.dst_port, parsed.vlan, parsed.payload))) {
                     ++core_.counters.rx_other_address;
                 }
             } else if ((parsed.vlan == 0 ? wire::kNoVlan : parsed.vlan) != core_.config.vlan) {

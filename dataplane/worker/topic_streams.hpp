@@ -39,6 +39,9 @@ public:
         if (own_mac_) {
             note_own_mac(*own_mac_);
         }
+        if (core_.config.arrival_times && scheduler.multicast_endpoint() != nullptr) {
+            scheduler.multicast_endpoint()->untimed_port = multicast::MulticastEndpoint::kNoPort;
+        }
         if constexpr (requires { &P::steer_groups_by; }) {
             if (scheduler.multicast_endpoint() != nullptr) {
                 core_.port.steer_groups_by(scheduler.multicast_endpoint()->context.sources);
@@ -136,6 +139,9 @@ public:
             return false;
         }
         follow_peers(now);
+        if (type == wire::Type::cast_repair) [[unlikely]] {
+            pass_on_arrival(peer, packet);
+        }
         topics::TopicStream* const stream = core_.topics->receive(now, peer.index, segment);
         if (stream == nullptr) {
             return false;
@@ -159,21 +165,25 @@ public:
         return is_kept;
     }
 
-    /// False if this node has no groups at that port.
+    /// False if this node has no groups at that port, or keeps times of arrival. Then call on_timed_group_datagram().
     [[gnu::noinline]] bool on_group_datagram(std::uint16_t port, std::uint16_t vlan,
                                              std::span<const std::byte> payload) {
-        const multicast::MulticastEndpoint* const endpoint =
-            core_.topics != nullptr ? core_.topics->multicast_endpoint() : nullptr;
+        const multicast::MulticastEndpoint* const endpoint = multicast_endpoint();
+        if (endpoint == nullptr || port != endpoint->untimed_port) {
+            return false;
+        }
+        receive_from_group(*endpoint, vlan, payload);
+        return true;
+    }
+    /// False if this node has no groups at that port.
+    [[gnu::noinline]] bool on_timed_group_datagram(Packet* packet, std::uint16_t port, std::uint16_t vlan,
+                                                   std::span<const std::byte> payload) {
+        multicast::MulticastEndpoint* const endpoint = multicast_endpoint();
         if (endpoint == nullptr || port != endpoint->context.setup.port) {
             return false;
         }
-        const auto& lines = endpoint->context.setup.lines;
-        vlan = vlan == 0 ? wire::kNoVlan : vlan;
-        if (vlan == lines.front().vlan || vlan == lines.back().vlan) {
-            core_.topics->receive_from_group(core_.turn_at, payload);
-        } else {
-            ++core_.counters.rx_wrong_vlan;
-        }
+        endpoint->dispatcher.set_arrival(payload, arrival_ns(packet));
+        receive_from_group(*endpoint, vlan, payload);
         return true;
     }
 
@@ -231,6 +241,36 @@ public:
     }
 
 private:
+    [[nodiscard]] multicast::MulticastEndpoint* multicast_endpoint() const {
+        return core_.topics != nullptr ? core_.topics->multicast_endpoint() : nullptr;
+    }
+    [[gnu::always_inline]] void receive_from_group(const multicast::MulticastEndpoint& endpoint, std::uint16_t vlan,
+                                                   std::span<const std::byte> payload) {
+        const auto& lines = endpoint.context.setup.lines;
+        vlan = vlan == 0 ? wire::kNoVlan : vlan;
+        if (vlan == lines.front().vlan || vlan == lines.back().vlan) {
+            core_.topics->receive_from_group(core_.turn_at, payload);
+        } else {
+            ++core_.counters.rx_wrong_vlan;
+        }
+    }
+
+    [[nodiscard]] std::int64_t arrival_ns(Packet* packet) const {
+        if constexpr (P::kTraits.keeps_arrivals) {
+            return core_.config.arrival_times ? P::arrival_ns(packet) : 0;
+        } else {
+            return 0;
+        }
+    }
+    /// A repair is copied into the peer's multicast queue, and takes its packet's time along.
+    [[gnu::noinline]] void pass_on_arrival(const Peer& peer, Packet* packet) {
+        const multicast::MulticastEndpoint* const endpoint = multicast_endpoint();
+        if (multicast::MulticastPeer* const remote =
+                endpoint != nullptr ? endpoint->context.peer_state(peer.index) : nullptr) {
+            remote->queue.set_arrival(arrival_ns(packet));
+        }
+    }
+
     WorkerCore<P>& core_;
     Transmitter<P>& transmitter_;
     Packer<P>& packer_;

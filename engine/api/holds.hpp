@@ -22,6 +22,8 @@ public:
         pool_ = pool;
         is_open_ = true;
     }
+    /// nullptr if the packets are a driver's.
+    [[nodiscard]] const dataplane::PacketPool* pool() const { return pool_; }
     /// The packets are about to be freed, held or not.
     void close() { is_open_ = false; }
 

@@ -7,6 +7,7 @@
 #include "engine/state.hpp"
 #include "engine/threads/dedicated_workers.hpp"
 #include "os/memory_limit.hpp"
+#include "os/wall_clock.hpp"
 
 namespace bowline {
 
@@ -62,16 +63,32 @@ Result<void> make_group_waiter(Group* state) try {
     return os::no_memory();
 }
 
-/// False if the caller may not poll.
-[[gnu::noinline]] bool prepare_group_turn(Group& group) {
+[[gnu::always_inline]] inline detail::Turn* read_group_turn(Group& group, std::size_t limit) {
+    // Once the engine has ended, what can be read is all that is left.
+    if (group.engine->stop.threads_have_ended.load(std::memory_order_acquire) && !group.is_over) [[unlikely]] {
+        group.is_over = !group.poller.has_unread() && !group.poller.report_unseen(group.members);
+    }
+    return GroupPath::begin_poll(group.poller, limit);
+}
+
+/// nullptr if the caller may not poll.
+[[gnu::noinline]] detail::Turn* begin_full_group_turn(Group& group, std::size_t limit) {
     if (!detail::enter_group(group) || group.batch.is_in_handler()) {
-        return false;
+        return nullptr;
     }
     detail::confirm(group);
-    if (group.engine->stop.stage > detail::StopState::Stage::draining || !group.engine->answers.feed(group.poller)) {
+    EngineState& engine = *group.engine;
+    const bool keeps_answers =
+        engine.stop.stage <= detail::StopState::Stage::draining && engine.answers.feed(group.poller);
+    const bool notes_time = engine.config.arrival_times == Config::ArrivalTimes::on;
+    if (!keeps_answers && !notes_time) {
         group.plain_thread.store(detail::thread_token(), std::memory_order_relaxed);
     }
-    return true;
+    detail::Turn* const turn = read_group_turn(group, limit);
+    if (notes_time && !group.batch.items().empty()) {
+        group.polled_ns = os::unix_time_ns();
+    }
+    return turn;
 }
 
 void close_group(std::unique_ptr<Group> group) {
@@ -188,15 +205,9 @@ detail::Turn* detail::begin_turn(Group* state, std::size_t limit) {
     }
     if (state->plain_thread.load(std::memory_order_relaxed) != thread_token() ||
         state->batch.phase != Batch::Phase::idle) [[unlikely]] {
-        if (!prepare_group_turn(*state)) {
-            return nullptr;
-        }
+        return begin_full_group_turn(*state, limit);
     }
-    // Once the engine has ended, what can be read is all that is left.
-    if (state->engine->stop.threads_have_ended.load(std::memory_order_acquire) && !state->is_over) [[unlikely]] {
-        state->is_over = !state->poller.has_unread() && !state->poller.report_unseen(state->members);
-    }
-    return GroupPath::begin_poll(state->poller, limit);
+    return read_group_turn(*state, limit);
 }
 
 bool detail::end_turn(Group* state) {

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <atomic>
+#include <cstdint>
 #include <memory>
 #include <utility>
 #include <vector>
@@ -24,11 +25,13 @@ struct Group {
     Batch batch;  ///< owner: the peer group's thread, like the next
     engine::RemotePoller poller;
     std::atomic<const void*> thread{nullptr};  ///< owning thread; nullptr until the first poll
-    /// `thread`, or nullptr while answers are kept, so that a poll's thread check also tests for those.
+    /// `thread`, or nullptr while answers are kept or with `arrival_times`, so that a poll's thread check also tests
+    /// for those.
     std::atomic<const void*> plain_thread{nullptr};
     std::atomic<bool> is_over{false};
     std::unique_ptr<engine::Waiter> waiter;
-    bool is_orphan = false;  ///< its handle was destroyed in its handler, so the end of the poll closes it
+    bool is_orphan = false;      ///< its handle was destroyed in its handler, so the end of the poll closes it
+    std::int64_t polled_ns = 0;  ///< as in EngineState
     ThreadEnd threads_end{[this] { on_threads_end(); }};
 
 private:

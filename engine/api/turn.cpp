@@ -4,6 +4,7 @@
 
 #include "engine/state.hpp"
 #include "engine/topics/topics.hpp"
+#include "os/wall_clock.hpp"
 
 namespace bowline::detail {
 
@@ -44,6 +45,55 @@ namespace {
     return true;
 }
 
+/// Fills the owner's batch. `has_topics` is separate from `topics`, so that a caller can make it a constant.
+[[gnu::always_inline]] inline Turn* read_turn(EngineState& engine, std::size_t limit, engine::Topics* topics,
+                                              bool has_topics) {
+    engine::Poller& poller = *engine.owner.poller;
+    if (has_topics) {
+        topics->before_poll();
+    }
+    const std::size_t share = has_topics ? topics->share_of_peers(limit) : limit;
+    Turn* const turn = poller.choose([&](auto path) { return decltype(path)::begin_poll(poller, share); });
+    if (has_topics) {
+        topics->add_items(engine.owner.batch, limit);
+    }
+    return turn;
+}
+
+/// The same for collect().
+[[gnu::always_inline]] inline void read_collected(EngineState& engine, std::size_t limit, engine::Topics* topics) {
+    if (topics == nullptr) {
+        return engine.owner.poller->collect(limit);
+    }
+    engine.owner.poller->collect(topics->share_of_peers(limit));
+    topics->add_items(engine.owner.batch, limit);
+}
+
+/// Calls `read`, and then notes the time for Message::arrival_time(). Topics read nothing while items are waiting, and
+/// those keep the time of the poll that has read them.
+template <typename Read>
+void read_and_note_time(EngineState& engine, engine::Topics* topics, Read read) {
+    const auto has_topic_items = [topics] { return topics != nullptr && topics->manager().has_items(); };
+    const bool were_waiting = has_topic_items();
+    read();
+    if (!engine.owner.batch.items().empty() || has_topic_items()) {
+        engine.polled_ns = os::unix_time_ns();
+        engine.topics_read_ns = were_waiting ? engine.topics_read_ns : engine.polled_ns;
+    }
+}
+
+/// See Owner::needs_slow_polls.
+[[gnu::noinline]] Turn* begin_slow_turn(EngineState& engine, std::size_t limit, engine::Topics* topics) {
+    Turn* turn = nullptr;
+    read_and_note_time(engine, topics,
+                       [&] { turn = read_turn(engine, engine.stop.is_unread ? 0 : limit, topics, topics != nullptr); });
+    return turn;
+}
+
+[[gnu::noinline]] void collect_slowly(EngineState& engine, std::size_t limit, engine::Topics* topics) {
+    read_and_note_time(engine, topics, [&] { read_collected(engine, limit, topics); });
+}
+
 /// This and end_full_turn() are compiled twice, so that an engine without topics saves no registers for them.
 template <bool kHasTopics>
 [[gnu::flatten, gnu::noinline]] Turn* begin_full_turn(EngineState& engine, std::size_t limit, engine::Topics* topics) {
@@ -52,18 +102,11 @@ template <bool kHasTopics>
         if (!prepare_full_turn(engine)) {
             return nullptr;
         }
-        limit = engine.stop.is_unread ? 0 : limit;
+        if (owner.needs_slow_polls) [[unlikely]] {
+            return begin_slow_turn(engine, limit, topics);
+        }
     }
-    engine::Poller& poller = *owner.poller;
-    if constexpr (kHasTopics) {
-        topics->before_poll();
-    }
-    const std::size_t share = kHasTopics ? topics->share_of_peers(limit) : limit;
-    Turn* const turn = poller.choose([&](auto path) { return decltype(path)::begin_poll(poller, share); });
-    if constexpr (kHasTopics) {
-        topics->add_items(engine.owner.batch, limit);
-    }
-    return turn;
+    return read_turn(engine, limit, topics, kHasTopics);
 }
 
 /// Runs `end_peers` on a batch that has only their items. Their replies leave before anything of the topics.
@@ -159,10 +202,7 @@ const Batch* collect(EngineState& engine, std::size_t limit) {
     Owner& owner = engine.owner;
     engine::Topics* const topics = engine.topics.get();
     limit = std::min(owner.pace.limit(limit), owner.batch.most());
-    owner.poller->collect(topics != nullptr ? topics->share_of_peers(limit) : limit);
-    if (topics != nullptr) {
-        topics->add_items(owner.batch, limit);
-    }
+    owner.needs_slow_polls ? collect_slowly(engine, limit, topics) : read_collected(engine, limit, topics);
     if (owner.batch.items().empty()) {
         end_turn(&engine);
         return &owner.batch;

@@ -122,7 +122,7 @@ const std::array kKeys = {
     choice("host_reads", &Config::host_reads, kHostReads,
            "Where a handler reads a message from a local peer. `in_place`: in the sender's memory. This is fastest, "
            "but the sender could change the message while it is being read. `copy`: in a copy. `auto`: in place if "
-           "both processes run as the same user, otherwise in a copy."),
+           "both processes run as the same user and `arrival_times` is off, otherwise in a copy."),
     choice("host_security", &Config::host_security, kHostSecurities,
            "How messages between local peers are protected. `auto`: the setting `security` applies, as it does to "
            "every other peer. `none`: only by the permissions of the host group's directory, if the local peer also "
@@ -226,7 +226,10 @@ const std::array kKeys = {
            "millisecond. `on` requires vfio-pci and a driver that supports receive interrupts."),
     choice("rx_timestamps", &Config::rx_timestamps, kAutoOnOff,
            "Whether to use the NIC's receive timestamps, if it provides them. `auto`: use them with `congestion = "
-           "swift`, and in `bowline ping`."),
+           "swift`, with `arrival_times = on`, and in `bowline ping`."),
+    choice("arrival_times", &Config::arrival_times, kOffOn,
+           "`on`: the engine records when each message arrives, by the NIC's clock if it has one. "
+           "`Message::arrival_time` returns that time; see [arrival times](../learn/API.md#arrival-times)."),
     choice("tx_checksum_offload", &Config::tx_checksum_offload, kOffOn,
            "Whether the NIC computes the checksums of outgoing packets. Some drivers (ixgbe, i40e, bnxt) have a faster "
            "path for small packets when this is off, so measure both values."),

@@ -30,7 +30,7 @@ using Field =
                  Config::PublishMac Config::*, Config::RxInterrupts Config::*, Config::RxTimestamps Config::*,
                  Config::TxChecksumOffload Config::*, Config::Security Config::*, Config::CoreDumps Config::*,
                  Config::HostReads Config::*, Config::HostSecurity Config::*, Config::WhenFull Config::*,
-                 Config::Prefault Config::*, ListField>;
+                 Config::Prefault Config::*, Config::ArrivalTimes Config::*, ListField>;
 
 struct Key : protocol::KeyRule {
     Field field;

@@ -38,6 +38,7 @@ dataplane::WorkerConfig worker_config(const Config& config, const Sizing& sizing
     out.vlan = config.vlan == 0 ? wire::kNoVlan : config.vlan;
     out.write_checksums = opened.needs_checksums;
     out.verify_checksums = opened.needs_checksums;
+    out.arrival_times = config.arrival_times == Config::ArrivalTimes::on;
     const std::uint32_t room = opened.payload_capacity + wire::kHeaderBytes;
     // One size for all peers, since a peer may move to IPv6 with packets in its window.
     const std::uint32_t headers = wire::ip_udp_bytes(out.ip6.has_value());

@@ -202,7 +202,7 @@ void stop_unread(EngineState* engine, std::chrono::nanoseconds linger) {
     if (engine == nullptr || !engine->owner.is_caller()) {
         return;
     }
-    engine->stop.is_unread = true;
+    engine->stop.is_unread = engine->owner.needs_slow_polls = true;
     if (begin_stop(engine, linger)) {
         const Batch& batch = engine->owner.batch;
         engine->stop.is_in_doubt =

@@ -40,6 +40,9 @@ Result<std::unique_ptr<HostGroup>> HostGroup::open(const Config& config, Roster&
         }
         group->link_pollers_.push_back(
             std::make_unique<host::LinkPoller>(spread.peers() + 1U, bells->mapping.as<host::BellWord>()));
+        if (config.arrival_times == Config::ArrivalTimes::on) {
+            group->link_pollers_.back()->keep_arrival_times();
+        }
         group->bells_.push_back(*std::move(bells));
     }
     host::Mesh::Options meshing;
@@ -56,6 +59,8 @@ Result<std::unique_ptr<HostGroup>> HostGroup::open(const Config& config, Roster&
     }
     if (config.host_reads != Config::HostReads::auto_) {
         meshing.copies_records = config.host_reads == Config::HostReads::copy;
+    } else if (config.arrival_times == Config::ArrivalTimes::on) {
+        meshing.copies_records = true;  // a packet has room for the time, and a record has none
     }
     meshing.node = is_found_by_name(config) ? config.name : "";
     meshing.expects_strangers = config.views == Config::Views::etcd || roster.follows_folder();

@@ -49,8 +49,9 @@ dataplane::dpdk::DeviceOptions device_options(const Config& config, const Sizing
     options.pool_packets = sizing.all_pkts();
     options.rx_interrupts = config.rx_interrupts == Config::RxInterrupts::on;
     options.tx_checksum_offload = config.tx_checksum_offload == Config::TxChecksumOffload::on;
+    options.arrival_times = config.arrival_times == Config::ArrivalTimes::on;
     options.rx_timestamps = config.rx_timestamps == Config::RxTimestamps::auto_
-                                ? congestion_of(config) == Config::Congestion::swift
+                                ? options.arrival_times || congestion_of(config) == Config::Congestion::swift
                                 : config.rx_timestamps == Config::RxTimestamps::on;
     options.prefaults = config.prefault == Config::Prefault::on;
     options.multicast = multicast_groups(config);

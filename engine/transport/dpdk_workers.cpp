@@ -21,5 +21,6 @@ Result<std::unique_ptr<Workers>> make_dpdk_workers(const WorkerSetup& setup, dat
 
 void driver::ref(protocol::Packet* packet) { dataplane::dpdk::DpdkPort::ref(packet); }
 void driver::release(protocol::Packet* packet) { dataplane::dpdk::DpdkPort::free(packet); }
+std::int64_t driver::arrival_ns(protocol::Packet* packet) { return dataplane::dpdk::DpdkPort::arrival_ns(packet); }
 
 }  // namespace bowline::engine

@@ -2,6 +2,7 @@
 
 // The factory's part for devices that DPDK drives. A build has dpdk.cpp or no_dpdk.cpp.
 
+#include <cstdint>
 #include <memory>
 
 #include "bowline/config.hpp"
@@ -25,5 +26,7 @@ void route_log(const control::LogSink& sink);
 /// For a held message. Any thread.
 void ref(protocol::Packet* packet);
 void release(protocol::Packet* packet);
+/// See DpdkPort::arrival_ns().
+std::int64_t arrival_ns(protocol::Packet* packet);
 
 }  // namespace bowline::engine::driver

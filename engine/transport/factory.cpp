@@ -62,6 +62,7 @@ Result<OpenedTransport> open_udp(const Config& config, const dataplane::DeviceSp
     options.queues = config.workers;
     options.pool_packets = sizing.all_pkts();
     options.window_pkts = sizing.shares.window_pkts;
+    options.arrival_times = config.arrival_times == Config::ArrivalTimes::on;
     if (uses_multicast(config)) {
         options.group_port = multicast_port_of(config);
         for (const MulticastRange& range : multicast_ranges(config)) {

@@ -1,4 +1,5 @@
 // What a build without DPDK says where the factory would need it.
+#include <cstdint>
 #include <memory>
 #include <string>
 #include <vector>
@@ -40,6 +41,7 @@ Result<OpenedTransport> driver::open(const Config& config, const dataplane::Devi
 void driver::route_log(const control::LogSink& /*sink*/) {}
 void driver::ref(protocol::Packet* /*packet*/) {}
 void driver::release(protocol::Packet* /*packet*/) {}
+std::int64_t driver::arrival_ns(protocol::Packet* /*packet*/) { return 0; }
 // NOLINTNEXTLINE(performance-unnecessary-value-param): the build with DPDK keeps them
 std::shared_ptr<void> serve_telemetry(std::vector<dataplane::TelemetryCommand> /*commands*/) { return nullptr; }
 

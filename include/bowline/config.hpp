@@ -141,7 +141,7 @@ struct [[gnu::abi_tag("v4")]] Config {
     };
     /// Where a handler reads a message from a local peer, which is a process on this machine.
     enum class HostReads {
-        auto_,     ///< "auto": `in_place` if the sender runs as the same user, otherwise `copy`
+        auto_,     ///< "auto": `in_place` if the sender runs as the same user and `arrival_times` is off, else `copy`
         in_place,  ///< in the sender's memory, where the sender could change the message while it is being read
         copy,      ///< in a copy
     };
@@ -159,6 +159,11 @@ struct [[gnu::abi_tag("v4")]] Config {
     enum class Prefault {
         off,  ///< when it is first needed, or shortly before; idle memory is given back
         on,   ///< before it is used, and none is given back
+    };
+    /// Whether the engine records when each message arrives.
+    enum class ArrivalTimes {
+        off,  ///< Message::arrival_time() returns nothing
+        on,   ///< Message::arrival_time() returns a time for every message
     };
 
     std::string name = {};    ///< the name by which peers know this node
@@ -291,6 +296,7 @@ struct [[gnu::abi_tag("v4")]] Config {
     std::vector<std::string> metrics_topics = {};
     /// Who may publish and read topics. The first rule that matches a topic decides. Empty: everything is allowed.
     std::vector<TopicPermission> permissions = {};
+    ArrivalTimes arrival_times = ArrivalTimes::off;  ///< whether the engine records when each message arrives
 
     /// `idle_sleep_ns` as a duration.
     [[nodiscard]] std::chrono::nanoseconds idle_sleep() const { return std::chrono::nanoseconds(idle_sleep_ns); }

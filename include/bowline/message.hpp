@@ -65,7 +65,12 @@ public:
     /// When the message was sent, by the publisher's system clock. Only a topic with PublishOptions::timestamps has
     /// this time.
     [[nodiscard]] std::optional<std::chrono::system_clock::time_point> send_time() const;
-    /// When the message arrived, by this machine's system clock. Requires the setting `arrival_times`.
+    /// When the message arrived, by this machine's system clock. Returns `std::nullopt` unless the setting
+    /// `arrival_times` is on. Call it on the thread that has polled.
+    ///
+    /// The time is the NIC's if it has a clock, and the kernel's on the device `udp`. Otherwise it is the time at which
+    /// this node read the message from the device or from shared memory. A message that was reassembled has the time of
+    /// its last fragment. A message that waited for a lost one keeps its own time, so times can go backwards.
     [[nodiscard]] std::optional<std::chrono::system_clock::time_point> arrival_time() const;
     /// The payload. It may be unaligned: copy a struct out instead of casting.
     [[nodiscard]] std::span<const std::byte> bytes() const { return {data_, size_}; }

@@ -28,6 +28,7 @@ struct PortWithLogs : TestPort {
     void break_link(PeerIndex /*peer*/) { is_broken = true; }
     void watch(PeerIndex /*peer*/) {}
     [[nodiscard]] bool has_tap() const { return false; }
+    [[nodiscard]] bool inspects_received() const { return false; }
     void show_sent(const wire::HeaderTemplate& /*headers*/, std::span<const std::byte> /*bytes*/) {}
     void show_received(PeerIndex /*peer*/, std::span<const std::byte> /*bytes*/) {}
     host::HostCounters& host_counters() { return counters; }
