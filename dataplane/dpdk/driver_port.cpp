@@ -464,6 +464,7 @@ Result<void> DriverPort::identify() {
 
 Result<void> DriverPort::start() {
     if (memif) {
+        BOWLINE_TRY(finish_hooks(hooks_.emplace(port_id, options.queue_pairs)));
         hook_tap();
         auto begun = memif->start(port_id, gates);
         return begun ? begun : failed(begun.error().message);

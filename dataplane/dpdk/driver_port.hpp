@@ -93,6 +93,8 @@ private:
     void configure_card(const rte_eth_dev_info& dev, rte_eth_conf& conf) const;
     void announce_mtu();
     Result<void> add_hooks();
+    /// Adds the hook that any kind of device may need, and checks that all have been added.
+    Result<void> finish_hooks(QueueHooks& hooks);
     Result<void> give_own_queues();
 
     CardTraits traits_;

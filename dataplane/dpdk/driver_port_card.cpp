@@ -133,6 +133,10 @@ Result<void> DriverPort::add_hooks() {
     if (info.rx_timestamps) {
         timestamps.attach(port_id, hooks);
     }
+    return finish_hooks(hooks);
+}
+
+Result<void> DriverPort::finish_hooks(QueueHooks& hooks) {
     if (options.arrival_times && !arrival_stamps::attach(hooks, info.rx_timestamps)) {
         return failed("DPDK's packets have no room left for a time of arrival: set 'arrival_times' to 'off'");
     }

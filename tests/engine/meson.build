@@ -110,11 +110,14 @@ test('engine-dedicated', engine_tests, env: 'BOWLINE_TEST_DEDICATED=1',
 embedding_tests = executable('embedding-tests', 'embedding_test.cpp', 'reflector_main.cpp', 'waiting/waiter_test.cpp',
   kwargs: as_a_program)
 test('embedding', embedding_tests, env: virtual_drivers, suite: threaded_suites + 'devices', timeout: 300)
-# Two processes, since DPDK's memory cannot grow for a later engine.
+# Several processes, since DPDK's memory cannot grow for a later engine.
 threads_tests = executable('engine-threads-tests', 'fork_test.cpp', 'idle_test.cpp', 'reflector_main.cpp', 'threads_test.cpp',
+  'api/arrival_time_test.cpp',
   kwargs: as_a_library)
 test('engine-threads', threads_tests, args: '--gtest_filter=ThreadsTest.*', suite: threaded_suites, timeout: 300)
-test('fork-and-idle', threads_tests, args: '--gtest_filter=-ThreadsTest.*', suite: api_suites + 'devices', timeout: 300)
+test('fork-and-idle', threads_tests, args: '--gtest_filter=-ThreadsTest.*:*ArrivalTime*', suite: api_suites + 'devices',
+  timeout: 300)
+test('arrival-times', threads_tests, args: '--gtest_filter=*ArrivalTime*', suite: api_suites + 'devices', timeout: 300)
 test('several-engines',
   executable('several-engines-tests', 'built_without_test.cpp', 'several_engines_test.cpp', kwargs: as_a_program),
   suite: broad_suites, timeout: 300)

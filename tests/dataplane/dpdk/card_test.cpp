@@ -14,6 +14,7 @@
 #include "dataplane/dpdk/cards/rx_timestamps.hpp"
 #include "dataplane/dpdk/dpdk_version.hpp"
 #include "dataplane/dpdk/eal/eal.hpp"
+#include "os/wall_clock.hpp"
 #include "tests/dataplane/dpdk/fake_card.hpp"
 #include "tests/test_clock.hpp"
 
@@ -420,6 +421,31 @@ TEST_F(Card, TheAdviceToBindSuitsTheMachine) {
 }
 
 TEST_F(Card, TimestampsTellHowLongAPacketWaited) { expect_timestamps(); }
+
+TEST_F(Card, APacketsArrivalTimeIsThatOfItsTimestampOnTheSystemClock) {
+    options.arrival_times = true;
+    ASSERT_NO_FATAL_FAILURE(expect_timestamps());
+    const tests::TestClock::Frozen frozen;
+    arrive(Frame(60));
+    tests::TestClock::advance(std::chrono::milliseconds(50));
+    const std::int64_t before = os::unix_time_ns();
+    receive();
+    EXPECT_GT(arrival_ns, before - 50'100'000);
+    EXPECT_LT(arrival_ns, os::unix_time_ns() - 49'900'000);
+}
+
+TEST_F(Card, WithoutAClockAPacketArrivesWithItsBurstAlsoAfterAReset) {
+    options.arrival_times = options.rx_timestamps = true;
+    ASSERT_EQ(open(), "");
+    arrive(Frame(60));
+    const std::int64_t before = os::unix_time_ns();
+    receive();
+    const std::int64_t between = os::unix_time_ns();
+    EXPECT_TRUE(before <= arrival_ns && arrival_ns <= between);
+    raise(RTE_ETH_EVENT_INTR_RESET);
+    expect_return(1);
+    EXPECT_TRUE(between <= arrival_ns && arrival_ns <= os::unix_time_ns());
+}
 
 TEST_F(Card, TimestampsWorkWithoutAReadableClock) {
     can_read_clock = false;

@@ -132,6 +132,7 @@ Frame FakeCard::receive() {
     std::memcpy(frame.data(), seen.data, seen.length);
     udp_verdict = seen.udp_checksum;
     waited_ns = port->has_timestamps() ? DpdkPort::waited_ns(packet) : 0;
+    arrival_ns = options.arrival_times ? DpdkPort::arrival_ns(packet) : 0;
     port->free(packet);
     return frame;
 }

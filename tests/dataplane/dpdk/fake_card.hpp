@@ -93,6 +93,7 @@ struct FakeCard {
     std::unique_ptr<DpdkPort> port;
     RxChecksum udp_verdict = RxChecksum::unknown;  ///< of the last frame received, like the next
     std::uint32_t waited_ns = 0;
+    std::int64_t arrival_ns = 0;
 };
 
 }  // namespace bowline::dataplane::dpdk
