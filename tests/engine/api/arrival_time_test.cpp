@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <cstdlib>
+#include <filesystem>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -14,7 +15,10 @@
 
 #include <fcntl.h>
 #include <gtest/gtest.h>
+#include <linux/filter.h>
+#include <netinet/in.h>
 #include <sched.h>
+#include <sys/socket.h>
 
 #include "bowline/bowline.hpp"
 #include "engine/security/key_files.hpp"
@@ -31,6 +35,8 @@ namespace {
 
 /// The first engine that starts DPDK decides this for the whole process.
 constexpr std::uint32_t kDpdkMemoryMb = 128;
+/// In a network namespace of the test's own.
+constexpr std::uint16_t kMulticastPort = 7000;
 
 std::int64_t ns_of(std::chrono::system_clock::time_point time) {
     return std::chrono::nanoseconds(time.time_since_epoch()).count();
@@ -189,6 +195,7 @@ private:
             own->address = "127.0.0.1";
             own->peers = {{other->name, "127.0.0.1:" + std::to_string(other->port), ""}};
             own->multicast = way() == Way::multicast ? "239.9.0.0/24" : "";
+            own->multicast_port = way() == Way::multicast ? kMulticastPort : 0;
             if (way() == Way::encrypted) {
                 own->key = folder_.path() + "/" + own->name + ".key";
                 other->public_keys[own->name] = protocol::to_hex(engine::create_key_file(own->key)->bytes);
@@ -317,6 +324,37 @@ TEST_P(ArrivalTimeOnUdp, IsFromBeforeTheNodeReadsItsSocket) {
         const std::int64_t before_poll = now_ns();
         return has_left && receive(1) && got.arrived(0, sent, before_poll);
     }));
+}
+
+class ArrivalTimeByMulticast : public ArrivalTime {
+protected:
+    /// Makes this process's sockets for multicast groups drop what they get. Returns how many there are.
+    static int drop_multicast() {
+        sock_filter drop{.code = BPF_RET | BPF_K, .jt = 0, .jf = 0, .k = 0};
+        const sock_fprog filter{.len = 1, .filter = &drop};
+        int count = 0;
+        for (const auto& entry : std::filesystem::directory_iterator("/proc/self/fd")) {
+            const int fd = std::stoi(entry.path().filename().string());
+            sockaddr_in own{};
+            socklen_t size = sizeof own;
+            if (getsockname(fd, static_cast<sockaddr*>(static_cast<void*>(&own)), &size) == 0 &&
+                own.sin_family == AF_INET && ntohs(own.sin_port) == kMulticastPort) {
+                count += setsockopt(fd, SOL_SOCKET, SO_ATTACH_FILTER, &filter, sizeof filter) == 0 ? 1 : 0;
+            }
+        }
+        return count;
+    }
+};
+INSTANTIATE_TEST_SUITE_P(Ways, ArrivalTimeByMulticast,
+                         testing::Values(std::tuple(Config::Mode::inline_, Way::multicast)), name_of_case);
+
+TEST_P(ArrivalTimeByMulticast, OfALostMessageIsThatOfItsRepair) {
+    ASSERT_TRUE(join());
+    ASSERT_EQ(drop_multicast(), 2);
+    const std::int64_t sent = now_ns();
+    ASSERT_TRUE(topic.send("x") && receive(1));
+    EXPECT_TRUE(got.arrived(0, sent));
+    EXPECT_GT(counter_of(*b, "multicast_rx_repairs") + counter_of(*a, "multicast_fallbacks"), 0U);
 }
 
 TEST(ArrivalTimeOnAPairedDevice, IsThatOfTheBurst) {
