@@ -59,6 +59,17 @@ public:
 
     /// The status of the locked file, even if its name was removed.
     virtual Outcome<FileStatus> examine() = 0;
+    /// Whether sync_file_system() makes data as durable as File::sync() does, and reports every failure.
+    virtual bool can_sync_file_system() = 0;
+    /// Makes all files and names on the locked file's file system durable, also those that are not open. It fails if
+    /// any write there has failed since the lock was taken, and from then on.
+    virtual Outcome<void> sync_file_system() = 0;
+};
+
+/// Who makes a change durable.
+enum class Syncing : std::uint8_t {
+    alone,     ///< the call that makes it
+    in_group,  ///< a later Lock::sync_file_system()
 };
 
 /// Two clocks of a machine, read at the same moment.
@@ -99,7 +110,7 @@ public:
     /// Takes nothing, and needs no right to write.
     virtual bool is_locked(const std::string& path) = 0;
     /// When the file last changed, by a clock that no copy can carry over. Makes that time durable. 0: unknown.
-    virtual std::uint64_t changed_ns(const std::string& path) = 0;
+    virtual std::uint64_t changed_ns(const std::string& path, Syncing syncing) = 0;
     /// The clocks of the machine that uses the disk. Without them, the journal takes every timestamp as it is.
     virtual std::optional<ClockReading> read_clocks() { return std::nullopt; }
 

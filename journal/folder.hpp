@@ -18,7 +18,8 @@ namespace bowline::journal {
 /// The right to write the logs of a folder. It must outlive its Writers, which may be on different threads.
 class Folder {
 public:
-    /// So many Writers keep their two descriptors between calls. Any other syncs whenever it writes, and keeps none.
+    /// So many Writers keep their two descriptors between calls. Any other keeps none, and so syncs whenever it
+    /// writes, unless it has WriterOptions::may_sync_in_group.
     static constexpr unsigned kSeats = 64;
 
     /// Makes the folder and its parents if need be, and locks it.

@@ -58,10 +58,10 @@ const std::byte* get_words(const std::byte* from, std::initializer_list<std::uin
     return from;
 }
 
-void finish_sheet(std::span<std::byte> sheet, std::string_view magic) {
+void finish_sheet(std::span<std::byte> sheet, std::string_view magic, std::uint32_t version = kFirstFormatVersion) {
     std::memcpy(sheet.data(), magic.data(), magic.size());
     store_le32(&sheet[kLengthAt], static_cast<std::uint32_t>(sheet.size()));
-    store_le32(&sheet[kVersionAt], kFormatVersion);
+    store_le32(&sheet[kVersionAt], version);
     store_le32(&sheet[kCrcAt], crc32c(sheet.subspan(kLengthAt)));
 }
 
@@ -194,6 +194,21 @@ std::optional<std::size_t> bytes_of_records(Bytes records, std::uint64_t count) 
     return at;
 }
 
+bool has_stamped_record(Bytes records) {
+    using protocol::topics::RecordWord;
+    for (std::size_t at = 0; at < records.size();) {
+        const RecordWord word{load_le32(&records[at])};
+        if (word.is_stamped()) {
+            return true;
+        }
+        const std::size_t step = word.size();
+        do {  // in a run of equal records the next address does not wait for a load
+            at += step;
+        } while (at < records.size() && load_le32(&records[at]) == word.value);
+    }
+    return false;
+}
+
 std::vector<std::byte> encode(const Head& head) {
     const std::string names = head.name.topic + head.name.publisher;
     std::vector<Epoch> epochs = head.announced;
@@ -213,7 +228,7 @@ std::vector<std::byte> encode(const Head& head) {
         at = put_words(at, {epoch.id, epoch.first, epoch.segment, epoch.serial});
     }
     std::memcpy(at, names.data(), names.size());
-    finish_sheet(bytes, kHeadMagic);
+    finish_sheet(bytes, kHeadMagic, head.has_send_times ? kFormatVersion : kFirstFormatVersion);
     if (!head.clock_steps.empty()) {
         append_clock_steps(head, bytes);
     }
@@ -230,6 +245,7 @@ Outcome<Head> decode_head(Bytes bytes) {
     head.is_sealed = (flags & kFlagSealed) != 0;
     head.is_recorded = (flags & kFlagRecorded) != 0;
     head.stamp = flags >> kStampShift;
+    head.has_send_times = load_le32(&bytes[kVersionAt]) > kFirstFormatVersion;
     std::uint64_t epochs = 0;
     std::uint64_t topic = 0;
     std::uint64_t publisher = 0;

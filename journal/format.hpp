@@ -16,7 +16,9 @@
 /// The bytes that docs/reference/JOURNAL_FORMAT.md defines. Pure; any thread.
 namespace bowline::journal {
 
-inline constexpr std::uint32_t kFormatVersion = 1;
+/// Of every file, except the head of a log that may have records with a timestamp.
+inline constexpr std::uint32_t kFirstFormatVersion = 1;
+inline constexpr std::uint32_t kFormatVersion = 2;
 inline constexpr std::size_t kSectorBytes = 512;
 inline constexpr std::size_t kSegmentHeaderBytes = 128;
 inline constexpr std::uint64_t kSegmentBytesMax = std::uint64_t{1} << 30U;
@@ -74,6 +76,7 @@ struct Head {
     std::vector<Epoch> announced;
     bool delivers_synced = false;        ///< the last writer was a publisher that delivers only synced messages
     std::vector<ClockStep> clock_steps;  ///< oldest first
+    bool has_send_times = false;         ///< records may have a timestamp, so the head has format version 2
 
     [[nodiscard]] bool is_growing() const { return is_open && !is_sealed; }
 };
@@ -130,6 +133,8 @@ struct Place {
 [[nodiscard]] std::uint32_t count_blank_sectors(Bytes records, std::uint64_t offset);
 /// The bytes of the first `count` records; nothing unless there are so many whole ones.
 [[nodiscard]] std::optional<std::size_t> bytes_of_records(Bytes records, std::uint64_t count);
+/// `records` are whole.
+[[nodiscard]] bool has_stamped_record(Bytes records);
 
 [[nodiscard]] std::vector<std::byte> encode(const Head& head);
 [[nodiscard]] std::vector<std::byte> encode(const SegmentHeader& header);

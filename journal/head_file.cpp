@@ -37,12 +37,17 @@ bool forget_an_epoch(Head& head) {
     return false;
 }
 
-Outcome<void> make_file(Disk& disk, const std::string& path, Bytes content, std::uint64_t room) {
+Outcome<void> make_file(Disk& disk, const std::string& path, Bytes content, std::uint64_t room,
+                        Syncing syncing = Syncing::alone) {
     const auto file = disk.open(path, Disk::Mode::create);
     BOWLINE_TRY(file);
     BOWLINE_TRY((*file)->allocate(room));
     BOWLINE_TRY((*file)->write(0, {&content, 1}));
-    return (*file)->sync();
+    return syncing == Syncing::alone ? (*file)->sync() : Outcome<void>();
+}
+
+std::string draft_log_path(const std::string& folder, const Head& head) {
+    return folder + '/' + log_stem(head.name) + "new";
 }
 
 /// Overwriting cannot repair such a file, because the kernel reads a block before it changes a part of it.
@@ -140,7 +145,7 @@ Outcome<void> HeadFile::prepare() const {
     return {};
 }
 
-Outcome<void> HeadFile::store(Head& head) {
+Outcome<void> HeadFile::store(Head& head, Syncing syncing) {
     ++head.serial;
     while (head.epochs.size() > kEpochsKept && forget_an_epoch(head)) {
     }
@@ -167,6 +172,9 @@ Outcome<void> HeadFile::store(Head& head) {
         return fault_at(Fault::Kind::io, path_, "has too many epochs: set a retention, or move that folder away");
     }
     const Bytes content = bytes;
+    if (syncing == Syncing::in_group) {
+        return files[worse_]->write(0, {&content, 1});
+    }
     for (const unsigned copy : {worse_, 1 - worse_}) {
         const unsigned first = std::exchange(worse_, copy);  // after a fault, this copy may be torn
         BOWLINE_TRY(files[copy]->write(0, {&content, 1}));
@@ -177,6 +185,15 @@ Outcome<void> HeadFile::store(Head& head) {
         }
     }
     return {};
+}
+
+Outcome<void> HeadFile::store_second(const Head& head) {
+    worse_ = 1 - worse_;
+    const auto file = disk_->open(head_path(path_, worse_), Disk::Mode::write);
+    BOWLINE_TRY(file);
+    const std::vector<std::byte> bytes = encode(head);
+    const Bytes content = bytes;
+    return (*file)->write(0, {&content, 1});
 }
 
 Outcome<void> HeadFile::reserve(const Head& head) const {
@@ -195,19 +212,27 @@ Outcome<void> HeadFile::reserve(const Head& head) const {
     return {};
 }
 
-Outcome<HeadFile> HeadFile::create(Disk& disk, const std::string& folder, const Head& head) {
-    const std::string draft = folder + '/' + log_stem(head.name) + "new";
-    const std::string path = log_path(folder, head.name, head.id);
+Outcome<void> HeadFile::draft_log(Disk& disk, const std::string& folder, const Head& head, Syncing syncing) {
+    const std::string draft = draft_log_path(folder, head);
     const std::vector<std::byte> bytes = encode(head);
     BOWLINE_TRY(disk.make_folder(draft));
     for (const unsigned copy : {0U, 1U}) {
-        BOWLINE_TRY(make_file(disk, head_path(draft, copy), bytes, room_for_head(bytes.size())));
+        BOWLINE_TRY(make_file(disk, head_path(draft, copy), bytes, room_for_head(bytes.size()), syncing));
     }
-    BOWLINE_TRY(make_file(disk, mark_path(draft), encode(Mark{.id = head.id, .segment = 0, .synced = {}}), kMarkBytes));
-    BOWLINE_TRY(disk.sync_folder(draft));
-    BOWLINE_TRY(disk.rename(draft, path));
+    const auto mark = encode(Mark{.id = head.id, .segment = 0, .synced = {}});
+    BOWLINE_TRY(make_file(disk, mark_path(draft), mark, kMarkBytes, syncing));
+    return syncing == Syncing::alone ? disk.sync_folder(draft) : Outcome<void>();
+}
+
+Outcome<void> HeadFile::name_log(Disk& disk, const std::string& folder, const Head& head) {
+    return disk.rename(draft_log_path(folder, head), log_path(folder, head.name, head.id));
+}
+
+Outcome<HeadFile> HeadFile::create(Disk& disk, const std::string& folder, const Head& head) {
+    BOWLINE_TRY(draft_log(disk, folder, head, Syncing::alone));
+    BOWLINE_TRY(name_log(disk, folder, head));
     BOWLINE_TRY(disk.sync_folder(folder));
-    return HeadFile(disk, path);
+    return HeadFile(disk, log_path(folder, head.name, head.id));
 }
 
 Outcome<Point> read_synced_point(Disk& disk, const std::string& log, const Head& head) {

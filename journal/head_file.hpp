@@ -29,12 +29,17 @@ public:
     /// For a writer, before load(): syncs what its predecessor has left, and replaces a lost or unreadable file.
     Outcome<void> prepare() const;
     /// Durably, with the next serial. It may forget epochs that nothing depends on. It may be repeated.
-    Outcome<void> store(Head& head);
+    /// Syncing::in_group writes only one copy: sync the file system, call store_second(), and sync it again.
+    Outcome<void> store(Head& head, Syncing syncing = Syncing::alone);
+    Outcome<void> store_second(const Head& head);
     /// Keeps room for epochs that begin on a full disk, as far as there is any.
     Outcome<void> reserve(const Head& head) const;
 
     /// Makes a log's folder with its head and mark, atomically.
     static Outcome<HeadFile> create(Disk& disk, const std::string& folder, const Head& head);
+    /// The two halves of create(). The draft must be durable before it gets its name, and the name is not synced.
+    static Outcome<void> draft_log(Disk& disk, const std::string& folder, const Head& head, Syncing syncing);
+    static Outcome<void> name_log(Disk& disk, const std::string& folder, const Head& head);
 
 private:
     Disk* disk_;

@@ -208,7 +208,7 @@ bool Verdict::is_sound() const {
     return remarks.empty() && std::none_of(gaps.begin(), gaps.end(), [](const Gap& gap) { return is_harm(gap.cause); });
 }
 
-Outcome<Verdict> verify(Disk& disk, const std::string& path) {
+Outcome<Verdict> verify(Disk& disk, const std::string& path, const std::function<void(std::uint64_t bytes)>& on_batch) {
     const auto info = describe(disk, path);
     BOWLINE_TRY(info);
     const auto reader = Reader::open(disk, path);
@@ -222,6 +222,9 @@ Outcome<Verdict> verify(Disk& disk, const std::string& path) {
             verdict.messages += item->count;
             ++verdict.batches;
             verdict.bytes += item->records.size();
+            if (on_batch) {
+                on_batch(item->records.size());
+            }
         } else if (item->kind != Item::Kind::gap) {
             break;
         } else if (Gap* const last = verdict.gaps.empty() ? nullptr : &verdict.gaps.back();

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -62,7 +63,8 @@ struct Verdict {
     [[nodiscard]] bool is_sound() const;
 };
 
-/// Reads all that the log at `path` held when the call began.
-[[nodiscard]] Outcome<Verdict> verify(Disk& disk, const std::string& path);
+/// Reads all that the log at `path` held when the call began. `on_batch` gets the size of each batch's records.
+[[nodiscard]] Outcome<Verdict> verify(Disk& disk, const std::string& path,
+                                      const std::function<void(std::uint64_t bytes)>& on_batch = {});
 
 }  // namespace bowline::journal

@@ -2,11 +2,13 @@
 
 #include <algorithm>
 #include <array>
+#include <atomic>
 #include <cerrno>
 #include <climits>
 #include <cstddef>
 #include <cstdint>
 #include <cstdio>
+#include <cstdlib>
 #include <ctime>
 #include <span>
 #include <system_error>
@@ -19,6 +21,7 @@
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
 #include <sys/uio.h>
+#include <sys/utsname.h>
 #include <sys/vfs.h>
 #include <unistd.h>
 
@@ -260,6 +263,25 @@ struct flock whole_file(short type) {
     return range;
 }
 
+/// syncfs() reports failed writes since Linux 5.8, and a failed commit of the file system's own journal since 5.17.
+bool does_syncfs_report_errors() {
+    utsname system{};
+    if (uname(&system) != 0) {
+        return false;
+    }
+    char* rest = nullptr;
+    const long major = std::strtol(system.release, &rest, 10);
+    return major > 5 || (major == 5 && *rest == '.' && std::strtol(rest + 1, nullptr, 10) >= 17);
+}
+
+/// On NFS, FUSE and overlayfs, syncfs() may return before the data is durable, or miss an error.
+bool is_syncfs_reliable(int fd) {
+    struct statfs facts {};
+    return does_syncfs_report_errors() && fstatfs(fd, &facts) == 0 &&
+           (facts.f_type == EXT4_SUPER_MAGIC || facts.f_type == XFS_SUPER_MAGIC || facts.f_type == BTRFS_SUPER_MAGIC ||
+            facts.f_type == TMPFS_MAGIC);
+}
+
 class PosixLock final : public Lock {
 public:
     PosixLock(os::Descriptor fd, std::string path) : fd_(std::move(fd)), path_(std::move(path)) {}
@@ -273,9 +295,23 @@ public:
 
     Outcome<FileStatus> examine() override { return examine_file(fd_.get(), path_); }
 
+    bool can_sync_file_system() override { return can_sync_file_system_; }
+
+    Outcome<void> sync_file_system() override {
+        // syncfs() reports the errors since its descriptor was opened, so it needs one that is older than all writes.
+        // fsync() then fails if the file system has shut down. On ext4 without a journal, it flushes the disk's cache.
+        if (without_interruption([&] { return syncfs(fd_.get()); }) != 0 ||
+            without_interruption([&] { return fsync(fd_.get()); }) != 0) {
+            sync_error_ = errno;
+        }
+        return sync_error_ == 0 ? Outcome<void>() : final_fault("sync", parent_of(path_), sync_error_);
+    }
+
 private:
     os::Descriptor fd_;
     std::string path_;
+    bool can_sync_file_system_ = is_syncfs_reliable(fd_.get());
+    std::atomic<int> sync_error_ = 0;  ///< kept, because Linux reports it only once
     pid_t owner_ = getpid();
 };
 
@@ -379,9 +415,9 @@ Outcome<std::unique_ptr<Lock>> PosixDisk::lock(const std::string& path) {
     return std::unique_ptr<Lock>(std::make_unique<PosixLock>(std::move(fd), path));
 }
 
-std::uint64_t PosixDisk::changed_ns(const std::string& path) {
+std::uint64_t PosixDisk::changed_ns(const std::string& path, Syncing syncing) {
     // fdatasync() would leave the time in the cache. If this fails, a power cut at worst causes a needless epoch.
-    if (const os::Descriptor fd = open_descriptor(path, O_RDONLY, patience_)) {
+    if (const auto fd = syncing == Syncing::alone ? open_descriptor(path, O_RDONLY, patience_) : os::Descriptor()) {
         without_interruption([&] { return fsync(fd.get()); });
     }
     struct stat status {};

@@ -53,7 +53,7 @@ public:
     Outcome<void> remove(const std::string& path) override;
     Outcome<std::unique_ptr<Lock>> lock(const std::string& path) override;
     bool is_locked(const std::string& path) override;
-    std::uint64_t changed_ns(const std::string& path) override;
+    std::uint64_t changed_ns(const std::string& path, Syncing syncing) override;
     std::optional<ClockReading> read_clocks() override;
 
 private:

@@ -16,10 +16,14 @@ Timeline Timeline::of_merged_logs(Disk& disk) {
 Outcome<Timeline> Timeline::of_log(Disk& disk, const std::string& path) {
     const auto head = HeadFile(disk, path).load();
     BOWLINE_TRY(head);
-    Timeline timeline = of_merged_logs(disk);
-    timeline.steps_ = head->clock_steps;
+    return of_head(*head, of_merged_logs(disk).now_ns_);
+}
+
+Timeline Timeline::of_head(const Head& head, std::uint64_t now_ns) {
+    Timeline timeline(now_ns);
+    timeline.steps_ = head.clock_steps;
     for (ClockStep& step : timeline.steps_) {
-        step.number = std::min(step.number, replaced_from(*head, step.segment - 1));
+        step.number = std::min(step.number, replaced_from(head, step.segment - 1));
     }
     return timeline;
 }

@@ -20,6 +20,8 @@ class Timeline {
 public:
     /// `path`: the log's own folder.
     static Outcome<Timeline> of_log(Disk& disk, const std::string& path);
+    /// `now_ns` stands in for the system clock, so that the results depend only on the log's head.
+    static Timeline of_head(const Head& head, std::uint64_t now_ns);
     /// For messages that are merged from several logs. It only removes a pause that would end in the future.
     static Timeline of_merged_logs(Disk& disk);
 

@@ -115,11 +115,36 @@ Outcome<void> Writer::write() {
         unless_out_of_memory([this] { return fault_ ? Outcome<void>(*fault_) : note(write_queue()); });
     queue_.clear();
     end_ = written_.number;
+    close_unsynced_files();
     if (segment_ && !seat_) {
         BOWLINE_TRY(sync());
         close_files();
     }
     return outcome;
+}
+
+void Writer::close_unsynced_files() {
+    if (segment_ && !seat_ && is_on_locked_file_system_) {
+        needs_file_system_sync_ = written_.offset != synced_.offset;
+        close_files();
+    }
+}
+
+bool Writer::needs_preparing(std::uint64_t bytes, bool has_send_times) const {
+    return unfinished_.creation || (has_send_times && !head_.has_send_times) ||
+           (bytes != 0 && (head_.is_sealed || written_.offset + bytes > head_.newest_bytes));
+}
+
+bool Writer::will_outgrow_segment() const {
+    return !head_.is_sealed && written_.offset > head_.newest_bytes / 2 && head_.newest_bytes < segment_bytes_max();
+}
+
+Outcome<void> Writer::admit_send_times() {
+    if (!head_.has_send_times &&
+        std::ranges::any_of(queue_, [](const Queued& batch) { return has_stamped_record(batch.records); })) {
+        head_.has_send_times = unfinished_.head = true;
+    }
+    return finish();
 }
 
 Outcome<void> Writer::write_queue() {
@@ -132,7 +157,7 @@ Outcome<void> Writer::write_queue() {
     if (!queue_.empty()) {
         BOWLINE_TRY(check_newest());
     }
-    BOWLINE_TRY(finish());
+    BOWLINE_TRY(admit_send_times());
     BOWLINE_TRY(follow_clock_of_queue());
     for (std::span<Queued> rest = queue_; !rest.empty();) {
         const auto count = write_run(rest);
@@ -202,30 +227,44 @@ Outcome<std::size_t> Writer::write_run(std::span<Queued> batches) {
     return count;
 }
 
-Outcome<void> Writer::sync() { return fault_ ? Outcome<void>(*fault_) : note(sync_written()); }
+Outcome<void> Writer::sync() {
+    Outcome<void> outcome = fault_ ? Outcome<void>(*fault_) : note(sync_written());
+    close_unsynced_files();
+    return outcome;
+}
 
 Outcome<void> Writer::sync_written() {
     if (written_.offset != synced_.offset) {
-        if (!protocol::mutated(protocol::Mutant::store_synced_unsynced)) {
-            BOWLINE_TRY(segment_->sync());
+        if (!protocol::mutated(needs_file_system_sync_ ? protocol::Mutant::r28_closed_file_synced
+                                                       : protocol::Mutant::store_synced_unsynced)) {
+            BOWLINE_TRY(needs_file_system_sync_ ? folder_.lock().sync_file_system() : segment_->sync());
         }
-        ++figures_.syncs;
-        BOWLINE_TRY(check_newest());  // R20
-        // No batch vouches for the last ones. This does, as soon as the kernel writes it back, and at once after a
-        // kill.
-        const auto mark = encode(Mark{head_.id, head_.newest, written_});
-        const Bytes piece = mark;
-        BOWLINE_TRY(mark_->write(0, {&piece, 1}));
+        BOWLINE_TRY(confirm_sync());
     }
     // Recovery bounds the numbers of unreadable bytes by their length, which a gap would defeat.
     if (has_unsynced_gap_) {
         BOWLINE_TRY(store_head());
     }
-    synced_ = written_;
+    note_synced();
     return {};
 }
 
-Outcome<void> Writer::store_head() {
+Outcome<void> Writer::confirm_sync() {
+    ++figures_.syncs;
+    BOWLINE_TRY(check_newest());  // R20
+    BOWLINE_TRY(mark_ ? Outcome<void>() : open_files());
+    // No batch vouches for the last ones. This does, as soon as the kernel writes it back, and at once after a kill.
+    const auto mark = encode(Mark{head_.id, head_.newest, written_});
+    const Bytes piece = mark;
+    return mark_->write(0, {&piece, 1});
+}
+
+void Writer::note_synced() {
+    synced_ = written_;
+    needs_file_system_sync_ = false;
+}
+
+Outcome<void> Writer::store_head(Syncing syncing) {
     unfinished_.head = true;
     BOWLINE_TRY(check_ownership());
     if (unfinished_.folder_sync) {
@@ -236,10 +275,16 @@ Outcome<void> Writer::store_head() {
         head_.end = written_;
     }
     head_.next = written_.number;
-    BOWLINE_TRY(head_file_.store(head_));
+    BOWLINE_TRY(head_file_.store(head_, syncing));
+    if (syncing == Syncing::alone) {
+        note_head_stored();
+    }
+    return {};
+}
+
+void Writer::note_head_stored() {
     stored_serial_ = head_.serial;
     has_unsynced_gap_ = unfinished_.head = false;
-    return {};
 }
 
 Outcome<void> Writer::seal(std::optional<std::uint64_t> used_bytes) {
@@ -276,7 +321,7 @@ Outcome<void> Writer::trim() {
     return {};
 }
 
-Outcome<std::uint64_t> Writer::make_draft(std::uint64_t least, std::uint64_t wanted) {
+Outcome<std::uint64_t> Writer::make_draft(std::uint64_t least, std::uint64_t wanted, Syncing syncing) {
     for (std::uint64_t bytes = wanted;; bytes = std::max(least, bytes / kSegmentGrowth)) {
         const auto file = folder_.disk().open(draft_path(path()), Disk::Mode::create);
         BOWLINE_TRY(file);
@@ -295,7 +340,7 @@ Outcome<std::uint64_t> Writer::make_draft(std::uint64_t least, std::uint64_t wan
                                                  .bytes = bytes});
         const Bytes piece = header;
         BOWLINE_TRY((*file)->write(0, {&piece, 1}));
-        BOWLINE_TRY((*file)->sync());
+        BOWLINE_TRY(syncing == Syncing::alone ? (*file)->sync() : Outcome<void>());
         return bytes;
     }
 }
@@ -305,6 +350,23 @@ Outcome<void> Writer::roll(std::span<const Queued> batches) {
     if (!protocol::mutated(protocol::Mutant::store_roll_unsynced)) {
         BOWLINE_TRY(sync_written());
     }
+    std::uint64_t queued = 0;
+    for (const Queued& batch : batches) {
+        queued += batch_bytes(batch.records.size());
+    }
+    const auto bytes = draft_segment(batch_bytes(batches.front().records.size()), queued, Syncing::alone);
+    BOWLINE_TRY(bytes);
+    BOWLINE_TRY(adopt_draft(*bytes));
+    // Before the first batch, so that the segment cannot go missing unnoticed.
+    return store_head();
+}
+
+std::uint64_t Writer::segment_bytes_max() const {
+    const std::uint64_t most = std::min(options_.segment_bytes, kSegmentBytesMax);
+    return options_.retain_bytes == 0 ? most : std::min(most, std::max(options_.retain_bytes / 4, kFirstSegmentBytes));
+}
+
+Outcome<std::uint64_t> Writer::draft_segment(std::uint64_t least, std::uint64_t queued, Syncing syncing) {
     BOWLINE_TRY(check_ownership());
     Disk& disk = folder_.disk();
     const std::string name = segment_path(path(), head_.newest + 1);
@@ -315,21 +377,21 @@ Outcome<void> Writer::roll(std::span<const Queued> batches) {
     }
     BOWLINE_TRY(head_file_.reserve(head_));
 
-    std::uint64_t most = std::min(options_.segment_bytes, kSegmentBytesMax);
-    if (options_.retain_bytes != 0) {
-        most = std::min(most, std::max(options_.retain_bytes / 4, kFirstSegmentBytes));
-    }
-    std::uint64_t queued = kSegmentHeaderBytes;
-    for (const Queued& batch : batches) {
-        queued += batch_bytes(batch.records.size());
-    }
-    const std::uint64_t least = kSegmentHeaderBytes + batch_bytes(batches.front().records.size());
-    const std::uint64_t wanted = std::max(kFirstSegmentBytes, std::max(written_.offset, queued) * kSegmentGrowth);
-    const auto bytes = make_draft(least, std::max(least, std::min(most, wanted)));
-    const auto made = bytes ? disk.rename(draft_path(path()), name) : bytes.fault();
-    if (!made) {
+    least += kSegmentHeaderBytes;
+    const std::uint64_t wanted =
+        std::max(kFirstSegmentBytes, std::max(written_.offset, kSegmentHeaderBytes + queued) * kSegmentGrowth);
+    auto bytes = make_draft(least, std::max(least, std::min(segment_bytes_max(), wanted)), syncing);
+    if (!bytes) {
         static_cast<void>(disk.remove(draft_path(path())));  // it may hold a part of the room
-        return made;
+    }
+    return bytes;
+}
+
+Outcome<void> Writer::adopt_draft(std::uint64_t bytes) {
+    Disk& disk = folder_.disk();
+    if (auto renamed = disk.rename(draft_path(path()), segment_path(path(), head_.newest + 1)); !renamed) {
+        static_cast<void>(disk.remove(draft_path(path())));
+        return renamed;
     }
     unfinished_.folder_sync = !protocol::mutated(protocol::Mutant::store_folder_unsynced);
     unfinished_.seal = false;
@@ -337,11 +399,11 @@ Outcome<void> Writer::roll(std::span<const Queued> batches) {
     close_files();
     ++head_.newest;
     head_.is_sealed = false;
-    head_.newest_bytes = *bytes;
-    head_.total_bytes += *bytes;
+    head_.newest_bytes = bytes;
+    head_.total_bytes += bytes;
     written_.offset = synced_.offset = kSegmentHeaderBytes;
-    // Before the first batch, so that the segment cannot go missing unnoticed.
-    return store_head();
+    unfinished_.head = true;
+    return {};
 }
 
 Outcome<void> Writer::open_files() {
@@ -423,7 +485,9 @@ Outcome<void> Writer::retain(std::uint64_t now_ns, std::uint64_t keep_from) {
     if (seat_ && (now_ns - active_ns_ >= kIdleNs || folder_.disk().is_short_of_descriptors())) {
         release_files();
     }
-    return note(apply_retention(now_ns, keep_from));
+    Outcome<void> outcome = note(apply_retention(now_ns, keep_from));
+    close_unsynced_files();
+    return outcome;
 }
 
 Outcome<void> Writer::apply_retention(std::uint64_t now_ns, std::uint64_t keep_from) {
@@ -451,18 +515,23 @@ Outcome<void> Writer::apply_retention(std::uint64_t now_ns, std::uint64_t keep_f
     return {};
 }
 
+Outcome<void> Writer::begin_closing(Syncing syncing) {
+    BOWLINE_TRY(check_newest());
+    BOWLINE_TRY(check_written_segments());
+    unfinished_.seal = false;  // the next writer decides that
+    close_files();
+    head_.is_open = false;
+    head_.stamp = stamp_of(folder_.disk().changed_ns(mark_path(path()), syncing));
+    return {};
+}
+
 Outcome<void> Writer::close() {
     if (!head_.is_open && !fault_) {
         return {};
     }
     BOWLINE_TRY(write());
     BOWLINE_TRY(sync());
-    BOWLINE_TRY(note(check_newest()));
-    BOWLINE_TRY(note(check_written_segments()));
-    unfinished_.seal = false;  // the next writer decides that
-    close_files();
-    head_.is_open = false;
-    head_.stamp = stamp_of(folder_.disk().changed_ns(mark_path(path())));
+    BOWLINE_TRY(note(begin_closing(Syncing::alone)));
     if (const auto stored = note(store_head()); !stored) {
         head_.is_open = true;
         head_.stamp = 0;

@@ -43,6 +43,12 @@ struct WriterOptions {
     std::uint64_t retain_age_ns = 0;  ///< 0: no limit
     /// If a fault that may pass prevents a new log, open() succeeds, and a later call creates the files.
     bool may_create_later = false;
+    /// open() leaves the files of a new log to a WriterGroup, or to the first write().
+    bool creates_later = false;
+    /// The caller knows that the folder has no log of this name, which spares open() a listing of all the others.
+    bool is_first_of_name = false;
+    /// Without a seat, write() closes its files and does not sync them. sync() then syncs the whole file system.
+    bool may_sync_in_group = false;
 };
 
 /// What Writer::open() has found.
@@ -126,7 +132,16 @@ public:
     /// What has ended it.
     [[nodiscard]] const std::optional<Fault>& fault() const { return fault_; }
 
+    /// Whether a WriterGroup may take it: it is open, and Lock::sync_file_system() covers its files.
+    [[nodiscard]] bool can_join_group() const { return is_on_locked_file_system_ && !fault_ && head_.is_open; }
+    /// Whether batches of `bytes` in all would first need a sync, for a new log, segment or format version.
+    [[nodiscard]] bool needs_preparing(std::uint64_t bytes, bool has_send_times) const;
+    /// Whether the newest segment is more than half full, and the next one would be larger.
+    [[nodiscard]] bool will_outgrow_segment() const;
+
 private:
+    friend class WriterGroup;
+
     struct Queued {
         std::uint64_t first = 0;
         std::uint64_t count = 0;
@@ -172,12 +187,28 @@ private:
     Outcome<void> write_queue();
     Outcome<std::size_t> write_run(std::span<Queued> batches);
     Outcome<void> sync_written();
+    /// What follows the sync of the newest segment.
+    Outcome<void> confirm_sync();
+    void note_synced();
+    /// Durably raises the format version before the first record that has a timestamp.
+    Outcome<void> admit_send_times();
     /// Durably ends the newest segment, and gives back the room beyond `used_bytes`.
     Outcome<void> seal(std::optional<std::uint64_t> used_bytes);
     void add_epoch(std::uint64_t epoch, std::uint64_t first);
     Outcome<void> roll(std::span<const Queued> batches);
-    Outcome<std::uint64_t> make_draft(std::uint64_t least, std::uint64_t wanted);
-    Outcome<void> store_head();
+    [[nodiscard]] std::uint64_t segment_bytes_max() const;
+    /// Makes the next segment under a temporary name, for at least `least` bytes of batches. Returns its size.
+    Outcome<std::uint64_t> draft_segment(std::uint64_t least, std::uint64_t queued, Syncing syncing);
+    Outcome<std::uint64_t> make_draft(std::uint64_t least, std::uint64_t wanted, Syncing syncing);
+    /// Makes the durable draft the newest segment. The head is then unfinished.
+    Outcome<void> adopt_draft(std::uint64_t bytes);
+    /// With Syncing::in_group, as HeadFile::store().
+    Outcome<void> store_head(Syncing syncing = Syncing::alone);
+    void note_head_stored();
+    /// Checks the files, and marks the head as closed without storing it.
+    Outcome<void> begin_closing(Syncing syncing);
+    /// For a Writer that has no seat and can join a group.
+    void close_unsynced_files();
     Outcome<void> open_files();
     void close_files();
     Outcome<void> apply_retention(std::uint64_t now_ns, std::uint64_t keep_from);
@@ -205,6 +236,9 @@ private:
     Folder::Seat seat_;
     std::unique_ptr<File> segment_;
     std::unique_ptr<File> mark_;
+    bool is_on_locked_file_system_ = false;  ///< and that can be synced; only with `may_sync_in_group`
+    /// The segment was closed before its sync. A new descriptor might not report that a write has failed.
+    bool needs_file_system_sync_ = false;
     bool has_unsynced_gap_ = false;
     bool was_written_ = false;     ///< since the last retain()
     std::uint64_t active_ns_ = 0;  ///< of the last retain() that found it so

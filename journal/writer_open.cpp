@@ -117,8 +117,9 @@ Outcome<void> make_durable(Disk& disk, const std::string& log, std::uint64_t seg
 }
 
 Outcome<std::unique_ptr<Writer>> Writer::open(Folder& folder, const WriterOptions& options) {
-    const auto namesakes = find_namesakes(folder, options);
+    const auto namesakes = options.is_first_of_name ? Namesakes() : find_namesakes(folder, options);
     BOWLINE_TRY(namesakes);
+    const bool may_group = options.may_sync_in_group && folder.lock().can_sync_file_system();
     if (!namesakes->chosen) {
         if (options.first >= protocol::topics::kNumberLimit) {
             return fault_at(Fault::Kind::io, folder.path(), "cannot begin a log at a number of 2^63 or more");
@@ -130,7 +131,10 @@ Outcome<std::unique_ptr<Writer>> Writer::open(Folder& folder, const WriterOption
         auto writer = std::make_unique<Writer>(folder, options, std::move(file), std::move(head));
         writer->claim_ = std::move(*claim);
         writer->recovery_.is_new = true;
-        if (const auto made = writer->create(); !made.may_pass() || !options.may_create_later) {
+        writer->is_on_locked_file_system_ = may_group;
+        if (options.creates_later) {
+            writer->unfinished_.creation = true;
+        } else if (const auto made = writer->create(); !made.may_pass() || !options.may_create_later) {
             BOWLINE_TRY(made);
         }
         return writer;
@@ -145,6 +149,11 @@ Outcome<std::unique_ptr<Writer>> Writer::open(Folder& folder, const WriterOption
     auto writer = std::make_unique<Writer>(folder, options, std::move(file), std::move(*head));
     writer->claim_ = std::move(*claim);
     writer->recovery_.has_unused_namesake = namesakes->published > 1;
+    if (may_group) {  // a log's folder may be a mount point or a symbolic link
+        const auto log = folder.disk().examine(writer->path());
+        const auto lock = folder.lock().examine();
+        writer->is_on_locked_file_system_ = log && lock && log->device == lock->device;
+    }
     BOWLINE_TRY(writer->recover());
     return writer;
 }
@@ -204,7 +213,7 @@ Outcome<void> Writer::recover() {
     }
     // The original of a copy may have gone on in this epoch, and given its next numbers to other messages.
     const std::uint32_t stamp = std::exchange(head_.stamp, 0);
-    const bool is_copy = stamp != 0 && stamp != stamp_of(disk.changed_ns(mark_path(path())));
+    const bool is_copy = stamp != 0 && stamp != stamp_of(disk.changed_ns(mark_path(path()), Syncing::alone));
     recovery_.has_new_epoch =
         !options_.is_recorder && (head_.is_recorded || is_copy ||
                                   (recovery_.was_unclean && !protocol::mutated(protocol::Mutant::store_epoch_kept)));

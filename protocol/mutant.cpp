@@ -6,7 +6,7 @@
 namespace bowline::protocol {
 
 const char* name_of(Mutant mutant) {
-    static constexpr std::array names = {
+    static constexpr auto names = std::to_array<const char*>({
         "none",
         "r1_ack_discarded",
         "r1_ack_over_gap",
@@ -224,6 +224,9 @@ const char* name_of(Mutant mutant) {
         "r28_oldest_log_resumed",
         "r28_epochs_merged",
         "r28_log_per_attempt",
+        "r28_group_unsynced",
+        "r28_group_draft_unsynced",
+        "r28_closed_file_synced",
         "r29_any_rule_allows",
         "r29_unmatched_is_open",
         "r29_names_offered",
@@ -264,7 +267,7 @@ const char* name_of(Mutant mutant) {
         "members_revoked_stays",
         "members_withdrawn_listed",
         "members_share_key",
-    };
+    });
     static_assert(names.size() == static_cast<std::size_t>(Mutant::count));
     return names[static_cast<std::size_t>(mutant)];
 }

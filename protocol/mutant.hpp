@@ -260,6 +260,9 @@ enum class Mutant : std::uint16_t {
     r28_oldest_log_resumed,      ///< a restarted recorder continues the oldest log of a topic
     r28_epochs_merged,           ///< the publisher's list of epochs is ignored
     r28_log_per_attempt,         ///< each attempt to create a log may leave an empty one
+    r28_group_unsynced,          ///< the logs of a group count as synced without a sync of the file system
+    r28_group_draft_unsynced,    ///< a group gives new logs their names before their files are durable
+    r28_closed_file_synced,      ///< a file that was closed before its sync counts as synced
     // R29: a topic goes only where the rules allow
     r29_any_rule_allows,     ///< a later rule allows what the first matching rule does not
     r29_unmatched_is_open,   ///< a topic that no rule matches is open to all

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <new>
+#include <optional>
 #include <set>
 #include <type_traits>
 #include <utility>
@@ -141,9 +142,11 @@ Result<void> JournalRecorder::attach(Subscription subscription) {
 
 void JournalRecorder::on_message(const Message& message) {
     static_cast<void>(with_recorder(state_, [&] {  // the next write() returns a failure
-        if (const std::string_view topic = message.topic(); !topic.empty()) {
+        if (const std::string_view topic = message.topic(); !topic.empty() && !message.is_initial_value()) {
+            const auto sent = message.send_time();
             state_->recorder.on_message({message.peer().name(), topic}, message.number(), message.key(),
-                                        message.bytes());
+                                        message.bytes(),
+                                        sent ? std::optional(sent->time_since_epoch().count()) : std::nullopt);
         }
         return Result<void>();
     }));

@@ -84,17 +84,19 @@ public:
     /// subscription has no position for a topic that is already recorded. The recorder then writes nothing.
     Result<void> attach(Subscription subscription);
 
-    /// Queues a copy of a topic message. Unicast messages are ignored.
+    /// Queues a copy of a topic message, with its send time. Unicast messages and initial values are ignored.
     void on_message(const Message& message);
     /// Queues the start of a topic, or a gap. Other events are ignored. With a `topic_started` event, `first_wanted`
     /// makes the recorder skip the messages that have a lower sequence number.
     void on_event(const Event& event, std::uint64_t first_wanted = 0);
     /// Whether to poll for more messages. It is false if 1 MiB is queued, and while the recorder waits for free space.
-    /// The recorder still accepts messages then, but its queue grows.
+    /// The recorder still accepts messages then, but its queue grows. If more than 64 topics have queued messages, the
+    /// limit is 16 KiB for each of them, up to 32 MiB.
     [[nodiscard]] bool has_room() const;
 
     /// Writes the queue, and then syncs one topic or applies retention if that is due. A topic is synced 0.1 s after it
-    /// was written, or earlier if its publisher seems to wait for that.
+    /// was written, or earlier if its publisher seems to wait for that. A recorder of more than 16 topics syncs them
+    /// all together, if the file system allows that.
     ///
     /// A full disk is not an error. The call fails if the disk has failed, if memory has run out, or if the recorder
     /// was given a message without its `topic_started` event. Every later call then fails too.

@@ -10,6 +10,7 @@
 namespace bowline::journal {
 
 Outcome<void> LogCopy::resume(std::uint64_t id, std::uint64_t now_ns) {
+    options_.is_first_of_name = false;
     return open(id, {.first = 1, .end = 1}, now_ns);
 }
 
@@ -28,11 +29,12 @@ void LogCopy::start(std::uint64_t epoch, std::uint64_t first, std::uint64_t floo
                       .log_id = entropy_() | 1U});
 }
 
-void LogCopy::add(std::uint64_t number, std::optional<std::uint64_t> key, std::span<const std::byte> message) {
+void LogCopy::add(std::uint64_t number, std::optional<std::uint64_t> key, std::span<const std::byte> message,
+                  std::optional<std::int64_t> sent_ns) {
     using protocol::topics::RecordWord;
     // Damage costs a whole batch, and a segment should take several.
     const std::size_t batch_max = std::min<std::size_t>(256 * 1024, options_.segment_bytes / 4);
-    const RecordWord word = RecordWord::of(message.size(), key.has_value());
+    const RecordWord word = RecordWord::of(message.size(), key.has_value(), sent_ns.has_value());
     if (queue_.empty() || queue_.back().kind != Step::Kind::messages || queue_.back().end != number ||
         queue_.back().records.size() + word.size() > batch_max) {
         queue_.push_back({.kind = Step::Kind::messages, .first = number});
@@ -46,6 +48,11 @@ void LogCopy::add(std::uint64_t number, std::optional<std::uint64_t> key, std::s
         protocol::wire::store_le64(record + RecordWord::kBytes, *key);
     }
     std::ranges::copy(message, record + word.message_offset());
+    if (sent_ns) {
+        protocol::wire::store_le64(record + word.message_offset() + message.size(),
+                                   static_cast<std::uint64_t>(*sent_ns));
+        batch.has_send_times = true;
+    }
 }
 
 void LogCopy::skip_to(std::uint64_t number) {
@@ -78,12 +85,36 @@ Outcome<void> LogCopy::open(std::uint64_t id, const Step& start, std::uint64_t n
     options_.seed = entropy_();
     options_.now_ns = now_ns;
     Outcome<std::unique_ptr<Writer>> opened = Writer::open(folder_, options_);
+    options_.is_first_of_name = options_.creates_later = false;
     BOWLINE_TRY(opened);
     writer_ = *std::move(opened);
     return {};
 }
 
+void LogCopy::open_for_group(std::uint64_t now_ns) {
+    if (options_.is_first_of_name && !queue_.empty() && queue_.front().kind == Step::Kind::start) {
+        Step& start = queue_.front();
+        options_.creates_later = true;
+        start.has_opened = static_cast<bool>(open(start.log_id, start, now_ns));  // if not, write() tries again
+    }
+}
+
+std::optional<WriterGroup::Need> LogCopy::need() const {
+    WriterGroup::Need need{.writer = writer_.get()};
+    for (const Step& step : queue_) {
+        if (step.kind == Step::Kind::start && !step.has_opened) {
+            return std::nullopt;
+        }
+        need.bytes += step.kind == Step::Kind::messages ? batch_bytes(step.records.size()) : 0;
+        need.has_send_times |= step.has_send_times;
+    }
+    return writer_ && writer_->can_join_group() ? std::optional(need) : std::nullopt;
+}
+
 Outcome<void> LogCopy::begin(const Step& start, std::uint64_t now_ns) {
+    if (start.has_opened) {
+        return writer_->write();  // which creates the log, if the group has not
+    }
     if (writer_ && start.first == 1 && writer_->end() > 1 &&
         !protocol::mutated(protocol::Mutant::r28_restart_overwrites)) {
         BOWLINE_TRY(writer_->close());

@@ -14,6 +14,7 @@
 #include "journal/folder.hpp"
 #include "journal/log.hpp"
 #include "journal/writer.hpp"
+#include "journal/writer_group.hpp"
 
 namespace bowline::journal {
 
@@ -38,9 +39,14 @@ public:
     /// `floor`. `epochs` is the publisher's list. Unless it ends with `epoch`, that epoch begins at `first`.
     void start(std::uint64_t epoch, std::uint64_t first, std::uint64_t floor, std::vector<Epoch> epochs = {});
     /// After start(), with rising numbers. Those between are recorded as a gap.
-    void add(std::uint64_t number, std::optional<std::uint64_t> key, std::span<const std::byte> message);
+    void add(std::uint64_t number, std::optional<std::uint64_t> key, std::span<const std::byte> message,
+             std::optional<std::int64_t> sent_ns = std::nullopt);
     void skip_to(std::uint64_t number);
 
+    /// If the queue starts the topic's first log, opens a Writer for it, and leaves the files to a WriterGroup.
+    void open_for_group(std::uint64_t now_ns);
+    /// What the queue asks of the Writer. Nothing without a Writer, or if the topic starts again.
+    [[nodiscard]] std::optional<WriterGroup::Need> need() const;
     /// Writes what is queued. After Fault::Kind::full the rest is still queued.
     Outcome<void> write(std::uint64_t now_ns);
     Outcome<void> sync();
@@ -65,6 +71,8 @@ private:
         std::uint64_t log_id = 0;        ///< of a start: the id if it makes a log
         std::vector<std::byte> records = {};
         std::uint64_t time_ns = 0;  ///< of the first attempt to write it
+        bool has_send_times = false;
+        bool has_opened = false;  ///< of a start: open_for_group() has opened its log
     };
 
     Outcome<void> open(std::uint64_t id, const Step& start, std::uint64_t now_ns);

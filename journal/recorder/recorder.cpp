@@ -7,6 +7,7 @@
 #include "journal/listing.hpp"
 #include "journal/marks.hpp"
 #include "journal/writer.hpp"
+#include "journal/writer_group.hpp"
 #include "protocol/mutant.hpp"
 #include "protocol/printable.hpp"
 #include "protocol/topics/frames.hpp"
@@ -20,6 +21,11 @@ constexpr std::uint64_t kRecorderRetainEveryNs = 1'000'000'000;
 /// falls silent for the pause, the recorder syncs early.
 constexpr std::size_t kRecorderBlockingBytes = std::size_t{16} << 10U;
 constexpr std::uint64_t kRecorderPauseNs = 1'000'000;
+/// Each topic in a queue costs several system calls, so the queue of many topics may be longer.
+constexpr std::size_t kRecorderQueueBytesPerTopic = std::size_t{16} << 10U;
+constexpr std::size_t kRecorderQueueBytesMin = std::size_t{1} << 20U;
+constexpr std::size_t kRecorderQueueBytesMax = std::size_t{32} << 20U;
+constexpr std::uint64_t kRecorderSyncDelayMaxNs = 1'000'000'000;
 
 }  // namespace
 
@@ -70,8 +76,11 @@ Recorder::Topic& Recorder::topic_of(Source source) {
                             WriterOptions{.name = name,
                                           .segment_bytes = options_.segment_bytes,
                                           .retain_bytes = options_.retain_bytes,
-                                          .retain_age_ns = options_.retain_age_ns},
+                                          .retain_age_ns = options_.retain_age_ns,
+                                          .is_first_of_name = true,  // or else open() resumes it
+                                          .may_sync_in_group = true},
                             options_.entropy);
+        ++kept_;
     }
     return *topics_.emplace(Source(name.publisher, name.topic), std::move(topic)).first->second;
 }
@@ -88,9 +97,13 @@ Recorder::Topic* Recorder::started_topic(Source source) {
 
 void Recorder::advance(Topic& topic, std::uint64_t next) {
     topic.received.next = next;
-    if (!std::exchange(topic.is_unreleased, true)) {
-        unreleased_.push_back(&topic);
-    }
+    unreleased_ += std::exchange(topic.is_unreleased, true) ? 0U : 1U;
+    note_change(topic);
+}
+
+bool Recorder::has_room() const {
+    return !is_held_ && queued_bytes_ < std::clamp(unwritten_.size() * kRecorderQueueBytesPerTopic,
+                                                   kRecorderQueueBytesMin, kRecorderQueueBytesMax);
 }
 
 LogCopy& Recorder::queue_of(Topic& topic) {
@@ -114,16 +127,18 @@ void Recorder::on_started(Source source, Epoch start, std::uint64_t floor, std::
     }
 }
 
-void Recorder::on_message(Source source, std::uint64_t number, std::optional<std::uint64_t> key, Bytes message) {
+void Recorder::on_message(Source source, std::uint64_t number, std::optional<std::uint64_t> key, Bytes message,
+                          std::optional<std::int64_t> sent_ns) {
     Topic* const topic = started_topic(source);
     if (topic == nullptr) {
         return;
     }
     advance(*topic, number + 1);
-    const std::size_t bytes = protocol::topics::RecordWord::of(message.size(), true).size();
+    const std::size_t bytes = protocol::topics::RecordWord::of(message.size(), true, sent_ns.has_value()).size();
     topic->unreleased_bytes += bytes;
+    note_if_blocking(*topic);
     if (topic->copy && number >= topic->floor) {
-        queue_of(*topic).add(number, key, message);
+        queue_of(*topic).add(number, key, message, sent_ns);
         queued_bytes_ += bytes;
     }
 }
@@ -159,38 +174,52 @@ std::vector<Recorder::Position> Recorder::take_stored() {
     if (fault_) {
         return stored;
     }
-    for (const Topic* const topic : unreleased_) {
+    for (const Topic* const topic : changed_) {
         if (is_stored(*topic)) {
             stored.push_back(topic->received);
         }
     }
     // In a second pass, so that a lack of memory changes nothing.
-    std::erase_if(unreleased_, [this](Topic* topic) {
-        topic->is_unreleased = !is_stored(*topic);
-        topic->unreleased_bytes = topic->is_unreleased ? topic->unreleased_bytes : 0;
-        return !topic->is_unreleased;
-    });
+    for (Topic* const topic : changed_) {
+        topic->is_changed = false;
+        if (is_stored(*topic)) {
+            topic->is_unreleased = false;
+            topic->unreleased_bytes = 0;
+            --unreleased_;
+            if (std::exchange(topic->is_blocking, false)) {
+                std::erase(blocking_, topic);
+            }
+        }
+    }
+    changed_.clear();
     return stored;
 }
 
-Recorder::Topic* Recorder::blocking_topic() const {
-    const auto found = std::ranges::find_if(unreleased_, [](const Topic* topic) {
-        return topic->awaits_sync && topic->unreleased_bytes >= kRecorderBlockingBytes;
-    });
-    return found != unreleased_.end() ? *found : nullptr;
+void Recorder::note_change(Topic& topic) {
+    if (topic.is_unreleased && !topic.is_changed) {
+        changed_.push_back(&topic);
+        topic.is_changed = true;
+    }
+}
+
+void Recorder::note_if_blocking(Topic& topic) {
+    if (topic.awaits_sync && topic.unreleased_bytes >= kRecorderBlockingBytes && !topic.is_blocking) {
+        blocking_.push_back(&topic);
+        topic.is_blocking = true;
+    }
 }
 
 // — writing —
 
 std::uint64_t Recorder::deadline_ns() const {
     if (has_new_items_ || !is_recording()) {
-        return 0;
+        return is_recording() && has_room() ? gather_until_ns_ : 0;
     }
     std::uint64_t next = unsynced_.empty() ? retain_at_ns_ : std::min(retain_at_ns_, unsynced_.front().first);
     if (!unwritten_.empty()) {
         next = std::min(next, written_at_ns_ + options_.sync_delay_ns / 2);
     }
-    return blocking_topic() != nullptr ? std::min(next, written_at_ns_ + kRecorderPauseNs) : next;
+    return !blocking_.empty() ? std::min(next, written_at_ns_ + kRecorderPauseNs) : next;
 }
 
 Outcome<void> Recorder::write() {
@@ -206,6 +235,42 @@ Outcome<void> Recorder::write() {
     return done;
 }
 
+Writer* Recorder::member_of(const Topic& topic) const {
+    Writer* const writer = topic.copy && kept_ > options_.groups_above ? topic.copy->writer() : nullptr;
+    return writer != nullptr && writer->can_join_group() ? writer : nullptr;
+}
+
+void Recorder::prepare_queues() {
+    if (!folder_->lock().can_sync_file_system()) {
+        return;
+    }
+    std::vector<WriterGroup::Need> needs;
+    for (Topic* const topic : unwritten_) {
+        topic->copy->open_for_group(options_.read_clocks().wall_ns);
+        const std::optional<WriterGroup::Need> need = topic->is_full ? std::nullopt : topic->copy->need();
+        if (need && need->writer->needs_preparing(need->bytes, need->has_send_times)) {
+            needs.push_back(*need);
+        }
+    }
+    if (needs.empty()) {
+        return;
+    }
+    // Logs that will soon need a larger segment get it now, at no further sync. So topics of similar rates stay in
+    // step.
+    for (const auto& [source, topic] : topics_) {
+        const std::optional<WriterGroup::Need> need =
+            topic->copy && !topic->is_full ? topic->copy->need() : std::nullopt;
+        if (need && need->writer->will_outgrow_segment() &&
+            !need->writer->needs_preparing(need->bytes, need->has_send_times)) {
+            needs.push_back(*need);
+        }
+    }
+    WriterGroup(*folder_).prepare(needs);
+    if (kept_ > Folder::kSeats) {
+        gather_until_ns_ = options_.read_clocks().monotonic_ns + options_.sync_delay_ns / 2;
+    }
+}
+
 Outcome<void> Recorder::write_queues() {
     if (unwritten_.empty()) {
         return {};
@@ -213,6 +278,9 @@ Outcome<void> Recorder::write_queues() {
     const bool is_retry = !std::exchange(has_new_items_, false);
     queued_bytes_ = 0;
     has_made_room_ = false;
+    if (kept_ > options_.groups_above && !is_retry) {
+        prepare_queues();
+    }
     for (Topic* const topic : unwritten_) {
         if (!is_retry || is_held_ || !protocol::mutated(protocol::Mutant::r28_gap_not_retried)) {
             BOWLINE_TRY(write_queue(*topic));
@@ -231,6 +299,7 @@ Outcome<void> Recorder::write_queue(Topic& topic) {
         written = topic.copy->write(options_.read_clocks().wall_ns);
     }
     schedule_sync(topic);
+    note_change(topic);
     if (!written.may_pass()) {
         topic.is_full = false;
         report_left_out(topic);
@@ -264,8 +333,12 @@ void Recorder::report_left_out(Topic& topic) {
 
 void Recorder::schedule_sync(Topic& topic) {
     if (!std::exchange(topic.awaits_sync, true)) {
-        unsynced_.emplace_back(options_.read_clocks().monotonic_ns + options_.sync_delay_ns, &topic);
+        // On a slow disk, the recorder spends at most half of its time in the syncs of groups.
+        const std::uint64_t delay_ns =
+            std::max(options_.sync_delay_ns, std::min(group_sync_ns_, kRecorderSyncDelayMaxNs));
+        unsynced_.emplace_back(options_.read_clocks().monotonic_ns + delay_ns, &topic);
     }
+    note_if_blocking(topic);
 }
 
 /// One task at a time, so that many logs do not keep the messages waiting.
@@ -276,16 +349,38 @@ Outcome<void> Recorder::run_due_task() {
     }
     // While a queue is retried, `written_at_ns_` does not show how long the publishers have been silent.
     const bool is_pause = now_ns >= written_at_ns_ + kRecorderPauseNs || !unwritten_.empty();
-    if (Topic* const topic = is_pause ? blocking_topic() : nullptr) {
-        return sync(*topic);
+    if (is_pause && !blocking_.empty()) {
+        return sync(*blocking_.front());
     }
     return !unsynced_.empty() && now_ns >= unsynced_.front().first ? sync(*unsynced_.front().second) : Outcome<void>();
 }
 
 Outcome<void> Recorder::sync(Topic& topic) {
-    unsynced_.erase(std::ranges::find_if(unsynced_, [&](const auto& entry) { return entry.second == &topic; }));
-    topic.awaits_sync = false;
+    if (unsynced_.size() == 1 || member_of(topic) == nullptr) {
+        unsynced_.erase(std::ranges::find_if(unsynced_, [&](const auto& entry) { return entry.second == &topic; }));
+        std::erase(blocking_, &topic);
+        return finish_sync(topic);
+    }
+    const std::uint64_t began_ns = options_.read_clocks().monotonic_ns;
+    std::vector<Writer*> members;
+    for (const auto& [due_ns, other] : unsynced_) {
+        if (Writer* const writer = member_of(*other)) {
+            members.push_back(writer);
+        }
+    }
+    WriterGroup(*folder_).sync(members);
+    group_sync_ns_ = options_.read_clocks().monotonic_ns - began_ns;
+    blocking_.clear();
+    for (const auto& [due_ns, other] : std::exchange(unsynced_, {})) {
+        BOWLINE_TRY(finish_sync(*other));  // free for a Writer that the group has synced
+    }
+    return {};
+}
+
+Outcome<void> Recorder::finish_sync(Topic& topic) {
+    topic.awaits_sync = topic.is_blocking = false;
     topic.unreleased_bytes = 0;
+    note_change(topic);
     Outcome<void> done = topic.copy->sync();
     if (done.may_pass()) {
         schedule_sync(topic);
@@ -299,6 +394,7 @@ Outcome<void> Recorder::retain() {
     retention_->apply();
     for (const auto& [source, topic] : topics_) {
         if (Writer* const writer = topic->copy ? topic->copy->writer() : nullptr) {
+            note_change(*topic);
             if (const Outcome<void> done = writer->retain(options_.read_clocks().wall_ns); !done.may_pass()) {
                 BOWLINE_TRY(done);
             }
@@ -313,8 +409,18 @@ Outcome<void> Recorder::close() {
     }
     is_closed_ = true;
     Outcome<void> closed = fault_ ? *fault_ : Outcome<void>();
+    std::vector<Writer*> members;
+    for (const auto& [source, topic] : topics_) {
+        if (Writer* const writer = member_of(*topic)) {
+            members.push_back(writer);
+        }
+    }
+    if (!members.empty()) {
+        WriterGroup(*folder_).close(members);
+    }
     for (const auto& [source, topic] : topics_) {
         report_left_out(*topic);
+        note_change(*topic);
         if (Writer* const writer = topic->copy ? topic->copy->writer() : nullptr) {
             const Outcome<void> done = writer->close();
             closed = closed ? done : closed;

@@ -36,6 +36,8 @@ public:
         bool skips_when_full = false;
         /// A longer delay loses nothing, because the messages that a power cut removes are fetched again.
         std::uint64_t sync_delay_ns = 100'000'000;
+        /// With more topics than this, the recorder uses a WriterGroup. That also syncs other programs' files.
+        std::size_t groups_above = 16;
         std::function<bool(std::string_view topic)> keeps;
         std::function<ClockReading()> read_clocks;
         std::function<std::uint64_t()> entropy;
@@ -61,13 +63,14 @@ public:
 
     /// See LogCopy::start(). Messages below `floor` are skipped.
     void on_started(Source source, Epoch start, std::uint64_t floor, std::vector<Epoch> epochs);
-    void on_message(Source source, std::uint64_t number, std::optional<std::uint64_t> key, Bytes message);
+    void on_message(Source source, std::uint64_t number, std::optional<std::uint64_t> key, Bytes message,
+                    std::optional<std::int64_t> sent_ns = std::nullopt);
     /// The messages before `end` will not come.
     void on_gap(Source source, std::uint64_t end);
     /// Ends the recording: nothing more is queued, written or reported as stored. The first fault stays.
     void fail(Fault fault);
     /// If not, the caller should take no messages, so that the backlog stays with the publishers.
-    [[nodiscard]] bool has_room() const { return !is_held_ && queued_bytes_ < kQueueBytes; }
+    [[nodiscard]] bool has_room() const;
 
     /// Writes the queues, and does one other task that is due. A fault that may pass is not returned.
     Outcome<void> write();
@@ -75,13 +78,11 @@ public:
     [[nodiscard]] std::uint64_t deadline_ns() const;
     /// The positions that have become safe to report as stored since the last call.
     [[nodiscard]] std::vector<Position> take_stored();
-    [[nodiscard]] bool has_stored_all() const { return unreleased_.empty(); }
+    [[nodiscard]] bool has_stored_all() const { return unreleased_ == 0; }
     /// May be repeated after Fault::Kind::busy. Returns Fault::Kind::full if messages were left out.
     Outcome<void> close();
 
 private:
-    static constexpr std::size_t kQueueBytes = std::size_t{1} << 20U;
-
     /// One publisher's topic.
     struct Topic {
         Position received;                 ///< `next` is 0 until the topic has started
@@ -89,6 +90,8 @@ private:
         std::uint64_t floor = 0;
         std::size_t unreleased_bytes = 0;
         bool is_unreleased = false;
+        bool is_changed = false;   ///< in `changed_`
+        bool is_blocking = false;  ///< in `blocking_`
         bool is_full = false;
         bool awaits_sync = false;
         std::optional<LogCopy::Range> left_out = {};  ///< not yet reported
@@ -101,16 +104,24 @@ private:
     void advance(Topic& topic, std::uint64_t next);
     LogCopy& queue_of(Topic& topic);
     [[nodiscard]] bool is_stored(const Topic& topic) const;
-    /// A topic whose publisher may be waiting for a sync, or null.
-    [[nodiscard]] Topic* blocking_topic() const;
+    /// To be called whenever is_stored() may have changed.
+    void note_change(Topic& topic);
+    void note_if_blocking(Topic& topic);
+    /// The topic's Writer, if a WriterGroup may take it.
+    [[nodiscard]] Writer* member_of(const Topic& topic) const;
 
+    /// Has a WriterGroup do whatever the queues would each need a sync for.
+    void prepare_queues();
     Outcome<void> write_queues();
     Outcome<void> write_queue(Topic& topic);
     Outcome<void> leave_out_queue(Topic& topic);
     void report_left_out(Topic& topic);
     void schedule_sync(Topic& topic);
     Outcome<void> run_due_task();
+    /// Syncs `topic`, and with it all other topics if a WriterGroup can do that.
     Outcome<void> sync(Topic& topic);
+    /// `topic` has just left `unsynced_`.
+    Outcome<void> finish_sync(Topic& topic);
     Outcome<void> retain();
 
     Options options_;
@@ -119,7 +130,12 @@ private:
     std::map<Source, std::unique_ptr<Topic>> topics_;  ///< each key points into its Topic
     std::vector<Topic*> unwritten_;
     std::deque<std::pair<std::uint64_t, Topic*>> unsynced_;  ///< with the time at which each is due
-    std::vector<Topic*> unreleased_;
+    std::size_t unreleased_ = 0;                             ///< topics
+    std::vector<Topic*> changed_;        ///< the unreleased topics that take_stored() has to look at
+    std::vector<Topic*> blocking_;       ///< the topics whose publisher may be waiting for a sync
+    std::size_t kept_ = 0;               ///< topics that have a copy
+    std::uint64_t gather_until_ns_ = 0;  ///< before this, new items alone do not make write() due
+    std::uint64_t group_sync_ns_ = 0;    ///< how long the last sync of a group took
     std::uint64_t retain_at_ns_ = 0;
     std::uint64_t written_at_ns_ = 0;  ///< the end of the last attempt to write the queues
     std::size_t queued_bytes_ = 0;     ///< since that attempt

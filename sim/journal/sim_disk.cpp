@@ -147,13 +147,9 @@ public:
             return disk_.go_down();
         }
         const bool fails = is_disk_fault_due(disk_.failing_sync_);
-        inode_->durable.resize(inode_->cached.size());
-        for (const auto& [offset, contents] : inode_->dirty) {
-            if (!fails || disk_.random_.below(2) == 0) {
-                inode_->persist(offset, contents.back());
-            }
-        }
-        inode_->dirty.clear();
+        ++disk_.syncs_;
+        disk_.failed_file_syncs_ += fails ? 1U : 0U;
+        disk_.write_back(*inode_, fails);
         return fails ? Fault{Fault::Kind::io, "a simulated sync has failed"} : journal::Outcome<void>();
     }
 
@@ -219,14 +215,54 @@ public:
 
     journal::Outcome<journal::FileStatus> examine() override { return inode_->status(); }
 
+    bool can_sync_file_system() override { return disk_.can_sync_file_system_; }
+
+    journal::Outcome<void> sync_file_system() override {
+        BOWLINE_CHECK(disk_.can_sync_file_system_);
+        if (boot_ != disk_.boot_) {
+            return disk_is_down();
+        }
+        if (disk_.is_last_change()) {
+            return disk_.go_down();
+        }
+        const bool fails = is_disk_fault_due(disk_.failing_sync_);
+        ++disk_.syncs_;
+        disk_.failed_file_syncs_ += fails ? 1U : 0U;
+        disk_.write_back_tree(*disk_.root_, fails);
+        return disk_.failed_file_syncs_ == failed_before_ ? journal::Outcome<void>()
+                                                          : Fault{Fault::Kind::io, "a simulated sync has failed"};
+    }
+
 private:
     SimDisk& disk_;
+    std::uint64_t failed_before_ = disk_.failed_file_syncs_;
     std::string path_;
     std::shared_ptr<Inode> inode_ = disk_.find(path_);
     std::uint64_t boot_;
 };
 
 SimDisk::SimDisk(std::uint64_t seed) : random_(seed), root_(std::make_shared<Inode>()) { root_->is_folder = true; }
+
+void SimDisk::write_back(Inode& inode, bool fails) {
+    inode.durable.resize(inode.cached.size());
+    for (const auto& [offset, contents] : inode.dirty) {
+        if (!fails || random_.below(2) == 0) {
+            inode.persist(offset, contents.back());
+        }
+    }
+    inode.dirty.clear();
+}
+
+void SimDisk::write_back_tree(Inode& inode, bool fails) {
+    write_back(inode, fails);
+    if (!fails && !inode.renamings.empty()) {
+        inode.durable_entries = inode.entries;
+        inode.renamings.clear();
+    }
+    for (const auto& [name, child] : inode.entries) {
+        write_back_tree(*child, fails);
+    }
+}
 
 void SimDisk::lose_cache(Inode& inode) {
     // How much survives differs from file to file: none, all, or any mixture.
@@ -495,6 +531,7 @@ journal::Outcome<void> SimDisk::sync_folder(const std::string& folder) {
     if (is_last_change()) {
         return go_down();
     }
+    ++syncs_;
     if (is_disk_fault_due(failing_sync_)) {
         return Fault{Fault::Kind::io, "a simulated sync has failed"};
     }

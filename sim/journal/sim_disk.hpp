@@ -39,6 +39,10 @@ public:
     void restart();
     /// How many there have been.
     [[nodiscard]] std::uint64_t changes() const { return changes_; }
+    /// Of files, folders and the whole file system.
+    [[nodiscard]] std::uint64_t syncs() const { return syncs_; }
+    /// False imitates a kernel or a file system on which syncfs() cannot be trusted.
+    void set_can_sync_file_system(bool can) { can_sync_file_system_ = can; }
 
     /// After `writes` more, one writes only a part and fails.
     void fail_write_after(std::uint64_t writes) { failing_write_ = writes; }
@@ -87,7 +91,9 @@ public:
     journal::Outcome<void> remove(const std::string& path) override;
     journal::Outcome<std::unique_ptr<journal::Lock>> lock(const std::string& path) override;
     bool is_locked(const std::string& path) override;
-    std::uint64_t changed_ns(const std::string& /*path*/) override { return restores_ + 1; }
+    std::uint64_t changed_ns(const std::string& /*path*/, journal::Syncing /*syncing*/) override {
+        return restores_ + 1;
+    }
     std::optional<journal::ClockReading> read_clocks() override {
         return clocks_ ? std::optional(clocks_()) : std::nullopt;
     }
@@ -107,6 +113,9 @@ private:
     bool is_last_change();
     journal::Fault go_down();
     void lose_cache(Inode& inode);
+    /// Of a file. If it `fails`, some sectors never reach the disk.
+    void write_back(Inode& inode, bool fails);
+    void write_back_tree(Inode& inode, bool fails);
 
     std::function<journal::ClockReading()> clocks_;
     protocol::Random random_;
@@ -115,6 +124,8 @@ private:
     std::uint64_t boot_ = 0;
     std::uint64_t restores_ = 0;
     std::uint64_t changes_ = 0;
+    std::uint64_t syncs_ = 0;
+    std::uint64_t failed_file_syncs_ = 0;
     std::uint64_t capacity_ = UINT64_MAX;
     std::optional<std::uint64_t> crashing_change_;
     std::optional<std::uint64_t> failing_write_;
@@ -124,6 +135,7 @@ private:
     Crash crash_ = Crash::kill;
     bool is_down_ = false;
     bool is_garbling_ = false;
+    bool can_sync_file_system_ = true;
 };
 
 }  // namespace bowline::sim

@@ -48,7 +48,8 @@ std::optional<RecordingOracle::MessageId> RecordingOracle::id_of(const journal::
 // — what the recorder does —
 
 bool RecordingOracle::on_open(const std::vector<Position>& positions) {
-    if (const std::uint64_t now = disk_.changed_ns(kRecordingFolder); std::exchange(changed_ns_, now) != now) {
+    if (const std::uint64_t now = disk_.changed_ns(kRecordingFolder, journal::Syncing::alone);
+        std::exchange(changed_ns_, now) != now) {
         histories_.clear();
     }
     for (const auto& [key, history] : histories_) {

@@ -24,6 +24,7 @@ journal::Recorder::Options SimulatedRecorder::recorder_options() const {
             .retain_age_ns = static_cast<std::uint64_t>(config.retain_age.ns()),
             .skips_when_full = config.skips_when_full,
             .sync_delay_ns = static_cast<std::uint64_t>(sync_delay_.ns()),
+            .groups_above = 1,
             .keeps = [this](std::string_view topic) { return protocol::topics::matches(pattern(), topic); },
             .read_clocks = read_clocks,
             .entropy = [&machine] { return machine.entropy(); },

@@ -1,5 +1,6 @@
 #include "journal/format.hpp"
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <filesystem>
@@ -46,8 +47,9 @@ void write_golden_log(Desk& desk) {
     desk.abandon();
 }
 
-void copy_golden_files(sim::SimDisk& to) {
-    for (const auto& entry : std::filesystem::directory_iterator(BOWLINE_GOLDEN "/1" + std::string(kGoldenLog))) {
+void copy_golden_files(sim::SimDisk& to, const std::string& version = "1") {
+    for (const auto& entry :
+         std::filesystem::directory_iterator(BOWLINE_GOLDEN "/" + version + std::string(kGoldenLog))) {
         std::vector<std::byte> bytes(entry.file_size());
         std::ifstream(entry.path(), std::ios::binary)
             .read(reinterpret_cast<char*>(bytes.data()), static_cast<std::streamsize>(bytes.size()));
@@ -102,7 +104,7 @@ TEST(Format, Version1IsContinued) {
     EXPECT_EQ(desk.story(30), "30-39");
 }
 
-// The golden files never change. A new version adds a folder beside them, and this test moves on to that.
+// The golden files never change. A new version adds a folder beside them.
 TEST(Format, Version1IsWritten) {
     sim::SimDisk golden(1);
     copy_golden_files(golden);
@@ -116,6 +118,61 @@ TEST(Format, Version1IsWritten) {
     }
 }
 
+// The tests of Python and of `journal cat` read these files too.
+TEST(Format, Version2IsWritten) {
+    using protocol::topics::RecordWord;
+    sim::SimDisk disk(1);
+    Desk desk(disk, "/golden");
+    desk.options = {.name = {"md.AAPL", "feed 1"}, .id = 0x0123456789ABCDEF, .now_ns = 5, .segment_bytes = 512};
+    desk.start();
+    std::vector<std::byte> records = record_of_length(3, std::byte{'a'});
+    desk.writer->append(1, 1, records, 1000);
+    sure(desk.writer->write());
+    records.assign(RecordWord::of(3, true, true).size(), std::byte{0});
+    protocol::wire::store_le32(records.data(), RecordWord::of(3, true, true).value);
+    protocol::wire::store_le64(&records[4], 42);
+    std::fill_n(&records[12], 3, std::byte{'b'});
+    protocol::wire::store_le64(&records[15], 1'772'443'815'000'000'001);
+    desk.writer->append(2, 1, records, 2000);
+    desk.close();
+    sure(disk.remove(lock_path("/golden")));
+    sim::SimDisk golden(1);
+    copy_golden_files(golden, "2");
+    EXPECT_EQ(disk.backup(), golden.backup());
+}
+
+TEST(Format, BothHeadsHaveVersion2BeforeTheFirstSendTimeIsOnTheDisk) {
+    std::vector<std::byte> records = records_of(1, 4, 2);
+    const auto word = protocol::topics::RecordWord::of(0, false, true);
+    records.resize(records.size() + word.size());
+    protocol::wire::store_le32(&records[records.size() - word.size()], word.value);
+    bool has_ended = false;
+    for (std::uint64_t changes = 0; !has_ended; ++changes) {
+        sim::SimDisk disk(changes);
+        Desk desk(disk, "/desk");
+        const auto version_of = [&](const std::string& file) {
+            return protocol::wire::load_le32(&disk.content(desk.path + file)[16]);
+        };
+        desk.start();
+        desk.put(1, 3);
+        desk.close();
+        desk.start();
+        ASSERT_EQ(version_of("/head.0") + version_of("/head.1"), 2U);
+        disk.crash_after(changes, sim::SimDisk::Crash::power_cut);
+        desk.writer->append(4, 3, records, 40);
+        has_ended = desk.writer->write() && desk.writer->sync();
+        disk.restart();
+        const std::uint64_t messages = sure(verify(disk, desk.path)).messages;
+        EXPECT_TRUE(messages == 6 || (messages == 3 && !has_ended));
+        if (messages == 6) {
+            EXPECT_EQ(version_of("/head.0") + version_of("/head.1"), 4U);
+            desk.start();
+            desk.close();
+            EXPECT_EQ(version_of("/head.0"), 2U);
+        }
+    }
+}
+
 TEST(Format, ALaterVersionIsRefusedAndLeftAlone) {
     for (const char* const file : {"/head.1", "/0000000000000001.seg"}) {
         sim::SimDisk disk(1);
@@ -124,12 +181,12 @@ TEST(Format, ALaterVersionIsRefusedAndLeftAlone) {
         desk.put(1, 1);
         desk.close();
         std::vector<std::byte> bytes = disk.content(desk.path + file);
-        protocol::wire::store_le32(&bytes[16], 2);
+        protocol::wire::store_le32(&bytes[16], 3);
         protocol::wire::store_le32(&bytes[8],
                                    crc32c(Bytes(bytes).subspan(12, protocol::wire::load_le32(&bytes[12]) - 12)));
         disk.put(desk.path + file, bytes);
         const std::string message = "the journal's " + desk.path + file +
-                                    " has format version 2, and this Bowline reads up to 1: use a later Bowline";
+                                    " has format version 3, and this Bowline reads up to 2: use a later Bowline";
         EXPECT_EQ(desk.try_start().fault().message, message);
         EXPECT_EQ(verify(disk, desk.path).fault().message, message);
         EXPECT_TRUE(are_equal(disk.content(desk.path + file), bytes));
