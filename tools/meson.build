@@ -121,7 +121,6 @@ topic_commands_lib = static_library('bowline-topic-commands',
   files(
     'traffic/playback.cpp',
     'traffic/playback_nodes.cpp',
-    'traffic/playback_track.cpp',
     'traffic/pub.cpp',
     'traffic/publication.cpp',
     'traffic/published_topic.cpp',
@@ -225,11 +224,15 @@ doctor_lib = static_library('bowline-doctor',
   link_with: operate_lib,
   override_options: cold,
   kwargs: with_engine)
+# The only unit of the command that includes oneTBB.
+verify_lib = static_library('bowline-verify', 'journal/verify.cpp', 'journal/in_parallel.cpp',
+  link_with: session_lib,
+  override_options: cold,
+  kwargs: with_engine + {'dependencies': with_engine['dependencies'] + tbb})
 commands_lib = static_library('bowline-commands',
   files(
     'journal/commands.cpp',
     'journal/list.cpp',
-    'journal/verify.cpp',
     'key.cpp',
     'key_revoke.cpp',
     'keys.cpp',
@@ -247,7 +250,7 @@ commands_lib = static_library('bowline-commands',
     'pages.cpp',
     'version.cpp',
   ),
-  link_with: [doctor_lib, topic_list_lib],
+  link_with: [doctor_lib, topic_list_lib, verify_lib],
   override_options: cold,
   kwargs: with_engine)
 bowline = executable('bowline',

@@ -53,6 +53,16 @@ void ProgressLine::update(std::uint64_t bytes) {
     last_bytes_ = bytes;
 }
 
+void ProgressLine::show(const std::string& text) {
+    const auto now = std::chrono::steady_clock::now();
+    if (terminal_ && now - last_ >= std::chrono::milliseconds(200)) {
+        say("\r\033[K{}", text);
+        std::fflush(stderr);
+        shown_ = true;
+        last_ = now;
+    }
+}
+
 void ProgressLine::clear() {
     if (shown_) {
         say("\r\033[K");

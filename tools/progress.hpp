@@ -25,6 +25,8 @@ public:
 
     /// Cheap: reads the clock only every 256 calls.
     void update(std::uint64_t bytes);
+    /// Shows `text` instead, if it is time for a new line. For callers that come a few times per second.
+    void show(const std::string& text);
     /// Erases the line. Call before printing anything else.
     void clear();
 

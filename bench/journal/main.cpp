@@ -1,6 +1,7 @@
 // One sample of the journal for `bowline bench`, through the public API, with that of the bare disk. Prints JSON.
 // Usage: journal-bench rate|sync|replay|replay-own FOLDER CPU CPU MESSAGE_BYTES MILLISECONDS
 //        journal-bench crash FOLDER CPU CPU BYTES_TO_ADD SEGMENT_BYTES
+//        journal-bench read FOLDER CPU CPU MESSAGE_BYTES MESSAGES
 // The application has the first CPU, and the journal's threads or the bare calls have the second.
 #include <algorithm>
 #include <array>
@@ -356,6 +357,36 @@ std::array<double, 2> measure_seeks(const Task& task, std::uint64_t newest) {
     std::_Exit(0);
 }
 
+/// Leaves a journal of `count` messages, and says how long JournalReader takes for all of them. For numpy_rate.py.
+void measure_read(const Task& task, std::uint64_t count) {
+    {
+        Writing node(task);
+        node.send(count);
+        node.await_sync();
+        node.engine.stop();
+    }
+    const auto time_of = [&](auto count_messages) {
+        std::vector<double> times;
+        for (int pass = 0; pass < 3; ++pass) {
+            const Clock::time_point start = Clock::now();
+            JournalReader reader = take(JournalReader::open(task.journal(), kTopic));
+            std::uint64_t read = 0;
+            for (std::uint64_t more = 1; more != 0; read += more) {
+                more = count_messages(reader);
+            }
+            if (read != count) {
+                throw std::runtime_error("the reader has not returned every message");
+            }
+            times.push_back(ns_since(start));
+        }
+        return median(times);
+    };
+    const double next_ns = time_of(
+        [](JournalReader& reader) { return take(reader.next()).kind == JournalEntry::Kind::message ? 1U : 0U; });
+    const double batch_ns = time_of([](JournalReader& reader) { return take(reader.next_batch()).size(); });
+    std::printf(R"({"next_ns":%.0f,"next_batch_ns":%.0f})", next_ns, batch_ns);
+}
+
 bool run(const std::vector<std::string>& words) {
     if (words.size() != 6) {
         return false;
@@ -371,6 +402,8 @@ bool run(const std::vector<std::string>& words) {
     task.time = milliseconds(std::stoll(words[5]));
     if (words[0] == "rate") {
         measure_rate(task);
+    } else if (words[0] == "read") {
+        measure_read(task, std::stoull(words[5]));
     } else if (words[0] == "sync") {
         measure_sync(task);
     } else if (words[0] == "replay" || words[0] == "replay-own") {

@@ -1,13 +1,16 @@
-// The functions that take or return Config, PeerStatus or the options of topics, under the symbols and with the layouts
-// of versions 0.1.0 (v1), 0.2.0 (v2) and 0.3.0 (v3). Only the shared library has them. See "Compatibility" in
-// CONTRIBUTING.md.
+// The functions that take or return Config, PeerStatus, JournalEntry or the options of topics, under the symbols and
+// with the layouts of versions 0.1.0 (v1), 0.2.0 (v2) and 0.3.0 (v3). Only the shared library has them. See
+// "Compatibility" in CONTRIBUTING.md.
 
 #include <chrono>
+#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <map>
 #include <memory>
 #include <new>
+#include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <tuple>
@@ -15,6 +18,7 @@
 #include <vector>
 
 #include "bowline/engine.hpp"
+#include "bowline/journal.hpp"
 #include "bowline/topic.hpp"
 #include "engine/config/device.hpp"
 #include "engine/config/nodes.hpp"
@@ -449,6 +453,34 @@ Result<Subscription> subscribe(Engine& self, std::string_view pattern, const Old
 } catch (const std::bad_alloc&) {
     return os::no_memory();
 }
+
+/// Never changes.
+struct OldJournalEntry {
+    JournalEntry::Kind kind;
+    JournalEntry::Cause cause;
+    std::uint64_t number;
+    std::uint64_t last;
+    std::uint64_t epoch;
+    std::chrono::system_clock::time_point time;
+    std::optional<std::uint64_t> key;
+    std::span<const std::byte> bytes;
+    std::string_view file;
+};
+
+Result<OldJournalEntry> next(JournalReader& self, std::chrono::nanoseconds timeout) asm(
+    "_ZN7bowline13JournalReader4nextENSt6chrono8durationIlSt5ratioILl1ELl1000000000EEEE");
+const char* cause_name(JournalEntry::Cause cause) asm("_ZN7bowline9to_stringENS_12JournalEntry5CauseE");
+
+Result<OldJournalEntry> next(JournalReader& self, std::chrono::nanoseconds timeout) try {
+    const Result<JournalEntry> it = self.next(timeout);
+    BOWLINE_TRY(it);
+    return OldJournalEntry{it->kind, it->cause, it->number, it->last, it->epoch,
+                           it->time, it->key,   it->bytes,  it->file};
+} catch (const std::bad_alloc&) {
+    return os::no_memory();
+}
+
+const char* cause_name(JournalEntry::Cause cause) { return to_string(cause); }
 
 }  // namespace v3
 }  // namespace bowline::released_layouts

@@ -15,6 +15,7 @@
 #include "journal/posix_disk.hpp"
 #include "os/memory_limit.hpp"
 #include "protocol/printable.hpp"
+#include "protocol/topics/frames.hpp"
 
 namespace bowline::engine::journal_reader {
 
@@ -114,6 +115,14 @@ Result<void> check_path(const std::string& path) {
     if (const std::filesystem::file_status status = std::filesystem::status(path, unknown);
         std::filesystem::exists(status) && !std::filesystem::is_directory(status)) {
         return usage_error(fmt::format("'{}' is a file: give the journal's folder", protocol::excerpt(path)));
+    }
+    return {};
+}
+
+Result<void> check_number(std::uint64_t number) {
+    if (number == 0 || number >= protocol::topics::kNumberLimit) {
+        return Error{Error::Kind::misuse,
+                     fmt::format("cannot go to message {}: messages are numbered from 1 to 2^63 - 1", number)};
     }
     return {};
 }

@@ -24,6 +24,9 @@ std::chrono::system_clock::time_point time_of(std::uint64_t ns);
 /// The system would take a path only up to a NUL, and an empty one for the root once a name is appended.
 Result<void> check_path(const std::string& path);
 
+/// For a seek.
+Result<void> check_number(std::uint64_t number);
+
 /// The logs of `topic` among those of `folder`, the oldest first, and at least one. `publisher` may be empty if only
 /// one has the topic.
 Result<std::vector<JournalLog>> find_logs(const std::string& folder, std::string_view topic,

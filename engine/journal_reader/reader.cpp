@@ -15,17 +15,15 @@
 #include <utility>
 #include <vector>
 
-#include <fmt/format.h>
-
 #include "bowline/journal.hpp"
 #include "engine/errors.hpp"
+#include "engine/journal_reader/batch_builder.hpp"
 #include "engine/journal_reader/logs.hpp"
 #include "engine/journal_reader/successor.hpp"
 #include "journal/listing.hpp"
 #include "journal/posix_disk.hpp"
 #include "os/memory_limit.hpp"
-#include "protocol/topics/frames.hpp"
-#include "protocol/wire/bytes.hpp"
+#include "protocol/topics/records.hpp"
 
 namespace bowline {
 
@@ -53,22 +51,39 @@ struct detail::JournalReaderState {
     }
 
     JournalEntry take_message() {
-        using protocol::topics::RecordWord;
-        const RecordWord word{protocol::wire::load_le32(rest.data())};
-        JournalEntry entry{.kind = JournalEntry::Kind::message,
-                           .number = number,
-                           .last = number,
-                           .epoch = item.epoch,
-                           .time = engine::journal_reader::time_of(item.time_ns),
-                           .bytes = rest.subspan(word.message_offset(), word.length())};
-        if (word.is_keyed()) {
-            entry.key = protocol::wire::load_le64(rest.data() + RecordWord::kBytes);
-        }
-        rest = rest.subspan(word.size());
-        ++number;
+        JournalEntry entry = engine::journal_reader::entry_of_record(rest.data(), number++);
+        entry.epoch = item.epoch;
+        entry.time = engine::journal_reader::time_of(item.time_ns);
+        rest = rest.subspan(protocol::topics::word_of(rest.data()).size());
         return entry;
     }
 
+    /// Moves messages from `rest` into the batch. False without memory.
+    bool move_to_batch() {
+        const std::int64_t batch_ns = engine::journal_reader::time_of(item.time_ns).time_since_epoch().count();
+        for (; !rest.empty() && !builder.is_full(); ++number) {
+            if (!builder.add(rest.data(), number, protocol::topics::stamp_of(rest.data()).value_or(batch_ns), 0)) {
+                return false;
+            }
+            rest = rest.subspan(protocol::topics::word_of(rest.data()).size());
+        }
+        return true;
+    }
+
+    /// Adds the messages that are there already. Whatever else it meets is left to the next call on the reader.
+    void fill_batch() try {
+        while (move_to_batch() && !builder.is_full()) {
+            const journal::Outcome<JournalEntry> entry = read();
+            if (!entry || entry->kind != JournalEntry::Kind::message) {
+                pending = entry && entry->kind != JournalEntry::Kind::end ? std::optional(*entry) : std::nullopt;
+                break;
+            }
+        }
+    } catch (const std::bad_alloc&) {
+        return;
+    }
+
+    /// An entry of the kind `message` only says that `rest` has been filled.
     journal::Outcome<JournalEntry> read() {
         const std::uint64_t reached = reader->position();
         journal::Outcome<journal::Item> found = reader->next_growing(buffer);
@@ -78,7 +93,7 @@ struct detail::JournalReaderState {
         if (item.kind == journal::Item::Kind::batch) {
             rest = item.records;
             number = item.first;
-            entry = take_message();
+            entry.kind = JournalEntry::Kind::message;
         } else if (item.kind == journal::Item::Kind::gap) {
             entry.kind = JournalEntry::Kind::gap;
             entry.cause = engine::journal_reader::cause_of(item.cause);
@@ -124,8 +139,30 @@ struct detail::JournalReaderState {
         return ::nanosleep(&length, nullptr) == 0;
     }
 
+    /// Like read_across_logs(), but it waits at the end.
+    Result<JournalEntry> await(std::chrono::nanoseconds timeout) {
+        if (pending) {
+            return *std::exchange(pending, std::nullopt);
+        }
+        const auto began = std::chrono::steady_clock::now();
+        while (true) {
+            const journal::Outcome<JournalEntry> entry = read_across_logs();
+            if (!entry) {
+                return Error{Error::Kind::system, entry.fault().message};
+            }
+            if (entry->kind != JournalEntry::Kind::end) {
+                return *entry;
+            }
+            const std::chrono::nanoseconds waited = std::chrono::steady_clock::now() - began;
+            if (waited >= timeout || !sleep(timeout - waited)) {
+                return *entry;
+            }
+        }
+    }
+
     void seek(std::uint64_t to) {
         rest = {};
+        pending.reset();
         reader->seek(to);
     }
 
@@ -134,9 +171,11 @@ struct detail::JournalReaderState {
     JournalLog log;
     std::optional<engine::journal_reader::SuccessorSearch> successors;  ///< if the reader was opened by topic
     std::vector<std::byte> buffer;
-    journal::Item item;               ///< the latest
-    std::span<const std::byte> rest;  ///< of its records
-    std::uint64_t number = 0;         ///< of the first of those
+    journal::Item item;                   ///< the latest
+    std::span<const std::byte> rest;      ///< of its records
+    std::uint64_t number = 0;             ///< of the first of those
+    std::optional<JournalEntry> pending;  ///< what has ended the last batch
+    engine::journal_reader::BatchBuilder builder;
     std::chrono::nanoseconds nap = kJournalNapMin;
 };
 
@@ -172,23 +211,30 @@ Result<JournalEntry> JournalReader::next(std::chrono::nanoseconds timeout) try {
     if (state_ == nullptr) {
         return moved_reader_error();
     }
-    if (!state_->rest.empty()) {
-        return state_->take_message();
-    }
-    const auto began = std::chrono::steady_clock::now();
-    while (true) {
-        const journal::Outcome<JournalEntry> entry = state_->read_across_logs();
-        if (!entry) {
-            return Error{Error::Kind::system, entry.fault().message};
-        }
-        if (entry->kind != JournalEntry::Kind::end) {
-            return *entry;
-        }
-        const std::chrono::nanoseconds waited = std::chrono::steady_clock::now() - began;
-        if (waited >= timeout || !state_->sleep(timeout - waited)) {
-            return *entry;
+    if (state_->rest.empty()) {
+        if (Result<JournalEntry> entry = state_->await(timeout); state_->rest.empty()) {
+            return entry;
         }
     }
+    return state_->take_message();
+} catch (const std::bad_alloc&) {
+    return os::no_memory();
+}
+
+Result<JournalBatch> JournalReader::next_batch(std::size_t messages_max, std::chrono::nanoseconds timeout) try {
+    if (state_ == nullptr || messages_max == 0) {
+        return state_ == nullptr ? moved_reader_error() : engine::journal_reader::empty_batch_error();
+    }
+    if (state_->rest.empty()) {
+        const Result<JournalEntry> entry = state_->await(timeout);
+        BOWLINE_TRY(entry);
+        if (entry->kind != JournalEntry::Kind::message) {
+            return engine::journal_reader::BatchBuilder::batch_of(*entry);
+        }
+    }
+    state_->builder.begin(messages_max);
+    state_->fill_batch();
+    return state_->builder.is_empty() ? os::no_memory() : Result<JournalBatch>(state_->builder.batch());
 } catch (const std::bad_alloc&) {
     return os::no_memory();
 }
@@ -197,10 +243,7 @@ Result<void> JournalReader::seek(std::uint64_t number) try {
     if (state_ == nullptr) {
         return moved_reader_error();
     }
-    if (number == 0 || number >= protocol::topics::kNumberLimit) {
-        return Error{Error::Kind::misuse,
-                     fmt::format("cannot go to message {}: messages are numbered from 1 to 2^63 - 1", number)};
-    }
+    BOWLINE_TRY(engine::journal_reader::check_number(number));
     state_->seek(number);
     return {};
 } catch (const std::bad_alloc&) {

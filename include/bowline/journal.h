@@ -21,6 +21,7 @@ extern "C" {
 #endif
 
 typedef struct bowline_journal_reader bowline_journal_reader; /**< reads one journal log in order */
+typedef struct bowline_merged_reader bowline_merged_reader;   /**< reads many journal logs in the order of time */
 
 /* ---- listing ---- */
 
@@ -102,20 +103,47 @@ const char* bowline_gap_cause_name(uint32_t cause);
 
 /** The result of bowline_journal_reader_next(). `data` and `file` are valid until the next call on the reader. */
 typedef struct bowline_journal_entry {
-    size_t size;       /**< sizeof(bowline_journal_entry) */
-    uint32_t kind;     /**< a bowline_entry_kind */
-    uint32_t cause;    /**< a bowline_gap_cause */
-    uint64_t number;   /**< see bowline_entry_kind */
-    uint64_t last;     /**< the end of a range, inclusive; for a message, `number` */
-    uint64_t epoch;    /**< the epoch to which `number` belongs */
-    int64_t time_ns;   /**< when the batch that contains the message was journaled */
-    const void* data;  /**< the payload, which may be unaligned; do not read it if `length` is 0 */
-    size_t length;     /**< payload size in bytes */
-    const char* file;  /**< the file that caused a gap, or NULL */
-    uint64_t key;      /**< the message key, or 0 */
-    uint32_t has_key;  /**< 1 if the message has a message key */
-    uint32_t reserved; /**< 0 */
+    size_t size;            /**< sizeof(bowline_journal_entry) */
+    uint32_t kind;          /**< a bowline_entry_kind */
+    uint32_t cause;         /**< a bowline_gap_cause */
+    uint64_t number;        /**< see bowline_entry_kind */
+    uint64_t last;          /**< the end of a range, inclusive; for a message, `number` */
+    uint64_t epoch;         /**< the epoch to which `number` belongs */
+    int64_t time_ns;        /**< when the batch that contains the message was journaled */
+    const void* data;       /**< the payload, which may be unaligned; do not read it if `length` is 0 */
+    size_t length;          /**< payload size in bytes */
+    const char* file;       /**< the file that caused a gap, or NULL */
+    uint64_t key;           /**< the message key, or 0 */
+    uint32_t has_key;       /**< 1 if the message has a message key */
+    uint32_t reserved;      /**< 0 */
+    int64_t send_time_ns;   /**< when the message was sent, by the publisher's system clock, or 0 */
+    uint32_t has_send_time; /**< 1 if the message has a send time */
+    uint32_t log_index;     /**< the journal log's place in bowline_merged_reader_logs(); otherwise 0 */
 } bowline_journal_entry;
+
+/** The bits in the `flags` of a batch. */
+typedef enum bowline_journal_flag {
+    BOWLINE_JOURNAL_HAS_KEY = 1,      /**< the message has a message key */
+    BOWLINE_JOURNAL_HAS_SEND_TIME = 2 /**< the message's time is its send time */
+} bowline_journal_flag;
+
+/**
+ * Consecutive messages, as one array for each field. The arrays are valid until the next call on the reader. A batch
+ * ends before any entry that is not a message, and once it has 16 MiB of payloads.
+ */
+typedef struct bowline_journal_batch {
+    size_t size;             /**< sizeof(bowline_journal_batch) */
+    size_t count;            /**< the number of messages, and of the elements of each array */
+    const uint64_t* numbers; /**< the sequence numbers */
+    /** When each message was sent, or else when it was journaled. A merged reader gives the times of its order. */
+    const int64_t* times_ns;
+    const uint64_t* keys;        /**< the message keys; 0 for a message without one */
+    const uint8_t* flags;        /**< bits of bowline_journal_flag */
+    const uint32_t* log_indices; /**< as `log_index` in bowline_journal_entry */
+    /** Where each message begins in `payloads`. One more element says where the last message ends. */
+    const uint64_t* offsets;
+    const void* payloads; /**< all payloads, without padding between them */
+} bowline_journal_batch;
 
 /**
  * Opens the newest journal log of the given topic and publisher, positioned at its oldest message. `publisher` may be
@@ -138,6 +166,14 @@ void bowline_journal_reader_close(bowline_journal_reader* reader);
 bowline_status bowline_journal_reader_next(bowline_journal_reader* reader, int64_t timeout_ns,
                                            bowline_journal_entry* entry);
 /**
+ * Like bowline_journal_reader_next(), but reads up to `messages_max` messages into `batch`, whose `size` the caller
+ * sets. It waits only for the first of them. If `entry` has the kind BOWLINE_ENTRY_MESSAGE, the batch has messages, and
+ * the entry's other fields are 0. Otherwise the batch is empty.
+ */
+bowline_status bowline_journal_reader_next_batch(bowline_journal_reader* reader, size_t messages_max,
+                                                 int64_t timeout_ns, bowline_journal_batch* batch,
+                                                 bowline_journal_entry* entry);
+/**
  * Moves to message `number`. Sequence numbers start at 1. If the message is no longer kept, the next entry is a gap. If
  * it has not been written yet, the next entry is BOWLINE_ENTRY_END.
  */
@@ -146,6 +182,38 @@ bowline_status bowline_journal_reader_seek(bowline_journal_reader* reader, uint6
 bowline_status bowline_journal_reader_seek_time(bowline_journal_reader* reader, int64_t time_ns);
 /** Calls `on_log` once, with the current journal log as it was when the reader opened it. */
 bowline_status bowline_journal_reader_log(const bowline_journal_reader* reader, bowline_on_journal_log on_log,
+                                          void* context);
+
+/* ---- merging ---- */
+
+/**
+ * Opens all journal logs in a directory whose topic matches `pattern`, to read them in one repeatable order.
+ * MergedJournalReader in merged_journal.hpp defines that order. The caller must close the reader.
+ *
+ * If `keys` is NULL, all messages are read. Otherwise the reader passes over every message that has a message key
+ * which is not among the `key_count` elements of `keys`.
+ */
+bowline_status bowline_merged_reader_open(const char* folder, const char* pattern, const uint64_t* keys,
+                                          size_t key_count, bowline_merged_reader** reader);
+/** Like bowline_merged_reader_open(), but takes the `path` of each journal log from bowline_journal_list(). */
+bowline_status bowline_merged_reader_open_logs(const char* const* paths, size_t path_count, const uint64_t* keys,
+                                               size_t key_count, bowline_merged_reader** reader);
+/** Closes the reader's files and frees the reader. */
+void bowline_merged_reader_close(bowline_merged_reader* reader);
+/**
+ * Fills `entry`, whose `size` the caller sets, with the next message or gap. BOWLINE_ENTRY_END comes where the journal
+ * logs ended when they were opened. After BOWLINE_ENTRY_REWOUND, the reader reads no more of that journal log.
+ */
+bowline_status bowline_merged_reader_next(bowline_merged_reader* reader, bowline_journal_entry* entry);
+/** Like bowline_journal_reader_next_batch(), but never waits. */
+bowline_status bowline_merged_reader_next_batch(bowline_merged_reader* reader, size_t messages_max,
+                                                bowline_journal_batch* batch, bowline_journal_entry* entry);
+/** Moves every journal log to its message `number`. */
+bowline_status bowline_merged_reader_seek(bowline_merged_reader* reader, uint64_t number);
+/** Moves every journal log to its first message that was sent, or else journaled, at or after `time_ns`. */
+bowline_status bowline_merged_reader_seek_time(bowline_merged_reader* reader, int64_t time_ns);
+/** Calls `on_log` for each journal log of the reader, in the order of `log_index`. */
+bowline_status bowline_merged_reader_logs(const bowline_merged_reader* reader, bowline_on_journal_log on_log,
                                           void* context);
 
 #ifdef __cplusplus

@@ -61,8 +61,8 @@ const char* to_string(JournalLog::State state);
 /// unreadable. Any thread.
 Result<std::vector<JournalLog>> list_journal(const std::string& folder);
 
-/// The result of JournalReader::next().
-struct JournalEntry {
+/// The result of JournalReader::next() and MergedJournalReader::next().
+struct [[gnu::abi_tag("v2")]] JournalEntry {
     /// The type of an entry.
     enum class Kind : std::uint8_t {
         end,      ///< there are no more messages for now; `number` is the next sequence number
@@ -95,6 +95,9 @@ struct JournalEntry {
     /// The payload. It is valid until the next call on the reader, and may be unaligned.
     std::span<const std::byte> bytes = {};
     std::string_view file = {};  ///< the file that caused a gap, if any; valid as long as `bytes`
+    /// When the message was sent, by the publisher's system clock, if its topic has PublishOptions::timestamps.
+    std::optional<std::chrono::system_clock::time_point> send_time = {};
+    std::uint32_t log_index = 0;  ///< the journal log's place in MergedJournalReader::logs(); otherwise 0
 
     /// The bytes as text.
     [[nodiscard]] std::string_view text() const {
@@ -103,6 +106,34 @@ struct JournalEntry {
 };
 /// The enumerator's name, such as "not_recorded".
 const char* to_string(JournalEntry::Cause cause);
+
+/// The result of next_batch(): consecutive messages, as one array for each field. The arrays are valid until the next
+/// call on the reader. A batch ends before any entry that is not a message, and once it has 16 MiB of payloads.
+struct JournalBatch {
+    static constexpr std::size_t kDefaultMessages = 8192;  ///< how many messages next_batch() returns by default
+    static constexpr std::uint8_t kHasKey = 1;             ///< in `flags`: the message has a message key
+    static constexpr std::uint8_t kHasSendTime = 2;        ///< in `flags`: the message's time is its send time
+
+    /// If the batch has messages, only its `kind` is set, to `message`. Otherwise it is what next() would return.
+    JournalEntry entry = {};
+    std::span<const std::uint64_t> numbers = {};  ///< the sequence numbers
+    /// In nanoseconds since 1970: when each message was sent, or else when it was journaled. A MergedJournalReader
+    /// returns the times by which it has merged.
+    std::span<const std::int64_t> times_ns = {};
+    std::span<const std::uint64_t> keys = {};         ///< the message keys; 0 for a message without one
+    std::span<const std::uint8_t> flags = {};         ///< kHasKey and kHasSendTime
+    std::span<const std::uint32_t> log_indices = {};  ///< see JournalEntry::log_index
+    /// Where each message begins in `payloads`. One more element says where the last message ends.
+    std::span<const std::uint64_t> offsets = {};
+    std::span<const std::byte> payloads = {};  ///< all payloads, without padding between them
+
+    /// The number of messages.
+    [[nodiscard]] std::size_t size() const { return numbers.size(); }
+    /// The payload of the message at `index`, which must be below size().
+    [[nodiscard]] std::span<const std::byte> payload(std::size_t index) const {
+        return payloads.subspan(offsets[index], offsets[index + 1] - offsets[index]);
+    }
+};
 
 /// Reads one journal log in order. It starts at the oldest message unless you call seek(). Every sequence number is
 /// returned either as a message or as part of a gap. If the topic is published with Deliver::synced, the reader sees a
@@ -138,6 +169,10 @@ public:
     /// Fails if the operating system returns a read error, or if a file has a newer format version. The reader then
     /// keeps its position.
     Result<JournalEntry> next(std::chrono::nanoseconds timeout = {});
+    /// Like next(), but returns up to `messages_max` messages as arrays. It waits only for the first of them. It also
+    /// fails if `messages_max` is 0.
+    Result<JournalBatch> next_batch(std::size_t messages_max = JournalBatch::kDefaultMessages,
+                                    std::chrono::nanoseconds timeout = {});
 
     /// Moves to message `number`. Sequence numbers start at 1. If the message is no longer kept, next() returns a gap.
     /// If it has not been written yet, next() returns `end`.

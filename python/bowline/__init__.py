@@ -8,8 +8,10 @@ from ._errors import (BackPressured, Closed, ConfigurationError, Error, Excluded
 from ._group import Group
 from ._health import Health
 from ._items import Down, Event, EventKind, Fragment, Item, Message, Request, TopicEvent, TopicMessage
+from ._journal_batch import JournalBatch
 from ._journal_items import GapCause, JournalGap, JournalItem, JournalMessage, JournalRestarted, JournalRewound
 from ._journal_logs import JournalEpoch, JournalLog, JournalState, list_journal
+from ._journal_merge import MergedGap, MergedJournalReader, MergedMessage, MergedRewound
 from ._journal_reader import JournalReader
 from ._library import library_path, version
 from ._members import Member, View, ViewMember
@@ -26,6 +28,7 @@ from ._watermarks import PublisherStatus
 __all__ = ["BackPressured", "Change", "Claim", "Closed", "Config", "ConfigurationError", "Down", "Engine", "Error",
            "Event", "EventKind", "Excluded", "Fragment", "GapCause", "Group", "Health",
            "Item", "JournalEpoch", "JournalFailed",
+           "JournalBatch", "MergedGap", "MergedJournalReader", "MergedMessage", "MergedRewound",
            "JournalGap", "JournalItem", "JournalLog", "JournalMessage", "JournalReader", "JournalRestarted",
            "JournalRewound", "ListedJournal", "ListedNode", "ListedState", "ListedSubscriber", "ListedTopic",
            "JournalState", "Member", "Message", "Peer", "PeerStatus", "Publisher", "PublisherStatus", "Report",

@@ -12,7 +12,7 @@ from typing import NamedTuple
 from ._library import bytes_at
 from ._times import datetime_of
 
-END, _MESSAGE, _GAP, RESTARTED = 0, 1, 2, 4  # kinds of entries
+END, MESSAGE, GAP, RESTARTED = 0, 1, 2, 4  # kinds of entries
 
 
 class GapCause(enum.Enum):
@@ -23,6 +23,12 @@ class GapCause(enum.Enum):
     TRUNCATED = 4  # their file is cut short
     MISSING = 5  # their file is gone
     FOREIGN = 6  # another file stands in its place
+
+
+class _TimeOfStamped(int):
+    """A `time_ns` that carries the send time, because programs unpack a JournalMessage into five fields."""
+
+    send_time_ns: int
 
 
 class JournalMessage(NamedTuple):
@@ -38,6 +44,16 @@ class JournalMessage(NamedTuple):
     def time(self) -> datetime:
         """`time_ns` in UTC."""
         return datetime_of(self.time_ns)
+
+    @property
+    def send_time_ns(self) -> int | None:
+        """When it was sent, by the publisher's clock, if its topic has timestamps."""
+        return self.time_ns.send_time_ns if isinstance(self.time_ns, _TimeOfStamped) else None
+
+    @property
+    def send_time(self) -> datetime | None:
+        """`send_time_ns` in UTC."""
+        return None if self.send_time_ns is None else datetime_of(self.send_time_ns)
 
 
 class JournalGap(NamedTuple):
@@ -70,20 +86,25 @@ JournalItem = JournalMessage | JournalGap | JournalRewound | JournalRestarted
 class EntryStruct(ctypes.Structure):
     _fields_ = [("size", c_size_t), ("kind", c_uint32), ("cause", c_uint32), ("number", c_uint64), ("last", c_uint64),
                 ("epoch", c_uint64), ("time_ns", c_int64), ("data", c_void_p), ("length", c_size_t),
-                ("file", c_char_p), ("key", c_uint64), ("has_key", c_uint32), ("reserved", c_uint32)]
+                ("file", c_char_p), ("key", c_uint64), ("has_key", c_uint32), ("reserved", c_uint32),
+                ("send_time_ns", c_int64), ("has_send_time", c_uint32), ("log_index", c_uint32)]
 
     def __init__(self) -> None:
         super().__init__(ctypes.sizeof(EntryStruct))
         self._payload = (c_void_p.from_buffer(self, EntryStruct.data.offset),
                          c_size_t.from_buffer(self, EntryStruct.length.offset))
 
-    def item(self) -> JournalItem:
-        """Not for END."""
-        if self.kind == _MESSAGE:
-            return JournalMessage(self.number, bytes_at(*self._payload), self.epoch, self.key if self.has_key else None,
-                                  self.time_ns)
-        if self.kind == _GAP:
-            return JournalGap(self.number, self.last, GapCause(self.cause), self.file and os.fsdecode(self.file))
-        if self.kind == RESTARTED:
-            return JournalRestarted(self.number, self.last, self.epoch)
-        return JournalRewound(self.number, self.last)
+    def payload(self) -> bytes:
+        content: bytes = bytes_at(*self._payload)
+        return content
+
+    def message(self) -> JournalMessage:
+        time_ns = self.time_ns
+        if self.has_send_time:
+            time_ns = _TimeOfStamped(time_ns)
+            time_ns.send_time_ns = self.send_time_ns
+        return JournalMessage(self.number, bytes_at(*self._payload), self.epoch, self.key if self.has_key else None,
+                              time_ns)
+
+    def gap(self) -> JournalGap:
+        return JournalGap(self.number, self.last, GapCause(self.cause), self.file and os.fsdecode(self.file))

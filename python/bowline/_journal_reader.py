@@ -9,20 +9,22 @@ from datetime import datetime
 from functools import partial
 
 from ._deadline import Deadline
-from ._errors import Closed
 from ._gather import gather
-from ._interrupts import MAY_DROP_RESULTS, Lock, watched_tuple
-from ._journal_items import END, RESTARTED, EntryStruct, JournalItem
+from ._interrupts import MAY_DROP_RESULTS, watched_tuple
+from ._journal_batch import DEFAULT_MESSAGES, JournalBatch
+from ._journal_items import (END, GAP, RESTARTED, JournalGap, JournalItem, JournalMessage, JournalRestarted,
+                             JournalRewound)
 from ._journal_logs import JournalLog, LogStruct, log_of
-from ._library import as_ns, as_number, c_string, check, library, new_handle
-from ._times import ns_of
+from ._journal_reading import Reading
+from ._library import c_string, check, library, new_handle
 
-_LONGEST_WAIT = 0.05  # seconds in the library, after which a signal or a close() is noticed at the latest
 _SHORTEST_NAP, _LONGEST_NAP = 0.001, 0.02  # seconds between two looks from an event loop
 _ITEMS_A_TURN = 256  # of an event loop
 
+_Report = JournalGap | JournalRewound | JournalRestarted
 
-class JournalReader:
+
+class JournalReader(Reading[JournalMessage, _Report]):
     """A loop over it gives each number as a JournalMessage or within a JournalGap, up to the log's present end.
 
     Another loop goes on from there, as does one after a `break` or a Ctrl-C. It changes and locks nothing. If the
@@ -46,9 +48,7 @@ class JournalReader:
         else:
             check(self._library.bowline_journal_reader_open(
                 c_string(source), c_string(topic), c_string(publisher or ""), byref(handle)))
-        self._handle: c_void_p | None = handle
-        self._entry = EntryStruct()  # END, or what the program has yet to be given
-        self._lock = Lock()  # the library's calls run without the interpreter's
+        super().__init__(handle)
         self.log = gather(self._library.bowline_journal_reader_log, handle, LogStruct, log_of)[0]  # as it was then
         if start is not None:
             self.seek(start)
@@ -56,18 +56,12 @@ class JournalReader:
     def __repr__(self) -> str:
         return f"JournalReader({self.log.path!r})"
 
-    def __enter__(self) -> JournalReader:
-        return self
-
-    def __exit__(self, *exception: object) -> None:
-        self.close()
-
     def __iter__(self) -> Iterator[JournalItem]:
         return self.follow(0)
 
     def read(self, timeout: float | None = 0) -> JournalItem | None:
         """The next item, or None if the log has not grown within `timeout` seconds. None waits for ever."""
-        item = self._peek(timeout)
+        item = self._peek(self._look, timeout)
         if MAY_DROP_RESULTS and item is not None:
             item = watched_tuple(item, partial(self._unread, self._entry.kind, self._entry.number))
         self._entry.kind = END
@@ -75,17 +69,20 @@ class JournalReader:
 
     def follow(self, timeout: float | None = None) -> Iterator[JournalItem]:
         """Like a loop over the reader, but it ends only when the log has not grown for `timeout` seconds."""
-        while (item := self._peek(timeout)) is not None:
-            self._entry.kind = END
-            yield item
+        return self._items(self._look, timeout)
+
+    def batches(self, messages_max: int = DEFAULT_MESSAGES,
+                timeout: float | None = 0) -> Iterator[JournalBatch | JournalGap | JournalRewound | JournalRestarted]:
+        """Like follow(), but the messages come in batches of up to `messages_max`. By default it does not wait."""
+        return self._batches(messages_max, timeout)
 
     async def follow_async(self, timeout: float | None = None) -> AsyncIterator[JournalItem]:
-        """The same for `async for`. Other tasks run meanwhile, except while the disk is being read."""
+        """Like follow(), for `async for`. Other tasks run meanwhile, except while the disk is being read."""
         import asyncio  # takes long to import
         deadline, nap = Deadline(timeout), _SHORTEST_NAP
         while True:
             count = 0
-            while count < _ITEMS_A_TURN and (item := self._peek(0)) is not None:
+            while count < _ITEMS_A_TURN and (item := self._look(0)) is not None:
                 self._entry.kind = END
                 yield item
                 count += 1
@@ -103,43 +100,24 @@ class JournalReader:
 
         What is no longer kept comes as a gap. A time without a zone is local.
         """
-        with self._lock:
-            if isinstance(start, datetime):
-                check(self._library.bowline_journal_reader_seek_time(self._enter(), ns_of(start)))
-            else:
-                check(self._library.bowline_journal_reader_seek(self._enter(), as_number("start", start)))
-            self._entry.kind, self._entry.number = END, 0
-
-    def close(self) -> None:
-        """Also from another thread, whose wait then raises Closed. The last reference to the reader closes it too."""
-        self._handle = None
-
-    def _enter(self) -> c_void_p:
-        if (handle := self._handle) is None:
-            raise Closed("the journal reader is closed")
-        return handle
+        self._seek(start, self._library.bowline_journal_reader_seek, self._library.bowline_journal_reader_seek_time)
 
     def _unread(self, kind: int, number: int) -> None:
         if (self._entry.kind, self._entry.number) == (END, number):  # otherwise the signal handler has moved the reader
             self._entry.kind = kind
 
-    def _peek(self, timeout: float | None) -> JournalItem | None:
-        """Gives the same item until the entry is set to END.
+    def _fetch(self, handle: c_void_p, messages_max: int, timeout_ns: int) -> int:
+        if messages_max == 0:
+            return int(self._library.bowline_journal_reader_next(handle, timeout_ns, byref(self._entry)))
+        return int(self._library.bowline_journal_reader_next_batch(
+            handle, messages_max, timeout_ns, byref(self._batch), byref(self._entry)))
 
-        Only the yield or return may follow that: a signal handler can raise at any call, and where a loop goes round.
-        """
-        item = self._look(0)
-        if item is None and timeout != 0:
-            deadline = Deadline(timeout)
-            while item is None and (left := deadline.left()):
-                item = self._look(as_ns(min(left, _LONGEST_WAIT)))
-        return item
+    def _message(self) -> JournalMessage:
+        return self._entry.message()
 
-    def _look(self, timeout_ns: int) -> JournalItem | None:
-        with self._lock:
-            entry, handle = self._entry, self._enter()  # which keeps the payload alive
-            if entry.kind == END:
-                check(self._library.bowline_journal_reader_next(handle, timeout_ns, byref(entry)))
-            if entry.kind == RESTARTED:
-                self.log = gather(self._library.bowline_journal_reader_log, handle, LogStruct, log_of)[0]
-            return None if entry.kind == END else entry.item()
+    def _report(self, handle: c_void_p) -> _Report:
+        entry = self._entry
+        if entry.kind == RESTARTED:
+            self.log = gather(self._library.bowline_journal_reader_log, handle, LogStruct, log_of)[0]
+            return JournalRestarted(entry.number, entry.last, entry.epoch)
+        return entry.gap() if entry.kind == GAP else JournalRewound(entry.number, entry.last)

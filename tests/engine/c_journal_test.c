@@ -197,6 +197,43 @@ static void a_journal_that_fails_says_why(void) {
     CHECK(same(bowline_event_topic(failed), "orders") && same(bowline_event_kind_name(failed->kind), "journal_failed"));
 }
 
+static void count_log(void* context, const bowline_journal_log* log) {
+    CHECK(same(log->topic, "orders"));
+    ++*(size_t*)context;
+}
+
+static void batches_and_a_merge_give_the_same_messages(void) {
+    bowline_journal_reader* reader = NULL;
+    bowline_merged_reader* merged = NULL;
+    bowline_journal_batch batch = {.size = sizeof batch};
+    bowline_journal_entry entry = {.size = sizeof entry};
+    size_t logs = 0;
+    CHECK_OK(bowline_journal_reader_open(journal, "orders", NULL, &reader));
+    CHECK_OK(bowline_merged_reader_open(journal, "orders", NULL, 0, &merged));
+    CHECK_OK(bowline_merged_reader_logs(merged, count_log, &logs));
+    CHECK_OK(bowline_journal_reader_next_batch(reader, 3, 0, &batch, &entry));
+    CHECK(logs == 1 && entry.kind == BOWLINE_ENTRY_MESSAGE && batch.count == 3);
+    for (size_t i = 0; i < batch.count; ++i) {
+        CHECK_OK(bowline_merged_reader_next(merged, &entry));
+        CHECK(entry.number == batch.numbers[i] && entry.time_ns == batch.times_ns[i] && entry.key == batch.keys[i]);
+        CHECK(entry.has_key == batch.flags[i] && !entry.has_send_time);
+        CHECK(entry.length == batch.offsets[i + 1] - batch.offsets[i]);
+        CHECK(memcmp(entry.data, (const char*)batch.payloads + batch.offsets[i], entry.length) == 0);
+    }
+    CHECK_OK(bowline_merged_reader_seek(merged, 2));
+    CHECK_OK(bowline_merged_reader_next_batch(merged, 1, &batch, &entry));
+    CHECK(batch.count == 1 && batch.numbers[0] == 2 && batch.log_indices[0] == 0);
+    CHECK_OK(bowline_merged_reader_seek_time(merged, INT64_MAX));
+    CHECK_OK(bowline_merged_reader_next_batch(merged, 1, &batch, &entry));
+    CHECK(batch.count == 0 && entry.kind == BOWLINE_ENTRY_END);
+    batch.size = sizeof batch.size;
+    CHECK_REFUSED(bowline_merged_reader_next_batch(merged, 1, &batch, &entry), BOWLINE_INVALID_ARGUMENT, "`size`");
+    bowline_merged_reader_close(merged);
+    bowline_journal_reader_close(reader);
+    CHECK_REFUSED(bowline_merged_reader_open(journal, "x.>", NULL, 0, &merged), BOWLINE_CONFIGURATION, "'x.>'");
+    CHECK_REFUSED(bowline_merged_reader_open_logs(NULL, 1, NULL, 0, &merged), BOWLINE_INVALID_ARGUMENT, "paths");
+}
+
 static void wrong_arguments_are_refused(void) {
     bowline_publish_options options = {.size = sizeof options, .deliver = 2};
     bowline_journal_entry entry = {.size = sizeof entry};
@@ -226,6 +263,7 @@ int main(void) {
     snprintf(journal, sizeof journal, "%s/journal", folder);
     the_files_are_read_while_they_are_written();
     const int64_t between = the_stop_syncs_the_rest();
+    batches_and_a_merge_give_the_same_messages();
     a_zeroed_option_replays(BOWLINE_FROM_FIRST, 0, 1);
     a_zeroed_option_replays(BOWLINE_FROM_TIME, between, 3);
     a_journal_that_fails_says_why();

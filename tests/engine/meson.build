@@ -126,7 +126,8 @@ test('without-addresses',
   suite: api_suites, timeout: 300)
 test('warming', executable('warming-tests', 'warming/dry_run_test.cpp', 'warming/send_now_test.cpp', kwargs: as_a_library),
   suite: api_suites + 'devices', timeout: 300)
-test('journal-reader', executable('journal-reader-tests', 'journal_reader/reader_test.cpp', kwargs: as_a_library),
+test('journal-reader', executable('journal-reader-tests', 'journal_reader/merged_reader_test.cpp',
+    'journal_reader/reader_test.cpp', kwargs: as_a_library),
   suite: api_suites, timeout: 300)
 subdir('log')
 subdir('promise')

@@ -2,6 +2,7 @@
 
 import asyncio
 import datetime
+import importlib.util
 import json
 import pathlib
 import pickle
@@ -265,6 +266,72 @@ class Reading(Journals):
         ]:
             self.assertRaisesRegex(error, text, JournalReader, *arguments, **options)
         self.assertRaisesRegex(bowline.ConfigurationError, "nowhere", bowline.list_journal, self.journal / "nowhere")
+
+
+class BatchesAndMerging(Journals):
+    def setUp(self):
+        super().setUp()
+        self.write(150, "b")
+        self.write(100, "a")
+
+    def test_a_merge_has_each_topic_in_the_order_of_time(self):
+        with bowline.MergedJournalReader(self.journal) as reader:
+            items = [*reader]
+            self.assertEqual([(it.log.topic, it.data, it.send_time) for it in items],
+                             [("b", it, None) for it in orders(1, 150)] + [("a", it, None) for it in orders(1, 100)])
+            reader.seek(items[150].time)
+            self.assertEqual([*reader], items[150:])
+        self.assertRaises(bowline.Closed, list, reader)
+        self.assertEqual([*bowline.MergedJournalReader(reversed(reader.logs))], items)
+        self.assertEqual([*bowline.MergedJournalReader(self.journal, "a", start=100)], items[-1:])
+        self.assertRaisesRegex(bowline.ConfigurationError, "no topic", bowline.MergedJournalReader, self.journal, "c")
+        self.assertRaises(TypeError, bowline.MergedJournalReader, self.journal, keys="ACME")
+        self.assertRaises(TypeError, bowline.MergedJournalReader, reader.logs[0])
+
+    def test_send_times_do_not_change_the_fields_of_a_message(self):
+        golden, sent_ns = pathlib.Path(__file__).parents[1] / "journal/golden/2", 1_772_443_815_000_000_001
+        plain, stamped = JournalReader(golden, "md.AAPL")
+        self.assertEqual((plain.send_time, stamped), (None, (2, b"bbb", plain.epoch, 42, 2000)))
+        read = JournalReader(golden, "md.AAPL", start=2).read()
+        for message in stamped, read, pickle.loads(pickle.dumps(stamped)), [*bowline.MergedJournalReader(golden)][1]:
+            self.assertEqual((message.send_time_ns, message.send_time),
+                             (sent_ns, datetime.datetime(2026, 3, 2, 9, 30, 15, tzinfo=UTC)))
+        batch, = JournalReader(golden, "md.AAPL").batches()
+        self.assertEqual(([*batch.times_ns], [*batch.flags], batch.payloads), ([1000, sent_ns], [0, 3], b"aaabbb"))
+
+    def test_keys_select_among_the_messages_that_have_one(self):
+        engine = self.started()
+        publisher = engine.publish("c")
+        for key in 1, 2**64 - 1, None, 0:
+            publisher.send(b"", key=key)
+        engine.stop(0)
+        for keys, numbers in ([], [3]), ([0, 2**64 - 1], [2, 3, 4]), (None, [1, 2, 3, 4]):
+            self.assertEqual([it.number for it in bowline.MergedJournalReader(self.journal, "c", keys=keys)], numbers)
+        batch, = JournalReader(self.journal, "c").batches()
+        self.assertEqual((batch.keys.tolist(), batch.flags.tolist()), ([1, 2**64 - 1, 0, 0], [1, 1, 0, 1]))
+
+    def test_batches_have_what_a_loop_gives_and_end_at_a_gap(self):
+        sorted(self.journal.glob("b@*/*.seg"))[1].unlink()
+        for reader in JournalReader(self.journal, "b"), bowline.MergedJournalReader(self.journal):
+            expected = [(it.number, it.time_ns, it.data) if hasattr(it, "data") else it for it in reader]
+            reader.seek(1)
+            found = []
+            for it in [*reader.batches(40)]:
+                is_batch = isinstance(it, bowline.JournalBatch)
+                self.assertTrue(0 < len(it) <= 40 if is_batch else it.cause is GapCause.MISSING)
+                found += zip(it.numbers, it.times_ns, map(it.payload, range(len(it)))) if is_batch else [it]
+            self.assertEqual(found, expected)
+            self.assertEqual(sum(len(it) != 3 for it in found), 1)
+            self.assertRaises(ValueError, reader.batches, 0)
+
+    @unittest.skipUnless(importlib.util.find_spec("numpy"), "this Python has no numpy")
+    def test_numpy_uses_a_batch_as_it_is(self):
+        import numpy
+        batch, = bowline.MergedJournalReader(self.journal).batches()
+        numbers, logs, offsets = map(numpy.asarray, (batch.numbers, batch.log_indices, batch.offsets))
+        self.assertEqual((numbers.dtype, logs.dtype, numpy.asarray(batch.times_ns).dtype), ("u8", "u4", "i8"))
+        self.assertEqual(numbers[logs == 0].sum(), 5050)
+        self.assertTrue((numpy.frombuffer(batch.payloads, "u1")[offsets[:-1]] == ord("<")).all())
 
 
 class Crashes(Journals):

@@ -7,6 +7,7 @@ import unittest
 
 import bowline
 from bowline._errors import BY_STATUS
+from bowline._journal_batch import BatchStruct
 from bowline._journal_items import EntryStruct
 from bowline._journal_logs import LogStruct
 from bowline._library import SIGNATURES
@@ -104,6 +105,7 @@ class Surface(unittest.TestCase):
         for name, struct in [("publish_options", PublishOptions), ("subscribe_options", SubscribeOptions),
                              ("topic_position", PositionStruct), ("publisher_status", StatusStruct),
                              ("journal_entry", EntryStruct), ("journal_log", LogStruct),
+                             ("journal_batch", BatchStruct),
                              ("listed_node", ListedNodeStruct), ("listed_topic", ListedTopicStruct),
                              ("listed_subscriber", ListedSubscriberStruct)]:
             fields = re.search(rf"struct bowline_{name} {{(.*?)}}", HEADERS, re.S)[1]

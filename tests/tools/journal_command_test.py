@@ -4,6 +4,7 @@ import fcntl
 import json
 import os
 import pathlib
+import resource
 import shutil
 import signal
 import subprocess
@@ -65,6 +66,47 @@ class JournalCommandTest(unittest.TestCase):
 
     def files(self):
         return {path: path.read_bytes() for path in self.journal.rglob("*") if path.is_file()}
+
+    def test_cat_merges_topics_by_time(self):
+        publish(self.journal, "orders", "last\n")
+        merged = lines(1, LAST) * 2 + "last\n"
+        self.assertEqual(self.expect(0, "cat", "other", "orders", "--lines").stdout, merged)
+        self.assertEqual(self.expect(0, "cat", "*", "--lines").stdout, merged)
+        self.assertEqual(self.expect(0, "cat", ">", "--lines", "--label", "--send-times", "--from", LAST).stdout,
+                         f"- desk orders {LAST} {lines(LAST, LAST)}- desk other {LAST} {lines(LAST, LAST)}"
+                         f"- desk orders {LAST + 1} last\n")
+        self.expect(2, "cat", "orders", "odrers", says="has no topic 'odrers'")
+        self.expect(2, "cat", ">", "--follow", says="--follow reads one topic")
+        min(self.other.glob("*.seg")).unlink()
+        self.expect(1, "cat", ">", says="of 'other' from 'desk' are missing")
+
+    def test_cat_prints_send_times(self):
+        done = run("journal", "cat", pathlib.Path(__file__).parents[1] / "journal/golden/2", "md.AAPL", "--lines",
+                   "--send-times")
+        self.assertEqual(done.stdout, "- aaa\n2026-03-02T09:30:15.000000001Z bbb\n")
+
+    def test_verify_shows_its_progress_on_a_terminal(self):
+        terminal, theirs = (self.enterContext(open(end, "r+b", 0)) for end in os.openpty())
+        signal.signal(signal.SIGIO, signal.SIG_IGN)  # which tells the holder of a lease that somebody waits
+        with open(sorted(self.orders.glob("*.seg"))[1], "rb") as leased:  # the command waits for this file
+            fcntl.fcntl(leased, fcntl.F_SETLEASE, fcntl.F_WRLCK)
+            process = self.enterContext(subprocess.Popen([BOWLINE, "journal", "verify", self.journal, "--jobs", "2"],
+                                                         stdout=subprocess.PIPE, stderr=theirs))
+            theirs.close()
+            shown = b""
+            while b"verified 1 of 2 logs" not in shown:
+                shown += terminal.read(100)
+        self.assertEqual([line.split()[0] for line in process.stdout], [b"'orders'", b"'other'"])
+        self.assertEqual(process.wait(PATIENCE), 0)
+
+    def test_parallel_verification_keeps_its_order_and_its_descriptors(self):
+        for copy in range(24):
+            shutil.copytree(self.other, self.other.with_suffix(f".{copy + 1:016x}"))
+        min(self.orders.glob("*.seg")).unlink()
+        alone = self.expect(1, "verify", "--jobs", 1, says="1 of 26 logs is harmed").stdout
+        for limit in 1024, 32:
+            self.assertEqual(self.expect(1, "verify", "--jobs", 26, preexec_fn=lambda: resource.setrlimit(
+                resource.RLIMIT_NOFILE, (limit, limit))).stdout, alone)
 
     def test_a_sound_folder(self):
         table = [row.split() for row in self.expect(0, "list").stdout.splitlines()]

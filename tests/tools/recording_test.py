@@ -12,6 +12,7 @@ import subprocess
 import tempfile
 import time
 import unittest
+import zlib
 
 import bowline
 
@@ -141,6 +142,42 @@ class Recordings(Case):
             self.stop(engine)
         self.replay(4, "--keys-max", 2)
         self.assertEqual([(it.key, it.data) for it in self.messages()], sent["a"] + sent["b"])
+
+    def test_three_replays_into_one_topic_have_the_checksum_of_the_merged_reader(self):
+        engine = self.node("feed", journal=self.copy)
+        topics = [engine.publish(name, **SMALL) for name in ("md.b", "md.a", "news")]
+        for number in range(600):
+            topics[number % 3].send(b"<%d>" % number, PATIENCE, key=number % 7)
+            if number % 100 == 99:
+                topics[0].wait_for_sync(timeout=PATIENCE)
+        self.stop(engine)
+
+        def checksum(messages):
+            return zlib.crc32(b"".join(b"%d %s" % (it.key, it.data) for it in messages))
+
+        expected = checksum(bowline.MergedJournalReader(self.copy, "md.*"))
+        for _ in range(3):
+            self.items = []
+            self.replay(400, "md.*", "--into", "day", "--history", "64KiB", stderr=subprocess.DEVNULL)
+            self.assertEqual(({it.topic for it in self.messages()}, checksum(self.messages())), ({"day"}, expected))
+            self.stop(self.engines[0])
+        cat = self.start("journal", "cat", self.copy, ">", "--key", 3, "--key", 5, stdout=subprocess.PIPE)
+        self.assertEqual(cat.stdout.read(),
+                         b"".join(it.data for it in bowline.MergedJournalReader(self.copy) if it.key in (3, 5)))
+
+    def test_a_recorder_of_many_topics_says_so_if_the_file_system_fails(self):
+        engine = self.node("feed")
+        topics = [engine.publish(f"md.{number}", **SMALL) for number in range(70)]
+        recorder = self.start("sub", ">", "--journal", self.copy, stderr=subprocess.PIPE)
+        for topic in topics:
+            topic.send(b"one")
+        self.until(lambda: self.copy.exists() and sum(log.synced for log in bowline.list_journal(self.copy)) == 70)
+        (self.folder / "broken").touch()
+        for topic in topics:
+            topic.send(b"two")
+        self.finish(recorder, 1)
+        self.assertIn(b"Input/output error", recorder.stderr.read())
+        self.assertEqual({log.synced for log in bowline.list_journal(self.copy)}, {1})
 
     def test_no_file_reader_passes_what_a_synced_topic_has_synced(self):
         publisher = self.start("pub", "orders", "--lines", "--deliver", "synced", "-o", f"journal={self.copy}",

@@ -25,13 +25,17 @@ static int after_stall(int fd) {
     return fd;
 }
 
-int fdatasync(int fd) {
+static int sync_with(long call, int fd) {
     if (is_affected(fd, "broken")) {
         errno = EIO;
         return -1;
     }
-    return (int)syscall(SYS_fdatasync, after_stall(fd));
+    return (int)syscall(call, after_stall(fd));
 }
+
+int fdatasync(int fd) { return sync_with(SYS_fdatasync, fd); }
+
+int syncfs(int fd) { return sync_with(SYS_syncfs, fd); }
 
 ssize_t read(int fd, void* bytes, size_t size) { return syscall(SYS_read, after_stall(fd), bytes, size); }
 

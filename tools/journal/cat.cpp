@@ -1,4 +1,4 @@
-// `bowline journal cat`: a log's messages to standard output.
+// `bowline journal cat`: the messages of a log, or of several in their merged order, to standard output.
 #include <algorithm>
 #include <chrono>
 #include <cstddef>
@@ -7,6 +7,8 @@
 #include <optional>
 #include <span>
 #include <string>
+#include <type_traits>
+#include <utility>
 #include <vector>
 
 #include <fmt/format.h>
@@ -15,6 +17,8 @@
 #include <unistd.h>
 
 #include "bowline/journal.hpp"
+#include "bowline/merged_journal.hpp"
+#include "bowline/topic.hpp"
 #include "tools/deadline.hpp"
 #include "tools/errors.hpp"
 #include "tools/journal/commands.hpp"
@@ -35,7 +39,8 @@ namespace {
 
 struct JournalCatOptions {
     std::string folder;
-    std::string topic;
+    std::vector<std::string> topics;  ///< names or patterns
+    std::vector<std::string> symbols;
     std::string publisher;
     std::string log;
     std::uint64_t from_number = 0;  ///< 0: none
@@ -44,39 +49,42 @@ struct JournalCatOptions {
     bool lines = false;
     bool label = false;
     bool timestamps = false;
+    bool send_times = false;
     bool follow = false;
     bool json = false;
     Duration timeout;
 };
 
+/// `Reader`: JournalReader or MergedJournalReader.
+template <typename Reader>
 class JournalPrinter {
 public:
-    JournalPrinter(JournalReader& reader, const JournalCatOptions& options)
-        : reader_(reader),
-          options_(options),
-          name_(printable(reader.log().publisher + ' ' + reader.log().topic)),
-          deadline_(options.timeout),
-          output_(STDOUT_FILENO) {}
+    JournalPrinter(Reader& reader, const JournalCatOptions& options)
+        : reader_(reader), options_(options), deadline_(options.timeout), output_(STDOUT_FILENO) {
+        for (const JournalLog& log : logs()) {
+            names_.push_back(printable(log.publisher + ' ' + log.topic));
+        }
+    }
 
     Result<void> run() {
         Result<void> well;
         while (well && !is_done_) {
-            const Result<void> read = fill_batch();
+            const Result<void> filled = fill_batch();
             well = write_batch();  // also what was read before a failure
-            well = well ? read : well;
+            well = well ? filled : well;
             well = well && !is_done_ ? look_around() : well;
         }
         if (options_.json) {
-            say("{}\n", json_summary({{"messages", messages_},
-                                      {"bytes", bytes_},
-                                      {"gaps", gaps_},
-                                      {"missed", missed_},
-                                      {"next", next_}}));
+            nlohmann::ordered_json summary = {
+                {"messages", messages_}, {"bytes", bytes_}, {"gaps", gaps_}, {"missed", missed_}};
+            if (!kIsMerged) {
+                summary["next"] = next_;
+            }
+            say("{}\n", json_summary(summary));
         }
-        if (well && !options_.json && !options_.follow && options_.count == 0 && next_ <= reader_.log().newest &&
-            !was_rewound_) {
-            say("messages {}..{} are left out, because they are not known to be synced yet\n", next_,
-                reader_.log().newest);
+        if (well && !kIsMerged && !options_.json && !options_.follow && options_.count == 0 &&
+            next_ <= logs()[0].newest && !was_rewound_) {
+            say("messages {}..{} are left out, because they are not known to be synced yet\n", next_, logs()[0].newest);
         }
         if (well && gaps_ != 0) {
             return system_error(
@@ -93,11 +101,28 @@ public:
     }
 
 private:
+    static constexpr bool kIsMerged = std::is_same_v<Reader, MergedJournalReader>;
+
+    [[nodiscard]] std::span<const JournalLog> logs() const {
+        if constexpr (kIsMerged) {
+            return reader_.logs();
+        } else {
+            return {&reader_.log(), 1};
+        }
+    }
+
+    Result<JournalEntry> read([[maybe_unused]] bool may_wait) {
+        if constexpr (kIsMerged) {
+            return reader_.next();
+        } else {
+            return reader_.next(may_wait ? kNapMax : std::chrono::nanoseconds(0));
+        }
+    }
+
     Result<void> fill_batch() {
         constexpr std::size_t kBatchBytes = 64 * 1024;
         for (std::size_t taken = 0; !is_done_ && taken < kBatchBytes && batch_.size() < kBatchBytes; ++taken) {
-            const Result<JournalEntry> entry =
-                reader_.next(options_.follow && taken == 0 ? kNapMax : std::chrono::nanoseconds(0));
+            const Result<JournalEntry> entry = read(options_.follow && taken == 0);
             if (!entry) {
                 return entry.error();
             }
@@ -123,9 +148,12 @@ private:
         if (options_.timestamps) {
             batch_ += format_time(message.time) + ' ';
         }
+        if (options_.send_times) {
+            batch_ += (message.send_time ? format_time(*message.send_time) : "-") + ' ';
+        }
         if (options_.label) {
             const fmt::format_int number(message.number);
-            batch_.append(name_).append(" ").append(number.data(), number.size()).append(" ");
+            batch_.append(names_[message.log_index]).append(" ").append(number.data(), number.size()).append(" ");
         }
         batch_ += message.text();
         if (options_.lines) {
@@ -137,7 +165,7 @@ private:
     }
 
     void report_restart(const JournalEntry& entry) {
-        const JournalLog& log = reader_.log();
+        const JournalLog& log = logs()[entry.log_index];
         next_ = entry.number;
         say("{}\n", options_.json ? json_event({{"event", "topic_started"},
                                                 {"publisher", log.publisher},
@@ -152,7 +180,7 @@ private:
 
     void report(const JournalEntry& entry) {
         using Object = nlohmann::ordered_json;
-        const JournalLog& log = reader_.log();
+        const JournalLog& log = logs()[entry.log_index];
         const bool is_gap = entry.kind == JournalEntry::Kind::gap;
         Object line = {{"event", is_gap ? "topic_gap" : "topic_rewound"},
                        {"publisher", log.publisher},
@@ -210,9 +238,9 @@ private:
         return deadline_.check();
     }
 
-    JournalReader& reader_;
+    Reader& reader_;
     const JournalCatOptions& options_;
-    std::string name_;
+    std::vector<std::string> names_;  // of each log, for --label
     Deadline deadline_;
     OutputStream output_;
     std::string batch_;
@@ -226,6 +254,7 @@ private:
 };
 
 Result<JournalReader> open_chosen_log(const JournalCatOptions& options) {
+    const std::string& topic = options.topics.front();
     if (!options.log.empty()) {
         if (options.follow && !options.json) {
             say("following only this journal log; without --log, the command continues in the next one\n");
@@ -235,15 +264,15 @@ Result<JournalReader> open_chosen_log(const JournalCatOptions& options) {
             return logs.error();
         }
         const auto chosen = std::ranges::find_if(*logs, [&](const JournalLog& log) {
-            return log.topic == options.topic && journal_id_text(log.id) == options.log &&
+            return log.topic == topic && journal_id_text(log.id) == options.log &&
                    (options.publisher.empty() || log.publisher == options.publisher);
         });
         return chosen != logs->end()
                    ? JournalReader::open(*chosen)
                    : usage_error(fmt::format("--log {}: '{}' has no such log; `bowline journal list` shows them",
-                                             excerpt(options.log), excerpt(options.topic)));
+                                             excerpt(options.log), excerpt(topic)));
     }
-    Result<JournalReader> newest = JournalReader::open(options.folder, options.topic, options.publisher);
+    Result<JournalReader> newest = JournalReader::open(options.folder, topic, options.publisher);
     if (!newest) {
         return newest;
     }
@@ -259,9 +288,68 @@ Result<JournalReader> open_chosen_log(const JournalCatOptions& options) {
     return options.follow ? std::move(newest) : JournalReader::open(log);
 }
 
+template <typename Reader>
+Result<void> print_from_start(Reader& reader, const JournalCatOptions& options) {
+    const Result<void> moved = options.from_time          ? reader.seek(*options.from_time)
+                               : options.from_number != 0 ? reader.seek(options.from_number)
+                                                          : Result<void>();
+    return moved ? JournalPrinter<Reader>(reader, options).run() : moved;
+}
+
+Result<std::vector<JournalLog>> choose_merged_logs(const JournalCatOptions& options) {
+    Result<std::vector<JournalLog>> logs = list_journal(options.folder);
+    if (!logs) {
+        return logs;
+    }
+    for (const JournalLog& log : *logs) {
+        if (log.state == JournalLog::State::unreadable) {  // not even its topic is known
+            return system_error(log.error);
+        }
+    }
+    std::erase_if(*logs, [&](const JournalLog& log) {
+        const auto matches = [&](const std::string& pattern) { return topic_matches(pattern, log.topic); };
+        return (!options.publisher.empty() && log.publisher != options.publisher) ||
+               std::ranges::none_of(options.topics, matches);
+    });
+    for (const std::string& pattern : options.topics) {
+        if (const Result<void> valid = check_topic_pattern(pattern); !valid) {
+            return usage_error(valid.error().message);
+        }
+        if (std::ranges::none_of(*logs, [&](const JournalLog& log) { return topic_matches(pattern, log.topic); })) {
+            const std::string from = options.publisher.empty() ? "" : " from '" + excerpt(options.publisher) + "'";
+            return usage_error(
+                fmt::format("the journal '{}' has no topic '{}'{}: `bowline journal list` shows its topics",
+                            excerpt(options.folder), excerpt(pattern), from));
+        }
+    }
+    return logs;
+}
+
+Result<void> print_merged(const JournalCatOptions& options) {
+    if (options.follow || !options.log.empty()) {
+        return usage_error(fmt::format("{} reads one topic: give its name, without a pattern and without --key",
+                                       options.follow ? "--follow" : "--log"));
+    }
+    Result<std::vector<JournalLog>> logs = choose_merged_logs(options);
+    if (!logs) {
+        return logs.error();
+    }
+    MergeOptions merge;
+    if (!options.symbols.empty()) {
+        std::ranges::transform(options.symbols, std::back_inserter(merge.keys.emplace()), symbol_key);
+    }
+    Result<MergedJournalReader> reader = MergedJournalReader::open(*std::move(logs), merge);
+    return reader ? print_from_start(*reader, options) : reader.error();
+}
+
 Result<void> run_journal_cat(const JournalCatOptions& options) {
     if (was_closed(STDOUT_FILENO)) {
         return system_error("standard output is closed: redirect it to a file, a pipe or /dev/null");
+    }
+    const std::string& topic = options.topics.front();
+    const bool is_pattern = check_topic_pattern(topic) && !check_topic_name(topic);
+    if (options.topics.size() > 1 || is_pattern || !options.symbols.empty()) {
+        return print_merged(options);
     }
     Result<JournalReader> reader = open_chosen_log(options);
     if (!reader) {
@@ -271,10 +359,7 @@ Result<void> run_journal_cat(const JournalCatOptions& options) {
         return system_error(fmt::format("--from {}: {} ends with message {}; --follow waits for more",
                                         options.from_number, journal_log_text(log), log.newest));
     }
-    const Result<void> moved = options.from_time          ? reader->seek(*options.from_time)
-                               : options.from_number != 0 ? reader->seek(options.from_number)
-                                                          : Result<void>();
-    return moved ? JournalPrinter(*reader, options).run() : moved;
+    return print_from_start(*reader, options);
 }
 
 std::string take_journal_from(const std::string& text, JournalCatOptions& options) {
@@ -291,7 +376,11 @@ std::string take_journal_from(const std::string& text, JournalCatOptions& option
 
 void bind_journal_cat(Command& command, JournalCatOptions& options) {
     command.add_option("DIR", options.folder, "the journal directory").required();
-    command.add_option("TOPIC", options.topic, "the topic's name").required();
+    command.add_option("TOPIC", options.topics, "the topic's name; several names, or a pattern, are merged by time")
+        .required();
+    command.add_option("--key", options.symbols, "leave out the messages that have another message key; repeatable")
+        .type_name("SYMBOL")
+        .one_each_time();
     command.add_option("--publisher", options.publisher, "the publisher to read, if several have a topic of this name")
         .type_name("NAME");
     command
@@ -303,6 +392,10 @@ void bind_journal_cat(Command& command, JournalCatOptions& options) {
     command
         .add_flag("--timestamps", options.timestamps,
                   "start each line with the time at which the message was journaled")
+        .needs(lines);
+    command
+        .add_flag("--send-times", options.send_times,
+                  "prefix each message with its send time, or with - if it has none")
         .needs(lines);
     command
         .add_option_function(
@@ -322,7 +415,7 @@ void bind_journal_cat(Command& command, JournalCatOptions& options) {
 }  // namespace
 
 void add_journal_cat(Command& journal, Run& chosen) {
-    add_command<JournalCatOptions>(journal, chosen, "cat", "write a topic's messages to standard output",
+    add_command<JournalCatOptions>(journal, chosen, "cat", "write the messages of topics to standard output",
                                    bind_journal_cat, run_journal_cat);
 }
 

@@ -1,7 +1,10 @@
 // `bowline journal verify`: reads every message of a folder.
+#include <atomic>
 #include <cstddef>
+#include <cstdint>
 #include <cstdio>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include <fmt/format.h>
@@ -15,27 +18,34 @@
 #include "protocol/printable.hpp"
 #include "tools/errors.hpp"
 #include "tools/journal/commands.hpp"
+#include "tools/journal/in_parallel.hpp"
 #include "tools/options.hpp"
+#include "tools/progress.hpp"
 #include "tools/stop_flag.hpp"
 
 namespace bowline::tools {
 
 namespace {
 
+/// A reader's segment, those of its bisection, and a head or a listing.
+constexpr std::size_t kDescriptorsPerVerdict = 8;
+
 struct JournalVerifyOptions {
     std::string folder;
+    unsigned jobs = 0;  ///< 0: one for each CPU
     bool json = false;
 };
 
 /// What keeps a log from being read is a remark, so that the other logs are verified all the same.
-journal::Verdict verdict_on(const JournalLog& log) {
+journal::Verdict verdict_on(const JournalLog& log, std::atomic<std::uint64_t>& bytes_read) {
     journal::Verdict unread;
     if (log.state == JournalLog::State::unreadable) {
         unread.remarks = {log.error};
         return unread;
     }
     journal::PosixDisk disk;
-    const journal::Outcome<journal::Verdict> verdict = journal::verify(disk, log.path);
+    const journal::Outcome<journal::Verdict> verdict =
+        journal::verify(disk, log.path, [&](std::uint64_t bytes) { bytes_read += bytes; });
     unread.remarks = {verdict.fault().message};
     return verdict ? *verdict : unread;
 }
@@ -113,15 +123,30 @@ Result<void> run_journal_verify(const JournalVerifyOptions& options) {
     }
     nlohmann::ordered_json verdicts = nlohmann::ordered_json::array();
     std::size_t harmed = 0;
-    for (const JournalLog& log : *logs) {
-        const journal::Verdict verdict = verdict_on(log);
+    std::vector<journal::Verdict> found(logs->size());
+    std::atomic<std::uint64_t> bytes_read = 0;
+    ProgressLine progress;
+    const auto report = [&](std::size_t index) {
+        const journal::Verdict verdict = std::move(found[index]);
         harmed += verdict.is_sound() ? 0U : 1U;
         if (options.json) {
-            verdicts.push_back(json_of_verdict(log, verdict));
+            verdicts.push_back(json_of_verdict((*logs)[index], verdict));
         } else {
-            print_verdict(log, verdict);
+            progress.clear();
+            print_verdict((*logs)[index], verdict);
         }
-    }
+    };
+    const auto show = [&](std::size_t done) {
+        progress.show(fmt::format("verified {} of {} logs, {}", done, logs->size(),
+                                  human_bytes(static_cast<double>(bytes_read))));
+    };
+    run_in_parallel({.count = logs->size(),
+                     .jobs = options.jobs,
+                     .descriptors = kDescriptorsPerVerdict,
+                     .work = [&](std::size_t index) { found[index] = verdict_on((*logs)[index], bytes_read); },
+                     .report = report,
+                     .show_progress = show});
+    progress.clear();
     if (options.json) {
         fmt::print("{}\n",
                    engine::json_line({{"sound", harmed == 0}, {"logs", verdicts}, {"other_files", *other_files}}));
@@ -137,6 +162,9 @@ Result<void> run_journal_verify(const JournalVerifyOptions& options) {
 
 void bind_journal_verify(Command& command, JournalVerifyOptions& options) {
     command.add_option("DIR", options.folder, "the journal directory").required();
+    command.add_option("--jobs", options.jobs, "how many journal logs to check at once; default: one for each CPU")
+        .type_name("N")
+        .range(1U, 1024U);
     bind_json(command, options.json);
     command.footer(
         "This command changes no file. It exits with 1 if a file is damaged, truncated, missing or foreign (it\n"

@@ -18,7 +18,7 @@ declare -gA deps=(
     [clang]="clang-N"
     [test]="$deps_to_compile_tests clang-N libclang-rt-N-dev mold iputils-ping tshark dpdk-dev curl man-db systemd
             etcd-server openssl libfaketime make cmake mypy python3-pip python3-setuptools python3-wheel
-            python3-zmq e2fsprogs xfsprogs prometheus"
+            python3-numpy python3-zmq e2fsprogs xfsprogs prometheus"
     [ci]="git doxygen"
     [all]="qemu-system-x86 debootstrap debhelper build-essential git patchelf python3-venv doxygen btrfs-progs"
     [check]="$deps_to_compile_tests ccache mold"

@@ -57,6 +57,7 @@ declare -gA upstream=(
     [python3-setuptools]="module setuptools - setuptools"
     [python3-wheel]="module wheel - wheel"
     [python3-venv]="module ensurepip - Python's venv"
+    [python3-numpy]="module numpy - NumPy"
     [python3-zmq]="module zmq - pyzmq"
     [e2fsprogs]="command mkfs.ext4 - e2fsprogs"
     [xfsprogs]="command mkfs.xfs - xfsprogs"

@@ -1,14 +1,14 @@
 #include "tools/traffic/playback.hpp"
 
 #include <algorithm>
-#include <functional>
-#include <queue>
+#include <iterator>
 #include <utility>
 
 #include <fmt/format.h>
 
 #include "bowline/engine.hpp"
 #include "bowline/topic.hpp"
+#include "tools/disk_thread.hpp"
 #include "tools/errors.hpp"
 #include "tools/json_object.hpp"
 #include "tools/options.hpp"
@@ -24,11 +24,8 @@ namespace bowline::tools {
 
 namespace {
 
-constexpr std::size_t kPlaybackFilesMax = 128;
-/// How much all tracks together read ahead, and the bounds for one track.
-constexpr std::size_t kPlaybackAheadBytes = std::size_t{256} << 20U;
-constexpr std::size_t kTrackAheadBytesMin = std::size_t{16} << 10U;
-constexpr std::size_t kTrackAheadBytesMax = std::size_t{512} << 10U;
+/// So many messages are read between two looks at the clock and at signals.
+constexpr std::size_t kPlaybackBatchMessages = 1024;
 
 }  // namespace
 
@@ -57,6 +54,16 @@ Option bind_playback(Command& command, PlaybackOptions& options) {
         .type_name("first|NUMBER|TIME")
         .default_str("first")
         .needs(replay);
+    const auto take_into = [&options](const std::string& text) {
+        options.into = text;
+        const Result<void> valid = check_topic_name(text);
+        return valid ? std::string() : valid.error().message;
+    };
+    command
+        .add_option_function("--into", take_into,
+                             "publish all messages on this one topic, so that subscribers get them in the same order")
+        .type_name("TOPIC")
+        .needs(replay);
     return replay;
 }
 
@@ -75,13 +82,20 @@ Result<Playback> Playback::open(const PlaybackOptions& options, const std::strin
         if (!log.topic.empty() && !topic_matches(pattern, log.topic)) {
             continue;
         }
-        if (const Result<void> added = log.error.empty() ? playback.add(log, deadline) : system_error(log.error);
-            !added) {
-            return added.error();
+        if (!log.error.empty()) {
+            return system_error(log.error);
+        }
+        const std::string& name = options.into.empty() ? log.topic : options.into;
+        if (playback.topics_.empty() || playback.topics_.back().name != name) {
+            playback.topics_.push_back({.name = name});
+            playback.keys_.clear();
+        }
+        if (const Result<void> measured = playback.measure(playback.logs_.emplace_back(log), deadline); !measured) {
+            return measured.error();
         }
         newest = std::max(newest, log.newest);
     }
-    if (playback.tracks_.empty()) {
+    if (playback.logs_.empty()) {
         return system_error(fmt::format("--replay {}: no topic there matches '{}'; `bowline journal list` shows them",
                                         printable(options.folder), pattern));
     }
@@ -91,98 +105,70 @@ Result<Playback> Playback::open(const PlaybackOptions& options, const std::strin
     return playback;
 }
 
-Result<void> Playback::add(JournalLog log, const Deadline& deadline) {
-    Result<JournalReader> reader = JournalReader::open(log);
+Result<MergedJournalReader> Playback::open_reader(std::vector<JournalLog> logs) const {
+    Result<MergedJournalReader> reader = MergedJournalReader::open(std::move(logs));
     if (!reader) {
-        return reader.error();
+        return reader;
     }
     const Result<void> placed = options_->from_time          ? reader->seek(*options_->from_time)
                                 : options_->from_number != 0 ? reader->seek(options_->from_number)
                                                              : Result<void>();
-    if (!placed) {
-        return placed;
-    }
-    const bool is_new_topic = topics_.empty() || topics_.back().name != log.topic;
-    if (is_new_topic) {
-        topics_.push_back({.name = log.topic});
-        keys_.clear();
-    }
-    const Result<std::uint64_t> first = measure(*reader, log, deadline);
-    if (!first) {
-        return first.error();
-    }
-    Result<JournalTimeline> timeline = JournalTimeline::open(log);
-    if (!timeline) {
-        return timeline.error();
-    }
-    tracks_.push_back({.reader = PlaybackTrack(log, *first),
-                       .timeline = *std::move(timeline),
-                       .topic = topics_.size() - 1,
-                       .is_continuation = !is_new_topic && tracks_.back().reader.log().publisher == log.publisher});
-    return {};
+    return placed ? std::move(reader) : placed.error();
 }
 
-Result<std::uint64_t> Playback::measure(JournalReader& reader, JournalLog& log, const Deadline& deadline) {
-    constexpr std::uint64_t kEntriesPerCheck = 1024;
+Result<void> Playback::measure(JournalLog& log, const Deadline& deadline) {
+    Result<MergedJournalReader> reader = open_reader({log});
+    if (!reader) {
+        return reader.error();
+    }
     TopicNeeds& needs = topics_.back();
-    for (std::uint64_t count = 0, first = 0;; ++count) {
-        if (count % kEntriesPerCheck == 0) {
-            const Result<void> well =
-                stop_requested() ? interrupted_error("while reading the journal") : deadline.check();
-            if (!well) {
-                return well.error();
-            }
+    for (std::uint64_t last = 0;;) {
+        if (Result<void> well = stop_requested() ? interrupted_error("while reading the journal") : deadline.check();
+            !well) {
+            return well;
         }
-        const Result<JournalEntry> entry = reader.next();
-        if (!entry) {  // the replay publishes the messages before the fault, and then reports it
-            return count != 0 ? Result<std::uint64_t>(first) : entry.error();
+        const Result<JournalBatch> batch = reader->next_batch(kPlaybackBatchMessages);
+        if (!batch) {  // the replay publishes the messages before the fault, and then reports it
+            return last != 0 ? Result<void>() : batch.error();
         }
-        first = count == 0 ? entry->number : first;
-        if (entry->kind == JournalEntry::Kind::end || entry->kind == JournalEntry::Kind::rewound ||
-            entry->number > log.newest) {
-            log.newest = std::min(log.newest, entry->number - 1);
-            return first;
-        }
-        needs.message_bytes = std::max(needs.message_bytes, entry->bytes.size());
-        if (entry->key) {
-            needs.keyed_message_bytes = std::max(needs.keyed_message_bytes, entry->bytes.size());
-            needs.keys += needs.keys < kTopicKeysMax && keys_.insert(*entry->key).second ? 1U : 0U;
-        }
-    }
-}
-
-Result<void> Playback::advance(std::size_t index, bool json) {
-    Track& track = tracks_[index];
-    const JournalLog& log = track.reader.log();
-    const PlaybackTrack::Budget budget{
-        .bytes = std::clamp(kPlaybackAheadBytes / tracks_.size(), kTrackAheadBytesMin, kTrackAheadBytesMax),
-        .keeps_file = index < kPlaybackFilesMax};
-    for (;;) {
-        const Result<JournalEntry> entry = track.reader.next(budget);
-        if (!entry) {
-            return entry.error();
-        }
-        track.next = *entry;
-        if (track.next.kind != JournalEntry::Kind::gap) {
+        if (batch->entry.kind == JournalEntry::Kind::end || batch->entry.kind == JournalEntry::Kind::rewound) {
+            log.newest = last;
             return {};
         }
-        missed_ += entry->last - entry->number + 1;
-        const JsonObject line = {{"event", "topic_gap"}, {"publisher", log.publisher},
-                                 {"topic", log.topic},   {"first", entry->number},
-                                 {"last", entry->last},  {"cause", to_string(entry->cause)}};
-        say("{}\n", json ? line.as_event()
-                         : fmt::format("gap: messages {}..{} of '{}' from '{}': {}", entry->number, entry->last,
-                                       log.topic, log.publisher, to_string(entry->cause)));
+        last = batch->size() != 0 ? batch->numbers.back() : batch->entry.last;
+        for (std::size_t i = 0; i < batch->size(); ++i) {
+            const std::size_t bytes = batch->payload(i).size();
+            needs.message_bytes = std::max(needs.message_bytes, bytes);
+            if ((batch->flags[i] & JournalBatch::kHasKey) != 0) {
+                needs.keyed_message_bytes = std::max(needs.keyed_message_bytes, bytes);
+                needs.keys += needs.keys < kTopicKeysMax && keys_.insert(batch->keys[i]).second ? 1U : 0U;
+            }
+        }
     }
 }
 
-Result<void> Playback::send(Publication& publication, const Publisher& publisher, const Track& track,
-                            Publication::Clock::time_point due, bool json) {
-    const JournalEntry& message = track.next;
-    Result<SendStatus> sent = publication.send_at(due, publisher, message.key, message.bytes);
+std::size_t Playback::topic_of(const JournalLog& log) const {
+    const std::string& name = options_->into.empty() ? log.topic : options_->into;
+    return static_cast<std::size_t>(std::ranges::lower_bound(topics_, name, {}, &TopicNeeds::name) - topics_.begin());
+}
+
+void Playback::report_gap(const JournalLog& log, const JournalEntry& gap, bool json) {
+    missed_ += gap.last - gap.number + 1;
+    const JsonObject line = {{"event", "topic_gap"}, {"publisher", log.publisher}, {"topic", log.topic},
+                             {"first", gap.number},  {"last", gap.last},           {"cause", to_string(gap.cause)}};
+    say("{}\n", json ? line.as_event()
+                     : fmt::format("gap: messages {}..{} of '{}' from '{}': {}", gap.number, gap.last, log.topic,
+                                   log.publisher, to_string(gap.cause)));
+}
+
+Result<void> Playback::send(Publication& publication, const Publisher& publisher, const JournalBatch& batch,
+                            std::size_t index, Publication::Clock::time_point due, bool json) {
+    const auto key =
+        (batch.flags[index] & JournalBatch::kHasKey) != 0 ? std::optional(batch.keys[index]) : std::nullopt;
+    Result<SendStatus> sent = publication.send_at(due, publisher, key, batch.payload(index));
     // Several publishers, or several runs of one, can together have used more keys than a topic may have.
     if (sent && *sent == SendStatus::too_many_keys) {
-        if (topics_out_of_keys_.insert(track.topic).second) {
+        if (topics_out_of_keys_.emplace(publisher.name()).second) {
             const JsonObject line = {{"event", "too_many_keys"}, {"topic", publisher.name()}};
             say("{}\n",
                 json ? line.as_event()
@@ -190,61 +176,59 @@ Result<void> Playback::send(Publication& publication, const Publisher& publisher
                            "'{}' has too many message keys: messages with further keys are replayed without them",
                            publisher.name()));
         }
-        sent = publication.send_at(due, publisher, std::nullopt, message.bytes);
+        sent = publication.send_at(due, publisher, std::nullopt, batch.payload(index));
     }
     if (!sent) {
         return sent.error();
     }
     return *sent == SendStatus::accepted
                ? Result<void>()
-               : system_error(fmt::format("message {} of '{}' was refused: {}", message.number, publisher.name(),
+               : system_error(fmt::format("message {} of '{}' was refused: {}", batch.numbers[index], publisher.name(),
                                           to_string(*sent)));
 }
 
 Result<std::vector<std::uint64_t>> Playback::play(Publication& publication, std::size_t first_topic, bool json) {
-    using Turn = std::pair<std::chrono::system_clock::time_point, std::size_t>;
-    std::priority_queue<Turn, std::vector<Turn>, std::greater<>> turns;
-    // One publisher's logs of a topic follow each other, even if the clock was set back between them.
-    const auto enqueue = [&](std::size_t index) -> Result<void> {
-        do {
-            if (Result<void> read = advance(index, json); !read) {
-                return read;
-            }
-            if (tracks_[index].next.kind == JournalEntry::Kind::message) {
-                Track& track = tracks_[index];
-                turns.emplace(track.timeline.time_of(track.next), index);
-                break;
-            }
-        } while (++index < tracks_.size() && tracks_[index].is_continuation);
-        return {};
-    };
-    Result<void> well;
     std::vector<std::uint64_t> bytes(publication.topics().size());
-    for (std::size_t index = 0; index < tracks_.size() && well; ++index) {
-        const Track& track = tracks_[index];
-        if (!track.is_continuation && track.topic >= first_topic && track.topic < first_topic + bytes.size()) {
-            well = enqueue(index);
+    std::vector<JournalLog> logs;
+    std::ranges::copy_if(logs_, std::back_inserter(logs), [&](const JournalLog& log) {
+        return topic_of(log) >= first_topic && topic_of(log) < first_topic + bytes.size();
+    });
+    Result<MergedJournalReader> reader = wait_for_disk([&] { return open_reader(std::move(logs)); });
+    Result<JournalTimeline> timeline = JournalTimeline::for_merged_logs();
+    if (!reader || !timeline) {
+        return reader ? timeline.error() : reader.error();
+    }
+    std::vector<std::size_t> places;  // in the publication, by log
+    for (const JournalLog& log : reader->logs()) {
+        places.push_back(topic_of(log) - first_topic);
+    }
+    std::optional<ReplayPace> pace;  // which begins with the first message
+    for (;;) {
+        const Result<JournalBatch> batch = wait_for_disk([&] { return reader->next_batch(kPlaybackBatchMessages); });
+        if (!batch) {
+            return batch.error();
+        }
+        if (batch->entry.kind == JournalEntry::Kind::end) {
+            return bytes;
+        }
+        if (batch->entry.kind == JournalEntry::Kind::gap) {
+            report_gap(reader->logs()[batch->entry.log_index], batch->entry, json);
+        }
+        for (std::size_t i = 0; i < batch->size(); ++i) {
+            if (!pace) {
+                pace.emplace(options_->speed,
+                             options_->gap_max.ns() != 0 ? options_->gap_max : Duration::ns(INT64_MAX));
+            }
+            const std::chrono::system_clock::time_point time(std::chrono::nanoseconds(batch->times_ns[i]));
+            const auto due = pace->due(timeline->time_of({.time = time}).time_since_epoch().count());
+            const std::size_t place = places[batch->log_indices[i]];
+            bytes[place] += batch->payload(i).size();
+            if (Result<void> sent = send(publication, publication.topics()[place].publisher(), *batch, i, due, json);
+                !sent) {
+                return sent.error();
+            }
         }
     }
-    ReplayPace pace(options_->speed, options_->gap_max.ns() != 0 ? options_->gap_max : Duration::ns(INT64_MAX));
-    Result<JournalTimeline> merged = JournalTimeline::for_merged_logs();
-    well = merged ? well : merged.error();
-    while (well && !turns.empty()) {
-        const auto [time, index] = turns.top();
-        turns.pop();
-        const Track& track = tracks_[index];
-        const Publisher publisher = publication.topics()[track.topic - first_topic].publisher();
-        const auto due = pace.due(merged->time_of({.time = time}).time_since_epoch().count());
-        bytes[track.topic - first_topic] += track.next.bytes.size();
-        well = send(publication, publisher, track, due, json);
-        if (well) {
-            well = enqueue(index);
-        }
-    }
-    if (!well) {
-        return well.error();
-    }
-    return bytes;
 }
 
 Result<void> Playback::verdict() const {

@@ -9,11 +9,11 @@
 #include <vector>
 
 #include "bowline/journal.hpp"
+#include "bowline/merged_journal.hpp"
 #include "bowline/result.hpp"
 #include "tools/command_line.hpp"
 #include "tools/deadline.hpp"
 #include "tools/support/text.hpp"
-#include "tools/traffic/playback_track.hpp"
 #include "tools/traffic/publication.hpp"
 
 namespace bowline::tools {
@@ -26,13 +26,14 @@ struct PlaybackOptions {
     Duration gap_max;  ///< zero: no limit
     std::uint64_t from_number = 0;
     std::optional<std::chrono::system_clock::time_point> from_time;
+    std::string into;  ///< the topic that gets all messages; empty: each its own
 };
 
-/// Adds --replay, which it returns, and --speed, --gap-max and --from.
+/// Adds --replay, which it returns, and --speed, --gap-max, --from and --into.
 Option bind_playback(Command& command, PlaybackOptions& options);
 
 /// Publishes again what a journal held when it was opened: each log under its topic's name, with its keys, and all in
-/// the order and at the pace in which the journal took them.
+/// the order of a MergedJournalReader, at their original pace.
 ///
 /// Thread: the engine's. The options outlive it.
 class Playback {
@@ -50,28 +51,23 @@ public:
     [[nodiscard]] Result<void> verdict() const;
 
 private:
-    struct Track {
-        PlaybackTrack reader;
-        JournalTimeline timeline;
-        std::size_t topic = 0;
-        bool is_continuation = false;  ///< the track before has an earlier log of the same publisher and topic
-        JournalEntry next = {};        ///< a message, or the end
-    };
-
     explicit Playback(const PlaybackOptions& options) : options_(&options) {}
 
-    Result<void> add(JournalLog log, const Deadline& deadline);
-    /// Returns the number at which the reader stood. Lowers `log.newest` to the last message that it could read.
-    Result<std::uint64_t> measure(JournalReader& reader, JournalLog& log, const Deadline& deadline);
-    Result<void> send(Publication& publication, const Publisher& publisher, const Track& track,
-                      Publication::Clock::time_point due, bool json);
-    Result<void> advance(std::size_t index, bool json);
+    /// A reader that stands at --from.
+    [[nodiscard]] Result<MergedJournalReader> open_reader(std::vector<JournalLog> logs) const;
+    /// Adds to the needs of the last topic. Lowers `log.newest` to the last message that it could read.
+    Result<void> measure(JournalLog& log, const Deadline& deadline);
+    /// The place in topics() of the topic on which `log` is replayed.
+    [[nodiscard]] std::size_t topic_of(const JournalLog& log) const;
+    Result<void> send(Publication& publication, const Publisher& publisher, const JournalBatch& batch,
+                      std::size_t index, Publication::Clock::time_point due, bool json);
+    void report_gap(const JournalLog& log, const JournalEntry& gap, bool json);
 
     const PlaybackOptions* options_;
-    std::vector<TopicNeeds> topics_;
-    std::vector<Track> tracks_;
+    std::vector<TopicNeeds> topics_;  // sorted by name
+    std::vector<JournalLog> logs_;
     std::unordered_set<std::uint64_t> keys_;  // of the last topic, while the logs are measured
-    std::unordered_set<std::size_t> topics_out_of_keys_;
+    std::unordered_set<std::string> topics_out_of_keys_;
     std::uint64_t missed_ = 0;
 };
 
