@@ -101,7 +101,9 @@ TEST_P(Embedded, WakesWhenThereIsRoomAgain) {
     };
     reflector->signal(SIGSTOP);
     reflector->await_pause();
-    EXPECT_TRUE(poll_until([&] { return !fill() && !*engine->wait(0s); })) << "no spinning while full";
+    // The timer of a lent window expires during every pause of poll_until(), so only a second poll is idle.
+    const auto is_asleep = [&] { return !fill() && engine->poll(*this) == 0 && !fill() && !*engine->wait(0s); };
+    EXPECT_TRUE(poll_until(is_asleep)) << "no spinning while full";
     reflector->signal(SIGCONT);
     EXPECT_TRUE(wait_until(*this, fill));
     EXPECT_TRUE(heard.empty()) << "so room alone has woken us";
