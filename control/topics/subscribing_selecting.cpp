@@ -172,7 +172,9 @@ void Subscribing::add_conflated(Time now, std::size_t first) {
             if (const std::uint64_t dropped = conflator.conflate(now); dropped != 0) {
                 note_passed(feed, 0, dropped);
             }
-            if (const Item& item = items_.emplace_back(conflator.pop()); item.has_records()) {
+            if (Item& item = items_.emplace_back(conflator.pop()); item.has_records()) {
+                const std::int64_t kept_ns = (now - Time()).ns() - static_cast<std::int64_t>(item.second);
+                item.second = static_cast<std::uint64_t>(std::max<std::int64_t>(kept_ns, 1));
                 conflated_.resize(conflated_.size() + item.size);
                 std::memcpy(&*(conflated_.end() - item.size), item.bytes, item.size);
             }

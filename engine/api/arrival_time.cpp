@@ -87,9 +87,8 @@ bool has_last_part(std::span<const std::byte> frames, protocol::topics::TopicId 
 }
 
 std::int64_t arrival_of_run(const detail::EngineState& engine, const control::topics::Item& run) {
-    if (run.second != 0) {  // a copy that conflation has kept, with the engine's time of the poll that read it
-        const std::int64_t age = engine.clock.now().ns() - static_cast<std::int64_t>(run.second);
-        return os::unix_time_ns() - age;
+    if (run.second != 0) {  // a copy that conflation has kept for that long
+        return engine.topics_read_ns - static_cast<std::int64_t>(run.second);
     }
     const control::topics::TopicManager& manager = engine.topics.get()->manager();
     const auto contains_run = [&](std::span<const std::byte> frames) {

@@ -51,7 +51,7 @@ def owners(paths):
             for path in names}
 
 
-SLOW_SCRIPTS = ("journal_file_systems.sh", "packages.sh", "udp_released.sh")
+SLOW_SCRIPTS = ("journal_file_systems.sh", "packages.sh", "release.sh", "symbols_released.sh", "udp_released.sh")
 
 
 def is_slow(script):

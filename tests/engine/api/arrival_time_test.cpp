@@ -140,9 +140,9 @@ protected:
         return sent && until([&] { return to_b.status().acknowledged >= sent.number; }, 0);
     }
     /// Has `b` read a topic of `a`.
-    [[nodiscard]] bool join() {
+    [[nodiscard]] bool join(const SubscribeOptions& options = {}) {
         topic = *a->publish("prices");
-        if (!b->subscribe("prices") || !until([&] { return got.has_topic; })) {
+        if (!b->subscribe("prices", options) || !until([&] { return got.has_topic; })) {
             return false;
         }
         std::size_t sent = 0;
@@ -273,6 +273,19 @@ TEST_P(ArrivalTime, OfATopicMessageIsKeptWhileItWaits) {
         EXPECT_TRUE(shares_topic_logs() && i != 0 ? of_topic.arrived(i, times.back())
                                                   : of_topic.arrived(i, times[i], times[i + 1]));
     }
+}
+
+TEST_P(ArrivalTime, OfAMessageThatConflationHasCopiedIsTheSameAtEachCall) {
+    ASSERT_TRUE(join({.conflate_after = std::chrono::minutes(1)}));
+    const std::int64_t sent = now_ns();
+    ASSERT_TRUE(publish_unread(1000));
+    Times of_topic;
+    ASSERT_TRUE(await_true([&] {
+        a->poll(got_by_a);
+        b->poll([&](const Message& message) { (message.topic().empty() ? got : of_topic).on_message(message); });
+        return !of_topic.seen.empty();
+    }));
+    EXPECT_TRUE(of_topic.arrived(0, sent));
 }
 
 TEST_P(ArrivalTime, OfALongMessageIsThatOfItsLastFragment) {
