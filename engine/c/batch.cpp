@@ -1,5 +1,6 @@
 #include "bowline/batch.h"
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
@@ -28,6 +29,7 @@ struct bowline_batch {  // NOLINT(readability-identifier-naming): named by the C
         if (std::exchange(batch.is_taken, false)) {
             batch.items.clear();
             batch.payloads.clear();
+            batch.details.clear();
         }
         return batch;
     }
@@ -43,13 +45,29 @@ struct bowline_batch {  // NOLINT(readability-identifier-naming): named by the C
         batch.items.push_back(
             {message->peer, message->number, part.remaining(), static_cast<uint32_t>(message->length), kind, 0, 0});
     }
+    static void on_message_with_detail(void* context, const bowline_message* message) {
+        const bowline::Message& known = *bowline::c_abi::poller_of(*message).current;
+        const bowline_batch_detail detail = {
+            .send_time_ns = bowline::c_abi::unix_ns_of(known.send_time()),
+            .arrival_time_ns = bowline::c_abi::unix_ns_of(known.arrival_time()),
+            .flags = known.is_initial_value() ? uint64_t{BOWLINE_BATCH_INITIAL_VALUE} : 0};
+        if (detail.send_time_ns == 0 && detail.arrival_time_ns == 0 && detail.flags == 0) {
+            return on_message(context, message);
+        }
+        bowline_batch& batch = ready(context);
+        batch.details.resize(batch.items.size() + 1);  // first, so that no item is left without its detail
+        on_message(context, message);
+        batch.details.back() = detail;
+    }
     static void on_event(void* context, const bowline_event* event) {
         bowline_batch& batch = ready(context);
         const char* const topic = bowline_event_topic(event);
         bowline_batch_item item{event->peer,      event->first, event->last, 0, static_cast<int32_t>(event->kind),
                                 event->certainty, event->down};
         // The Python package of 0.3.0 takes `down` for a bowline_down in every event that it does not know.
-        if (topic != nullptr && event->kind >= BOWLINE_EVENT_SUBSCRIPTION_DENIED) {
+        if (topic != nullptr && event->kind >= BOWLINE_EVENT_TOPIC_ENDED) {
+            item.certainty = batch.number_of(topic);
+        } else if (topic != nullptr && event->kind >= BOWLINE_EVENT_SUBSCRIPTION_DENIED) {
             item.last = batch.number_of(topic);
         } else if (topic != nullptr) {
             item.down = batch.number_of(topic);
@@ -79,6 +97,7 @@ struct bowline_batch {  // NOLINT(readability-identifier-naming): named by the C
     bowline_handler handler = {sizeof(bowline_handler), this, on_message, on_event};
     std::vector<bowline_batch_item> items;
     std::vector<std::byte> payloads;
+    std::vector<bowline_batch_detail> details;  ///< until it is taken, only up to the last item that has one
     bool is_taken = false;
     std::deque<std::string> topics;
     std::unordered_map<std::string_view, uint32_t> topic_numbers;
@@ -87,10 +106,25 @@ struct bowline_batch {  // NOLINT(readability-identifier-naming): named by the C
 
 namespace {
 
-/// `source` is the state of an engine or a group, which the caller may poll.
+bool is_unicast_item(const bowline::detail::Item& item) {
+    return item.number != 0 ? item.message().topic().empty() : item.event().topic_id == 0;
+}
+
+/// The items of topics come last, so a second collection with a lower limit leaves them out.
+const bowline::detail::Batch* collect_without_topics(bowline::detail::EngineState& engine, size_t limit) {
+    const bowline::detail::Batch* const all = bowline::detail::collect(engine, limit);
+    if (all == nullptr || all->items().empty() || is_unicast_item(all->items().back())) {
+        return all;
+    }
+    const auto unicast = static_cast<size_t>(std::ranges::count_if(all->items(), is_unicast_item));
+    bowline::detail::put_back_collected(engine, 0);
+    return bowline::detail::collect(engine, unicast);
+}
+
+/// `collected` comes from `source`, the state of an engine or a group that the caller may poll.
 template <typename Source>
-bowline_status collect_into(bowline_batch& batch, Source& source, bowline_poller& poller, size_t limit, size_t* count) {
-    const bowline::detail::Batch* const collected = bowline::detail::collect(source, limit);
+bowline_status copy_into(bowline_batch& batch, const bowline::detail::Batch* collected, Source& source,
+                         bowline_poller& poller, size_t* count) {
     if (collected == nullptr) {  // another thread has been the first to poll the group
         return bowline::c_abi::fail(BOWLINE_WRONG_THREAD);
     }
@@ -104,6 +138,7 @@ bowline_status collect_into(bowline_batch& batch, Source& source, bowline_poller
     if (batch.items.size() != items_before + items.size()) {  // no memory for the copy
         batch.items.resize(items_before);
         batch.payloads.resize(bytes_before);
+        batch.details.resize(std::min(batch.details.size(), items_before));
         bowline::detail::put_back_collected(source);
         return bowline::c_abi::fail(BOWLINE_NO_MEMORY);
     }
@@ -140,6 +175,12 @@ bowline_status bowline_batch_create(bowline_batch** batch) {
 
 void bowline_batch_destroy(bowline_batch* batch) { delete batch; }
 
+bowline_status bowline_batch_enable_details(bowline_batch* batch) {
+    BOWLINE_RETURN_IF_NULL(batch);
+    batch->handler.on_message = bowline_batch::on_message_with_detail;
+    return BOWLINE_OK;
+}
+
 const bowline_handler* bowline_batch_handler(bowline_batch* batch) {
     return batch != nullptr ? &batch->handler : nullptr;
 }
@@ -148,8 +189,15 @@ bowline_status bowline_batch_take(bowline_batch* batch, bowline_batch_content* c
     BOWLINE_RETURN_IF_NULL(batch);
     BOWLINE_RETURN_IF_NULL(content);
     bowline_batch::ready(batch);
-    const bowline_status status = bowline::c_abi::fill(
-        *content, {0, batch->items.data(), batch->items.size(), batch->payloads.data(), batch->payloads.size()});
+    if (!batch->details.empty()) {
+        BOWLINE_RETURN_UNLESS_OK(bowline::c_abi::guarded([&] {
+            batch->details.resize(batch->items.size());
+            return BOWLINE_OK;
+        }));
+    }
+    const bowline_status status =
+        bowline::c_abi::fill(*content, {0, batch->items.data(), batch->items.size(), batch->payloads.data(),
+                                        batch->payloads.size(), batch->details.data(), batch->details.size()});
     batch->is_taken = status == BOWLINE_OK;
     return status;
 }
@@ -164,7 +212,20 @@ bowline_status bowline_engine_collect(bowline_engine* engine, bowline_batch* bat
     BOWLINE_RETURN_IF_NULL(batch);
     return bowline::c_abi::guarded([&] {
         BOWLINE_RETURN_UNLESS_OK(check_may_poll(*engine));
-        return collect_into(*batch, *Access::pointer(engine->engine), engine->owner, limit, count);
+        bowline::detail::EngineState& state = *Access::pointer(engine->engine);
+        return copy_into(*batch, bowline::detail::collect(state, limit), state, engine->owner, count);
+    });
+}
+
+bowline_status bowline_engine_collect_unicast(bowline_engine* engine, bowline_batch* batch, size_t limit,
+                                              size_t* count) {
+    set_number(count, 0);
+    BOWLINE_RETURN_IF_NULL(engine);
+    BOWLINE_RETURN_IF_NULL(batch);
+    return bowline::c_abi::guarded([&] {
+        BOWLINE_RETURN_UNLESS_OK(check_may_poll(*engine));
+        bowline::detail::EngineState& state = *Access::pointer(engine->engine);
+        return copy_into(*batch, collect_without_topics(state, limit), state, engine->owner, count);
     });
 }
 
@@ -189,7 +250,8 @@ bowline_status bowline_group_collect(bowline_group* group, bowline_batch* batch,
     BOWLINE_RETURN_IF_NULL(batch);
     return bowline::c_abi::guarded([&] {
         BOWLINE_RETURN_UNLESS_OK(check_outside_handler(group->poller));
-        return collect_into(*batch, *Access::pointer(group->group), group->poller, limit, count);
+        auto& state = *Access::pointer(group->group);
+        return copy_into(*batch, bowline::detail::collect(state, limit), state, group->poller, count);
     });
 }
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <atomic>
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <cstring>
@@ -91,6 +92,9 @@ struct bowline_held_message {
     std::string_view topic;
     std::uint64_t epoch;
     std::optional<std::uint64_t> key;
+    std::optional<std::chrono::system_clock::time_point> send_time;
+    std::optional<std::chrono::system_clock::time_point> arrival_time;
+    bool is_initial_value;
 };
 
 struct bowline_sender {
@@ -130,10 +134,18 @@ bowline_status fail(bowline_status status) noexcept;
 bowline_status fail(const Error& error) noexcept;
 /// Reports that the argument `what` is NULL.
 bowline_status fail_null(const char* what) noexcept;
-/// Reports that options of that type have a `size` that no version has had.
-inline bowline_status fail_size(const char* type) {
-    return fail(BOWLINE_INVALID_ARGUMENT, std::string("options: `size` must be sizeof(") + type +
-                                              "), as in the topic.h of this library's version or an earlier one");
+
+/// Copies the caller's options, which have today's size or `released_size`. The fields that the caller lacks stay 0.
+template <typename Options>
+bowline_status copy_options(const Options* given, std::size_t released_size, const char* type, Options& copy) {
+    std::size_t size = 0;
+    std::memcpy(&size, given, sizeof size);
+    if (size != sizeof(Options) && size != released_size) {
+        return fail(BOWLINE_INVALID_ARGUMENT, std::string("options: `size` must be sizeof(") + type +
+                                                  "), as in the topic.h of this library's version or an earlier one");
+    }
+    std::memcpy(&copy, given, size);
+    return BOWLINE_OK;
 }
 
 /// Runs the body of a C API function and lets no exception escape, but for the end of the thread in a callback.
@@ -213,6 +225,11 @@ void set_number(Number* number, std::type_identity_t<Number> value) {
     if (number != nullptr) {
         *number = value;
     }
+}
+
+/// In ns since 1970, or 0 if there is no time.
+inline std::int64_t unix_ns_of(std::optional<std::chrono::system_clock::time_point> time) {
+    return time ? std::chrono::nanoseconds(time->time_since_epoch()).count() : 0;
 }
 
 /// Runs `send()`, which returns a SendResult, and ends the peer's claim.

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <functional>
 #include <memory_resource>
+#include <optional>
 #include <vector>
 
 #include "engine/c/handles.hpp"
@@ -31,6 +32,19 @@ bowline_status ask(bowline_peer* peer, Request request) {
         BOWLINE_RETURN_UNLESS_OK(check_running(*peer));
         return status_of(std::invoke(request, peer->peer));
     });
+}
+
+bowline_status queue_message(bowline_sender* sender, std::optional<uint64_t> key, const void* data, size_t length,
+                             int64_t timeout_ns, uint64_t* number) {
+    set_number(number, 0);
+    if (sender == nullptr || (data == nullptr && length > 0)) {
+        return fail_null(sender == nullptr ? "sender" : "data");
+    }
+    const std::chrono::nanoseconds timeout(timeout_ns);
+    const SendResult sent = key ? sender->sender.send_keyed_within(*key, {data, length}, timeout)
+                                : sender->sender.send_within({data, length}, timeout);
+    set_number(number, sent.number);
+    return status_of(sent.status);
 }
 
 }  // namespace
@@ -125,13 +139,17 @@ bowline_status bowline_sender_send(bowline_sender* sender, const void* data, siz
 
 bowline_status bowline_sender_send_within(bowline_sender* sender, const void* data, size_t length, int64_t timeout_ns,
                                           uint64_t* number) {
-    set_number(number, 0);
-    if (sender == nullptr || (data == nullptr && length > 0)) {
-        return fail_null(sender == nullptr ? "sender" : "data");
-    }
-    const SendResult sent = sender->sender.send_within({data, length}, std::chrono::nanoseconds(timeout_ns));
-    set_number(number, sent.number);
-    return status_of(sent.status);
+    return queue_message(sender, std::nullopt, data, length, timeout_ns, number);
+}
+
+bowline_status bowline_sender_send_keyed(bowline_sender* sender, uint64_t key, const void* data, size_t length,
+                                         uint64_t* number) {
+    return queue_message(sender, key, data, length, 0, number);
+}
+
+bowline_status bowline_sender_send_keyed_within(bowline_sender* sender, uint64_t key, const void* data, size_t length,
+                                                int64_t timeout_ns, uint64_t* number) {
+    return queue_message(sender, key, data, length, timeout_ns, number);
 }
 
 bowline_status bowline_sender_take_report(bowline_sender* sender, uint64_t* first, uint64_t* last,

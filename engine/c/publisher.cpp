@@ -5,6 +5,7 @@
 #include <optional>
 #include <span>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "bowline/topic.h"
@@ -24,10 +25,10 @@ static_assert(BOWLINE_DELIVER_SYNCED == static_cast<int>(bowline::Deliver::synce
 
 namespace {
 
-bowline_status read_publish_options(const bowline_publish_options& given, bowline::PublishOptions& options) {
-    if (given.size != sizeof given) {
-        return bowline::c_abi::fail_size("bowline_publish_options");
-    }
+bowline_status read_publish_options(const bowline_publish_options* passed, bowline::PublishOptions& options) {
+    bowline_publish_options given = {};
+    BOWLINE_RETURN_UNLESS_OK(bowline::c_abi::copy_options(passed, offsetof(bowline_publish_options, timestamps),
+                                                          "bowline_publish_options", given));
     if (given.deliver > BOWLINE_DELIVER_SYNCED) {
         return fail(BOWLINE_INVALID_ARGUMENT, "deliver: must be BOWLINE_DELIVER_AT_ONCE or BOWLINE_DELIVER_SYNCED");
     }
@@ -45,6 +46,8 @@ bowline_status read_publish_options(const bowline_publish_options& given, bowlin
     const auto set_unless_zero = []<typename T>(T& option, T value) { option = value != T() ? value : option; };
     options.hold_for.assign(names->begin(), names->end());
     options.hold_for_all = given.hold_for_all != 0;
+    options.timestamps = given.timestamps != 0;
+    options.restore_latest = given.restore_latest != 0;
     options.deliver = static_cast<bowline::Deliver>(given.deliver);
     set_unless_zero(options.history_bytes, given.history_bytes);
     set_unless_zero(options.hold_limit, std::chrono::nanoseconds(given.hold_limit_ns));
@@ -118,9 +121,9 @@ bowline_status bowline_engine_publish(bowline_engine* engine, const char* name, 
         bowline::PublishOptions wanted;
         BOWLINE_RETURN_UNLESS_OK(check_running(*engine));
         if (options != nullptr) {
-            BOWLINE_RETURN_UNLESS_OK(read_publish_options(*options, wanted));
+            BOWLINE_RETURN_UNLESS_OK(read_publish_options(options, wanted));
         }
-        std::list<bowline_publisher> made(1);  // first, since a topic cannot be closed again if there is no memory
+        std::list<bowline_publisher> made(1);  // first, so that a failure changes nothing
         const bowline::Result<bowline::Publisher> opened = engine->engine.publish(name, wanted);
         BOWLINE_RETURN_UNLESS_OK(status_of(opened));
         made.front().engine = engine;
@@ -173,6 +176,27 @@ bowline_status bowline_publisher_abandon(bowline_publisher* publisher) {
 bowline_status bowline_publisher_transmit(bowline_publisher* publisher) {
     return while_publishing(publisher, [&] {
         publisher->publisher.transmit();
+        return BOWLINE_OK;
+    });
+}
+
+bowline_status bowline_publisher_close(bowline_publisher* publisher) {
+    return while_publishing(publisher, [&] {
+        BOWLINE_RETURN_UNLESS_OK(status_of(publisher->publisher.close()));
+        publisher->claim.reset();
+        return BOWLINE_OK;
+    });
+}
+
+bowline_status bowline_publisher_open_sender(bowline_publisher* publisher, size_t queue_bytes,
+                                             bowline_sender** sender) {
+    BOWLINE_RETURN_IF_NULL(sender);
+    *sender = nullptr;
+    return while_publishing(publisher, [&] {
+        bowline::Result<bowline::Sender> opened =
+            queue_bytes == 0 ? publisher->publisher.open_sender() : publisher->publisher.open_sender(queue_bytes);
+        BOWLINE_RETURN_UNLESS_OK(status_of(opened));
+        *sender = new bowline_sender{*std::move(opened)};
         return BOWLINE_OK;
     });
 }

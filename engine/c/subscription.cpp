@@ -37,10 +37,10 @@ bowline_status read_positions(const bowline_topic_position* given, std::size_t c
     return BOWLINE_OK;
 }
 
-bowline_status read_subscribe_options(const bowline_subscribe_options& given, bowline::SubscribeOptions& options) {
-    if (given.size != sizeof given) {
-        return bowline::c_abi::fail_size("bowline_subscribe_options");
-    }
+bowline_status read_subscribe_options(const bowline_subscribe_options* passed, bowline::SubscribeOptions& options) {
+    bowline_subscribe_options given = {};
+    BOWLINE_RETURN_UNLESS_OK(bowline::c_abi::copy_options(passed, offsetof(bowline_subscribe_options, keys),
+                                                          "bowline_subscribe_options", given));
     if (given.from > BOWLINE_FROM_TIME) {
         return fail(BOWLINE_INVALID_ARGUMENT,
                     "from: must be BOWLINE_FROM_NOW, BOWLINE_FROM_FIRST or BOWLINE_FROM_TIME");
@@ -49,6 +49,14 @@ bowline_status read_subscribe_options(const bowline_subscribe_options& given, bo
         return fail(BOWLINE_INVALID_ARGUMENT,
                     "when_behind: must be BOWLINE_BEHIND_REPLAY, BOWLINE_BEHIND_GAP or BOWLINE_BEHIND_LATEST");
     }
+    if (given.keys == nullptr && given.key_count > 0) {
+        return fail_null("keys");
+    }
+    if (given.keys != nullptr || given.select_by_key != 0) {
+        options.keys.emplace(given.keys, given.keys + given.key_count);
+    }
+    options.initial_values = given.initial_values != 0;
+    options.conflate_after = std::chrono::nanoseconds(given.conflate_after_ns);
     options.from = static_cast<bowline::From>(given.from);
     options.when_behind = static_cast<bowline::Behind>(given.when_behind);
     options.since = std::chrono::system_clock::time_point(std::chrono::nanoseconds(given.since_ns));
@@ -75,6 +83,24 @@ int store_key(std::optional<std::uint64_t> key, std::uint64_t* out) {
     return key ? 1 : 0;
 }
 
+int store_time(std::optional<std::chrono::system_clock::time_point> time, std::int64_t* out) {
+    bowline::c_abi::set_number(out, bowline::c_abi::unix_ns_of(time));
+    return time ? 1 : 0;
+}
+
+/// Runs `change` on the keys if the caller may use the subscription.
+template <typename Change>
+bowline_status change_keys(bowline_subscription* subscription, const std::uint64_t* keys, std::size_t count,
+                           Change&& change) {
+    if (subscription == nullptr || (keys == nullptr && count > 0)) {
+        return fail_null(subscription == nullptr ? "subscription" : "keys");
+    }
+    return guarded([&] {
+        BOWLINE_RETURN_UNLESS_OK(check_running(*subscription->engine));
+        return change(std::span(keys, count));
+    });
+}
+
 }  // namespace
 
 extern "C" {
@@ -90,7 +116,7 @@ bowline_status bowline_engine_subscribe(bowline_engine* engine, const char* patt
         bowline::SubscribeOptions wanted;
         BOWLINE_RETURN_UNLESS_OK(check_running(*engine));
         if (options != nullptr) {
-            BOWLINE_RETURN_UNLESS_OK(read_subscribe_options(*options, wanted));
+            BOWLINE_RETURN_UNLESS_OK(read_subscribe_options(options, wanted));
         }
         std::list<bowline_subscription> made(1);  // first, so that a failure changes nothing
         const bowline::Result<bowline::Subscription> opened = engine->engine.subscribe(pattern, wanted);
@@ -147,6 +173,35 @@ bowline_status bowline_subscription_mark_stored(bowline_subscription* subscripti
     });
 }
 
+bowline_status bowline_subscription_add_keys(bowline_subscription* subscription, const uint64_t* keys, size_t count,
+                                             uint64_t* number) {
+    bowline::c_abi::set_number(number, 0);
+    return change_keys(subscription, keys, count, [&](std::span<const std::uint64_t> added) {
+        const bowline::Result<std::uint64_t> call = subscription->subscription.add_keys(added);
+        bowline::c_abi::set_number(number, call ? *call : 0);
+        return status_of(call);
+    });
+}
+
+bowline_status bowline_subscription_remove_keys(bowline_subscription* subscription, const uint64_t* keys,
+                                                size_t count) {
+    return change_keys(subscription, keys, count, [&](std::span<const std::uint64_t> removed) {
+        return status_of(subscription->subscription.remove_keys(removed));
+    });
+}
+
+bowline_status bowline_subscription_get_status(const bowline_subscription* subscription,
+                                               bowline_subscription_status* status) {
+    BOWLINE_RETURN_IF_NULL(subscription);
+    BOWLINE_RETURN_IF_NULL(status);
+    return guarded([&] {
+        BOWLINE_RETURN_UNLESS_OK(check_owner(*subscription->engine));
+        const bowline::SubscriptionStatus known = subscription->subscription.status();
+        return bowline::c_abi::fill(
+            *status, {.size = 0, .keys = known.keys, .filtered = known.filtered, .conflated = known.conflated});
+    });
+}
+
 bowline_status bowline_check_topic_name(const char* name) {
     const bowline::Result<void> valid = bowline::check_topic_name(name != nullptr ? name : "");
     return name == nullptr ? fail_null("name") : valid ? BOWLINE_OK : fail(valid.error());
@@ -159,6 +214,10 @@ bowline_status bowline_check_topic_pattern(const char* pattern) {
 
 int bowline_topic_matches(const char* pattern, const char* name) {
     return pattern != nullptr && name != nullptr && bowline::topic_matches(pattern, name) ? 1 : 0;
+}
+
+uint64_t bowline_symbol_key(const char* symbol, size_t length) {
+    return bowline::symbol_key(symbol != nullptr ? std::string_view(symbol, length) : "");
 }
 
 const char* bowline_message_topic(const bowline_message* message) {
@@ -174,6 +233,21 @@ uint64_t bowline_message_epoch(const bowline_message* message) {
 int bowline_message_key(const bowline_message* message, uint64_t* key) {
     const bowline::Message* const current = message_in_handler(message);
     return store_key(current == nullptr ? std::nullopt : current->key(), key);
+}
+
+int bowline_message_is_initial_value(const bowline_message* message) {
+    const bowline::Message* const current = message_in_handler(message);
+    return current != nullptr && current->is_initial_value() ? 1 : 0;
+}
+
+int bowline_message_send_time(const bowline_message* message, int64_t* time_ns) {
+    const bowline::Message* const current = message_in_handler(message);
+    return store_time(current == nullptr ? std::nullopt : current->send_time(), time_ns);
+}
+
+int bowline_message_arrival_time(const bowline_message* message, int64_t* time_ns) {
+    const bowline::Message* const current = message_in_handler(message);
+    return store_time(current == nullptr ? std::nullopt : current->arrival_time(), time_ns);
 }
 
 const char* bowline_event_topic(const bowline_event* event) {
@@ -192,6 +266,18 @@ uint64_t bowline_held_message_epoch(const bowline_held_message* held) { return h
 
 int bowline_held_message_key(const bowline_held_message* held, uint64_t* key) {
     return store_key(held == nullptr ? std::nullopt : held->key, key);
+}
+
+int bowline_held_message_is_initial_value(const bowline_held_message* held) {
+    return held != nullptr && held->is_initial_value ? 1 : 0;
+}
+
+int bowline_held_message_send_time(const bowline_held_message* held, int64_t* time_ns) {
+    return store_time(held == nullptr ? std::nullopt : held->send_time, time_ns);
+}
+
+int bowline_held_message_arrival_time(const bowline_held_message* held, int64_t* time_ns) {
+    return store_time(held == nullptr ? std::nullopt : held->arrival_time, time_ns);
 }
 
 }  // extern "C"

@@ -24,8 +24,11 @@ typedef struct bowline_batch bowline_batch;
  * Only a node that publishes or subscribes gets items that belong to topics. In the following, T is the topic's number
  * for bowline_batch_topic(). A topic message has the `kind` `-4 - 256 * T`. If it has a message key, its `kind` is
  * `-5 - 256 * T` and the message key is in `last`. `certainty` contains the low 32 bits of the topic log's epoch, and
- * `down` contains the high 32 bits. A topic event has T in `down`, except that the four events from
- * BOWLINE_EVENT_SUBSCRIPTION_DENIED to BOWLINE_EVENT_PUBLICATION_DENIED have it in `last`.
+ * `down` contains the high 32 bits.
+ *
+ * A topic event up to BOWLINE_EVENT_JOURNAL_FAILED has T in `down`. The four events from
+ * BOWLINE_EVENT_SUBSCRIPTION_DENIED to BOWLINE_EVENT_PUBLICATION_DENIED have it in `last`. Those from
+ * BOWLINE_EVENT_TOPIC_ENDED on have it in `certainty`.
  */
 typedef struct bowline_batch_item {
     bowline_peer* peer; /**< the sender of a message, or the peer that an event is about */
@@ -37,19 +40,41 @@ typedef struct bowline_batch_item {
     uint32_t down;      /**< as in bowline_event */
 } bowline_batch_item;
 
+/** The bits in the `flags` of a bowline_batch_detail. More may be added. */
+typedef enum bowline_batch_flag {
+    BOWLINE_BATCH_INITIAL_VALUE = 1 /**< see bowline_message_is_initial_value() */
+} bowline_batch_flag;
+
+/**
+ * What only some messages have. All fields are 0 for an event. Details are stored in an array, so this struct will
+ * never get more fields and has no `size`. See bowline_batch_enable_details().
+ */
+typedef struct bowline_batch_detail {
+    int64_t send_time_ns;    /**< as from bowline_message_send_time(); 0: none */
+    int64_t arrival_time_ns; /**< as from bowline_message_arrival_time(); 0: none */
+    uint64_t flags;          /**< a combination of bowline_batch_flag */
+} bowline_batch_detail;
+
 /** The items that a batch has collected. They are valid until the batch's handler is next used. */
 typedef struct bowline_batch_content {
-    size_t size;                     /**< sizeof(bowline_batch_content) */
-    const bowline_batch_item* items; /**< the items, in order */
-    size_t count;                    /**< the number of items */
-    const void* payloads;            /**< the payloads of all messages, in order and without padding */
-    size_t length;                   /**< the size of `payloads` in bytes */
+    size_t size;                         /**< sizeof(bowline_batch_content) */
+    const bowline_batch_item* items;     /**< the items, in order */
+    size_t count;                        /**< the number of items */
+    const void* payloads;                /**< the payloads of all messages, in order and without padding */
+    size_t length;                       /**< the size of `payloads` in bytes */
+    const bowline_batch_detail* details; /**< the details of the items, in the same order */
+    size_t detail_count;                 /**< the number of details: equal to `count`, or 0 if no item has any */
 } bowline_batch_content;
 
 /** Creates an empty batch. The caller must destroy it. */
 bowline_status bowline_batch_create(bowline_batch** batch);
 /** Frees the batch and its content. */
 void bowline_batch_destroy(bowline_batch* batch);
+/**
+ * From now on, the batch also collects a bowline_batch_detail for each item. Without this call, it spends no time on
+ * them, and `detail_count` is always 0.
+ */
+bowline_status bowline_batch_enable_details(bowline_batch* batch);
 /** Returns a handler that copies every message and event into the batch. Pass it to any poll or stop function. */
 const bowline_handler* bowline_batch_handler(bowline_batch* batch);
 /** Fills `content` with the items that were collected since the last call. */
@@ -69,7 +94,17 @@ const char* bowline_batch_topic(const bowline_batch* batch, uint32_t number);
  * While messages are unconfirmed, the engine's descriptor is readable and a wait returns immediately.
  */
 bowline_status bowline_engine_collect(bowline_engine* engine, bowline_batch* batch, size_t limit, size_t* count);
-/** Confirms that the program has received all the collected items. */
+/**
+ * Like bowline_engine_collect(), but leaves the messages and events of topics in the engine, where they can still be
+ * conflated. Use it to read ahead of the program, for example up to a reply. While such items are waiting, the engine's
+ * descriptor is readable.
+ */
+bowline_status bowline_engine_collect_unicast(bowline_engine* engine, bowline_batch* batch, size_t limit,
+                                              size_t* count);
+/**
+ * Confirms that the program has received all the collected items. Confirm as soon as the program has finished with
+ * them: the engine uses the time since they were collected to decide how many conflated messages to hand out at once.
+ */
 bowline_status bowline_engine_confirm(bowline_engine* engine);
 /**
  * Confirms only the first `count` items of the last bowline_engine_collect(). The other items are put back, and will be

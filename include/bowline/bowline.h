@@ -57,7 +57,7 @@ typedef enum bowline_status {
     BOWLINE_OK = 0,             /**< success */
     BOWLINE_BACK_PRESSURED = 1, /**< the queue, window or packet pool is full: poll, then try again */
     BOWLINE_EXCLUDED = 2,       /**< the peer is not in the view */
-    BOWLINE_CLOSED = 3,         /**< the engine is stopping or has stopped */
+    BOWLINE_CLOSED = 3,         /**< the engine is stopping or has stopped, or the topic is closed */
     /**
      * A message exceeds `message_max`, a claim exceeds bowline_peer_claim_max(), or a string does not fit its buffer.
      */
@@ -152,6 +152,13 @@ typedef struct bowline_message {
     const void* internal; /**< private to the library */
 } bowline_message;
 
+/**
+ * Call this from a handler to learn when the message arrived, by this machine's system clock. Returns 1 if that is
+ * known, which requires the setting `arrival_times`, otherwise 0. `time_ns`, unless NULL, receives the Unix time, or 0.
+ * Outside the message's handler, the call returns 0 and bowline_last_error() says why.
+ */
+int bowline_message_arrival_time(const bowline_message* message, int64_t* time_ns);
+
 /** The type of an event. It determines the meaning of `first` and `last`. */
 typedef enum bowline_event_kind {
     /** The handshake is complete and messages can flow. `first` is the incarnation of the peer's process. */
@@ -205,7 +212,19 @@ typedef enum bowline_event_kind {
     /** The peer wants to read this node's topic, and is not permitted to. */
     BOWLINE_EVENT_SUBSCRIBER_DENIED = 18,
     /** The rules of the peer, which may be this node, do not permit this node to publish the topic. */
-    BOWLINE_EVENT_PUBLICATION_DENIED = 19
+    BOWLINE_EVENT_PUBLICATION_DENIED = 19,
+    /**
+     * The peer has closed its topic, whose last message was `last`. This node has had a message or an event for every
+     * number that it was owed. If the peer publishes that name again, BOWLINE_EVENT_TOPIC_STARTED follows.
+     */
+    BOWLINE_EVENT_TOPIC_ENDED = 20,
+    /** This node's topic is closed, and its name and memory are free. Its last message was `last`. */
+    BOWLINE_EVENT_TOPIC_CLOSED = 21,
+    /**
+     * The message keys of one bowline_subscription_add_keys() call are delivered from message `first` of the peer's
+     * topic on. `last` is the number of that call.
+     */
+    BOWLINE_EVENT_TOPIC_KEYS_ADDED = 22
 } bowline_event_kind;
 
 /** What the sender knows about a message that was reported to it as possibly lost. */
@@ -398,7 +417,10 @@ bowline_status bowline_group_close(bowline_group* group);
  * queue. The sender may outlive the engine. See sender.hpp.
  */
 bowline_status bowline_peer_open_sender(bowline_peer* peer, size_t queue_bytes, bowline_sender** sender);
-/** Sends a message like bowline_peer_send(). Each sender has its own sequence numbers. */
+/**
+ * Sends a message like bowline_peer_send(), or publishes it if the sender is from bowline_publisher_open_sender(). Each
+ * sender has its own sequence numbers.
+ */
 bowline_status bowline_sender_send(bowline_sender* sender, const void* data, size_t length, uint64_t* number);
 /**
  * Like bowline_sender_send(), but sleeps while the queue is full. Returns BOWLINE_BACK_PRESSURED after the timeout. A
@@ -547,7 +569,7 @@ bowline_status bowline_message_hold(const bowline_message* message, bowline_held
 /** Releases the message. On any thread but the owner, returns BOWLINE_WRONG_THREAD and does not release it. */
 bowline_status bowline_held_message_release(bowline_held_message* held);
 
-/** The payload. Any thread may call this function and the next three while the message is retained. */
+/** The payload. Any thread may call this function and the next four while the message is retained. */
 const void* bowline_held_message_data(const bowline_held_message* held);
 /** The size of the payload in bytes. */
 size_t bowline_held_message_length(const bowline_held_message* held);
@@ -555,6 +577,8 @@ size_t bowline_held_message_length(const bowline_held_message* held);
 uint64_t bowline_held_message_number(const bowline_held_message* held);
 /** The message's sender. */
 bowline_peer* bowline_held_message_peer(const bowline_held_message* held);
+/** Like bowline_message_arrival_time(). */
+int bowline_held_message_arrival_time(const bowline_held_message* held, int64_t* time_ns);
 
 /* ---- request and reply; see request.hpp ---- */
 

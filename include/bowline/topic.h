@@ -38,6 +38,11 @@ bowline_status bowline_check_topic_pattern(const char* pattern);
  * The result is meaningful only if both are valid. Any thread.
  */
 int bowline_topic_matches(const char* pattern, const char* name);
+/**
+ * Returns the message key for the `length` bytes of `symbol`, as `bowline pub --keyed` and `bowline sub --key` compute
+ * it. See symbol_key in topic.hpp. NULL counts as an empty symbol. Any thread.
+ */
+uint64_t bowline_symbol_key(const char* symbol, size_t length);
 
 /* ---- publishing ---- */
 
@@ -57,16 +62,20 @@ typedef struct bowline_publish_options {
     size_t hold_for_count;       /**< the number of names in `hold_for` */
     int64_t hold_limit_ns;       /**< how long such a subscriber may block the publisher, or be down; 0: 10 s */
     uint32_t hold_for_all;       /**< 1: every subscriber applies back-pressure */
-    uint32_t keys_max;           /**< the maximum number of distinct message keys, up to 65,536; 0: 4,096 */
+    uint32_t keys_max;           /**< the maximum number of distinct message keys, up to 2,097,152; 0: 4,096 */
     uint32_t keyed_message_max;  /**< the maximum bytes of a message with a message key, up to 65,536; 0: 1,024 */
     uint32_t subscribers_max;    /**< subscribers beyond this number get BOWLINE_EVENT_TOPIC_REFUSED; 0: 1,024 */
     uint32_t deliver;            /**< a bowline_deliver; BOWLINE_DELIVER_SYNCED requires the setting `journal` */
     uint32_t reserved;           /**< 0 */
+    uint32_t timestamps;         /**< 1: each message carries the time at which it was sent, which takes 8 bytes */
+    /** 1: read the whole journal to find the newest message for each message key. Requires the setting `journal`. */
+    uint32_t restore_latest;
 } bowline_publish_options;
 
 /**
- * Opens a topic for publishing. The topic exists for the engine's lifetime. `options` may be NULL. If a journal is
- * configured, the call reads the disk, and the topic continues from where it ended. See Engine::publish in engine.hpp.
+ * Opens a topic for publishing. The topic exists until you close it or the engine stops. `options` may be NULL. If a
+ * journal is configured, the call reads the disk, and the topic continues from where it ended. See Engine::publish in
+ * engine.hpp.
  *
  * Returns BOWLINE_MISUSE if the name or an option is invalid, or if this node already publishes that name or 1,024
  * topics.
@@ -110,6 +119,31 @@ bowline_status bowline_publisher_abandon(bowline_publisher* publisher);
  * call, the next poll does that.
  */
 bowline_status bowline_publisher_transmit(bowline_publisher* publisher);
+/**
+ * Ends the topic, and abandons an open claim. Sends return BOWLINE_CLOSED from now on, but the messages that senders
+ * have queued are still published. Subscribers get the remaining messages, and then BOWLINE_EVENT_TOPIC_ENDED.
+ *
+ * The call does not wait. Keep polling: BOWLINE_EVENT_TOPIC_CLOSED says that the journal is synced, and that the
+ * topic's name and memory are free. The handle stays valid, and closing it again does nothing. See Publisher::close in
+ * topic.hpp.
+ */
+bowline_status bowline_publisher_close(bowline_publisher* publisher);
+
+/**
+ * Opens a queue through which another thread can publish on this topic. It works like bowline_peer_open_sender(), and
+ * all the functions of a bowline_sender apply. sender.hpp says when a topic's message counts as acknowledged and as
+ * handled.
+ */
+bowline_status bowline_publisher_open_sender(bowline_publisher* publisher, size_t queue_bytes, bowline_sender** sender);
+/**
+ * Like bowline_sender_send(), for a message with a message key. Peers have no message keys, so a sender to a peer
+ * returns BOWLINE_TOO_MANY_KEYS.
+ */
+bowline_status bowline_sender_send_keyed(bowline_sender* sender, uint64_t key, const void* data, size_t length,
+                                         uint64_t* number);
+/** Like bowline_sender_send_within(), for a message with a message key. */
+bowline_status bowline_sender_send_keyed_within(bowline_sender* sender, uint64_t key, const void* data, size_t length,
+                                                int64_t timeout_ns, uint64_t* number);
 
 /** The topic's name, valid for the engine's lifetime. Any thread may call this function and the next four. */
 const char* bowline_publisher_name(const bowline_publisher* publisher);
@@ -216,7 +250,7 @@ typedef struct bowline_topic_position {
     uint64_t next;         /**< the sequence number of the first message to deliver */
 } bowline_topic_position;
 
-/** The options of a subscription. */
+/** The options of a subscription. See SubscribeOptions in topic.hpp. */
 typedef struct bowline_subscribe_options {
     size_t size;          /**< sizeof(bowline_subscribe_options) */
     uint32_t from;        /**< a bowline_from, for a topic that is not in `positions` */
@@ -225,6 +259,23 @@ typedef struct bowline_subscribe_options {
     const bowline_topic_position* positions;
     size_t position_count; /**< the number of elements in `positions` */
     int64_t since_ns;      /**< the start time for BOWLINE_FROM_TIME, as Unix time by the publisher's clock */
+    /**
+     * The message keys to deliver, up to 2,097,152. The library copies them. Messages without a message key are always
+     * delivered. The numbers of the other messages are passed over, and are not a gap. NULL: all messages are
+     * delivered, unless `select_by_key` is set.
+     */
+    const uint64_t* keys;
+    size_t key_count; /**< the number of elements in `keys` */
+    /** 1: select by key even if `keys` is NULL. The subscription then begins with no message keys. */
+    uint32_t select_by_key;
+    /** 1: each of `keys`, and each key that is added later, begins with its newest earlier message. */
+    uint32_t initial_values;
+    /**
+     * Conflation by lag. Once a message has waited this long for the application, waiting messages are dropped if a
+     * newer one has the same message key. They are counted, and are not a gap. `when_behind` then works as
+     * BOWLINE_BEHIND_LATEST. 0: no conflation by lag.
+     */
+    int64_t conflate_after_ns;
 } bowline_subscribe_options;
 
 /**
@@ -270,13 +321,39 @@ bowline_status bowline_subscription_hold_until_stored(bowline_subscription* subs
 bowline_status bowline_subscription_mark_stored(bowline_subscription* subscription,
                                                 const bowline_topic_position* positions, size_t count);
 
+/**
+ * Adds `count` message keys to a subscription that selects by key. Keys that it has already are ignored. `number`,
+ * unless NULL, receives the number of this call, counted from 1. For each topic that is being read,
+ * BOWLINE_EVENT_TOPIC_KEYS_ADDED with that number then says from which message on the keys are delivered.
+ *
+ * Returns BOWLINE_MISUSE if the subscription does not select by key, or would have more than 2,097,152 keys.
+ */
+bowline_status bowline_subscription_add_keys(bowline_subscription* subscription, const uint64_t* keys, size_t count,
+                                             uint64_t* number);
+/**
+ * Removes `count` message keys. Keys that the subscription does not have are ignored. Messages that were already
+ * waiting for a poll are still delivered. Fails like bowline_subscription_add_keys().
+ */
+bowline_status bowline_subscription_remove_keys(bowline_subscription* subscription, const uint64_t* keys, size_t count);
+
+/** What a subscription has left out because it was asked to. The counts cover all its topics. */
+typedef struct bowline_subscription_status {
+    size_t size;        /**< sizeof(bowline_subscription_status) */
+    uint64_t keys;      /**< how many message keys it has now; 0 also if it does not select by key */
+    uint64_t filtered;  /**< messages that had another message key */
+    uint64_t conflated; /**< messages that a newer one with the same message key has replaced */
+} bowline_subscription_status;
+/** Fills `status`, whose `size` the caller sets. You can also call this after the engine has stopped. */
+bowline_status bowline_subscription_get_status(const bowline_subscription* subscription,
+                                               bowline_subscription_status* status);
+
 /* ---- in a handler ---- */
 
 /**
  * Returns the name of the message's topic, or NULL for a unicast message. The name is valid for the engine's lifetime.
  * For a topic message, `peer` is the publisher, and `number` is the sequence number in that publisher's topic log.
  *
- * This function and the next two work only inside the message's handler. Elsewhere they return NULL or 0, and
+ * This function and the next four work only inside the message's handler. Elsewhere they return NULL or 0, and
  * bowline_last_error() says why.
  */
 const char* bowline_message_topic(const bowline_message* message);
@@ -284,6 +361,16 @@ const char* bowline_message_topic(const bowline_message* message);
 uint64_t bowline_message_epoch(const bowline_message* message);
 /** Returns 1 if the message has a message key, otherwise 0. `key`, unless NULL, receives the message key, or 0. */
 int bowline_message_key(const bowline_message* message, uint64_t* key);
+/**
+ * Returns 1 if this is the initial value of a message key: its newest message from before this node began to read that
+ * key. Its `number` may then be lower than that of the previous message. Otherwise returns 0.
+ */
+int bowline_message_is_initial_value(const bowline_message* message);
+/**
+ * Returns 1 if the message's topic has `timestamps`, otherwise 0. `time_ns`, unless NULL, receives the Unix time at
+ * which the message was sent, by the publisher's system clock, or 0.
+ */
+int bowline_message_send_time(const bowline_message* message, int64_t* time_ns);
 
 /**
  * Returns the name of the topic that the event is about, or NULL if there is none. The name is valid for the engine's
@@ -291,12 +378,16 @@ int bowline_message_key(const bowline_message* message, uint64_t* key);
  */
 const char* bowline_event_topic(const bowline_event* event);
 
-/** Like bowline_message_topic(). Any thread may call this function and the next two while the message is retained. */
+/** Like bowline_message_topic(). Any thread may call this function and the next four while the message is retained. */
 const char* bowline_held_message_topic(const bowline_held_message* held);
 /** Like bowline_message_epoch(). */
 uint64_t bowline_held_message_epoch(const bowline_held_message* held);
 /** Like bowline_message_key(). */
 int bowline_held_message_key(const bowline_held_message* held, uint64_t* key);
+/** Like bowline_message_is_initial_value(). */
+int bowline_held_message_is_initial_value(const bowline_held_message* held);
+/** Like bowline_message_send_time(). */
+int bowline_held_message_send_time(const bowline_held_message* held, int64_t* time_ns);
 
 #ifdef __cplusplus
 }

@@ -2,6 +2,7 @@
 #include <ftw.h>
 #include <pthread.h>
 #include <setjmp.h>
+#include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -44,6 +45,8 @@ struct seen {
     uint64_t number, epoch, key;
     int has_key;
     char text[16];
+    int is_initial_value, has_send_time, has_arrival_time;
+    int64_t send_time_ns, arrival_time_ns;
 };
 
 struct node {
@@ -52,18 +55,30 @@ struct node {
     void (*also)(const bowline_message* message); /* called at the end of the handler */
     size_t count;
     struct seen seen[SEEN_MAX];
-    bowline_event events[BOWLINE_EVENT_JOURNAL_FAILED + 1]; /* the latest of each kind */
+    bowline_event events[BOWLINE_EVENT_TOPIC_KEYS_ADDED + 1]; /* the latest of each kind */
 };
 
 static struct node a; /* publishes */
 static struct node b;
 static char folder[] = "/tmp/bowline-c-topics-XXXXXX";
 static const char kFiller[1000];
+static const char* setting[2]; /* one more for both nodes, unless NULL */
 
 static time_t now_s(void) {
     struct timespec now;
     clock_gettime(CLOCK_MONOTONIC, &now);
     return now.tv_sec;
+}
+
+static int64_t unix_ns(void) {
+    struct timespec now;
+    clock_gettime(CLOCK_REALTIME, &now);
+    return (int64_t)now.tv_sec * 1000000000 + now.tv_nsec;
+}
+
+/* The engine may derive its times from another clock, so they can be a little off. */
+static int is_since(int64_t time_ns, int64_t since_ns) {
+    return time_ns > since_ns - 1000000000 && time_ns < unix_ns() + 1000000000;
 }
 
 static int same(const char* one, const char* other) { return one != NULL && strcmp(one, other) == 0; }
@@ -72,7 +87,11 @@ static void on_message(void* context, const bowline_message* message) {
     struct node* node = context;
     CHECK(node->count < SEEN_MAX && message->peer == node->other);
     struct seen* seen = &node->seen[node->count++];
-    *seen = (struct seen){bowline_message_topic(message), message->number, bowline_message_epoch(message), 9, 0, ""};
+    *seen = (struct seen){.topic = bowline_message_topic(message), .number = message->number, .key = 9};
+    seen->epoch = bowline_message_epoch(message);
+    seen->is_initial_value = bowline_message_is_initial_value(message);
+    seen->has_send_time = bowline_message_send_time(message, &seen->send_time_ns);
+    seen->has_arrival_time = bowline_message_arrival_time(message, &seen->arrival_time_ns);
     seen->has_key = bowline_message_key(message, &seen->key);
     memcpy(seen->text, message->data, message->length < sizeof seen->text ? message->length : sizeof seen->text - 1);
     if (node->also != NULL) {
@@ -102,6 +121,9 @@ static void start_node(struct node* node, const char* name, const char* mode, co
     CHECK_OK(bowline_config_create(&config));
     for (size_t i = 0; i < sizeof keys / sizeof *keys; ++i) {
         CHECK_OK(bowline_config_set(config, keys[i][0], keys[i][1]));
+    }
+    if (setting[0] != NULL) {
+        CHECK_OK(bowline_config_set(config, setting[0], setting[1]));
     }
     CHECK_OK(bowline_engine_start(config, &node->engine));
     bowline_config_destroy(config);
@@ -201,6 +223,7 @@ static void every_way_of_sending_arrives(void) {
     for (size_t i = 0; i < 7; ++i) {
         CHECK(same(b.seen[i].text, texts[i]) && same(b.seen[i].topic, "md.x") && b.seen[i].epoch == epoch);
         CHECK(b.seen[i].has_key == (i == 1 || i == 3) && b.seen[i].key == (i == 3 ? UINT64_MAX : 0));
+        CHECK(!b.seen[i].is_initial_value && !b.seen[i].has_send_time && !b.seen[i].has_arrival_time);
     }
     const bowline_event* started = &b.events[BOWLINE_EVENT_TOPIC_STARTED];
     CHECK(started->peer == b.other && started->first == 1 && started->last == epoch);
@@ -409,6 +432,195 @@ static void a_batch_has_topics_and_puts_them_back(void) {
     bowline_batch_destroy(batch);
 }
 
+static bowline_subscription_status status_of(const bowline_subscription* subscription) {
+    bowline_subscription_status status = {.size = sizeof status};
+    CHECK_OK(bowline_subscription_get_status(subscription, &status));
+    return status;
+}
+
+/* Like joined(), with options for the subscription too. */
+static bowline_publisher* joined_with(const bowline_publish_options* kept, const bowline_subscribe_options* read,
+                                      bowline_subscription** subscription) {
+    bowline_publisher* publisher = NULL;
+    CHECK_OK(bowline_engine_publish(a.engine, "md.x", kept, &publisher));
+    CHECK_OK(bowline_engine_subscribe(b.engine, "md.x", read, subscription));
+    POLL_UNTIL(has_had(&a, BOWLINE_EVENT_SUBSCRIBER_JOINED) && has_had(&b, BOWLINE_EVENT_TOPIC_STARTED));
+    return publisher;
+}
+
+static void a_subscriber_changes_its_keys(void) {
+    const uint64_t keys[] = {bowline_symbol_key("ACME", 4), 2};
+    const bowline_publish_options kept = {.size = sizeof kept, .keys_max = 2097152, .timestamps = 1};
+    const bowline_subscribe_options read = {.size = sizeof read, .keys = keys, .key_count = 1, .initial_values = 1};
+    const bowline_event* added = &b.events[BOWLINE_EVENT_TOPIC_KEYS_ADDED];
+    const int64_t began = unix_ns();
+    bowline_subscription* subscription = NULL;
+    bowline_publisher* publisher = joined_with(&kept, &read, &subscription);
+    uint64_t call = 0;
+    int64_t time_ns = 0;
+    CHECK_OK(bowline_publisher_send_keyed(publisher, keys[1], "earlier", 7, NULL));
+    CHECK_OK(bowline_publisher_send_keyed(publisher, keys[0], "wanted", 6, NULL));
+    POLL_UNTIL(b.count == 1);
+    CHECK(b.seen[0].number == 2 && same(b.seen[0].text, "wanted") && !b.seen[0].is_initial_value);
+    CHECK(b.seen[0].has_send_time && is_since(b.seen[0].send_time_ns, began));
+    CHECK(status_of(subscription).keys == 1 && status_of(subscription).filtered == 1);
+
+    b.also = hold_it;
+    CHECK(bowline_subscription_add_keys(subscription, keys, 2, &call) == BOWLINE_OK && call == 1);
+    POLL_UNTIL(b.count == 2 && has_had(&b, BOWLINE_EVENT_TOPIC_KEYS_ADDED));
+    CHECK(added->first == 3 && added->last == 1 && same(bowline_event_topic(added), "md.x"));
+    CHECK(same(bowline_event_kind_name(added->kind), "topic_keys_added"));
+    CHECK(b.seen[1].number == 1 && b.seen[1].is_initial_value && bowline_held_message_is_initial_value(held));
+    CHECK(bowline_held_message_send_time(held, &time_ns) == 1 && time_ns == b.seen[1].send_time_ns);
+    CHECK(is_since(time_ns, began) && bowline_held_message_arrival_time(held, &time_ns) == 0 && time_ns == 0);
+    CHECK_OK(bowline_held_message_release(held));
+
+    CHECK_OK(bowline_subscription_remove_keys(subscription, keys, 1));
+    CHECK_OK(bowline_publisher_send_keyed(publisher, keys[0], "removed", 7, NULL));
+    CHECK_OK(bowline_publisher_send_keyed(publisher, keys[1], "added", 5, NULL));
+    POLL_UNTIL(b.count == 3);
+    CHECK(b.seen[2].number == 4 && !has_had(&b, BOWLINE_EVENT_TOPIC_GAP));
+    CHECK_REFUSED(bowline_subscription_add_keys(subscription, NULL, 1, &call), BOWLINE_INVALID_ARGUMENT, "keys");
+    CHECK_OK(bowline_engine_stop(b.engine, NULL, 0));
+    CHECK(status_of(subscription).keys == 1 && status_of(subscription).filtered == 2);
+    CHECK(bowline_subscription_remove_keys(subscription, keys, 1) == BOWLINE_CLOSED);
+}
+
+static void a_slow_subscriber_gets_conflated_messages(void) {
+    const bowline_subscribe_options read = {.size = sizeof read, .conflate_after_ns = 1000000};
+    const struct timespec lag = {0, 5000000};
+    const uint64_t key = 1;
+    bowline_subscription* subscription = NULL;
+    bowline_publisher* publisher = joined_with(NULL, &read, &subscription);
+    CHECK(bowline_subscription_add_keys(subscription, &key, 1, NULL) == BOWLINE_MISUSE);
+    for (uint64_t i = 0; i < SEEN_MAX; ++i) {
+        CHECK_OK(bowline_publisher_send_keyed(publisher, i % 2, "x", 1, NULL));
+    }
+    const bowline_handler handler = {sizeof handler, &b, on_message, on_event};
+    REPEAT_UNTIL((poll_node(&a), bowline_engine_poll(b.engine, &handler, 1, NULL), nanosleep(&lag, NULL)),
+                 b.count > 0 && b.seen[b.count - 1].number == SEEN_MAX);
+    CHECK(b.count < SEEN_MAX / 2 && status_of(subscription).conflated == SEEN_MAX - b.count);
+    CHECK(!has_had(&b, BOWLINE_EVENT_TOPIC_GAP));
+}
+
+static void* publish_through_sender(void* sender) {
+    uint64_t number = 0;
+    CHECK_OK(bowline_sender_send(sender, "one", 3, NULL));
+    CHECK_OK(bowline_sender_send_keyed(sender, 5, "two", 3, NULL));
+    CHECK(bowline_sender_send_keyed_within(sender, 6, "three", 5, -1, &number) == BOWLINE_OK && number == 3);
+    return NULL;
+}
+
+static void a_closed_topic_delivers_what_its_sender_has_queued(void) {
+    bowline_publisher* publisher = joined(NULL, NULL);
+    bowline_sender* sender = NULL;
+    pthread_t thread = {0};
+    void* room = NULL;
+    CHECK_REFUSED(bowline_publisher_open_sender(publisher, 5000, &sender), BOWLINE_CONFIGURATION, "queue_bytes");
+    CHECK_OK(bowline_publisher_open_sender(publisher, 0, &sender));
+    CHECK(pthread_create(&thread, NULL, publish_through_sender, sender) == 0 && pthread_join(thread, NULL) == 0);
+    CHECK_OK(bowline_publisher_try_claim(publisher, 1, &room));
+    CHECK_OK(bowline_publisher_close(publisher));
+    CHECK(bowline_publisher_commit(publisher, NULL) == BOWLINE_WRONG_STATE);
+    CHECK(bowline_publisher_send(publisher, "x", 1, NULL) == BOWLINE_CLOSED);
+    POLL_UNTIL(has_had(&a, BOWLINE_EVENT_TOPIC_CLOSED) && has_had(&b, BOWLINE_EVENT_TOPIC_ENDED));
+    check_in_order(3);
+    CHECK(!b.seen[0].has_key && b.seen[1].key == 5 && b.seen[2].key == 6 && bowline_sender_handled(sender) == 3);
+    CHECK(a.events[BOWLINE_EVENT_TOPIC_CLOSED].last == 3 && b.events[BOWLINE_EVENT_TOPIC_ENDED].last == 3);
+    CHECK(bowline_sender_send_keyed(sender, 5, "x", 1, NULL) == BOWLINE_CLOSED);
+    CHECK(bowline_publisher_close(publisher) == BOWLINE_OK && same(bowline_publisher_name(publisher), "md.x"));
+    CHECK_OK(bowline_engine_publish(a.engine, "md.x", NULL, &publisher));
+    bowline_sender_close(sender);
+
+    CHECK_OK(bowline_peer_open_sender(a.other, 0, &sender));
+    CHECK(bowline_sender_send_keyed(sender, 5, "x", 1, NULL) == BOWLINE_TOO_MANY_KEYS);
+    bowline_sender_close(sender);
+}
+
+static void a_batch_has_details_on_request(void) {
+    const bowline_publish_options kept = {.size = sizeof kept, .timestamps = 1};
+    const bowline_subscribe_options read = {.size = sizeof read, .select_by_key = 1, .initial_values = 1};
+    const uint64_t key = 7;
+    const int64_t began = unix_ns();
+    bowline_subscription* subscription = NULL;
+    bowline_publisher* publisher = joined_with(&kept, &read, &subscription);
+    bowline_batch* batch = NULL;
+    bowline_batch_content content = {0};
+    size_t skipped = 0;
+    int messages = 0;
+    int events = 0;
+    CHECK_OK(bowline_batch_create(&batch));
+    CHECK_OK(bowline_publisher_send_keyed(publisher, key, "initial", 7, NULL));
+    CHECK_OK(bowline_publisher_send(publisher, "plain", 5, NULL));
+    REPEAT_UNTIL(content = collect(batch, &skipped), content.count > 0);
+    CHECK(content.count == 1 && content.items[0].first == 2 && content.detail_count == 0);
+
+    CHECK_OK(bowline_batch_enable_details(batch));
+    CHECK_OK(bowline_subscription_add_keys(subscription, &key, 1, NULL));
+    while (messages == 0 || events == 0) {
+        content.count = 0;
+        REPEAT_UNTIL(content = collect(batch, &skipped), content.count > 0);
+        CHECK(content.detail_count == (content.length > 0 ? skipped + content.count : 0));
+        for (size_t i = 0; i < content.count; ++i) {
+            const bowline_batch_item* item = &content.items[i];
+            if (item->kind == BOWLINE_EVENT_TOPIC_KEYS_ADDED) {
+                CHECK(++events == 1 && item->first == 3 && item->last == 1 && item->down == 0);
+                CHECK(same(bowline_batch_topic(batch, item->certainty), "md.x"));
+            } else {
+                const bowline_batch_detail* detail = &content.details[skipped + i];
+                CHECK(++messages == 1 && item->first == 1 && detail->flags == BOWLINE_BATCH_INITIAL_VALUE);
+                CHECK(is_since(detail->send_time_ns, began) && detail->arrival_time_ns == 0);
+            }
+        }
+    }
+    bowline_batch_destroy(batch);
+}
+
+static void collecting_unicast_leaves_topics_waiting(void) {
+    bowline_subscription* subscription = NULL;
+    bowline_publisher* publisher = joined(NULL, &subscription);
+    bowline_batch* batch = NULL;
+    bowline_batch_content content = {.size = sizeof content};
+    size_t skipped = 0;
+    CHECK_OK(bowline_batch_create(&batch));
+    publish_some(publisher, 1);
+    REPEAT_UNTIL(content = collect(batch, &skipped), content.count > 0);
+    CHECK(bowline_engine_put_back(b.engine, skipped) == 1);
+    CHECK_OK(bowline_peer_send(a.other, "alone", 5, NULL));
+    content.length = 0;
+    REPEAT_UNTIL((poll_node(&a), bowline_engine_collect_unicast(b.engine, batch, 256, NULL),
+                  bowline_batch_take(batch, &content)),
+                 content.length > 0);
+    CHECK(content.length == 5 && content.items[content.count - 1].kind >= -1);
+    CHECK(bowline_engine_confirm(b.engine) == BOWLINE_OK && position_of(subscription).next == 1);
+    POLL_UNTIL(b.count == 1);
+    CHECK(same(b.seen[0].topic, "md.x"));
+    bowline_batch_destroy(batch);
+}
+
+static void options_of_the_last_release_have_no_later_fields(void) {
+    const bowline_publish_options kept = {.size = offsetof(bowline_publish_options, timestamps), .timestamps = 1};
+    const bowline_subscribe_options read = {.size = offsetof(bowline_subscribe_options, keys), .select_by_key = 1};
+    CHECK_OK(bowline_publisher_send_keyed(joined_with(&kept, &read, NULL), 1, "x", 1, NULL));
+    POLL_UNTIL(b.count == 1);
+    CHECK(!b.seen[0].has_send_time);
+}
+
+static void messages_have_arrival_times(void) {
+    const int64_t began = unix_ns();
+    bowline_publisher* publisher = joined(NULL, NULL);
+    int64_t time_ns = 0;
+    b.also = hold_it;
+    publish_some(publisher, 1);
+    CHECK_OK(bowline_peer_send(a.other, "alone", 5, NULL));
+    POLL_UNTIL(b.count == 2);
+    for (size_t i = 0; i < 2; ++i) {
+        CHECK(b.seen[i].has_arrival_time && is_since(b.seen[i].arrival_time_ns, began));
+    }
+    CHECK(bowline_held_message_arrival_time(held, &time_ns) == 1 && time_ns == b.seen[0].arrival_time_ns);
+    CHECK_OK(bowline_held_message_release(held));
+}
+
 static bowline_requests* requests;
 
 static void take_for_no_call(const bowline_message* message) {
@@ -455,7 +667,9 @@ static void wrong_arguments_are_refused(void) {
     CHECK_REFUSED(bowline_engine_publish(a.engine, "x", &kept, &publisher), BOWLINE_INVALID_ARGUMENT, "hold_for");
     kept.hold_for = no_name;
     CHECK_REFUSED(bowline_engine_publish(a.engine, "x", &kept, &publisher), BOWLINE_INVALID_ARGUMENT, "a name");
-    CHECK(publisher == NULL);
+    kept = (bowline_publish_options){.size = sizeof kept, .restore_latest = 1};
+    CHECK(bowline_engine_publish(a.engine, "x", &kept, &publisher) != BOWLINE_OK);
+    CHECK(publisher == NULL && strstr(bowline_last_error(), "journal") != NULL);
 
     CHECK_REFUSED(bowline_engine_subscribe(b.engine, NULL, NULL, NULL), BOWLINE_INVALID_ARGUMENT, "pattern");
     CHECK_REFUSED(bowline_engine_subscribe(b.engine, ">.x", NULL, NULL), BOWLINE_MISUSE, ">.x");
@@ -468,6 +682,8 @@ static void wrong_arguments_are_refused(void) {
     CHECK_REFUSED(bowline_engine_subscribe(b.engine, "x", &read, NULL), BOWLINE_INVALID_ARGUMENT, "positions");
     read.positions = &no_topic;
     CHECK_REFUSED(bowline_engine_subscribe(b.engine, "x", &read, NULL), BOWLINE_INVALID_ARGUMENT, "topic");
+    read = (bowline_subscribe_options){.size = sizeof read, .key_count = 1};
+    CHECK_REFUSED(bowline_engine_subscribe(b.engine, "x", &read, NULL), BOWLINE_INVALID_ARGUMENT, "keys");
 
     CHECK_REFUSED(bowline_publisher_send(NULL, "x", 1, NULL), BOWLINE_INVALID_ARGUMENT, "publisher");
     CHECK_REFUSED(bowline_publisher_commit(NULL, NULL), BOWLINE_INVALID_ARGUMENT, "publisher");
@@ -488,6 +704,8 @@ static void* from_another_thread(void* context) {
     CHECK(bowline_engine_subscribe(b.engine, "x", NULL, NULL) == BOWLINE_WRONG_THREAD);
     CHECK(bowline_subscription_cancel(to_cancel) == BOWLINE_WRONG_THREAD);
     CHECK(bowline_subscription_positions(to_cancel, keep_position, NULL) == BOWLINE_WRONG_THREAD);
+    CHECK(bowline_subscription_add_keys(to_cancel, NULL, 0, NULL) == BOWLINE_WRONG_THREAD);
+    CHECK(bowline_publisher_close(publisher) == BOWLINE_WRONG_THREAD);
     CHECK(bowline_publisher_get_status(publisher, &status) == BOWLINE_OK && status.sent == 1);
     return NULL;
 }
@@ -539,6 +757,8 @@ static void names_are_checked_without_an_engine(void) {
     CHECK(bowline_check_topic_name("md.>") == BOWLINE_CONFIGURATION);
     CHECK(bowline_check_topic_pattern(NULL) == BOWLINE_INVALID_ARGUMENT);
     CHECK(bowline_topic_matches("md.*", "md.x") && !bowline_topic_matches("md.*", NULL));
+    CHECK(bowline_symbol_key("700 ", 3) == 700 && bowline_symbol_key("a", 1) == UINT64_C(0xAF63DC4C8601EC8C));
+    CHECK(bowline_symbol_key(NULL, 0) == bowline_symbol_key("", 0));
 }
 
 int main(void) {
@@ -547,7 +767,10 @@ int main(void) {
                                           handlers_may_break_jump_dawdle_and_cancel,
                                           a_subscriber_goes_on_from_its_position,
                                           a_named_subscriber_holds_the_publisher,
-                                          a_batch_has_topics_and_puts_them_back};
+                                          a_batch_has_topics_and_puts_them_back,
+                                          a_subscriber_changes_its_keys,
+                                          a_closed_topic_delivers_what_its_sender_has_queued,
+                                          collecting_unicast_leaves_topics_waiting};
     names_are_checked_without_an_engine();
     CHECK(mkdtemp(folder) != NULL);
     for (size_t i = 0; i < sizeof in_each_mode / sizeof *in_each_mode; ++i) {
@@ -561,6 +784,12 @@ int main(void) {
     run(a_topics_message_is_neither_request_nor_reply, "inline");
     run(wrong_arguments_are_refused, "inline");
     run(calls_at_the_wrong_time_or_place_are_refused, "inline");
+    run(a_slow_subscriber_gets_conflated_messages, "inline");
+    run(a_batch_has_details_on_request, "inline");
+    run(options_of_the_last_release_have_no_later_fields, "inline");
+    setting[0] = "arrival_times";
+    setting[1] = "on";
+    run(messages_have_arrival_times, "inline");
     CHECK(nftw(folder, remove_entry, 8, FTW_DEPTH | FTW_PHYS) == 0);
     return 0;
 }
