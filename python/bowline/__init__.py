@@ -21,6 +21,8 @@ from ._publisher import Publisher, SubscriberStatus
 from ._sender import Report, Sender
 from ._status import PeerStatus
 from ._subscription import Subscription
+from ._subscription_status import SubscriptionStatus
+from ._symbols import symbol_key
 from ._topic_list import ListedJournal, ListedNode, ListedState, ListedSubscriber, ListedTopic
 from ._topic_names import check_topic_name, check_topic_pattern, topic_matches
 from ._watermarks import PublisherStatus
@@ -34,4 +36,5 @@ __all__ = ["BackPressured", "Change", "Claim", "Closed", "Config", "Configuratio
            "JournalState", "Member", "Message", "Peer", "PeerStatus", "Publisher", "PublisherStatus", "Report",
            "Request", "RequestFailed", "RequestTimedOut", "Sender", "SubscriberStatus", "Subscription", "TooLarge",
            "TooManyKeys", "TopicEvent", "TopicMessage", "TopicPosition", "View", "ViewMember", "library_path",
+           "SubscriptionStatus", "symbol_key",
            "check_topic_name", "check_topic_pattern", "list_journal", "topic_matches", "version"]

@@ -30,6 +30,7 @@ from ._publisher import Publisher, publish_options
 from ._receiver import Peers, Receiver
 from ._status import PeerStatus
 from ._subscription import Subscription
+from ._symbols import Key
 from ._topic_list import ListedNode, read_topic_list
 from ._waiting import reading_ahead
 
@@ -96,21 +97,27 @@ class Engine(Receiver):
     def publish(self, topic: str, *, history_bytes: int | None = None, hold_for: Iterable[str] = (),
                 hold_for_all: bool = False, hold_limit: float | None = None, keys_max: int | None = None,
                 keyed_message_max: int | None = None, subscribers_max: int | None = None,
-                deliver: Literal["at_once", "synced"] = "at_once") -> Publisher:
-        """Opens a topic: a numbered log that any peer, and this node, may subscribe to. It lasts as long as the engine.
+                deliver: Literal["at_once", "synced"] = "at_once", timestamps: bool = False,
+                restore_latest: bool = False) -> Publisher:
+        """Opens a topic: a numbered log that any peer, and this node, may subscribe to. It lasts until it is closed.
 
         The nodes in `hold_for` hold the publisher back rather than miss a message, each time for up to `hold_limit`
         seconds. None stands for the default, as in PublishOptions of bowline/topic.hpp. With the key `journal` the
         topic goes on where it ended, and with deliver="synced" subscribers get only what no crash can take back.
+
+        With `timestamps`, each message has a `send_time_ns`. With `restore_latest`, this call reads the whole journal
+        to find the newest message of each key.
         """
         options = publish_options(history_bytes, hold_for, hold_for_all, hold_limit, keys_max, keyed_message_max,
-                                  subscribers_max, deliver)
+                                  subscribers_max, deliver, timestamps, restore_latest)
         self._publishers.append(publisher := Publisher(self._shared, self._peers, topic, options))
         return publisher
 
     def subscribe(self, pattern: str, *, start: Literal["now", "first"] | datetime = "now",
                   when_behind: Literal["replay", "gap", "latest"] = "replay",
-                  positions: Iterable[TopicPosition] = (), hold_until_stored: bool = False) -> Subscription:
+                  positions: Iterable[TopicPosition] = (), hold_until_stored: bool = False,
+                  keys: Iterable[Key] | None = None, initial_values: bool = False,
+                  conflate_after: float | None = None) -> Subscription:
         """Has the messages of every topic that matches handed out, whoever publishes it, now or later.
 
         In `pattern` a part `*` stands for one part, and a last part `>` for one or more. A log that is older than the
@@ -119,8 +126,13 @@ class Engine(Receiver):
         message of each key too, also when it joins.
 
         With `hold_until_stored`, a message is reported as handled only after Subscription.mark_stored() has covered it.
+
+        With `keys`, which are numbers or symbols, messages that have another key are left out, and are not a gap. With
+        `initial_values`, each of those keys begins with its newest earlier message. Once a message has waited for
+        `conflate_after` seconds, waiting messages are dropped if a newer one has the same key.
         """
-        return Subscription(self._shared, pattern, start, when_behind, positions, hold_until_stored)
+        return Subscription(self._shared, pattern, start, when_behind, positions, hold_until_stored, keys,
+                            initial_values, conflate_after)
 
     def request_topic_list(self, pattern: str = ">") -> None:
         """Asks every peer, and this node, for its topics that match, without subscribing to them.

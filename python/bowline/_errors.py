@@ -14,7 +14,7 @@ class Excluded(Error):
 
 
 class Closed(Error):
-    """The engine is stopping or has stopped."""
+    """The engine is stopping or has stopped, or the topic or sender is closed."""
 
 
 class TooLarge(Error):

@@ -16,14 +16,14 @@ from operator import attrgetter, itemgetter, length_hint, mul, neg, not_
 from typing import Any
 
 from ._calls import HEADER_BYTES, REPLY_MARK, Calls
-from ._library import (BATCH_ITEM, MESSAGE, PEER_DOWN, TOPIC_STARTED, UNDELIVERED, BatchContent, bytes_at, check,
-                       library, new_handle)
+from ._library import (BATCH_ITEM, DETAIL_BYTES, INITIAL_VALUE, LATER_FRAGMENT, MESSAGE, PEER_DOWN, TOPIC_STARTED,
+                       UNDELIVERED, BatchContent, bytes_at, check, library, new_handle)
 
 # Runs over a parcel's positions. Drawing one marks that item as read.
 Cursor = Iterator[int]
-# Items, their payloads, and the positions of those that are for the program. Nothing in it refers to a Peer, which
-# would keep the engine from ending.
-Parcel = tuple[bytes, bytes, list[int]]
+# Items, their payloads, the positions of those that are for the program, and the items' details, if any has them.
+# Nothing in it refers to a Peer, which would keep the engine from ending.
+Parcel = tuple[bytes, bytes, list[int], bytes]
 Found = tuple[Cursor, Parcel]
 
 _map: Callable[..., Iterator[Any]] = map  # mypy cannot follow generic functions through it
@@ -55,6 +55,15 @@ def item_at(parcel: Parcel, position: int) -> tuple[Any, ...]:
     return BATCH_ITEM.unpack_from(parcel[0], position * BATCH_ITEM.size)
 
 
+def has_topic_items(parcel: Parcel) -> bool:
+    """They come last."""
+    return bool(parcel[0]) and not LATER_FRAGMENT <= item_at(parcel, -1)[4] < TOPIC_STARTED
+
+
+def is_initial_value(parcel: Parcel, position: int) -> bool:
+    return bool(parcel[3] and memoryview(parcel[3]).cast("Q")[3 * position + 2] & INITIAL_VALUE)
+
+
 def _weight_of(parcel: Parcel) -> int:
     return len(parcel[1]) + len(parcel[0]) // BATCH_ITEM.size * _ITEM_WEIGHT
 
@@ -71,9 +80,8 @@ class Topics(dict[int, str]):
 
 class Inbox:
     def __init__(self) -> None:
-        lib, content = library(), BatchContent(ctypes.sizeof(BatchContent))
         self.batch = new_handle("batch_destroy")
-        check(lib.bowline_batch_create(byref(self.batch)))
+        check(library().bowline_batch_create(byref(self.batch)))
         self.topics = Topics(self.batch)
         self.in_batch = c_size_t()  # not 0 while the batch may hold something
         self.fresh: dict[Cursor, Parcel] = {}  # until they are sorted
@@ -85,19 +93,29 @@ class Inbox:
         self.starts: dict[tuple[int, int], list[tuple[int, int]]] = {}  # by peer and topic: each epoch and first number
         self._with_messages: set[Cursor] = set()
         self._with_events: set[Cursor] = set()
+        self._arrivals = self._parcels_from_batch(with_details=False)
 
-        # Each step of `_arrivals` takes the batch, copies it, and notes that it is empty.
+    def enable_details(self) -> None:
+        """From now on, parcels have the times of their messages, and say which are initial values."""
+        self._arrivals = self._parcels_from_batch(with_details=True)
+        check(library().bowline_batch_enable_details(self.batch))
+
+    def _parcels_from_batch(self, with_details: bool) -> Iterator[Found]:
+        """Each step takes the batch, copies it, and notes that it is empty."""
+        content = BatchContent(ctypes.sizeof(BatchContent))
         counts = map(attrgetter("count"), repeat(content))
-        items, payloads = (c_void_p.from_buffer(content, field.offset)
-                           for field in (BatchContent.items, BatchContent.payloads))
+        items, payloads, details = (c_void_p.from_buffer(content, field.offset)
+                                    for field in (BatchContent.items, BatchContent.payloads, BatchContent.details))
         length = c_size_t.from_buffer(content, BatchContent.length.offset)
+        detail_bytes = map(c_size_t, map(mul, map(attrgetter("detail_count"), repeat(content)), repeat(DETAIL_BYTES)))
 
-        taken = map(lib.bowline_batch_take, repeat(self.batch), repeat(byref(content)))
+        taken = map(library().bowline_batch_take, repeat(self.batch), repeat(byref(content)))
         positions, for_cursors = tee(_map(list, map(range, counts)))
         copies = zip(map(bytes_at, repeat(items), map(c_size_t, map(mul, counts, repeat(BATCH_ITEM.size)))),
-                     map(bytes_at, repeat(payloads), repeat(length)), positions)
+                     map(bytes_at, repeat(payloads), repeat(length)), positions,
+                     map(bytes_at, repeat(details), detail_bytes) if with_details else repeat(b""))
         noted = map(setattr, repeat(self.in_batch), repeat("value"), repeat(0))
-        self._arrivals = map(itemgetter(1, 2), zip(taken, _map(list.__iter__, for_cursors), copies, noted))
+        return map(itemgetter(1, 2), zip(taken, _map(list.__iter__, for_cursors), copies, noted))
 
     def oldest(self) -> Found | None:
         """The first parcel that has unread items."""
@@ -128,7 +146,7 @@ class Inbox:
         self.oldest()
         if self.newest is None:
             return 0
-        cursor, (_, _, positions) = self.newest
+        cursor, (_, _, positions, _) = self.newest
         unread = length_hint(cursor)
         first_unread = _map(positions.__getitem__, _map(neg, filter(None, map(length_hint, [cursor]))))
         if not [*map(positions.__imul__, map(not_, filter(None, map(function, first_unread))))]:
@@ -138,7 +156,7 @@ class Inbox:
 
     def count(self) -> int:
         """Of the items that the program has not come back from, read or not."""
-        return sum(len(positions) for _, _, positions in [*chain(self.parcels.values())])
+        return sum(len(positions) for _, _, positions, _ in [*chain(self.parcels.values())])
 
     def unread(self) -> list[Found]:
         """All parcels, if any of them has unread items."""
@@ -154,7 +172,7 @@ class Inbox:
     def forget(self) -> None:
         """Also ends the loops that are drawing items."""
         self.in_batch.value = 0
-        for _, _, positions in [*self.fresh.values(), *self.parcels.values()]:
+        for _, _, positions, _ in [*self.fresh.values(), *self.parcels.values()]:
             positions.clear()
         self.fresh.clear()
         self.parcels.clear()
@@ -180,7 +198,7 @@ class Inbox:
 
     def _pass_to_calls(self, cursor: Cursor, parcel: Parcel) -> list[int]:
         """Returns the positions of all but the replies."""
-        packed, payloads, _ = parcel
+        packed, payloads, _, _ = parcel
         calls, positions, end = self.calls, [], 0
         for position, (peer, first, last, length, kind, certainty, down) in enumerate(BATCH_ITEM.iter_unpack(packed)):
             at, end = end, end + length

@@ -6,13 +6,13 @@ import enum
 from collections import deque
 from collections.abc import Mapping
 from io import BytesIO
-from itertools import compress, repeat
+from itertools import compress, count, repeat
 from typing import TYPE_CHECKING, Any, NamedTuple, TypeVar
 
 from ._calls import HEADER_BYTES, REQUEST_MARK, id_in
 from ._inbox import KEYED, UNKEYED, Parcel, has_only_messages, kinds_of
-from ._library import (BATCH_ITEM, FIRST_FRAGMENT, JOURNAL_FAILED, LATER_FRAGMENT, MESSAGE, PUBLICATION_DENIED,
-                       TOPIC_STARTED, Data)
+from ._library import (BATCH_ITEM, FIRST_FRAGMENT, INITIAL_VALUE, JOURNAL_FAILED, LATER_FRAGMENT, MESSAGE,
+                       PUBLICATION_DENIED, TOPIC_KEYS_ADDED, TOPIC_STARTED, Data)
 
 if TYPE_CHECKING:
     from ._peer import Peer
@@ -39,6 +39,9 @@ class EventKind(enum.Enum):
     PUBLISHER_DENIED = 17  # the peer may not publish the topic, so this node does not read it from that peer
     SUBSCRIBER_DENIED = 18  # the peer wants to read this node's topic, and may not
     PUBLICATION_DENIED = 19  # the rules of the peer, which may be this node, do not let this node publish the topic
+    TOPIC_ENDED = 20  # the peer has closed its topic, whose last message was `last`; nothing more of it comes
+    TOPIC_CLOSED = 21  # this node's topic is closed after message `last`, and its name and memory are free
+    TOPIC_KEYS_ADDED = 22  # the keys of the add_keys() that returned `last` are delivered from message `first` on
     UNKNOWN = -1  # from a library that is newer than this package
 
     @classmethod
@@ -65,8 +68,41 @@ class Message(NamedTuple):
         """None unless this is a TopicMessage."""
         return None
 
+    @property
+    def arrival_time_ns(self) -> int | None:
+        """When it arrived, as time.time_ns() would have said. None without the setting `arrival_times`."""
+        return None
 
-class Fragment(Message):
+
+_DETAILS = "is_initial_value", "send_time_ns", "arrival_time_ns"
+
+
+class _Detailed:
+    """What only some messages have. It is no element of the tuple, and comparisons ignore it."""
+
+    arrival_time_ns: int | None = None
+
+    def _details(self) -> dict[str, Any]:
+        return {name: value for name in _DETAILS if (value := getattr(self, name, None))}
+
+    def __repr__(self) -> str:
+        return super().__repr__()[:-1] + "".join(f", {name}={it!r}" for name, it in self._details().items()) + ")"
+
+    def _asdict(self: Any) -> dict[str, Any]:
+        return {**super()._asdict(), **self._details()}  # type: ignore[misc]
+
+    def _replace(self: Any, /, **fields: Any) -> Any:
+        details = {**self._details(), **{name: fields.pop(name) for name in _DETAILS if name in fields}}
+        changed = super()._replace(**fields)  # type: ignore[misc]
+        vars(changed).update(details)
+        return changed
+
+
+class TimedMessage(_Detailed, Message):
+    """A plain Message has no room for its arrival time."""
+
+
+class Fragment(_Detailed, Message):
     """A part of a long message, after Peer.deliver_fragments(). It has arrived only once `remaining` is 0."""
 
     is_first = True
@@ -124,13 +160,20 @@ class _OfTopic:
         return type(self)(**{**_OfTopic._asdict(self), **fields})
 
 
-class TopicMessage(_OfTopic, Message):  # type: ignore[misc]
-    """`peer` is the publisher, and `number` counts in its log of that `epoch`. `key` is None if it has none."""
+class TopicMessage(_Detailed, _OfTopic, Message):  # type: ignore[misc]
+    """`peer` is the publisher, and `number` counts in its log of that `epoch`. `key` is None if it has none.
+
+    `send_time_ns` is the publisher's time.time_ns() at the send, or None unless the topic has `timestamps`. A message
+    that `is_initial_value` is the newest of its key from before this node began to read that key, so its number may be
+    lower than that of the previous message.
+    """
 
     _added = "topic", "epoch", "key"
     topic: str = ""
     epoch: int = 0
     key: int | None = None
+    send_time_ns: int | None = None
+    is_initial_value = False
 
     def __new__(cls, peer: Peer, number: int, data: bytes, topic: str = "", epoch: int = 0,
                 key: int | None = None) -> TopicMessage:
@@ -159,16 +202,29 @@ class Request(NamedTuple):
     id: int
     data: bytes
 
+    @property
+    def arrival_time_ns(self) -> int | None:
+        """As in a Message."""
+        return None
+
     @staticmethod
     def of(item: Message | Event) -> Request | None:
         """Recognises a request in a list from poll() or stop(). A loop over the engine does that itself."""
         if type(item) is Message and (number := id_in(item.data, REQUEST_MARK)) is not None:
             return Request(item.peer, number, item.data[HEADER_BYTES:])
+        if type(item) is TimedMessage and (number := id_in(item.data, REQUEST_MARK)) is not None:
+            request = TimedRequest(item.peer, number, item.data[HEADER_BYTES:])
+            request.arrival_time_ns = item.arrival_time_ns
+            return request
         return None
 
     def reply(self, data: Data) -> None:
         """At once or later. If there is no room, the engine keeps the reply until there is, up to 64 MiB a peer."""
         self.peer._answer(self.id, data)
+
+
+class TimedRequest(_Detailed, Request):
+    """A plain Request has no room for its arrival time."""
 
 
 Item = Message | Request | Event
@@ -196,9 +252,26 @@ def _of_topics(parcel: Parcel, peers: Mapping[int, Peer], topics: Mapping[int, s
     return messages
 
 
+def _add_details(items: list[Any], details: bytes) -> None:
+    words = memoryview(details).cast("q")
+    sent, arrived, flags = (words[column::3].tolist() for column in range(3))
+    for position in compress(count(), arrived):
+        if type(items[position]) is Message:
+            items[position] = _new_tuple(TimedMessage, items[position])
+    for name, times in ("send_time_ns", sent), ("arrival_time_ns", arrived):
+        deque(map(setattr, compress(items, times), repeat(name), filter(None, times)), 0)
+    if any(flags):
+        for message in compress(items, map(INITIAL_VALUE.__and__, flags)):
+            message.is_initial_value = True
+
+
 def unpack(parcel: Parcel, peers: Mapping[int, Peer], topics: Mapping[int, str]) -> list[Any]:
     """One item for each position."""
-    packed, payloads, _ = parcel
+    packed, payloads, positions, details = parcel
+    if details:
+        detailed = unpack((packed, payloads, positions, b""), peers, topics)
+        _add_details(detailed, details)
+        return detailed
     if len(packed) > _FEW * BATCH_ITEM.size:
         if has_only_messages(packed):
             return _in_columns(Message, parcel, peers)
@@ -216,6 +289,8 @@ def unpack(parcel: Parcel, peers: Mapping[int, Peer], topics: Mapping[int, str])
             items.append(TopicEvent(peers[handle], EventKind(kind), first, last, topic=topics[down] if down else ""))
         elif JOURNAL_FAILED < kind <= PUBLICATION_DENIED:
             items.append(TopicEvent(peers[handle], EventKind(kind), first, 0, topic=topics[last]))
+        elif PUBLICATION_DENIED < kind <= TOPIC_KEYS_ADDED:
+            items.append(TopicEvent(peers[handle], EventKind(kind), first, last, topic=topics[certainty]))
         elif kind < 0:
             fragment = Fragment(peers[handle], first, read(length))
             fragment.is_first, fragment.remaining = kind == FIRST_FRAGMENT, last

@@ -5,7 +5,7 @@ from __future__ import annotations
 import numbers
 import os
 from collections.abc import Collection, Mapping
-from ctypes import byref, c_void_p
+from ctypes import byref, c_void_p, create_string_buffer
 from datetime import timedelta
 
 from ._library import c_string, check, library, new_handle
@@ -28,6 +28,11 @@ def _require_known(key: str) -> None:
     lib, config = library(), new_config()
     if key not in _TABLES and lib.bowline_config_get(config, c_string(key), None, 0, None) != _TOO_LARGE:
         check(lib.bowline_config_set(config, c_string(key), b""))
+
+
+def is_on(config: c_void_p, key: str) -> bool:
+    text = create_string_buffer(len("off") + 1)
+    return library().bowline_config_get(config, c_string(key), text, len(text), None) == 0 and text.value == b"on"
 
 
 def _is_switch(key: str) -> bool:

@@ -4,6 +4,9 @@ The library takes a batch for handled when the next one is collected. So while t
 such as room, the lane puts unread messages back and turns the engine without reading. It reads ahead of the program
 only for a reply or a flush, which may lie behind those messages. Whatever it has read ahead, and the program then never
 takes, is named in the log.
+
+Only the library conflates, so a message that has been read ahead would grow stale in the inbox. While a subscription
+conflates, the lane therefore reads ahead only what belongs to no topic.
 """
 
 from __future__ import annotations
@@ -19,7 +22,7 @@ from typing import TYPE_CHECKING
 
 from ._deadline import TICK
 from ._errors import Closed, Error
-from ._inbox import Found, Inbox, Parcel, has_no_events, item_at, kinds_of
+from ._inbox import Found, Inbox, Parcel, has_no_events, has_topic_items, item_at, kinds_of
 from ._library import LATER_FRAGMENT, UNDELIVERED, as_ns, check, library
 from ._log import warn
 
@@ -52,6 +55,7 @@ class Lane:
         self.flushes = 0  # that are waiting
         self.turned_at = self._backlog_read_at = 0.0
         self.holds_back = False  # messages have been put back, and the program has not asked for more since
+        self.holds_topics = False  # the same, for the items of topics alone
         self.is_listing = False  # the program takes its items as lists, so nobody knows how far it has got
         self._unfinished: list[tuple[Parcel, int]] = []  # such lists and their lengths, confirmed before it came back
         self._confirmed: Found | None = None
@@ -81,7 +85,7 @@ class Lane:
         inbox = self.inbox
         if threading.get_ident() != self.owner:
             self.check_may_turn()
-        self.holds_back = False
+        self.holds_back = self.holds_topics = False
         if self._unfinished:
             self._unfinished = []
         if inbox.parcels:
@@ -91,24 +95,32 @@ class Lane:
     def reads_ahead(self) -> bool:
         return bool(self.inbox.calls.open or self.flushes)
 
+    def conflates(self) -> bool:
+        """Whether a subscription conflates by lag."""
+        return False
+
     def turn(self, catches_up: bool = False) -> bool:
         """Keeps the engine going. Returns whether the descriptor will tell when the next turn is due."""
         handle, inbox = self.enter(), self.inbox
         inbox.oldest()
         self._leave_lists()
-        may_read = catches_up or self.reads_ahead() or not (self.holds_back or inbox.has_unread_messages())
-        self.holds_back = not may_read or self._is_full()
+        is_behind = self.holds_back or self.holds_topics or inbox.has_unread_messages()
+        self.holds_back = (is_behind and not (catches_up or self.reads_ahead())) or self._is_full()
+        self.holds_topics = is_behind and not self.holds_back and self.conflates()
         if not self.holds_back:
             self._limit = min(2 * self._limit, LOOP_LIMIT)
+            if self.holds_topics and inbox.newest and has_topic_items(inbox.newest[1]):
+                self.put_back()
         elif inbox.newest:
             had = len(inbox.newest[1][2])
             if rest := self.put_back():
                 self._limit = max(had - rest, 1)  # the rest was copied in vain
         self._confirmed = inbox.newest
-        check(self.collect(handle, inbox.batch, c_size_t(0 if self.holds_back else self._limit), self.count))
+        collect = self.library.bowline_engine_collect_unicast if self.holds_topics else self.collect
+        check(collect(handle, inbox.batch, c_size_t(0 if self.holds_back else self._limit), self.count))
         inbox.oldest()
         self.turned_at = time.monotonic()
-        return not self.holds_back
+        return not (self.holds_back or self.holds_topics)
 
     def heed_stop(self) -> None:
         """For a lane that must end before the engine can. It is called at least every `longest_sleep` of a wait."""
@@ -121,7 +133,7 @@ class Lane:
         self._backlog_read_at = now
         self.catch_up()
         # A turn that has neither reached its limit nor met an event has left nothing behind.
-        while self.turn(catches_up=True) and (newest := inbox.newest) and newest is not self._confirmed:
+        while newest := self._read_more():
             packed = newest[1][0]
             if len(kinds_of(packed)) < self._limit and has_no_events(packed):
                 break
@@ -129,14 +141,14 @@ class Lane:
     def catch_up(self) -> None:
         """Before a request: an old PEER_DOWN among what has been put back would end it."""
         while self.holds_back:
-            while self.turn(catches_up=True) and self.inbox.newest is not self._confirmed:
+            while self._read_more():
                 pass
             if self._is_full():
                 break
 
     def pause(self, timeout: float) -> None:
         """For a caller who waits for something else than items: sleeps until a turn is due, and makes it."""
-        if self.holds_back:
+        if self.holds_back or self.holds_topics:
             time.sleep(min(timeout, TICK))
         else:
             self.sleep(timeout)
@@ -195,6 +207,12 @@ class Lane:
             (parcel, parcel[2][len(parcel[2]) - length_hint(cursor):]) for cursor, parcel in inbox.unread()
             if skipped is None or cursor is not skipped[0]])
 
+    def _read_more(self) -> Found | None:
+        """Returns what one more turn has collected."""
+        self.turn(catches_up=True)
+        newest = self.inbox.newest
+        return None if self.holds_back or newest is self._confirmed else newest
+
     def _warn_of(self, what: str, parts: Iterable[tuple[Parcel, list[int]]]) -> None:
         spans: dict[tuple[int, bool, str], tuple[int, int]] = {}
         for parcel, positions in parts:
@@ -215,7 +233,7 @@ class Lane:
             for cursor, parcel in self.inbox.parcels.copy().items():
                 if not (length := len(parcel[2]) - length_hint(cursor)):
                     break
-                self._unfinished.append(((*parcel[:2], parcel[2].copy()), length))
+                self._unfinished.append(((*parcel[:2], parcel[2].copy(), parcel[3]), length))
             self.is_listing = False
         self.inbox.drop_read()
 

@@ -14,9 +14,11 @@ from typing import Any
 from ._errors import BY_STATUS, Error
 
 BATCH_ITEM = struct.Struct("PQQIiII")
+DETAIL_BYTES, INITIAL_VALUE = 24, 1  # of a bowline_batch_detail, and one of its flags
 MESSAGE, FIRST_FRAGMENT, PEER_DOWN, UNDELIVERED = -1, -2, 1, 2  # kinds of such items
 LATER_FRAGMENT = -3  # those below it are messages of topics
 TOPIC_STARTED, TOPIC_GAP, TOPIC_REWOUND, JOURNAL_FAILED, PUBLICATION_DENIED = 5, 6, 11, 15, 19
+TOPIC_KEYS_ADDED = 22
 PEER_STATUS = struct.Struct("N9QqQ8x")
 
 BACK_PRESSURED, CLOSED, WRONG_THREAD = 1, 3, 5  # statuses
@@ -31,7 +33,7 @@ bytes_at = ctypes.PYFUNCTYPE(ctypes.py_object)(("PyBytes_FromStringAndSize", cty
 
 class BatchContent(ctypes.Structure):
     _fields_ = [("size", c_size_t), ("items", c_void_p), ("count", c_size_t), ("payloads", c_void_p),
-                ("length", c_size_t)]
+                ("length", c_size_t), ("details", c_void_p), ("detail_count", c_size_t)]
 
 
 # The result, then the arguments.
@@ -48,6 +50,7 @@ SIGNATURES: dict[str, list[Any]] = {
     "config_destroy": [None, c_void_p],
     "engine_start": [c_int, c_void_p, c_void_p],
     "engine_collect": [c_int, c_void_p, c_void_p, c_size_t, c_void_p],
+    "engine_collect_unicast": [c_int, c_void_p, c_void_p, c_size_t, c_void_p],
     "engine_confirm": [c_int, c_void_p],
     "engine_put_back": [c_size_t, c_void_p, c_size_t],
     "engine_wait": [c_int, c_void_p, c_int64, c_void_p],
@@ -98,6 +101,7 @@ SIGNATURES: dict[str, list[Any]] = {
     "peer_deliver_fragments": [c_int, c_void_p, c_int],
     "peer_open_sender": [c_int, c_void_p, c_size_t, c_void_p],
     "sender_send_within": [c_int, c_void_p, c_char_p, c_size_t, c_int64, c_void_p],
+    "sender_send_keyed_within": [c_int, c_void_p, c_uint64, c_char_p, c_size_t, c_int64, c_void_p],
     "sender_take_report": [c_int, c_void_p, c_void_p, c_void_p, c_void_p],
     "sender_acknowledged": [c_uint64, c_void_p],
     "sender_handled": [c_uint64, c_void_p],
@@ -111,6 +115,8 @@ SIGNATURES: dict[str, list[Any]] = {
     "publisher_commit": [c_int, c_void_p, c_void_p],
     "publisher_abandon": [c_int, c_void_p],
     "publisher_transmit": [c_int, c_void_p],
+    "publisher_close": [c_int, c_void_p],
+    "publisher_open_sender": [c_int, c_void_p, c_size_t, c_void_p],
     "publisher_epoch": [c_uint64, c_void_p],
     "publisher_message_max": [c_size_t, c_void_p],
     "publisher_get_status": [c_int, c_void_p, c_void_p],
@@ -119,10 +125,14 @@ SIGNATURES: dict[str, list[Any]] = {
     "check_topic_name": [c_int, c_char_p],
     "check_topic_pattern": [c_int, c_char_p],
     "topic_matches": [c_int, c_char_p, c_char_p],
+    "symbol_key": [c_uint64, c_char_p, c_size_t],
     "engine_subscribe": [c_int, c_void_p, c_char_p, c_void_p, c_void_p],
     "subscription_cancel": [c_int, c_void_p],
     "subscription_hold_until_stored": [c_int, c_void_p],
     "subscription_mark_stored": [c_int, c_void_p, c_void_p, c_size_t],
+    "subscription_add_keys": [c_int, c_void_p, c_void_p, c_size_t, c_void_p],
+    "subscription_remove_keys": [c_int, c_void_p, c_void_p, c_size_t],
+    "subscription_get_status": [c_int, c_void_p, c_void_p],
     "subscription_positions": [c_int, c_void_p, c_void_p, ctypes.py_object],
     "engine_request_topic_list": [c_int, c_void_p, c_char_p],
     "engine_is_topic_list_complete": [c_int, c_void_p],
@@ -150,6 +160,7 @@ SIGNATURES: dict[str, list[Any]] = {
     "log_queue_destroy": [None, c_void_p],
     "batch_create": [c_int, c_void_p],
     "batch_destroy": [None, c_void_p],
+    "batch_enable_details": [c_int, c_void_p],
     "batch_handler": [c_void_p, c_void_p],
     "batch_take": [c_int, c_void_p, c_void_p],
     "batch_topic": [c_char_p, c_void_p, c_uint32],
@@ -221,6 +232,13 @@ def as_bytes(data: Data) -> bytes:
 
 def as_ns(seconds: float) -> int:
     return int(min(max(seconds, 0), 1e9) * 1e9)
+
+
+def as_duration(what: str, seconds: float | None) -> int:
+    """In ns. None becomes 0, which the library takes for the default."""
+    if seconds is not None and not seconds > 0:
+        raise ValueError(f"{what} must be more than 0 seconds, not {seconds}")
+    return 0 if seconds is None else max(as_ns(seconds), 1)
 
 
 def as_unsigned(what: str, value: int, bits: int = 64, least: int = 0) -> int:

@@ -17,6 +17,7 @@ from typing import TYPE_CHECKING, Any
 from ._deadline import TICK, Deadline
 from ._errors import Closed, Error
 from ._inbox import Found
+from ._keys import is_on
 from ._lane import Lane
 from ._library import as_ns, c_string, c_strings, check, new_handle
 from ._log import LogForwarder
@@ -45,6 +46,7 @@ class Node(Lane):
         self._peers: dict[int, _PeerHandle] = {}
         self.groups: dict[int, GroupLane] = {}  # by peer
         self.readings: set[Reading] = set()  # of the subscriptions
+        self.has_arrival_times = False
         self._publishers: list[int] = []
         self.last_words: dict[int, tuple[PublisherStatus, str]] = {}  # of each publisher and its journal, at the stop
         self._unread: list[TopicPosition] = []  # where each log stood for the program, if it has ended without stop()
@@ -67,8 +69,14 @@ class Node(Lane):
             self.logger, self.log = logger, LogForwarder(logger)
             self.log.attach(config)
             self.log.start()
+        self.has_arrival_times = is_on(config, "arrival_times")
+        if self.has_arrival_times:
+            self.inbox.enable_details()
         engine = self.handle = new_handle("engine_destroy")
         check(self.library.bowline_engine_start(config, byref(engine)))
+
+    def conflates(self) -> bool:
+        return any(reading.conflates for reading in [*self.readings])
 
     def enter_peer(self, peer: int) -> c_void_p:
         handle = self._peers.get(peer)
@@ -112,7 +120,7 @@ class Node(Lane):
                 if handler is None:
                     self._settle(engine, is_finished)
                     self._unread = first_unread(self) if self.readings else []
-                unread = [] if handler else [positions for _, (_, _, positions) in inbox.unread()]
+                unread = [] if handler else [positions for _, (_, _, positions, _) in inbox.unread()]
                 steps = [*(partial(positions.clear) for positions in unread),
                          partial(setattr, inbox.in_batch, "value", 1 if handler else 0),
                          partial(self.library.bowline_engine_stop, engine, handler, as_ns(linger))]
@@ -180,6 +188,8 @@ class GroupLane(Lane):
         node.turn()  # opening a group confirms, so this puts back what is unread
         node.put_back()
         self.logger = node.logger
+        if node.has_arrival_times:
+            self.inbox.enable_details()
         self.is_asked_to_close = False
         self.has_closed = False  # not a threading.Event, whose lock an interrupted wait can leave locked
         self._node = node

@@ -11,9 +11,10 @@ from itertools import dropwhile
 from typing import NamedTuple
 
 from ._gather import gather
-from ._inbox import item_at
+from ._inbox import is_initial_value, item_at
 from ._lane import Lane
 from ._library import LATER_FRAGMENT, TOPIC_GAP, TOPIC_REWOUND, TOPIC_STARTED, library
+from ._subscription_status import SubscriptionStatus, read_subscription_status
 
 _SAME_EPOCH = -1  # as the library has reached
 _REWOUND_EPOCH = -2  # the same, but the library may have gone back in it
@@ -54,7 +55,7 @@ def first_unread(lane: Lane) -> list[TopicPosition]:
     for cursor, parcel in lane.inbox.unread():
         for position in copy.copy(cursor):
             peer, first, last, _, kind, low, high = item_at(parcel, position)
-            if kind < LATER_FRAGMENT:
+            if kind < LATER_FRAGMENT and not is_initial_value(parcel, position):  # which lies before the position
                 log, epoch = (peer, topics[kind]), high << 32 | low
             elif kind in (TOPIC_STARTED, TOPIC_GAP):
                 log, epoch = (peer, topics[high]), last if kind == TOPIC_STARTED else _SAME_EPOCH
@@ -81,6 +82,8 @@ class Reading(c_void_p):
     engine: c_void_p | None = None  # keeps it from being freed
     given: Mapping[tuple[str, str], TopicPosition] = {}  # the positions with which it has begun
     last: tuple[TopicPosition, ...] = ()  # at the stop
+    last_status = SubscriptionStatus()  # at the stop
+    conflates = False  # by lag
 
     def positions(self, unread: list[TopicPosition]) -> list[TopicPosition]:
         behind = {position[:2]: position for position in unread}
@@ -88,9 +91,9 @@ class Reading(c_void_p):
                 for reached in gather(library().bowline_subscription_positions, self, PositionStruct, position_of)]
 
     def outlive(self, unread: list[TopicPosition]) -> None:
-        """After the stop: keeps the positions, and lets the engine go."""
+        """After the stop: keeps the positions and the status, and lets the engine go."""
         if self:
-            self.last = tuple(self.positions(unread))
+            self.last, self.last_status = tuple(self.positions(unread)), read_subscription_status(self)
         self.value = self.engine = None
 
 

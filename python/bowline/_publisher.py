@@ -13,11 +13,12 @@ from ._claim import Claim
 from ._deadline import Deadline
 from ._errors import BackPressured, Error, JournalFailed
 from ._gather import gather
-from ._library import (BACK_PRESSURED, Data, as_bytes, as_choice, as_ns, as_unsigned, c_string, c_strings, check,
-                       in_range)
+from ._library import BACK_PRESSURED, Data, as_bytes, as_choice, as_duration, c_string, c_strings, check, in_range
 from ._members import read_view
 from ._outlet import Outlet, Shared
 from ._peer import Peer
+from ._sender import Sender
+from ._symbols import KEYS_MOST, Key, as_key
 from ._watermarks import PublisherStatus, read_journal_error, read_status
 
 
@@ -35,7 +36,7 @@ class PublishOptions(ctypes.Structure):
     _fields_ = [("size", c_size_t), ("history_bytes", c_size_t), ("hold_for", ctypes.POINTER(c_char_p)),
                 ("hold_for_count", c_size_t), ("hold_limit_ns", c_int64), ("hold_for_all", c_uint32),
                 ("keys_max", c_uint32), ("keyed_message_max", c_uint32), ("subscribers_max", c_uint32),
-                ("deliver", c_uint32), ("reserved", c_uint32)]
+                ("deliver", c_uint32), ("reserved", c_uint32), ("timestamps", c_uint32), ("restore_latest", c_uint32)]
 
 
 class _Subscriber(ctypes.Structure):
@@ -45,18 +46,17 @@ class _Subscriber(ctypes.Structure):
 
 def publish_options(history_bytes: int | None, hold_for: Iterable[str], hold_for_all: bool, hold_limit: float | None,
                     keys_max: int | None, keyed_message_max: int | None, subscribers_max: int | None,
-                    deliver: str) -> PublishOptions:
+                    deliver: str, timestamps: bool, restore_latest: bool) -> PublishOptions:
     def limit(what: str, value: int | None, least: int, most: int) -> int:
         return 0 if value is None else in_range(what, value, least, most)  # the library takes 0 for the default
 
-    if hold_limit is not None and not hold_limit > 0:
-        raise ValueError(f"hold_limit must be more than 0 seconds, not {hold_limit}")
     names = c_strings(hold_for)
     return PublishOptions(
         ctypes.sizeof(PublishOptions), limit("history_bytes", history_bytes, 64 << 10, 1 << 30), names, len(names),
-        0 if hold_limit is None else max(as_ns(hold_limit), 1), bool(hold_for_all),
-        limit("keys_max", keys_max, 1, 1 << 16), limit("keyed_message_max", keyed_message_max, 1, 1 << 16),
-        limit("subscribers_max", subscribers_max, 1, 2**32 - 1), as_choice("deliver", deliver, "at_once", "synced"))
+        as_duration("hold_limit", hold_limit), bool(hold_for_all),
+        limit("keys_max", keys_max, 1, KEYS_MOST), limit("keyed_message_max", keyed_message_max, 1, 1 << 16),
+        limit("subscribers_max", subscribers_max, 1, 2**32 - 1), as_choice("deliver", deliver, "at_once", "synced"),
+        0, bool(timestamps), bool(restore_latest))
 
 
 class Publisher(Outlet):
@@ -79,11 +79,11 @@ class Publisher(Outlet):
     def __repr__(self) -> str:
         return f"Publisher({self.name!r})"
 
-    def send(self, data: Data, timeout: float | None = 0, *, key: int | None = None) -> int:
+    def send(self, data: Data, timeout: float | None = 0, *, key: Key | None = None) -> int:
         """Returns the message's number, or raises BackPressured, TooLarge, TooManyKeys, JournalFailed or Closed.
 
-        With a timeout it waits that long for room. The newest message of each `key`, a number of 64 bits, is kept for
-        subscribers with when_behind="latest".
+        With a timeout it waits that long for room. `key` is a number of 64 bits, or a symbol: see symbol_key().
+        Subscribers can select by key, and the topic keeps the newest message of each.
         """
         node, payload, number = self._node, data if isinstance(data, bytes) else as_bytes(data), c_uint64()
         handle = node.enter_peer(self._handle)
@@ -91,14 +91,14 @@ class Publisher(Outlet):
             status = node.library.bowline_publisher_send(handle, payload, len(payload), byref(number))
         else:
             status = node.library.bowline_publisher_send_keyed(
-                handle, as_unsigned("key", key), payload, len(payload), byref(number))
+                handle, as_key(key), payload, len(payload), byref(number))
         if status:
             if status == BACK_PRESSURED and timeout != 0:
                 return _waiting.with_room(node, partial(self.send, payload, key=key), Deadline(timeout))
             check(status)
         return number.value
 
-    async def send_async(self, data: Data, timeout: float | None = None, *, key: int | None = None) -> int:
+    async def send_async(self, data: Data, timeout: float | None = None, *, key: Key | None = None) -> int:
         """Waits for room, after the tasks that came earlier. If it is cancelled, it has sent nothing."""
         driver, send = self._node.drive(), partial(self.send, as_bytes(data), key=key)
         if not driver.has_line(self._handle):
@@ -108,9 +108,9 @@ class Publisher(Outlet):
                 pass
         return await driver.with_room(self._handle, send, Deadline(timeout))
 
-    def claim(self, size: int, *, key: int | None = None) -> Claim:
+    def claim(self, size: int, *, key: Key | None = None) -> Claim:
         """For `with`: `size` bytes of the log, to be filled in place. They are published at its end."""
-        lib, number = self._node.library, None if key is None else as_unsigned("key", key)
+        lib, number = self._node.library, None if key is None else as_key(key)
 
         def try_claim(handle: c_void_p, length: int, address: object) -> int:
             if number is None:
@@ -122,6 +122,19 @@ class Publisher(Outlet):
     def transmit(self) -> None:
         """Puts what has been published on the device and wakes sleeping subscribers at once, not at the next poll."""
         check(self._node.library.bowline_publisher_transmit(self._node.enter_peer(self._handle)))
+
+    def open_sender(self, queue_bytes: int = 1 << 20) -> Sender:
+        """For another thread. `queue_bytes` is a power of two from 4 KiB to 1 GiB; a message may fill a quarter."""
+        return Sender(self._node.enter_peer(self._handle), queue_bytes, is_topic=True)
+
+    def close(self) -> None:
+        """Ends the topic. Sends raise Closed from now on, but what Senders have queued is still published.
+
+        It does not wait. Subscribers get the remaining messages and then TOPIC_ENDED. This node gets TOPIC_CLOSED once
+        the journal is synced and the name is free. It does nothing the second time, or after the stop.
+        """
+        if self._node.handle is not None:
+            check(self._node.library.bowline_publisher_close(self._node.enter_peer(self._handle)))
 
     def status(self) -> PublisherStatus:
         """Also after the stop, which syncs the journal."""

@@ -216,7 +216,7 @@ class Receiver:
 
         def undo() -> None:
             if [*unread()] == after:  # otherwise the signal handler has taken later items
-                for (cursor, (_, _, positions)), count in zip(parcels, before):
+                for (cursor, (_, _, positions, _)), count in zip(parcels, before):
                     cursor.__setstate__(len(positions) - count)  # type: ignore[attr-defined]
 
         # A cursor cannot go back once it has been drawn past its end.

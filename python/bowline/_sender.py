@@ -13,6 +13,7 @@ from ._deadline import TICK, Deadline
 from ._errors import Closed
 from ._interrupts import MAY_DROP_RESULTS, Lock, watched_tuple
 from ._library import BACK_PRESSURED, Data, as_bytes, as_ns, check, library, new_handle
+from ._symbols import Key, as_key
 
 _LONGEST_SLEEP = 0.02  # seconds, after which signal handlers and other threads get their turn
 
@@ -26,12 +27,13 @@ class Report(NamedTuple):
 
 
 class Sender:
-    """A queue to one peer, which any threads may use. It numbers its messages from 1, and may outlive the engine.
+    """A queue to one peer or topic, for any threads. It numbers its messages from 1, and may outlive the engine.
 
-    They leave with the next turn of the engine, also after close().
+    They leave with the next turn of the engine, also after close(). A topic's message counts as acknowledged once it
+    is in the topic log, and as handled once the journal, if there is one, has synced it.
     """
 
-    def __init__(self, peer: c_void_p, queue_bytes: int) -> None:
+    def __init__(self, outlet: c_void_p, queue_bytes: int, is_topic: bool = False) -> None:
         if not 0 < operator.index(queue_bytes) < 2**63:
             raise ValueError(f"queue_bytes must be a power of two from 4 KiB to 1 GiB, not {queue_bytes}")
         self._library = library()
@@ -39,7 +41,9 @@ class Sender:
         self._users: set[int] = set()  # the first two threads
         self._lock = Lock()  # the library allows one thread at a time
         handle = new_handle("sender_close")
-        check(self._library.bowline_peer_open_sender(peer, queue_bytes, byref(handle)))
+        open_it = self._library.bowline_publisher_open_sender if is_topic else self._library.bowline_peer_open_sender
+        check(open_it(outlet, queue_bytes, byref(handle)))
+        self._is_topic = is_topic
         self._handle: c_void_p | None = handle
         self._report = c_uint64(), c_uint64(), c_int()  # the library writes it here, where an interrupt leaves it
         self._fetched: dict[Report, None] = {}  # reports that have left the library, until a caller has them
@@ -50,17 +54,24 @@ class Sender:
     def __exit__(self, *_: object) -> None:
         self.close()
 
-    def send(self, data: Data, timeout: float | None = 0) -> int:
-        """Like Peer.send(). The engine's own thread never waits here, since only it can make room."""
+    def send(self, data: Data, timeout: float | None = 0, *, key: Key | None = None) -> int:
+        """Like Peer.send() or Publisher.send(). The engine's own thread never waits here, since only it can make room.
+
+        If a topic has no room for a new `key`, the message is accepted, and take_report() names it later.
+        """
+        if key is not None and not self._is_topic:
+            raise TypeError("only the messages of a topic have keys: leave out `key`, or use Publisher.open_sender()")
+        lib = self._library
+        send = lib.bowline_sender_send_within if key is None else lib.bowline_sender_send_keyed_within
+        keys = () if key is None else (as_key(key),)
         payload, number, deadline = as_bytes(data), c_uint64(), Deadline(timeout)
         may_wait = threading.get_ident() != self._owner
         while True:
             left = deadline.left() if may_wait else 0
             with self._turn():
                 is_shared = len(self._users) > 1  # sleeping in the library would then lock the others out
-                status = self._library.bowline_sender_send_within(
-                    self._open(), payload, len(payload), 0 if is_shared else as_ns(min(left, _LONGEST_SLEEP)),
-                    byref(number))
+                status = send(self._open(), *keys, payload, len(payload),
+                              0 if is_shared else as_ns(min(left, _LONGEST_SLEEP)), byref(number))
             if status != BACK_PRESSURED or not left:
                 check(status)
                 return number.value

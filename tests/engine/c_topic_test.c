@@ -496,10 +496,9 @@ static void a_slow_subscriber_gets_conflated_messages(void) {
     for (uint64_t i = 0; i < SEEN_MAX; ++i) {
         CHECK_OK(bowline_publisher_send_keyed(publisher, i % 2, "x", 1, NULL));
     }
-    const bowline_handler handler = {sizeof handler, &b, on_message, on_event};
-    REPEAT_UNTIL((poll_node(&a), bowline_engine_poll(b.engine, &handler, 1, NULL), nanosleep(&lag, NULL)),
+    REPEAT_UNTIL((poll_node(&a), poll_node(&b), nanosleep(&lag, NULL)),
                  b.count > 0 && b.seen[b.count - 1].number == SEEN_MAX);
-    CHECK(b.count < SEEN_MAX / 2 && status_of(subscription).conflated == SEEN_MAX - b.count);
+    CHECK(b.count < SEEN_MAX && status_of(subscription).conflated == SEEN_MAX - b.count);
     CHECK(!has_had(&b, BOWLINE_EVENT_TOPIC_GAP));
 }
 

@@ -34,7 +34,7 @@ class Programs(Case):
 class Manual(Programs):
     def start_block(self, number):
         blocks = re.findall(r"```python\n(.*?)```", (ROOT / "docs/learn/PYTHON.md").read_text(), re.DOTALL)
-        self.assertEqual(len(blocks), 7, "each needs a test")
+        self.assertEqual(len(blocks), 9, "each needs a test")
         return self.start("-c", blocks[number].replace(
             'device="host"', f'device="host:{self.folder}/g", suspect_after="60s", control_socket="none"').replace(
             '"journal"', f'"{self.folder}/journal"'))
@@ -48,9 +48,13 @@ class Manual(Programs):
         self.assertEqual([*map(self.output_of, [self.start_block(3), self.start_block(4)])],
                          ["", "md.xnas 1 7 b'ACME 101.25'\n"])
 
+    def test_the_strategy_gets_its_symbols_until_the_topic_ends(self):
+        self.assertEqual([*map(self.output_of, [self.start_block(5), self.start_block(6)])],
+                         ["", "1 ACME 101.25\n3 ACME 101.30\n"])
+
     def test_the_order_is_in_the_journal(self):
-        self.assertEqual(self.output_of(self.start_block(5)), "")
-        self.assertRegex(self.output_of(self.start_block(6)), r"^20\d\d-.*\+00:00 1 b'buy 100 ACME'\n$")
+        self.assertEqual(self.output_of(self.start_block(7)), "")
+        self.assertRegex(self.output_of(self.start_block(8)), r"^20\d\d-.*\+00:00 1 b'buy 100 ACME'\n$")
 
 
 class Examples(Programs):

@@ -10,10 +10,11 @@ from bowline._errors import BY_STATUS
 from bowline._journal_batch import BatchStruct
 from bowline._journal_items import EntryStruct
 from bowline._journal_logs import LogStruct
-from bowline._library import SIGNATURES
+from bowline._library import SIGNATURES, BatchContent
 from bowline._positions import PositionStruct
 from bowline._publisher import PublishOptions
 from bowline._subscription import SubscribeOptions
+from bowline._subscription_status import SubscriptionStatusStruct
 from bowline._topic_list import ListedNodeStruct, ListedSubscriberStruct, ListedTopicStruct
 from bowline._watermarks import StatusStruct
 
@@ -35,7 +36,7 @@ TWINS = {
     "Engine.reload": "engine_reload_file",
     "Peer.send_pieces": "peer_send_pieces",
     "Peer.send_now": "peer_send_now",
-    "Sender.send": "sender_send",
+    "Sender.send": "sender_send sender_send_keyed",
     "Fragment.remaining": "message_fragment",
     # A Message owns its bytes.
     "Message.data": "message_hold held_message_release held_message_data held_message_length",
@@ -44,6 +45,9 @@ TWINS = {
     "TopicMessage.topic": "message_topic held_message_topic",
     "TopicMessage.epoch": "message_epoch held_message_epoch",
     "TopicMessage.key": "message_key held_message_key",
+    "TopicMessage.is_initial_value": "message_is_initial_value held_message_is_initial_value",
+    "TopicMessage.send_time_ns": "message_send_time held_message_send_time",
+    "Message.arrival_time_ns": "message_arrival_time held_message_arrival_time",
     "TopicEvent.topic": "event_topic",
     "Publisher.__repr__": "publisher_name",  # and the attribute `name`
     "GapCause": "gap_cause_name",
@@ -104,6 +108,7 @@ class Surface(unittest.TestCase):
     def test_the_options_have_the_fields_of_the_headers(self):
         for name, struct in [("publish_options", PublishOptions), ("subscribe_options", SubscribeOptions),
                              ("topic_position", PositionStruct), ("publisher_status", StatusStruct),
+                             ("subscription_status", SubscriptionStatusStruct), ("batch_content", BatchContent),
                              ("journal_entry", EntryStruct), ("journal_log", LogStruct),
                              ("journal_batch", BatchStruct),
                              ("listed_node", ListedNodeStruct), ("listed_topic", ListedTopicStruct),

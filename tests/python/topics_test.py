@@ -336,7 +336,7 @@ class Misuse(Pair):
             (bowline.Error, r"md\.\*", "md.*", {}), (ValueError, "NUL", "a\0b", {}),
             (bowline.Error, "history_bytes", "x", {"history_bytes": 100_000}),
             (ValueError, "history_bytes must be from 65536 to 1073741824,", "x", {"history_bytes": 2**64 + 65536}),
-            (ValueError, "keys_max must be from 1 to 65536,", "x", {"keys_max": 0}),
+            (ValueError, "keys_max must be from 1 to 2097152,", "x", {"keys_max": 0}),
             (ValueError, "keyed_message_max must be from 1 to 65536,", "x", {"keyed_message_max": 65537}),
             (ValueError, "subscribers_max must be from 1 to 4294967295,", "x", {"subscribers_max": -1}),
             (ValueError, "'at_once' or 'synced'", "x", {"deliver": "now"}),
@@ -353,7 +353,7 @@ class Misuse(Pair):
             self.assertRaisesRegex(error, text, self.a.subscribe, pattern, **options)
         publisher = self.a.publish("x")
         self.assertRaisesRegex(bowline.Error, "already", self.a.publish, "x")
-        for error, data, key in (TypeError, "text", None), (TypeError, b"", "1"), (ValueError, b"", -1):
+        for error, data, key in (TypeError, "text", None), (TypeError, b"", 1.0), (ValueError, b"", -1):
             self.assertRaises(error, publisher.send, data, key=key)
         self.assertEqual(publisher.status().sent, 0)
 
