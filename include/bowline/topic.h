@@ -260,9 +260,9 @@ typedef struct bowline_subscribe_options {
     size_t position_count; /**< the number of elements in `positions` */
     int64_t since_ns;      /**< the start time for BOWLINE_FROM_TIME, as Unix time by the publisher's clock */
     /**
-     * The message keys to deliver, up to 2,097,152. The library copies them. Messages without a message key are always
-     * delivered. The numbers of the other messages are passed over, and are not a gap. NULL: all messages are
-     * delivered, unless `select_by_key` is set.
+     * The message keys to deliver. The library copies them. The subscriptions of a node have up to 2,097,152 together.
+     * Messages without a message key are always delivered. The numbers of the other messages are passed over, and are
+     * not a gap. NULL: all messages are delivered, unless `select_by_key` is set.
      */
     const uint64_t* keys;
     size_t key_count; /**< the number of elements in `keys` */
@@ -282,7 +282,8 @@ typedef struct bowline_subscribe_options {
  * Subscribes to every topic that matches `pattern`, from any publisher, including topics that are opened later. Polls
  * then deliver their messages. `options` and `subscription` may be NULL. See Engine::subscribe in engine.hpp.
  *
- * Returns BOWLINE_MISUSE if the pattern or a position is invalid, or if this node already has 1,024 subscriptions.
+ * Returns BOWLINE_MISUSE if the pattern or a position is invalid, or if this node already has 1,024 subscriptions. It
+ * also does so if two patterns would overlap, and one of those subscriptions selects by key or conflates by lag.
  */
 bowline_status bowline_engine_subscribe(bowline_engine* engine, const char* pattern,
                                         const bowline_subscribe_options* options, bowline_subscription** subscription);
@@ -326,7 +327,7 @@ bowline_status bowline_subscription_mark_stored(bowline_subscription* subscripti
  * unless NULL, receives the number of this call, counted from 1. For each topic that is being read,
  * BOWLINE_EVENT_TOPIC_KEYS_ADDED with that number then says from which message on the keys are delivered.
  *
- * Returns BOWLINE_MISUSE if the subscription does not select by key, or would have more than 2,097,152 keys.
+ * Returns BOWLINE_MISUSE if the subscription does not select by key, or the node would have more than 2,097,152 keys.
  */
 bowline_status bowline_subscription_add_keys(bowline_subscription* subscription, const uint64_t* keys, size_t count,
                                              uint64_t* number);

@@ -10,7 +10,7 @@ from typing import Any, SupportsIndex
 
 from ._library import as_unsigned, library
 
-KEYS_MOST = 1 << 21  # of a topic, and of a subscription
+KEYS_MOST = 1 << 21  # of a topic, and of all subscriptions of a node
 
 Key = SupportsIndex | str | bytes
 
@@ -39,7 +39,7 @@ def as_keys(keys: Iterable[Key]) -> ctypes.Array[ctypes.c_uint64]:
         raise TypeError(f"give a list of message keys or symbols, such as [{keys!r}]")
     given: list[Any] = [*islice(keys, KEYS_MOST + 1)]
     if len(given) > KEYS_MOST:
-        raise ValueError(f"a subscription can have up to {KEYS_MOST:,} message keys, and more were given: give each "
+        raise ValueError(f"a node can subscribe to {KEYS_MOST:,} message keys at most, and more were given: give each "
                          "key only once, or subscribe without `keys` to get all messages")
     try:
         numbers = array("Q", given)

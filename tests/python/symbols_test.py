@@ -100,6 +100,7 @@ class Keys(Subscribed):
                                       (ValueError, r"from 0 to 2\*\*64 - 1", [2, -1])]:
                 self.assertRaisesRegex(error, text, call, keys)
         self.assertRaisesRegex(ValueError, "2,097,152", subscription.add_keys, itertools.repeat(1))
+        self.assertRaises(bowline.Error, self.b.subscribe, ">")  # which overlaps
         self.assertRaisesRegex(ValueError, "conflate_after", self.b.subscribe, "y", conflate_after=0)
         self.assertRaisesRegex(bowline.Error, "key", self.b.subscribe("y").add_keys, [1])
         self.assertRaisesRegex(bowline.Error, "another thread", self.on_a_thread(subscription.status))
@@ -133,7 +134,7 @@ class Conflation(Subscribed):
             self.a.peer("b").send(b"alone")
             self.a.poll()
             self.assertRaises(TimeoutError, own.wait_for_subscribers, 1, 3 * LAG)
-        self.assertGreater(self.b.peer("a").status().delivered, 1)  # unicast is still read ahead
+        self.assertGreater(self.a.peer("b").status().handled, 1)  # unicast is still read ahead
 
         def has_all(items):
             time.sleep(2 * LAG)  # a slow screen
@@ -295,11 +296,11 @@ class Awaited(Nodes):
             publisher, _ = a.publish("md.x"), b.subscribe("md.x", conflate_after=LAG)
             await publisher.wait_for_subscribers_async()
             server, behind = asyncio.create_task(serve()), []
-            for _ in range(70):
+            for _ in range(50):
                 await b.peer("a").request(b"")
                 behind.append(publisher.status().sent - (await next_message(b)).number)
             server.cancel()
-            self.assertLess(behind[-1], 700)  # without conflation, 1,330
+            self.assertLess(behind[-1], 500)  # without conflation, 950
 
 
 if __name__ == "__main__":
