@@ -14,7 +14,7 @@ import unittest
 
 import bowline
 from bowline import EventKind, TopicEvent, TopicMessage, symbol_key
-from nodes import PATIENCE, Case, messages_in, next_message, poll_until
+from nodes import PATIENCE, Case, messages_in, next_message, poll_until, until
 from topics_test import Nodes, Pair, events_in, numbers_in, poll_both
 
 RELEASED_PACKAGE = pathlib.Path(__file__).parents[1] / "released/0.3.0/python"
@@ -258,28 +258,26 @@ class Closing(Subscribed):
 class Awaited(Nodes):
     async def test_keys_change_and_the_topic_ends_while_a_task_reads(self):
         async def read():
-            items = []
             async for item in b:
                 items.append(item)
-                if events_in([item], EventKind.TOPIC_KEYS_ADDED):
-                    added.set()
                 if events_in([item], EventKind.TOPIC_ENDED):
-                    return items
+                    return
 
         async with self.running("ab") as (a, b):
-            publisher, subscription, added = a.publish("md.x"), b.subscribe("md.x", keys=["A"]), asyncio.Event()
+            publisher, subscription, items = a.publish("md.x"), b.subscribe("md.x", keys=["A"]), []
             reader = asyncio.create_task(read())
-            await publisher.wait_for_subscribers_async()
+            await until(lambda: events_in(items, EventKind.TOPIC_STARTED))
             await asyncio.sleep(0.01)  # both engines fall asleep, so each of the next calls must wake one
             subscription.add_keys(["B"])
-            await added.wait()
+            await until(lambda: events_in(items, EventKind.TOPIC_KEYS_ADDED))
             for key in "ABC":
                 await publisher.send_async(b"x", key=key)
             with publisher.open_sender() as sender:
                 await asyncio.to_thread(sender.send, b"x", key="B")
             await asyncio.sleep(0.01)
             publisher.close()
-            self.assertEqual(numbers_in(await reader), [1, 2, 4])
+            await reader
+            self.assertEqual(numbers_in(items), [1, 2, 4])
             await a.stop_async(PATIENCE)
 
     async def test_a_screen_that_makes_requests_stays_current(self):
