@@ -60,6 +60,8 @@ e2e_seconds = {
   'security': 240,
   'seed_bugs': 180,
   'stop_signals': 120,
+  'symbols': 600,
+  'symbols_network': 180,
   'topics': 300,
   'topics_network': 300,
   'topics_page': 200,
@@ -99,6 +101,7 @@ e2e_quick_part = {
   'monitoring': ['quick'],
   'python': ['package'],
   'replay': ['quick'],
+  'symbols': ['quick'],
 }
 e2e_slow += e2e_quick_part.keys()
 e2e_devices = ['capture', 'embedded', 'interface_returns', 'kernel_devices', 'memif_cat', 'memif_faults', 'moody_card',

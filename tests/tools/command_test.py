@@ -150,6 +150,9 @@ class CommandTest(unittest.TestCase):
                 ([], "TOPIC is required"),
                 ([""], "topic '' "),
                 (["md", "--keys-max", "5"], "require --keyed or --replay"),
+                (["md", "--lines", "--keyed", "--keys-max", "2097153"], "2097152"),
+                (["md", "--restore-latest"], "--restore-latest requires --keyed or --replay"),
+                (["md", "--lines", "--keyed", "--restore-latest"], "--restore-latest needs a journal"),
                 (["md", "--deliver", "soon"], "--deliver: must be at_once or synced, not 'soon'"),
                 (["md", "--deliver", "synced"], "--deliver synced needs a journal"),
                 (["md", "--speed", "2"], "--speed requires --replay"),
@@ -175,6 +178,18 @@ class CommandTest(unittest.TestCase):
                 (["md", "--journal", "copy", "--lines"], "--lines excludes --journal"),
                 (["md", "--journal", ""], "--journal: must name a folder"),
                 (["md", "--count", "0"], "--count"),
+                (["md", "--key", "A,B"], "--key: 'A,B' is not one symbol"),
+                (["md", "--key", ""], "--key: a symbol cannot be empty"),
+                (["md", "--key-file", "/nonexistent"], "--key-file /nonexistent: cannot read it: No such file"),
+                (["md", "--key-file", "/"], "--key-file /: cannot read it: Is a directory"),
+                (["md", "--key-file", "/dev/zero"], "line 1: this is binary data"),
+                (["md", "--key", "A", "--journal", "copy"], "--journal excludes --key"),
+                (["md", "--conflate-after", "1s", "--journal", "copy"], "--journal excludes --conflate-after"),
+                (["md", "--conflate-after", "1s", "--when-behind", "gap"], "--when-behind excludes --conflate-after"),
+                (["md", "--conflate-after", "0s"], "--conflate-after: must be above 0"),
+                (["md", "--initial-values"], "--initial-values requires --key or --key-file"),
+                (["md", "--key", "A", "--initial-values", "--from", "5"], "--initial-values excludes --from NUMBER"),
+                (["md", "--times"], "--times requires --lines"),
                 (["md", "--position-file", "/dev/null"], "must be a regular file")):
             self.refused("sub", *NODE, *args, says=says)
 

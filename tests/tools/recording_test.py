@@ -292,7 +292,7 @@ class LargeRecordings(Case):
     def test_a_node_with_a_journal_replays_them_in_rounds(self):
         self.assertEqual(self.replay_many_topics("-o", "journal=again"), {"command"})
 
-    def test_messages_with_more_keys_than_a_topic_has_are_all_replayed(self):
+    def test_a_replay_keeps_more_keys_than_any_of_its_publishers_had(self):
         for feed, keys in ("a", range(65536)), ("b", (65536, 7)):
             engine = self.node(feed, journal=self.copy)
             topic = engine.publish("md", keys_max=65536, keyed_message_max=8)
@@ -300,7 +300,7 @@ class LargeRecordings(Case):
                 topic.send(b"tick", PATIENCE, key=key)
             self.stop(engine)
         self.replay(65538)
-        self.assertEqual([it.key for it in self.messages()], [*range(65536), None, 7])
+        self.assertEqual([it.key for it in self.messages()], [*range(65537), 7])
 
 
 if __name__ == "__main__":

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -8,6 +9,7 @@
 #include <vector>
 
 #include "bowline/engine.hpp"
+#include "bowline/topic.hpp"
 
 namespace bowline::tools {
 
@@ -18,8 +20,20 @@ class DeferredMessages {
 public:
     /// Call it with every message of a topic.
     void on_message(const Message& message) {
-        if (!owed_.empty()) {
+        if (!owed_.empty() && !message.is_initial_value()) {
             pass({message.peer(), message.topic()}, message.number());
+        }
+    }
+
+    /// Call it from time to time if messages can be filtered out or conflated, because those never come.
+    void on_positions(const std::vector<TopicPosition>& positions) {
+        for (const Event& event : outstanding()) {
+            const auto found = std::ranges::find_if(positions, [&](const TopicPosition& position) {
+                return position.publisher == event.peer.name() && position.topic == event.topic();
+            });
+            if (found != positions.end() && found->next > event.first) {
+                pass({event.peer, event.topic()}, found->next - 1);
+            }
         }
     }
 
@@ -28,7 +42,7 @@ public:
         const Log log(event.peer, event.topic());
         if (event.kind == Event::Kind::topic_deferred) {
             owed_[log] = event;
-        } else if (event.kind == Event::Kind::topic_gap) {
+        } else if (event.kind == Event::Kind::topic_gap || event.kind == Event::Kind::topic_ended) {
             pass(log, event.last);
         } else if (event.kind == Event::Kind::topic_rewound || begins_another(log, event)) {
             return give_up(log);
@@ -36,6 +50,7 @@ public:
         return std::nullopt;
     }
 
+    [[nodiscard]] bool empty() const { return owed_.empty(); }
     /// The events, narrowed to the messages that have not come.
     [[nodiscard]] std::vector<Event> outstanding() const {
         std::vector<Event> events;

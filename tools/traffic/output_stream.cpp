@@ -5,6 +5,7 @@
 #include <climits>
 #include <cstring>
 
+#include <fcntl.h>
 #include <poll.h>
 #include <unistd.h>
 
@@ -23,9 +24,15 @@ bool writable_now(int fd) {
 
 OutputStream::OutputStream(int fd) : fd_(fd), is_on_disk_(is_on_disk(fd)) {}
 
+bool OutputStream::has_room() const { return is_on_disk_ || writable_now(fd_); }
+
+void OutputStream::shrink_pipe() {
+    ::fcntl(fd_, F_SETPIPE_SZ, PIPE_BUF);  // fails without harm on anything else
+}
+
 std::size_t OutputStream::write_some(std::span<const std::byte> bytes) {
     std::size_t done = 0;
-    while (done < bytes.size() && error_.empty() && (is_on_disk_ || writable_now(fd_))) {
+    while (done < bytes.size() && error_.empty() && has_room()) {
         // A writable pipe is only guaranteed to accept PIPE_BUF bytes without blocking (pipe(7)).
         const std::size_t part =
             is_on_disk_ ? bytes.size() - done : std::min<std::size_t>(bytes.size() - done, PIPE_BUF);

@@ -24,6 +24,11 @@ public:
     /// Writes as much as possible without blocking. Returns the byte count.
     std::size_t flush_some();
 
+    /// Whether a write would not have to wait. Also true if it would fail.
+    [[nodiscard]] bool has_room() const;
+    /// If the output is a pipe, lets it have room only while it is empty. Otherwise 64 KiB can wait in the kernel.
+    void shrink_pipe();
+
     /// Each write to a file costs two switches of thread, so a caller that has more data ready should collect this
     /// much.
     [[nodiscard]] std::size_t bytes_worth_collecting() const { return is_on_disk_ ? std::size_t{1} << 20U : 0; }

@@ -39,7 +39,6 @@ namespace {
 
 constexpr std::uint64_t kPubBlock = 16 * 1024;
 constexpr unsigned kPubMessagesPerTurn = 256;
-constexpr unsigned kKeyOptionsMax = 65'536;
 
 struct PubOptions {
     CommonOptions common;
@@ -161,8 +160,10 @@ private:
 
     [[nodiscard]] std::string refusal(SendStatus status) const {
         if (status == SendStatus::too_many_keys) {
-            return fmt::format("has a new key, and the topic has {} already; raise --keys-max",
-                               options_.publication.keys_max);
+            const unsigned keys = options_.publication.keys_max;
+            return fmt::format("has a new key, and the topic has {} already; {}", keys,
+                               keys < kTopicKeysMax ? fmt::format("raise --keys-max, up to {}", kTopicKeysMax)
+                                                    : "divide the symbols among several topics");
         }
         return status == SendStatus::too_large ? "is " + too_long() : fmt::format("was refused: {}", to_string(status));
     }
@@ -260,7 +261,8 @@ Result<std::size_t> play_round(Playback& playback, std::size_t first, const PubO
     const std::size_t count = std::min(rest.size(), nodes->size() * kTopicsPerNode);
     if (count < rest.size() && options.stay) {
         return usage_error(
-            fmt::format("--stay: this node can serve only {} of the {} topics at once; choose fewer with a pattern",
+            fmt::format("--stay: this node can serve only {} of the {} topics at once; choose fewer with a pattern. "
+                        "One topic can carry many symbols: see `pub --keyed` and `sub --key`",
                         count, rest.size()));
     }
     if (playback.topics().size() > kTopicsPerNode) {
@@ -318,6 +320,9 @@ Result<void> run(const PubOptions& options) {
     if (options.has_key_limits && !options.keyed) {
         return usage_error("--keys-max and --keyed-message-max require --keyed or --replay");
     }
+    if (options.publication.restore_latest && !options.keyed) {
+        return usage_error("--restore-latest requires --keyed or --replay");
+    }
     if (was_closed(STDIN_FILENO)) {
         return system_error("standard input is closed: redirect it from a file or a pipe");
     }
@@ -364,17 +369,21 @@ void bind(Command& command, PubOptions& options) {
     bind_publication(command, publication);
     command
         .add_flag("--keyed", options.keyed,
-                  "use each line's first field as its message key, for `sub --when-behind latest`")
+                  "use each line's first field as its message key, for `sub --key` and conflation")
         .needs(lines);
-    command.add_option("--keys-max", publication.keys_max, "maximum number of distinct message keys")
+    command.add_option("--keys-max", publication.keys_max, "maximum number of distinct message keys, up to 2097152")
         .type_name("N")
         .capture_default_str()
-        .range(1U, kKeyOptionsMax)
+        .range(1U, unsigned{kTopicKeysMax})
         .check(notes(options.has_key_limits));
     add_size(command, "--keyed-message-max", publication.keyed_message_max,
              "maximum size of a message that has a message key")
-        .check(from_1_to(kKeyOptionsMax))
+        .check(from_1_to(kTopicKeyedMessageMax))
         .check(notes(options.has_key_limits));
+    command.add_flag("--restore-latest", publication.restore_latest,
+                     "at the start, read the newest message for each message key from this node's journal");
+    command.add_flag("--timestamps", publication.timestamps,
+                     "stamp each message with the time at which it is sent, for `sub --times`");
     command.add_flag("--stay", options.stay,
                      "after the input ends, keep serving late subscribers until a signal arrives");
     add_duration(command, "--timeout", publication.timeout, "time limit for the whole command; 0: none");

@@ -35,8 +35,8 @@ std::optional<double> parse_speed(const std::string& text) {
 }
 
 PublishOptions enlarged_for(const TopicNeeds& needs, PublishOptions settings) {
-    while (topic_message_max(settings.history_bytes) < needs.message_bytes &&
-           settings.history_bytes < kTopicHistoryMax) {
+    const std::size_t message_bytes = needs.message_bytes + (settings.timestamps ? kTopicTimestampBytes : 0);
+    while (topic_message_max(settings.history_bytes) < message_bytes && settings.history_bytes < kTopicHistoryMax) {
         settings.history_bytes *= 2;
     }
     settings.keys_max =
@@ -106,6 +106,9 @@ Result<Session> start_publishing(const CommonOptions& common, const PublicationO
     if (options.deliver == Deliver::synced && config->journal.empty()) {
         return usage_error("--deliver synced needs a journal: name its folder with -o journal=DIR");
     }
+    if (options.restore_latest && config->journal.empty()) {
+        return usage_error("--restore-latest needs a journal: name its folder with -o journal=DIR");
+    }
     for (const std::string& name : options.hold_for) {
         if (const Result<void> known = name == kHoldForAll ? Result<void>() : require_peer(*config, name); !known) {
             return usage_error("--hold-for: " + known.error().message);
@@ -131,7 +134,9 @@ Result<Publication> Publication::open(std::span<Session> sessions, const Publica
                             .hold_limit = std::chrono::nanoseconds(options.hold_limit.ns()),
                             .keys_max = options.keys_max,
                             .keyed_message_max = static_cast<std::uint32_t>(options.keyed_message_max),
-                            .deliver = options.deliver};
+                            .deliver = options.deliver,
+                            .timestamps = options.timestamps,
+                            .restore_latest = options.restore_latest};
     settings.hold_for_all = std::erase(settings.hold_for, kHoldForAll) != 0;
     const Result<int> descriptor = session.engine.descriptor();
     if (!descriptor) {

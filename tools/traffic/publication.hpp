@@ -37,6 +37,8 @@ struct PublicationOptions {
     Deliver deliver = Deliver::at_once;
     unsigned keys_max = PublishOptions().keys_max;
     std::uint64_t keyed_message_max = PublishOptions().keyed_message_max;
+    bool timestamps = false;
+    bool restore_latest = false;
 };
 
 /// A topic to publish, and what it must be able to carry, even if the options allow less.

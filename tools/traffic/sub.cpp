@@ -16,14 +16,17 @@
 
 #include "bowline/topic.hpp"
 #include "tools/command.hpp"
+#include "tools/disk_thread.hpp"
 #include "tools/keep_polling.hpp"
 #include "tools/nap.hpp"
 #include "tools/session.hpp"
 #include "tools/support/system.hpp"
+#include "tools/traffic/fresh_batches.hpp"
 #include "tools/traffic/output_stream.hpp"
 #include "tools/traffic/position_file.hpp"
 #include "tools/traffic/sub_options.hpp"
 #include "tools/traffic/sub_record.hpp"
+#include "tools/traffic/time_text.hpp"
 #include "tools/traffic/topic_feed.hpp"
 
 namespace bowline::tools {
@@ -35,6 +38,15 @@ constexpr std::size_t kSubBatchBytes = 64 * 1024;
 constexpr std::size_t kSubWholeBatchBytes = PIPE_BUF / 2;
 /// While the output is full, the engine still has to answer its peers.
 constexpr std::chrono::milliseconds kSubBlockedNap(2);
+
+/// The three fields of --times. An initial value was sent for others, so it has no latency.
+std::string times_of(const Message& message) {
+    const auto sent = message.send_time();
+    const auto arrived = message.arrival_time();
+    const bool has_latency = sent && arrived && !message.is_initial_value();
+    return (sent ? format_time(*sent) : "-") + ' ' + (arrived ? format_time(*arrived) : "-") + ' ' +
+           (has_latency ? std::to_string(std::chrono::nanoseconds(*arrived - *sent).count()) : "-") + ' ';
+}
 
 /// Takes a batch from the engine only when the one before has been written out. So a slow output leaves the backlog in
 /// the publisher's log, and the subscriptions' positions are those of the output.
@@ -49,7 +61,12 @@ public:
           output_(STDOUT_FILENO),
           batch_max_(file != nullptr && !file->guards_output()
                          ? kSubWholeBatchBytes
-                         : std::max(kSubBatchBytes, output_.bytes_worth_collecting())) {}
+                         : std::max(kSubBatchBytes, output_.bytes_worth_collecting())) {
+        if (options.conflates() && !is_on_disk(STDOUT_FILENO)) {
+            output_.shrink_pipe();
+            fresh_.emplace(std::chrono::nanoseconds(options.conflate_after.ns()), kSubWholeBatchBytes);
+        }
+    }
 
     Result<void> run() {
         const DiskThread disk = keep_polling(engine_);
@@ -59,7 +76,7 @@ public:
             well = well ? save_positions() : well;
         }
         while (well && (is_batch_open_ || !feed_.is_done())) {
-            well = is_batch_open_ ? await_output() : take_batch();
+            well = is_batch_open_ ? await_output() : fresh_ ? take_fresh_batch() : take_batch();
         }
         // After a failure the positions may be ahead of the output.
         well = feed_.finish(well, is_batch_open_ ? std::vector<TopicPosition>() : feed_.positions());
@@ -77,6 +94,9 @@ public:
             const fmt::format_int number(message.number());
             batch_.append(message.peer().name()).append(" ").append(message.topic()).append(" ");
             batch_.append(number.data(), number.size()).append(" ");
+        }
+        if (options_.times) {
+            batch_ += times_of(message);
         }
         batch_ += message.text();
         if (options_.lines) {
@@ -97,6 +117,18 @@ public:
 private:
     using Clock = std::chrono::steady_clock;
 
+    /// Leaves the messages in the engine, which conflates them, until the output can take them.
+    Result<void> take_fresh_batch() {
+        if (!output_.has_room() && !stop_requested()) {
+            nap(-1, {STDOUT_FILENO, POLLOUT, 0}, kSubBlockedNap);
+            answer_peers(engine_);
+            return feed_.deadline().check();
+        }
+        fresh_->on_room(Clock::now());
+        batch_max_ = fresh_->bytes();
+        return take_batch();
+    }
+
     Result<void> take_batch() {
         const Result<bool> has_items = feed_.poll(*this);
         if (!has_items || !*has_items) {
@@ -108,6 +140,9 @@ private:
             return noted;
         }
         output_.write(std::as_bytes(std::span(batch_)));
+        if (fresh_) {
+            fresh_->on_write(batch_.size(), Clock::now());
+        }
         batch_.clear();
         return close_batch();
     }
@@ -124,8 +159,19 @@ private:
     }
 
     Result<void> save_positions() {
+        // The polls during the write can pass over further messages, which the file does not cover.
+        const std::vector<TopicPosition> polled = feed_.polled_positions();
         const Result<void> saved = file_->save(feed_.positions());
-        return saved ? feed_.mark_stored() : saved;
+        return saved ? feed_.mark_stored(polled) : saved;
+    }
+
+    /// Whether messages have been filtered out or conflated since the last save. A publisher that holds for this node
+    /// waits until they are saved too.
+    [[nodiscard]] bool has_passed_over_messages() const {
+        const auto is_same = [](const TopicPosition& one, const TopicPosition& other) {
+            return one.next == other.next && one.epoch == other.epoch;
+        };
+        return options_.leaves_out() && !std::ranges::equal(feed_.positions(), file_->positions(), is_same);
     }
 
     Result<void> await_output() {
@@ -155,6 +201,10 @@ private:
     }
 
     Result<void> rest() {
+        if (Result<void> saved = file_ != nullptr && has_passed_over_messages() ? save_positions() : Result<void>();
+            !saved) {
+            return saved;
+        }
         const Result<int> output = feed_.rest({STDOUT_FILENO, 0, 0});
         if (!output) {
             return output.error();
@@ -171,6 +221,7 @@ private:
     PositionFile* file_;
     OutputStream output_;
     std::size_t batch_max_;
+    std::optional<FreshBatches> fresh_;  // sets batch_max_
     std::string batch_;
     std::vector<TopicPosition> starts_;  // in this batch
     bool is_batch_open_ = false;         // taken from the engine, and not yet written out
@@ -193,6 +244,9 @@ Result<void> run(const SubOptions& options) {
     Result<Config> config = options.common.config();
     if (!config) {
         return config.error();
+    }
+    if (Result<void> set = options.times ? config->set("arrival_times", "on") : Result<void>(); !set) {
+        return set;
     }
     if (!options.journal.empty()) {
         return record_topics(options, *std::move(beginning), *std::move(config));

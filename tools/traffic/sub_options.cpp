@@ -1,12 +1,15 @@
 #include "tools/traffic/sub_options.hpp"
 
 #include <algorithm>
+#include <chrono>
 #include <optional>
+#include <utility>
 
 #include <fmt/format.h>
 
 #include "tools/errors.hpp"
 #include "tools/support/text.hpp"
+#include "tools/traffic/symbol_list.hpp"
 #include "tools/traffic/time_text.hpp"
 #include "tools/traffic/topic_text.hpp"
 
@@ -16,6 +19,62 @@ namespace {
 
 bool is_same_log(const TopicPosition& one, const TopicPosition& other) {
     return one.publisher == other.publisher && one.topic == other.topic;
+}
+
+Result<Beginning> with_selection(Beginning beginning, const SubOptions& options) {
+    if (options.initial_values && !options.has_keys()) {
+        return usage_error(
+            "--initial-values requires --key or --key-file; to begin with the newest message of every symbol, use "
+            "--when-behind latest");
+    }
+    // `--from NUMBER` reads from the oldest message and skips, so the initial values would be those before the oldest.
+    if (options.initial_values && beginning.number != 0) {
+        return usage_error(
+            "--initial-values excludes --from NUMBER; give a POSITION, as `sub` prints it when it exits");
+    }
+    SymbolList symbols;
+    Result<void> well;
+    for (const std::string& symbol : options.keys) {
+        well = well ? symbols.add(symbol) : well;
+    }
+    for (const std::string& path : options.key_files) {
+        well = well ? symbols.add_file(path) : well;
+    }
+    if (!well) {
+        return well.error();
+    }
+    if (options.has_keys()) {
+        beginning.options.keys = symbols.keys();
+    }
+    beginning.options.initial_values = options.initial_values;
+    beginning.options.conflate_after = std::chrono::nanoseconds(options.conflate_after.ns());
+    return beginning;
+}
+
+/// A recording has every message of a topic, or a gap, so these options exclude `journal`.
+void bind_selection(Command& command, SubOptions& options, const Option& journal, const Option& when_behind) {
+    command
+        .add_option("--key", options.keys,
+                    "read only this symbol's messages, and those that have no message key; may be repeated")
+        .type_name("SYMBOL")
+        .one_each_time()
+        .excludes(journal);
+    command.add_option("--key-file", options.key_files, "the same for each line of this file; may be repeated")
+        .type_name("FILE")
+        .one_each_time()
+        .excludes(journal);
+    command
+        .add_flag("--initial-values", options.initial_values,
+                  "begin each symbol of --key and --key-file with its newest earlier message")
+        .excludes(journal);
+    add_duration(command, "--conflate-after", options.conflate_after,
+                 "once the output is this far behind, write only the newest message for each message key")
+        .default_str("")
+        .check([](const std::string& text) {
+            return parse_duration(text) == Duration() ? "must be above 0" : std::string();
+        })
+        .excludes(journal)
+        .excludes(when_behind);
 }
 
 }  // namespace
@@ -54,7 +113,7 @@ Result<Beginning> Beginning::of(const SubOptions& options) {
             return usage_error(fmt::format("--from {}: {}", excerpt(text), fault));
         }
     }
-    return beginning;
+    return with_selection(std::move(beginning), options);
 }
 
 void Beginning::go_on_from(const std::vector<TopicPosition>& saved) {
@@ -84,6 +143,10 @@ void bind_sub(Command& command, SubOptions& options) {
     command.add_flag("--label", options.label, "prefix each message with its publisher, topic and sequence number")
         .needs(lines);
     command
+        .add_flag("--times", options.times,
+                  "prefix each message with its send time, its arrival time and their difference in nanoseconds")
+        .needs(lines);
+    command
         .add_option("--from", options.from,
                     "where to start. TIME is 09:30, '10min ago' or ISO 8601. Give one POSITION per topic log, as `sub` "
                     "prints them when it exits")
@@ -94,13 +157,14 @@ void bind_sub(Command& command, SubOptions& options) {
                             .add_option("--position-file", options.position_file,
                                         "save the positions in this file, and resume from them")
                             .type_name("FILE");
-    command
-        .add_option("--journal", options.journal,
-                    "record into this journal directory instead of printing, and resume from its end")
-        .type_name("DIR")
-        .check([](const std::string& text) { return text.empty() ? "must name a folder" : std::string(); })
-        .excludes(lines)
-        .excludes(file);
+    const Option journal =
+        command
+            .add_option("--journal", options.journal,
+                        "record into this journal directory instead of printing, and resume from its end")
+            .type_name("DIR")
+            .check([](const std::string& text) { return text.empty() ? "must name a folder" : std::string(); })
+            .excludes(lines)
+            .excludes(file);
     const auto take_behind = [&options](const std::string& text) {
         const std::string word = lower_case(text);
         options.when_behind = word == "latest" ? Behind::latest : word == "gap" ? Behind::gap : Behind::replay;
@@ -108,22 +172,25 @@ void bind_sub(Command& command, SubOptions& options) {
                    ? ""
                    : "must be replay, gap or latest, not '" + text + "'";
     };
-    command
-        .add_option_function("--when-behind", take_behind,
-                             "replay: catch up from the publisher's journal, if it has one; gap: skip the missed "
-                             "messages; latest: get the newest message for each message key")
-        .type_name("replay|gap|latest")
-        .default_str("replay");
+    const Option when_behind =
+        command
+            .add_option_function("--when-behind", take_behind,
+                                 "replay: catch up from the publisher's journal, if it has one; gap: skip the missed "
+                                 "messages; latest: get the newest message for each message key")
+            .type_name("replay|gap|latest")
+            .default_str("replay");
+    bind_selection(command, options, journal, when_behind);
     command.add_option("--count", options.count, "exit after this many messages").type_name("N").positive();
-    command.add_flag("--until-end", options.until_end, "exit when all publishers that were being read have stopped");
+    command.add_flag("--until-end", options.until_end,
+                     "exit when each topic that was being read is closed, or its publisher has stopped");
     add_duration(command, "--wait", options.wait, "with --until-end: how long to wait for a publisher that is down");
     add_duration(command, "--timeout", options.timeout, "time limit for the whole command; 0: none");
     bind_json(command, options.common.json);
     command.footer(
         "Gaps are reported on standard error with their sequence numbers. Exits with 1 if there was a gap, if\n"
         "the publisher rolled messages back, or if the publisher stopped while it still had messages to\n"
-        "deliver. A recorder (--journal) defaults to `--from first`, and uses the settings whose names begin with\n"
-        "journal_.");
+        "deliver. Messages that --key or --conflate-after leave out are counted, and are not a gap. A recorder\n"
+        "(--journal) defaults to `--from first`, and uses the settings whose names begin with journal_.");
 }
 
 }  // namespace bowline::tools

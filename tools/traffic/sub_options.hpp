@@ -17,21 +17,31 @@ struct SubOptions {
     std::vector<std::string> patterns;
     std::vector<std::string> from;
     Behind when_behind = Behind::replay;
+    std::vector<std::string> keys;  ///< symbols
+    std::vector<std::string> key_files;
+    bool initial_values = false;
+    Duration conflate_after;  ///< zero: never
     std::string position_file;
     std::string journal;      ///< a recorder's folder
     std::uint64_t count = 0;  ///< 0: no limit
     bool lines = false;
     bool label = false;
+    bool times = false;
     bool until_end = false;
     Duration wait = Duration::s(10);
     Duration timeout;
+
+    [[nodiscard]] bool has_keys() const { return !keys.empty() || !key_files.empty(); }
+    [[nodiscard]] bool conflates() const { return conflate_after.ns() != 0; }
+    /// Whether the position can advance without a message or an event.
+    [[nodiscard]] bool leaves_out() const { return has_keys() || conflates(); }
 };
 
 void bind_sub(Command& command, SubOptions& options);
 
-/// Where `sub` begins in each log.
+/// Where `sub` begins in each log, and which messages it asks for.
 struct Beginning {
-    /// As --from says.
+    /// As the command line says. Reads the files of --key-file.
     static Result<Beginning> of(const SubOptions& options);
     /// What an earlier run has left wins over --from, so that the same command line serves for every start.
     void go_on_from(const std::vector<TopicPosition>& saved);

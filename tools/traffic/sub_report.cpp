@@ -60,6 +60,12 @@ void SubReport::deferred(const Event& event, std::uint64_t first) {
                                   event.topic(), event.peer.name());
 }
 
+void SubReport::ended(const Event& event) {
+    lines_ +=
+        json_ ? json_about_log("topic_ended", event, {{"last", event.last}})
+              : fmt::format("'{}' of '{}' has ended after message {}\n", event.topic(), event.peer.name(), event.last);
+}
+
 void SubReport::refused(const Event& event) {
     lines_ += json_ ? json_about_log("topic_refused", event, nlohmann::ordered_json::object())
                     : fmt::format("'{}' of '{}' has no room for another subscriber: waiting for one to leave\n",
@@ -90,19 +96,32 @@ void SubReport::journal_gap(const RecorderWarning& gap) {
                                 gap.topic, gap.publisher);
 }
 
-void SubReport::summary(std::uint64_t messages, std::uint64_t bytes, std::uint64_t deferred,
-                        const std::vector<TopicPosition>& positions) {
+void SubReport::summary(const Totals& totals, const std::vector<TopicPosition>& positions) {
     constexpr std::size_t kListedMax = 4;
     std::vector<std::string> places;
     std::string from;
     for (const TopicPosition& position : positions) {
         from += " --from " + shell_quoted(places.emplace_back(format_position(position)));
     }
-    const nlohmann::ordered_json line = {{"messages", messages}, {"bytes", bytes},         {"gaps", gaps_},
-                                         {"missed", missed_},    {"rewound", taken_back_}, {"deferred", deferred},
-                                         {"positions", places}};
+    const nlohmann::ordered_json line = {{"messages", totals.messages},
+                                         {"bytes", totals.bytes},
+                                         {"gaps", gaps_},
+                                         {"missed", missed_},
+                                         {"rewound", taken_back_},
+                                         {"deferred", totals.deferred},
+                                         {"positions", places},
+                                         {"initial_values", totals.initial_values},
+                                         {"filtered", totals.filtered},
+                                         {"conflated", totals.conflated}};
+    const auto part = [](std::uint64_t count, const char* what) {
+        return count == 0 ? "" : fmt::format(", {} {}", count, what);
+    };
+    const std::string others =
+        part(totals.initial_values, totals.initial_values == 1 ? "initial value" : "initial values") +
+        part(totals.filtered, "filtered out") + part(totals.conflated, "conflated");
     lines_ += json_ ? json_summary(line) + '\n'
-                    : fmt::format("received {} in {} messages{}\n", human_bytes(static_cast<double>(bytes)), messages,
+                    : fmt::format("received {} in {} messages{}{}\n", human_bytes(static_cast<double>(totals.bytes)),
+                                  totals.messages, others,
                                   places.empty() || places.size() > kListedMax ? "" : "; to go on:" + from);
 }
 

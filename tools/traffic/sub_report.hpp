@@ -16,6 +16,15 @@ namespace bowline::tools {
 /// Thread: the engine's.
 class SubReport {
 public:
+    struct Totals {
+        std::uint64_t messages = 0;  ///< without initial values
+        std::uint64_t bytes = 0;     ///< of those messages
+        std::uint64_t deferred = 0;  ///< such messages that have not come
+        std::uint64_t initial_values = 0;
+        std::uint64_t filtered = 0;
+        std::uint64_t conflated = 0;
+    };
+
     explicit SubReport(bool json) : json_(json) {}
 
     /// `replaces`: an earlier log of this publisher and topic had been read.
@@ -23,6 +32,7 @@ public:
     void gap(const Event& event, std::uint64_t first, std::uint64_t last);
     void rewound(const Event& event);
     void deferred(const Event& event, std::uint64_t first);
+    void ended(const Event& event);
     void refused(const Event& event);
     /// `subscription_denied` and `publisher_denied`.
     void denied(const Event& event);
@@ -30,9 +40,7 @@ public:
     /// Of a recorder's own journal.
     void journal_full(const RecorderWarning& full);
     void journal_gap(const RecorderWarning& gap);
-    /// `deferred`: such messages that have not come.
-    void summary(std::uint64_t messages, std::uint64_t bytes, std::uint64_t deferred,
-                 const std::vector<TopicPosition>& positions);
+    void summary(const Totals& totals, const std::vector<TopicPosition>& positions);
     void flush();
 
     [[nodiscard]] std::uint64_t gaps() const { return gaps_; }

@@ -37,7 +37,14 @@ Result<void> TopicFeed::subscribe() {
     for (const std::string& pattern : options_.patterns) {
         const Result<Subscription> subscription = engine_.subscribe(pattern, beginning_.options);
         if (!subscription) {
-            return subscription.error();
+            const Error& error = subscription.error();
+            const bool may_overlap =
+                options_.leaves_out() && !subscriptions_.empty() && error.kind != Error::Kind::system;
+            return may_overlap
+                       ? usage_error(
+                             "with --key, --key-file or --conflate-after, no two patterns may match the same topic: " +
+                             error.message)
+                       : error;
         }
         subscriptions_.push_back(*subscription);
     }
@@ -60,8 +67,7 @@ Result<void> TopicFeed::hold_until_stored() {
     return well;
 }
 
-Result<void> TopicFeed::mark_stored() {
-    const std::vector<TopicPosition> positions = polled_positions();
+Result<void> TopicFeed::mark_stored(const std::vector<TopicPosition>& positions) {
     Result<void> well;
     for (Subscription& subscription : subscriptions_) {
         well = well ? subscription.mark_stored(positions) : well;
@@ -108,11 +114,15 @@ bool TopicFeed::take(const Message& message) {
     if (!denials_.empty()) {
         lift_denials(message.peer(), message.topic());
     }
+    if (options_.initial_values && message.is_initial_value()) {
+        ++totals_.initial_values;
+        return true;
+    }
     if (message.number() < floor_of(message.peer(), message.topic())) {
         return false;
     }
-    bytes_ += message.bytes().size();
-    if (++messages_ == options_.count) {
+    totals_.bytes += message.bytes().size();
+    if (++totals_.messages == options_.count) {
         engine_.break_poll();
     }
     return true;
@@ -129,6 +139,9 @@ void TopicFeed::on_event(const Event& event) {
         on_range(event);
     } else if (event.kind == Kind::topic_rewound) {
         report_.rewound(event);
+    } else if (event.kind == Kind::topic_ended) {
+        sources_[event.peer].open_topics.erase(std::string(event.topic()));
+        report_.ended(event);
     } else if (event.kind == Kind::topic_refused) {
         report_.refused(event);
     } else if (event.kind == Kind::subscription_denied || event.kind == Kind::publisher_denied) {
@@ -164,6 +177,7 @@ void TopicFeed::on_range(const Event& event) {
 
 void TopicFeed::on_started(const Event& event) {
     sources_[event.peer].publishes = true;
+    sources_[event.peer].open_topics.emplace(event.topic());
     lift_denials(event.peer, event.topic());
     const auto [at, is_new] = logs_.try_emplace({std::string(event.peer.name()), std::string(event.topic())},
                                                 Log{.epoch = event.last, .floor = beginning_.number});
@@ -183,16 +197,39 @@ Result<void> TopicFeed::check_for_a_stop() {
         return deadline_.check();
     }
     is_done_ = true;
-    return options_.count == 0 && !options_.until_end ? Result<void>()
-                                                      : interrupted_error(fmt::format("after {} messages", messages_));
+    return options_.count == 0 && !options_.until_end
+               ? Result<void>()
+               : interrupted_error(fmt::format("after {} messages", totals_.messages));
+}
+
+bool TopicFeed::accounts_for_count() const {
+    return totals_.messages + report_.missed() + totals_.conflated >= options_.count;
+}
+
+void TopicFeed::note_what_is_left_out() {
+    if (!options_.leaves_out()) {
+        return;
+    }
+    const std::uint64_t before = std::exchange(totals_.filtered, 0) + std::exchange(totals_.conflated, 0);
+    for (const Subscription& subscription : subscriptions_) {
+        const SubscriptionStatus status = subscription.status();
+        totals_.filtered += status.filtered;
+        totals_.conflated += status.conflated;
+    }
+    // A poll that has only passed over messages is no sign of the end.
+    empty_polls_ = totals_.filtered + totals_.conflated != before ? 0 : empty_polls_;
+    if (!deferred_.empty()) {
+        deferred_.on_positions(polled_positions());
+    }
 }
 
 Result<int> TopicFeed::rest(pollfd other, std::chrono::nanoseconds longest) {
+    note_what_is_left_out();
     const Clock::time_point now = Clock::now();
     if (empty_polls_++ == 0) {
         quiet_since_ = now;
     }
-    const bool cannot_reach_count = options_.count != 0 && messages_ + report_.missed() >= options_.count;
+    const bool cannot_reach_count = options_.count != 0 && accounts_for_count();
     if (!is_done_ && (options_.until_end || cannot_reach_count) && empty_polls_ > kSubQuietPolls &&
         now - quiet_since_ > kSubQuietTime) {
         if (const Result<void> well = look_for_the_end(now); !well) {
@@ -207,7 +244,7 @@ Result<void> TopicFeed::look_for_the_end(Clock::time_point now) {
     bool has_publisher = false;
     for (const auto& [peer, source] : sources_) {
         has_publisher = has_publisher || source.publishes;
-        if (!source.publishes || source.down == Event::Down::stopped) {
+        if (source.open_topics.empty() || source.down == Event::Down::stopped) {
             continue;
         }
         if (source.down == Event::Down::none || (now - source.since).count() <= options_.wait.ns()) {
@@ -217,19 +254,21 @@ Result<void> TopicFeed::look_for_the_end(Clock::time_point now) {
                                           peer.name(), format_duration(options_.wait)));
     }
     is_done_ = has_publisher;
-    if (is_done_ && ending && messages_ + report_.missed() < options_.count) {
+    if (is_done_ && ending && !accounts_for_count()) {
         return system_error(
-            fmt::format("the end came after {} of the {} messages of --count", messages_, options_.count));
+            fmt::format("the end came after {} of the {} messages of --count", totals_.messages, options_.count));
     }
     return ending;
 }
 
 Result<void> TopicFeed::finish(const Result<void>& outcome, const std::vector<TopicPosition>& positions) {
+    note_what_is_left_out();
     std::uint64_t deferred = 0;
     for (const Event& event : deferred_.outstanding()) {
         deferred += event.last + 1 - std::clamp(floor_of(event.peer, event.topic()), event.first, event.last + 1);
     }
-    report_.summary(messages_, bytes_, deferred, positions);
+    totals_.deferred = deferred;
+    report_.summary(totals_, positions);
     report_.flush();
     std::vector<std::string> losses;
     if (report_.gaps() != 0) {

@@ -38,8 +38,7 @@ public:
     void leave();
     /// Subscription::hold_until_stored() and mark_stored(), for all patterns.
     Result<void> hold_until_stored();
-    /// Everything that has been polled is stored.
-    Result<void> mark_stored();
+    Result<void> mark_stored(const std::vector<TopicPosition>& positions);
 
     /// Polls once, unless it is time to end. Returns whether `handler` has had anything; if not, call rest().
     template <typename Handler>
@@ -74,6 +73,8 @@ public:
     [[nodiscard]] std::uint64_t floor_of(Peer publisher, std::string_view topic) const;
     /// A position that no pattern matches is kept for a later run. A log that has not reached `--from NUMBER` has none.
     [[nodiscard]] std::vector<TopicPosition> positions() const;
+    /// The same, including those that have not reached `--from NUMBER`.
+    [[nodiscard]] std::vector<TopicPosition> polled_positions() const;
     [[nodiscard]] SubReport& report() { return report_; }
 
     /// Prints the summary. Returns `outcome`, or if that is good, what has been lost.
@@ -90,12 +91,15 @@ private:
     };
     struct Source {
         bool publishes = false;
+        std::set<std::string> open_topics;  ///< started, and not ended
         Event::Down down = Event::Down::none;
         Clock::time_point since;
     };
 
-    [[nodiscard]] bool has_count() const { return options_.count != 0 && messages_ >= options_.count; }
-    [[nodiscard]] std::vector<TopicPosition> polled_positions() const;
+    [[nodiscard]] bool has_count() const { return options_.count != 0 && totals_.messages >= options_.count; }
+    /// Whether --count is reached, if the messages that were missed or conflated are included.
+    [[nodiscard]] bool accounts_for_count() const;
+    void note_what_is_left_out();
     Result<void> check_for_a_stop();
     void on_started(const Event& event);
     void on_range(const Event& event);
@@ -115,8 +119,7 @@ private:
     std::map<std::pair<std::string, std::string>, Log> logs_;  // by publisher and topic
     std::unordered_map<Peer, Source> sources_;
     bool is_done_ = false;
-    std::uint64_t messages_ = 0;
-    std::uint64_t bytes_ = 0;
+    SubReport::Totals totals_;
     std::uint64_t empty_polls_ = 0;
     Clock::time_point quiet_since_;
 };

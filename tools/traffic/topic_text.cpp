@@ -50,6 +50,8 @@ std::optional<TopicPosition> parse_position(std::string_view text) {
     return TopicPosition{std::string(publisher), std::string(topic), *epoch, *next};
 }
 
-std::uint64_t key_of_line(std::string_view line) { return symbol_key(line.substr(0, line.find_first_of(" \t,"))); }
+std::uint64_t key_of_line(std::string_view line) {
+    return symbol_key(line.substr(0, line.find_first_of(kKeyFieldEnds)));
+}
 
 }  // namespace bowline::tools

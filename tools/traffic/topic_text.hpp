@@ -17,8 +17,8 @@ std::string format_position(const TopicPosition& position);
 /// Nothing unless the text has that form, with legal names and a number from 1.
 std::optional<TopicPosition> parse_position(std::string_view text);
 
-/// The key of a line: its first field, which ends at a space, a tab or a comma. A decimal number is its own key, so
-/// that programs can match it. Any other text is hashed (FNV-1a, 64 bits).
+inline constexpr std::string_view kKeyFieldEnds = " \t,";
+/// The symbol_key() of a line's first field.
 std::uint64_t key_of_line(std::string_view line);
 
 }  // namespace bowline::tools
