@@ -5,11 +5,11 @@
 CFLAGS ?= -O2
 CXXFLAGS ?= -O2
 
-cpp_programs = greet hello market_data order_gateway poll_loop request_reply
+cpp_programs = greet hello order_gateway poll_loop request_reply
 flags := $(shell pkg-config --cflags bowline)
 libs := $(shell pkg-config $(STATIC) --libs bowline)
 
-all: $(cpp_programs) hello-c
+all: $(cpp_programs) hello-c market_data
 
 $(cpp_programs): %: %.cpp
 	$(CXX) -std=c++20 $(CXXFLAGS) $(flags) -o $@ $< $(LDFLAGS) $(libs)
@@ -17,7 +17,11 @@ $(cpp_programs): %: %.cpp
 hello-c: c/hello.c
 	$(CC) -std=c11 $(CFLAGS) $(flags) -o $@ $< $(LDFLAGS) $(libs)
 
-clean:
-	rm -f $(cpp_programs) hello-c
+market_data: market_data/market_data
+market_data/market_data: $(wildcard market_data/*.cpp market_data/*.hpp)
+	$(CXX) -std=c++20 $(CXXFLAGS) $(flags) -o $@ $(filter %.cpp,$^) $(LDFLAGS) $(libs)
 
-.PHONY: all clean
+clean:
+	rm -f $(cpp_programs) hello-c market_data/market_data
+
+.PHONY: all clean market_data

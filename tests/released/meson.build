@@ -51,7 +51,7 @@ foreach version, programs : {
   endforeach
   is_before_topics = version.version_compare('<0.3.0')
   test(prefix + '-examples', files('examples.sh'),
-    args: [meson.current_build_dir() / version + '-', 'examples.sh', is_before_topics ? [] : 'market_data.sh'],
+    args: [meson.current_build_dir() / version + '-', 'examples.sh', is_before_topics ? [] : 'market_data_released.sh'],
     env: is_before_topics ? ['WITH_ADDRESSES=1'] : [],
     depends: released_examples, kwargs: released + slow + {'is_parallel': false})
   if is_before_topics
