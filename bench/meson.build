@@ -10,5 +10,6 @@ endif
 subdir('journal')
 subdir('peers')
 bench_helpers += [journal_bench] + bench_peers
+subdir('market')
 subdir('micro')
 subdir('wake')

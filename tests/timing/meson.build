@@ -9,6 +9,7 @@ timed = {
   'empty-pool': [with_engine_tests, '--gtest_filter=EmptyPoolTest.*'],
   'etcd': [files('../e2e/etcd.sh'), ['-k', 'first_message']],
   'idle-sleep': [threads_tests, '--gtest_filter=IdleSleep.*'],
+  'market': [python, [market_script, market_bench, '--only=age']],
   'operating': [python, [files('../tools/operating_test.py'), bowline.full_path(), 'Hangup']],
   'python': [python, [files('../python/asyncio_test.py'), '-k', 'an_idle_engine_sleeps']],
   'sim': [sim_tests, '--gtest_filter=*LinearTime'],
