@@ -7,20 +7,21 @@ need_bowline
 
 make_ticks "$work/ticks" 10000
 
-step "initial values come from the journal after a restart, and count neither for --count nor for the position"
+step "initial values come from the journal after a restart, and do not move the position"
 input=$work/ticks start feed by_name feed pub md --lines --keyed --timestamps -o "journal=$work/journal" --linger 0
 finish_ok feed 60
 open_input feed
 input=$work/feed.in start feed by_name feed pub md --lines --keyed --timestamps -o "journal=$work/journal" \
     --restore-latest --linger 0
-subscribe late by_name late sub md --key S0 --key S37 --key NEW --initial-values --count 1 --times
+subscribe late by_name late sub md --key S0 --key S37 --key NEW --initial-values --count 3 --times
 wait_for 60 "the initial values" lines_in "$work/late.out" 2
+wait_for 60 "the position" grep -q ':10001$' "$work/late.place"
 pour feed printf 'S1 a\nNEW b\nS0 c\n'
 finish_ok late 60
 [[ $(cut -d' ' -f3,7- "$work/late.out" | sort -n | xargs) == "9901 S37 9901 10000 S0 10000 10002 NEW b" ]] ||
     fail "late has: $(<"$work/late.out")"
 [[ $(<"$work/late.place") == *:10003 ]] || fail "the position is $(<"$work/late.place")"
-[[ $(figure late messages)/$(figure late initial_values)/$(figure late filtered) == 1/2/1 ]] ||
+[[ $(figure late messages)/$(figure late initial_values)/$(figure late filtered) == 3/2/1 ]] ||
     fail "late reports: $(<"$work/late.err")"
 
 step "--times"

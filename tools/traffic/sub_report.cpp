@@ -116,9 +116,9 @@ void SubReport::summary(const Totals& totals, const std::vector<TopicPosition>& 
     const auto part = [](std::uint64_t count, const char* what) {
         return count == 0 ? "" : fmt::format(", {} {}", count, what);
     };
-    const std::string others =
-        part(totals.initial_values, totals.initial_values == 1 ? "initial value" : "initial values") +
-        part(totals.filtered, "filtered out") + part(totals.conflated, "conflated");
+    const std::string others = part(totals.initial_values, totals.initial_values == 1 ? "of them an initial value"
+                                                                                      : "of them initial values") +
+                               part(totals.filtered, "filtered out") + part(totals.conflated, "conflated");
     lines_ += json_ ? json_summary(line) + '\n'
                     : fmt::format("received {} in {} messages{}{}\n", human_bytes(static_cast<double>(totals.bytes)),
                                   totals.messages, others,

@@ -17,10 +17,10 @@ namespace bowline::tools {
 class SubReport {
 public:
     struct Totals {
-        std::uint64_t messages = 0;  ///< without initial values
-        std::uint64_t bytes = 0;     ///< of those messages
-        std::uint64_t deferred = 0;  ///< such messages that have not come
-        std::uint64_t initial_values = 0;
+        std::uint64_t messages = 0;
+        std::uint64_t bytes = 0;
+        std::uint64_t deferred = 0;        ///< such messages that have not come
+        std::uint64_t initial_values = 0;  ///< among `messages`
         std::uint64_t filtered = 0;
         std::uint64_t conflated = 0;
     };

@@ -116,9 +116,7 @@ bool TopicFeed::take(const Message& message) {
     }
     if (options_.initial_values && message.is_initial_value()) {
         ++totals_.initial_values;
-        return true;
-    }
-    if (message.number() < floor_of(message.peer(), message.topic())) {
+    } else if (message.number() < floor_of(message.peer(), message.topic())) {
         return false;
     }
     totals_.bytes += message.bytes().size();
