@@ -60,7 +60,9 @@ replay_with_loss() {
 wait_for 120 "the bridge to drop a packet" replay_with_loss
 last=$(awk 'END { print $3 }' "$work/wanted")
 [[ $(figure b positions) =~ :([0-9]+)\' ]] || fail "b has no position: $(<"$work/b.err")"
-((BASH_REMATCH[1] > last && BASH_REMATCH[1] == 1 + wanted + $(figure b filtered))) ||
+# The engine may have filtered a few more than the position at which --count has stopped.
+read_ahead=$((wanted + $(figure b filtered)))
+((BASH_REMATCH[1] > last && BASH_REMATCH[1] <= read_ahead + 1 && read_ahead <= total)) ||
     fail "b does not account for the messages before its position: $(<"$work/b.err")"
 kill_hard a
 

@@ -37,14 +37,12 @@ Result<void> TopicFeed::subscribe() {
     for (const std::string& pattern : options_.patterns) {
         const Result<Subscription> subscription = engine_.subscribe(pattern, beginning_.options);
         if (!subscription) {
-            const Error& error = subscription.error();
-            const bool may_overlap =
-                options_.leaves_out() && !subscriptions_.empty() && error.kind != Error::Kind::system;
-            return may_overlap
-                       ? usage_error(
-                             "with --key, --key-file or --conflate-after, no two patterns may match the same topic: " +
-                             error.message)
-                       : error;
+            // The engine's advice for this case is meant for programs.
+            const bool overlaps = subscription.error().message.find("cannot share a topic") != std::string::npos;
+            return overlaps ? usage_error(fmt::format("pattern '{}' overlaps an earlier one: with --key, --key-file or "
+                                                      "--conflate-after, no two patterns may match the same topic",
+                                                      pattern))
+                            : subscription.error();
         }
         subscriptions_.push_back(*subscription);
     }
