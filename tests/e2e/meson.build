@@ -66,6 +66,7 @@ e2e_seconds = {
   'topics_network': 300,
   'topics_page': 200,
   'symbols_page': 200,
+  'symbols_released': 1800,
   'tuning_page': 200,
   'tutorial': 400,
   'udp': 120,
@@ -82,7 +83,7 @@ e2e_alone = ['goodput_under_loss', 'hugepage_setup', 'workers']
 e2e_slow = ['clang', 'goodput_under_loss', 'multicast', 'multicast_switch', 'observe_journal', 'observe_multicast',
   'observe_topics', 'tutorial', 'udp_loopback', 'udp_network']
 e2e_other_suite = {'install': 'packages', 'packages': 'packages', 'udp_released': 'old-releases',
-  'desk_manifests': 'manifests'}
+  'symbols_released': 'old-releases', 'desk_manifests': 'manifests'}
 # These scripts try many variants of one feature. They are slow, and the quick tests run them with these arguments.
 e2e_quick_part = {
   'containers': ['quick'],

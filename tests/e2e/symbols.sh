@@ -31,6 +31,17 @@ read -r _ _ _ sent arrived latency _ < <(tail -n 1 "$work/late.out")
 read -r _ _ _ earlier _ latency _ <"$work/late.out"
 [[ $earlier == 2*Z && $earlier < $sent && $latency == - ]] || fail "an initial value has the times $earlier and $latency"
 
+step "a recorder keeps the send times"
+start copy by_name copy sub md --from first --journal "$work/copy"
+await_journal "$work/copy" md 10003
+stop copy
+for folder in journal copy; do
+    await_journal "$work/$folder" md 10003
+    "$BOWLINE" journal cat "$work/$folder" md --lines --send-times >"$work/$folder.times"
+done
+[[ $(tail -n 2 "$work/copy.times") == "$sent NEW b"* ]] || fail "the recording ends with: $(tail -n 2 "$work/copy.times")"
+same_file "$work/journal.times" "$work/copy.times"
+
 step "patterns that overlap"
 start both by_name both sub md '*' --key S0
 fails both 2 "no two patterns may match the same topic"

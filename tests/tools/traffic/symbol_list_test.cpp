@@ -9,7 +9,7 @@
 
 #include <gtest/gtest.h>
 
-#include "tests/tools/scratch_folder.hpp"
+#include "../scratch_folder.hpp"
 #include "tools/traffic/topic_text.hpp"
 
 namespace bowline::tools {
