@@ -57,16 +57,16 @@ TopicsReport node_with(int topics, int subscribers, int feeds) {
 TEST(TopicMetrics, ANodeAtAllLimitsHasEverySeries) {
     TopicMetrics metrics({});
     const Scrape series = scrape(metrics, node_with(100, 5, 200));
-    EXPECT_EQ(series_of_topics(series), 7100U);
+    EXPECT_EQ(series_of_topics(series), 7500U);
     EXPECT_EQ(series.at("bowline_omitted_series"), 0);
 }
 
 TEST(TopicMetrics, AThousandTopicsWithManySubscribersHaveNoMore) {
     TopicMetrics metrics({});
     const Scrape series = scrape(metrics, node_with(1000, 50, 5000));
-    EXPECT_EQ(series_of_topics(series), 7100U);
-    EXPECT_EQ(series.size(), 7100U + 14 + 4 * 50);
-    EXPECT_EQ(series.at("bowline_omitted_series"), 1000 * (6 + 15 + 50 * 8) + 5000 * 5 - 7100);
+    EXPECT_EQ(series_of_topics(series), 7500U);
+    EXPECT_EQ(series.size(), 7500U + 14 + 4 * 50);
+    EXPECT_EQ(series.at("bowline_omitted_series"), 1000 * (6 + 15 + 50 * 8) + 5000 * 7 - 7500);
     EXPECT_EQ(series.at("bowline_topic_subscribers t.99"), 50) << "also those without series";
 }
 
@@ -117,7 +117,7 @@ TEST(TopicMetrics, OverallFiguresCoverTopicsBeyondTheLimits) {
 TEST(TopicMetrics, ListedTopicsHaveSeriesBesideThoseWithinTheLimits) {
     TopicMetrics metrics({"t.0", "*.999"});
     const Scrape series = scrape(metrics, node_with(1000, 6, 1000));
-    EXPECT_EQ(series_of_topics(series), 7100U + 2 * (6 + 15 + 6 * 8 + 5));
+    EXPECT_EQ(series_of_topics(series), 7500U + 2 * (6 + 15 + 6 * 8 + 7));
     for (const char* const name : {"bowline_topic_keys t.999", "bowline_subscriber_up t.999 s5",
                                    "bowline_feed_open t.999 p", "bowline_journal_full t.999"}) {
         EXPECT_TRUE(series.contains(name)) << name;
@@ -136,7 +136,7 @@ TEST(TopicMetrics, NewTopicsAndSubscribersDisplaceNoSeries) {
     for (const auto& [name, value] : before) {
         ASSERT_TRUE(after.contains(name)) << name;
     }
-    EXPECT_EQ(series_of_topics(after), 7100U);
+    EXPECT_EQ(series_of_topics(after), 7500U);
 }
 
 TEST(TopicMetrics, TheSumOfMissedMessagesBeginsAtZeroAndNeverFalls) {
