@@ -297,10 +297,13 @@ enum class Mutant : std::uint16_t {
     r31_pass_restarts,       ///< a pass is conflated again before it is done, so that busy keys starve
     r31_oldest_restored,     ///< a restarted publisher restores the oldest message of a key
     // R32: a topic ends after its last message
-    r32_ends_early,        ///< the end is told before the remaining messages
-    r32_waits_for_nobody,  ///< a closed topic is freed before its subscribers have finished
-    r32_end_sent_once,     ///< an end that was lost with its stream is not repeated
-    r32_rest_untold,       ///< what a subscriber has not had when the topic is freed is no gap
+    r32_ends_early,          ///< the end is told before the remaining messages
+    r32_waits_for_nobody,    ///< a closed topic is freed before its subscribers have finished
+    r32_end_sent_once,       ///< an end that was lost with its stream is not repeated
+    r32_rest_untold,         ///< what a subscriber has not had when the topic is freed is no gap
+    r32_unstarted_untold,    ///< a subscriber hears nothing of a topic that was freed before it could start
+    r32_gone_before_hello,   ///< a young topic is freed before the peers have said hello
+    r32_ends_before_values,  ///< the end is told while initial values are on their way
     // Membership (docs/operate/MEMBERSHIP.md)
     members_obey_source,       ///< a peer that answers is moved or removed on the source's word
     members_oldest_wins,       ///< the entry of a dead incarnation hides that of its successor

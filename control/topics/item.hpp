@@ -17,7 +17,7 @@ inline constexpr Label kOwnLabel = 1U << 31U;  ///< plus a count of its topics f
 
 /// A message or an event for the application. In the TopicManager's queue, one item of kind `message` is a *run*:
 /// `count` well-formed records of one feed, which `bytes` and `size` cover. TopicManager::collect() divides it into
-/// messages. If a Conflator has kept a run, its `second` is the time at which it was read.
+/// messages. If a Conflator has kept a run, its `second` says for how many nanoseconds, and is not 0.
 struct Item {
     enum class Kind : std::uint8_t {
         message,

@@ -155,6 +155,7 @@ void Publishing::on_hello(PeerIndex peer) {
         peers_owed_offers_ += slots_.empty() ? 0U : 1U;
         has_met_old_peer_ = has_met_old_peer_ || !outbox_.knows_symbols(peer);
         repeat_ends(peer);
+        look_at_closing();
         if (guard_.rules().has_rules() && peer != outbox_.self()) {
             guard_.notify(peer, protocol::topics::PermissionNotice::has_rules);
         }

@@ -168,6 +168,11 @@ private:
         /// Ids that it knows from closed topics, if it is of a release that cannot forget them.
         std::bitset<protocol::topics::kTopicsMax> spent;
     };
+    /// That a topic is gone.
+    struct LastEnd {
+        protocol::topics::Frame frame;
+        std::uint64_t first = 1;  ///< the first number since it was published
+    };
     struct SubscriberKeys {
         std::shared_ptr<dataplane::topics::KeySet> keys;
         std::uint64_t version = 0;
@@ -216,7 +221,10 @@ private:
     bool continue_closing(protocol::Time now, Topic& topic);
     void tell_end(Topic& topic, PeerIndex peer);
     void tell_gone(protocol::Time now, Topic& topic);
+    void send_gone(PeerIndex peer, const LastEnd& end);
     void repeat_ends(PeerIndex peer);
+    /// Until then, a subscriber that was there before the topic may not have said hello.
+    [[nodiscard]] protocol::Time hellos_due(const Topic& topic) const;
     [[nodiscard]] bool is_read_to_end(const Topic& topic) const;
     void warn_of_old_peer(const Topic& topic, PeerIndex peer, const char* what) const;
 
@@ -246,7 +254,7 @@ private:
     std::pmr::set<PeerIndex> down_{memory_};
     std::pmr::map<PeerIndex, PeerKeys> key_sets_{memory_};  ///< on the present streams
     /// The last `end` frames that subscribers have not acknowledged, which each new stream repeats.
-    std::pmr::map<std::pair<PeerIndex, protocol::topics::TopicId>, protocol::topics::Frame> unheard_ends_{memory_};
+    std::pmr::map<std::pair<PeerIndex, protocol::topics::TopicId>, LastEnd> unheard_ends_{memory_};
     std::size_t peers_owed_offers_ = 0;
     std::pmr::set<PeerIndex> openers_{memory_};  ///< they have asked for some topic; no other peer is in a Topic
     std::pmr::vector<Topic*> active_{memory_};   ///< with room for all

@@ -1,9 +1,11 @@
 // Part of Publishing: closing a topic, and freeing its number (R32).
 #include <algorithm>
+#include <span>
 #include <utility>
 
 #include <fmt/format.h>
 
+#include "control/topics/frame_words.hpp"
 #include "control/topics/publishing.hpp"
 #include "protocol/mutant.hpp"
 
@@ -11,6 +13,13 @@ namespace bowline::control::topics {
 
 using protocol::Time;
 using protocol::topics::FrameKind;
+
+namespace {
+
+/// A peer that uses no topics never says hello, so the wait for one needs a limit.
+constexpr protocol::Duration kHelloTime = protocol::Duration::ms(1000);
+
+}  // namespace
 
 void Publishing::close(Topic& topic) {
     if (topic.phase == Topic::Phase::open) {
@@ -37,7 +46,7 @@ void Publishing::tell_end(Topic& topic, PeerIndex peer) {
 bool Publishing::on_end_ack(PeerIndex peer, const protocol::topics::Frame& frame) {
     if ((frame.flags & protocol::topics::kEndGone) != 0) {
         if (const auto found = unheard_ends_.find({peer, frame.topic});
-            found != unheard_ends_.end() && found->second.a == frame.a) {
+            found != unheard_ends_.end() && found->second.frame.a == frame.a) {
             unheard_ends_.erase(found);
         }
     } else if (Topic* const topic = at(frame.topic); topic != nullptr && topic->epoch == frame.a) {
@@ -47,14 +56,31 @@ bool Publishing::on_end_ack(PeerIndex peer, const protocol::topics::Frame& frame
     return true;
 }
 
+void Publishing::send_gone(PeerIndex peer, const LastEnd& end) {
+    outbox_.send(peer, end.frame, FrameWords(std::span(&end.first, 1)).bytes());
+}
+
 void Publishing::repeat_ends(PeerIndex peer) {
     for (auto end = unheard_ends_.lower_bound({peer, 0}); end != unheard_ends_.end() && end->first.first == peer;) {
         if (outbox_.knows_symbols(peer) && !protocol::mutated(protocol::Mutant::r32_end_sent_once)) {
-            outbox_.send(peer, (end++)->second);
+            send_gone(peer, (end++)->second);
         } else {
             end = unheard_ends_.erase(end);
         }
     }
+}
+
+/// The streams begin with the node's first topic, and this thread learns of each one only later.
+Time Publishing::hellos_due(const Topic& topic) const {
+    if (protocol::mutated(protocol::Mutant::r32_gone_before_hello)) {
+        return {};
+    }
+    for (PeerIndex peer = 0; peer != outbox_.self(); ++peer) {
+        if (outbox_.generation(peer) != 0 && !greeted_.contains(peer) && !down_.contains(peer)) {
+            return topic.born + kHelloTime;
+        }
+    }
+    return made_.front().born + kHelloTime;
 }
 
 /// A peer acknowledges the end only after its open, so one that has subscribed in time is not left out.
@@ -75,6 +101,7 @@ void Publishing::tell_gone(Time now, Topic& topic) {
                                        .topic = topic.id,
                                        .a = topic.epoch,
                                        .b = topic.writer.next_number()};
+    const LastEnd last_end{gone, topic.journal != nullptr ? topic.journal->first : 1};
     topic.refused.clear();
     std::erase_if(searches_, [&](const auto& entry) { return entry.first.second == topic.id; });
     for (auto& [peer, subscriber] : topic.subscribers) {
@@ -87,7 +114,7 @@ void Publishing::tell_gone(Time now, Topic& topic) {
             outbox_.send(peer, {.kind = FrameKind::records, .topic = topic.id, .a = gone.b});  // a gap for the rest
             warn_of_old_peer(topic, peer, "it is not told that the topic is closed, and will not read that name again");
         } else if (!subscriber.has_died) {
-            unheard_ends_[{peer, topic.id}] = gone;
+            unheard_ends_[{peer, topic.id}] = last_end;
         }
     }
     for (auto& [peer, greeting] : greeted_) {
@@ -95,7 +122,7 @@ void Publishing::tell_gone(Time now, Topic& topic) {
         if (!outbox_.knows_symbols(peer)) {
             greeting.spent[topic.id] = greeting.spent[topic.id] || greeting.offered > topic.id;
         } else if (has_heard_of_it || topic.subscribers.contains(peer) || topic.denied.contains(peer)) {
-            outbox_.send(peer, gone);
+            send_gone(peer, last_end);
         }
     }
     topic.subscribers.clear();
@@ -135,9 +162,9 @@ bool Publishing::continue_closing(Time now, Topic& topic) {
         }
     }
     if (topic.phase == Phase::ending) {
-        if (now < topic.gone_at && !is_read_to_end(topic) &&
-            !protocol::mutated(protocol::Mutant::r32_waits_for_nobody)) {
-            deadline_ = earlier(deadline_, topic.gone_at);
+        const Time gone_at = is_read_to_end(topic) ? earlier(hellos_due(topic), topic.gone_at) : topic.gone_at;
+        if (now < gone_at && !protocol::mutated(protocol::Mutant::r32_waits_for_nobody)) {
+            deadline_ = earlier(deadline_, gone_at);
             return false;
         }
         topic.phase = Phase::gone;

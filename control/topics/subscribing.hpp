@@ -306,6 +306,7 @@ private:
     void release_rest();
 
     void expect_end(Feed& feed, std::uint64_t end);
+    void start_unanswered(Feed& feed, std::uint64_t published_from);
     void tell_end(Feed& feed);
     void forget_end(Feed& feed);
     void detach(Feed& feed);

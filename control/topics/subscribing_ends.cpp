@@ -2,12 +2,24 @@
 #include <algorithm>
 #include <utility>
 
+#include "control/topics/frame_words.hpp"
 #include "control/topics/subscribing.hpp"
 #include "protocol/mutant.hpp"
 
 namespace bowline::control::topics {
 
 using protocol::topics::FrameKind;
+
+namespace {
+
+/// Whether keys that the application has added are still owed their event or their initial values.
+bool awaits_keys(const Feed& feed) {
+    return feed.selection != nullptr && feed.state != Feed::State::closed &&
+           (!feed.selection->additions.empty() || !feed.selection->jobs.empty()) &&
+           !protocol::mutated(protocol::Mutant::r32_ends_before_values);
+}
+
+}  // namespace
 
 bool Subscribing::on_end(PeerIndex peer, const protocol::topics::Frame& frame) {
     if (frame.b == 0 || frame.b >= protocol::topics::kNumberLimit) {
@@ -28,6 +40,7 @@ bool Subscribing::on_end(PeerIndex peer, const protocol::topics::Frame& frame) {
             feed->owes_end_ack = true;
             return true;
         }
+        start_unanswered(*feed, word_in(frame.bytes, 0));
         if (feed->state != Feed::State::closed && feed->has_started() && !feed->has_ended) {
             if (feed->is_journaled && feed->wants_replay) {
                 defer_to(*feed, frame.b);
@@ -51,7 +64,24 @@ void Subscribing::expect_end(Feed& feed, std::uint64_t end) {
     look_soon();
 }
 
+/// The topic is gone, so an open will get no start. If the feed knows where it would have begun, it begins there, so
+/// that the application is told what it has missed. A recorder needs the list of epochs, and asks again later.
+void Subscribing::start_unanswered(Feed& feed, std::uint64_t published_from) {
+    const bool is_from_birth = feed.from == protocol::topics::kFromBirth;
+    const std::uint64_t first = is_from_birth ? published_from : feed.from;
+    const bool is_known = !feed.is_journaled || (!wants_epochs_ && (is_from_birth || feed.known_epoch == feed.epoch));
+    if (feed.state != Feed::State::closed && !feed.has_started() && is_known && first != 0 && first <= feed.ends_at &&
+        !protocol::mutated(protocol::Mutant::r32_unstarted_untold)) {
+        start(feed, {.kind = FrameKind::start, .b = first});
+    }
+}
+
 void Subscribing::tell_end(Feed& feed) {
+    if (feed.selection != nullptr) {  // the end is the last item
+        apply_additions(feed, UINT64_MAX, 0);
+        feed.selection->jobs.clear();
+        feed.selection->token = 0;
+    }
     feed.has_ended = true;
     items_.push_back({.second = feed.ends_at - 1, .label = feed.label, .peer = feed.peer, .kind = Item::Kind::ended});
 }
@@ -75,14 +105,16 @@ void Subscribing::detach(Feed& feed) {
 
 void Subscribing::follow_ends() {
     for (Feed* const feed : ending_) {
-        const bool is_about_to_open =
-            feed->state == Feed::State::sharing || (feed->selection != nullptr && feed->selection->awaits_upload);
-        if (!is_about_to_open && std::exchange(feed->owes_end_ack, false)) {
-            outbox_.send(feed->peer, {.kind = FrameKind::end_ack, .topic = feed->topic, .a = feed->epoch});
-        }
-        if (!feed->has_ended && feed->subscription != 0 && feed->has_started() && !has_left_ &&
+        if (!feed->has_ended && feed->subscription != 0 && feed->has_started() && !has_left_ && !awaits_keys(*feed) &&
             (feed->next >= feed->ends_at || protocol::mutated(protocol::Mutant::r32_ends_early))) {
             tell_end(*feed);
+        }
+        // Until the end, the application may add keys, and then needs the publisher for their initial values.
+        const bool needs_publisher =
+            feed->state == Feed::State::sharing || (feed->selection != nullptr && feed->selection->shared.keys &&
+                                                    feed->state != Feed::State::closed && !feed->has_ended);
+        if (!needs_publisher && std::exchange(feed->owes_end_ack, false)) {
+            outbox_.send(feed->peer, {.kind = FrameKind::end_ack, .topic = feed->topic, .a = feed->epoch});
         }
     }
 }

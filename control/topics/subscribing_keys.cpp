@@ -151,14 +151,14 @@ void Subscribing::apply_additions(Feed& feed, std::uint64_t version, std::uint64
     for (first = std::max(first, feed.next); !own.additions.empty() && own.additions.front().version <= version;
          own.additions.pop_front()) {
         const FeedSelection::Addition& addition = own.additions.front();
-        if (feed.has_started() && !feed.is_detached && !has_left_) {
+        if (feed.has_started() && !feed.is_detached && !feed.has_ended && !has_left_) {
             items_.push_back({.number = first,
                               .second = addition.version,
                               .label = feed.label,
                               .peer = feed.peer,
                               .kind = Item::Kind::keys_added});
         }
-        if (!own.wants_all_values) {
+        if (!own.wants_all_values && !feed.has_ended) {
             add_value_job(feed, addition.keys, first);
         }
     }

@@ -116,7 +116,8 @@ struct [[gnu::abi_tag("v2")]] SubscribeOptions {
     std::chrono::nanoseconds conflate_after = {};
 };
 
-/// What a subscription has left out because it was asked to. The counts cover all its topics.
+/// What a subscription has left out because it was asked to. The counts cover all its topics. They can be ahead of
+/// positions(), because the engine looks at messages before a poll delivers them.
 struct SubscriptionStatus {
     std::uint64_t keys = 0;       ///< how many message keys it has now; 0 also if it does not select by key
     std::uint64_t filtered = 0;   ///< messages that had another message key

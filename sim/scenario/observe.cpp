@@ -214,7 +214,9 @@ std::string ScenarioObserver::seen_in_topic(const Expectation& expectation, bool
         const TopicOracle::Reading& reading =
             simulation_.topics().oracle.reading(expectation.node, expectation.peer, expectation.name);
         if (expectation.kind != Kind::reached) {
-            const std::vector<NumberRange>& ranges = expectation.kind == Kind::read ? reading.messages : reading.gaps;
+            const std::vector<NumberRange>& ranges = expectation.kind == Kind::read      ? reading.messages
+                                                     : expectation.kind == Kind::initial ? reading.initial_values
+                                                                                         : reading.gaps;
             good = ranges == expectation.ranges;
             return format(ranges);
         }

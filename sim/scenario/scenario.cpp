@@ -275,6 +275,7 @@ std::string format(const Scenario& scenario, const Expectation& expectation) {
                                name_of_packet(expectation.packet), number);
         case Kind::read:
         case Kind::missed:
+        case Kind::initial:
         case Kind::booked:
         case Kind::recorded:
             return fmt::format("{} {} from {} {} = {}", word, node, peer, expectation.name, format(expectation.ranges));

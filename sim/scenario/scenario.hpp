@@ -231,6 +231,7 @@ struct Expectation {
         handled,      ///< node to peer: comparison, number
         read,         ///< node from peer, name: ranges, in order
         missed,       ///< the same
+        initial,      ///< the same
         booked,       ///< the same
         recorded,     ///< the same
         reached,      ///< node from peer, name: comparison, number
@@ -259,9 +260,9 @@ struct Expectation {
 
 /// The expectations' keywords in scenario files.
 inline constexpr std::array kExpectationWords = {
-    "delivered", "undelivered", "uncertain", "unacked", "refused",     "window",    "conn",     "count",
-    "packets",   "event",       "handled",   "read",    "missed",      "booked",    "recorded", "reached",
-    "published", "written",     "synced",    "oldest",  "subscribers", "multicast", "holders"};
+    "delivered", "undelivered", "uncertain", "unacked", "refused", "window",      "conn",      "count",
+    "packets",   "event",       "handled",   "read",    "missed",  "initial",     "booked",    "recorded",
+    "reached",   "published",   "written",   "synced",  "oldest",  "subscribers", "multicast", "holders"};
 static_assert(kExpectationWords.size() == static_cast<std::size_t>(Expectation::Kind::holders) + 1);
 
 struct Statement {

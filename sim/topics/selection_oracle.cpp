@@ -114,7 +114,11 @@ std::string TopicOracle::take_keyed(const Subscription& subscription, const LogR
 }
 
 std::string TopicOracle::take_selection_item(NodeId node, const LogRecord& log, Reading& reading, const Item& item) {
+    if (reading.has_ended && item.kind != Item::Kind::ended) {
+        return "keys are added or have an initial value after the end";
+    }
     if (item.kind == Item::Kind::initial_value) {
+        append(reading.initial_values, {item.number, item.number});
         return take_keyed(*earliest_for(node, log.name), log, reading, item.first_message(), true);
     }
     if (item.kind == Item::Kind::keys_added) {
@@ -137,6 +141,9 @@ std::string TopicOracle::take_selection_item(NodeId node, const LogRecord& log, 
 
 const char* TopicOracle::owed_by_selection(NodeId node, const LogRecord& log, const Reading& reading) const {
     const Subscription& subscription = *earliest_for(node, log.name);
+    if (reading.has_ended) {
+        return nullptr;
+    }
     if (reading.version_owed != 0 && !reading.added_at.contains(reading.version_owed)) {
         return "the event for added keys";
     }

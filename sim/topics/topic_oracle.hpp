@@ -32,6 +32,7 @@ public:
     struct Reading {
         std::vector<NumberRange> messages;
         std::vector<NumberRange> gaps;
+        std::vector<NumberRange> initial_values;
         std::vector<NumberRange> rewound;  ///< as told since the last start
         std::uint64_t epoch = 0;
         std::uint64_t next = 0;

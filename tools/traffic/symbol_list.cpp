@@ -79,6 +79,9 @@ std::string SymbolList::insert_line(std::string_view line) {
             return fault_of_encoding(line);
         }
     }
+    if (symbol.size() >= 2 && symbol.front() == '"' && symbol.find('"', 1) == symbol.size() - 1) {
+        symbol = symbol.substr(1, symbol.size() - 2);  // as a CSV file may have it
+    }
     return symbol.empty() ? "" : insert(symbol);
 }
 

@@ -49,6 +49,18 @@ TEST_P(Topics, SubscribersGetTheRestOfAClosedTopicAndThenItsEnd) {
 }
 
 // Guards R32.
+TEST_P(Topics, TheFirstTopicOfANodeWaitsForHellos) {
+    ASSERT_TRUE(b->engine.subscribe("md.*") && a->engine.peer("b")->send(numbered(1, 64)));
+    ASSERT_TRUE(until([&] { return b->unicasts == 1; }));
+    topic = *a->engine.publish("md.x", {.hold_limit = kTopicPatience});
+    ASSERT_TRUE(send(64) && send(64) && topic.close());
+    a->engine.poll(*a);
+    EXPECT_FALSE(a->has_heard("topic_closed"));
+    ASSERT_TRUE(until([&] { return b->has_heard("topic_ended a:md.x 2"); }));
+    EXPECT_EQ(b->logs["a:md.x"].messages, 2U);
+}
+
+// Guards R32.
 TEST_P(Topics, ClosedTopicsGiveTheirMemoryBack) {
     ASSERT_TRUE(await_offers() && b->engine.subscribe("md.*"));
     const std::uint64_t before = mapped_mib();

@@ -30,9 +30,10 @@ std::string add_symbol_file(SymbolList& list, const std::string& content) {
 TEST(SymbolList, AFileGivesTheKeysOfPubHoweverItWasSaved) {
     const std::vector<std::uint64_t> wanted = {key_of_line("BRK.A 1"), key_of_line("700,2"), key_of_line("0700\t3"),
                                                key_of_line("NESTLÉ 4")};
-    for (const char* content : {"BRK.A\n700\n0700\nNESTLÉ\n", "BRK.A\r\n700\r\n0700\r\nNESTLÉ",
-                                "BRK.A\r700\r0700\rNESTLÉ\r", "\uFEFFBRK.A\n700\n\uFEFF0700\nNESTLÉ\n700\n",
-                                "\n \t\n  BRK.A\t\n\n700\u00A0\n0700 \r\r\nNESTLÉ\u200B\n\n"}) {
+    for (const char* content :
+         {"BRK.A\n700\n0700\nNESTLÉ\n", "BRK.A\r\n700\r\n0700\r\nNESTLÉ", "BRK.A\r700\r0700\rNESTLÉ\r",
+          "\uFEFFBRK.A\n700\n\uFEFF0700\nNESTLÉ\n700\n", "\n \t\n  BRK.A\t\n\n700\u00A0\n0700 \r\r\nNESTLÉ\u200B\n\n",
+          "\"BRK.A\"\r\n700\r\n\"0700\"\r\n\"\"\r\n \"NESTLÉ\""}) {
         SymbolList list;
         EXPECT_EQ(add_symbol_file(list, content), "");
         EXPECT_TRUE(std::ranges::is_permutation(list.keys(), wanted)) << content;
