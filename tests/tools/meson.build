@@ -39,13 +39,8 @@ tools_tests = executable('tools-tests',
   cpp_args: tools_args + ['-DBOWLINE_SOURCE_DIR="' + meson.project_source_root() + '"'],
   override_options: unoptimized,
   implicit_include_directories: false)
-if is_sanitized
-  # Other cases run the same code on smaller inputs.
-  test('tools', tools_tests, args: '--gtest_filter=-*LinearTime', timeout: 120)
-  test('tools-large', tools_tests, args: '--gtest_filter=*LinearTime', suite: 'slow', timeout: 300)
-else
-  test('tools', tools_tests, timeout: 120)
-endif
+# With sanitizers, the commands would be compiled for this test alone.
+test('tools', tools_tests, suite: slow_if_sanitized, timeout: is_sanitized ? 400 : 120)
 
 bowline_on_public_api = executable('bowline-on-public-api', 'public_api_main.cpp',
   link_with: [unicast_commands_lib, topic_commands_lib, topic_list_lib, file_commands_lib, shared_lib],
