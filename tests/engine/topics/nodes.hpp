@@ -166,8 +166,9 @@ protected:
             for (std::optional<TopicNode>* node : {&a, &b, &c}) {
                 items += *node ? (*node)->engine.poll(**node, (*node)->limit) : 0;
             }
-            if (items == 0 && ++idle_polls % 8 == 0) {
-                std::this_thread::sleep_for(std::chrono::microseconds(20));
+            idle_polls = items == 0 ? idle_polls + 1 : 0;
+            if (idle_polls % 8 == 7) {  // a long wait is for a timer
+                std::this_thread::sleep_for(std::chrono::microseconds(idle_polls < 2000 ? 20 : 1000));
             }
             if (std::chrono::steady_clock::now() > latest || HasFailure()) {
                 return false;
