@@ -22,6 +22,7 @@
 #include "control/topics/permission_guard.hpp"
 #include "control/topics/topic.hpp"
 #include "control/topics/work_budget.hpp"
+#include "protocol/check.hpp"
 #include "protocol/time.hpp"
 
 namespace bowline::control::topics {
@@ -78,23 +79,25 @@ public:
     // — a message: make_room(), write it at writer.message_of(), commit() —
 
     [[nodiscard]] Refusal make_room(Topic& topic, std::size_t size, std::optional<std::uint64_t> key) {
-        if (size <= topic.message_max && topic.writer.has_room(topic.word_for(size, key.has_value())) &&
+        if (size < topic.unstamped_below && topic.writer.has_room(RecordWord::of(size, key.has_value())) &&
             (!key || (size <= topic.keyed_message_max && topic.writer.has_room_for_key(*key)))) [[likely]] {
             return Refusal::none;
         }
         return make_any_room(topic, size, key);
     }
+    /// Only for a topic without timestamps.
+    std::uint64_t commit(Topic& topic, std::size_t size, std::optional<std::uint64_t> key) {
+        BOWLINE_DCHECK(!topic.is_stamped);
+        return commit_record(topic, RecordWord::of(size, key.has_value()), key);
+    }
     /// `stamp` counts only if the topic has timestamps.
-    std::uint64_t commit(Topic& topic, std::size_t size, std::optional<std::uint64_t> key, std::int64_t stamp = 0) {
-        const RecordWord word = topic.word_for(size, key.has_value());
-        if (topic.is_stamped) [[unlikely]] {
-            protocol::wire::store_le64(topic.writer.message_of(word) + size, static_cast<std::uint64_t>(stamp));
+    std::uint64_t commit(Topic& topic, std::size_t size, std::optional<std::uint64_t> key, std::int64_t stamp) {
+        if (!topic.is_stamped) [[likely]] {
+            return commit(topic, size, key);
         }
-        const std::uint64_t number = key ? topic.writer.commit_keyed(word, *key) : topic.writer.commit(word);
-        if (!topic.is_active) [[unlikely]] {
-            activate(topic);
-        }
-        return number;
+        const RecordWord word = RecordWord::of(size, key.has_value(), true);
+        protocol::wire::store_le64(topic.writer.message_of(word) + size, static_cast<std::uint64_t>(stamp));
+        return commit_record(topic, word, key);
     }
     /// Whether a send that was held is worth another try. Asking clears it.
     [[nodiscard]] bool take_room() { return has_room_ && std::exchange(has_room_, false); }
@@ -185,6 +188,13 @@ private:
         bool is_denied = false;
     };
 
+    std::uint64_t commit_record(Topic& topic, RecordWord word, std::optional<std::uint64_t> key) {
+        const std::uint64_t number = key ? topic.writer.commit_keyed(word, *key) : topic.writer.commit(word);
+        if (!topic.is_active) [[unlikely]] {
+            activate(topic);
+        }
+        return number;
+    }
     [[gnu::noinline]] Refusal make_any_room(Topic& topic, std::size_t size, std::optional<std::uint64_t> key);
     [[gnu::noinline]] void activate(Topic& topic);
     bool send_offers(protocol::Time now, PeerIndex peer, WorkBudget& budget);

@@ -84,6 +84,7 @@ struct Topic {
                       (wanted.has_timestamps ? protocol::topics::RecordWord::kStampBytes : 0)),
           keyed_message_max(wanted.shape.keyed_message_max -
                             (wanted.has_timestamps ? protocol::topics::RecordWord::kStampBytes : 0)),
+          unstamped_below(wanted.has_timestamps ? 0 : message_max + 1),
           is_stamped(wanted.has_timestamps),
           id(number),
           label(own_label),
@@ -114,8 +115,9 @@ struct Topic {
     dataplane::topics::TopicWriter writer;
     const std::size_t message_max;
     const std::size_t keyed_message_max;
-    bool is_active = false;          ///< see dataplane::topics::ActivityRing
-    bool takes_plain_sends = false;  ///< a send has nothing to do but copy and commit
+    const std::size_t unstamped_below;  ///< a shorter message is allowed, and gets no timestamp
+    bool is_active = false;             ///< see dataplane::topics::ActivityRing
+    bool takes_plain_sends = false;     ///< a send has nothing to do but copy and commit
     const bool is_stamped;
     bool refuses_owner = false;  ///< the application has closed it, but Senders may still have messages queued
     bool is_sealed = false;      ///< it takes no message from anybody
