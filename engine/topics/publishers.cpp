@@ -77,6 +77,7 @@ Result<detail::PublisherState*> Topics::publish(detail::EngineState& engine, Wan
         context->open_channel(topic.id, topic.name, topic.writer.view());
     }
     publishers_.resize(topic.serial());
+    // NOLINTNEXTLINE(modernize-make-unique): clang 14 cannot initialize an aggregate from parentheses
     publishers_.back().reset(
         new detail::PublisherState{engine, *this, topic.front(), topic, {memories[0].keep, memories[1].keep}});
     unowned_.pop_back();
