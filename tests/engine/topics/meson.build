@@ -12,6 +12,13 @@ if get_option('b_sanitize').contains('thread')
     timeout: 600, priority: 1)
   test('engine-topics-inline', engine_topics_tests, args: '--gtest_filter=' + inline_cases, suite: api_suites,
     timeout: 600)
+elif is_sanitized
+  # CI runs these with ThreadSanitizer.
+  dedicated_cases = 'Ways/Topics.*/Dedicated*'
+  test('engine-topics', engine_topics_tests, args: '--gtest_filter=-' + dedicated_cases, suite: threaded_suites,
+    timeout: 600, priority: 1)
+  test('engine-topics-dedicated', engine_topics_tests, args: '--gtest_filter=' + dedicated_cases,
+    suite: threaded_suites + 'slow', timeout: 600)
 else
   test('engine-topics', engine_topics_tests, suite: threaded_suites, timeout: 600, priority: 1)
 endif
