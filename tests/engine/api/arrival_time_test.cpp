@@ -83,9 +83,6 @@ enum class Way : std::uint8_t { log, log_in_place, rings, rings_beside_a_driver,
 class ArrivalTime : public testing::TestWithParam<std::tuple<Config::Mode, Way>> {
 protected:
     void SetUp() override {
-        if (way() == Way::rings_beside_a_driver && !kHasDpdk) {
-            GTEST_SKIP() << "needs DPDK";
-        }
         if (way() == Way::multicast) {
             if (unshare(CLONE_NEWNET) != 0) {
                 GTEST_SKIP() << "needs root";
@@ -213,11 +210,17 @@ std::string name_of_case(const testing::TestParamInfo<ArrivalTime::ParamType>& t
            kWays.at(static_cast<std::size_t>(std::get<Way>(test.param)));
 }
 
+std::vector<Way> ways_of_this_build() {
+    std::vector ways{Way::log, Way::log_in_place, Way::rings, Way::udp, Way::encrypted, Way::multicast};
+    if (kHasDpdk) {
+        ways.push_back(Way::rings_beside_a_driver);
+    }
+    return ways;
+}
+
 INSTANTIATE_TEST_SUITE_P(Ways, ArrivalTime,
                          testing::Combine(testing::Values(Config::Mode::dedicated, Config::Mode::inline_),
-                                          testing::Values(Way::log, Way::log_in_place, Way::rings,
-                                                          Way::rings_beside_a_driver, Way::udp, Way::encrypted,
-                                                          Way::multicast)),
+                                          testing::ValuesIn(ways_of_this_build())),
                          name_of_case);
 
 TEST_P(ArrivalTime, LiesBetweenTheSendAndTheHandler) {
