@@ -229,6 +229,7 @@ public:
         ++disk_.syncs_;
         disk_.failed_file_syncs_ += fails ? 1U : 0U;
         disk_.write_back_tree(*disk_.root_, fails);
+        disk_.repeated_errors_ += !fails && disk_.failed_file_syncs_ != failed_before_ ? 1U : 0U;
         return disk_.failed_file_syncs_ == failed_before_ ? journal::Outcome<void>()
                                                           : Fault{Fault::Kind::io, "a simulated sync has failed"};
     }

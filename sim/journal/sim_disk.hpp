@@ -41,6 +41,8 @@ public:
     [[nodiscard]] std::uint64_t changes() const { return changes_; }
     /// Of files, folders and the whole file system.
     [[nodiscard]] std::uint64_t syncs() const { return syncs_; }
+    /// How many syncs of the file system have failed only because an earlier sync had, as on Linux.
+    [[nodiscard]] std::uint64_t repeated_errors() const { return repeated_errors_; }
     /// False imitates a kernel or a file system on which syncfs() cannot be trusted.
     void set_can_sync_file_system(bool can) { can_sync_file_system_ = can; }
 
@@ -126,6 +128,7 @@ private:
     std::uint64_t changes_ = 0;
     std::uint64_t syncs_ = 0;
     std::uint64_t failed_file_syncs_ = 0;
+    std::uint64_t repeated_errors_ = 0;
     std::uint64_t capacity_ = UINT64_MAX;
     std::optional<std::uint64_t> crashing_change_;
     std::optional<std::uint64_t> failing_write_;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <utility>
 
 #include <fmt/format.h>
 
@@ -126,6 +127,10 @@ void RecordingOracle::on_stored(const Position& position) {
 
 void RecordingOracle::on_fault(const journal::Fault& fault) {
     DiskRecord& disk = topics_.disk(node_);
+    if (fault.kind == journal::Fault::Kind::io &&
+        std::exchange(repeated_errors_, disk_.repeated_errors()) != disk_.repeated_errors()) {
+        return;  // group commit also reports the failed sync of a file that is not the recorder's
+    }
     if (fault.kind == journal::Fault::Kind::io && disk.errors_left != 0) {
         --disk.errors_left;
     } else if (!(fault.may_pass() && (disk.is_full || disk.is_busy)) && !has_damage(disk)) {

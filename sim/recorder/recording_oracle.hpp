@@ -14,6 +14,7 @@
 #include "journal/log.hpp"
 #include "journal/recorder/recorder.hpp"
 #include "sim/clock.hpp"
+#include "sim/journal/sim_disk.hpp"
 #include "sim/ranges.hpp"
 #include "sim/topics/topic_oracle.hpp"
 
@@ -28,8 +29,7 @@ public:
     using Position = journal::Recorder::Position;
 
     /// `topics` gets the violations. It and `disk` outlive this.
-    RecordingOracle(NodeId node, TopicOracle& topics, journal::Disk& disk)
-        : node_(node), topics_(topics), disk_(disk) {}
+    RecordingOracle(NodeId node, TopicOracle& topics, SimDisk& disk) : node_(node), topics_(topics), disk_(disk) {}
 
     /// A recorder has recovered the files, and will resume from `positions`. Returns false if the disk is too busy for
     /// the check.
@@ -84,8 +84,9 @@ private:
 
     const NodeId node_;
     TopicOracle& topics_;
-    journal::Disk& disk_;
-    std::uint64_t changed_ns_ = 0;  ///< of the folder; it changes when a backup is restored
+    SimDisk& disk_;
+    std::uint64_t repeated_errors_ = 0;  ///< the disk's, at the last fault
+    std::uint64_t changed_ns_ = 0;       ///< of the folder; it changes when a backup is restored
     std::map<std::pair<std::string, std::string>, History> histories_;  ///< by publisher and topic
 };
 
