@@ -94,7 +94,10 @@ public:
     void remove_keys(std::uint64_t subscription, std::span<const std::uint64_t> keys) {
         subscribing_.remove_keys(subscription, keys);
     }
-    void set_clock(std::function<protocol::Time()> clock) { subscribing_.set_clock(std::move(clock)); }
+    void set_clock(const ExactClock& clock) {
+        publishing_.set_clock(clock);
+        subscribing_.set_clock(clock);
+    }
     /// Whether it has been cancelled, even if that has not taken effect yet.
     [[nodiscard]] bool is_cancelled(std::uint64_t subscription) const;
     /// The pattern of a subscription that could get the same topics as `interest`, where one of the two selects.

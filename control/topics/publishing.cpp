@@ -137,7 +137,7 @@ void Publishing::offer(Time now, Topic& topic, PeerIndex peer) {
     if (const auto greeting = greeted_.find(peer); greeting != greeted_.end() && greeting->second.spent[topic.id]) {
         return warn_of_old_peer(topic, peer, "it cannot read a topic that has taken the place of a closed one");
     }
-    const auto age = static_cast<std::uint64_t>(std::max<std::int64_t>((now - topic.born).ns(), 0));
+    const auto age = static_cast<std::uint64_t>(std::max<std::int64_t>((clock_.now(now) - topic.born).ns(), 0));
     outbox_.send(peer,
                  {.kind = FrameKind::offer,
                   .flags = topic.journal != nullptr ? protocol::topics::kOfferJournaled : std::uint8_t{0},
@@ -525,7 +525,9 @@ bool Publishing::tend_holds(Time now, Topic& topic) {
             protocol::mutated(protocol::Mutant::r17_hold_never_ends)) {
             continue;
         }
-        subscriber.hold_ends = earlier(subscriber.hold_ends, now + topic.settings.hold_limit);
+        if (subscriber.hold_ends.is_never()) {
+            subscriber.hold_ends = clock_.now(now) + topic.settings.hold_limit;
+        }
         if (subscriber.hold_ends > now) {
             deadline_ = earlier(deadline_, subscriber.hold_ends);
             is_timed = true;

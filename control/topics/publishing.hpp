@@ -24,6 +24,7 @@
 #include "control/topics/work_budget.hpp"
 #include "protocol/check.hpp"
 #include "protocol/time.hpp"
+#include "control/topics/exact_clock.hpp"
 
 namespace bowline::control::topics {
 
@@ -73,6 +74,8 @@ public:
                std::uint64_t epoch, const Journaling& journaling = {});
     /// The topic takes no more messages. Polls do the rest, and end with a `closed` item.
     void close(Topic& topic);
+
+    void set_clock(const ExactClock& clock) { clock_ = clock; }
 
     Hooks hooks;
 
@@ -254,6 +257,7 @@ private:
     dataplane::topics::ActivityRing& activity_ring_;
     std::vector<Item>& items_;
     NameOf name_of_;
+    ExactClock clock_;
     std::pmr::memory_resource* memory_;
     std::deque<Topic> made_;  ///< by label. A closed one stays, because the application has its name and its handle
     std::pmr::vector<Topic*> topics_{memory_};

@@ -153,7 +153,7 @@ bool Publishing::continue_closing(Time now, Topic& topic) {
             return false;  // the journal has news when it has synced more
         }
         topic.phase = Phase::ending;
-        topic.gone_at = now + topic.settings.hold_limit;
+        topic.gone_at = clock_.now(now) + topic.settings.hold_limit;
         retire(topic);
         for (const auto& [peer, greeting] : greeted_) {
             if (is_introduced(topic, peer) && may_subscribe(peer, topic.name) && !greeting.spent[topic.id]) {

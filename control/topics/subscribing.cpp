@@ -174,7 +174,7 @@ bool Subscribing::on_offer(Time now, PeerIndex peer, const Frame& frame) {
         source.offers.push_back({.name = std::pmr::string(memory_)});
     }
     const Duration age = Duration::ns(static_cast<std::int64_t>(std::min(frame.b, std::uint64_t{1} << 62U)));
-    source.offers[frame.topic] = {std::pmr::string(name, memory_), frame.a, now - age,
+    source.offers[frame.topic] = {std::pmr::string(name, memory_), frame.a, clock_.now(now) - age,
                                   (frame.flags & protocol::topics::kOfferJournaled) != 0};
     consider(peer, frame.topic);
     return true;

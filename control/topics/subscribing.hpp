@@ -22,6 +22,7 @@
 #include "control/topics/outbox.hpp"
 #include "control/topics/permission_guard.hpp"
 #include "control/topics/work_budget.hpp"
+#include "control/topics/exact_clock.hpp"
 
 namespace bowline::control::topics {
 
@@ -88,8 +89,8 @@ public:
 
     // — selecting: subscribing_selecting.cpp. `first` is the first item that the application has not had —
 
-    /// Times the handlers. Without it, a poll hands out as few conflated messages as for the slowest handler.
-    void set_clock(std::function<protocol::Time()> clock) { clock_ = std::move(clock); }
+    /// Also times the handlers. Without it, a poll hands out as few conflated messages as for the slowest handler.
+    void set_clock(const ExactClock& clock) { clock_ = clock; }
     /// Whether each poll has to call the next functions, and follow_ends().
     [[nodiscard]] bool needs_every_poll() const {
         return !selections_.empty() || !ending_.empty() || !uploads_.empty();
@@ -358,7 +359,7 @@ private:
     std::size_t share_ = 16;          ///< how many items it adds
     std::size_t handed_out_ = 0;      ///< how many it has added, if they are being timed
     protocol::Time handed_out_at_;
-    std::function<protocol::Time()> clock_;
+    ExactClock clock_;
 };
 
 }  // namespace bowline::control::topics

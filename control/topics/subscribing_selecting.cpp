@@ -186,9 +186,9 @@ void Subscribing::add_conflated(Time now, std::size_t first) {
     }
     std::rotate(conflating_.begin(), conflating_.begin() + static_cast<std::ptrdiff_t>(served), conflating_.end());
     std::erase_if(conflating_, [](const Feed* feed) { return feed->selection->conflator->empty(); });
-    if (clock_ && items_.size() - begin >= kHandedOutMin) {
+    if (clock_.is_set() && items_.size() - begin >= kHandedOutMin) {
         handed_out_ = items_.size() - begin;
-        handed_out_at_ = clock_();
+        handed_out_at_ = clock_.now();
         needs_release_ = true;
     }
 }
@@ -198,7 +198,7 @@ void Subscribing::add_conflated(Time now, std::size_t first) {
     assembled_.clear();
     if (const std::size_t count = std::exchange(handed_out_, 0); count != 0) {
         const std::int64_t each_ns =
-            std::max<std::int64_t>((clock_() - handed_out_at_).ns(), 1) / static_cast<std::int64_t>(count) + 1;
+            std::max<std::int64_t>((clock_.now() - handed_out_at_).ns(), 1) / static_cast<std::int64_t>(count) + 1;
         share_ = std::clamp(static_cast<std::size_t>(kHandlersTime.ns() / each_ns), kHandedOutMin, kHandedOutMax);
     }
 }

@@ -88,7 +88,7 @@ Topics::Topics(const Setup& setup, std::unique_ptr<OwnLogs> logs, os::Descriptor
       mesh_(setup.mesh),
       name_of_(setup.name_of),
       between_turns_(setup.between_turns) {
-    manager_.set_clock([this] { return clock_.now(); });
+    manager_.set_clock(control::topics::ExactClock([this] { return clock_.now(); }));
     manager_.publishing().hooks = {.wake_journal = [this] { journal_->on_published(); },
                                    .release = [this](const control::topics::Topic& topic) { release(topic); }};
     manager_.set_permission_hooks(

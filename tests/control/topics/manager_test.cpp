@@ -305,6 +305,31 @@ TEST_F(TopicManager, ReadsANameOnceThatIsOfferedUnderTwoNumbers) {
 }
 
 // Guards R16.
+// Guards R15.
+TEST_F(TopicManager, ReadsAYoungTopicWholeThoughThePollsTimeIsOld) {
+    const protocol::Time present = node.now + protocol::Duration::s(1);
+    node.manager.set_clock(ExactClock([present] { return present; }));
+    node.manager.subscribe(present - protocol::Duration::ms(2), {.pattern = "young", .positions = {}});
+    node.receive({.kind = FrameKind::offer, .topic = 1, .a = 8, .b = 1'000'000, .bytes = name_bytes("young")});
+    node.poll();
+    EXPECT_EQ(node.manager.subscribing().feeds().at(1).from, 1U);
+}
+
+// Guards R17.
+TEST_F(TopicManager, TimesAHoldFromThePresentThoughThePollsTimeIsOld) {
+    Topic& topic = node.publish(true);
+    const protocol::Time present = node.now + topic.settings.hold_limit * 2;
+    node.manager.set_clock(ExactClock([present] { return present; }));
+    node.receive({.kind = FrameKind::open, .a = 1, .b = 1});
+    node.poll();
+    fill(topic);
+    node.poll();
+    node.now = present;
+    EXPECT_TRUE(node.poll().empty());
+    node.now = present + topic.settings.hold_limit;
+    EXPECT_EQ(node.poll().at(0).kind, Item::Kind::hold_expired);
+}
+
 TEST_F(TopicManager, ProgressCreatesNoSubscriber) {
     Topic& topic = node.publish(true);
     node.receive({.kind = FrameKind::progress, .a = 1});
