@@ -42,6 +42,8 @@ directory=precompiled/$({ stat -c '%n %Z' "$path" && printf '%s\n' "${flags[@]}"
 result=$directory/precompiled.hpp.gch
 root=$(realpath --relative-to=. "$here/../..")
 header=$root/tools/tasks/precompiled.hpp
+# By default GCC would soon collect garbage, and walk through all that it has loaded.
+large_heap=--param=ggc-min-heapsize=1000000
 if [[ $path == *clang* ]]; then
     flags+=(-fpch-instantiate-templates)
     use=(-include-pch "$result")
@@ -49,10 +51,9 @@ elif [[ $* == *BOWLINE_FEW_HEADERS* ||
     (" $* " != *" -O0 "* && ($* != *layers/@(control|general)* || $* != *-fPIC* || $* == *" -Os "*)) ]]; then
     # GCC instantiates the header's templates again in each unit. For the lower layers, and for the few optimized
     # programs, that takes longer than reading the headers that they need.
-    exec "$compiler" "$@"
+    exec "$compiler" "$large_heap" "$@"
 else
-    # By default GCC would soon collect garbage, and walk through all that it has loaded.
-    use=(--param=ggc-min-heapsize=1000000 -Wno-error=invalid-pch -fpch-deps
+    use=("$large_heap" -Wno-error=invalid-pch -fpch-deps
         -iquote "$directory" -iquote "${header%/*}" -include precompiled.hpp)
 fi
 
