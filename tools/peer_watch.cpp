@@ -73,10 +73,21 @@ std::string describe(const Event& event) {
         case Event::Kind::subscriber_denied:
             return fmt::format("permission denied: '{}' may not subscribe to '{}'", name, topic);
         case Event::Kind::publication_denied:
-        case Event::Kind::topic_ended:
-        case Event::Kind::topic_closed:
-        case Event::Kind::topic_keys_added:
             return fmt::format("permission denied: the rules of '{}' do not let this node publish '{}'", name, topic);
+        case Event::Kind::topic_ended:
+            return fmt::format("'{}' of '{}' has ended with message {}", topic, name, event.last);
+        case Event::Kind::topic_closed:
+            return fmt::format("'{}' is closed after message {}", topic, event.last);
+        case Event::Kind::topic_keys_added:
+            return fmt::format("more keys of '{}' from '{}' are read from message {}", topic, name, event.first);
+        case Event::Kind::leadership_gained:
+            return fmt::format("this node leads '{}' from message {}", topic, event.first);
+        case Event::Kind::leadership_lost:
+            return fmt::format("this node has stopped leading '{}'", topic);
+        case Event::Kind::submitter_ready:
+            return fmt::format("submitting to '{}' from number {}", topic, event.first);
+        case Event::Kind::submissions_uncertain:
+            return fmt::format("submissions {}..{} may be missing from '{}'", event.first, event.last, topic);
     }
     return fmt::format("event {} of '{}'", static_cast<int>(event.kind), name);
 }
