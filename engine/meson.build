@@ -13,6 +13,7 @@ config_sources = files(
   'config/paths.cpp',
   'config/peer.cpp',
   'config/permissions.cpp',
+  'config/replicas.cpp',
   'config/security.cpp',
   'config/source.cpp',
   'config/spelling.cpp',
@@ -92,6 +93,7 @@ lifecycle_lib = static_library('bowline-lifecycle',
     'topics/log_move.cpp',
     'topics/permissions.cpp',
     'topics/publishers.cpp',
+    'topics/replicas.cpp',
     'transport/factory.cpp',
     'transport/host_transport.cpp',
     'transport/kernel_paths.cpp',
@@ -118,6 +120,9 @@ services_lib = static_library('bowline-services',
     'operate/ctl_desk.cpp',
     'operate/metrics_socket.cpp',
     'operate/services.cpp',
+    'replicas/record_json.cpp',
+    'replicas/record_store.cpp',
+    'replicas/store_thread.cpp',
   ),
   prometheus.found()
     ? files('operate/metric_families.cpp', 'operate/metrics.cpp', 'operate/series_limit.cpp', 'operate/topic_metrics.cpp')
@@ -200,7 +205,7 @@ soversion = '1'
 library_map = meson.current_source_dir() / 'bowline.map'
 # Of an inline function that several units have compiled, the linker keeps the first copy. So the hot code comes first.
 hot_parts = [workers_lib, control_lib, transports_lib, journal_lib, dataplane_lib, protocol_lib, engine_lib,
-  bowline_dpdk_lib]
+  bowline_dpdk_lib, replicas_lib]
 library_parts = hot_parts + [dedicated_lib, c_api_lib, lifecycle_lib, services_lib, report_lib, config_lib,
   control_cold_lib, dpdk_cold_lib, transports_cold_lib, journal_cold_lib, os_lib, protocol_cold_lib]
 library_deps = [dpdk, dpdk_drivers, fmt, crypto, curl, ipsec_mb, isal, prometheus, spdlog, threads]

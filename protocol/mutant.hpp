@@ -304,6 +304,30 @@ enum class Mutant : std::uint16_t {
     r32_unstarted_untold,    ///< a subscriber hears nothing of a topic that was freed before it could start
     r32_gone_before_hello,   ///< a young topic is freed before the peers have said hello
     r32_ends_before_values,  ///< the end is told while initial values are on their way
+    // R33: committing
+    r33_any_epoch_acks,      ///< Aeron 2147: a position from an earlier epoch counts as an acknowledgement
+    r33_joiner_not_awaited,  ///< a replica that the leader has asked to add is not waited for
+    r33_unsynced_acks,       ///< a replica acknowledges what it has not synced
+    // R34: changing the in-sync set
+    r34_evicts_before_swap,  ///< the leader stops waiting for a follower before the record says so
+    r34_never_evicts,        ///< Aeron 1601: one hung follower stops the topic
+    // R35: taking over
+    r35_anybody_claims,  ///< a replica that is not in sync takes over
+    // R36: following
+    r36_follows_older_epoch,  ///< a follower goes back to a leader that has been replaced
+    r36_no_truncation,        ///< KIP-279: a follower keeps messages that its leader does not have
+    // R37: forgetting
+    r37_copy_survives,  ///< KIP-966: a replica that has lost messages keeps the id of its copy
+    r37_damage_is_gap,  ///< NATS 7549: damage becomes a gap although another replica has the messages
+    // R38: submitting
+    r38_resumes_from_commit,  ///< a new leader tells a submitter to go on before it has committed its own log
+    r38_table_not_sent,       ///< NATS 6486: a new replica lacks the submitters from before retention
+    // R39: subscribing
+    r39_shows_uncommitted,  ///< Aeron 1898: a follower delivers all that it has
+    r39_ahead_is_rewound,   ///< a subscriber that is ahead of a replica is told of a rewind
+    // R40: liveness
+    r40_deaf_claims,        ///< TigerBeetle 476: a replica that hears nobody replaces a healthy leader
+    r40_unreachable_stays,  ///< TigerBeetle 3528: a leader that no submitter reaches stays
     // Membership (docs/operate/MEMBERSHIP.md)
     members_obey_source,       ///< a peer that answers is moved or removed on the source's word
     members_oldest_wins,       ///< the entry of a dead incarnation hides that of its successor

@@ -11,6 +11,7 @@
 #include "protocol/random.hpp"
 #include "protocol/settings_text.hpp"
 #include "sim/multicast/plan.hpp"
+#include "sim/replicas/plan.hpp"
 #include "sim/topics/permission_plan.hpp"
 #include "sim/topics/plan.hpp"
 #include "sim/topics/selection_plan.hpp"
@@ -634,6 +635,8 @@ private:
 
 }  // namespace
 
-Scenario make_scenario(std::uint64_t seed) { return Planner(seed).make(); }
+Scenario make_scenario(std::uint64_t seed) {
+    return is_replica_seed(seed) ? make_replica_scenario(seed) : Planner(seed).make();
+}
 
 }  // namespace bowline::sim

@@ -44,6 +44,10 @@ sim_cold_lib = static_library('bowline-sim-cold',
   ),
   override_options: simulator_setup,
   kwargs: sim_options)
+sim_replicas_lib = static_library('bowline-sim-replicas',
+  files('replicas/plan.cpp', 'replicas/replica_end.cpp', 'replicas/replica_oracle.cpp', 'replicas/script.cpp'),
+  override_options: simulator_setup,
+  kwargs: sim_options)
 sim_lib = static_library('bowline-sim',
   files(
     'application.cpp',
@@ -79,7 +83,7 @@ sim_lib = static_library('bowline-sim',
     'topics/topic_end_permissions.cpp',
     'topics/topic_oracle.cpp',
   ),
-  link_with: sim_cold_lib,
+  link_with: [sim_cold_lib, sim_replicas_lib],
   override_options: hot_simulated,
   kwargs: sim_options)
 # A library of its own: snapshot.cpp replaces operator new, which must stay out of sanitized tests.

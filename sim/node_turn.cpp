@@ -305,6 +305,9 @@ void Node::advance_stop(Time local_now) {
                (topics_ == nullptr || topics_->manager().is_drained());
     };
     if (stop_ == Stop::draining && (is_drained() || clock_.now() >= stop_deadline_)) {
+        if (topics_ != nullptr) {
+            topics_->end_draining();
+        }
         worker.stop_admitting();
         stop_ = Stop::handing_out;
     }

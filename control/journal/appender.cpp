@@ -21,7 +21,7 @@ constexpr protocol::Duration kBusyCountsAsFullAfter = protocol::Duration::s(1);
 
 }  // namespace
 
-Appender::Appender(std::unique_ptr<journal::Writer> writer, topics::JournalLink& link,
+Appender::Appender(std::shared_ptr<journal::Writer> writer, topics::JournalLink& link,
                    const dataplane::topics::LogView& log, const LogSink& report)
     : writer_(std::move(writer)), link_(link), log_(log), report_(report), cursor_(log) {
     show();
@@ -143,7 +143,7 @@ bool Appender::sync() {
 void Appender::tend(std::uint64_t wall_ns) {
     if (link_.state != State::failed) {
         // Retention that has to wait does not hold up the messages. The next call tries again.
-        if (const journal::Outcome<void> retained = writer_->retain(wall_ns); writer_->fault()) {
+        if (const journal::Outcome<void> retained = writer_->retain(wall_ns, link_.keep_from); writer_->fault()) {
             check(retained);
         }
         show();

@@ -19,7 +19,7 @@ namespace bowline::control::journaling {
 class Appender {
 public:
     /// `link` and `report` outlive this.
-    Appender(std::unique_ptr<journal::Writer> writer, topics::JournalLink& link, const dataplane::topics::LogView& log,
+    Appender(std::shared_ptr<journal::Writer> writer, topics::JournalLink& link, const dataplane::topics::LogView& log,
              const LogSink& report);
 
     /// Whether write() or sync() has something to do now.
@@ -58,7 +58,7 @@ private:
     bool check(const journal::Outcome<void>& outcome);
     void show();
 
-    std::unique_ptr<journal::Writer> writer_;
+    std::shared_ptr<journal::Writer> writer_;
     topics::JournalLink& link_;
     const dataplane::topics::LogView log_;
     const LogSink& report_;

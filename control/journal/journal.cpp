@@ -23,19 +23,34 @@ bool Journal::keeps(std::string_view topic) const {
     return settings_.patterns.empty() || std::ranges::any_of(settings_.patterns, fits);
 }
 
+journal::WriterOptions Journal::options_for(journal::LogName name, std::uint64_t entropy, std::uint64_t wall_ns) const {
+    return {.name = std::move(name),
+            .seed = entropy,
+            .now_ns = wall_ns,
+            .segment_bytes = settings_.segment_bytes,
+            .retain_bytes = settings_.retain_bytes,
+            .retain_age_ns = settings_.retain_age_ns};
+}
+
+journal::Outcome<std::weak_ptr<journal::Writer>> Journal::open_for_replica(const std::string& topic,
+                                                                           std::uint64_t entropy,
+                                                                           std::uint64_t wall_ns) {
+    journal::WriterOptions options = options_for({topic, kReplicaPublisher}, entropy, wall_ns);
+    options.epoch = kNoLeaderYet;
+    options.is_recorder = true;  // its epochs are the leaders'
+    journal::Outcome<std::unique_ptr<journal::Writer>> writer = journal::Writer::open(*folder_, options);
+    BOWLINE_TRY(writer);
+    return std::weak_ptr(replica_writers_.emplace_back(*std::move(writer)));
+}
+
 journal::Outcome<std::unique_ptr<Journal::Opened>> Journal::open(topics::TopicManager& manager,
                                                                  const std::string& topic, bool delivers_synced,
                                                                  std::uint64_t entropy, std::uint64_t wall_ns) {
-    journal::Outcome<std::unique_ptr<journal::Writer>> writer =
-        journal::Writer::open(*folder_, {.name = {topic, settings_.publisher},
-                                         .epoch = topics::epoch_from(entropy),
-                                         .delivers_synced = delivers_synced,
-                                         .seed = entropy,
-                                         .now_ns = wall_ns,
-                                         .segment_bytes = settings_.segment_bytes,
-                                         .retain_bytes = settings_.retain_bytes,
-                                         .retain_age_ns = settings_.retain_age_ns,
-                                         .may_create_later = !protocol::mutated(protocol::Mutant::r21_full_refuses)});
+    journal::WriterOptions options = options_for({topic, settings_.publisher}, entropy, wall_ns);
+    options.epoch = topics::epoch_from(entropy);
+    options.delivers_synced = delivers_synced;
+    options.may_create_later = !protocol::mutated(protocol::Mutant::r21_full_refuses);
+    journal::Outcome<std::unique_ptr<journal::Writer>> writer = journal::Writer::open(*folder_, options);
     BOWLINE_TRY(writer);
     auto log = std::make_unique<Opened>();
     log->writer = *std::move(writer);
@@ -111,6 +126,23 @@ journal::Outcome<void> Journal::restore_latest(const Opened& log, const std::str
 topics::Topic& Journal::publish(protocol::Time now, topics::TopicManager& manager, std::unique_ptr<Opened> log,
                                 std::string name, topics::TopicSettings settings, std::span<std::byte> memory,
                                 std::span<std::byte> stage) {
+    // Before the topic points at it, and whatever throws.
+    topics::JournalLink& link = *links_.emplace_back(std::move(log->link));
+    topics::Topic& topic =
+        manager.publish(now, std::move(name), std::move(settings), memory, log->writer->epoch(), {&link, stage});
+    const std::string path = log->writer->path();
+    serve(link, path, topic.writer.view(), std::move(log->writer), topic.front().writer.view());
+    return topic;
+}
+
+void Journal::attach(std::unique_ptr<topics::JournalLink> link, const std::string& path,
+                     const dataplane::topics::LogView& shown, std::shared_ptr<journal::Writer> writer,
+                     const dataplane::topics::LogView& written) {
+    serve(*links_.emplace_back(std::move(link)), path, shown, std::move(writer), written);
+}
+
+void Journal::serve(topics::JournalLink& link, const std::string& path, const dataplane::topics::LogView& shown,
+                    std::shared_ptr<journal::Writer> writer, const dataplane::topics::LogView& written) {
     const auto is_free = [](const std::unique_ptr<Log>& it) { return !it->is_written && !it->is_read; };
     const auto place = static_cast<std::size_t>(std::ranges::find_if(logs(), is_free) - logs().begin());
     if (place == count_) {
@@ -118,14 +150,39 @@ topics::Topic& Journal::publish(protocol::Time now, topics::TopicManager& manage
         ++count_;
     }
     Log& kept = *logs_[place];
-    kept.link = links_.emplace_back(std::move(log->link)).get();  // before the topic points at it, and whatever throws
-    topics::Topic& topic =
-        manager.publish(now, std::move(name), std::move(settings), memory, log->writer->epoch(), {kept.link, stage});
-    kept.replayer.emplace(folder_->disk(), log->writer->path(), *kept.link, topic.writer.view(), report_);
-    kept.appender.emplace(std::move(log->writer), *kept.link, topic.front().writer.view(), report_);
-    kept.is_read = kept.is_written = true;
+    kept.link = &link;
+    kept.replayer.emplace(folder_->disk(), path, link, shown, report_);
+    if (writer != nullptr) {
+        kept.appender.emplace(std::move(writer), link, written, report_);
+        kept.is_written = true;
+    } else {
+        --link.threads;
+    }
+    kept.is_read = true;
     ++published_;
-    return topic;
+}
+
+void Journal::post(std::function<bool()> job) {
+    const std::lock_guard lock(jobs_mutex_);
+    jobs_.push_back(std::move(job));
+    has_jobs_ = true;
+}
+
+bool Journal::run_jobs() {
+    bool has_finished = false;
+    while (has_jobs_) {
+        std::unique_lock lock(jobs_mutex_);
+        const std::function<bool()>& job = jobs_.front();  // a deque does not move it
+        lock.unlock();
+        if (!job()) {
+            break;
+        }
+        lock.lock();
+        jobs_.pop_front();
+        has_jobs_ = !jobs_.empty();
+        has_finished = true;
+    }
+    return has_finished;
 }
 
 namespace {
@@ -143,8 +200,10 @@ bool Journal::close_ended(std::uint64_t wall_ns) {
     bool has_closed = false;
     for (const std::unique_ptr<Log>& log : logs()) {
         if (log->is_written.load(std::memory_order_acquire) && log->link->is_ending && log->appender->may_close() &&
-            log->appender->try_close(wall_ns)) {
-            log->appender->close(wall_ns);
+            (log->link->is_of_replica || log->appender->try_close(wall_ns))) {
+            if (!log->link->is_of_replica) {
+                log->appender->close(wall_ns);
+            }
             log->appender.reset();
             let_go(log->is_written, *log->link);
             has_closed = true;
@@ -183,6 +242,7 @@ journal::Outcome<void> Journal::try_close(std::uint64_t wall_ns) {
 }
 
 void Journal::close(std::uint64_t wall_ns) {
+    run_jobs();
     for (const std::unique_ptr<Log>& log : logs()) {
         if (log->appender) {
             log->appender->close(wall_ns);
@@ -190,6 +250,7 @@ void Journal::close(std::uint64_t wall_ns) {
         log->appender.reset();
         log->replayer.reset();
     }
+    replica_writers_.clear();
     folder_.reset();
 }
 

@@ -4,7 +4,10 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <deque>
+#include <functional>
 #include <memory>
+#include <mutex>
 #include <optional>
 #include <span>
 #include <string>
@@ -18,6 +21,11 @@
 #include "journal/folder_retention.hpp"
 
 namespace bowline::control::journaling {
+
+/// Stands for the publisher in a replica's log, which is the same on every node. No node can have this name.
+inline constexpr const char* kReplicaPublisher = "replica log";
+/// The epoch of such a log until it has had a leader.
+inline constexpr std::uint64_t kNoLeaderYet = 1;
 
 struct JournalSettings {
     std::string publisher;              ///< the node's name
@@ -66,7 +74,22 @@ public:
                            std::string name, topics::TopicSettings settings, std::span<std::byte> memory,
                            std::span<std::byte> stage);
 
+    /// A replica's log, which stays open until close(). Like open(), this waits for the disk.
+    journal::Outcome<std::weak_ptr<journal::Writer>> open_for_replica(const std::string& topic, std::uint64_t entropy,
+                                                                      std::uint64_t wall_ns);
+    /// Replays from `path` for the cursors in `shown`. With a `writer`, it also appends all messages of `written`.
+    void attach(std::unique_ptr<topics::JournalLink> link, const std::string& path,
+                const dataplane::topics::LogView& shown, std::shared_ptr<journal::Writer> writer = {},
+                const dataplane::topics::LogView& written = {});
+    /// Has the writing thread call `job` until it returns true. Jobs are done in order.
+    void post(std::function<bool()> job);
+    [[nodiscard]] journal::Disk& disk() const { return folder_->disk(); }
+
     // — the writing thread —
+
+    [[nodiscard]] bool has_jobs() const { return has_jobs_; }
+    /// Returns whether it has finished any.
+    bool run_jobs();
 
     /// Calls `visit(appender, link)` for each topic that is being written.
     template <typename Visit>
@@ -98,6 +121,10 @@ private:
     [[nodiscard]] std::span<const std::unique_ptr<Log>> logs() const {
         return std::span(logs_).first(count_.load(std::memory_order_acquire));
     }
+    [[nodiscard]] journal::WriterOptions options_for(journal::LogName name, std::uint64_t entropy,
+                                                     std::uint64_t wall_ns) const;
+    void serve(topics::JournalLink& link, const std::string& path, const dataplane::topics::LogView& shown,
+               std::shared_ptr<journal::Writer> writer, const dataplane::topics::LogView& written);
     void report_recovery(const std::string& topic, const journal::Writer& writer) const;
 
     std::unique_ptr<journal::Folder> folder_;
@@ -105,6 +132,10 @@ private:
     const LogSink report_;
     journal::FolderRetention retention_{*folder_, settings_.retain_bytes, settings_.retain_age_ns,
                                         [this](const std::string& line) { report_(LogLevel::warning, line); }};
+    std::vector<std::shared_ptr<journal::Writer>> replica_writers_;
+    std::mutex jobs_mutex_;
+    std::deque<std::function<bool()>> jobs_;
+    std::atomic<bool> has_jobs_{false};
     std::array<std::unique_ptr<Log>, protocol::topics::kTopicsMax> logs_;
     std::atomic<std::size_t> count_{0};
     std::atomic<std::size_t> published_{0};

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "protocol/mutant.hpp"
+#include "protocol/topics/records.hpp"
 
 namespace bowline::control::journaling {
 
@@ -72,6 +73,9 @@ void Replayer::serve(Time now, ReplayBudget& budget, const Ring& ring, Progress&
         budget.renew(session->permit);
         if (take_turn(now, shared->queue, *session, budget, progress)) {
             ring(shared->peer);
+            if (link_.is_of_replica) {
+                link_.bells.has_news = true;  // the replica itself may be the reader
+            }
             progress.has_read = true;
             turn_ = (index + 1) % clients_.size();
         }
@@ -139,7 +143,10 @@ journal::Outcome<journal::Item> Replayer::next_item(Session& session, std::vecto
     if (link_.written == 0) {
         return journal::Item{.kind = journal::Item::Kind::end};  // on a full disk, the files may not exist yet
     }
-    if (session.reader == nullptr) {
+    if (const std::uint64_t truncations = link_.truncations;
+        session.reader == nullptr || session.truncations != truncations) {
+        session.reader.reset();
+        session.truncations = truncations;
         session.read_errors = disk_.read_errors;
         journal::Outcome<std::unique_ptr<journal::Reader>> opened = journal::Reader::open(disk_, path_);
         BOWLINE_TRY(opened);
@@ -171,6 +178,26 @@ bool Replayer::postpone(Time now, Session& session, const journal::Outcome<journ
     return true;
 }
 
+bool Replayer::admit(Time now, Session& session, journal::Outcome<journal::Item>& item, std::uint64_t end) {
+    if (session.next >= end) {
+        return false;
+    }
+    if (!item || (item->kind == journal::Item::Kind::gap && journal::is_harm(item->cause))) {
+        link_.damaged_at = session.next;
+        link_.bells.has_news = true;
+        if (link_.may_be_repaired && !protocol::mutated(protocol::Mutant::r37_damage_is_gap)) {  // R37
+            session.reader.reset();
+            session.rests_until = now + kTryReadAfter;
+            return false;
+        }
+    }
+    if (item && item->first + item->count > end) {
+        item->count = end - item->first;
+        item->records = item->records.first(protocol::topics::measure_run(item->records, item->count).bytes);
+    }
+    return true;
+}
+
 bool Replayer::read(Time now, Queue& queue, Session& session, ReplayBudget& budget) {
     const std::size_t place = queue.pushed() % Queue::kRuns;
     // The buffer of a long message goes from place to place, so that there is not one in each.
@@ -181,8 +208,9 @@ bool Replayer::read(Time now, Queue& queue, Session& session, ReplayBudget& budg
     }
     // Before the read: what has left the log by now is in the files, or never will be.
     const std::uint64_t oldest = log_.oldest_number();
-    const journal::Outcome<journal::Item> item = next_item(session, session.buffers[place]);
-    if (postpone(now, session, item)) {
+    const std::uint64_t end = log_.next_number();
+    journal::Outcome<journal::Item> item = next_item(session, session.buffers[place]);
+    if (postpone(now, session, item) || (link_.is_of_replica && !admit(now, session, item, end))) {
         return false;
     }
     Queue::Run run{.serial = session.serial, .first = oldest, .records = {}};

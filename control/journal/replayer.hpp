@@ -76,6 +76,7 @@ private:
         unsigned faults = 0;            ///< in a row, without the temporary errors
         unsigned waits = 0;             ///< temporary errors in a row
         std::uint64_t read_errors = 0;  ///< the disk's count when `reader` was opened
+        std::uint64_t truncations = 0;  ///< likewise the link's
         ReplayBudget::Permit permit;
     };
     struct Client {
@@ -92,6 +93,9 @@ private:
     [[nodiscard]] static bool has_room(const Queue& queue, const Session& session);
     /// Returns whether it has queued something.
     bool read(protocol::Time now, Queue& queue, Session& session, ReplayBudget& budget);
+    /// For a replica's files. Cuts off what the log does not have yet, which a later leader may replace. Returns false
+    /// if nothing is to be queued now.
+    bool admit(protocol::Time now, Session& session, journal::Outcome<journal::Item>& item, std::uint64_t end);
     journal::Outcome<journal::Item> next_item(Session& session, std::vector<std::byte>& buffer);
 
     journal::Disk& disk_;

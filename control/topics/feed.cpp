@@ -14,7 +14,7 @@ using protocol::topics::RunSize;
     if (number > next) {
         if (!protocol::mutated(protocol::Mutant::r15_gap_untold)) {
             items.push_back(
-                {.number = next, .second = number - 1, .label = label, .peer = peer, .kind = Item::Kind::gap});
+                {.number = next, .second = number - 1, .label = label, .peer = publisher, .kind = Item::Kind::gap});
         }
         missed.store(missed + (number - next), std::memory_order_relaxed);
         next = number;

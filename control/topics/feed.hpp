@@ -69,8 +69,14 @@ struct Feed {
 
     using Bytes = std::pmr::vector<std::byte>;
 
-    Feed(Label number, PeerIndex publisher, std::string_view called, std::pmr::memory_resource* memory)
-        : label(number), peer(publisher), name(called, memory), scratch(memory), parts(memory), left_at(memory) {}
+    Feed(Label number, PeerIndex first_peer, std::string_view called, std::pmr::memory_resource* memory)
+        : label(number),
+          publisher(first_peer),
+          peer(first_peer),
+          name(called, memory),
+          scratch(memory),
+          parts(memory),
+          left_at(memory) {}
 
     /// Takes a `records` frame. False if it is malformed; what is left out then becomes a gap.
     bool take_records(std::uint64_t number, std::span<const std::byte> records, std::vector<Item>& items);
@@ -91,7 +97,8 @@ struct Feed {
     }
 
     const Label label;
-    const PeerIndex peer;
+    const PeerIndex publisher;  ///< as the application sees it. For a replicated topic, the node itself
+    PeerIndex peer;             ///< that it reads from. Only that of a replicated topic changes, under the lock
     const std::pmr::string name;
     std::uint64_t next = 0;  ///< the number after the last item; 0 until the publisher has stated the first
     std::atomic<std::uint64_t> handled{0};
@@ -124,6 +131,7 @@ struct Feed {
     bool is_journaled = false;    ///< as last offered
     bool was_journaled = false;   ///< at the last start
     bool reports_stored = false;  ///< see Interest::holds_until_stored
+    bool is_replicated = false;
     bool is_prompt = false;
     bool owes_progress = false;  ///< in Subscribing's list of those
     bool is_watched = false;     ///< likewise
@@ -155,7 +163,7 @@ inline void Feed::add_run(const std::byte* records, protocol::topics::RunSize ru
     item.number = std::exchange(next, next + run.count);
     item.size = static_cast<std::uint32_t>(run.bytes);
     item.label = label;
-    item.peer = peer;
+    item.peer = publisher;
     item.count = static_cast<std::uint32_t>(run.count);
 }
 

@@ -37,10 +37,14 @@ struct Item {
         publisher_denied,     ///< the same
         subscriber_denied,
         publication_denied,
-        ended,          ///< `second`: the last number
-        closed,         ///< the same
-        keys_added,     ///< `second`: the version of the key set
-        initial_value,  ///< one record like a run, which does not move the position
+        ended,            ///< `second`: the last number
+        closed,           ///< the same
+        keys_added,       ///< `second`: the version of the key set
+        leading,          ///< `number`: the first of its epoch. `second`: that epoch
+        deposed,          ///< `second`: the epoch that it has led
+        submitter_ready,  ///< `number`: the first that it is going to submit
+        unsubmitted,      ///< up to `second`
+        initial_value,    ///< one record like a run, which does not move the position
     };
 
     [[nodiscard]] bool is_message() const { return kind <= Kind::keyed_message; }

@@ -126,6 +126,13 @@ public:
     std::atomic<bool> is_ending{false};
     std::atomic<unsigned> threads{2};
 
+    // A replica's files outlast its topics, and other replicas have the same messages.
+    bool is_of_replica = false;                        ///< set before the journal's threads get the link
+    std::atomic<std::uint64_t> keep_from{UINT64_MAX};  ///< retention leaves this number and the later ones
+    std::atomic<std::uint64_t> truncations{0};         ///< a reader that is older than the last one may be outdated
+    std::atomic<bool> may_be_repaired{false};          ///< a replay waits at damage, instead of reporting a gap
+    std::atomic<std::uint64_t> damaged_at{0};          ///< the Replayer has found that number damaged
+
     // The Appender writes these.
     std::atomic<State> state{State::writing};
     std::atomic<std::uint64_t> oldest;

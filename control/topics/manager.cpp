@@ -4,6 +4,7 @@
 #include <mutex>
 #include <utility>
 
+#include "control/replicas/replication.hpp"
 #include "control/topics/list_answering.hpp"
 #include "control/topics/list_asking.hpp"
 #include "protocol/mutant.hpp"
@@ -26,9 +27,9 @@ constexpr std::size_t kRefillItems = 256;
 constexpr std::size_t kItemsReserved = 2 * kRefillItems + protocol::topics::kTopicsMax;
 /// A peer that asks and takes no answers is not listened to. One that is only slow never has this many waiting.
 constexpr std::size_t kBacklogMax = 16 * protocol::topics::kTopicsMax;
-constexpr Frame kHello{
-    .kind = FrameKind::hello,
-    .flags = protocol::topics::kHelloPermissions | protocol::topics::kHelloLists | protocol::topics::kHelloSymbols};
+constexpr Frame kHello{.kind = FrameKind::hello,
+                       .flags = protocol::topics::kHelloPermissions | protocol::topics::kHelloLists |
+                                protocol::topics::kHelloSymbols | protocol::topics::kHelloReplicas};
 
 /// Removes the first `count` messages from a run.
 void drop_messages(Item& run, std::size_t count) {
@@ -56,7 +57,8 @@ TopicManager::TopicManager(dataplane::topics::SharedState& shared_state, Neighbo
       copies_(2 * kCopiesBytes),
       lock_(pause),
       list_answering_(std::make_unique<ListAnswering>(outbox_, publishing_, name_of, memory)),
-      list_asking_(std::make_unique<ListAsking>(outbox_, shared_state, guard_, memory)) {
+      list_asking_(std::make_unique<ListAsking>(outbox_, shared_state, guard_, memory)),
+      name_of_(name_of) {
     items_.clear();  // its room has been touched
     ready_peers_.reserve(inputs_.size());
     borrowed_.reserve(2 * inputs_.size());  // a peer whose items were cancelled can be in it twice
@@ -108,6 +110,19 @@ const std::string* TopicManager::find_rival(const Interest& interest) const {
         }
     }
     return nullptr;
+}
+
+void TopicManager::begin_replication(replicas::Host host) {
+    owned_replication_ = std::make_unique<replicas::Replication>(
+        replicas::Context{std::move(host), outbox_, publishing_, guard_, items_, name_of_, clock_,
+                          std::vector<bool>(inputs_.size() + 1, true)});
+    subscribing_.on_other_data = [this](PeerIndex peer, const Frame& frame) {
+        return owned_replication_->on_data(peer, frame);
+    };
+    for (PeerIndex peer = 0; peer < inputs_.size(); ++peer) {
+        owned_replication_->on_liveness(peer, inputs_[peer].is_up);
+    }
+    replication_.store(owned_replication_.get(), std::memory_order_release);
 }
 
 // — permissions —
@@ -164,6 +179,9 @@ std::span<const Item> TopicManager::collect(Time now, std::size_t limit) {
 
 [[gnu::noinline]] void TopicManager::serve_other_threads(Time now) {
     publishing_.on_journal_news();
+    if (owned_replication_ != nullptr) {
+        publishing_.advance_deadline(Time());
+    }
     if (!publishing_.has_searches() && !has_next_rules_) {
         return;
     }
@@ -180,6 +198,9 @@ std::span<const Item> TopicManager::collect(Time now, std::size_t limit) {
         if (const std::unique_lock lock(lock_, std::try_to_lock); lock) {
             if (publishing_.deadline() <= now) {
                 publishing_.on_deadline(now);
+                if (owned_replication_ != nullptr) {
+                    owned_replication_->serve(now);
+                }
             }
             if (subscribing_.deadline() <= now) {
                 subscribing_.on_deadline(now);
@@ -492,10 +513,16 @@ bool TopicManager::read_packet(Time now, PeerIndex peer, std::span<const std::by
         subscribing_.on_new_stream(peer, has_restarted);
         list_answering_->on_new_stream(peer);
         list_asking_->on_new_stream(peer);
+        if (owned_replication_ != nullptr) {
+            owned_replication_->on_new_stream(peer);
+        }
     }
     if (std::exchange(input.is_up, state.is_up) != state.is_up) {
         publishing_.on_liveness(now, peer, state.is_up);
         subscribing_.on_liveness(peer, state.is_up);
+        if (owned_replication_ != nullptr) {
+            owned_replication_->on_liveness(peer, state.is_up);
+        }
     }
     if (state.has_stopped) {
         subscribing_.on_stopped(peer);
@@ -543,8 +570,15 @@ bool TopicManager::dispatch_control(Time now, PeerIndex peer, const Frame& frame
         case FrameKind::hello:
             guard_.set_known_to(peer, (frame.flags & protocol::topics::kHelloPermissions) != 0);
             outbox_.set_knows_symbols(peer, (frame.flags & protocol::topics::kHelloSymbols) != 0);
+            outbox_.set_knows_replicas(peer, (frame.flags & protocol::topics::kHelloReplicas) != 0);
             publishing_.on_hello(peer);
             list_asking_->on_hello(peer, frame);
+            if (owned_replication_ != nullptr) {
+                owned_replication_->on_hello(peer);
+            }
+            return true;
+        case FrameKind::lead:
+            subscribing_.on_lead(peer, frame);
             return true;
         case FrameKind::permission:
             return dispatch_permission(now, peer, frame);
@@ -584,7 +618,8 @@ bool TopicManager::dispatch_control(Time now, PeerIndex peer, const Frame& frame
         case FrameKind::list_end:
             return list_asking_->on_answer(peer, frame);
         default:
-            return true;  // of a later version
+            // Of replication, or of a later version.
+            return owned_replication_ == nullptr || owned_replication_->on_frame(now, peer, frame);
     }
 }
 
@@ -598,6 +633,9 @@ void TopicManager::begin_stop() {
                  items_.end());
     publishing_.begin_stop();
     list_answering_->begin_stop();
+    if (owned_replication_ != nullptr) {
+        owned_replication_->begin_stop();
+    }
 }
 
 bool TopicManager::is_drained() const {
@@ -606,7 +644,8 @@ bool TopicManager::is_drained() const {
             return false;
         }
     }
-    return !has_items() && !outbox_.has_own() && publishing_.is_drained();
+    return !has_items() && !outbox_.has_own() && publishing_.is_drained() &&
+           (owned_replication_ == nullptr || owned_replication_->is_drained());
 }
 
 // — what is known —

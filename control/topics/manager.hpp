@@ -20,6 +20,11 @@
 #include "control/topics/work_budget.hpp"
 #include "protocol/check.hpp"
 
+namespace bowline::control::replicas {
+class Replication;
+struct Host;
+}  // namespace bowline::control::replicas
+
 namespace bowline::control::topics {
 
 class ListAnswering;
@@ -95,6 +100,7 @@ public:
         subscribing_.remove_keys(subscription, keys);
     }
     void set_clock(const ExactClock& clock) {
+        clock_ = clock;
         publishing_.set_clock(clock);
         subscribing_.set_clock(clock);
     }
@@ -108,6 +114,13 @@ public:
     [[nodiscard]] const Subscribing& subscribing() const { return subscribing_; }
     [[nodiscard]] ListAsking& list_asking() { return *list_asking_; }
     [[nodiscard]] const ListAsking& list_asking() const { return *list_asking_; }
+
+    /// Once, before the node becomes a replica or a submitter.
+    void begin_replication(replicas::Host host);
+    /// nullptr until then. Any thread.
+    [[nodiscard]] replicas::Replication* replication() const { return replication_.load(std::memory_order_acquire); }
+    /// For changes to the replication outside a poll, and for reading its figures.
+    [[nodiscard]] FiguresLock& lock() const { return lock_; }
 
     /// Before the first topic or subscription.
     void set_permission_hooks(PermissionGuard::Hooks hooks) { guard_.hooks = std::move(hooks); }
@@ -251,6 +264,10 @@ private:
     std::atomic<bool> has_next_rules_{false};
     const std::unique_ptr<ListAnswering> list_answering_;
     const std::unique_ptr<ListAsking> list_asking_;
+    const Publishing::NameOf name_of_;
+    ExactClock clock_;
+    std::unique_ptr<replicas::Replication> owned_replication_;
+    std::atomic<replicas::Replication*> replication_{nullptr};
 };
 
 [[gnu::always_inline]] inline void TopicManager::prepare(protocol::Time now) {

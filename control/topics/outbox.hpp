@@ -25,6 +25,7 @@ public:
         : shared_state_(shared_state),
           generations_(self() + 1U),
           knows_symbols_(self() + 1U),
+          knows_replicas_(self() + 1U),
           waiting_(memory),
           lent_(memory),
           returning_(memory) {}
@@ -36,6 +37,9 @@ public:
     /// Whether the peer's present stream has said kHelloSymbols.
     [[nodiscard]] bool knows_symbols(PeerIndex peer) const { return knows_symbols_[peer]; }
     void set_knows_symbols(PeerIndex peer, bool knows) { knows_symbols_[peer] = knows; }
+    /// The same for kHelloReplicas.
+    [[nodiscard]] bool knows_replicas(PeerIndex peer) const { return knows_replicas_[peer]; }
+    void set_knows_replicas(PeerIndex peer, bool knows) { knows_replicas_[peer] = knows; }
 
     void send(PeerIndex peer, const protocol::topics::Frame& frame, std::string_view name = {});
     /// `serial`: see Topic::serial(). `memory` is what `reading` points to. It is kept until the cursor has ended.
@@ -79,6 +83,7 @@ private:
     dataplane::topics::SharedState& shared_state_;
     std::vector<std::uint32_t> generations_;
     std::vector<bool> knows_symbols_;
+    std::vector<bool> knows_replicas_;
     std::pmr::map<PeerIndex, std::pmr::deque<TopicCommand>> waiting_;  ///< none is empty
     std::pmr::map<std::pair<PeerIndex, protocol::topics::TopicId>, std::shared_ptr<const void>> lent_;  ///< to cursors
     std::pmr::multimap<PeerIndex, Returning> returning_;

@@ -28,8 +28,11 @@ struct CursorMemory {
 }  // namespace
 
 const Topic* Publishing::find(std::string_view name) const {
+    const auto is_it = [name](const Topic* topic) {
+        return topic->name == name && topic->settings.role == Role::plain;
+    };
     for (const std::pmr::vector<Topic*>* const topics : {&topics_, &closing_}) {
-        if (const auto found = std::ranges::find(*topics, name, &Topic::name); found != topics->end()) {
+        if (const auto found = std::ranges::find_if(*topics, is_it); found != topics->end()) {
             return *found;
         }
     }
@@ -52,7 +55,10 @@ Topic& Publishing::add(Time now, std::string name, TopicSettings settings, std::
                                       std::move(settings), memory, epoch, now, journaling.link, memory_);
     const bool is_new_id = topic.id == slots_.size();
     is_new_id ? slots_.push_back(nullptr) : free_ids_.pop_front();
-    topics_.push_back(slots_[topic.id] = &topic);
+    topic.is_withheld = topic.settings.role == Role::replicated || topic.settings.role == Role::submissions;
+    if (!topic.is_private()) {
+        topics_.push_back(slots_[topic.id] = &topic);
+    }
     if (journaling.link != nullptr) {
         journaled_.push_back(&topic);
         if (journaling.stage.empty()) {
@@ -63,11 +69,13 @@ Topic& Publishing::add(Time now, std::string name, TopicSettings settings, std::
     }
     for (auto& [peer, greeting] : greeted_) {
         greeting.offered += is_new_id && greeting.offered == topic.id ? 1 : 0;
-        if (greeting.offered > topic.id) {  // otherwise continue_offers() gets there
+        if (greeting.offered > topic.id && !topic.is_private()) {  // otherwise continue_offers() gets there
             introduce(now, topic, peer);
         }
     }
-    report_denied_patterns(topic);
+    if (!topic.is_private()) {
+        report_denied_patterns(topic);
+    }
     return topic;
 }
 
@@ -86,7 +94,11 @@ Refusal Publishing::make_any_room(Topic& topic, std::size_t size, std::optional<
     if (topic.writer.has_room(topic.word_for(size, key.has_value()))) {
         return Refusal::none;
     }
-    if (topic.taken != nullptr && !topic.journal->may_skip && topic.journal->state == JournalLink::State::failed) {
+    if (topic.is_withheld) {
+        return Refusal::held;
+    }
+    if (topic.journal != nullptr && topic.taken != nullptr && !topic.journal->may_skip &&
+        topic.journal->state == JournalLink::State::failed) {
         if (!protocol::mutated(protocol::Mutant::r20_refusal_forgotten)) {
             topic.writer.end_segment();  // or a shorter message would still fit
         }
@@ -118,6 +130,9 @@ void Publishing::activate(Topic& topic) {
     topic.set_active(true);
     topic.next_at_last_look = 0;
     active_.push_back(&topic);
+    if (topic.settings.role == Role::submissions) {
+        deadline_ = Time();  // the leader may be this node
+    }
     if (look_at_.is_never()) {
         deadline_ = look_at_ = Time();
     }
@@ -134,17 +149,25 @@ void Publishing::retire(Topic& topic) {
 // — peers —
 
 void Publishing::offer(Time now, Topic& topic, PeerIndex peer) {
+    if (!may_offer(topic, peer)) {
+        return;
+    }
     if (const auto greeting = greeted_.find(peer); greeting != greeted_.end() && greeting->second.spent[topic.id]) {
         return warn_of_old_peer(topic, peer, "it cannot read a topic that has taken the place of a closed one");
     }
     const auto age = static_cast<std::uint64_t>(std::max<std::int64_t>((clock_.now(now) - topic.born).ns(), 0));
     outbox_.send(peer,
                  {.kind = FrameKind::offer,
-                  .flags = topic.journal != nullptr ? protocol::topics::kOfferJournaled : std::uint8_t{0},
+                  .flags = static_cast<std::uint8_t>(
+                      (topic.journal != nullptr ? protocol::topics::kOfferJournaled : 0) |
+                      (topic.settings.role == Role::replicated ? protocol::topics::kOfferReplicated : 0)),
                   .topic = topic.id,
                   .a = topic.epoch,
                   .b = age},
                  topic.name);
+    if (topic.leader_epoch != 0) {
+        outbox_.send(peer, {.kind = FrameKind::lead, .topic = topic.id, .a = topic.epoch, .b = topic.leader_epoch});
+    }
     if (topic.phase == Topic::Phase::ending) {
         tell_end(topic, peer);
     }
@@ -220,7 +243,8 @@ void Publishing::on_new_stream(Time now, PeerIndex peer, bool has_restarted) {
         if (found != topic.subscribers.end()) {
             found->second.key_set = 0;
         }
-        if (!has_restarted || found == topic.subscribers.end()) {
+        // The subscriber of a replicated topic may have moved to another replica meanwhile.
+        if ((!has_restarted && topic.settings.role == Role::plain) || found == topic.subscribers.end()) {
             continue;
         }
         if (found->second.holds && !protocol::mutated(protocol::Mutant::r17_restart_unholds)) {
@@ -284,7 +308,8 @@ bool Publishing::on_open(Time now, PeerIndex peer, const Frame& asked) {
     const bool is_extended = (asked.flags & protocol::topics::kOpenExtended) != 0;
     const std::uint64_t key_set = is_extended ? word_in(asked.bytes, 2) : 0;
     const auto greeting = greeted_.find(peer);
-    if (at(asked.topic) == nullptr || (is_extended && word_in(asked.bytes, 1) != at(asked.topic)->epoch) ||
+    if (at(asked.topic) == nullptr || !may_offer(*at(asked.topic), peer) ||
+        (is_extended && word_in(asked.bytes, 1) != at(asked.topic)->epoch) ||
         (greeting != greeted_.end() && greeting->second.spent[asked.topic])) {
         return asked.topic < slots_.size();  // for a topic that has been closed
     }
@@ -302,8 +327,11 @@ bool Publishing::on_open(Time now, PeerIndex peer, const Frame& asked) {
     topic.declined.erase(peer);
     outbox_.set_barred(peer, topic.id, false);
     searches_.erase({peer, topic.id});
-    asked.b == protocol::topics::kFromTime ? search(topic, peer, asked, key_set)
-                                           : open(now, topic, peer, asked, key_set);
+    if (asked.b == protocol::topics::kFromTime) {
+        search(topic, peer, asked, key_set);
+    } else if (!defer(topic, peer, asked, key_set)) {
+        open(now, topic, peer, asked, key_set);
+    }
     return true;
 }
 
@@ -450,10 +478,12 @@ void Publishing::note_room() {
 }
 
 bool Publishing::on_close(Time now, PeerIndex peer, const Frame& frame) {
-    if (!on_progress(peer, frame)) {
+    Topic* const topic = at(frame.topic);
+    // The subscriber of a replicated topic may be ahead of this replica.
+    if (!on_progress(peer, frame) && (topic == nullptr || topic->settings.role == Role::plain)) {
         return false;
     }
-    if (Topic* const topic = at(frame.topic)) {
+    if (topic != nullptr) {
         remove_subscriber(now, *topic, peer);
     }
     return true;

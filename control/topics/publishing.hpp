@@ -17,6 +17,7 @@
 #include <utility>
 #include <vector>
 
+#include "control/topics/exact_clock.hpp"
 #include "control/topics/item.hpp"
 #include "control/topics/outbox.hpp"
 #include "control/topics/permission_guard.hpp"
@@ -24,7 +25,6 @@
 #include "control/topics/work_budget.hpp"
 #include "protocol/check.hpp"
 #include "protocol/time.hpp"
-#include "control/topics/exact_clock.hpp"
 
 namespace bowline::control::topics {
 
@@ -64,7 +64,7 @@ public:
     [[nodiscard]] const Topic* labelled(Label label) const {
         return label - kOwnLabel < made_.size() ? &made_[label - kOwnLabel] : nullptr;
     }
-    /// Also one that is still being closed.
+    /// Also one that is still being closed. Only of Role::plain.
     [[nodiscard]] const Topic* find(std::string_view name) const;
     /// That add() is going to give; nothing if all are taken. A release up to 0.3.0 cannot read a topic whose id it has
     /// seen before, so once there has been such a peer, ids are reused as late as possible.
@@ -106,6 +106,31 @@ public:
     [[nodiscard]] bool take_room() { return has_room_ && std::exchange(has_room_, false); }
     /// Whether a send may be waiting for somebody's progress.
     [[nodiscard]] bool may_be_held() const { return !held_.empty(); }
+
+    // — replicated topics: publishing_replicas.cpp —
+
+    /// Where a whole record goes, to be followed by commit_record(). nullptr while the topic is held.
+    [[nodiscard]] std::byte* reserve(Topic& topic, protocol::topics::RecordWord word) {
+        return topic.writer.has_room(word) || begin_segment(topic)
+                   ? topic.writer.message_of(word) - word.message_offset()
+                   : nullptr;
+    }
+    /// With `key`, the record also becomes the newest of that.
+    std::uint64_t commit_record(Topic& topic, protocol::topics::RecordWord word, std::optional<std::uint64_t> key) {
+        const std::uint64_t number = key ? topic.writer.commit_keyed(word, *key) : topic.writer.commit(word);
+        if (!topic.is_active) [[unlikely]] {
+            activate(topic);
+        }
+        return number;
+    }
+    /// Offers a withheld topic. `leader_epoch`: 0 unless this node leads it.
+    void announce(protocol::Time now, Topic& topic, std::uint64_t leader_epoch);
+    /// Until its next message, its readers need not poll it.
+    void retire(Topic& topic);
+    /// A send that was held is worth another try.
+    void note_room();
+    /// Has a poll look at the topics that are being closed.
+    void look_at_closing() { deadline_ = closing_.empty() ? deadline_ : protocol::Time(); }
 
     // — peers —
 
@@ -162,7 +187,8 @@ public:
 
 private:
     using RecordWord = protocol::topics::RecordWord;
-    /// An opening from a time, until the journal has found the number.
+    /// An opening from a time, until the journal has found the number. Without a reader, one that is ahead of the
+    /// topic.
     struct Search {
         protocol::topics::Frame open;
         const JournalLink::Reader* reader;
@@ -191,13 +217,11 @@ private:
         bool is_denied = false;
     };
 
-    std::uint64_t commit_record(Topic& topic, RecordWord word, std::optional<std::uint64_t> key) {
-        const std::uint64_t number = key ? topic.writer.commit_keyed(word, *key) : topic.writer.commit(word);
-        if (!topic.is_active) [[unlikely]] {
-            activate(topic);
-        }
-        return number;
-    }
+    /// Returns false if the topic is held.
+    static bool begin_segment(Topic& topic);
+    [[nodiscard]] bool may_offer(const Topic& topic, PeerIndex peer) const;
+    /// Keeps an open until a replicated topic has reached its number. Returns false if it can be answered now.
+    bool defer(const Topic& topic, PeerIndex peer, const protocol::topics::Frame& open, std::uint64_t key_set);
     [[gnu::noinline]] Refusal make_any_room(Topic& topic, std::size_t size, std::optional<std::uint64_t> key);
     [[gnu::noinline]] void activate(Topic& topic);
     bool send_offers(protocol::Time now, PeerIndex peer, WorkBudget& budget);
@@ -212,11 +236,8 @@ private:
     void run_cursor(const Topic& topic, PeerIndex peer, dataplane::topics::Reading reading, const SubscriberKeys* keys);
     [[nodiscard]] const SubscriberKeys* key_set_of(PeerIndex peer, std::uint64_t id) const;
     void pass_journal_events(Topic& topic);
-    /// Until its next message, its readers need not poll it.
-    void retire(Topic& topic);
     void send_epochs(const Topic& topic, PeerIndex peer, std::uint64_t serial);
     void release_synced(Topic& topic);
-    void note_room();
     void tell(Item::Kind kind, const Topic& topic, PeerIndex peer, const Subscriber& subscriber);
     void list(Topic& topic, PeerIndex peer, Subscriber& subscriber);
     void unlist(protocol::Time now, Topic& topic, PeerIndex peer, Subscriber& subscriber);
@@ -230,7 +251,6 @@ private:
     void tend_soon(Topic& topic);
     void remove_subscriber(protocol::Time now, Topic& topic, PeerIndex peer);
 
-    void look_at_closing() { deadline_ = closing_.empty() ? deadline_ : protocol::Time(); }
     bool continue_closing(protocol::Time now, Topic& topic);
     void tell_end(Topic& topic, PeerIndex peer);
     void tell_gone(protocol::Time now, Topic& topic);

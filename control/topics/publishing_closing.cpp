@@ -118,6 +118,9 @@ void Publishing::tell_gone(Time now, Topic& topic) {
         }
     }
     for (auto& [peer, greeting] : greeted_) {
+        if (!may_offer(topic, peer)) {
+            continue;
+        }
         const bool has_heard_of_it = greeting.offered > topic.id && may_subscribe(peer, topic.name);
         if (!outbox_.knows_symbols(peer)) {
             greeting.spent[topic.id] = greeting.spent[topic.id] || greeting.offered > topic.id;
@@ -152,18 +155,23 @@ bool Publishing::continue_closing(Time now, Topic& topic) {
             (has_failed && topic.stage != nullptr ? journal->synced + 1 : topic.front().writer.next_number())) {
             return false;  // the journal has news when it has synced more
         }
+        if (topic.settings.role == Role::submissions && *topic.taken + 1 != topic.writer.next_number()) {
+            return false;
+        }
         topic.phase = Phase::ending;
         topic.gone_at = clock_.now(now) + topic.settings.hold_limit;
         retire(topic);
         for (const auto& [peer, greeting] : greeted_) {
-            if (is_introduced(topic, peer) && may_subscribe(peer, topic.name) && !greeting.spent[topic.id]) {
+            if (topic.settings.role == Role::plain && is_introduced(topic, peer) && may_subscribe(peer, topic.name) &&
+                !greeting.spent[topic.id]) {
                 tell_end(topic, peer);
             }
         }
     }
     if (topic.phase == Phase::ending) {
         const Time gone_at = is_read_to_end(topic) ? earlier(hellos_due(topic), topic.gone_at) : topic.gone_at;
-        if (now < gone_at && !protocol::mutated(protocol::Mutant::r32_waits_for_nobody)) {
+        if (topic.settings.role == Role::plain && now < gone_at &&
+            !protocol::mutated(protocol::Mutant::r32_waits_for_nobody)) {
             deadline_ = earlier(deadline_, gone_at);
             return false;
         }
@@ -185,7 +193,10 @@ bool Publishing::continue_closing(Time now, Topic& topic) {
     hooks.release(topic);
     topic.phase = Phase::closed;
     free_ids_.push_back(topic.id);
-    items_.push_back({.second = topic.last, .label = topic.label, .peer = outbox_.self(), .kind = Item::Kind::closed});
+    if (topic.settings.role == Role::plain || topic.settings.role == Role::submissions) {
+        items_.push_back(
+            {.second = topic.last, .label = topic.label, .peer = outbox_.self(), .kind = Item::Kind::closed});
+    }
     return true;
 }
 

@@ -95,9 +95,12 @@ void Publishing::on_journal_news() {
 void Publishing::answer_searches(protocol::Time now) {
     for (auto next = searches_.begin(); next != searches_.end();) {
         auto [key, found] = *next++;  // a copy, since it is erased
-        if (found.reader->answered == found.reader->asked) {
-            Topic& topic = *at(key.second);
-            found.open.b = std::min(found.reader->found.load(), topic.writer.next_number());
+        Topic& topic = *at(key.second);
+        if (found.reader != nullptr ? found.reader->answered == found.reader->asked
+                                    : found.open.b <= topic.writer.next_number()) {
+            if (found.reader != nullptr) {
+                found.open.b = std::min(found.reader->found.load(), topic.writer.next_number());
+            }
             searches_.erase(key);
             open(now, topic, key.first, found.open, found.key_set);
             look_at_closing();

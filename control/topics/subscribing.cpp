@@ -115,7 +115,10 @@ std::vector<Label> Subscribing::cancel(std::uint64_t id) {
 }
 
 void Subscribing::reconsider(Label label) {
-    const Feed& feed = *by_label_[label];
+    Feed& feed = *by_label_[label];
+    if (feed.is_replicated) {
+        return choose_soon(feed);
+    }
     if (const std::pmr::vector<Offer>& offers = sources_[feed.peer].offers;
         feed.topic < offers.size() && offers[feed.topic].name == feed.name && earliest_for(feed.name) != 0) {
         consider(feed.peer, feed.topic);
@@ -176,6 +179,7 @@ bool Subscribing::on_offer(Time now, PeerIndex peer, const Frame& frame) {
     const Duration age = Duration::ns(static_cast<std::int64_t>(std::min(frame.b, std::uint64_t{1} << 62U)));
     source.offers[frame.topic] = {std::pmr::string(name, memory_), frame.a, clock_.now(now) - age,
                                   (frame.flags & protocol::topics::kOfferJournaled) != 0};
+    source.offers[frame.topic].is_replicated = (frame.flags & protocol::topics::kOfferReplicated) != 0;
     consider(peer, frame.topic);
     return true;
 }
@@ -185,20 +189,23 @@ Feed* Subscribing::feed_named(PeerIndex peer, std::string_view name) {
     if (const auto named = source.by_name.find(name); named != source.by_name.end()) {
         return named->second;
     }
+    Feed* const made = add_feed(peer, name);
+    return made != nullptr ? source.by_name.emplace(made->name, made).first->second : nullptr;
+}
+
+Feed* Subscribing::add_feed(PeerIndex peer, std::string_view name) {
     if (feeds_.size() == kFeedsMax) {
         items_.push_back({.peer = peer, .kind = Item::Kind::refused});
         return nullptr;
     }
     by_label_.resize(feeds_.size() + 2);
     Feed& made = feeds_.emplace_back(static_cast<Label>(feeds_.size() + 1), peer, name, memory_);
-    by_label_[made.label] = &made;
-    return source.by_name.emplace(made.name, &made).first->second;
+    return by_label_[made.label] = &made;
 }
 
 /// Answers an offer.
 void Subscribing::consider(PeerIndex peer, TopicId topic) {
-    Source& source = sources_[peer];
-    const Offer& offer = source.offers[topic];
+    const Offer& offer = sources_[peer].offers[topic];
     const std::uint64_t subscription = has_left_ ? 0 : earliest_for(offer.name);
     if (subscription == 0) {
         // Its close may have gone down with the last stream (R16).
@@ -208,6 +215,9 @@ void Subscribing::consider(PeerIndex peer, TopicId topic) {
         }
         return;
     }
+    if (offer.is_replicated) {
+        return consider_replica(peer, topic);
+    }
     Feed* const named = feed_named(peer, offer.name);
     if (named == nullptr) {
         return;
@@ -216,6 +226,12 @@ void Subscribing::consider(PeerIndex peer, TopicId topic) {
     if (feed.topic != topic && feed_of(peer, feed.topic) == &feed) {
         return;  // the peer has offered one name under two numbers
     }
+    accept(feed, topic, subscription);
+}
+
+void Subscribing::accept(Feed& feed, TopicId topic, std::uint64_t subscription) {
+    Source& source = sources_[feed.peer];
+    const Offer& offer = source.offers[topic];
     if (decline(feed, topic, subscription)) {
         return;
     }
@@ -240,7 +256,7 @@ void Subscribing::consider(PeerIndex peer, TopicId topic) {
 void Subscribing::begin(Feed& feed, const Offer& offer, std::uint64_t subscription) {
     const auto& [interest, made] = subscriptions_.at(subscription);
     const auto given = std::ranges::find_if(interest.positions, [&](const Position& position) {
-        return position.topic == std::string_view(feed.name) && position.publisher == name_of_(feed.peer);
+        return position.topic == std::string_view(feed.name) && position.publisher == name_of_(feed.publisher);
     });
     if (feed.subscription == 0) {
         feed.known_next = 0;
@@ -386,7 +402,7 @@ void Subscribing::start(Feed& feed, const Frame& frame) {
         items_.push_back({.number = frame.b,
                           .second = feed.known_next - 1,
                           .label = feed.label,
-                          .peer = feed.peer,
+                          .peer = feed.publisher,
                           .kind = Item::Kind::rewound});
         // The application undoes those messages, so it needs them again if their publisher returns.
         std::erase_if(feed.left_at, [&](const auto& place) { return place.first == feed.known_epoch; });
@@ -402,8 +418,11 @@ void Subscribing::start(Feed& feed, const Frame& frame) {
     feed.next = frame.b;
     feed.handled = feed.stored = feed.told = frame.b - 1;
     feed.was_journaled = feed.is_journaled;
-    items_.push_back(
-        {.number = frame.b, .second = feed.epoch, .label = feed.label, .peer = feed.peer, .kind = Item::Kind::started});
+    items_.push_back({.number = frame.b,
+                      .second = feed.epoch,
+                      .label = feed.label,
+                      .peer = feed.publisher,
+                      .kind = Item::Kind::started});
     if (feed.selection != nullptr) {
         start_selection(feed, frame);
     }
@@ -427,7 +446,7 @@ void Subscribing::defer_to(Feed& feed, std::uint64_t end) {
         items_.push_back({.number = feed.next,
                           .second = end - 1,
                           .label = feed.label,
-                          .peer = feed.peer,
+                          .peer = feed.publisher,
                           .kind = Item::Kind::deferred});
     }
 }
@@ -435,6 +454,9 @@ void Subscribing::defer_to(Feed& feed, std::uint64_t end) {
 /// Its publisher's process has ended. A shared log shows how many messages are left unread, and so does an `ask`. Those
 /// in a journal are not lost.
 void Subscribing::end_log(Feed& feed) {
+    if (feed.is_replicated) {
+        return leave_replica(feed);
+    }
     leave_groups(feed);
     if (feed.is_journaled && feed.wants_replay) {
         const std::uint64_t end = std::min(std::max(feed.stops_at, feed.shared ? feed.shared->log.next_number() : 0),
@@ -473,7 +495,9 @@ void Subscribing::on_new_stream(PeerIndex peer, bool has_restarted) {
         leave_groups(*feed);
         end_remote_filter(*feed);
         feed->owes_end_ack = false;
-        if (has_restarted) {
+        if (feed->is_replicated) {
+            leave_replica(*feed);
+        } else if (has_restarted) {
             end_log(*feed);
             // A journal may go on in the same epoch. What the new process publishes is younger than the subscription.
             feed->from = feed->from == protocol::topics::kFromNow ? protocol::topics::kFromBirth : feed->from;
@@ -491,6 +515,9 @@ void Subscribing::on_new_stream(PeerIndex peer, bool has_restarted) {
 
 void Subscribing::on_liveness(PeerIndex peer, bool is_up) {
     sources_[peer].is_up = is_up;
+    for (const auto& [name, feed] : replicated_) {
+        choose_soon(*feed);
+    }
     for (Feed* const feed : sources_[peer].feeds) {
         if (feed != nullptr && is_up && feed->state == Feed::State::away && feed->is_offered) {
             open(*feed);
@@ -523,8 +550,8 @@ void Subscribing::on_stopped(PeerIndex peer) {
 
 bool Subscribing::on_data(PeerIndex peer, const Frame& frame) {
     Feed* const feed = feed_of(peer, frame.topic);
-    if (feed == nullptr || feed->state != Feed::State::open) {
-        return true;
+    if (feed == nullptr || feed->state != Feed::State::open) [[unlikely]] {
+        return !on_other_data || on_other_data(peer, frame);
     }
     if (feed->shared) [[unlikely]] {
         if (!feed->is_replaying) {
@@ -651,6 +678,7 @@ void Subscribing::on_deadline(Time now) {
     if (owing_seen_ == 0) {
         next_round_at_ = Time::never();
     }
+    std::erase_if(choosing_, [this](Label label) { return choose_replica(*by_label_[label]); });
     bool is_done = true;
     for (auto peer = sharing_.begin(); peer != sharing_.end() && is_done;) {
         is_done = continue_sharing(peer->second);
@@ -665,8 +693,9 @@ void Subscribing::on_deadline(Time now) {
         is_done = budget_.spend(WorkBudget::kControl);
     }
     is_done = is_done && continue_progress(now);
-    deadline_ =
-        !is_done ? Time() : earlier(next_round_at_, sharing_.empty() ? Time::never() : now + kAskNeighboursAgain);
+    deadline_ = !is_done || !choosing_.empty()
+                    ? Time()
+                    : earlier(next_round_at_, sharing_.empty() ? Time::never() : now + kAskNeighboursAgain);
     poll_deadline_ = needs_every_poll() ? Time() : deadline_;
 }
 

@@ -17,12 +17,12 @@
 #include <utility>
 #include <vector>
 
+#include "control/topics/exact_clock.hpp"
 #include "control/topics/feed.hpp"
 #include "control/topics/figures_lock.hpp"
 #include "control/topics/outbox.hpp"
 #include "control/topics/permission_guard.hpp"
 #include "control/topics/work_budget.hpp"
-#include "control/topics/exact_clock.hpp"
 
 namespace bowline::control::topics {
 
@@ -120,6 +120,12 @@ public:
     bool on_end(PeerIndex peer, const protocol::topics::Frame& frame);
     void follow_ends();
 
+    // — replicated topics: subscribing_replicas.cpp —
+
+    void on_lead(PeerIndex peer, const protocol::topics::Frame& frame);
+    /// Gets the `records` and `part` frames that are for no open feed, such as those of a private topic.
+    std::function<bool(PeerIndex, const protocol::topics::Frame&)> on_other_data;
+
     // — positions: subscribing_positions.cpp —
 
     /// A position changes only when the application has had an item (R15).
@@ -198,6 +204,8 @@ private:
         protocol::Time born = {};  ///< on our clock, and not before the truth
         bool is_journaled = false;
         std::uint64_t ends_at = 0;  ///< the number after its last, if it is closed
+        bool is_replicated = false;
+        std::uint64_t leader_epoch = 0;  ///< the last in which the peer has led the topic
     };
     struct KeyChange {
         std::uint64_t set;
@@ -241,7 +249,10 @@ private:
     void choose_progress(Feed& feed);
     /// Makes the feed if there is none. nullptr, after an event, if there are too many.
     [[nodiscard]] Feed* feed_named(PeerIndex peer, std::string_view name);
+    [[nodiscard]] Feed* add_feed(PeerIndex peer, std::string_view name);
     void consider(PeerIndex peer, protocol::topics::TopicId topic);
+    /// Answers the offer of `feed.peer` with that number.
+    void accept(Feed& feed, protocol::topics::TopicId topic, std::uint64_t subscription);
     void begin(Feed& feed, const Offer& offer, std::uint64_t subscription);
     void open(Feed& feed);
     /// Returns false while the answer is pending.
@@ -306,6 +317,15 @@ private:
     static bool is_newest_taken(FeedSelection& own, std::uint64_t key, std::uint64_t number);
     void release_rest();
 
+    void consider_replica(PeerIndex peer, protocol::topics::TopicId topic);
+    /// Has a poll choose the replica that the feed reads from.
+    void choose_soon(Feed& feed);
+    void leave_replica(Feed& feed);
+    /// Returns false if it has to wait for a later poll.
+    bool choose_replica(Feed& feed);
+    /// Whether the application has yet to get any of the feed's items from `first` on.
+    [[nodiscard]] bool has_items_of(const Feed& feed, std::size_t first) const;
+
     void expect_end(Feed& feed, std::uint64_t end);
     void start_unanswered(Feed& feed, std::uint64_t published_from);
     void tell_end(Feed& feed);
@@ -347,6 +367,11 @@ private:
     bool has_left_ = false;
     bool wants_epochs_ = false;
     std::pmr::vector<Feed*> by_label_{memory_};  ///< into `feeds_`, because indexing a deque is slow
+
+    std::pmr::map<std::string_view, Feed*> replicated_{memory_};
+    /// Where those have been offered. An entry may be outdated.
+    std::pmr::map<Label, std::pmr::set<std::pair<PeerIndex, protocol::topics::TopicId>>> replica_offers_{memory_};
+    std::pmr::set<Label> choosing_{memory_};
 
     std::map<std::uint64_t, Selection> selections_;  ///< by subscription
     std::pmr::map<PeerIndex, Upload> uploads_{memory_};

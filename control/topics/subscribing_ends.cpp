@@ -34,7 +34,9 @@ bool Subscribing::on_end(PeerIndex peer, const protocol::topics::Frame& frame) {
         }
     }
     Feed* const feed = feed_of(peer, frame.topic);
-    if (feed != nullptr && feed->epoch == frame.a) {
+    if (feed != nullptr && feed->epoch == frame.a && feed->is_replicated) {
+        detach(*feed);
+    } else if (feed != nullptr && feed->epoch == frame.a) {
         expect_end(*feed, frame.b);
         if (!is_gone) {
             feed->owes_end_ack = true;
@@ -83,7 +85,8 @@ void Subscribing::tell_end(Feed& feed) {
         feed.selection->token = 0;
     }
     feed.has_ended = true;
-    items_.push_back({.second = feed.ends_at - 1, .label = feed.label, .peer = feed.peer, .kind = Item::Kind::ended});
+    items_.push_back(
+        {.second = feed.ends_at - 1, .label = feed.label, .peer = feed.publisher, .kind = Item::Kind::ended});
 }
 
 void Subscribing::forget_end(Feed& feed) {
@@ -96,6 +99,9 @@ void Subscribing::forget_end(Feed& feed) {
 /// The feed keeps its position, and starts anew if its name is offered again.
 void Subscribing::detach(Feed& feed) {
     feed.is_offered = false;
+    if (feed.is_replicated) {
+        return leave_replica(feed);
+    }
     close(feed);
     forget_end(feed);
     feed.stops_at = 0;

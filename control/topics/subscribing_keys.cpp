@@ -155,7 +155,7 @@ void Subscribing::apply_additions(Feed& feed, std::uint64_t version, std::uint64
             items_.push_back({.number = first,
                               .second = addition.version,
                               .label = feed.label,
-                              .peer = feed.peer,
+                              .peer = feed.publisher,
                               .kind = Item::Kind::keys_added});
         }
         if (!own.wants_all_values && !feed.has_ended) {
@@ -331,7 +331,7 @@ bool Subscribing::take_value(Feed& feed, const Frame& frame) {
                           .number = frame.a,
                           .size = static_cast<std::uint32_t>(size),
                           .label = feed.label,
-                          .peer = feed.peer,
+                          .peer = feed.publisher,
                           .kind = Item::Kind::initial_value});
         needs_release_ = true;
     }

@@ -69,6 +69,9 @@ void Subscribing::on_permission(PeerIndex peer, const protocol::topics::Frame& f
             suspend(*feed);
             const bool is_publishers = frame.b == static_cast<std::uint64_t>(Denial::publisher);
             report_denied(*feed, is_publishers ? Denial::publisher : Denial::subscriber, feed->subscription, peer);
+            if (feed->is_replicated) {
+                leave_replica(*feed);
+            }
         }
     }
 }

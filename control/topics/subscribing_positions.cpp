@@ -10,10 +10,11 @@ namespace bowline::control::topics {
 
 std::optional<Position> Subscribing::position_of(const Feed& feed) const {
     if (feed.known_next != 0 && !protocol::mutated(protocol::Mutant::r15_position_forgotten)) {
-        return Position{std::string(name_of_(feed.peer)), std::string(feed.name), feed.known_epoch, feed.known_next};
+        return Position{std::string(name_of_(feed.publisher)), std::string(feed.name), feed.known_epoch,
+                        feed.known_next};
     }
     if (feed.has_started()) {
-        return Position{std::string(name_of_(feed.peer)), std::string(feed.name), feed.epoch, feed.handled + 1};
+        return Position{std::string(name_of_(feed.publisher)), std::string(feed.name), feed.epoch, feed.handled + 1};
     }
     return std::nullopt;
 }
@@ -30,7 +31,7 @@ std::vector<Position> Subscribing::positions(std::uint64_t id) const {
     }
     for (const Feed& feed : feeds_) {
         // A program may give one list to all its subscriptions. None of them may return an outdated entry of it.
-        const std::pair<std::string_view, std::string_view> log(name_of_(feed.peer), feed.name);
+        const std::pair<std::string_view, std::string_view> log(name_of_(feed.publisher), feed.name);
         if (feed.subscription != 0 && (protocol::topics::matches(interest.pattern, feed.name) || known.contains(log))) {
             if (std::optional<Position> position = position_of(feed)) {
                 known[log] = *std::move(position);
@@ -87,20 +88,21 @@ bool Subscribing::mark_stored(std::uint64_t id, const Position& position) {
     if (found == subscriptions_.end() || !protocol::topics::matches(found->second.first.pattern, position.topic)) {
         return false;
     }
-    for (const Source& source : sources_) {
-        const auto named = source.by_name.find(position.topic);
-        if (named == source.by_name.end() || name_of_(named->second->peer) != position.publisher) {
-            continue;
+    const auto mark = [&](const std::pmr::map<std::string_view, Feed*>& feeds) {
+        const auto named = feeds.find(position.topic);
+        if (named == feeds.end() || name_of_(named->second->publisher) != position.publisher) {
+            return false;
         }
         // A position from before a restart or a rollback says nothing about the messages that are being read now.
         Feed& feed = *named->second;
-        if (position.epoch == feed.epoch && position.next <= feed.next && position.next > feed.stored + 1) {
-            feed.stored = position.next - 1;
-            owe_progress(feed);
-            return true;
+        if (position.epoch != feed.epoch || position.next > feed.next || position.next <= feed.stored + 1) {
+            return false;
         }
-    }
-    return false;
+        feed.stored = position.next - 1;
+        owe_progress(feed);
+        return true;
+    };
+    return mark(replicated_) || std::ranges::any_of(sources_, mark, &Source::by_name);
 }
 
 }  // namespace bowline::control::topics

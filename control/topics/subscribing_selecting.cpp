@@ -251,7 +251,10 @@ bool Subscribing::must_postpone(PeerIndex peer, const protocol::topics::Frame& o
         !named->second->has_started()) {
         return false;
     }
-    const Feed& feed = *named->second;
+    return has_items_of(*named->second, first);
+}
+
+bool Subscribing::has_items_of(const Feed& feed, std::size_t first) const {
     return (feed.selection != nullptr &&
             (feed.selection->has_passed || (feed.selection->conflator && !feed.selection->conflator->empty()))) ||
            std::ranges::any_of(std::span(items_).subspan(first),

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
@@ -25,6 +26,14 @@ namespace bowline::control::topics {
 /// An epoch has 53 bits, so that it survives a reader of JSON that knows only doubles.
 [[nodiscard]] constexpr std::uint64_t epoch_from(std::uint64_t entropy) { return entropy >> 11U | 1U; }
 
+enum class Role : std::uint8_t {
+    plain,
+    replicated,  ///< the committed messages of a replica
+    // The others are private: they have a number, so that cursors can read them, but are offered to nobody.
+    replica_log,  ///< all messages of a replica
+    submissions,  ///< what this node submits to a replicated topic
+};
+
 struct TopicSettings {
     dataplane::topics::LogShape shape{.history_bytes = 16U << 20U, .keys_max = 4096, .keyed_message_max = 1024};
     std::vector<std::string> hold_for;
@@ -32,6 +41,8 @@ struct TopicSettings {
     protocol::Duration hold_limit = protocol::Duration::s(10);
     std::uint32_t subscribers_max = 1024;
     bool has_timestamps = false;  ///< the shape's `keyed_message_max` then includes one
+    Role role = Role::plain;
+    std::size_t message_max = SIZE_MAX;  ///< if that is less than the shape allows
 };
 
 /// A peer that reads one of this node's topics. The atomics change without the topic manager's lock.
@@ -80,8 +91,9 @@ struct Topic {
           std::span<std::byte> memory, std::uint64_t log_epoch, protocol::Time now, JournalLink* link = nullptr,
           std::pmr::memory_resource* records = std::pmr::new_delete_resource())
         : writer(memory, wanted.shape, log_epoch, link != nullptr ? link->first : 1, wanted.has_timestamps),
-          message_max(wanted.shape.message_max() -
-                      (wanted.has_timestamps ? protocol::topics::RecordWord::kStampBytes : 0)),
+          message_max(std::min(
+              wanted.message_max,
+              wanted.shape.message_max() - (wanted.has_timestamps ? protocol::topics::RecordWord::kStampBytes : 0))),
           keyed_message_max(wanted.shape.keyed_message_max -
                             (wanted.has_timestamps ? protocol::topics::RecordWord::kStampBytes : 0)),
           unstamped_below(wanted.has_timestamps ? 0 : message_max + 1),
@@ -107,6 +119,7 @@ struct Topic {
     [[nodiscard]] protocol::topics::RecordWord word_for(std::size_t size, bool is_keyed) const {
         return protocol::topics::RecordWord::of(size, is_keyed, is_stamped);
     }
+    [[nodiscard]] bool is_private() const { return settings.role >= Role::replica_log; }
     void set_active(bool active) {
         is_active = active;
         takes_plain_sends = active && !is_stamped && !refuses_owner;
@@ -121,6 +134,7 @@ struct Topic {
     const bool is_stamped;
     bool refuses_owner = false;  ///< the application has closed it, but Senders may still have messages queued
     bool is_sealed = false;      ///< it takes no message from anybody
+    bool is_withheld = false;    ///< a replicated topic is not offered yet, or submissions are not accepted yet
     Phase phase = Phase::open;
     const protocol::topics::TopicId id;
     const Label label;
@@ -140,6 +154,7 @@ struct Topic {
     std::pmr::set<PeerIndex> unaware;   ///< they have not acknowledged its end
     protocol::Time gone_at;             ///< at the latest, once it is ending
     std::uint64_t last = 0;             ///< its last number, once it is not open
+    std::uint64_t leader_epoch = 0;     ///< the last in which this node has led it
 };
 
 /// The private log of a topic that delivers only what is synced. The journal reads this one. The topic's own log gets

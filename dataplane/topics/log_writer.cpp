@@ -42,6 +42,14 @@ TopicWriter::TopicWriter(std::span<std::byte> memory, const LogShape& shape, std
     BOWLINE_CHECK(static_cast<bool>(view_));
 }
 
+void TopicWriter::begin_at(std::uint64_t first) {
+    BOWLINE_CHECK(next_number_ == view_.first_number(0));
+    next_number_ = first;
+    end_ = at_ + view_.shape().segment_bytes();
+    header_->first_numbers[0].store(first, std::memory_order_relaxed);
+    header_->next_number.store(first, std::memory_order_release);
+}
+
 void TopicWriter::begin_segment() {
     const std::size_t bytes = view_.shape().segment_bytes();
     if (++segment_ >= kSegments) {

@@ -28,6 +28,8 @@ public:
     [[nodiscard]] std::uint64_t oldest_after_segment() const { return first_of_last(kSegments - 1); }
     [[nodiscard]] std::uint64_t middle_number() const { return view_.middle_number(); }
     void begin_segment();
+    /// Gives an empty log another first number. Nobody may have a cursor in it.
+    void begin_at(std::uint64_t first);
     /// Nothing has room until the next begin_segment().
     void end_segment() { end_ = at_; }
 

@@ -99,6 +99,14 @@ KindNames names_of_kind(Event::Kind kind) {
             return {"TopicClosed", "topic_closed"};
         case Event::Kind::topic_keys_added:
             return {"TopicKeysAdded", "topic_keys_added"};
+        case Event::Kind::leadership_gained:
+            return {"LeadershipGained", "leadership_gained"};
+        case Event::Kind::leadership_lost:
+            return {"LeadershipLost", "leadership_lost"};
+        case Event::Kind::submitter_ready:
+            return {"SubmitterReady", "submitter_ready"};
+        case Event::Kind::submissions_uncertain:
+            return {"SubmissionsUncertain", "submissions_uncertain"};
     }
     return {"unknown", "unknown"};
 }

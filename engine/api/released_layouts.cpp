@@ -224,6 +224,9 @@ Result<void> check_fits_v3(const Config& config, const char* release) {
     if (!config.metrics_topics.empty()) {
         return lacking(release, "key 'metrics_topics'");
     }
+    if (!config.replicas.empty()) {
+        return lacking(release, "key 'replicas'");
+    }
     if (config.arrival_times != Config::ArrivalTimes::off) {
         return lacking(release, "key 'arrival_times'");
     }

@@ -10,6 +10,7 @@
 
 #include <fmt/format.h>
 
+#include "control/replicas/replication.hpp"
 #include "dataplane/copy_message.hpp"
 #include "engine/api/use_topics.hpp"
 #include "engine/errors.hpp"
@@ -53,6 +54,14 @@ std::string fault_of(const PublishOptions& options) {
     }
     if (options.deliver > Deliver::synced) {
         return "deliver is none of its enumerators";
+    }
+    if (options.submit && (!options.hold_for.empty() || options.hold_for_all || options.deliver != Deliver::at_once ||
+                           options.restore_latest)) {
+        return "submit cannot be combined with hold_for, hold_for_all, deliver or restore_latest: leave those out";
+    }
+    if (options.submit && options.keyed_message_max > control::replicas::kKeyedMessageMax) {
+        return fmt::format("keyed_message_max is {}: with submit, give at most {}", options.keyed_message_max,
+                           control::replicas::kKeyedMessageMax);
     }
     const auto bad = std::ranges::find_if_not(options.hold_for, [](const std::string& name) {
         return static_cast<bool>(protocol::wire::NodeName::make(name));
@@ -131,6 +140,19 @@ std::string fault_of(const PublishOptions& options) {
 const control::topics::Item* item_behind(const detail::PeerState& peer, const detail::Opaque* buffer) {
     const engine::Topics* const topics = peer.engine->topics.get();
     return topics != nullptr ? topics->item_of(buffer) : nullptr;
+}
+
+/// The record that a message is in; nullptr if it is not of a topic.
+const std::byte* record_around(const detail::PeerState& peer, const detail::Opaque* buffer, const std::byte* message) {
+    return item_behind(peer, buffer) != nullptr
+               ? message -
+                     protocol::topics::RecordWord::of(0, peer.engine->topics.get()->is_keyed(buffer)).message_offset()
+               : nullptr;
+}
+
+protocol::topics::Submission submission_in(const std::byte* record) {
+    return (record != nullptr ? protocol::topics::submission_of(record) : std::nullopt)
+        .value_or(protocol::topics::Submission());
 }
 
 }  // namespace
@@ -222,7 +244,13 @@ Result<Publisher> Engine::publish(std::string_view name, const PublishOptions& o
                        "permission denied; add '" + state_->config.name +
                            "' to `publish` in the first [[permission]] that matches it, or add such a rule");
     }
-    if (const control::topics::Topic* const same = publishing.find(name)) {
+    const control::replicas::Replication* const replication = (*topics)->manager().replication();
+    if (replication != nullptr && !options.submit && replication->replica_of(name) != nullptr) {
+        return failure(Error::Kind::misuse, "it is a replicated topic; set the option submit (--submit)");
+    }
+    const control::replicas::Submitter* const submitter =
+        replication != nullptr ? replication->submitter_of(name) : nullptr;
+    if (const control::topics::Topic* const same = submitter != nullptr ? &submitter->log() : publishing.find(name)) {
         return failure(Error::Kind::misuse, same->front().refuses_owner
                                                 ? "it is still being closed; poll until its topic_closed event"
                                                 : "this node publishes it already; copy that Publisher");
@@ -232,19 +260,23 @@ Result<Publisher> Engine::publish(std::string_view name, const PublishOptions& o
                        "a node has at most 1024 topics; close one, or tell things apart by keys within one, to which "
                        "nodes can subscribe");
     }
-    const std::uint32_t stamp_bytes = options.timestamps ? protocol::topics::RecordWord::kStampBytes : 0;
+    const std::uint32_t stamp_bytes =
+        options.timestamps && !options.submit ? protocol::topics::RecordWord::kStampBytes : 0;
     const Result<PublisherState*> made = (*topics)->publish(
-        *state_, {.name = std::string(name),
-                  .settings = {.shape = {.history_bytes = static_cast<std::uint32_t>(options.history_bytes),
-                                         .keys_max = options.keys_max,
-                                         .keyed_message_max = options.keyed_message_max + stamp_bytes},
-                               .hold_for = options.hold_for,
-                               .hold_for_all = options.hold_for_all,
-                               .hold_limit = protocol::Duration::ns(options.hold_limit.count()),
-                               .subscribers_max = options.subscribers_max,
-                               .has_timestamps = options.timestamps},
-                  .delivers_synced = options.deliver == Deliver::synced,
-                  .restores_latest = options.restore_latest});
+        *state_,
+        {.name = std::string(name),
+         .settings = {.shape = {.history_bytes = static_cast<std::uint32_t>(options.history_bytes),
+                                .keys_max = options.keys_max,
+                                .keyed_message_max = options.keyed_message_max + stamp_bytes},
+                      .hold_for = options.hold_for,
+                      .hold_for_all = options.hold_for_all,
+                      .hold_limit = protocol::Duration::ns(options.hold_limit.count()),
+                      .subscribers_max = options.subscribers_max,
+                      .has_timestamps = stamp_bytes != 0,
+                      .role = options.submit ? control::topics::Role::submissions : control::topics::Role::plain,
+                      .message_max = options.submit ? control::replicas::kMessageMax : SIZE_MAX},
+         .delivers_synced = options.deliver == Deliver::synced,
+         .restores_latest = options.restore_latest});
     if (!made) {
         return failure(made.error().kind, made.error().message);
     }
@@ -365,6 +397,16 @@ PublisherStatus Publisher::status() const {
     return status;
 }
 
+SubmitterStatus Publisher::submitter_status() const {
+    if (state_ == nullptr || state_->submitter == nullptr || detail::is_inherited()) {
+        return {};
+    }
+    const std::optional<dataplane::PeerIndex> leader = state_->submitter->leader();
+    return {.first = state_->submitter->first(),
+            .committed = state_->submitter->committed(),
+            .leader = leader ? detail::Access::handle(state_->engine.peers[*leader]) : Peer()};
+}
+
 std::string Publisher::journal_error() const try {
     const bool is_there = state_ != nullptr && state_->topic.journal != nullptr && !detail::is_inherited();
     return is_there ? state_->topic.journal->error() : std::string();
@@ -414,15 +456,19 @@ bool Message::is_initial_value() const {
 }
 
 std::optional<std::chrono::system_clock::time_point> Message::send_time() const {
-    using protocol::topics::RecordWord;
-    if (item_behind(*peer_.state_, buffer_) == nullptr) {
-        return std::nullopt;
-    }
-    const bool is_keyed = peer_.state_->engine->topics.get()->is_keyed(buffer_);
-    const std::optional<std::int64_t> stamp =
-        protocol::topics::stamp_of(data_ - RecordWord::of(0, is_keyed).message_offset());
+    const std::byte* const record = record_around(*peer_.state_, buffer_, data_);
+    const std::optional<std::int64_t> stamp = record != nullptr ? protocol::topics::stamp_of(record) : std::nullopt;
     return stamp ? std::optional(std::chrono::system_clock::time_point(std::chrono::nanoseconds(*stamp)))
                  : std::nullopt;
+}
+
+std::string_view Message::submitter() const {
+    const std::string_view name = submission_in(record_around(*peer_.state_, buffer_, data_)).name;
+    return protocol::is_printable(name) ? name : std::string_view();
+}
+
+std::uint64_t Message::submission_number() const {
+    return submission_in(record_around(*peer_.state_, buffer_, data_)).number;
 }
 
 std::string_view Event::topic() const {

@@ -50,7 +50,9 @@ struct bowline_batch {  // NOLINT(readability-identifier-naming): named by the C
         const bowline_batch_detail detail = {
             .send_time_ns = bowline::c_abi::unix_ns_of(known.send_time()),
             .arrival_time_ns = bowline::c_abi::unix_ns_of(known.arrival_time()),
-            .flags = known.is_initial_value() ? uint64_t{BOWLINE_BATCH_INITIAL_VALUE} : 0};
+            .flags = known.is_initial_value() ? uint64_t{BOWLINE_BATCH_INITIAL_VALUE} : 0,
+            .submission_number = known.submission_number(),
+            .submitter = 0};
         if (detail.send_time_ns == 0 && detail.arrival_time_ns == 0 && detail.flags == 0) {
             return on_message(context, message);
         }
@@ -58,6 +60,11 @@ struct bowline_batch {  // NOLINT(readability-identifier-naming): named by the C
         batch.details.resize(batch.items.size() + 1);  // first, so that no item is left without its detail
         on_message(context, message);
         batch.details.back() = detail;
+        if (detail.submission_number != 0) {
+            const uint32_t topic = batch.latest_topic;
+            batch.details.back().submitter = batch.number_of(known.submitter());
+            batch.latest_topic = topic;
+        }
     }
     static void on_event(void* context, const bowline_event* event) {
         bowline_batch& batch = ready(context);

@@ -261,9 +261,16 @@ bowline_status bowline_message_hold(const bowline_message* message, bowline_held
             return all ? fail(BOWLINE_LIMIT_REACHED, "the held_max limit on held messages has been reached")
                        : fail(BOWLINE_NO_MEMORY);
         }
-        *held = new bowline_held_message{
-            &poller,       *std::move(kept),    current.topic(),        current.epoch(),
-            current.key(), current.send_time(), current.arrival_time(), current.is_initial_value()};
+        *held = new bowline_held_message{&poller,
+                                         *std::move(kept),
+                                         current.topic(),
+                                         current.epoch(),
+                                         current.key(),
+                                         current.send_time(),
+                                         current.arrival_time(),
+                                         current.is_initial_value(),
+                                         std::string(current.submitter()),
+                                         current.submission_number()};
         ++poller.held;
         return BOWLINE_OK;
     });

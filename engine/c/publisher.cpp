@@ -32,7 +32,7 @@ bowline_status read_publish_options(const bowline_publish_options* passed, bowli
     if (given.deliver > BOWLINE_DELIVER_SYNCED) {
         return fail(BOWLINE_INVALID_ARGUMENT, "deliver: must be BOWLINE_DELIVER_AT_ONCE or BOWLINE_DELIVER_SYNCED");
     }
-    if (given.reserved != 0) {
+    if (given.reserved != 0 || given.reserved_2 != 0) {
         return fail(BOWLINE_INVALID_ARGUMENT, "reserved: must be 0");
     }
     if (given.hold_for == nullptr && given.hold_for_count > 0) {
@@ -48,6 +48,7 @@ bowline_status read_publish_options(const bowline_publish_options* passed, bowli
     options.hold_for_all = given.hold_for_all != 0;
     options.timestamps = given.timestamps != 0;
     options.restore_latest = given.restore_latest != 0;
+    options.submit = given.submit != 0;
     options.deliver = static_cast<bowline::Deliver>(given.deliver);
     set_unless_zero(options.history_bytes, given.history_bytes);
     set_unless_zero(options.hold_limit, std::chrono::nanoseconds(given.hold_limit_ns));
@@ -211,6 +212,20 @@ uint64_t bowline_publisher_epoch(const bowline_publisher* publisher) {
 
 size_t bowline_publisher_message_max(const bowline_publisher* publisher) {
     return publisher == nullptr ? 0 : publisher->publisher.message_max();
+}
+
+bowline_status bowline_publisher_get_submitter_status(const bowline_publisher* publisher,
+                                                      bowline_submitter_status* status) {
+    BOWLINE_RETURN_IF_NULL(publisher);
+    BOWLINE_RETURN_IF_NULL(status);
+    if (bowline::detail::is_inherited()) {
+        return check_owner(*publisher->engine);
+    }
+    const bowline::SubmitterStatus known = publisher->publisher.submitter_status();
+    return bowline::c_abi::fill(*status, {.size = 0,
+                                          .first = known.first,
+                                          .committed = known.committed,
+                                          .leader = known.leader ? known.leader.name().data() : nullptr});
 }
 
 bowline_status bowline_publisher_get_status(const bowline_publisher* publisher, bowline_publisher_status* status) {

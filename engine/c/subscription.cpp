@@ -78,6 +78,13 @@ const bowline::Message* message_in_handler(const bowline_message* message) {
 /// A topic's name is a whole std::string, and so NUL-terminated.
 const char* topic_or_null(std::string_view name) { return name.empty() ? nullptr : name.data(); }
 
+void store_name(std::string_view text, char* name) {
+    constexpr std::size_t kLettersMax = 63;
+    if (name != nullptr) {
+        name[text.copy(name, kLettersMax)] = '\0';
+    }
+}
+
 int store_key(std::optional<std::uint64_t> key, std::uint64_t* out) {
     bowline::c_abi::set_number(out, key.value_or(0));
     return key ? 1 : 0;
@@ -245,6 +252,12 @@ int bowline_message_send_time(const bowline_message* message, int64_t* time_ns) 
     return store_time(current == nullptr ? std::nullopt : current->send_time(), time_ns);
 }
 
+uint64_t bowline_message_submitter(const bowline_message* message, char* name) {
+    const bowline::Message* const current = message_in_handler(message);
+    store_name(current == nullptr ? "" : current->submitter(), name);
+    return current == nullptr ? 0 : current->submission_number();
+}
+
 int bowline_message_arrival_time(const bowline_message* message, int64_t* time_ns) {
     const bowline::Message* const current = message_in_handler(message);
     return store_time(current == nullptr ? std::nullopt : current->arrival_time(), time_ns);
@@ -274,6 +287,11 @@ int bowline_held_message_is_initial_value(const bowline_held_message* held) {
 
 int bowline_held_message_send_time(const bowline_held_message* held, int64_t* time_ns) {
     return store_time(held == nullptr ? std::nullopt : held->send_time, time_ns);
+}
+
+uint64_t bowline_held_message_submitter(const bowline_held_message* held, char* name) {
+    store_name(held == nullptr ? "" : std::string_view(held->submitter), name);
+    return held == nullptr ? 0 : held->submission_number;
 }
 
 int bowline_held_message_arrival_time(const bowline_held_message* held, int64_t* time_ns) {

@@ -10,6 +10,7 @@
 #include "engine/config/cpu_list.hpp"
 #include "engine/config/device.hpp"
 #include "engine/config/etcd.hpp"
+#include "engine/config/replicas.hpp"
 #include "engine/config/security.hpp"
 #include "engine/config/spelling.hpp"
 #include "protocol/letter_case.hpp"
@@ -371,6 +372,26 @@ const std::array kKeys = {
     or_zero(size("journal_replay_rate", &Config::journal_replay_rate, {64 * 1024, kMiB << 20},
                  "How fast subscribers may catch up from the journal, in bytes per second on top of the rate at which "
                  "new messages are published. The limit applies to all such subscribers together. 0: no limit.")),
+    text("replicas", &Config::replicas, protocol::is_printable,
+         "a list of up to 64 topics with 2 to 5 nodes each, such as 'orders=r1,r2,r3'",
+         "The [replicated topics](../operate/REPLICAS.md). A node that is listed keeps a replica in its `journal`, and "
+         "other "
+         "nodes ignore the entry. Write an array in a file, or `orders=r1,r2,fills=r2,r3` with `-o`."),
+    text("replicas_in_memory", &Config::replicas_in_memory, is_topic_pattern,
+         "a list of up to 16 patterns such as 'orders.>'",
+         "The replicated topics that commit a message once the in-sync replicas have it in memory. The others wait "
+         "until "
+         "those have synced it. All replicas must use the same value."),
+    duration(
+        "failover_after", &Config::failover_after_ns, {10 * kMs, kMinute},
+        "How long the leader of a replicated topic may be silent before a follower takes over, and how long a follower "
+        "may be silent before commits stop waiting for it."),
+    or_auto(number(
+        "in_sync_min", &Config::in_sync_min, {1, 5},
+        "How many replicas must have a message before it is committed. `auto`: 1 of two replicas, and otherwise a "
+        "majority. All replicas must use the same value.")),
+    number("replica_keys_max", &Config::replica_keys_max, {0, 2'097'152},
+           "For how many message keys a replicated topic keeps the newest message."),
     text("multicast", &Config::multicast, protocol::is_printable, "empty or groups such as '239.9.0.0/24'",
          "The range of [multicast](../operate/MULTICAST.md) groups for topics. Each topic is assigned to one of them. "
          "Empty: topics use only unicast."),
@@ -488,6 +509,14 @@ std::optional<std::string> assign_list(Config& config, const Key& key, std::stri
     // A URL with a password in it must not be quoted.
     if (key.name == "etcd" && text.find('@') != std::string_view::npos) {
         return "must not contain credentials; use 'etcd_user' and 'etcd_password_file'";
+    }
+    if (key.name == "replicas") {  // whose entries have commas of their own
+        std::vector<std::string> entries = split_replica_lists(text);
+        std::optional<std::string> fault = fault_of_replica_lists(entries);
+        if (!fault) {
+            config.replicas = std::move(entries);
+        }
+        return fault;
     }
     std::vector<std::string> list;
     while (!text.empty()) {

@@ -12,6 +12,7 @@
 #include "engine/config/multicast.hpp"
 #include "engine/config/nodes.hpp"
 #include "engine/config/permissions.hpp"
+#include "engine/config/replicas.hpp"
 #include "engine/config/security.hpp"
 #include "engine/config/spelling.hpp"
 #include "engine/members/roster.hpp"
@@ -123,7 +124,7 @@ Result<void> Config::validate() const {
     for (const auto check :
          {engine::check_nodes, check_device_behind_address, check_keys, engine::check_addresses, check_device_keys,
           check_swift, check_workers, engine::check_etcd_keys, engine::check_security_keys,
-          engine::check_multicast_keys, check_times, engine::check_permissions}) {
+          engine::check_multicast_keys, check_times, engine::check_permissions, engine::check_replica_keys}) {
         if (const Problem wrong = check(config)) {
             return Error{Error::Kind::configuration, protocol::printable(*wrong)};
         }

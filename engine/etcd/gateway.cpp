@@ -106,6 +106,17 @@ Error not_etcd() {
     return {Error::Kind::system, "the answer is not etcd's; is this its client port, and the version 3.4 or later?"};
 }
 
+/// In the answer to a range of one key.
+Result<Gateway::Value> value_in(const Json& range) {
+    const Json& pairs = field(range, "kvs");
+    if (!range.is_object() || (!pairs.is_null() && !pairs.is_array())) {
+        return not_etcd();
+    }
+    return pairs.empty() ? Gateway::Value()
+                         : Gateway::Value{from_base64(text(pairs.front(), "value")),
+                                          number<std::uint64_t>(pairs.front(), "mod_revision")};
+}
+
 template <typename Value>
 Result<void> outcome_of(const Result<Value>& result) {
     return result ? Result<void>() : result.error();
@@ -390,6 +401,25 @@ Result<void> Gateway::put(const MemberEntry& entry, LeaseId lease) {
 
 Result<void> Gateway::remove(const MemberEntry& entry) {
     return outcome_of(call("/v3/kv/deleterange", fmt::format(R"({{"key":"{}"}})", to_base64(key_of(entry)))));
+}
+
+Result<Gateway::Value> Gateway::get(const std::string& key) {
+    const Result<Reply> reply = call("/v3/kv/range", fmt::format(R"({{"key":"{}"}})", to_base64(key)));
+    return reply ? value_in(reply->body()) : reply.error();
+}
+
+Result<Gateway::Value> Gateway::swap(const std::string& key, std::uint64_t revision, const std::string& wanted) {
+    const Result<Reply> reply =
+        call("/v3/kv/txn",
+             fmt::format(
+                 R"({{"compare":[{{"key":"{0}","target":"MOD","mod_revision":"{1}"}}],)"
+                 R"("success":[{{"request_put":{{"key":"{0}","value":"{2}"}}}},{{"request_range":{{"key":"{0}"}}}}],)"
+                 R"("failure":[{{"request_range":{{"key":"{0}"}}}}]}})",
+                 to_base64(key), revision, to_base64(wanted)));
+    BOWLINE_TRY(reply);
+    const Json& responses = field(reply->body(), "responses");
+    return responses.is_array() && !responses.empty() ? value_in(field(responses.back(), "response_range"))
+                                                      : not_etcd();
 }
 
 Result<Gateway::LeaseId> Gateway::grant() {

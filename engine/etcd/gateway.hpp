@@ -17,9 +17,9 @@
 
 namespace bowline::engine::etcd {
 
-/// The calls that membership needs of etcd's JSON gateway, and the format of the entries. Logs in when it has to,
-/// and no more often, since a login costs etcd as much as hundreds of other calls. An error is of kind `configuration`
-/// if credentials are at fault.
+/// The calls that membership and replicas need of etcd's JSON gateway, and the format of the entries. Logs in when it
+/// has to, and no more often, since a login costs etcd as much as hundreds of other calls. An error is of kind
+/// `configuration` if credentials are at fault.
 ///
 /// Thread: one. Every request blocks for at most `etcd_timeout`.
 class Gateway {
@@ -56,6 +56,15 @@ public:
     /// Fails where put() would, and changes nothing.
     Result<void> try_put(const control::MemberEntry& entry);
     Result<void> remove(const control::MemberEntry& entry);
+
+    /// A key outside the members' entries.
+    struct Value {
+        std::string text;
+        std::uint64_t revision = 0;  ///< of its last change; 0 if it does not exist
+    };
+    Result<Value> get(const std::string& key);
+    /// Writes `wanted` only if the key still has that revision. Returns what it has afterwards.
+    Result<Value> swap(const std::string& key, std::uint64_t revision, const std::string& wanted);
 
     Result<LeaseId> grant();
     /// Returns false if the lease has expired.

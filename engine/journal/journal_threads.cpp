@@ -185,7 +185,7 @@ void JournalThreads::write() {
                 topics = journal_->published();
                 release_files_if_short();
             }
-            if (journal_->close_ended(wall_time_ns())) {
+            if (const bool has_closed = journal_->close_ended(wall_time_ns()); journal_->run_jobs() || has_closed) {
                 tell_owner();
             }
             drowse.after(has_worked, clock_.now(), deadline);

@@ -11,10 +11,12 @@
 
 #include "bowline/engine.hpp"
 #include "dataplane/device/device_spec.hpp"
+#include "engine/api/use_topics.hpp"
 #include "engine/config/device.hpp"
 #include "engine/config/nodes.hpp"
 #include "engine/config/paths.hpp"
 #include "engine/config/peer.hpp"
+#include "engine/config/replicas.hpp"
 #include "engine/config/security.hpp"
 #include "engine/config/spelling.hpp"
 #include "engine/errors.hpp"
@@ -74,7 +76,7 @@ public:
 
     Result<void> run() {
         const Result<void> acquired = acquire();
-        return acquired ? take({&Start::start_threads, &Start::serve}) : acquired;
+        return acquired ? take({&Start::start_threads, &Start::serve, &Start::start_replicas}) : acquired;
     }
 
     /// The steps that no peer notices.
@@ -104,6 +106,7 @@ private:
     Result<void> make_observers();
     Result<void> start_threads();
     Result<void> serve();
+    Result<void> start_replicas();
     [[nodiscard]] std::string describe() const;
 
     EngineState& state_;
@@ -333,6 +336,20 @@ Result<void> Start::serve() {
     return state_.services->serve(*state_.admin, [&state = state_] { return detail::reload_for_operator(state); });
 }
 
+Result<void> Start::start_replicas() {
+    if (own_replica_lists(config_).empty()) {
+        if (!config_.replicas.empty() && !config_.journal.empty()) {
+            log_(control::LogLevel::warning,
+                 "the setting 'replicas' does not list '" + config_.name +
+                     "', so this node keeps no replica; if it should, correct the list or its name");
+        }
+        return {};
+    }
+    const Result<Topics*> topics = detail::use_topics(state_);
+    BOWLINE_TRY(topics);
+    return (*topics)->start_replicas(state_);
+}
+
 /// A forked child leaves its copy alone: the threads do not exist there, and device and packets are the parent's.
 void delete_unless_inherited(const EngineState* state) {
     if (!detail::is_inherited()) {
@@ -354,8 +371,9 @@ Result<void> check_remaining_steps(const Config& config, unsigned own_threads) {
     BOWLINE_TRY(address_probe_duration());
     unsigned threads = own_threads + 1;  // the control thread
     threads += config.mode == Config::Mode::dedicated ? config.workers : 0U;
-    for (const bool has_thread : {has_host_device(config) || !config.host.empty(), config.control_socket != "none",
-                                  config.views == Config::Views::etcd, !config.journal.empty()}) {
+    for (const bool has_thread :
+         {has_host_device(config) || !config.host.empty(), config.control_socket != "none",
+          config.views == Config::Views::etcd, !config.journal.empty(), !own_replica_lists(config).empty()}) {
         threads += has_thread ? 1U : 0U;
     }
     if (config.metrics != "none") {

@@ -99,6 +99,9 @@ void advance(EngineState& engine) {
         case Stop::draining:
             if (const bool drained = is_drained(engine, is_late); drained || is_late) {
                 engine.stop.has_lingered = !drained;
+                if (engine::Topics* const topics = engine.topics.get()) {
+                    topics->give_up_submissions();
+                }
                 workers.stop_admitting();
                 engine.stop.stage = Stop::handing_out;
             }
@@ -233,6 +236,9 @@ void end_threads(EngineState& engine) {
     }
     if (engine.runtime->workers != nullptr) {
         engine.runtime->workers->end();
+    }
+    if (engine::Topics* const topics = engine.topics.get()) {
+        topics->end_replicas();
     }
     if (engine.journal != nullptr) {
         engine.journal->close();

@@ -4,9 +4,13 @@
 #include <optional>
 #include <utility>
 
+#include "bowline/topic.hpp"
+#include "engine/config/keys.hpp"
 #include "engine/errors.hpp"
 #include "engine/observe/counter_reference.hpp"
 #include "engine/threads/answer.hpp"
+#include "engine/topics/topics.hpp"
+#include "protocol/printable.hpp"
 
 namespace bowline::engine {
 
@@ -94,5 +98,20 @@ Result<Report> Admin::close(std::string_view name) { return ask_of_peer(ControlR
 Result<Report> Admin::rotate(std::string_view name) { return ask_of_peer(ControlRequest::Kind::rotate, name); }
 Result<Report> Admin::rekey(std::string_view name) { return ask_of_peer(ControlRequest::Kind::rekey, name); }
 Result<Report> Admin::forget(std::string_view name) { return ask_of_peer(ControlRequest::Kind::forget, name); }
+
+Result<void> Admin::order(control::replicas::Order::Kind kind, const std::string& topic, const std::string& old_name,
+                          const std::string& new_name) const {
+    BOWLINE_TRY(check_topic_name(topic));
+    for (const std::string& name : {old_name, new_name}) {
+        if (!name.empty() && !is_legal_name(name)) {
+            return usage_error("'" + protocol::excerpt(name) +
+                               "' is no node's name, which has 1 to 63 printable ASCII characters without space");
+        }
+    }
+    if (topics_.get() == nullptr) {
+        return usage_error("this node is not a replica; ask one that the setting 'replicas' lists");
+    }
+    return topics_.get()->carry_out(std::make_shared<control::replicas::Order>(kind, topic, old_name, new_name));
+}
 
 }  // namespace bowline::engine

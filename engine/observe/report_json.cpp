@@ -294,6 +294,38 @@ Json members_answer(const Report& report) {
     return answer;
 }
 
+Json replicas_answer(const TopicsReport& report) {
+    Json replicas = Json::array();
+    for (const control::replicas::ReplicaFigures& it : report.replication.replicas) {
+        Json members = Json::array();
+        for (const control::replicas::ReplicaFigures::Member& member : it.members) {
+            members.push_back({{"name", member.name},
+                               {"up", member.is_up},
+                               {"in_sync", member.is_in_sync},
+                               {"last", member.last},
+                               {"lag", member.lag}});
+        }
+        replicas.push_back({{"name", it.topic},
+                            {"leader", text_or_null(it.leader)},
+                            {"epoch", epoch_text(it.epoch)},
+                            {"last", it.last},
+                            {"committed", it.committed},
+                            {"in_sync_min", it.in_sync_min},
+                            {"submitters", it.submitters},
+                            {"error", text_or_null(it.trouble)},
+                            {"replicas", std::move(members)}});
+    }
+    Json submitting = Json::array();
+    for (const control::replicas::SubmitterFigures& it : report.replication.submitters) {
+        submitting.push_back({{"name", it.topic},
+                              {"leader", text_or_null(it.leader)},
+                              {"submitted", it.submitted},
+                              {"committed", it.committed}});
+    }
+    return {
+        {"ok", true}, {"node", report.node}, {"topics", std::move(replicas)}, {"submitting", std::move(submitting)}};
+}
+
 Json topics_answer(const TopicsReport& report) {
     Json subscriptions = Json::array();
     for (const std::string& pattern : report.patterns) {

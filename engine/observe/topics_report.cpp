@@ -110,6 +110,9 @@ TopicsReport report_topics(const TopicsSlot& slot, const Roster& roster, const C
                                     .subscribers = std::move(subscribers),
                                     .group = std::move(topic.group)});
     }
+    if (slot.get() != nullptr) {
+        report.replication = slot.get()->replication_figures();
+    }
     report.patterns = std::move(figures.patterns);
     for (const ManagerFigures::Read& feed : figures.read) {
         report.feeds.push_back({.name = feed.name,

@@ -26,6 +26,33 @@ constexpr std::array kCommands = {
                "list the known nodes, whether they respond, since when, and where they were found"},
     CtlCommand{"topics", CtlArgument::pattern,
                "show published topics with each subscriber's lag and back-pressure, and subscribed topics with gaps"},
+    CtlCommand{"replicas", CtlArgument::none,
+               "show each replicated topic's leader and epoch, how far each replica lags, and what this node submits"},
+    CtlCommand{"hand-over",
+               CtlArgument::names,
+               "on a topic's leader: let that in-sync replica lead, or any; messages keep flowing",
+               {"topic", "to"},
+               1},
+    CtlCommand{"add-replica",
+               CtlArgument::names,
+               "on a topic's leader: add a replica, which catches up by itself",
+               {"topic", "replica"},
+               2},
+    CtlCommand{"remove-replica",
+               CtlArgument::names,
+               "on a topic's leader: take a replica off the list",
+               {"topic", "replica"},
+               2},
+    CtlCommand{"replace-replica",
+               CtlArgument::names,
+               "on a topic's leader: remove one replica and add another in one step",
+               {"topic", "old", "new"},
+               3},
+    CtlCommand{"force-leader",
+               CtlArgument::names,
+               "make this replica lead a topic that has stopped for good; committed messages that it lacks are lost",
+               {"topic"},
+               1},
     CtlCommand{"install-view", CtlArgument::members,
                "make these nodes, and the node itself, the members of the view (views = \"external\")"},
     CtlCommand{"exclude", CtlArgument::peer, "install the current view without this peer"},
@@ -56,6 +83,7 @@ std::string known_commands() {
 const char* field_of(CtlArgument argument) {
     switch (argument) {
         case CtlArgument::none:
+        case CtlArgument::names:
             break;
         case CtlArgument::peer:
             return "peer";
@@ -100,6 +128,27 @@ const char* shape_of(CtlArgument argument) {
                                               : "true or false";
 }
 
+Result<CtlCall> read_names(const CtlCommand& command, const nlohmann::json& request) {
+    CtlCall call{.command = std::string(command.name), .peer = {}, .members = {}, .after = {}};
+    for (const auto& [key, value] : request.items()) {
+        if (key != "command" && (key.empty() || std::ranges::count(command.fields, key) == 0)) {
+            return usage_error(fmt::format("{}: unknown field '{}'", call.command, protocol::excerpt(key)));
+        }
+        if (!value.is_string() || value.get<std::string>().empty()) {
+            return usage_error(fmt::format("{}: '{}' must be a name", call.command, key));
+        }
+        if (key != "command") {
+            value.get_to(call.names[key]);
+        }
+    }
+    for (const std::string_view field : std::span(command.fields).first(command.required)) {
+        if (!call.names.contains(std::string(field))) {
+            return usage_error(fmt::format("{}: '{}' is missing: a name", call.command, field));
+        }
+    }
+    return call;
+}
+
 }  // namespace
 
 std::span<const CtlCommand> control_commands() { return kCommands; }
@@ -121,6 +170,9 @@ Result<CtlCall> parse_call(std::string_view line) {
     if (command == kCommands.end()) {
         return usage_error(fmt::format("there is no command '{}'; valid commands: {}", protocol::excerpt(call.command),
                                        known_commands()));
+    }
+    if (command->argument == CtlArgument::names) {
+        return read_names(*command, request);
     }
     call.command = command->name;
     const std::string field = field_of(command->argument);
@@ -144,6 +196,9 @@ Result<CtlCall> parse_call(std::string_view line) {
 
 std::string write_call(const CtlCall& call) {
     nlohmann::ordered_json request = {{"command", call.command}};
+    for (const auto& [field, name] : call.names) {
+        request[field] = name;
+    }
     for (const CtlCommand& command : kCommands) {
         if (command.name != call.command) {
             continue;

@@ -1,6 +1,9 @@
 #pragma once
 
+#include <array>
+#include <cstddef>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <span>
 #include <string>
@@ -18,19 +21,23 @@ struct CtlCall {
     std::string peer;
     std::vector<std::string> members;
     bool reset = false;
-    std::vector<std::uint64_t> after;         ///< for `events`: `next` from an earlier reply
-    std::optional<std::string> pattern = {};  ///< for `topics`
+    std::vector<std::uint64_t> after;               ///< for `events`: `next` from an earlier reply
+    std::optional<std::string> pattern = {};        ///< for `topics`
+    std::map<std::string, std::string> names = {};  ///< by field, for CtlArgument::names
 
     bool operator==(const CtlCall&) const = default;
 };
 
 /// The kind of argument that a command takes.
-enum class CtlArgument : std::uint8_t { none, peer, members, reset, after, pattern };
+enum class CtlArgument : std::uint8_t { none, peer, members, reset, after, pattern, names };
 
 struct CtlCommand {
     std::string_view name;
     CtlArgument argument;
     std::string_view help;
+    /// With CtlArgument::names: its fields, in the order of the command line. So many of them are required.
+    std::array<std::string_view, 3> fields = {};
+    std::size_t required = 0;
 };
 /// All commands, in `--help` order.
 std::span<const CtlCommand> control_commands();

@@ -1,5 +1,6 @@
 #include "engine/operate/ctl_desk.hpp"
 
+#include <map>
 #include <optional>
 #include <string>
 #include <utility>
@@ -50,6 +51,21 @@ Result<Json> matching_topics(const Admin& admin, const std::string& pattern) {
     return answer;
 }
 
+Result<Json> order_replica(const Admin& admin, CtlCall call) {
+    using Kind = control::replicas::Order::Kind;
+    std::map<std::string, std::string>& names = call.names;
+    const std::string topic = names["topic"];
+    BOWLINE_TRY(call.command == "hand-over"         ? admin.order(Kind::hand_over, topic, "", names["to"])
+                : call.command == "add-replica"     ? admin.order(Kind::add, topic, "", names["replica"])
+                : call.command == "remove-replica"  ? admin.order(Kind::remove, topic, names["replica"], "")
+                : call.command == "replace-replica" ? admin.order(Kind::replace, topic, names["old"], names["new"])
+                                                    : admin.order(Kind::force, topic, "", ""));
+    TopicsReport report = admin.topics();
+    std::erase_if(report.replication.replicas, [&](const auto& replica) { return replica.topic != topic; });
+    report.replication.submitters.clear();
+    return replicas_answer(report);
+}
+
 Result<Json> perform(Admin& admin, const RequestStop& request_stop, const CtlCall& call) {
     if (call.command == "peers") {
         return written(admin.peers(), peers_answer);
@@ -65,6 +81,12 @@ Result<Json> perform(Admin& admin, const RequestStop& request_stop, const CtlCal
     }
     if (call.command == "topics") {
         return call.pattern ? matching_topics(admin, *call.pattern) : Result<Json>(topics_answer(admin.topics()));
+    }
+    if (call.command == "replicas") {
+        return replicas_answer(admin.topics());
+    }
+    if (!call.names.empty()) {
+        return order_replica(admin, call);
     }
     if (call.command == "install-view") {
         const std::vector<std::string_view> members(call.members.begin(), call.members.end());

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 
+#include "control/replicas/record.hpp"
 #include "engine/operate/known_metric.hpp"
 #include "protocol/topics/names.hpp"
 
@@ -188,6 +189,41 @@ constexpr std::array kOverallJournalMetrics = {
                          [](const OverallJournal& j) { return number(j.read_errors); }},
 };
 
+using control::replicas::ReplicaFigures;
+using control::replicas::SubmitterFigures;
+using ReplicaMetric = KnownMetric<ReplicaFigures>;
+using MemberMetric = KnownMetric<ReplicaFigures::Member>;
+using SubmitterMetric = KnownMetric<SubmitterFigures>;
+
+constexpr std::array kReplicaMetrics = {
+    ReplicaMetric{"bowline_replica_leads", "Whether this node leads the replicated topic.", MetricType::Gauge,
+                  [](const ReplicaFigures& r) { return r.leads ? 1.0 : 0.0; }},
+    ReplicaMetric{"bowline_replica_has_leader", "Whether this replica leads, or hears a leader.", MetricType::Gauge,
+                  [](const ReplicaFigures& r) { return r.leader.empty() ? 0.0 : 1.0; }},
+    ReplicaMetric{"bowline_replica_leader_changes_total", "Epochs that this replica has entered.", MetricType::Counter,
+                  [](const ReplicaFigures& r) { return number(r.leader_changes); }},
+    ReplicaMetric{"bowline_replica_committed_message", "The number of the last message that is known to be committed.",
+                  MetricType::Gauge, [](const ReplicaFigures& r) { return number(r.committed); }},
+    ReplicaMetric{"bowline_replica_store_up", "Whether the record store has answered the last request.",
+                  MetricType::Gauge, [](const ReplicaFigures& r) { return r.has_store ? 1.0 : 0.0; }},
+    ReplicaMetric{"bowline_replica_error", "Whether `bowline ctl replicas` shows an error for the topic.",
+                  MetricType::Gauge, [](const ReplicaFigures& r) { return r.trouble.empty() ? 0.0 : 1.0; }},
+};
+
+constexpr std::array kMemberMetrics = {
+    MemberMetric{"bowline_replica_in_sync", "Whether that replica is up and in the in-sync set.", MetricType::Gauge,
+                 [](const ReplicaFigures::Member& m) { return m.is_up && m.is_in_sync ? 1.0 : 0.0; }},
+    MemberMetric{"bowline_replica_lag_messages", "Messages that the leader has, and that replica lacks.",
+                 MetricType::Gauge, [](const ReplicaFigures::Member& m) { return number(m.lag); }},
+};
+
+constexpr std::array kSubmitterMetrics = {
+    SubmitterMetric{"bowline_submitter_has_leader", "Whether a leader takes this node's submissions.",
+                    MetricType::Gauge, [](const SubmitterFigures& s) { return s.leader.empty() ? 0.0 : 1.0; }},
+    SubmitterMetric{"bowline_submitter_uncommitted_messages", "Submissions that are accepted and not yet committed.",
+                    MetricType::Gauge, [](const SubmitterFigures& s) { return number(s.submitted - s.committed); }},
+};
+
 /// Something that has one series in each family of a table.
 template <typename Of>
 struct MetricRow {
@@ -208,6 +244,27 @@ void add_rows(std::vector<MetricFamily>& families, const std::array<KnownMetric<
             family.metric.push_back(valued(known.type, known.value(*row.of), row.labels));
         }
     }
+}
+
+/// A node has few replicas, so they are all shown. Of its submitters, only as many as it can have replicas.
+void add_replication(std::vector<MetricFamily>& families, const control::replicas::Figures& figures) {
+    std::vector<MetricRow<ReplicaFigures>> replicas;
+    std::vector<MetricRow<ReplicaFigures::Member>> members;
+    for (const ReplicaFigures& replica : figures.replicas) {
+        replicas.push_back({&replica, {{"topic", replica.topic}}});
+        for (const ReplicaFigures::Member& member : replica.members) {
+            members.push_back({&member, {{"topic", replica.topic}, {"replica", member.name}}});
+        }
+    }
+    std::vector<MetricRow<SubmitterFigures>> submitters;
+    for (const SubmitterFigures& submitter : figures.submitters) {
+        if (submitters.size() < control::replicas::kReplicatedTopicsMax) {
+            submitters.push_back({&submitter, {{"topic", submitter.topic}}});
+        }
+    }
+    add_rows(families, kReplicaMetrics, replicas);
+    add_rows(families, kMemberMetrics, members);
+    add_rows(families, kSubmitterMetrics, submitters);
 }
 
 /// Neither name can contain a space.
@@ -311,6 +368,7 @@ void TopicMetrics::add_to(std::vector<MetricFamily>& families, const TopicsRepor
                      {.missed = count_missed(report), .omitted_series = unlimited_series(report) - series});
     add_overall_subscribers(families, report);
     add_overall_journal(families, report);
+    add_replication(families, report.replication);
 }
 
 bool TopicMetrics::is_listed(const std::string& topic) const {

@@ -1,52 +1,22 @@
 // Part of Topics: the memory and the journal of this node's topics, from publish() until they are closed.
 #include <cerrno>
-#include <chrono>
-#include <future>
 #include <memory>
-#include <stdexcept>
 #include <thread>
 #include <utility>
 
 #include <sys/mman.h>
 
+#include "control/replicas/replication.hpp"
 #include "engine/errors.hpp"
 #include "engine/state.hpp"
 #include "engine/topics/topics.hpp"
+#include "engine/topics/with_heartbeats.hpp"
 #include "journal/posix_disk.hpp"
 #include "os/entropy.hpp"
 #include "os/prefault.hpp"
-#include "os/threads.hpp"
 #include "os/wall_clock.hpp"
 
 namespace bowline::engine {
-
-namespace {
-
-/// Returns the result of `work`, which may wait for a disk. In inline mode it runs on a second thread, so that the
-/// owner can send heartbeats. The owner must not poll instead: a poll would end the program's claims and its open
-/// batch.
-template <typename Work>
-auto run_with_heartbeats(detail::EngineState& engine, Work work) {
-    if (engine.config.mode == Config::Mode::dedicated) {
-        return work();
-    }
-    const protocol::Duration interval = protocol::Duration::ns(engine.config.heartbeat_ns);
-    std::packaged_task<decltype(work())()> task(work);
-    auto result = task.get_future();
-    std::thread thread;
-    try {
-        thread = os::start_thread([&task] { task(); });
-    } catch (const std::runtime_error&) {
-        return work();  // the process may have no more threads
-    }
-    do {
-        engine.runtime->workers->keep_alive(interval);
-    } while (result.wait_for(std::chrono::nanoseconds(interval.ns() / 4)) != std::future_status::ready);
-    thread.join();
-    return result.get();
-}
-
-}  // namespace
 
 Result<detail::PublisherState*> Topics::publish(detail::EngineState& engine, Wanted wanted) {
     os::PrefaultScope prefaulting(prefaults_);
@@ -64,12 +34,19 @@ Result<detail::PublisherState*> Topics::publish(detail::EngineState& engine, Wan
         }
         return added.error();
     }
-    control::topics::Topic& topic = **added;
+    detail::PublisherState* const state = adopt(engine, **added, memories);
+    unowned_.pop_back();
+    return state;
+}
+
+detail::PublisherState* Topics::adopt(detail::EngineState& engine, control::topics::Topic& topic,
+                                      const Memories& memories) {
     page_thread_.follow(topic.writer.view(), memories[0].keep);
     if (topic.stage != nullptr) {
         page_thread_.follow(topic.front().writer.view(), memories[1].keep);
     }
-    dataplane::multicast::MulticastContext* const context = shared_state_.multicast_context.get();
+    dataplane::multicast::MulticastContext* const context =
+        topic.is_private() ? nullptr : shared_state_.multicast_context.get();
     if (context != nullptr && context->channel(topic.id) != nullptr) {
         between_turns_(0, [&] { schedulers_.front()->reuse_channel(topic.id, topic.name, topic.writer.view()); });
     } else if (prefaults_ && context != nullptr &&
@@ -80,11 +57,16 @@ Result<detail::PublisherState*> Topics::publish(detail::EngineState& engine, Wan
     // NOLINTNEXTLINE(modernize-make-unique): clang 14 cannot initialize an aggregate from parentheses
     publishers_.back().reset(
         new detail::PublisherState{engine, *this, topic.front(), topic, {memories[0].keep, memories[1].keep}});
-    unowned_.pop_back();
+    if (topic.settings.role == control::topics::Role::submissions) {
+        publishers_.back()->submitter = manager_.replication()->submitter_of(topic.name);
+    }
     return publishers_.back().get();
 }
 
 Result<control::topics::Topic*> Topics::add_topic(detail::EngineState& engine, Wanted wanted, Memories& memories) {
+    if (wanted.settings.role == control::topics::Role::submissions) {
+        return add_submissions(engine, std::move(wanted), memories);
+    }
     if (engine.journal != nullptr && engine.journal->journal().keeps(wanted.name)) {
         return publish_journaled(engine, std::move(wanted), memories);
     }
@@ -108,6 +90,14 @@ Result<OwnLogs::Memory> Topics::add_log(const std::string& name, const dataplane
     return logs_->add(id, shape.bytes());
 }
 
+Result<OwnLogs::Memory> Topics::private_log(const dataplane::topics::LogShape& shape) {
+    const auto buffer = std::make_shared<dataplane::LargeBuffer>(shape.bytes());
+    if (buffer->bytes().empty()) {
+        return Error{Error::Kind::system, "no address space: " + os::explain_errno(ENOMEM)};
+    }
+    return OwnLogs::Memory{buffer->bytes(), buffer};
+}
+
 Result<control::topics::Topic*> Topics::publish_journaled(detail::EngineState& engine, Wanted wanted,
                                                           Memories& memories) {
     JournalThreads& journal = *engine.journal;
@@ -115,11 +105,9 @@ Result<control::topics::Topic*> Topics::publish_journaled(detail::EngineState& e
     journal_ = &journal;
     const dataplane::topics::LogShape& shape = wanted.settings.shape;
     if (wanted.delivers_synced) {
-        const auto stage = std::make_shared<dataplane::LargeBuffer>(shape.bytes());
-        if (stage->bytes().empty()) {
-            return Error{Error::Kind::system, "no address space: " + os::explain_errno(ENOMEM)};
-        }
-        memories[1] = {stage->bytes(), stage};
+        Result<OwnLogs::Memory> stage = private_log(shape);
+        BOWLINE_TRY(stage);
+        memories[1] = *std::move(stage);
     }
     const auto open_log = [&] {
         return journal.journal().open(manager_, wanted.name, wanted.delivers_synced, os::entropy(),
@@ -174,7 +162,7 @@ void Topics::release(const control::topics::Topic& topic) {
     if (mesh_ != nullptr) {
         static_cast<void>(mesh_->withdraw_log(topic.id));
     }
-    detail::PublisherState& state = *publishers_[topic.serial() - 1];  // only its handle can have closed it
+    detail::PublisherState& state = *publishers_[topic.serial() - 1];
     state.last_oldest = topic.writer.view().oldest_number();
     state.is_freed = true;
     while (state.readers != 0) {

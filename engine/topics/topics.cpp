@@ -180,12 +180,17 @@ void Topics::add_message(detail::Batch& batch, detail::PeerState& publisher, con
         {TopicItem::Kind::ended, Event::Kind::topic_ended},
         {TopicItem::Kind::closed, Event::Kind::topic_closed},
         {TopicItem::Kind::keys_added, Event::Kind::topic_keys_added},
+        {TopicItem::Kind::leading, Event::Kind::leadership_gained},
+        {TopicItem::Kind::deposed, Event::Kind::leadership_lost},
+        {TopicItem::Kind::submitter_ready, Event::Kind::submitter_ready},
+        {TopicItem::Kind::unsubmitted, Event::Kind::submissions_uncertain},
     });
     const auto* const known = std::ranges::find_if(kKinds, [&](const auto& kinds) { return kinds.first == item.kind; });
     return {.kind = known != kKinds.end() ? known->second : Event::Kind::topic_gap,
             .peer = detail::Access::handle(peers_[item.peer]),
             .first = item.number,
             .last = item.second,
+            .certainty = item.kind == TopicItem::Kind::unsubmitted ? Certainty::uncertain : Certainty::undelivered,
             .topic_id = item.label};
 }
 

@@ -15,6 +15,7 @@
 
 #include "bowline/config.hpp"
 #include "control/log.hpp"
+#include "control/replicas/figures.hpp"
 #include "control/topics/manager.hpp"
 #include "dataplane/block_pool.hpp"
 #include "dataplane/topics/scheduler.hpp"
@@ -29,6 +30,10 @@
 #include "engine/topics/topic_counters.hpp"
 #include "engine/topics/topics_slot.hpp"
 #include "engine/waiting/waiter.hpp"
+
+namespace bowline::control::replicas {
+class Submitter;
+}
 
 namespace bowline::detail {
 
@@ -47,11 +52,14 @@ struct PublisherState {
     std::uint64_t last_oldest = 1;  ///< of the log, once `is_freed` is set
     std::atomic<bool> is_freed = false;
     std::atomic<unsigned> readers = 0;
+    const control::replicas::Submitter* submitter = nullptr;  ///< with PublishOptions::submit
 };
 
 }  // namespace bowline::detail
 
 namespace bowline::engine {
+
+class StoreThread;
 
 /// An engine's topics: the TopicManager and the schedulers, with the memory, the clock and the descriptors that those
 /// lack. It adds their items to the owner's polls, behind those of the peers.
@@ -116,6 +124,19 @@ public:
     void set_permissions(const std::vector<TopicPermission>& rules);
     void apply_permissions() { manager_.apply_permissions(clock_.now()); }
 
+    // — replicated topics: replicas.cpp —
+
+    /// Opens the replicas that the configuration gives this node, of which there is at least one.
+    Result<void> start_replicas(detail::EngineState& engine);
+    /// A stop waits no longer for commits.
+    void give_up_submissions();
+    /// Before the journal is closed.
+    void end_replicas();
+    /// Any thread.
+    [[nodiscard]] control::replicas::Figures replication_figures() const;
+    /// Any thread but the owner. Waits for the outcome.
+    Result<void> carry_out(const std::shared_ptr<control::replicas::Order>& order);
+
     // — a poll: the peers' items are read, add_items(), the handler, take_back(), the peers' are ended, end_poll() —
 
     /// Sends the packets of what was published since the last poll, so that they do not wait for the device to be read.
@@ -168,6 +189,12 @@ private:
     Result<control::topics::Topic*> add_topic(detail::EngineState& engine, Wanted wanted, Memories& memories);
     /// For the next topic.
     Result<OwnLogs::Memory> add_log(const std::string& name, const dataplane::topics::LogShape& shape);
+    /// For a log that no other process may map.
+    static Result<OwnLogs::Memory> private_log(const dataplane::topics::LogShape& shape);
+    /// Takes care of a new topic's memory.
+    detail::PublisherState* adopt(detail::EngineState& engine, control::topics::Topic& topic, const Memories& memories);
+    control::replicas::Replication& use_replication(detail::EngineState& engine);
+    Result<control::topics::Topic*> add_submissions(detail::EngineState& engine, Wanted wanted, Memories& memories);
     void release(const control::topics::Topic& topic);
     [[nodiscard]] std::optional<control::topics::SharedLog> own_log(protocol::topics::TopicId id, std::uint64_t epoch);
     /// Returns false if a neighbour has been given the log, and may not read it under the rules in force.
@@ -213,6 +240,7 @@ private:
     dataplane::host::Mesh* const mesh_;
     const control::topics::Publishing::NameOf name_of_;
     const decltype(Setup::between_turns) between_turns_;
+    std::shared_ptr<StoreThread> store_;  ///< on a replica
     /// A Message cannot grow, so the address of one of these, as its buffer, says which of the poll's runs it is in.
     /// Each run has two, and the odd one is for messages with a key.
     alignas(2) std::array<std::byte, 2 * detail::Batch::kMost> marks_{};

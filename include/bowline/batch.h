@@ -50,9 +50,11 @@ typedef enum bowline_batch_flag {
  * never get more fields and has no `size`. See bowline_batch_enable_details().
  */
 typedef struct bowline_batch_detail {
-    int64_t send_time_ns;    /**< as from bowline_message_send_time(); 0: none */
-    int64_t arrival_time_ns; /**< as from bowline_message_arrival_time(); 0: none */
-    uint64_t flags;          /**< a combination of bowline_batch_flag */
+    int64_t send_time_ns;       /**< as from bowline_message_send_time(); 0: none */
+    int64_t arrival_time_ns;    /**< as from bowline_message_arrival_time(); 0: none */
+    uint64_t flags;             /**< a combination of bowline_batch_flag */
+    uint64_t submission_number; /**< as from bowline_message_submitter(); 0: none */
+    uint64_t submitter;         /**< then bowline_batch_topic() returns the submitter's name for this number */
 } bowline_batch_detail;
 
 /** The items that a batch has collected. They are valid until the batch's handler is next used. */

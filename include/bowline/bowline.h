@@ -224,7 +224,15 @@ typedef enum bowline_event_kind {
      * The message keys of one bowline_subscription_add_keys() call are delivered from message `first` of the peer's
      * topic on. `last` is the number of that call.
      */
-    BOWLINE_EVENT_TOPIC_KEYS_ADDED = 22
+    BOWLINE_EVENT_TOPIC_KEYS_ADDED = 22,
+    /** This node now leads the replicated topic, in the epoch `last`. All messages before `first` are committed. */
+    BOWLINE_EVENT_LEADERSHIP_GAINED = 23,
+    /** This node has stopped leading the replicated topic, which it led in the epoch `last`. */
+    BOWLINE_EVENT_LEADERSHIP_LOST = 24,
+    /** This node can now submit to the replicated topic. Its next message gets the number `first`. */
+    BOWLINE_EVENT_SUBMITTER_READY = 25,
+    /** This node's submissions `first` to `last` may be missing from the replicated topic, and are not repeated. */
+    BOWLINE_EVENT_SUBMISSIONS_UNCERTAIN = 26
 } bowline_event_kind;
 
 /** What the sender knows about a message that was reported to it as possibly lost. */

@@ -297,7 +297,20 @@ struct [[gnu::abi_tag("v4")]] Config {
     /// Who may publish and read topics. The first rule that matches a topic decides. Empty: everything is allowed.
     std::vector<TopicPermission> permissions = {};
     ArrivalTimes arrival_times = ArrivalTimes::off;  ///< whether the engine records when each message arrives
+    /// The replicated topics, each with its replicas, as in `orders=r1,r2,r3`. A node that is listed keeps a replica.
+    std::vector<std::string> replicas = {};
+    /// Patterns of the replicated topics that commit a message once it is in the replicas' memory, without a sync.
+    std::vector<std::string> replicas_in_memory = {};
+    std::int64_t failover_after_ns = 250'000'000;  ///< how long a leader may be silent before a follower takes over
+    std::uint32_t in_sync_min = 0;          ///< how many replicas must have a message before it is committed; 0: "auto"
+    std::uint32_t replica_keys_max = 4096;  ///< for how many message keys a replicated topic keeps the newest message
 
+    /// `failover_after_ns` as a duration.
+    [[nodiscard]] std::chrono::nanoseconds failover_after() const {
+        return std::chrono::nanoseconds(failover_after_ns);
+    }
+    /// Sets `failover_after_ns`.
+    void set_failover_after(std::chrono::nanoseconds value) { failover_after_ns = value.count(); }
     /// `idle_sleep_ns` as a duration.
     [[nodiscard]] std::chrono::nanoseconds idle_sleep() const { return std::chrono::nanoseconds(idle_sleep_ns); }
     /// Sets `idle_sleep_ns`.

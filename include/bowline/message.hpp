@@ -53,7 +53,7 @@ public:
     [[nodiscard]] std::uint64_t number() const { return number_; }
     /// The name of the message's topic, or an empty string for a unicast message. The name is valid for the engine's
     /// lifetime. For a topic message, peer() is the publisher, and number() is the sequence number in that publisher's
-    /// topic log.
+    /// topic log. A replicated topic has no single publisher, so its peer() is always this node.
     [[nodiscard]] std::string_view topic() const;
     /// The epoch of the publisher's topic log (see Publisher::epoch()), or 0 for a unicast message.
     [[nodiscard]] std::uint64_t epoch() const;
@@ -63,8 +63,13 @@ public:
     /// that key. number() may then be lower than that of the previous message. See SubscribeOptions::initial_values.
     [[nodiscard]] bool is_initial_value() const;
     /// When the message was sent, by the publisher's system clock. Only a topic with PublishOptions::timestamps has
-    /// this time.
+    /// this time. In a replicated topic, it is the time at which the leader has put the message in order.
     [[nodiscard]] std::optional<std::chrono::system_clock::time_point> send_time() const;
+    /// The name of the node that has submitted a message of a replicated topic; otherwise an empty string. It is valid
+    /// until the handler returns.
+    [[nodiscard]] std::string_view submitter() const;
+    /// The number that Publisher::send() has returned to that node; 0 if the topic is not replicated.
+    [[nodiscard]] std::uint64_t submission_number() const;
     /// When the message arrived, by this machine's system clock. Returns `std::nullopt` unless the setting
     /// `arrival_times` is on. Call it on the thread that has polled.
     ///
@@ -174,6 +179,18 @@ struct Event {
         /// The message keys of one Subscription::add_keys() call are delivered from message `first` of the peer's topic
         /// on. `last` is the number that the call has returned.
         topic_keys_added,
+        /// This node now leads the replicated topic(), in the epoch `last`. All messages before `first` are committed,
+        /// but this node's subscription may not have delivered them yet.
+        leadership_gained,
+        /// This node has stopped leading the replicated topic(), which it led in the epoch `last`. Another node may
+        /// have led for some time already.
+        leadership_lost,
+        /// This node can now submit to the replicated topic(). Its next message gets the number `first`, because
+        /// earlier processes with its name got as far as the number before that. See PublishOptions::submit.
+        submitter_ready,
+        /// The messages `first` to `last` that this node has submitted to topic() may be missing from it, and are not
+        /// submitted again. `certainty` is `uncertain`. The diagnostic log gives the reason.
+        submissions_uncertain,
     };
     /// Why a peer is down.
     enum class Down : std::uint8_t {

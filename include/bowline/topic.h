@@ -70,6 +70,8 @@ typedef struct bowline_publish_options {
     uint32_t timestamps;         /**< 1: each message carries the time at which it was sent, which takes 8 bytes */
     /** 1: read the whole journal to find the newest message for each message key. Requires the setting `journal`. */
     uint32_t restore_latest;
+    uint32_t submit;     /**< 1: submit to the replicated topic of that name, instead of publishing one's own */
+    uint32_t reserved_2; /**< 0 */
 } bowline_publish_options;
 
 /**
@@ -128,6 +130,19 @@ bowline_status bowline_publisher_transmit(bowline_publisher* publisher);
  * topic.hpp.
  */
 bowline_status bowline_publisher_close(bowline_publisher* publisher);
+
+/** How far this node has got with submitting to a replicated topic. See SubmitterStatus in topic.hpp. */
+typedef struct bowline_submitter_status {
+    size_t size;        /**< sizeof(bowline_submitter_status) */
+    uint64_t first;     /**< the number of this process's first message; 0 until BOWLINE_EVENT_SUBMITTER_READY */
+    uint64_t committed; /**< all messages up to this one are committed, or have been reported as uncertain */
+    const char* leader; /**< the leader's name, valid for the engine's lifetime; NULL if there is none that is up */
+} bowline_submitter_status;
+
+/** Fills `status`, whose `size` you must set. Without the option `submit`, all is zero. Also after the stop. Any
+ * thread. */
+bowline_status bowline_publisher_get_submitter_status(const bowline_publisher* publisher,
+                                                      bowline_submitter_status* status);
 
 /**
  * Opens a queue through which another thread can publish on this topic. It works like bowline_peer_open_sender(), and
@@ -354,7 +369,7 @@ bowline_status bowline_subscription_get_status(const bowline_subscription* subsc
  * Returns the name of the message's topic, or NULL for a unicast message. The name is valid for the engine's lifetime.
  * For a topic message, `peer` is the publisher, and `number` is the sequence number in that publisher's topic log.
  *
- * This function and the next four work only inside the message's handler. Elsewhere they return NULL or 0, and
+ * This function and the next five work only inside the message's handler. Elsewhere they return NULL or 0, and
  * bowline_last_error() says why.
  */
 const char* bowline_message_topic(const bowline_message* message);
@@ -372,6 +387,11 @@ int bowline_message_is_initial_value(const bowline_message* message);
  * which the message was sent, by the publisher's system clock, or 0.
  */
 int bowline_message_send_time(const bowline_message* message, int64_t* time_ns);
+/**
+ * For a message of a replicated topic, returns the number that its submitter has given it. Otherwise returns 0. `name`,
+ * unless NULL, must have room for 64 bytes, and receives the submitter's name or an empty string.
+ */
+uint64_t bowline_message_submitter(const bowline_message* message, char* name);
 
 /**
  * Returns the name of the topic that the event is about, or NULL if there is none. The name is valid for the engine's
@@ -379,7 +399,7 @@ int bowline_message_send_time(const bowline_message* message, int64_t* time_ns);
  */
 const char* bowline_event_topic(const bowline_event* event);
 
-/** Like bowline_message_topic(). Any thread may call this function and the next four while the message is retained. */
+/** Like bowline_message_topic(). Any thread may call this function and the next five while the message is retained. */
 const char* bowline_held_message_topic(const bowline_held_message* held);
 /** Like bowline_message_epoch(). */
 uint64_t bowline_held_message_epoch(const bowline_held_message* held);
@@ -389,6 +409,8 @@ int bowline_held_message_key(const bowline_held_message* held, uint64_t* key);
 int bowline_held_message_is_initial_value(const bowline_held_message* held);
 /** Like bowline_message_send_time(). */
 int bowline_held_message_send_time(const bowline_held_message* held, int64_t* time_ns);
+/** Like bowline_message_submitter(). */
+uint64_t bowline_held_message_submitter(const bowline_held_message* held, char* name);
 
 #ifdef __cplusplus
 }

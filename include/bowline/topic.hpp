@@ -66,6 +66,13 @@ struct [[gnu::abi_tag("v2")]] PublishOptions {
     /// Whether Engine::publish() reads the whole journal to find the newest message for each message key. Otherwise a
     /// restarted publisher knows only the messages that it has sent itself. Requires the setting `journal`.
     bool restore_latest = false;
+    /// Whether to submit messages to the replicated topic of that name, instead of publishing a topic of this node's
+    /// own. Each accepted message then appears there exactly once and in order, or is reported. See SubmitterStatus.
+    ///
+    /// Sends return `back_pressured` until the `submitter_ready` event, and while `history_bytes` of messages are not
+    /// committed yet. A message has at most 262,016 bytes, or 1,024 with a message key. `hold_for`, `hold_for_all`,
+    /// `deliver` and `restore_latest` cannot be used.
+    bool submit = false;
 };
 
 /// Where a subscriber starts in a topic that existed before the subscription. A topic that is opened after the
@@ -156,6 +163,19 @@ struct PublisherStatus {
     bool has_journal_failed = false;
 };
 
+/// How far a node has got with submitting to a replicated topic. The numbers are its own, which go on from one of its
+/// processes to the next.
+struct SubmitterStatus {
+    /// The number of this process's first message. Earlier processes with this node's name got exactly as far as the
+    /// number before it. 0 until the `submitter_ready` event.
+    std::uint64_t first = 0;
+    /// All messages up to this one are committed, except those that a `submissions_uncertain` event reports.
+    /// Engine::wait() returns when this number advances.
+    std::uint64_t committed = 0;
+    /// The leader that this node submits to. False in a condition if there is none, or if that is down.
+    Peer leader = {};
+};
+
 /// Space that is reserved for one message in a topic log. Write the message there to avoid a copy, then call commit().
 /// A claim that is not committed is discarded.
 ///
@@ -236,7 +256,8 @@ public:
     /// finished within `hold_limit` gets a gap for the rest.
     ///
     /// The call does not wait. Keep polling: a `topic_closed` event says that the journal is synced, and that the
-    /// topic's name and memory are free. The handle stays valid. Closing a topic again does nothing.
+    /// topic's name and memory are free. The handle stays valid. Closing a topic again does nothing. With
+    /// PublishOptions::submit, the replicated topic goes on, and the event says that all messages are committed.
     ///
     /// Fails on the wrong thread, or if the engine is stopping.
     Result<void> close();
@@ -251,6 +272,9 @@ public:
     /// Returns the topic's sequence numbers and the state of its journal. You can also call this after the engine has
     /// stopped. Stopping syncs the journal. Any thread.
     [[nodiscard]] PublisherStatus status() const;
+    /// With PublishOptions::submit, returns what is committed. Otherwise all fields are zero. You can also call this
+    /// after the engine has stopped. Any thread.
+    [[nodiscard]] SubmitterStatus submitter_status() const;
     /// Explains why the journal is not accepting messages: what is wrong, where, and what to do. Returns an empty
     /// string while the journal works. Any thread.
     [[nodiscard]] std::string journal_error() const;

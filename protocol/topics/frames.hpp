@@ -52,6 +52,19 @@ enum class FrameKind : std::uint8_t {
     keys_applied = 27,  ///< a: from this number on. b: the key set's version
     value = 28,         ///< the newest record of a key, or a piece of it, as in `part`
     values_end = 29,    ///< a: the token
+    // These go only to a peer whose hello has kHelloReplicas.
+    lead = 30,  ///< the sender leads this replicated topic. a: the offer's epoch. b: the leader's
+    // See control/replicas/frames.hpp. a: the hash of the topic's name. b: a leader's epoch.
+    replica_status = 32,
+    follow = 33,
+    replica_state = 34,
+    replica_start = 35,
+    submitter_join = 36,
+    submitter_leave = 37,
+    resume = 38,
+    submitter_start = 39,
+    committed = 40,
+    submitter_denied = 41,
 };
 
 /// What a `permission` frame says.
@@ -109,6 +122,9 @@ inline constexpr std::uint8_t kEndGone = 1;  ///< nothing more will be sent, and
 /// In one topic, and in all key sets of one subscriber together.
 inline constexpr std::uint32_t kKeysMax = 1U << 21U;
 
+inline constexpr std::uint8_t kHelloReplicas = 8;    ///< the node knows replicated topics
+inline constexpr std::uint8_t kOfferReplicated = 2;  ///< other nodes offer the same messages under the same numbers
+
 inline constexpr std::size_t kFrameHeaderBytes = 24;
 
 /// kind u8, flags u8, topic u16, length of `bytes` u16, 0 u16, a u64, b u64, bytes.
@@ -153,13 +169,16 @@ inline std::size_t encode_frame_header(const Frame& frame, std::size_t length, s
 }
 
 /// A message as it lies in a log and on the wire alike, so that a run of them is sent with one copy: this word, a key
-/// of 8 bytes if it has one, the message, a timestamp of 8 bytes if it has one, and padding to a multiple of 4.
+/// of 8 bytes if it has one, the message, a timestamp of 8 bytes if it has one, a Submission if it is of a replicated
+/// topic, and padding to a multiple of 4.
 struct RecordWord {
     static constexpr std::uint32_t kKeyed = 8U << 28U;
     static constexpr std::uint32_t kPresent = 1U << 27U;
     /// The length then includes the timestamp. To a release up to 0.3.0, the record is longer than any segment.
     static constexpr std::uint32_t kStamped = 1U << 26U;
     static constexpr std::uint32_t kLengthMask = kStamped - 1;
+    /// Only beside kStamped: the size of the Submission, in units of 32 bytes. The length includes that too.
+    static constexpr std::uint32_t kSubmissionMask = 3U << 28U;
     /// In a log only: it goes on in the next segment. As a record it would be longer than any segment.
     static constexpr std::uint32_t kNextSegment = kPresent | kStamped | kLengthMask;
     static constexpr std::size_t kBytes = 4;
@@ -171,12 +190,22 @@ struct RecordWord {
         return {(kPresent | (is_keyed ? kKeyed : 0)) + (is_stamped ? kStamped + std::uint32_t{kStampBytes} : 0) +
                 static_cast<std::uint32_t>(length)};
     }
+    /// `submission_bytes`: 32, 64 or 96.
+    [[nodiscard]] static constexpr RecordWord of_submission(std::size_t length, bool is_keyed,
+                                                            std::uint32_t submission_bytes) {
+        return {of(length, is_keyed, true).value + (submission_bytes << 23U) + submission_bytes};
+    }
     [[nodiscard]] constexpr bool is_record() const { return is_unstamped_record() || is_stamped_record(); }
     [[nodiscard]] constexpr bool is_keyed() const { return (value & kKeyed) != 0; }
     [[nodiscard]] constexpr bool is_stamped() const { return (value & kStamped) != 0; }
     /// Of the message alone.
-    [[nodiscard]] constexpr std::uint32_t length() const { return (value & kLengthMask) - (value >> 23U & 8U); }
-    [[nodiscard]] constexpr std::size_t message_offset() const { return kBytes + (value >> 28U); }
+    [[nodiscard]] constexpr std::uint32_t length() const { return (value & kLengthMask) - trailer_bytes(); }
+    /// Of the timestamp and the Submission.
+    [[nodiscard]] constexpr std::uint32_t trailer_bytes() const {
+        return value >> 23U & (kStamped | kSubmissionMask) >> 23U;
+    }
+    [[nodiscard]] constexpr std::uint32_t submission_bytes() const { return (value & kSubmissionMask) >> 23U; }
+    [[nodiscard]] constexpr std::size_t message_offset() const { return kBytes + (value >> 28U & kKeyBytes); }
     /// Of the whole record.
     [[nodiscard]] constexpr std::size_t size() const {
         return (message_offset() + (value & kLengthMask) + 3) & ~std::size_t{3};
@@ -184,7 +213,8 @@ struct RecordWord {
     [[nodiscard]] constexpr RecordWord without_stamp() const { return of(length(), is_keyed()); }
     [[nodiscard]] constexpr bool is_unstamped_record() const { return (value & ~(kKeyed | kLengthMask)) == kPresent; }
     [[nodiscard]] constexpr bool is_stamped_record() const {
-        return (value & ~(kKeyed | kLengthMask)) == (kPresent | kStamped) && (value & kLengthMask) >= kStampBytes;
+        return (value & ~(kKeyed | kSubmissionMask | kLengthMask)) == (kPresent | kStamped) &&
+               (value & kLengthMask) >= trailer_bytes();
     }
 
     std::uint32_t value = 0;  ///< 0 in a log: nothing has been written here yet

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <optional>
 #include <span>
+#include <string_view>
 
 #include "protocol/topics/frames.hpp"
 #include "protocol/wire/bytes.hpp"
@@ -28,6 +29,32 @@ struct RunSize {
         return std::nullopt;
     }
     return static_cast<std::int64_t>(wire::load_le64(record + word.message_offset() + word.length()));
+}
+
+/// Who has submitted a message of a replicated topic. In a record: number u64, run u64, and the name, padded with
+/// zeros.
+struct Submission {
+    static constexpr std::size_t kNameOffset = 16;
+    static constexpr std::uint32_t kBytesMax = 96;
+
+    /// `name_bytes` is at most 63.
+    [[nodiscard]] static constexpr std::uint32_t bytes_for(std::size_t name_bytes) {
+        return static_cast<std::uint32_t>((kNameOffset + name_bytes + 31) / 32 * 32);
+    }
+
+    std::uint64_t number = 0;  ///< the submitter's own
+    std::uint64_t run = 0;     ///< tells the submitter's processes apart
+    std::string_view name;     ///< in the record
+};
+[[nodiscard]] inline std::optional<Submission> submission_of(const std::byte* record) {
+    const RecordWord word = word_of(record);
+    if (word.submission_bytes() == 0) {
+        return std::nullopt;
+    }
+    const std::byte* const at = record + word.message_offset() + word.length() + RecordWord::kStampBytes;
+    const std::string_view padded(static_cast<const char*>(static_cast<const void*>(at + Submission::kNameOffset)),
+                                  word.submission_bytes() - Submission::kNameOffset);
+    return Submission{wire::load_le64(at), wire::load_le64(at + 8), padded.substr(0, padded.find('\0'))};
 }
 
 /// Measures the whole, well-formed records with which `bytes` begins. It reads nothing behind record `count_max`.

@@ -71,6 +71,15 @@ control::topics::Topic* JournalEnd::publish(Time local, const TopicDeed& deed, c
     return &topic;
 }
 
+journaling::Journal* JournalEnd::for_replicas(Time local, const std::string& name) {
+    if (has_died() || (journal_ == nullptr && !open_folder(name))) {
+        return nullptr;
+    }
+    has_replicas_ = true;
+    tend_at_ = local;
+    return journal_.get();
+}
+
 void JournalEnd::forget(const control::topics::JournalLink& link) {
     std::erase_if(kept_, [&link](const Kept& log) { return log.link == &link; });
 }
@@ -112,14 +121,14 @@ void JournalEnd::find_newest_file(Kept& log) const {
 
 template <typename Step>
 void JournalEnd::for_each_log(bool may_write, const Step& step) {
-    if (kept_.empty()) {
+    if (kept_.empty() && !has_replicas_) {
         return;
     }
     journal_->for_each_appender([&](journaling::Appender& appender, const control::topics::JournalLink& link) {
-        Kept& log = *std::ranges::find(kept_, &link, &Kept::link);
-        if (has_died() || !step(appender)) {
+        if (has_died() || !step(appender) || link.is_of_replica) {
             return;
         }
+        Kept& log = *std::ranges::find(kept_, &link, &Kept::link);
         if (may_write) {
             std::string before = log.newest_file;
             find_newest_file(log);
@@ -158,6 +167,9 @@ void JournalEnd::turn(Time local) {
     } else if (write_at_ <= local) {
         for_each_log(false, [](journaling::Appender& appender) { return appender.sync(); });
         close_ended();
+        if (has_replicas_ && !has_died()) {
+            journal_->run_jobs();
+        }
         writer_ = Writer::idle;
         write_at_ = Time::never();
         // The engine does this once a second, which is longer than most scenarios.
@@ -195,6 +207,9 @@ void JournalEnd::replay(Time local) {
 
 void JournalEnd::close() {
     is_closing_ = true;
+    if (has_replicas_) {
+        journal_->run_jobs();
+    }
     // One by one, since the oracle has to see each before the next may bring the crash.
     for_each_log(true, [this](journaling::Appender& appender) {
         appender.close(wall_ns());
@@ -206,10 +221,14 @@ void JournalEnd::close() {
 }
 
 Time JournalEnd::deadline(Time local) {
-    if (kept_.empty() || has_died()) {
+    if ((kept_.empty() && !has_replicas_) || has_died()) {
         return has_died() ? local : Time::never();
     }
     Time next = tend_at_;
+    if (writer_ == Writer::idle && journal_->has_jobs()) {
+        writer_ = Writer::writing;
+        write_at_ = local + parts_.machine.times().write;
+    }
     journal_->for_each_appender([&](const journaling::Appender& appender, const control::topics::JournalLink& link) {
         if (writer_ == Writer::idle && (appender.has_work(local) || (link.is_ending && appender.may_close()))) {
             writer_ = Writer::writing;

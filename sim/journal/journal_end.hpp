@@ -43,6 +43,8 @@ public:
     /// that.
     control::topics::Topic* publish(Time local, const TopicDeed& deed, control::topics::TopicSettings settings,
                                     std::span<std::byte> memory);
+    /// nullptr if the disk does not allow it.
+    control::journaling::Journal* for_replicas(Time local, const std::string& name);
     /// The topic has been closed and freed.
     void forget(const control::topics::JournalLink& link);
     /// Takes the steps that are due.
@@ -81,6 +83,7 @@ private:
     std::unique_ptr<control::journaling::Journal> journal_;
     std::vector<Kept> kept_;
     Writer writer_ = Writer::idle;
+    bool has_replicas_ = false;
     bool is_closing_ = false;
     Time write_at_ = Time::never();
     Time tend_at_ = Time::never();

@@ -9,6 +9,7 @@
 #include "protocol/wire/frame.hpp"
 #include "sim/multicast/counters.hpp"
 #include "sim/node_counters.hpp"
+#include "sim/replicas/replica_end.hpp"
 
 namespace bowline::sim {
 
@@ -61,6 +62,16 @@ std::uint64_t figure_of(const control::topics::Topic& topic, Expectation::Kind k
                 return kind == Kind::holders ? entry.second.holds.load() : entry.second.is_listed;
             }));
     }
+}
+
+std::uint64_t replica_figure_of(const TopicEnd* end, const Expectation& expectation) {
+    const ReplicaEnd* const replicas = end != nullptr ? end->replicas() : nullptr;
+    if (replicas == nullptr || expectation.kind == Expectation::Kind::committed) {
+        return replicas != nullptr ? replicas->committed(expectation.name) : 0;
+    }
+    const bool is_so = expectation.kind == Expectation::Kind::leads ? replicas->leads(expectation.name)
+                                                                    : replicas->is_in_sync(expectation.name);
+    return is_so ? 1 : 0;
 }
 
 }  // namespace
@@ -221,6 +232,8 @@ std::string ScenarioObserver::seen_in_topic(const Expectation& expectation, bool
             return format(ranges);
         }
         number = std::max<std::uint64_t>(reading.next, 1) - 1;
+    } else if (expectation.kind >= Kind::committed) {
+        number = replica_figure_of(simulation_.node(expectation.node).topics(), expectation);
     } else {
         const TopicEnd* const end = simulation_.node(expectation.node).topics();
         const control::topics::Topic* const topic =
@@ -334,6 +347,10 @@ const char* ScenarioObserver::topic_unrest(NodeId node, NodeId publisher) const 
     if ((world.ends[node] == nullptr && world.ends[publisher] == nullptr) || !serves(node, publisher) ||
         !serves(publisher, node)) {
         return nullptr;
+    }
+    if (const ReplicaEnd* const replicas = node == publisher ? world.ends[node]->replicas() : nullptr;
+        replicas != nullptr && replicas->owed() != nullptr) {
+        return replicas->owed();
     }
     const char* const owed = world.ends[publisher] != nullptr ? world.oracle.owed(node, publisher) : nullptr;
     return owed == nullptr && world.ends[node] != nullptr ? world.ends[node]->list_owed(publisher) : owed;

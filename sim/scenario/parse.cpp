@@ -591,8 +591,12 @@ void Parser::expect_event(Expectation& expectation) {
                                "publication_denied",
                                "topic_ended",
                                "topic_closed",
-                               "topic_keys_added"});
-    static_assert(kAppEvents == 23, "each event has both spellings, in the same order");
+                               "topic_keys_added",
+                               "leadership_gained",
+                               "leadership_lost",
+                               "submitter_ready",
+                               "submissions_uncertain"});
+    static_assert(kAppEvents == 27, "each event has both spellings, in the same order");
     const auto found = protocol::find_word(known, word);
     if (found == known.end()) {
         return in_.fail_unknown("event", word, known);
@@ -600,6 +604,7 @@ void Parser::expect_event(Expectation& expectation) {
     expectation.event = static_cast<AppEvent>(static_cast<std::size_t>(found - known.begin()) % kAppEvents);
     // These concern the node itself, so the peer is optional.
     const bool is_own = expectation.event == AppEvent::view_changed ||
+                        expectation.event >= AppEvent::leadership_gained ||
                         (expectation.event >= AppEvent::journal_full && expectation.event <= AppEvent::journal_failed);
     expectation.peer = is_own && in_.done() ? expectation.node : node("the peer of the event");
     if (expectation.is && in_.peek().find_first_of("=<>") == 0) {

@@ -171,7 +171,11 @@ const char* name_of(AppEvent event) {
                                          "PublicationDenied",
                                          "TopicEnded",
                                          "TopicClosed",
-                                         "TopicKeysAdded"};
+                                         "TopicKeysAdded",
+                                         "LeadershipGained",
+                                         "LeadershipLost",
+                                         "SubmitterReady",
+                                         "SubmissionsUncertain"};
     static_assert(names.size() == kAppEvents);
     return names[static_cast<std::size_t>(event)];
 }
@@ -288,6 +292,9 @@ std::string format(const Scenario& scenario, const Expectation& expectation) {
         case Kind::subscribers:
         case Kind::multicast:
         case Kind::holders:
+        case Kind::committed:
+        case Kind::leads:
+        case Kind::in_sync:
             return fmt::format("{} {} {} {}", word, node, expectation.name, number);
         case Kind::event:
             return fmt::format("{}event {} {} {}", expectation.is ? "" : "no ", node, name_of(expectation.event),

@@ -131,6 +131,7 @@ struct Action {
         unpublish,
         add_keys,
         remove_keys,
+        replicas,
     };
     When when = When::at;
     Duration time;
@@ -155,12 +156,12 @@ struct Action {
 };
 /// The action keywords in scenario files.
 inline constexpr std::array kActionWords = {
-    "send",    "drop",      "dup",         "corrupt", "delay",  "hold",      "release",  "clear",      "cut",
-    "heal",    "link",      "view",        "close",   "forget", "rotate",    "rekey",    "scribble",   "tear",
-    "pause",   "resume",    "stall",       "unstall", "crash",  "restart",   "stop",     "exhaust",    "restore",
-    "exit",    "die",       "withdraw",    "remove",  "add",    "replace",   "return",   "disk",       "topic",
-    "publish", "subscribe", "unsubscribe", "list",    "permit", "unpublish", "add_keys", "remove_keys"};
-static_assert(kActionWords.size() == static_cast<std::size_t>(Action::Kind::remove_keys) + 1);
+    "send",    "drop",      "dup",         "corrupt", "delay",  "hold",      "release",  "clear",       "cut",
+    "heal",    "link",      "view",        "close",   "forget", "rotate",    "rekey",    "scribble",    "tear",
+    "pause",   "resume",    "stall",       "unstall", "crash",  "restart",   "stop",     "exhaust",     "restore",
+    "exit",    "die",       "withdraw",    "remove",  "add",    "replace",   "return",   "disk",        "topic",
+    "publish", "subscribe", "unsubscribe", "list",    "permit", "unpublish", "add_keys", "remove_keys", "replicas"};
+static_assert(kActionWords.size() == static_cast<std::size_t>(Action::Kind::replicas) + 1);
 [[nodiscard]] inline const char* name_of(Action::Kind kind) { return kActionWords[static_cast<std::size_t>(kind)]; }
 /// Nothing for an action that does not concern topics.
 [[nodiscard]] inline std::optional<TopicDeed::Kind> deed_of(Action::Kind kind) {
@@ -210,9 +211,13 @@ enum class AppEvent : std::uint8_t {
     publication_denied,
     topic_ended,
     topic_closed,
-    topic_keys_added
+    topic_keys_added,
+    leadership_gained,
+    leadership_lost,
+    submitter_ready,
+    submissions_uncertain
 };
-inline constexpr std::size_t kAppEvents = 23;
+inline constexpr std::size_t kAppEvents = 27;
 [[nodiscard]] const char* name_of(AppEvent event);
 
 /// A condition that must hold at its position in the script.
@@ -235,13 +240,16 @@ struct Expectation {
         booked,       ///< the same
         recorded,     ///< the same
         reached,      ///< node from peer, name: comparison, number
-        published,    ///< this and the next six: node, name: comparison, number
+        published,    ///< this and all that follow: node, name: comparison, number
         written,
         synced,
         oldest,
         subscribers,
         multicast,
         holders,
+        committed,
+        leads,
+        in_sync,
     };
     Kind kind = Kind::delivered;
     NodeId node = kNoNode;
@@ -260,10 +268,10 @@ struct Expectation {
 
 /// The expectations' keywords in scenario files.
 inline constexpr std::array kExpectationWords = {
-    "delivered", "undelivered", "uncertain", "unacked", "refused", "window",      "conn",      "count",
-    "packets",   "event",       "handled",   "read",    "missed",  "initial",     "booked",    "recorded",
-    "reached",   "published",   "written",   "synced",  "oldest",  "subscribers", "multicast", "holders"};
-static_assert(kExpectationWords.size() == static_cast<std::size_t>(Expectation::Kind::holders) + 1);
+    "delivered", "undelivered", "uncertain", "unacked",     "refused",   "window",  "conn",      "count",   "packets",
+    "event",     "handled",     "read",      "missed",      "initial",   "booked",  "recorded",  "reached", "published",
+    "written",   "synced",      "oldest",    "subscribers", "multicast", "holders", "committed", "leads",   "in_sync"};
+static_assert(kExpectationWords.size() == static_cast<std::size_t>(Expectation::Kind::in_sync) + 1);
 
 struct Statement {
     SourceLine line;

@@ -7,6 +7,7 @@
 
 #include "protocol/topics/permissions.hpp"
 #include "sim/clock.hpp"
+#include "sim/replicas/deed.hpp"
 
 namespace bowline::sim {
 
@@ -21,7 +22,8 @@ struct TopicDeed {
         permit,
         unpublish,
         add_keys,
-        remove_keys
+        remove_keys,
+        replicas
     };
     static constexpr std::uint32_t kKeysMax = 256;
     static constexpr std::uint32_t kHistoryBytesMax = 16U << 20U;
@@ -62,6 +64,8 @@ struct TopicDeed {
 
     // permit
     std::vector<protocol::topics::PermissionRule> rules = {};  ///< they replace the node's earlier ones
+
+    ReplicaDeed replicas = {};
 
     bool operator==(const TopicDeed&) const = default;
 };

@@ -12,6 +12,7 @@
 #include "protocol/printable.hpp"
 #include "protocol/settings_text.hpp"
 #include "protocol/topics/names.hpp"
+#include "sim/replicas/script.hpp"
 
 namespace bowline::sim {
 
@@ -195,6 +196,9 @@ TopicDeed parse_deed(TopicDeed::Kind kind, LineReader& in, const std::function<N
     if (kind == Kind::permit) {
         return parse_rules(in);
     }
+    if (kind == Kind::replicas) {
+        return {.kind = kind, .name = parse_topic_name(in), .replicas = parse_replica_deed(in, node)};
+    }
     const bool is_publishers = kind == Kind::open || kind == Kind::publish || kind == Kind::unpublish;
     TopicDeed deed{.kind = kind, .name = is_publishers ? parse_topic_name(in) : parse_pattern(in)};
     if (kind == Kind::publish) {
@@ -216,6 +220,9 @@ TopicDeed parse_deed(TopicDeed::Kind kind, LineReader& in, const std::function<N
 }
 
 std::string format(const TopicDeed& deed, const std::vector<std::string>& nodes) {
+    if (deed.kind == TopicDeed::Kind::replicas) {
+        return deed.name + ' ' + format(deed.replicas, nodes);
+    }
     const TopicDeed usual;
     std::string text = deed.name;
     const auto add = [&text](bool is_said, const std::string& words) { text += is_said ? ' ' + words : ""; };

@@ -7,6 +7,7 @@
 
 #include "protocol/topics/names.hpp"
 #include "sim/content.hpp"
+#include "sim/replicas/replica_end.hpp"
 
 namespace bowline::sim {
 
@@ -85,10 +86,16 @@ void TopicEnd::turn(Time local, bool polls) {
     if (store_at_ <= local) {
         store_delayed_positions();
     }
+    if (replicas_ != nullptr) {
+        replicas_->take_answers();
+    }
     if (polls && has_room_to_read() && handlers_end_ <= local) {
         poll(local);
     }
     const bool has_room = manager_.publishing().take_room();
+    if (replicas_ != nullptr) {
+        replicas_->submit(local, has_room);
+    }
     for (Job& job : jobs_) {
         job.is_held = job.is_held && !has_room;
         publish(local, job);
@@ -114,6 +121,8 @@ void TopicEnd::carry_out(Time local, const TopicDeed& deed) {
             return manager_.list_asking().request(deed.name);
         case TopicDeed::Kind::permit:
             return permit(local, deed);
+        case TopicDeed::Kind::replicas:
+            return use_replicas().carry_out(local, deed.name, deed.replicas);
         case TopicDeed::Kind::unpublish:
             return unpublish(deed);
         case TopicDeed::Kind::add_keys:
@@ -166,6 +175,25 @@ const TopicEnd::Own* TopicEnd::open(Time local, const TopicDeed& deed) {
     return &(topics_[deed.name] = {topic, logs_[topic->label] = id});
 }
 
+ReplicaEnd& TopicEnd::use_replicas() {
+    if (replicas_ == nullptr) {
+        const auto allocate = [this](std::size_t bytes) {
+            return (memory_->logs[*manager_.publishing().next_id()] = std::make_shared<dataplane::LargeBuffer>(bytes))
+                ->bytes();
+        };
+        const auto adopt = [this](const topics::Topic& topic) {
+            if (!topic.is_private()) {
+                scheduler_.reuse_channel(topic.id, topic.name, topic.writer.view());
+            }
+        };
+        replicas_ = std::make_unique<ReplicaEnd>(
+            ReplicaEnd::Parts{options_.node, world_, manager_, journal_ ? &*journal_ : nullptr, options_.log, allocate,
+                              adopt, [this] { wake_neighbours(); }},
+            protocol::Random(random_.next()));
+    }
+    return *replicas_;
+}
+
 void TopicEnd::unpublish(const TopicDeed& deed) {
     if (const auto found = topics_.find(deed.name); found != topics_.end()) {
         std::erase_if(jobs_, [&](const Job& job) { return job.own.id == found->second.id; });
@@ -175,6 +203,11 @@ void TopicEnd::unpublish(const TopicDeed& deed) {
 }
 
 void TopicEnd::release(const topics::Topic& topic) {
+    if (topic.settings.role != topics::Role::plain) {
+        scheduler_.drop_topic(topic.id, topic.serial());
+        memory_->logs.erase(topic.id);
+        return;
+    }
     show_what_is_exposed();
     world_.oracle.on_release(logs_.at(topic.label));
     scheduler_.drop_topic(topic.id, topic.serial());
@@ -327,6 +360,9 @@ void TopicEnd::poll(Time local) {
         world_.oracle.on_shown(own.id);
         world_.oracle.on_holders(own.id);
     }
+    if (replicas_ != nullptr) {
+        replicas_->check();
+    }
     if (may_release) {
         wake_neighbours();
     }
@@ -358,7 +394,10 @@ void TopicEnd::poll(Time local) {
 }
 
 void TopicEnd::handle(const topics::Item& item) {
-    if (item.kind == topics::Item::Kind::subscription_denied || item.kind == topics::Item::Kind::publisher_denied) {
+    if (replicas_ != nullptr && replicas_->handle(item)) {
+        // It has an oracle of its own.
+    } else if (item.kind == topics::Item::Kind::subscription_denied ||
+               item.kind == topics::Item::Kind::publisher_denied) {
         world_.oracle.on_denied(options_.node, node_of(item.peer), std::string(manager_.name_of(item.label)), item);
     } else if (item.label < topics::kOwnLabel) {
         world_.oracle.on_item(options_.node, node_of(item.peer), manager_.subscribing().feeds().at(item.label - 1),
@@ -374,7 +413,16 @@ void TopicEnd::handle(const topics::Item& item) {
     }
 }
 
+void TopicEnd::end_draining() {
+    if (replicas_ != nullptr) {
+        manager_.replication()->give_up();
+    }
+}
+
 void TopicEnd::close_journal() {
+    if (replicas_ != nullptr) {
+        manager_.replication()->end();
+    }
     if (journal_) {
         journal_->close();
     }
@@ -386,6 +434,9 @@ void TopicEnd::begin_stop() {
     store_at_ = Time::never();
     if (recorder_) {
         recorder_->close(true);
+    }
+    if (replicas_ != nullptr) {
+        replicas_->begin_stop();
     }
     manager_.begin_stop();
     world_.oracle.on_stop(options_.node);
@@ -401,7 +452,8 @@ Time TopicEnd::deadline(Time local, bool polls) {
     }
     const Time poll_at = is_due_ ? handlers_end_ : std::max(handlers_end_, manager_.deadline());
     Time next = protocol::earlier(scheduler_.deadline(), polls ? poll_at : Time::never());
-    next = std::min({next, journal_at, recorder_at, store_at_});
+    next = std::min(
+        {next, journal_at, recorder_at, store_at_, replicas_ != nullptr ? replicas_->deadline(local) : Time::never()});
     for (const Job& job : jobs_) {
         next = job.is_held ? next : protocol::earlier(next, job.due);
     }

@@ -29,7 +29,9 @@
 
 namespace bowline::sim {
 
+class ReplicaEnd;
 class TopicEnd;
+struct ReplicaWorld;
 
 /// What the processes of a simulation that use topics have in common, and what outlasts them.
 struct TopicWorld {
@@ -50,6 +52,7 @@ struct TopicWorld {
     std::vector<TopicEnd*> ends;                     ///< nullptr: that process uses no topics
     /// What each node has stored, by publisher and name.
     std::vector<std::map<std::pair<std::string, std::string>, control::topics::Position>> positions;
+    std::shared_ptr<ReplicaWorld> replicas;  ///< once a node uses a replicated topic
     /// Hears each event that an application is handed: node, peer, the topic's name.
     std::function<void(NodeId, NodeId, std::string_view, const control::topics::Item&)> listener;
 };
@@ -77,6 +80,9 @@ public:
     [[nodiscard]] const dataplane::topics::TopicScheduler& scheduler() const { return scheduler_; }
     [[nodiscard]] const control::topics::TopicManager& manager() const { return manager_; }
 
+    /// nullptr unless it uses a replicated topic.
+    [[nodiscard]] const ReplicaEnd* replicas() const { return replicas_.get(); }
+
     /// What its list of topics still lacks of that node; nullptr if nothing.
     [[nodiscard]] const char* list_owed(NodeId publisher) const { return list_oracle_.owed(publisher); }
 
@@ -85,6 +91,8 @@ public:
     /// The application's part of a turn. One that is stalled still publishes.
     void turn(Time local, bool polls);
     void begin_stop();
+    /// The stop waits no longer.
+    void end_draining();
     /// The last step of a stop.
     void close_journal();
     /// In a call of its disk. It then does nothing more.
@@ -122,6 +130,7 @@ private:
     void carry_out(Time local, const TopicDeed& deed);
     /// nullptr if the journal or the permissions refuse.
     const Own* open(Time local, const TopicDeed& deed);
+    ReplicaEnd& use_replicas();
     void unpublish(const TopicDeed& deed);
     void release(const control::topics::Topic& topic);
     void change_keys(const TopicDeed& deed);
@@ -154,6 +163,7 @@ private:
     ListOracle list_oracle_{world_, options_.node, manager_.list_asking()};
     std::optional<JournalEnd> journal_;
     std::optional<SimulatedRecorder> recorder_;
+    std::unique_ptr<ReplicaEnd> replicas_;
     std::map<std::string, Own, std::less<>> topics_;
     std::map<control::topics::Label, LogId> logs_;             ///< also of closed topics
     std::multimap<std::string, std::uint64_t> subscriptions_;  ///< ids, by pattern

@@ -11,6 +11,7 @@ config_tests = executable('config-tests',
     'config/multicast_test.cpp',
     'config/nodes_test.cpp',
     'config/permissions_test.cpp',
+    'config/replicas_test.cpp',
     'config/spelling_test.cpp',
     'lifecycle/sizing_test.cpp',
     'members/resolver_test.cpp',
@@ -148,6 +149,7 @@ as_c = {
 c_api_test = executable('c-api-test', 'c_api_test.c', kwargs: as_c)
 test('c-api', c_api_test, suite: broad_suites + 'devices', timeout: 120)
 test('c-journal', executable('c-journal-test', 'c_journal_test.c', kwargs: as_c), suite: broad_suites, timeout: 300)
+test('c-replicas', executable('c-replica-test', 'c_replica_test.c', kwargs: as_c), suite: broad_suites, timeout: 300)
 test('c-topics', executable('c-topic-test', 'c_topic_test.c', kwargs: as_c), suite: broad_suites, timeout: 300)
 
 if not is_sanitized

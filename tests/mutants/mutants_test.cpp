@@ -21,6 +21,7 @@
 #include "../sim/members.hpp"
 #include "../sim/multicast_sequences.hpp"
 #include "../sim/path_drills.hpp"
+#include "../sim/replica_sequences.hpp"
 #include "../sim/topic_sequences.hpp"
 #include "protocol/mutant.hpp"
 #include "sim/explore.hpp"
@@ -280,6 +281,13 @@ TEST(MulticastSequences, AnyThreeStepsKeepTheContract) {
     EXPECT_EQ(result.runs, 1U + 14 + 14 * 14 + 14 * 14 * 14);
     EXPECT_GT(result.topic_messages, 3 * result.runs);
     EXPECT_GT(result.topic_gaps, result.runs / 200);
+}
+
+// Guards R33, R34, R35, R36, R38, R39, R40.
+TEST(ReplicaSequences, AnyThreeStepsKeepOneOrder) {
+    const LogSequencesResult result = run_all_for_replicas(3);
+    EXPECT_EQ(result.failure, "");
+    EXPECT_EQ(result.runs, 1U + 12 + 12 * 12 + 12 * 12 * 12);
 }
 
 TEST_P(RuleBroken, IsNoticed) {

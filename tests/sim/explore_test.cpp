@@ -7,6 +7,7 @@
 
 #include <gtest/gtest.h>
 
+#include "sim/replicas/plan.hpp"
 #include "sim/scenario/parse.hpp"
 
 namespace bowline::sim {
@@ -66,8 +67,9 @@ TEST(Explore, EveryActionAndFaultOfTheLanguageOccurs) {
     EXPECT_EQ(sizes, (std::set<std::size_t>{2, 3, 4, 5}));
     EXPECT_EQ(packets.size(), 17U) << "any, and each of sixteen";
     // `withdraw` is unused, because the key of that name picks the messages. `remove` and `add` change the
-    // configuration, as the tests of members do. `replace` and `return` have scenarios of their own.
-    EXPECT_EQ(kinds.size(), kActionWords.size() - 5);
+    // configuration, as the tests of members do. `replace` and `return` have scenarios of their own, and
+    // `replicas` has seeds of its own.
+    EXPECT_EQ(kinds.size(), kActionWords.size() - 6);
 }
 
 TEST(Explore, SomeNodesOfSomeSeedsHaveSwift) {
@@ -82,6 +84,20 @@ TEST(Explore, SomeNodesOfSomeSeedsHaveSwift) {
     }
     EXPECT_GT(swift, 200U);
     EXPECT_GT(fixed, swift);
+}
+
+TEST(Explore, ReplicaSeedsHaveFailoversAndKeepTheContract) {
+    Arena arena;
+    std::size_t takeovers = 0;
+    for (std::uint64_t seed = kFirstReplicaSeed; seed < kFirstReplicaSeed + 5; ++seed) {
+        const Scenario scenario = make_scenario(seed);
+        EXPECT_EQ(parse_scenario(format(scenario)).scenario, scenario) << seed;
+        const SeedResult result = explore_seed(seed, arena, [&takeovers](const std::string& line) {
+            takeovers += line.find("LeadershipGained") != std::string::npos ? 1U : 0U;
+        });
+        EXPECT_EQ(result.run.failure, "") << seed;
+    }
+    EXPECT_GT(takeovers, 5U);
 }
 
 TEST(Explore, BeginsNoSeedOnceStopped) {

@@ -42,4 +42,7 @@ explored = {'depends': bowline_sim, 'suite': 'explore', 'timeout': 300}
 test('explore-seeds', bowline, args: ['sim', '--seeds', '1..500'], kwargs: explored)
 test('explore-more-seeds', bowline, args: ['sim', '--seeds', '501..2000'],
   kwargs: explored + {'suite': ['explore', 'slow']})
+test('explore-replicas', bowline, args: ['sim', '--seeds', '1000001..1000060'], kwargs: explored)
+test('explore-more-replicas', bowline, args: ['sim', '--seeds', '1000061..1001000'],
+  kwargs: explored + {'suite': ['explore', 'slow']})
 test('explore-exhaustive', bowline, args: ['sim', '--exhaustive', '--budget', 'small'], kwargs: explored)

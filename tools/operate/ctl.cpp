@@ -123,6 +123,21 @@ void bind(Command& command, CtlOptions& options) {
                        "show only the topics that match, such as 'orders.>' or 'md.*'")
                     .type_name("PATTERN");
                 break;
+            case engine::CtlArgument::names:
+                for (std::size_t index = 0; index < known.fields.size() && !known.fields[index].empty(); ++index) {
+                    const std::string field(known.fields[index]);
+                    const auto take = [&options, field](const std::string& name) {
+                        options.call.names[field] = name;
+                        return std::string();  // the node checks it
+                    };
+                    Option option =
+                        sub.add_option_function(field, take, index == 0 ? "the topic's name" : "a node's name");
+                    option.type_name("NAME");
+                    if (index < known.required) {
+                        option.required();
+                    }
+                }
+                break;
         }
         sub.callback([&options, name = known.name] { options.call.command = name; });
     }

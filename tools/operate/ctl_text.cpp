@@ -184,6 +184,9 @@ std::string answer_text(std::string_view command, const Json& answer) {
     if (command == "topics") {
         return topics_text(answer);
     }
+    if (answer.contains("submitting")) {
+        return replicas_text(answer);
+    }
     if (command == "counters") {
         return counters_text(answer);
     }

@@ -155,6 +155,12 @@ void NodePrinter::on_event(const Event& event) {
         fields["first"] = event.first;
         fields["last"] = event.last;
     }
+    if (!event.topic().empty()) {
+        fields["topic"] = event.topic();
+    }
+    if (event.kind == Event::Kind::leadership_gained) {
+        fields["first"] = event.first;
+    }
     if (event.kind == Event::Kind::undelivered) {
         fields["certainty"] = to_string(event.certainty);
     }

@@ -190,4 +190,27 @@ std::string topic_rates_text(const Json& rates) {
            multicast_text(rates);
 }
 
+std::string replicas_text(const Json& answer) {
+    Table topics({"TOPIC", "LEADER", "EPOCH", "LAST", "COMMITTED", "IN-SYNC-MIN", "SUBMITTERS"});
+    Table replicas({"TOPIC", "REPLICA", "UP", "IN-SYNC", "LAST", "LAG"});
+    Table submitting({"SUBMITS-TO", "LEADER", "SUBMITTED", "COMMITTED"});
+    std::string errors;
+    for (const Json& topic : list(answer, "topics")) {
+        topics.add({cell(topic, "name"), cell(topic, "leader"), cell(topic, "epoch"), cell(topic, "last"),
+                    cell(topic, "committed"), cell(topic, "in_sync_min"), cell(topic, "submitters")});
+        for (const Json& it : list(topic, "replicas")) {
+            replicas.add({cell(topic, "name"), cell(it, "name"), cell(it, "up"), cell(it, "in_sync"), cell(it, "last"),
+                          cell(it, "lag")});
+        }
+        if (topic.contains("error") && !topic["error"].is_null()) {
+            errors += '\n' + cell(topic, "name") + ": " + cell(topic, "error") + '\n';
+        }
+    }
+    for (const Json& it : list(answer, "submitting")) {
+        submitting.add({cell(it, "name"), cell(it, "leader"), cell(it, "submitted"), cell(it, "committed")});
+    }
+    const std::string text = spaced(topics) + spaced(replicas) + spaced(submitting) + errors;
+    return text.empty() ? "this node is no replica, and submits to no topic\n" : text.substr(1);
+}
+
 }  // namespace bowline::tools

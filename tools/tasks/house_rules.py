@@ -43,7 +43,8 @@ IMPURE_HEADERS = {"chrono", "csignal", "ctime", "filesystem", "fstream", "future
 IMPURE_NAMES = (r"\b(?:os::\w+|std::(?:chrono|filesystem|j?thread|this_thread|random_device)\b|\w*rdtsc\b|RAND_\w+"
                 r"|(?:s?rand|getenv|fopen|f?printf|f?puts|clock_gettime|syscall|fmt::print)(?=\())")
 ENGINE_STATE_USERS = ("engine/state.", "engine/api/", "engine/c/", "engine/lifecycle/", "engine/topics/topics.",
-                      "engine/topics/publishers.", "engine/multicast/setup.")
+                      "engine/topics/publishers.", "engine/topics/replicas.", "engine/topics/with_heartbeats.",
+                      "engine/multicast/setup.")
 FILE_LINES_MAX = 900
 FUNCTION_LINES_MAX = 120
 WORKER_FUNCTIONS_MAX = 100

@@ -123,6 +123,9 @@ private:
         return options_.lines ? message_max() + 1 : std::min(size, message_max());
     }
     [[nodiscard]] std::string too_long() const {
+        if (options_.publication.submit) {
+            return fmt::format("longer than the {} bytes that this submission may have; divide it", message_max());
+        }
         return fmt::format("longer than the {} bytes that a message may have; raise {}", message_max(),
                            message_max() < topic_.publisher().message_max() ? "--keyed-message-max" : "--history");
     }
@@ -181,6 +184,17 @@ private:
 void print(const PublishedTopic& topic, const std::string& journal, bool json, std::uint64_t bytes, double seconds) {
     const Publisher publisher = topic.publisher();
     const PublisherStatus status = publisher.status();
+    if (const SubmitterStatus submitted = publisher.submitter_status(); submitted.first != 0) {
+        const JsonObject line = {
+            {"topic", publisher.name()}, {"messages", topic.messages()}, {"bytes", bytes},
+            {"seconds", seconds},        {"first", submitted.first},     {"committed", submitted.committed}};
+        return say(
+            "{}\n",
+            json ? line.as_summary()
+                 : fmt::format("submitted {} in {} messages to '{}': {:.3f} s; committed up to this node's number {}",
+                               human_bytes(static_cast<double>(bytes)), topic.messages(), publisher.name(), seconds,
+                               submitted.committed));
+    }
     if (json) {
         JsonObject line = {
             {"topic", publisher.name()},    {"epoch", fmt::format("{:016x}", publisher.epoch())},
@@ -323,6 +337,9 @@ Result<void> run(const PubOptions& options) {
     if (options.publication.restore_latest && !options.keyed) {
         return usage_error("--restore-latest requires --keyed or --replay");
     }
+    if (options.publication.submit && options.publication.wait_for != 0) {
+        return usage_error("--wait-for cannot be used with --submit: the replicas serve the subscribers");
+    }
     if (was_closed(STDIN_FILENO)) {
         return system_error("standard input is closed: redirect it from a file or a pipe");
     }
@@ -384,6 +401,10 @@ void bind(Command& command, PubOptions& options) {
                      "at the start, read the newest message for each message key from this node's journal");
     command.add_flag("--timestamps", publication.timestamps,
                      "stamp each message with the time at which it is sent, for `sub --times`");
+    command
+        .add_flag("--submit", publication.submit,
+                  "submit to the replicated topic of that name, instead of publishing one's own")
+        .excludes(replay);
     command.add_flag("--stay", options.stay,
                      "after the input ends, keep serving late subscribers until a signal arrives");
     add_duration(command, "--timeout", publication.timeout, "time limit for the whole command; 0: none");
@@ -391,7 +412,8 @@ void bind(Command& command, PubOptions& options) {
     command.footer(
         "Exits with 0 when the input has ended and the --hold-for subscribers have received every message. With\n"
         "`-o journal=DIR`, the topic continues from where it ended, and exit code 0 also means that every message\n"
-        "is synced. If the disk is full, the command waits for free space.");
+        "is synced. If the disk is full, the command waits for free space. With --submit, exit code 0 means that\n"
+        "every message is committed. The command waits through failovers, so give --timeout to limit that.");
 }
 
 }  // namespace

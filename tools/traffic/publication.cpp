@@ -136,7 +136,8 @@ Result<Publication> Publication::open(std::span<Session> sessions, const Publica
                             .keyed_message_max = static_cast<std::uint32_t>(options.keyed_message_max),
                             .deliver = options.deliver,
                             .timestamps = options.timestamps,
-                            .restore_latest = options.restore_latest};
+                            .restore_latest = options.restore_latest,
+                            .submit = options.submit};
     settings.hold_for_all = std::erase(settings.hold_for, kHoldForAll) != 0;
     const Result<int> descriptor = session.engine.descriptor();
     if (!descriptor) {
@@ -182,6 +183,10 @@ Result<void> Publication::turn(std::chrono::nanoseconds length, pollfd other) {
         }
         return interrupted_error(fmt::format("after {} messages", messages));
     }
+    if (is_denied_) {
+        return system_error(
+            fmt::format("permission denied: the leader's rules do not let this node publish '{}'", options_->topic));
+    }
     return deadline_.check();
 }
 
@@ -214,7 +219,17 @@ void Publication::on_event(const Event& event) {
     if (event.kind == Kind::peer_up || (event.kind == Kind::subscriber_joined && topics_.size() > 1)) {
         met_at_ = Clock::now();
     }
-    if (event.kind == Kind::journal_full || event.kind == Kind::journal_gap || event.kind == Kind::journal_failed) {
+    if (!places_.contains(event.topic())) {
+        return;  // the node may also be a replica
+    }
+    if (options_->submit) {
+        is_denied_ = is_denied_ || event.kind == Kind::publication_denied;
+        if (event.kind == Kind::submissions_uncertain) {
+            not_submitted_ += fmt::format("{}messages {} to {} may be missing from '{}'",
+                                          not_submitted_.empty() ? "" : "; ", event.first, event.last, event.topic());
+        }
+    } else if (event.kind == Kind::journal_full || event.kind == Kind::journal_gap ||
+               event.kind == Kind::journal_failed) {
         topics_[places_.at(event.topic())].on_journal_event(event);
     } else if (event.kind == Kind::subscriber_denied || event.kind == Kind::publication_denied) {
         topics_[places_.at(event.topic())].tell_of_denial(event);
@@ -225,6 +240,23 @@ void Publication::on_event(const Event& event) {
 }
 
 // — the beginning —
+
+Result<void> Publication::await_leader() {
+    constexpr std::chrono::seconds kHintAfter(3);
+    PublishedTopic& topic = topics_.front();
+    for (Clock::time_point hint_at = Clock::now() + kHintAfter; topic.publisher().submitter_status().first == 0;) {
+        if (const Result<void> well = turn(kNapMax); !well) {
+            return system_error(fmt::format("{}: no leader of '{}' has taken this submitter on", well.error().message,
+                                            options_->topic));
+        }
+        if (Clock::now() > hint_at) {
+            hint_at = Clock::time_point::max();
+            topic.tell_of_no_leader();
+        }
+    }
+    topic.count_from_now();
+    return {};
+}
 
 Result<void> Publication::await_meeting() {
     const Clock::time_point latest = Clock::now() + kMeetingTimeMax + kMeetingTimePerTopic * std::ssize(topics_);
@@ -249,6 +281,9 @@ std::size_t Publication::subscribers_up() const {
 }
 
 Result<void> Publication::await_subscribers() {
+    if (options_->submit) {
+        return await_leader();
+    }
     for (std::size_t there = subscribers_up(); there < options_->wait_for; there = subscribers_up()) {
         if (const Result<void> well = turn(kNapMax); !well) {
             return system_error(fmt::format("{}: {} of the {} subscribers of --wait-for are there",
@@ -304,7 +339,19 @@ Result<void> Publication::await_readers() {
     }
 }
 
+Result<void> Publication::await_commit() {
+    const Publisher publisher = topics_.front().publisher();
+    Result<void> well = turn();
+    while (well && publisher.submitter_status().committed < publisher.status().sent) {
+        well = turn(kNapMax);
+    }
+    return well;
+}
+
 Result<void> Publication::finish() {
+    if (options_->submit) {
+        return await_commit();
+    }
     // Without a limit of its own: to give up on a full disk would lose what only this process has.
     while (std::ranges::any_of(topics_, &PublishedTopic::awaits_sync)) {
         if (Result<void> well = turn(kNapMax); !well) {
@@ -319,7 +366,7 @@ Result<void> Publication::stop(const Result<void>& outcome) {
     for (Session& session : sessions_) {
         session.engine.stop(*this);
     }
-    std::string failures;
+    std::string failures = not_submitted_;
     for (PublishedTopic& topic : topics_) {
         topic.tell_left_out();
         if (const std::string failure = topic.journal_failure(); !failure.empty()) {

@@ -39,6 +39,7 @@ struct PublicationOptions {
     std::uint64_t keyed_message_max = PublishOptions().keyed_message_max;
     bool timestamps = false;
     bool restore_latest = false;
+    bool submit = false;
 };
 
 /// A topic to publish, and what it must be able to carry, even if the options allow less.
@@ -70,7 +71,7 @@ public:
     static Result<Publication> open(std::span<Session> sessions, const PublicationOptions& options, bool json,
                                     std::span<const TopicNeeds> topics, Deadline deadline);
 
-    /// Waits for --wait-for; without it, briefly for those who are already running.
+    /// Waits for --wait-for; without it, briefly for those who are already running. A submitter waits for a leader.
     Result<void> await_subscribers();
     /// Sleeps for up to `length`, until the engine has work or `other` is ready, and polls once.
     Result<void> turn(std::chrono::nanoseconds length = {}, pollfd other = kNoDescriptor);
@@ -93,6 +94,8 @@ public:
 private:
     Publication(std::span<Session> sessions, const PublicationOptions& options, int descriptor, Deadline deadline);
 
+    Result<void> await_leader();
+    Result<void> await_commit();
     Result<void> await_meeting();
     Result<void> await_readers();
     [[nodiscard]] std::size_t subscribers_up() const;
@@ -107,6 +110,8 @@ private:
     Clock::time_point met_at_ = Clock::now();         // the start, or the latest peer_up or subscriber_joined
     unsigned sent_since_turn_ = 0;
     bool is_stopping_ = false;
+    std::string not_submitted_;  // why some submissions may be missing
+    bool is_denied_ = false;
 };
 
 }  // namespace bowline::tools

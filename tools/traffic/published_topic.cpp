@@ -17,6 +17,17 @@ PublishedTopic::PublishedTopic(Publisher publisher, Settings settings)
       of_topic_(settings_.is_one_of_several ? fmt::format(" of '{}'", publisher.name()) : ""),
       first_(publisher.status().sent + 1) {}
 
+void PublishedTopic::count_from_now() { first_ = publisher_.status().sent + 1; }
+
+void PublishedTopic::tell_of_no_leader() const {
+    const JsonObject line = {{"event", "no_leader"}, {"topic", publisher_.name()}};
+    say("{}\n",
+        settings_.json
+            ? line.as_event()
+            : fmt::format("waiting for a leader of '{}'; `bowline ctl replicas` on a replica says what it lacks",
+                          publisher_.name()));
+}
+
 // — subscribers —
 
 void PublishedTopic::on_subscriber_event(const Event& event) {

@@ -37,6 +37,10 @@ public:
     /// How many this run has published.
     [[nodiscard]] std::uint64_t messages() const { return publisher_.status().sent + 1 - first_; }
 
+    /// For a submitter, whose numbers are known only once it has met a leader.
+    void count_from_now();
+    void tell_of_no_leader() const;
+
     void on_subscriber_event(const Event& event);
     /// `subscriber_denied` and `publication_denied`.
     void tell_of_denial(const Event& event) const;

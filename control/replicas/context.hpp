@@ -1,0 +1,67 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <initializer_list>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "control/log.hpp"
+#include "control/replicas/frames.hpp"
+#include "control/replicas/record.hpp"
+#include "control/topics/publishing.hpp"
+
+namespace bowline::control::replicas {
+
+using protocol::Duration;
+using protocol::Time;
+using protocol::topics::Frame;
+using protocol::topics::FrameKind;
+using topics::PeerIndex;
+
+/// What replication needs from outside.
+struct Host {
+    /// Zeros for the node's next topic; empty if there is no memory. They last until Publishing::Hooks::release.
+    std::function<std::span<std::byte>(const std::string& name, const topics::TopicSettings& settings)> allocate;
+    /// That topic has been made.
+    std::function<void(topics::Topic&)> adopt;
+    /// A log has new messages, or the journal has a job.
+    std::function<void()> wake;
+    /// The answer comes later, through Replication::answer().
+    std::function<void(StoreRequest)> ask_store;
+    std::function<std::uint64_t()> entropy;
+    std::function<std::int64_t()> wall_ns;
+    LogSink log;
+};
+
+/// The node, as its replicas and submitters see it.
+struct Context {
+    [[nodiscard]] PeerIndex self() const { return outbox.self(); }
+    /// `topic`: the hash of its name. `log`: the number of the sender's private topic, where the frame has one.
+    void send(PeerIndex peer, FrameKind kind, std::uint64_t topic, std::uint64_t epoch,
+              std::span<const std::uint64_t> words, protocol::topics::TopicId log = 0) const {
+        outbox.send(peer, {.kind = kind, .topic = log, .a = topic, .b = epoch}, topics::FrameWords(words).bytes());
+    }
+    void send(PeerIndex peer, FrameKind kind, std::uint64_t topic, std::uint64_t epoch,
+              std::initializer_list<std::uint64_t> words, protocol::topics::TopicId log = 0) const {
+        send(peer, kind, topic, epoch, std::span(words.begin(), words.size()), log);
+    }
+    /// Has the next poll, or the rest of this one, call Replication::serve().
+    void serve_by(Time time) const { publishing.advance_deadline(time); }
+    void tell(topics::Item::Kind kind, topics::Label label, std::uint64_t first, std::uint64_t second) const {
+        items.push_back({.number = first, .second = second, .label = label, .peer = self(), .kind = kind});
+    }
+
+    Host host;
+    topics::Outbox& outbox;
+    topics::Publishing& publishing;
+    topics::PermissionGuard& guard;
+    std::vector<topics::Item>& items;
+    const topics::Publishing::NameOf& name_of;
+    const topics::ExactClock& clock;
+    std::vector<bool> is_up;  ///< by peer
+};
+
+}  // namespace bowline::control::replicas

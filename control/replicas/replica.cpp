@@ -1,0 +1,330 @@
+#include "control/replicas/replica.hpp"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "protocol/mutant.hpp"
+
+namespace bowline::control::replicas {
+
+Replica::Replica(Context& node, ReplicaSettings settings, journaling::Journal& journal, OpenedCopy opened,
+                 FindSubmitter own, Time now)
+    : node_(node),
+      settings_(std::move(settings)),
+      own_submitter_(std::move(own)),
+      name_(node.name_of(node.self())),
+      key_(hash_of(settings_.topic)),
+      process_(node.host.entropy()),
+      log_(node, settings_, journal, std::move(opened)),
+      now_(now),
+      epoch_(log_.stored_epoch()),
+      leader_heard_at_(now) {
+    list_others();
+}
+
+void Replica::log(LogLevel level, const std::string& text) const {
+    node_.host.log(level, fmt::format("topic '{}': {}", settings_.topic, text));
+}
+
+// — the other replicas —
+
+bool Replica::is_listed() const { return std::ranges::count(replicas(), name_) != 0; }
+
+std::size_t Replica::in_sync_min(std::size_t replicas) const {
+    const std::size_t usual = replicas == 2 ? 1 : replicas / 2 + 1;
+    return settings_.in_sync_min != 0 ? std::min<std::size_t>(settings_.in_sync_min, replicas) : usual;
+}
+
+const Replica::Other* Replica::other_named(const std::string& name) const {
+    const auto found = std::ranges::find(others_, name, &Other::name);
+    return found != others_.end() ? &*found : nullptr;
+}
+
+Replica::Other* Replica::other_at(PeerIndex peer) {
+    const auto found = std::ranges::find_if(others_, [peer](const Other& other) { return other.peer == peer; });
+    return found != others_.end() ? &*found : nullptr;
+}
+
+void Replica::list_others() {
+    std::vector<std::string> sorted = replicas();
+    std::ranges::sort(sorted);
+    replicas_hash_ = hash_of(fmt::format("{}", sorted.size()));
+    for (const std::string& name : sorted) {
+        replicas_hash_ = hash_of(name, hash_of(" ", replicas_hash_));
+        if (name != name_ && other_named(name) == nullptr) {
+            others_.push_back({.name = name, .advanced_at = now_});
+        }
+    }
+    std::erase_if(others_, [&](Other& other) {
+        const bool is_removed = !std::ranges::binary_search(sorted, other.name);
+        if (is_removed) {
+            stop_serving(other);
+        }
+        return is_removed;
+    });
+    if (following_ && other_at(following_->leader) == nullptr) {
+        following_.reset();
+    }
+    for (PeerIndex peer = 0; peer < node_.self(); ++peer) {
+        on_hello(peer);
+    }
+}
+
+void Replica::on_hello(PeerIndex peer) {
+    for (Other& other : others_) {
+        if (!other.peer && node_.outbox.knows_replicas(peer) && node_.name_of(peer) == other.name) {
+            other.peer = peer;
+            other.owes_status = true;
+        }
+    }
+}
+
+void Replica::on_new_stream(PeerIndex peer) {
+    clients_.erase(peer);
+    if (Other* const other = other_at(peer)) {
+        other->peer.reset();
+        other->status.reset();
+        other->is_served = other->is_joining = false;
+    }
+    if (following_ && following_->leader == peer) {
+        following_.reset();
+    }
+}
+
+bool Replica::has_submitters() const {
+    return std::ranges::any_of(clients_, [this](const auto& entry) { return node_.is_up[entry.first]; });
+}
+
+// — frames —
+
+bool Replica::on_frame(Time now, PeerIndex peer, const Frame& frame) {
+    if (frame.kind == FrameKind::submitter_join || frame.kind == FrameKind::submitter_leave ||
+        frame.kind == FrameKind::submitter_start) {
+        return on_client_frame(peer, frame);
+    }
+    Other* const other = other_at(peer);
+    if (other == nullptr || !is_listed()) {
+        return true;
+    }
+    if (frame.kind == FrameKind::replica_status) {
+        const Status status = Status::of(frame);
+        if (frame.bytes.size() < 8 * Status::kWords || status.number >= protocol::topics::kNumberLimit ||
+            status.epoch >= protocol::topics::kNumberLimit) {
+            return false;
+        }
+        on_status(now, *other, status);
+        return true;
+    }
+    if (frame.b != epoch_) {
+        return true;
+    }
+    if (frame.kind == FrameKind::follow) {
+        return on_follow(*other, frame);
+    }
+    return !following_ || following_->leader != peer || on_leader_frame(frame);
+}
+
+std::optional<bool> Replica::on_data(PeerIndex peer, const Frame& frame) {
+    if (following_ && following_->phase == Following::Phase::reading && following_->leader == peer &&
+        following_->log == frame.topic) {
+        return take_leaders_records(frame);
+    }
+    const auto found = leading_ ? clients_.find(peer) : clients_.end();
+    if (found == clients_.end() || found->second.phase != Client::Phase::reading || found->second.log != frame.topic) {
+        return std::nullopt;
+    }
+    Client& client = found->second;
+    const bool is_sound = client.reader.take(frame);
+    return take_submissions(peer, client, client.reader, SIZE_MAX) && is_sound;
+}
+
+void Replica::on_status(Time now, Other& other, const Status& status) {
+    if (!other.status || other.status->number != status.number || other.status->epoch != status.epoch) {
+        other.advanced_at = now;
+    }
+    if (other.status && other.status->copy != status.copy) {
+        other.is_joining = false;
+    }
+    other.status = status;
+    other.heard_at = now;
+    if (!status.has(Status::kLacksRecord) && (!record_ || status.epoch > record_->epoch ||
+                                              (status.epoch == record_->epoch && status.version > record_->version))) {
+        read_at_ = earlier(read_at_, retry_at_ + std::min(interval(), Duration::ms(5)));
+    }
+    const bool is_current =
+        status.epoch >= epoch_ || (!leading_ && protocol::mutated(protocol::Mutant::r36_follows_older_epoch));
+    if (status.has(Status::kLeads) && is_current && !(leading_ && status.epoch == epoch_)) {  // R36
+        if (status.epoch != epoch_) {
+            enter_epoch(now, status.epoch);
+        }
+        if (!following_ || following_->leader != other.peer) {
+            following_.emplace(Following{.leader = *other.peer});
+        }
+        leader_heard_at_ = now;
+        is_asked_to_lead_ = status.has(Status::kTakeOver);
+    } else if (following_ && following_->leader == other.peer) {
+        following_.reset();
+    }
+}
+
+void Replica::enter_epoch(Time now, std::uint64_t epoch) {
+    step_down();
+    if (following_ && following_->has_cursor) {
+        ask_leader(kFollowNothing);
+    }
+    following_.reset();
+    commit_ = history_of(epoch) == history_of(epoch_) ? commit_ : 0;
+    epoch_ = epoch;
+    leader_heard_at_ = now;
+    is_asked_to_lead_ = false;
+    ++leader_changes_;
+}
+
+// — each poll that concerns it —
+
+/// While this process stood still, it could hear nobody. That says nothing about the others.
+void Replica::excuse_pause(Time now) {
+    const Duration pause = now - std::exchange(now_, now) - interval();
+    if (pause <= interval()) {
+        return;
+    }
+    const auto excuse = [&](Time& time) { time = earlier(time + pause, now); };
+    excuse(leader_heard_at_);
+    for (Other& other : others_) {
+        excuse(other.heard_at);
+        excuse(other.advanced_at);
+    }
+    if (leading_) {
+        excuse(leading_->since);
+        excuse(leading_->reached_at);
+        excuse(leading_->advanced_at);
+    }
+}
+
+void Replica::serve(Time now) {
+    excuse_pause(now);
+    const bool is_heartbeat = heartbeat_at_ <= now;
+    if (is_heartbeat) {
+        heartbeat_at_ = now + interval();
+        std::ranges::for_each(others_, [](Other& other) { other.owes_status = true; });
+    }
+    log_.serve(now);
+    if (leading_) {
+        lead();
+        tend_in_sync(is_heartbeat);
+        tend_office();
+    } else if (following_) {
+        follow();
+    }
+    tend_order();
+    tend_record();
+    send_statuses();
+    if (is_heartbeat) {
+        report_trouble();
+    }
+    has_told_of_stop_ = is_stopping_;
+    node_.serve_by(heartbeat_at_);
+}
+
+Status Replica::status() const {
+    Status status{.epoch = epoch_,
+                  .copy = log_.copy(),
+                  .version = record_ ? record_->version : 0,
+                  .settings = replicas_hash_ + 2 * in_sync_min() + (settings_.is_synced ? 1 : 0),
+                  .log_epoch = log_.epoch(),
+                  .log_end = log_.next()};
+    const bool is_in_epoch = is_leading_log() || is_following_log();
+    for (const auto& [flag, is_set] : std::array<std::pair<std::uint64_t, bool>, 7>{{
+             {Status::kLeads, leads()},
+             {Status::kIsInEpoch, is_in_epoch},
+             {Status::kHearsLeader, hears_leader()},
+             {Status::kLacksRecord, lacks_record_},
+             {Status::kWasInSync, log_.in_sync_among() == replicas_hash_ && !log_.has_failed()},
+             {Status::kIsStopping, is_stopping_ || log_.has_failed()},
+             {Status::kHasSubmitters, has_submitters()},
+         }}) {
+        status.flags |= is_set ? flag : 0;
+    }
+    if (leading_) {
+        status.number = commit_;
+        status.round = round_;
+    } else if (log_.is_ready()) {
+        status.number = log_.stored();
+        const auto leader = std::ranges::find_if(
+            others_, [&](const Other& it) { return is_in_epoch && it.peer == following_->leader; });
+        status.round = leader != others_.end() ? leader->status->round : 0;
+    }
+    return status;
+}
+
+void Replica::send_statuses() {
+    if (!is_listed()) {
+        return;
+    }
+    const Status common = status();
+    for (Other& other : others_) {
+        Status status = common;
+        status.flags |= leading_ && leading_->successor == other.name ? Status::kTakeOver : 0;
+        const bool is_concerned =
+            leading_ || (following_ && following_->leader == other.peer) || status.flags != other.sent.flags;
+        if (!other.peer || !(other.owes_status || (is_concerned && status.is_news_after(other.sent)))) {
+            continue;
+        }
+        if (node_.outbox.backlog(*other.peer) != 0) {  // only the last one would count
+            node_.serve_by(now_ + backlog_pause());
+            continue;
+        }
+        node_.send(*other.peer, FrameKind::replica_status, key_, epoch_, status.words());
+        other.sent = status;
+        other.owes_status = false;
+    }
+}
+
+// — the stop —
+
+void Replica::begin_stop() { is_stopping_ = true; }
+
+bool Replica::is_drained() const { return has_told_of_stop_ && (!leading_ || best_successor() == nullptr); }
+
+ReplicaFigures Replica::figures() const {
+    ReplicaFigures figures{.topic = settings_.topic,
+                           .leader = leading_ ? name_ : "",
+                           .leads = leads(),
+                           .epoch = epoch_,
+                           .last = log_.last_seen(),
+                           .committed = commit_,
+                           .in_sync_min = in_sync_min(),
+                           .submitters = clients_.size(),
+                           .leader_changes = leader_changes_,
+                           .has_store = store_error_.empty(),
+                           .trouble = reported_trouble_,
+                           .members = {}};
+    std::uint64_t furthest = figures.last;
+    for (const Other& other : others_) {
+        if (other.status && other.status->has(Status::kLeads) && other.status->epoch == epoch_ && is_heard(other)) {
+            figures.leader = other.name;
+            furthest = std::max(other.status->log_end, std::uint64_t{1}) - 1;
+        }
+    }
+    for (const std::string& name : replicas()) {
+        const Other* const other = other_named(name);
+        const bool is_known = other != nullptr && other->status;
+        ReplicaFigures::Member member{.name = name, .is_up = other == nullptr || is_heard(*other)};
+        member.last = other == nullptr ? figures.last
+                      : is_known       ? std::max(other->status->log_end, std::uint64_t{1}) - 1
+                                       : 0;
+        member.lag = furthest - std::min(furthest, member.last);
+        member.is_in_sync = record_ && std::ranges::any_of(record_->in_sync, [&](const Member& it) {
+                                return it.name == name && it.copy == (other == nullptr ? log_.copy()
+                                                                      : is_known       ? other->status->copy
+                                                                                       : it.copy);
+                            });
+        figures.members.push_back(std::move(member));
+    }
+    return figures;
+}
+
+}  // namespace bowline::control::replicas

@@ -1,0 +1,148 @@
+#pragma once
+
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "control/journal/journal.hpp"
+#include "control/replicas/context.hpp"
+#include "control/replicas/record_reader.hpp"
+#include "control/replicas/state_file.hpp"
+
+namespace bowline::control::replicas {
+
+/// How a node keeps one replicated topic.
+struct ReplicaSettings {
+    std::string topic;
+    std::vector<std::string> replicas;  ///< until there is a record
+    Duration failover_after = Duration::ms(250);
+    std::uint32_t in_sync_min = 0;  ///< 0: 1 of two replicas, and otherwise a majority
+    bool is_synced = true;          ///< otherwise it acknowledges what is in memory
+    std::uint32_t keys_max = 4096;
+    std::uint32_t history_bytes = 16U << 20U;  ///< of the committed messages. The private log has four times as much
+    Duration store_state_every = Duration::s(60);
+};
+
+/// A replica's messages. All of them go to a private topic, the *stage*, which the journal writes and followers read.
+/// The committed ones are copied from there to the *shown* topic, which subscribers read.
+///
+/// A topic log only grows. So at each change of the epoch the stage is closed, the journal's thread begins that epoch
+/// in the files, and a new stage starts where they then end. Cursors read what is older from the files.
+class ReplicaLog {
+public:
+    ReplicaLog(Context& node, const ReplicaSettings& settings, journaling::Journal& journal, OpenedCopy opened);
+
+    /// Goes on with a change, and stores the state from time to time.
+    void serve(Time now);
+    /// Stores the state. Call just before the journal is closed.
+    void end();
+
+    [[nodiscard]] std::uint64_t copy() const { return state_.copy; }
+    [[nodiscard]] const Epochs& epochs() const { return epochs_; }
+    /// The last; 0 if it has never had a leader.
+    [[nodiscard]] std::uint64_t epoch() const { return epochs_.empty() ? 0 : epochs_.back().epoch; }
+    /// The latest that its files have ever had.
+    [[nodiscard]] std::uint64_t stored_epoch() const { return stored_epoch_; }
+    [[nodiscard]] std::uint64_t next() const { return stage_ != nullptr ? stage_->writer.next_number() : next_; }
+    /// The last message, as of the last serve(). Unlike next(), it changes only under the topic manager's lock.
+    [[nodiscard]] std::uint64_t last_seen() const { return next_ - 1; }
+    /// The last message that it may acknowledge. Needs is_ready().
+    [[nodiscard]] std::uint64_t stored() const;
+    /// It is not in the middle of a change, and its files work.
+    [[nodiscard]] bool is_ready() const { return stage_ != nullptr && change_ == nullptr && !has_failed(); }
+    [[nodiscard]] bool has_failed() const { return !failure_.empty(); }
+    /// Why it takes no messages, or an empty string.
+    [[nodiscard]] std::string trouble() const;
+    [[nodiscard]] const Summary& summary() const { return summary_; }
+    [[nodiscard]] std::uint64_t in_sync_among() const { return state_.in_sync_among; }
+    void set_in_sync_among(std::uint64_t replicas);
+    /// Names the topic in events.
+    [[nodiscard]] topics::Label label() const { return label_; }
+
+    // — these need is_ready() —
+
+    /// Begins these epochs. One that starts below next() truncates the log, and one beyond it leaves a gap.
+    void change(Epochs steps);
+    /// Drops the messages from `first` on, which are damaged, and so becomes another copy (R37).
+    void forget_from(std::uint64_t first);
+    /// Takes a leader's, if that is further or of another history.
+    void adopt(Summary summary);
+    /// For a leader whose epoch is of another history than the summary.
+    void begin_history(std::uint64_t epoch);
+    [[nodiscard]] topics::Topic& stage() const { return *stage_; }
+    /// Whether the journal has written the older half of the stage.
+    [[nodiscard]] bool has_room() const { return *stage_->taken + 1 >= stage_->writer.middle_number(); }
+    /// Has the peer's worker send from `first` on.
+    void run_cursor(PeerIndex peer, std::uint64_t first) const;
+
+    // — the committed messages —
+
+    /// Copies the next messages up to `commit` to the shown topic, which it makes if necessary. Needs is_ready(), and a
+    /// log that agrees with the leader's.
+    void show(Time now, std::uint64_t commit);
+    /// The last one; 0 without a shown topic.
+    [[nodiscard]] std::uint64_t shown() const { return is_showing() ? shown_->writer.next_number() - 1 : 0; }
+    [[nodiscard]] bool is_showing() const { return shown_ != nullptr && shown_->phase == topics::Topic::Phase::open; }
+    /// Offers the shown topic as its leader. Needs is_showing().
+    void announce(Time now, std::uint64_t epoch);
+    void hide();
+
+    /// The first number that a replay has found damaged, or 0.
+    [[nodiscard]] std::uint64_t damaged_at() const;
+    void set_may_be_repaired(bool may);
+
+private:
+    /// What the journal's thread does between two stages.
+    struct Change {
+        Epochs steps;
+        std::vector<std::byte> state_before;
+        std::vector<std::byte> state_after;
+        bool is_posted = false;
+    };
+    /// Shared with the jobs.
+    struct Jobs {
+        std::atomic<unsigned> pending{0};
+        std::atomic<bool> has_failed{false};
+        std::string failure;  ///< once that is set
+    };
+
+    void post(Change change);
+    void store_state_soon();
+    topics::Topic* add_topic(Time now, topics::TopicSettings settings, std::uint64_t epoch, topics::JournalLink& link);
+    void open_stage(Time now);
+    void open_shown(Time now, std::uint64_t commit);
+    void read_stage();
+    bool copy_committed(std::uint64_t commit);
+    void mirror_journal() const;
+
+    Context& node_;
+    const ReplicaSettings& settings_;
+    journaling::Journal& journal_;
+    const std::weak_ptr<journal::Writer> writer_;
+    const std::string path_;
+    CopyState state_;
+    Summary summary_;
+    Epochs epochs_;
+    std::uint64_t stored_epoch_ = 0;
+    std::uint64_t next_;  ///< as of the last serve()
+    topics::Topic* stage_ = nullptr;
+    topics::Topic* shown_ = nullptr;
+    topics::Label label_ = 0;
+    RecordReader committed_;
+    std::uint64_t shown_first_ = 0;  ///< not 0: the next shown topic begins there, behind a gap
+    std::uint64_t offer_at_ = 0;     ///< the shown topic is offered once it has this number
+    std::unique_ptr<Change> change_;
+    const std::shared_ptr<Jobs> jobs_ = std::make_shared<Jobs>();
+    std::string failure_;
+    bool lacks_memory_ = false;
+    bool has_warned_of_keys_ = false;
+    bool must_store_history_ = false;
+    std::uint64_t stored_number_;   ///< of the last summary that was given to a job
+    std::uint64_t durable_number_;  ///< and of the last that is on the disk
+    Time store_at_;
+};
+
+}  // namespace bowline::control::replicas

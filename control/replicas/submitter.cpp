@@ -1,0 +1,173 @@
+#include "control/replicas/submitter.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include <fmt/format.h>
+
+namespace bowline::control::replicas {
+
+using topics::Item;
+using topics::word_in;
+
+Submitter::Submitter(Context& node, topics::Topic& log)
+    : node_(node), log_(log), key_(hash_of(log.name)), run_(node.host.entropy() | 1U) {
+    log_.taken = &committed_;
+    log_.writer.end_segment();  // so that a send finds it withheld
+    for (PeerIndex peer = 0; peer <= node_.self(); ++peer) {
+        on_hello(peer);
+    }
+}
+
+std::optional<PeerIndex> Submitter::leader() const {
+    const std::int32_t peer = shown_source_;
+    return peer >= 0 ? std::optional(static_cast<PeerIndex>(peer)) : std::nullopt;
+}
+
+/// It does not know the replicas, so it tells every peer.
+void Submitter::on_hello(PeerIndex peer) const {
+    if (node_.outbox.knows_replicas(peer) && !has_given_up_) {
+        node_.send(peer, FrameKind::submitter_join, key_, 0, {run_});
+    }
+}
+
+void Submitter::on_new_stream(PeerIndex peer) {
+    if (source_ == peer) {
+        set_source(std::nullopt);
+    }
+}
+
+void Submitter::on_liveness(PeerIndex peer, bool is_up) {
+    if (source_ == peer) {
+        shown_source_ = is_up ? std::int32_t{peer} : -1;
+    }
+}
+
+void Submitter::set_source(std::optional<PeerIndex> peer) {
+    if (source_) {
+        node_.outbox.halt(*source_, log_.id);
+    }
+    local_.expect(1);
+    source_ = peer;
+    shown_source_ = peer ? std::int32_t{*peer} : -1;
+}
+
+bool Submitter::on_frame(PeerIndex peer, const Frame& frame) {
+    if (word_in(frame.bytes, 0) != run_ || frame.b < epoch_ || has_given_up_ ||
+        !node_.guard.rules().may_publish(node_.name_of(peer), log_.name)) {
+        return true;
+    }
+    if (frame.kind == FrameKind::resume) {
+        return on_resume(peer, frame);
+    }
+    if (frame.kind == FrameKind::submitter_denied) {
+        set_source(std::nullopt);
+        if (!std::exchange(is_denied_, true)) {
+            node_.guard.report({.label = log_.label, .peer = peer, .kind = Item::Kind::publication_denied}, log_.name,
+                               peer);
+        }
+        return true;
+    }
+    const std::uint64_t number = word_in(frame.bytes, 1);
+    if (source_ == peer && number < log_.writer.next_number()) {
+        logged_ = std::max(logged_, number);
+        advance(number);
+    }
+    return number < log_.writer.next_number();
+}
+
+bool Submitter::on_resume(PeerIndex peer, const Frame& frame) {
+    const std::uint64_t run = word_in(frame.bytes, 2);
+    const std::uint64_t last = word_in(frame.bytes, 3);
+    if (last >= protocol::topics::kNumberLimit / 2 || (run == run_ && last >= log_.writer.next_number())) {
+        return false;
+    }
+    if (first_ == 0) {
+        if (log_.phase != topics::Topic::Phase::open) {
+            return true;
+        }
+        log_.writer.begin_at(last + 1);
+        log_.is_withheld = false;
+        logged_ = before_ = last;
+        advance(last);
+        first_ = last + 1;
+        node_.publishing.note_room();
+        node_.tell(Item::Kind::submitter_ready, log_.label, last + 1, 0);
+    } else if (!reconcile(run, last, word_in(frame.bytes, 4) != 0)) {
+        node_.host.log(LogLevel::error,
+                       fmt::format("topic '{}': another process has submitted under this node's name, so this "
+                                   "one stops submitting; give each submitter a name of its own",
+                                   log_.name));
+        give_up();
+        return true;
+    }
+    epoch_ = frame.b;
+    is_denied_ = false;
+    set_source(peer);
+    const dataplane::topics::Reading reading{.first = committed_ + 1};
+    node_.send(peer, FrameKind::submitter_start, key_, epoch_, {word_in(frame.bytes, 1), reading.first}, log_.id);
+    if (peer == node_.self()) {
+        local_.read(log_.writer.view(), reading);
+    } else {
+        node_.outbox.run(peer, log_.id, log_.serial(), log_.writer.view(), reading);
+    }
+    return true;
+}
+
+bool Submitter::reconcile(std::uint64_t run, std::uint64_t last, bool has_forgotten) {
+    if (run == 0 && has_forgotten) {
+        report(committed_ + 1, log_.writer.next_number() - 1, "the leader no longer knows how far this node had got");
+        advance(log_.writer.next_number() - 1);
+        return true;
+    }
+    if (run != run_ && last > before_) {
+        return false;
+    }
+    if (last < logged_) {
+        report(std::max(last + 1, first_.load()), logged_, "a leader was forced that lacks them");
+    }
+    logged_ = last;
+    before_ = std::min(before_, last);
+    advance(last);
+    return true;
+}
+
+void Submitter::advance(std::uint64_t number) {
+    if (number > committed_) {
+        committed_ = number;
+        node_.publishing.note_room();
+        node_.publishing.look_at_closing();
+    }
+}
+
+void Submitter::report(std::uint64_t first, std::uint64_t last, const char* why) const {
+    if (first <= last) {
+        node_.tell(Item::Kind::unsubmitted, log_.label, first, last);
+        node_.host.log(LogLevel::warning,
+                       fmt::format("topic '{}': this node's submissions {} to {} may be missing, because {}", log_.name,
+                                   first, last, why));
+    }
+}
+
+void Submitter::give_up() {
+    if (!has_given_up_) {
+        report(committed_ + 1, log_.writer.next_number() - 1, "it has stopped submitting before they were committed");
+        advance(log_.writer.next_number() - 1);
+        node_.publishing.close(log_);
+        leave();
+    }
+}
+
+void Submitter::leave() {
+    if (std::exchange(has_given_up_, true)) {
+        return;
+    }
+    set_source(std::nullopt);
+    for (PeerIndex peer = 0; peer <= node_.self(); ++peer) {
+        if (node_.outbox.knows_replicas(peer)) {
+            node_.send(peer, FrameKind::submitter_leave, key_, 0, {run_});
+        }
+    }
+}
+
+}  // namespace bowline::control::replicas

@@ -1,0 +1,123 @@
+#include "engine/config/replicas.hpp"
+
+#include <algorithm>
+#include <set>
+
+#include <fmt/format.h>
+
+#include "control/replicas/record.hpp"
+#include "engine/config/device.hpp"
+#include "engine/config/keys.hpp"
+#include "protocol/printable.hpp"
+#include "protocol/topics/names.hpp"
+
+namespace bowline::engine {
+
+namespace {
+
+std::string_view without_outer_spaces(std::string_view text) {
+    text.remove_prefix(std::min(text.find_first_not_of(" \t"), text.size()));
+    return text.substr(0, text.find_last_not_of(" \t") + 1);
+}
+
+std::optional<std::string> fault_of_replica_list(const std::string& entry) {
+    namespace replicas = control::replicas;
+    const ReplicaList list = parse_replica_list(entry);
+    if (entry.find('=') == std::string::npos) {
+        return "it must be a topic and its replicas, such as 'orders=r1,r2,r3'";
+    }
+    if (const char* const fault = protocol::topics::fault_of_name(list.topic)) {
+        return fmt::format("the topic's name {}", fault);
+    }
+    for (const std::string& name : list.replicas) {
+        if (!is_legal_name(name)) {
+            return "a node's name has 1 to 63 printable ASCII characters without space; put commas between the names";
+        }
+        if (std::ranges::count(list.replicas, name) > 1) {
+            return fmt::format("'{}' is there twice; each replica must be another node", name);
+        }
+    }
+    if (list.replicas.size() < replicas::kReplicasMin || list.replicas.size() > replicas::kReplicasMax) {
+        return fmt::format("a topic has {} to {} replicas, not {}", replicas::kReplicasMin, replicas::kReplicasMax,
+                           list.replicas.size());
+    }
+    return std::nullopt;
+}
+
+}  // namespace
+
+std::vector<std::string> split_replica_lists(std::string_view text) {
+    std::vector<std::string> entries;
+    while (!text.empty()) {
+        const std::string_view word = text.substr(0, text.find(','));
+        text.remove_prefix(std::min(word.size() + 1, text.size()));
+        if (const std::size_t equals = word.find('='); equals != std::string_view::npos) {
+            entries.push_back(fmt::format("{}={}", without_outer_spaces(word.substr(0, equals)),
+                                          without_outer_spaces(word.substr(equals + 1))));
+        } else if (const std::string_view name = without_outer_spaces(word); !name.empty()) {
+            (entries.empty() ? entries.emplace_back() : entries.back().append(",")).append(name);
+        }
+    }
+    return entries;
+}
+
+ReplicaList parse_replica_list(std::string_view entry) {
+    ReplicaList list{std::string(entry.substr(0, entry.find('='))), {}};
+    for (std::size_t at = list.topic.size() + 1; at < entry.size(); at += list.replicas.back().size() + 1) {
+        list.replicas.emplace_back(entry.substr(at, entry.find(',', at) - at));
+    }
+    return list;
+}
+
+std::optional<std::string> fault_of_replica_lists(const std::vector<std::string>& entries) {
+    if (entries.size() > control::replicas::kReplicatedTopicsMax) {
+        return fmt::format("must have at most {} topics; tell things apart by message keys within one",
+                           control::replicas::kReplicatedTopicsMax);
+    }
+    std::set<std::string> topics;
+    for (const std::string& entry : entries) {
+        std::optional<std::string> fault = fault_of_replica_list(entry);
+        if (!fault && !topics.insert(parse_replica_list(entry).topic).second) {
+            fault = "that topic is listed twice";
+        }
+        if (fault) {
+            return fmt::format("has '{}': {}", protocol::excerpt(entry), *fault);
+        }
+    }
+    return std::nullopt;
+}
+
+std::vector<ReplicaList> own_replica_lists(const Config& config) {
+    std::vector<ReplicaList> lists;
+    for (const std::string& entry : config.replicas) {
+        if (ReplicaList list = parse_replica_list(entry); std::ranges::count(list.replicas, config.name) != 0) {
+            lists.push_back(std::move(list));
+        }
+    }
+    return lists;
+}
+
+std::optional<std::string> check_replica_keys(const Config& config) {
+    if (const std::optional<std::string> fault = fault_of_replica_lists(config.replicas)) {
+        return "key 'replicas': " + *fault;
+    }
+    for (const ReplicaList& list : own_replica_lists(config)) {
+        if (config.journal.empty()) {
+            return fmt::format(
+                "key 'replicas': this node is a replica of '{}', and needs a folder for it: set 'journal'", list.topic);
+        }
+        if (config.views != Config::Views::etcd && !has_host_device(config)) {
+            return fmt::format(
+                "key 'replicas': between machines, etcd decides who leads '{}': set views = 'etcd', 'etcd' and "
+                "'cluster', or use the device 'host' on one machine",
+                list.topic);
+        }
+        if (config.in_sync_min > list.replicas.size()) {
+            return fmt::format("key 'in_sync_min': is {}, but '{}' has only {} replicas", config.in_sync_min,
+                               list.topic, list.replicas.size());
+        }
+    }
+    return std::nullopt;
+}
+
+}  // namespace bowline::engine

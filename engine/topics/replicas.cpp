@@ -1,0 +1,145 @@
+// Part of Topics: the memory, the disk and the record store of replicated topics.
+#include "engine/config/replicas.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <memory>
+#include <mutex>
+#include <thread>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "control/replicas/replication.hpp"
+#include "engine/config/paths.hpp"
+#include "engine/errors.hpp"
+#include "engine/replicas/store_thread.hpp"
+#include "engine/state.hpp"
+#include "engine/topics/topics.hpp"
+#include "engine/topics/with_heartbeats.hpp"
+#include "os/entropy.hpp"
+#include "os/wall_clock.hpp"
+#include "protocol/topics/names.hpp"
+
+namespace bowline::engine {
+
+namespace replicas = control::replicas;
+
+replicas::Replication& Topics::use_replication(detail::EngineState& engine) {
+    if (manager_.replication() == nullptr) {
+        const auto next = std::make_shared<Memories>();
+        const auto allocate = [this, next](const std::string& name, const control::topics::TopicSettings& settings) {
+            const Result<OwnLogs::Memory> memory = settings.role == control::topics::Role::replicated
+                                                       ? add_log(name, settings.shape)
+                                                       : private_log(settings.shape);
+            next->front() = memory ? *memory : OwnLogs::Memory();
+            return next->front().bytes;
+        };
+        manager_.begin_replication(
+            {.allocate = allocate,
+             .adopt = [this, next,
+                       &engine](control::topics::Topic& topic) { adopt(engine, topic, std::exchange(*next, {})); },
+             .wake = [this] { static_cast<void>(on_published()); },
+             .ask_store = [this](replicas::StoreRequest request) { store_->ask(std::move(request)); },
+             .entropy = [] { return os::entropy(); },
+             .wall_ns = [] { return os::unix_time_ns(); },
+             .log = manager_.guard().hooks.log});
+    }
+    return *manager_.replication();
+}
+
+Result<void> Topics::start_replicas(detail::EngineState& engine) {
+    const Config& config = engine.config;
+    replicas::Replication& replication = use_replication(engine);
+    BOWLINE_TRY(engine.journal->start(shared_state_, manager_.publishing().journal_bells()));
+    journal_ = engine.journal.get();
+    store_ = std::make_shared<StoreThread>(
+        config.views == Config::Views::etcd ? make_etcd_store(with_files_in(starting_directory(), config))
+                                            : make_folder_store(engine.runtime->host->folder()),
+        [this, &replication](replicas::StoreAnswer answer) {
+            replication.answer(std::move(answer));
+            alarm_.ring();
+        },
+        engine.cpus_at_start);
+    for (ReplicaList& list : own_replica_lists(config)) {
+        if (!manager_.guard().rules().may_publish(config.name, list.topic)) {
+            return Error{
+                Error::Kind::configuration,
+                fmt::format(
+                    "this node is a replica of '{}', but may not publish it; add '{}' to `publish` in the first "
+                    "[[permission]] that matches it",
+                    list.topic, config.name)};
+        }
+        const bool is_synced = std::ranges::none_of(config.replicas_in_memory, [&](const std::string& pattern) {
+            return protocol::topics::matches(pattern, list.topic);
+        });
+        auto opened = run_with_heartbeats(engine, [&] {
+            return replicas::open_copy(journal_->journal(), list.topic, is_synced, os::entropy(),
+                                       static_cast<std::uint64_t>(os::unix_time_ns()));
+        });
+        if (!opened) {
+            return error_of(opened.fault());
+        }
+        const std::lock_guard lock(manager_.lock());
+        replication.add_replica(clock_.now(),
+                                {.topic = std::move(list.topic),
+                                 .replicas = std::move(list.replicas),
+                                 .failover_after = protocol::Duration::ns(config.failover_after_ns),
+                                 .in_sync_min = config.in_sync_min,
+                                 .is_synced = is_synced,
+                                 .keys_max = config.replica_keys_max},
+                                journal_->journal(), *std::move(opened));
+    }
+    return {};
+}
+
+Result<control::topics::Topic*> Topics::add_submissions(detail::EngineState& engine, Wanted wanted,
+                                                        Memories& memories) {
+    Result<OwnLogs::Memory> memory = private_log(wanted.settings.shape);
+    BOWLINE_TRY(memory);
+    memories[0] = *std::move(memory);
+    replicas::Replication& replication = use_replication(engine);
+    control::topics::Topic& log =
+        manager_.publish(clock_.now(), std::move(wanted.name), std::move(wanted.settings), memories[0].bytes, 0);
+    const std::lock_guard lock(manager_.lock());
+    replication.add_submitter(log);
+    return &log;
+}
+
+void Topics::give_up_submissions() {
+    if (replicas::Replication* const replication = manager_.replication()) {
+        const std::lock_guard lock(manager_.lock());
+        replication->give_up();
+    }
+}
+
+void Topics::end_replicas() {
+    if (store_ != nullptr) {
+        manager_.replication()->end();
+        store_.reset();
+    }
+}
+
+replicas::Figures Topics::replication_figures() const {
+    const std::lock_guard lock(manager_.lock());
+    return manager_.replication() != nullptr ? manager_.replication()->figures() : replicas::Figures();
+}
+
+Result<void> Topics::carry_out(const std::shared_ptr<replicas::Order>& order) {
+    if (manager_.replication() == nullptr) {
+        return usage_error("this node is not a replica; ask one that the setting 'replicas' lists");
+    }
+    manager_.replication()->order(order);
+    alarm_.ring();
+    for (const auto latest = std::chrono::steady_clock::now() + std::chrono::seconds(5); !order->is_done;) {
+        if (std::chrono::steady_clock::now() > latest) {
+            order->is_withdrawn = true;
+            return system_error("the node's program does not poll, so its replica does nothing");
+        }
+        std::this_thread::sleep_for(std::chrono::milliseconds(1));
+    }
+    return order->refusal.empty() ? Result<void>()
+                                  : system_error(fmt::format("topic '{}': {}", order->topic, order->refusal));
+}
+
+}  // namespace bowline::engine

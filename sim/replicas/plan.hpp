@@ -1,0 +1,19 @@
+#pragma once
+
+#include <cstdint>
+
+#include "sim/scenario/scenario.hpp"
+
+namespace bowline::sim {
+
+/// The seeds from here on, a million of them, have a replicated topic and nothing else.
+inline constexpr std::uint64_t kFirstReplicaSeed = 1'000'001;
+[[nodiscard]] constexpr bool is_replica_seed(std::uint64_t seed) {
+    return seed >= kFirstReplicaSeed && seed < kFirstReplicaSeed + 1'000'000;
+}
+
+/// Replicas, submitters and subscribers, with crashes, power cuts, partitions, pauses and a record store that fails.
+/// All faults end, and the topic must then commit and deliver everything.
+[[nodiscard]] Scenario make_replica_scenario(std::uint64_t seed);
+
+}  // namespace bowline::sim

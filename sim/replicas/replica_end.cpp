@@ -1,0 +1,344 @@
+#include "sim/replicas/replica_end.hpp"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include <fmt/format.h>
+
+namespace bowline::sim {
+
+namespace replicas = control::replicas;
+
+namespace {
+
+constexpr std::uint32_t kReplicaHistoryBytes = 64U << 10U;
+
+ReplicaWorld& replica_world_in(TopicWorld& world) {
+    if (world.replicas == nullptr) {
+        world.replicas = std::make_shared<ReplicaWorld>();
+    }
+    return *world.replicas;
+}
+
+}  // namespace
+
+ReplicaEnd::ReplicaEnd(Parts parts, protocol::Random random)
+    : parts_(std::move(parts)), world_(replica_world_in(parts_.world)), random_(random), process_(++world_.processes) {
+    parts_.manager.begin_replication(
+        {.allocate =
+             [this](const std::string& /*name*/, const control::topics::TopicSettings& settings) {
+                 return parts_.allocate(settings.shape.bytes());
+             },
+         .adopt = parts_.adopt,
+         .wake = parts_.wake_neighbours,
+         .ask_store =
+             [this](replicas::StoreRequest request) {
+                 pending_.push_back(world_.store.ask(parts_.world.clock.now(), parts_.node, std::move(request)));
+             },
+         .entropy = [this] { return random_.next(); },
+         .wall_ns = [this] { return static_cast<std::int64_t>(time_of_day(parts_.world.clock.now())); },
+         .log = parts_.log});
+}
+
+void ReplicaEnd::expect(const std::string& topic, const std::string& violation) const {
+    if (!violation.empty()) {
+        parts_.world.oracle.fail(parts_.node, fmt::format("in {}, {}", topic, violation));
+    }
+}
+
+// — what the script asks for —
+
+void ReplicaEnd::carry_out(Time local, const std::string& topic, const ReplicaDeed& deed) {
+    using Kind = ReplicaDeed::Kind;
+    world_.oracles.try_emplace(topic);
+    if (deed.kind == Kind::keep) {
+        keep(local, topic, deed);
+    } else if (deed.kind == Kind::submit) {
+        begin_submitting(local, topic, deed);
+    } else if (deed.kind == Kind::read) {
+        read(local, topic);
+    } else if (deed.kind == Kind::damage) {
+        damage(topic, deed.count);
+    } else if (deed.kind >= Kind::store_up) {
+        world_.store.suffer(parts_.world.clock.now(), parts_.node, topic, deed);
+    } else {
+        order(topic, deed);
+    }
+}
+
+void ReplicaEnd::keep(Time local, const std::string& topic, const ReplicaDeed& deed) {
+    if (parts_.journal == nullptr) {
+        return expect(topic, "a replica needs a disk; expected 'set journal=on'");
+    }
+    control::journaling::Journal* const journal =
+        watching_.contains(topic) ? nullptr : parts_.journal->for_replicas(local, topic);
+    if (journal == nullptr) {
+        return;
+    }
+    auto opened =
+        replicas::open_copy(*journal, topic, !deed.is_in_memory, random_.next(), time_of_day(parts_.world.clock.now()));
+    if (!opened) {
+        return parts_.log(control::LogLevel::error, opened.fault().message);
+    }
+    replicas::ReplicaSettings settings{.topic = topic,
+                                       .replicas = {},
+                                       .failover_after = deed.failover_after,
+                                       .in_sync_min = deed.in_sync_min,
+                                       .is_synced = !deed.is_in_memory,
+                                       .keys_max = 16,
+                                       .history_bytes = kReplicaHistoryBytes,
+                                       .store_state_every = deed.failover_after * 2};
+    for (const NodeId node : deed.nodes) {
+        settings.replicas.push_back(parts_.world.names[node]);
+    }
+    replication().add_replica(local, std::move(settings), *journal, *std::move(opened));
+    watching_[topic];
+}
+
+void ReplicaEnd::begin_submitting(Time local, const std::string& topic, const ReplicaDeed& deed) {
+    Submitting& it = submitting_[topic];
+    if (it.log == nullptr) {
+        const control::topics::TopicSettings settings{.shape = {kReplicaHistoryBytes, TopicDeed::kKeysMax, 1000},
+                                                      .hold_for = {},
+                                                      .role = control::topics::Role::submissions};
+        it.log = &parts_.manager.publish(local, topic, settings, parts_.allocate(settings.shape.bytes()), 0);
+        it.submitter = &replication().add_submitter(*it.log);
+    }
+    it.jobs.push_back({deed, local});
+}
+
+void ReplicaEnd::read(Time local, const std::string& topic) {
+    const auto [reading, is_new] = reading_.try_emplace(topic);
+    if (!is_new) {
+        return;
+    }
+    control::topics::Interest interest{.pattern = topic, .from_first = true, .positions = {}, .wants_replay = true};
+    if (const auto stored = world_.positions.find({parts_.node, topic}); stored != world_.positions.end()) {
+        interest.positions.push_back(stored->second);
+        reading->second = {stored->second.epoch, stored->second.next};
+    }
+    parts_.manager.subscribe(local, std::move(interest));
+}
+
+void ReplicaEnd::order(const std::string& topic, const ReplicaDeed& deed) {
+    using Kind = replicas::Order::Kind;
+    const auto kind = static_cast<Kind>(static_cast<int>(deed.kind) - static_cast<int>(ReplicaDeed::Kind::hand_over));
+    const bool has_old = kind == Kind::remove || kind == Kind::replace;
+    const bool has_new = kind != Kind::remove && !deed.nodes.empty();
+    world_.oracles[topic].was_forced = world_.oracles[topic].was_forced || kind == Kind::force;
+    replication().order(std::make_shared<replicas::Order>(kind, topic,
+                                                          has_old ? parts_.world.names[deed.nodes.front()] : "",
+                                                          has_new ? parts_.world.names[deed.nodes.back()] : ""));
+}
+
+void ReplicaEnd::damage(const std::string& topic, std::uint64_t number) {
+    const std::vector<std::byte> bytes = world_.oracles[topic].content_of(number);
+    Machine* const machine = parts_.world.machines[parts_.node].get();
+    for (const std::string& path :
+         machine != nullptr && bytes.size() >= 8 ? machine->disk().files() : std::vector<std::string>()) {
+        const std::vector<std::byte>& file = machine->disk().content(path);
+        if (const auto found = std::search(file.begin(), file.end(), bytes.begin(), bytes.end()); found != file.end()) {
+            machine->disk().flip_bit(path, 8 * static_cast<std::uint64_t>(found - file.begin()));
+        }
+    }
+}
+
+// — a turn —
+
+void ReplicaEnd::take_answers() {
+    const Time now = parts_.world.clock.now();
+    world_.store.advance(now);
+    std::erase_if(pending_, [&](const SimRecordStore::Pending& pending) {
+        if (pending.answered_at <= now) {
+            replication().answer(*pending.answer);
+        }
+        return pending.answered_at <= now;
+    });
+}
+
+void ReplicaEnd::check() {
+    for (auto& [topic, watching] : watching_) {
+        check_replica(topic, watching);
+    }
+}
+
+void ReplicaEnd::check_replica(const std::string& topic, Watching& watching) {
+    ReplicaOracle& oracle = world_.oracles[topic];
+    for (const control::topics::Topic* const shown : parts_.manager.publishing().topics()) {
+        if (shown->name != topic || shown->settings.role != control::topics::Role::replicated) {
+            continue;
+        }
+        if (std::exchange(watching.label, shown->label) != shown->label) {
+            oracle.on_histories(shown->journal->epochs);
+            watching.reader.read(shown->writer.view(), {.first = shown->journal->first});
+        }
+        for (replicas::RecordReader& reader = watching.reader; reader.has_next();) {
+            const std::byte* const record = reader.record();
+            expect(topic, record != nullptr ? oracle.on_record(shown->epoch, reader.number(), record) : "");
+            reader.pop(record != nullptr ? protocol::topics::word_of(record).size() : 0);
+        }
+    }
+    const replicas::Record* const record = world_.store.record_of(topic);
+    const replicas::ReplicaLog& log = replication().replica_of(topic)->log();
+    if (is_in_sync(topic) && replicas::history_of(record->epoch) == oracle.history() &&
+        log.next() <= oracle.committed()) {
+        expect(topic, fmt::format("it may take over, but lacks the committed message {}", log.next()));
+    }
+}
+
+bool ReplicaEnd::handle(const control::topics::Item& item) {
+    using Kind = control::topics::Item::Kind;
+    const std::string topic(parts_.manager.name_of(item.label));
+    if (item.label < control::topics::kOwnLabel) {
+        const bool is_replicated =
+            item.label != 0 && parts_.manager.subscribing().feeds()[item.label - 1].is_replicated;
+        if (is_replicated && reading_.contains(topic)) {
+            on_feed_item(topic, item);
+        }
+        return is_replicated;
+    }
+    if (item.kind == Kind::submitter_ready) {
+        expect(topic, world_.oracles[topic].on_ready(name(), item.number - 1));
+    } else if (item.kind == Kind::unsubmitted) {
+        world_.oracles[topic].on_reported(name(), {item.number, item.second});
+        expect(topic, is_stopping_ || world_.oracles[topic].was_forced ? "" : "submissions are reported for no reason");
+    }
+    return parts_.manager.publishing().labelled(item.label)->settings.role != control::topics::Role::plain;
+}
+
+void ReplicaEnd::on_feed_item(const std::string& topic, const control::topics::Item& item) {
+    using Kind = control::topics::Item::Kind;
+    Reading& reading = reading_[topic];
+    ReplicaOracle& oracle = world_.oracles[topic];
+    const bool may_lack =
+        std::ranges::any_of(parts_.world.machines, [](const auto& it) { return it && it->config().retain_bytes != 0; });
+    if (item.is_message() || item.kind == Kind::gap) {
+        expect(topic, item.number == reading.next && reading.has_started
+                          ? ""
+                          : fmt::format("it gets {}, where {} is due", item.number, reading.next));
+        expect(topic,
+               item.is_message()
+                   ? oracle.on_record(
+                         reading.history, item.number,
+                         item.bytes -
+                             protocol::topics::RecordWord::of(0, item.kind == Kind::keyed_message).message_offset())
+               : may_lack ? ""
+                          : fmt::format("it misses messages {} to {}", item.number, item.second));
+        reading.next = (item.is_message() ? item.number : item.second) + 1;
+    } else if (item.kind == Kind::rewound) {
+        expect(topic, oracle.was_forced
+                          ? ""
+                          : fmt::format("messages from {} on are rewound, but no leader was forced", item.number));
+        reading.next = item.number;
+    } else if (item.kind == Kind::started) {
+        const bool is_first = reading.history == 0;
+        const bool goes_on = is_first ? item.number == 1 || may_lack
+                                      : item.number == reading.next &&
+                                            oracle.agree(reading.history, item.second, item.number) &&
+                                            (!reading.has_started || item.second != reading.history);
+        expect(topic,
+               goes_on ? "" : fmt::format("it starts at {}, having had all before {}", item.number, reading.next));
+        reading = {item.second, item.number, true};
+    } else {
+        expect(topic, fmt::format("its subscriber gets an event of kind {}", static_cast<int>(item.kind)));
+    }
+    world_.positions[{parts_.node, topic}] = {name(), topic, reading.history, reading.next};
+}
+
+void ReplicaEnd::submit(Time local, bool has_room) {
+    for (auto& [topic, it] : submitting_) {
+        ReplicaOracle& oracle = world_.oracles[topic];
+        if (const std::uint64_t committed = it.submitter->committed();
+            !parts_.manager.has_items() && !is_stopping_ && std::exchange(it.checked, committed) != committed) {
+            expect(topic, oracle.on_committed(name(), committed));
+        }
+        it.is_held = it.is_held && !has_room;
+        for (auto& [deed, due] : it.jobs) {
+            for (; deed.count != 0 && due <= local && !it.is_held && !is_stopping_;
+                 --deed.count, due = local + deed.every) {
+                const std::optional<std::uint64_t> key =
+                    deed.keys != 0 ? std::optional(deed.count % deed.keys) : std::nullopt;
+                const control::topics::Refusal refusal = parts_.manager.publishing().make_room(*it.log, deed.size, key);
+                if (refusal != control::topics::Refusal::none) {
+                    it.is_held = refusal == control::topics::Refusal::held;
+                    deed.count = it.is_held ? deed.count : 0;
+                    break;
+                }
+                fill_content(oracle.on_accepted(name(), process_, it.log->writer.next_number(), deed.size),
+                             {it.log->writer.message_of(protocol::topics::RecordWord::of(deed.size, key.has_value())),
+                              deed.size});
+                parts_.manager.publishing().commit(*it.log, deed.size, key);
+            }
+        }
+        std::erase_if(it.jobs, [this](const Job& job) { return job.deed.count == 0 || is_stopping_; });
+    }
+}
+
+Time ReplicaEnd::deadline(Time local) const {
+    Time next = Time::never();
+    for (const SimRecordStore::Pending& pending : pending_) {
+        next = earlier(next, local + (pending.answered_at - parts_.world.clock.now()));
+    }
+    for (const auto& [topic, it] : submitting_) {
+        for (const Job& job : it.jobs) {
+            next = it.is_held ? next : earlier(next, job.due);
+        }
+    }
+    return next;
+}
+
+// — what is known —
+
+const char* ReplicaEnd::owed() const {
+    for (const auto& [topic, it] : submitting_) {
+        if (!it.jobs.empty() || !it.submitter->is_drained()) {
+            return "its submissions";
+        }
+    }
+    for (const auto& [topic, reading] : reading_) {
+        const ReplicaOracle& oracle = world_.oracles[topic];
+        if (reading.history != oracle.history() || reading.next <= oracle.committed()) {
+            return "the committed messages";
+        }
+    }
+    for (const auto& [topic, watching] : watching_) {
+        const replicas::Record* const record = world_.store.record_of(topic);
+        const replicas::Replica& replica = *replication().replica_of(topic);
+        if (record != nullptr && std::ranges::count(record->replicas, name()) == 0) {
+            continue;
+        }
+        const TopicEnd* const leader =
+            record != nullptr ? parts_.world.ends[static_cast<std::size_t>(
+                                    std::ranges::find(parts_.world.names, record->leader) - parts_.world.names.begin())]
+                              : nullptr;
+        if (leader == nullptr || leader->replicas() == nullptr || !leader->replicas()->leads(topic)) {
+            return "finding a leader";
+        }
+        if (!is_in_sync(topic) || replica.log().epoch() != record->epoch || !replica.log().is_showing() ||
+            replica.log().shown() != world_.oracles[topic].committed() ||
+            replica.log().shown() + 1 != replica.log().next()) {
+            return "its replica";
+        }
+    }
+    return nullptr;
+}
+
+std::uint64_t ReplicaEnd::committed(const std::string& topic) const {
+    if (const auto reading = reading_.find(topic); reading != reading_.end()) {
+        return reading->second.next - 1;
+    }
+    return watching_.contains(topic) ? replication().replica_of(topic)->commit() : 0;
+}
+
+bool ReplicaEnd::leads(const std::string& topic) const {
+    return watching_.contains(topic) && replication().replica_of(topic)->leads();
+}
+
+bool ReplicaEnd::is_in_sync(const std::string& topic) const {
+    const replicas::Record* const record = world_.store.record_of(topic);
+    return watching_.contains(topic) && record != nullptr &&
+           record->is_in_sync({name(), replication().replica_of(topic)->log().copy()});
+}
+
+}  // namespace bowline::sim

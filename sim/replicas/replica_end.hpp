@@ -1,0 +1,109 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "control/replicas/replication.hpp"
+#include "sim/replicas/record_store.hpp"
+#include "sim/replicas/replica_oracle.hpp"
+#include "sim/topics/topic_end.hpp"
+
+namespace bowline::sim {
+
+/// What the processes that use replicated topics have in common, and what outlasts them.
+struct ReplicaWorld {
+    SimRecordStore store;
+    std::map<std::string, ReplicaOracle> oracles;  ///< by topic
+    /// What each node's subscriber has stored, by topic.
+    std::map<std::pair<NodeId, std::string>, control::topics::Position> positions;
+    std::uint64_t processes = 0;
+};
+
+/// The replicas, submitters and subscribers of a simulated process: the shipping code, under the oracle.
+class ReplicaEnd {
+public:
+    struct Parts {
+        NodeId node;
+        TopicWorld& world;
+        control::topics::TopicManager& manager;
+        JournalEnd* journal;  ///< nullptr if the node has no disk
+        control::LogSink log;
+        /// Zeros for the next topic, which neighbours may map.
+        std::function<std::span<std::byte>(std::size_t bytes)> allocate;
+        std::function<void(const control::topics::Topic&)> adopt;
+        std::function<void()> wake_neighbours;
+    };
+
+    /// All parts outlive this.
+    ReplicaEnd(Parts parts, protocol::Random random);
+
+    void carry_out(Time local, const std::string& topic, const ReplicaDeed& deed);
+    /// Before a poll: hands over the store's answers.
+    void take_answers();
+    /// Between the two halves of a poll: shows the oracle what has been committed.
+    void check();
+    /// Returns false if the item is not about a replicated topic.
+    bool handle(const control::topics::Item& item);
+    /// After a poll. `has_room`: a submission that was held is worth another try.
+    void submit(Time local, bool has_room);
+    void begin_stop() { is_stopping_ = true; }
+    [[nodiscard]] Time deadline(Time local) const;
+
+    /// What is left to do, if all faults have ended; nullptr if nothing.
+    [[nodiscard]] const char* owed() const;
+    /// These three are for expectations. The first is the subscriber's last message, or else the replica's commit mark.
+    [[nodiscard]] std::uint64_t committed(const std::string& topic) const;
+    [[nodiscard]] bool leads(const std::string& topic) const;
+    [[nodiscard]] bool is_in_sync(const std::string& topic) const;
+
+private:
+    struct Job {
+        ReplicaDeed deed;
+        Time due;
+    };
+    struct Submitting {
+        control::topics::Topic* log = nullptr;
+        control::replicas::Submitter* submitter = nullptr;
+        std::vector<Job> jobs;
+        bool is_held = false;
+        std::uint64_t checked = 0;  ///< as committed
+    };
+    struct Reading {
+        std::uint64_t history = 0;
+        std::uint64_t next = 1;
+        bool has_started = false;
+    };
+    struct Watching {
+        control::topics::Label label = 0;  ///< of the shown topic
+        control::replicas::RecordReader reader;
+    };
+
+    [[nodiscard]] const std::string& name() const { return parts_.world.names[parts_.node]; }
+    [[nodiscard]] control::replicas::Replication& replication() const { return *parts_.manager.replication(); }
+    void expect(const std::string& topic, const std::string& violation) const;
+    void keep(Time local, const std::string& topic, const ReplicaDeed& deed);
+    void begin_submitting(Time local, const std::string& topic, const ReplicaDeed& deed);
+    void read(Time local, const std::string& topic);
+    void order(const std::string& topic, const ReplicaDeed& deed);
+    void damage(const std::string& topic, std::uint64_t number);
+    void check_replica(const std::string& topic, Watching& watching);
+    void on_feed_item(const std::string& topic, const control::topics::Item& item);
+
+    const Parts parts_;
+    ReplicaWorld& world_;
+    protocol::Random random_;
+    const std::uint64_t process_;
+    std::vector<SimRecordStore::Pending> pending_;
+    std::map<std::string, Submitting> submitting_;
+    std::map<std::string, Reading> reading_;
+    std::map<std::string, Watching> watching_;
+    bool is_stopping_ = false;
+};
+
+}  // namespace bowline::sim

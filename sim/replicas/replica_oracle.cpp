@@ -1,0 +1,125 @@
+#include "sim/replicas/replica_oracle.hpp"
+
+#include <algorithm>
+#include <span>
+
+#include <fmt/format.h>
+
+#include "protocol/topics/records.hpp"
+
+namespace bowline::sim {
+
+ContentKey ReplicaOracle::on_accepted(const std::string& submitter, std::uint64_t process, std::uint64_t number,
+                                      std::uint32_t size) {
+    const ContentKey key{.incarnation = process, .number = number};
+    accepted_.emplace(std::pair(submitter, number), Accepted{key, size});
+    return key;
+}
+
+void ReplicaOracle::on_reported(const std::string& submitter, NumberRange range) {
+    reported_.emplace(submitter, range);
+}
+
+bool ReplicaOracle::is_reported(const std::string& submitter, std::uint64_t number) const {
+    const auto [first, end] = reported_.equal_range(submitter);
+    return std::any_of(first, end,
+                       [number](const auto& it) { return it.second.first <= number && number <= it.second.last; });
+}
+
+std::uint64_t ReplicaOracle::last_of(const std::string& submitter) const {
+    if (logs_.empty()) {
+        return 0;
+    }
+    const std::vector<Entry>& entries = logs_.rbegin()->second.entries;
+    const auto last =
+        std::find_if(entries.rbegin(), entries.rend(), [&](const Entry& it) { return it.submitter == submitter; });
+    return last != entries.rend() ? last->number : 0;
+}
+
+std::string ReplicaOracle::on_committed(const std::string& submitter, std::uint64_t number) const {
+    return was_forced || number <= last_of(submitter) || is_reported(submitter, number)
+               ? ""
+               : fmt::format("its submission {} counts as committed, but no replica has shown it", number);
+}
+
+std::string ReplicaOracle::on_ready(const std::string& submitter, std::uint64_t last) const {
+    return was_forced || last == last_of(submitter)
+               ? ""
+               : fmt::format("it is told that its earlier processes got to {}, but they got to {}", last,
+                             last_of(submitter));
+}
+
+void ReplicaOracle::on_histories(const control::replicas::Epochs& histories) {
+    const auto [log, is_new] = logs_.try_emplace(histories.back().epoch);
+    if (const auto before = histories.size() > 1 ? logs_.find(histories[histories.size() - 2].epoch) : logs_.end();
+        is_new && before != logs_.end()) {
+        log->second.entries = before->second.entries;
+        log->second.entries.resize(std::min<std::size_t>(log->second.entries.size(), histories.back().first - 1));
+    }
+}
+
+std::string ReplicaOracle::on_record(std::uint64_t history, std::uint64_t number, const std::byte* record) {
+    const auto submission = protocol::topics::submission_of(record);
+    if (!submission || !logs_.contains(history) ||
+        (history != logs_.begin()->first && !was_forced && logs_.begin()->second.ordered != 0)) {
+        return fmt::format("message {} has no submitter, or is of a history that no leader was forced to begin",
+                           number);
+    }
+    Entry entry{
+        std::string(submission->name), submission->number, submission->run, *protocol::topics::stamp_of(record), {}};
+    const protocol::topics::RecordWord word = protocol::topics::word_of(record);
+    const auto [first, end] = accepted_.equal_range({entry.submitter, entry.number});
+    const auto accepted = std::find_if(first, end, [&](const auto& it) {
+        return it.second.size == word.length() &&
+               holds_content(it.second.key, {record + word.message_offset(), word.length()});
+    });
+    if (accepted == end) {
+        return fmt::format("message {} is not what {} has submitted as {}", number, entry.submitter, entry.number);
+    }
+    entry.accepted = accepted->second;
+    Log& log = logs_.at(history);
+    log.entries.resize(std::max<std::size_t>(log.entries.size(), number));
+    Entry& known = log.entries[number - 1];
+    if (!known.submitter.empty() && !(known == entry)) {
+        return fmt::format(
+            "message {} is submission {} of {} here, but was committed as submission {} of {}, or at another time",
+            number, entry.number, entry.submitter, known.number, known.submitter);
+    }
+    known = std::move(entry);
+    return check_order(log);
+}
+
+std::string ReplicaOracle::check_order(Log& log) const {
+    for (; log.ordered != log.entries.size() && !log.entries[log.ordered].submitter.empty(); ++log.ordered) {
+        const Entry& entry = log.entries[log.ordered];
+        const std::uint64_t due = std::exchange(log.last[entry.submitter], entry.number) + 1;
+        if (entry.number < due ||
+            (entry.number > due && !was_forced && !is_reported(entry.submitter, entry.number - 1))) {
+            return fmt::format("message {} is submission {} of {}, where {} is due", log.ordered + 1, entry.number,
+                               entry.submitter, due);
+        }
+    }
+    return {};
+}
+
+std::vector<std::byte> ReplicaOracle::content_of(std::uint64_t number) const {
+    std::vector<std::byte> bytes;
+    if (number != 0 && number <= committed()) {
+        const Accepted& accepted = logs_.rbegin()->second.entries[number - 1].accepted;
+        bytes.resize(accepted.size);
+        fill_content(accepted.key, bytes);
+    }
+    return bytes;
+}
+
+bool ReplicaOracle::agree(std::uint64_t one, std::uint64_t other, std::uint64_t end) const {
+    if (one == other || end <= 1) {
+        return true;
+    }
+    const std::vector<Entry>& first = logs_.at(one).entries;
+    const std::vector<Entry>& second = logs_.at(other).entries;
+    return std::min(first.size(), second.size()) + 1 >= end &&
+           std::ranges::equal(std::span(first).first(end - 1), std::span(second).first(end - 1));
+}
+
+}  // namespace bowline::sim

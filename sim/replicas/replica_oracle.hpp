@@ -1,0 +1,77 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "control/replicas/epochs.hpp"
+#include "sim/content.hpp"
+#include "sim/ranges.hpp"
+
+namespace bowline::sim {
+
+/// What is committed in one replicated topic. It checks that a number means one message wherever it is seen, and that
+/// each submitter's messages stand once and in order. A function that returns a string returns a violation, or an empty
+/// one.
+class ReplicaOracle {
+public:
+    /// Returns the key of the message's content.
+    ContentKey on_accepted(const std::string& submitter, std::uint64_t process, std::uint64_t number,
+                           std::uint32_t size);
+    /// The submitter has been told that these may be missing.
+    void on_reported(const std::string& submitter, NumberRange range);
+    /// A submitter has been told that its messages up to `number` are committed.
+    [[nodiscard]] std::string on_committed(const std::string& submitter, std::uint64_t number) const;
+    /// A submitter has been told how far its earlier processes got.
+    [[nodiscard]] std::string on_ready(const std::string& submitter, std::uint64_t last) const;
+    /// A replica shows the last of these histories.
+    void on_histories(const control::replicas::Epochs& histories);
+    /// A replica or a subscriber has a committed record.
+    [[nodiscard]] std::string on_record(std::uint64_t history, std::uint64_t number, const std::byte* record);
+
+    /// The latest; 0: none yet.
+    [[nodiscard]] std::uint64_t history() const { return logs_.empty() ? 0 : logs_.rbegin()->first; }
+    /// The last number that is known to be committed in that.
+    [[nodiscard]] std::uint64_t committed() const { return logs_.empty() ? 0 : logs_.rbegin()->second.entries.size(); }
+    /// The content of that message of the latest history; empty if there is none.
+    [[nodiscard]] std::vector<std::byte> content_of(std::uint64_t number) const;
+    /// Whether the two histories have the same messages below `end`.
+    [[nodiscard]] bool agree(std::uint64_t one, std::uint64_t other, std::uint64_t end) const;
+
+    bool was_forced = false;  ///< only then may committed messages be lost
+
+private:
+    struct Accepted {
+        ContentKey key;
+        std::uint32_t size = 0;
+    };
+    struct Entry {
+        std::string submitter;  ///< empty: nobody has been seen to have it
+        std::uint64_t number = 0;
+        std::uint64_t run = 0;
+        std::int64_t time_ns = 0;
+        Accepted accepted;
+        bool operator==(const Entry& other) const {
+            return submitter == other.submitter && number == other.number && run == other.run &&
+                   time_ns == other.time_ns;
+        }
+    };
+    struct Log {
+        std::vector<Entry> entries;
+        std::size_t ordered = 0;                    ///< so many have been checked for their order
+        std::map<std::string, std::uint64_t> last;  ///< by submitter, among those
+    };
+
+    [[nodiscard]] bool is_reported(const std::string& submitter, std::uint64_t number) const;
+    [[nodiscard]] std::uint64_t last_of(const std::string& submitter) const;
+    [[nodiscard]] std::string check_order(Log& log) const;
+
+    std::map<std::uint64_t, Log> logs_;  ///< by history
+    std::multimap<std::pair<std::string, std::uint64_t>, Accepted> accepted_;
+    std::multimap<std::string, NumberRange> reported_;
+};
+
+}  // namespace bowline::sim

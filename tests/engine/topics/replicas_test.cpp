@@ -1,0 +1,132 @@
+// A replicated topic with the replicas a and b. One node submits, so its numbers are also those of the topic.
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <filesystem>
+#include <optional>
+#include <stdexcept>
+#include <string>
+#include <thread>
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "engine/state.hpp"
+#include "tests/engine/topics/nodes.hpp"
+
+namespace bowline::tests {
+namespace {
+
+class ReplicatedTopics : public Topics {
+protected:
+    void SetUp() override {
+        a.emplace(replica("a"));
+        b.emplace(replica("b"));
+        c.emplace(config_of("c"));
+        topic = *c->engine.publish("orders", {.submit = true});
+        ASSERT_TRUE(c->engine.subscribe("orders", {.from = From::first}));
+    }
+    [[nodiscard]] Config replica(const std::string& name) const {
+        Config config = config_of(name);
+        config.journal = disk.path() + "/" + name;
+        config.replicas = {"orders=a,b"};
+        config.set_failover_after(std::chrono::minutes(1));  // only a hand-over changes the leader
+        return config;
+    }
+    [[nodiscard]] bool commit(std::uint64_t count, std::size_t size) {
+        return publish(count, size) && until([&] {
+                   return topic.submitter_status().committed == topic.status().sent &&
+                          c->logs["c:orders"].messages == topic.status().sent;
+               });
+    }
+    /// The others go on polling, since the stop waits for a successor.
+    void stop(std::optional<TopicNode>& node) {
+        // NOLINTNEXTLINE(cppcoreguidelines-pro-type-const-cast): Engine::stop() would not return in between
+        auto* const state = const_cast<detail::EngineState*>(&detail::Access::state(node->engine));
+        ASSERT_TRUE(detail::begin_stop(state, std::chrono::minutes(1)));
+        ASSERT_TRUE(until([&] { return detail::step_stop(state); }));
+        node.reset();
+    }
+
+    tools::ScratchFolder disk;
+};
+
+INSTANTIATE_TEST_SUITE_P(Ways, ReplicatedTopics,
+                         testing::Values(std::tuple(Config::Mode::inline_, TopicWay::shared_log),
+                                         std::tuple(Config::Mode::dedicated, TopicWay::host_stream)),
+                         name_of_way);
+
+// Guards R38, R39, R40.
+TEST_P(ReplicatedTopics, NumbersGoOnWhenTheLeaderStops) {
+    EXPECT_EQ(topic.message_max(), 262'016U);
+    ASSERT_TRUE(commit(3, 0) && commit(3, topic.message_max()) && commit(1000, 64));
+    EXPECT_EQ(topic.submitter_status().leader.name(), "a");
+    ASSERT_TRUE(publish(1000, 64));
+    stop(a);
+    ASSERT_TRUE(commit(1000, 64));
+    EXPECT_TRUE(b->has_heard("leadership_gained b:orders"));
+    EXPECT_EQ(topic.submitter_status().leader.name(), "b");
+    EXPECT_EQ(c->logs["c:orders"].first, 1U);
+    EXPECT_FALSE(c->has_heard("topic_rewound") || c->has_heard("submissions_uncertain"));
+}
+
+// Guards R36, R37.
+TEST_P(ReplicatedTopics, AReplicaWhoseFolderIsDeletedFetchesEverything) {
+    ASSERT_TRUE(commit(500, 64));
+    stop(b);
+    std::filesystem::remove_all(disk.path() + "/b");
+    ASSERT_TRUE(commit(500, 64));
+    b.emplace(replica("b"));
+    ASSERT_TRUE(b->engine.subscribe("orders", {.from = From::first}));
+    ASSERT_TRUE(until([&] { return b->logs["b:orders"].messages == 1000; }));
+    EXPECT_EQ(b->logs["b:orders"].epoch, c->logs["c:orders"].epoch);
+}
+
+TEST_P(ReplicatedTopics, AHandlerThatThrowsDisturbsNoReplica) {
+    ASSERT_TRUE(a->engine.subscribe("orders", {.from = From::first}));
+    ASSERT_TRUE(commit(1, 8) && until([&] { return a->logs["a:orders"].messages == 1; }));
+    a->limit = 0;
+    ASSERT_TRUE(publish(20, 8));
+    std::uint64_t last = 1;
+    const auto refuse = [&](const Message& message) {
+        EXPECT_EQ(message.submitter(), "c");
+        EXPECT_EQ(message.submission_number(), ++last);
+        throw std::runtime_error("refused");
+    };
+    ASSERT_TRUE(until([&] {
+        try {
+            a->engine.poll(refuse);
+        } catch (const std::runtime_error&) {
+            return last == 21;
+        }
+        return false;
+    }));
+    EXPECT_TRUE(commit(0, 8));
+}
+
+TEST_P(ReplicatedTopics, AnotherThreadSubmitsAndClosingWaitsForTheCommit) {
+    Sender sender = *topic.open_sender();
+    std::thread([&] {
+        for (std::uint64_t number = 1; number <= 100; ++number) {
+            EXPECT_TRUE(sender.send(numbered(number, 16)).accepted());
+        }
+    }).join();
+    ASSERT_TRUE(topic.close());
+    ASSERT_TRUE(until([&] { return c->has_heard("topic_closed c:orders"); }));
+    EXPECT_EQ(topic.submitter_status().committed, 100U);
+    topic = *c->engine.publish("orders", {.submit = true});
+    ASSERT_TRUE(until([&] { return topic.submitter_status().first != 0; }));
+    EXPECT_EQ(topic.submitter_status().first, 101U);
+    EXPECT_TRUE(commit(1, 16));
+}
+
+TEST_P(ReplicatedTopics, WrongUsesAreExplained) {
+    using testing::HasSubstr;
+    EXPECT_THAT(a->engine.publish("orders").error().message, HasSubstr("set the option submit"));
+    EXPECT_THAT(c->engine.publish("orders", {.submit = true}).error().message, HasSubstr("publishes it already"));
+    EXPECT_THAT(c->engine.publish("x", {.hold_for_all = true, .submit = true}).error().message,
+                HasSubstr("cannot be combined"));
+}
+
+}  // namespace
+}  // namespace bowline::tests
