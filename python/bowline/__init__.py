@@ -25,7 +25,7 @@ from ._subscription_status import SubscriptionStatus
 from ._symbols import symbol_key
 from ._topic_list import ListedJournal, ListedNode, ListedState, ListedSubscriber, ListedTopic
 from ._topic_names import check_topic_name, check_topic_pattern, topic_matches
-from ._watermarks import PublisherStatus
+from ._watermarks import PublisherStatus, SubmitterStatus
 
 __all__ = ["BackPressured", "Change", "Claim", "Closed", "Config", "ConfigurationError", "Down", "Engine", "Error",
            "Event", "EventKind", "Excluded", "Fragment", "GapCause", "Group", "Health",
@@ -36,5 +36,5 @@ __all__ = ["BackPressured", "Change", "Claim", "Closed", "Config", "Configuratio
            "JournalState", "Member", "Message", "Peer", "PeerStatus", "Publisher", "PublisherStatus", "Report",
            "Request", "RequestFailed", "RequestTimedOut", "Sender", "SubscriberStatus", "Subscription", "TooLarge",
            "TooManyKeys", "TopicEvent", "TopicMessage", "TopicPosition", "View", "ViewMember", "library_path",
-           "SubscriptionStatus", "symbol_key",
+           "SubmitterStatus", "SubscriptionStatus", "symbol_key",
            "check_topic_name", "check_topic_pattern", "list_journal", "topic_matches", "version"]

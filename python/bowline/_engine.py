@@ -98,7 +98,7 @@ class Engine(Receiver):
                 hold_for_all: bool = False, hold_limit: float | None = None, keys_max: int | None = None,
                 keyed_message_max: int | None = None, subscribers_max: int | None = None,
                 deliver: Literal["at_once", "synced"] = "at_once", timestamps: bool = False,
-                restore_latest: bool = False) -> Publisher:
+                restore_latest: bool = False, submit: bool = False) -> Publisher:
         """Opens a topic: a numbered log that any peer, and this node, may subscribe to. It lasts until it is closed.
 
         The nodes in `hold_for` hold the publisher back rather than miss a message, each time for up to `hold_limit`
@@ -107,9 +107,12 @@ class Engine(Receiver):
 
         With `timestamps`, each message has a `send_time_ns`. With `restore_latest`, this call reads the whole journal
         to find the newest message of each key.
+
+        With `submit`, the messages go to the replicated topic of that name instead, where each appears exactly once and
+        in order, or is reported. Sends are back-pressured until a leader is found: see Publisher.wait_for_leader().
         """
         options = publish_options(history_bytes, hold_for, hold_for_all, hold_limit, keys_max, keyed_message_max,
-                                  subscribers_max, deliver, timestamps, restore_latest)
+                                  subscribers_max, deliver, timestamps, restore_latest, submit)
         self._publishers.append(publisher := Publisher(self._shared, self._peers, topic, options))
         return publisher
 

@@ -16,8 +16,8 @@ from operator import attrgetter, itemgetter, length_hint, mul, neg, not_
 from typing import Any
 
 from ._calls import HEADER_BYTES, REPLY_MARK, Calls
-from ._library import (BATCH_ITEM, DETAIL_BYTES, INITIAL_VALUE, LATER_FRAGMENT, MESSAGE, PEER_DOWN, TOPIC_STARTED,
-                       UNDELIVERED, BatchContent, bytes_at, check, library, new_handle)
+from ._library import (BATCH_ITEM, DETAIL_BYTES, DETAIL_WORDS, INITIAL_VALUE, LATER_FRAGMENT, MESSAGE, PEER_DOWN,
+                       TOPIC_STARTED, UNDELIVERED, BatchContent, bytes_at, check, library, new_handle)
 
 # Runs over a parcel's positions. Drawing one marks that item as read.
 Cursor = Iterator[int]
@@ -61,7 +61,7 @@ def has_topic_items(parcel: Parcel) -> bool:
 
 
 def is_initial_value(parcel: Parcel, position: int) -> bool:
-    return bool(parcel[3] and memoryview(parcel[3]).cast("Q")[3 * position + 2] & INITIAL_VALUE)
+    return bool(parcel[3] and memoryview(parcel[3]).cast("Q")[DETAIL_WORDS * position + 2] & INITIAL_VALUE)
 
 
 def _weight_of(parcel: Parcel) -> int:
@@ -69,7 +69,7 @@ def _weight_of(parcel: Parcel) -> int:
 
 
 class Topics(dict[int, str]):
-    """Their names, by the `down` of an event or the `kind` of a message."""
+    """Their names, by the `down` of an event or the `kind` of a message. Submitters' names are among them."""
 
     def __init__(self, batch: c_void_p) -> None:
         self._batch = batch

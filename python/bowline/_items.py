@@ -11,8 +11,8 @@ from typing import TYPE_CHECKING, Any, NamedTuple, TypeVar
 
 from ._calls import HEADER_BYTES, REQUEST_MARK, id_in
 from ._inbox import KEYED, UNKEYED, Parcel, has_only_messages, kinds_of
-from ._library import (BATCH_ITEM, FIRST_FRAGMENT, INITIAL_VALUE, JOURNAL_FAILED, LATER_FRAGMENT, MESSAGE,
-                       PUBLICATION_DENIED, TOPIC_KEYS_ADDED, TOPIC_STARTED, Data)
+from ._library import (BATCH_ITEM, DETAIL_WORDS, FIRST_FRAGMENT, INITIAL_VALUE, JOURNAL_FAILED, LATER_FRAGMENT,
+                       MESSAGE, PUBLICATION_DENIED, SUBMISSIONS_UNCERTAIN, TOPIC_STARTED, Data)
 
 if TYPE_CHECKING:
     from ._peer import Peer
@@ -42,6 +42,10 @@ class EventKind(enum.Enum):
     TOPIC_ENDED = 20  # the peer has closed its topic, whose last message was `last`; nothing more of it comes
     TOPIC_CLOSED = 21  # this node's topic is closed after message `last`, and its name and memory are free
     TOPIC_KEYS_ADDED = 22  # the keys of the add_keys() that returned `last` are delivered from message `first` on
+    LEADERSHIP_GAINED = 23  # this node leads the replicated topic, in epoch `last`; all before `first` are committed
+    LEADERSHIP_LOST = 24  # it has stopped leading the replicated topic, which it led in epoch `last`
+    SUBMITTER_READY = 25  # it can submit to the replicated topic, and its next message gets the number `first`
+    SUBMISSIONS_UNCERTAIN = 26  # its submissions `first` to `last` may be missing, and are not submitted again
     UNKNOWN = -1  # from a library that is newer than this package
 
     @classmethod
@@ -74,7 +78,7 @@ class Message(NamedTuple):
         return None
 
 
-_DETAILS = "is_initial_value", "send_time_ns", "arrival_time_ns"
+_DETAILS = "is_initial_value", "send_time_ns", "arrival_time_ns", "submitter", "submission_number"
 
 
 class _Detailed:
@@ -166,6 +170,9 @@ class TopicMessage(_Detailed, _OfTopic, Message):  # type: ignore[misc]
     `send_time_ns` is the publisher's time.time_ns() at the send, or None unless the topic has `timestamps`. A message
     that `is_initial_value` is the newest of its key from before this node began to read that key, so its number may be
     lower than that of the previous message.
+
+    In a replicated topic, `peer` is this node. `submitter` names the node that has submitted the message,
+    `submission_number` is the number that its send() has returned, and `send_time_ns` is the leader's.
     """
 
     _added = "topic", "epoch", "key"
@@ -174,6 +181,8 @@ class TopicMessage(_Detailed, _OfTopic, Message):  # type: ignore[misc]
     key: int | None = None
     send_time_ns: int | None = None
     is_initial_value = False
+    submitter: str | None = None
+    submission_number: int | None = None
 
     def __new__(cls, peer: Peer, number: int, data: bytes, topic: str = "", epoch: int = 0,
                 key: int | None = None) -> TopicMessage:
@@ -252,9 +261,9 @@ def _of_topics(parcel: Parcel, peers: Mapping[int, Peer], topics: Mapping[int, s
     return messages
 
 
-def _add_details(items: list[Any], details: bytes) -> None:
+def _add_details(items: list[Any], details: bytes, names: Mapping[int, str]) -> None:
     words = memoryview(details).cast("q")
-    sent, arrived, flags = (words[column::3].tolist() for column in range(3))
+    sent, arrived, flags, numbers = (words[column::DETAIL_WORDS].tolist() for column in range(4))
     for position in compress(count(), arrived):
         if type(items[position]) is Message:
             items[position] = _new_tuple(TimedMessage, items[position])
@@ -263,6 +272,10 @@ def _add_details(items: list[Any], details: bytes) -> None:
     if any(flags):
         for message in compress(items, map(INITIAL_VALUE.__and__, flags)):
             message.is_initial_value = True
+    if any(numbers):
+        submitters = map(names.__getitem__, compress(words[4::DETAIL_WORDS].tolist(), numbers))
+        deque(map(setattr, compress(items, numbers), repeat("submitter"), submitters), 0)
+        deque(map(setattr, compress(items, numbers), repeat("submission_number"), filter(None, numbers)), 0)
 
 
 def unpack(parcel: Parcel, peers: Mapping[int, Peer], topics: Mapping[int, str]) -> list[Any]:
@@ -270,7 +283,7 @@ def unpack(parcel: Parcel, peers: Mapping[int, Peer], topics: Mapping[int, str])
     packed, payloads, positions, details = parcel
     if details:
         detailed = unpack((packed, payloads, positions, b""), peers, topics)
-        _add_details(detailed, details)
+        _add_details(detailed, details, topics)
         return detailed
     if len(packed) > _FEW * BATCH_ITEM.size:
         if has_only_messages(packed):
@@ -289,8 +302,9 @@ def unpack(parcel: Parcel, peers: Mapping[int, Peer], topics: Mapping[int, str])
             items.append(TopicEvent(peers[handle], EventKind(kind), first, last, topic=topics[down] if down else ""))
         elif JOURNAL_FAILED < kind <= PUBLICATION_DENIED:
             items.append(TopicEvent(peers[handle], EventKind(kind), first, 0, topic=topics[last]))
-        elif PUBLICATION_DENIED < kind <= TOPIC_KEYS_ADDED:
-            items.append(TopicEvent(peers[handle], EventKind(kind), first, last, topic=topics[certainty]))
+        elif PUBLICATION_DENIED < kind <= SUBMISSIONS_UNCERTAIN:
+            items.append(TopicEvent(peers[handle], EventKind(kind), first, last, kind == SUBMISSIONS_UNCERTAIN,
+                                    topic=topics[certainty]))
         elif kind < 0:
             fragment = Fragment(peers[handle], first, read(length))
             fragment.is_first, fragment.remaining = kind == FIRST_FRAGMENT, last

@@ -14,11 +14,12 @@ from typing import Any
 from ._errors import BY_STATUS, Error
 
 BATCH_ITEM = struct.Struct("PQQIiII")
-DETAIL_BYTES, INITIAL_VALUE = 24, 1  # of a bowline_batch_detail, and one of its flags
+DETAIL_WORDS, INITIAL_VALUE = 5, 1  # of a bowline_batch_detail, and one of its flags
+DETAIL_BYTES = 8 * DETAIL_WORDS
 MESSAGE, FIRST_FRAGMENT, PEER_DOWN, UNDELIVERED = -1, -2, 1, 2  # kinds of such items
 LATER_FRAGMENT = -3  # those below it are messages of topics
 TOPIC_STARTED, TOPIC_GAP, TOPIC_REWOUND, JOURNAL_FAILED, PUBLICATION_DENIED = 5, 6, 11, 15, 19
-TOPIC_KEYS_ADDED = 22
+SUBMISSIONS_UNCERTAIN = 26
 PEER_STATUS = struct.Struct("N9QqQ8x")
 
 BACK_PRESSURED, CLOSED, WRONG_THREAD = 1, 3, 5  # statuses
@@ -120,6 +121,7 @@ SIGNATURES: dict[str, list[Any]] = {
     "publisher_epoch": [c_uint64, c_void_p],
     "publisher_message_max": [c_size_t, c_void_p],
     "publisher_get_status": [c_int, c_void_p, c_void_p],
+    "publisher_get_submitter_status": [c_int, c_void_p, c_void_p],
     "publisher_journal_error": [c_int, c_void_p, c_char_p, c_size_t, c_void_p],
     "publisher_subscribers": [c_int, c_void_p, c_void_p, ctypes.py_object],
     "check_topic_name": [c_int, c_char_p],

@@ -22,7 +22,7 @@ from ._lane import Lane
 from ._library import as_ns, c_string, c_strings, check, new_handle
 from ._log import LogForwarder
 from ._positions import Reading, TopicPosition, first_unread
-from ._watermarks import PublisherStatus, read_journal_error, read_status
+from ._watermarks import PublisherStatus, SubmitterStatus, read_journal_error, read_status, read_submitter_status
 
 if TYPE_CHECKING:
     import logging
@@ -48,7 +48,7 @@ class Node(Lane):
         self.readings: set[Reading] = set()  # of the subscriptions
         self.has_arrival_times = False
         self._publishers: list[int] = []
-        self.last_words: dict[int, tuple[PublisherStatus, str]] = {}  # of each publisher and its journal, at the stop
+        self.last_words: dict[int, tuple[PublisherStatus, str, SubmitterStatus]] = {}  # of each publisher, at the stop
         self._unread: list[TopicPosition] = []  # where each log stood for the program, if it has ended without stop()
         self.user: weakref.ref[object] | None = None
         self.log: LogForwarder | None = None
@@ -131,7 +131,8 @@ class Node(Lane):
             for reading in [*self.readings]:
                 reading.outlive(self._unread)
             for publisher in self._publishers:
-                self.last_words[publisher] = read_status(c_void_p(publisher)), read_journal_error(c_void_p(publisher))
+                it = c_void_p(publisher)
+                self.last_words[publisher] = read_status(it), read_journal_error(it), read_submitter_status(it)
         self.handle = self.user = None
         self._peers.clear()
         inbox.calls.fail(self.has_ended_text)

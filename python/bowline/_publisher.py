@@ -19,7 +19,7 @@ from ._outlet import Outlet, Shared
 from ._peer import Peer
 from ._sender import Sender
 from ._symbols import KEYS_MOST, Key, as_key
-from ._watermarks import PublisherStatus, read_journal_error, read_status
+from ._watermarks import PublisherStatus, SubmitterStatus, read_journal_error, read_status, read_submitter_status
 
 
 class SubscriberStatus(NamedTuple):
@@ -36,7 +36,8 @@ class PublishOptions(ctypes.Structure):
     _fields_ = [("size", c_size_t), ("history_bytes", c_size_t), ("hold_for", ctypes.POINTER(c_char_p)),
                 ("hold_for_count", c_size_t), ("hold_limit_ns", c_int64), ("hold_for_all", c_uint32),
                 ("keys_max", c_uint32), ("keyed_message_max", c_uint32), ("subscribers_max", c_uint32),
-                ("deliver", c_uint32), ("reserved", c_uint32), ("timestamps", c_uint32), ("restore_latest", c_uint32)]
+                ("deliver", c_uint32), ("reserved", c_uint32), ("timestamps", c_uint32), ("restore_latest", c_uint32),
+                ("submit", c_uint32), ("reserved_2", c_uint32)]
 
 
 class _Subscriber(ctypes.Structure):
@@ -46,7 +47,7 @@ class _Subscriber(ctypes.Structure):
 
 def publish_options(history_bytes: int | None, hold_for: Iterable[str], hold_for_all: bool, hold_limit: float | None,
                     keys_max: int | None, keyed_message_max: int | None, subscribers_max: int | None,
-                    deliver: str, timestamps: bool, restore_latest: bool) -> PublishOptions:
+                    deliver: str, timestamps: bool, restore_latest: bool, submit: bool) -> PublishOptions:
     def limit(what: str, value: int | None, least: int, most: int) -> int:
         return 0 if value is None else in_range(what, value, least, most)  # the library takes 0 for the default
 
@@ -56,14 +57,14 @@ def publish_options(history_bytes: int | None, hold_for: Iterable[str], hold_for
         as_duration("hold_limit", hold_limit), bool(hold_for_all),
         limit("keys_max", keys_max, 1, KEYS_MOST), limit("keyed_message_max", keyed_message_max, 1, 1 << 16),
         limit("subscribers_max", subscribers_max, 1, 2**32 - 1), as_choice("deliver", deliver, "at_once", "synced"),
-        0, bool(timestamps), bool(restore_latest))
+        0, bool(timestamps), bool(restore_latest), bool(submit))
 
 
 class Publisher(Outlet):
     """From Engine.publish(). Subscribers join and move on while the program polls or waits, or its event loop runs.
 
-    A timeout is in seconds, and None means for ever. Only the journal, or a subscriber that holds, can leave the topic
-    without room.
+    A timeout is in seconds, and None means for ever. Only the journal, a subscriber that holds, or for a submitter the
+    leader, can leave the topic without room.
     """
 
     def __init__(self, shared: Shared, peers: Mapping[int, Peer], topic: str, options: PublishOptions) -> None:
@@ -71,7 +72,7 @@ class Publisher(Outlet):
         engine = node.enter()
         check(node.library.bowline_engine_publish(engine, c_string(topic), byref(options), byref(handle)))
         super().__init__(shared, handle.value or 0, topic)
-        self._peers = peers
+        self._peers, self._submits = peers, bool(options.submit)
         self.epoch: int = node.library.bowline_publisher_epoch(handle)  # tells this log from those of other runs
         self.message_max: int = node.library.bowline_publisher_message_max(handle)  # bytes, without a key
         node.add_publisher(self._handle, topic)
@@ -162,6 +163,42 @@ class Publisher(Outlet):
         while left := self._time_to_sync(last, deadline):
             await self._node.drive().await_turn(left)
 
+    def submitter_status(self) -> SubmitterStatus:
+        """With submit=True, how far this node has got. Also after the stop."""
+        last = self._node.last_words.get(self._handle)
+        return last[2] if last else read_submitter_status(self._node.enter_peer(self._handle))
+
+    def wait_for_leader(self, timeout: float | None = None) -> SubmitterStatus:
+        """Waits until a leader has said where this submitter goes on, or raises TimeoutError."""
+        if not _waiting.until(self._node, self._has_committed(0), Deadline(timeout)):
+            raise self._not_committed(0)
+        return self.submitter_status()
+
+    async def wait_for_leader_async(self, timeout: float | None = None) -> SubmitterStatus:
+        """The same, while other tasks run."""
+        if not await _waiting.until_async(self._node, self._has_committed(0), Deadline(timeout)):
+            raise self._not_committed(0)
+        return self.submitter_status()
+
+    def wait_for_commit(self, number: int | None = None, timeout: float | None = None) -> None:
+        """Waits until that submission is committed, or all that have been sent, or raises TimeoutError.
+
+        It also passes the messages that SUBMISSIONS_UNCERTAIN reports.
+        """
+        last = self._sent_number(number)
+        if not _waiting.until(self._node, self._has_committed(last), Deadline(timeout)):
+            raise self._not_committed(last)
+
+    async def wait_for_commit_async(self, number: int | None = None, timeout: float | None = None) -> None:
+        """The same, while other tasks run."""
+        last = self._sent_number(number)
+        has_committed, deadline = self._has_committed(last), Deadline(timeout)
+        with _waiting.reading_ahead(self._node):
+            while not has_committed():
+                if not (left := deadline.left()):
+                    raise self._not_committed(last)
+                await self._node.drive().await_turn(left)
+
     def subscribers(self) -> list[SubscriberStatus]:
         """As of the last poll."""
         return gather(self._node.library.bowline_publisher_subscribers, self._node.enter_peer(self._handle),
@@ -179,10 +216,24 @@ class Publisher(Outlet):
             raise self._too_few(count)
 
     def _last_to_sync(self, number: int | None) -> int:
-        status = self.status()
-        if not status.is_journaled:
+        if not self.status().is_journaled:
             raise Error(f"{self.name!r} has no journal, so nothing syncs it: see the keys journal and journal_topics")
-        return status.sent if number is None else in_range("the number of a sent message", number, 0, status.sent)
+        return self._sent_number(number)
+
+    def _sent_number(self, number: int | None) -> int:
+        sent = self.status().sent
+        return sent if number is None else in_range("the number of a sent message", number, 0, sent)
+
+    def _has_committed(self, last: int) -> Callable[[], bool]:
+        if not self._submits:
+            raise Error(f"{self.name!r} is this node's own topic, and has no leader: see submit= of Engine.publish()")
+        return lambda: (status := self.submitter_status()).first != 0 and status.committed >= last
+
+    def _not_committed(self, last: int) -> TimeoutError:
+        status = self.submitter_status()
+        if not status.first:
+            return TimeoutError(f"no leader of {self.name!r} has taken this submitter on in time")
+        return TimeoutError(f"submissions {status.committed + 1} to {last} of {self.name!r} were not committed in time")
 
     def _time_to_sync(self, last: int, deadline: Deadline) -> float:
         """How long one may still wait, or 0 if all up to `last` is synced."""
@@ -205,6 +256,8 @@ class Publisher(Outlet):
     def _is_drained(self) -> bool:
         """Whether the other nodes have everything. This one stops reading as it stops."""
         status = self.status()
+        if self._submits:
+            return self.submitter_status().committed >= status.sent
         if status.is_journaled and status.synced < status.sent and not self.journal_error():
             return False  # the stop would wait for the disk, and the event loop with it
         behind = {it.peer.name for it in self.subscribers() if it.up and it.handled < status.sent}

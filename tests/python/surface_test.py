@@ -16,7 +16,7 @@ from bowline._publisher import PublishOptions
 from bowline._subscription import SubscribeOptions
 from bowline._subscription_status import SubscriptionStatusStruct
 from bowline._topic_list import ListedNodeStruct, ListedSubscriberStruct, ListedTopicStruct
-from bowline._watermarks import StatusStruct
+from bowline._watermarks import StatusStruct, SubmitterStatusStruct
 
 ROOT = pathlib.Path(__file__).parents[2]
 
@@ -47,6 +47,7 @@ TWINS = {
     "TopicMessage.key": "message_key held_message_key",
     "TopicMessage.is_initial_value": "message_is_initial_value held_message_is_initial_value",
     "TopicMessage.send_time_ns": "message_send_time held_message_send_time",
+    "TopicMessage.submitter": "message_submitter held_message_submitter",
     "Message.arrival_time_ns": "message_arrival_time held_message_arrival_time",
     "TopicEvent.topic": "event_topic",
     "Publisher.__repr__": "publisher_name",  # and the attribute `name`
@@ -110,7 +111,7 @@ class Surface(unittest.TestCase):
                              ("topic_position", PositionStruct), ("publisher_status", StatusStruct),
                              ("subscription_status", SubscriptionStatusStruct), ("batch_content", BatchContent),
                              ("journal_entry", EntryStruct), ("journal_log", LogStruct),
-                             ("journal_batch", BatchStruct),
+                             ("journal_batch", BatchStruct), ("submitter_status", SubmitterStatusStruct),
                              ("listed_node", ListedNodeStruct), ("listed_topic", ListedTopicStruct),
                              ("listed_subscriber", ListedSubscriberStruct)]:
             fields = re.search(rf"struct bowline_{name} {{(.*?)}}", HEADERS, re.S)[1]

@@ -1,0 +1,88 @@
+"""Replicated topics. The replicas are `bowline node` processes, and the submitters and subscribers are engines here."""
+
+import asyncio
+import os
+import subprocess
+import unittest
+
+import bowline
+from bowline import EventKind
+from nodes import PATIENCE, Case, messages_in, next_message, poll_until
+from topics_test import events_in
+
+
+class Replicas(Case):
+    def replica_keys(self, name):
+        return {"journal": f"{self.folder}/{self.mode}-{name}", "replicas": "orders=r1,r2", "failover_after": "1min"}
+
+    def replica(self, name):
+        keys = self.keys(name, log_level="error", **self.replica_keys(name))
+        process = subprocess.Popen([os.environ["BOWLINE"], "node", *(f"-o{key}={it}" for key, it in keys.items())],
+                                   stdout=subprocess.DEVNULL)
+        self.addCleanup(process.wait)
+        self.addCleanup(process.kill)
+        return process
+
+    def test_a_submitter_goes_on_where_its_last_process_has_ended(self):
+        self.replica("r1"), self.replica("r2")
+        for first in 1, 21:
+            with self.node("gateway") as engine:
+                orders = engine.publish("orders", submit=True)
+                self.assertRaises(bowline.BackPressured, orders.send, b"too early")
+                self.assertEqual(orders.wait_for_leader(PATIENCE), bowline.SubmitterStatus(first, first - 1, "r1"))
+                self.assertEqual([orders.send(b"%d" % number, key="ACME") for number in range(first, first + 20)],
+                                 [*range(first, first + 20)])
+                orders.wait_for_commit(timeout=PATIENCE)
+            self.assertEqual(orders.submitter_status()[:2], (first, first + 19))
+        with self.node("audit") as engine:
+            engine.subscribe("orders", start="first")
+            got = messages_in(poll_until(engine, lambda items: len(messages_in(items)) == 40))
+            self.assertEqual([(it.number, it.data, it.submitter, it.submission_number, it.key) for it in got],
+                             [(n, b"%d" % n, "gateway", n, bowline.symbol_key("ACME")) for n in range(1, 41)])
+            self.assertTrue(all(it.send_time_ns and it.peer.name == "audit" and it.topic == "orders" for it in got))
+
+    def test_a_standby_is_told_when_it_leads(self):
+        leader = self.replica("r1")
+        with self.node("r2", **self.replica_keys("r2")) as standby:
+            standby.subscribe("orders", start="first")
+            orders = standby.publish("orders", submit=True)
+            orders.send(b"one", timeout=PATIENCE)
+            poll_until(standby, messages_in)
+            leader.terminate()
+            gained, = events_in(poll_until(standby, lambda items: events_in(items, EventKind.LEADERSHIP_GAINED)),
+                                EventKind.LEADERSHIP_GAINED)
+            self.assertEqual((gained.topic, gained.first), ("orders", 2))
+            orders.send(b"two")
+            self.assertEqual([it.number for it in messages_in(poll_until(standby, messages_in))], [2])
+
+    def test_what_is_not_committed_at_the_stop_is_reported(self):
+        replicas = self.replica("r1"), self.replica("r2")
+        engine = self.node("gateway")
+        orders = engine.publish("orders", submit=True)
+        orders.wait_for_leader(PATIENCE)
+        for process in replicas:
+            process.kill()
+            process.wait()
+        orders.send(b"lost")
+        self.assertRaisesRegex(TimeoutError, "submissions 1 to 1 of 'orders'", orders.wait_for_commit, timeout=0.01)
+        report, = events_in(engine.stop(0), EventKind.SUBMISSIONS_UNCERTAIN)
+        self.assertEqual((report.topic, report.first, report.last, report.uncertain), ("orders", 1, 1, True))
+
+    def test_wrong_uses_are_explained(self):
+        with self.node("gateway") as engine:
+            self.assertRaisesRegex(bowline.Error, "has no leader", engine.publish("own").wait_for_commit)
+            self.assertRaisesRegex(TimeoutError, "no leader", engine.publish("x", submit=True).wait_for_leader, 0.01)
+
+    async def test_tasks_await_their_commits(self):
+        self.replica("r1"), self.replica("r2")
+        async with self.node("gateway") as engine:
+            engine.subscribe("orders", start="first")
+            orders = engine.publish("orders", submit=True)
+            self.assertEqual((await orders.wait_for_leader_async()).first, 1)
+            await asyncio.gather(*[orders.wait_for_commit_async(await orders.send_async(b"x")) for _ in range(3)])
+            self.assertEqual(orders.submitter_status().committed, 3)
+            self.assertEqual((await next_message(engine)).submitter, "gateway")
+
+
+if __name__ == "__main__":
+    unittest.main()
