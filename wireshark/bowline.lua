@@ -28,6 +28,9 @@ local topic_kinds = {
     "hello", "offer", "start", "refuse", "records", "part", "ask", "open", "progress", "close", "epochs",
     [16] = "source", [17] = "cast", [18] = "uncast",
     [20] = "list", [21] = "list_topic", [22] = "list_figures", [23] = "list_subscriber", [24] = "list_end",
+    [30] = "lead", [32] = "replica_status", [33] = "follow", [34] = "replica_state", [35] = "replica_start",
+    [36] = "submitter_join", [37] = "submitter_leave", [38] = "resume", [39] = "submitter_start", [40] = "committed",
+    [41] = "submitter_denied",
 }
 local T_OFFER, T_START, T_OPEN, T_CLOSE = 2, 3, 8, 10 -- a subscriber sends the kinds from T_OPEN to T_CLOSE
 
@@ -57,7 +60,7 @@ local flags_of = {
 local HEADER_BYTES, FIRST_BYTES, SACK_FIXED_BYTES, HELLO_FIXED_BYTES = 36, 16, 4, 98
 local MEMORY_FLAGS_KNOWN = 7
 local TOPIC_FRAME_BYTES, TOPICS_MAX, TOPIC_NAME_MAX, RECORD_BYTES_MAX = 24, 1024, 127, 0x1000000
-local RECORD_KEYED, RECORD_PRESENT, START_SNAPSHOT = 0x80000000, 0x08000000, 2
+local RECORD_KEYED, RECORD_STAMPED, START_SNAPSHOT = 0x80000000, 0x04000000, 2
 local OPEN_EPOCH, EPOCH_ENTRY_BYTES = 8, 16
 local CAST_HISTORY, CAST_RANGE_BYTES, CAST_RANGES_MAX = 2048, 8, 16
 
@@ -172,7 +175,10 @@ local f = {
     list_blocks = ProtoField.bool("bowline.topic.flags.blocks", "Blocks the publisher", 8, nil, 4),
     list_replays = ProtoField.bool("bowline.topic.flags.replays", "Is served from the journal", 8, nil, 8),
     record = ProtoField.none("bowline.topic.record", "Record"),
-    record_length = ProtoField.uint32("bowline.topic.record.length", "Length", base.DEC, nil, RECORD_PRESENT - 1),
+    record_length = ProtoField.uint32("bowline.topic.record.length", "Length", base.DEC),
+    record_time = ProtoField.int64("bowline.topic.record.time_ns", "Send time, ns since 1970", base.DEC),
+    record_submission = ProtoField.uint64("bowline.topic.record.submission", "Submitter's number", base.DEC),
+    record_submitter = ProtoField.string("bowline.topic.record.submitter", "Submitter"),
     part_offset = ProtoField.uint32("bowline.topic.part.offset", "Offset in the record", base.DEC),
     part_total = ProtoField.uint32("bowline.topic.part.total", "Size of the whole record", base.DEC),
     part_data = ProtoField.bytes("bowline.topic.part.data", "Bytes of the record"),
@@ -833,25 +839,34 @@ local function add_records(item, frame)
             return "a record is cut off"
         end
         local word = tvb(at, 4):le_uint()
-        local length = word % RECORD_PRESENT
-        local is_keyed = word - length == RECORD_KEYED + RECORD_PRESENT
-        if not is_keyed and word - length ~= RECORD_PRESENT then
+        local is_keyed, is_stamped = word >= RECORD_KEYED, tvb(at + 3, 1):bitfield(5) == 1
+        local submission = 32 * tvb(at + 3, 1):bitfield(2, 2)
+        local trailer = is_stamped and 8 + submission or 0
+        local length = word % RECORD_STAMPED - trailer
+        if tvb(at + 3, 1):bitfield(4) == 0 or tvb(at + 3, 1):bitfield(1) == 1 or length < 0 or submission > trailer then
             return "a word that begins no record"
         end
         local header = is_keyed and 12 or 4
-        local size = 4 * math.ceil((header + length) / 4)
+        local size = 4 * math.ceil((header + length + trailer) / 4)
         if size > stop - at then
             return "a record is longer than its frame"
         end
         local record = item:add(f.record, tvb(at, size))
         record:append_text(string.format(" %s: %d bytes", tostring(first + count), length))
         record:add(f.topic_message, tvb(at, 4), first + count):set_generated()
-        record:add_le(f.record_length, tvb(at, 4))
+        record:add(f.record_length, tvb(at, 4), length)
         if is_keyed then
             record:add_le(f.topic_key, tvb(at + 4, 8))
         end
         if length > 0 then
             record:add(f.topic_data, tvb(at + header, length))
+        end
+        if is_stamped then
+            record:add_le(f.record_time, tvb(at + header + length, 8))
+        end
+        if submission > 0 then
+            record:add_le(f.record_submission, tvb(at + header + length + 8, 8))
+            record:add(f.record_submitter, tvb(at + header + length + 24, submission - 16))
         end
         at, count = at + size, count + 1
     end

@@ -133,6 +133,17 @@ class DissectorTest(unittest.TestCase):
             ["start x rewound to 40", "1"],
             ["open #0 from 50 (malformed)", "0", "bad_topic_frame"]])
 
+    def test_timestamps_and_submitters(self):
+        stamped = struct.pack("<I4sq", 3 << 26 | 12, b"tick", 5)
+        submitted = struct.pack("<IQ4sqQQ16s", 0x9C << 24 | 44, 77, b"sell", 6, 9, 1, b"gateway")
+        contents = (packets.topic_frame(5, 0, 1, 0, stamped + submitted), packets.topic_frame(32, 0, 1, 2, bytes(64)),
+                    packets.topic_frame(5, 0, 1, 0, struct.pack("<I32s", 0x18 << 24 | 32, b"")))
+        frames = [packets.ethernet(1, 2, packets.header(packets.TOPIC_DATA, packets.F_ACK, seqno=seqno, window=1) + it)
+                  for seqno, it in enumerate(contents)]
+        shown = self.shown(frames, "topic.kind", "topic.record.length", "topic.record.time_ns", "topic.key",
+                           "topic.record.submission", "topic.record.submitter", "malformed.kind")
+        self.assertEqual(shown, [["5", "4,4", "5,6", "77", "9", "gateway"], ["32"], ["5", "bad_topic_frame"]])
+
     def test_a_list_of_epochs(self):
         contents = (packets.topic_frame(packets.T_OPEN, 0, 1, 1, flags=32),
                     packets.topic_frame(packets.T_EPOCHS, 0, 1, 7, struct.pack("<4Q", 0xE1, 1, 0xE2, 50)),
