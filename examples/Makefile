@@ -5,7 +5,7 @@
 CFLAGS ?= -O2
 CXXFLAGS ?= -O2
 
-cpp_programs = greet hello order_gateway poll_loop request_reply
+cpp_programs = greet hello matching_engine order_gateway poll_loop request_reply
 flags := $(shell pkg-config --cflags bowline)
 libs := $(shell pkg-config $(STATIC) --libs bowline)
 

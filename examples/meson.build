@@ -1,6 +1,6 @@
 # The examples, built as a user would build them: against the public headers only.
 examples = []
-foreach source : ['hello.cpp', 'order_gateway.cpp', 'poll_loop.cpp', 'request_reply.cpp']
+foreach source : ['hello.cpp', 'matching_engine.cpp', 'order_gateway.cpp', 'poll_loop.cpp', 'request_reply.cpp']
   examples += executable(source.replace('.cpp', ''), source,
     dependencies: bowline_dep,
     build_by_default: get_option('tests'),

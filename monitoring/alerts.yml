@@ -160,3 +160,40 @@ groups:
         annotations:
           summary: "A replay could not read the journal of {{ $labels.instance }}."
           runbook: docs/operate/MONITORING.md#bowlinejournalreaderrors
+
+  - name: bowline-replicas
+    rules:
+      - alert: BowlineReplicaNoLeader
+        expr: bowline_replica_has_leader == 0
+        for: 30s
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.instance }} hears no leader of {{ $labels.topic }}."
+          runbook: docs/operate/MONITORING.md#bowlinereplicanoleader
+
+      - alert: BowlineReplicaOutOfSync
+        expr: bowline_replica_in_sync == 0 and ignoring (replica) bowline_replica_leads == 1
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The replica {{ $labels.replica }} of {{ $labels.topic }} is down or not in sync."
+          runbook: docs/operate/MONITORING.md#bowlinereplicaoutofsync
+
+      - alert: BowlineReplicaError
+        expr: bowline_replica_error == 1
+        for: 30s
+        labels:
+          severity: critical
+        annotations:
+          summary: "The replica of {{ $labels.topic }} on {{ $labels.instance }} needs attention."
+          runbook: docs/operate/MONITORING.md#bowlinereplicaerror
+
+      - alert: BowlineLeaderUnstable
+        expr: increase(bowline_replica_leader_changes_total[10m]) > 5
+        labels:
+          severity: warning
+        annotations:
+          summary: "The leader of {{ $labels.topic }} has changed more than five times in ten minutes."
+          runbook: docs/operate/MONITORING.md#bowlineleaderunstable

@@ -25,3 +25,10 @@ test('chaos-journal', files('journal.sh'),
   timeout: 400,
   env: ['BOWLINE=' + bowline.full_path(), 'BOWLINE_LIBRARY=' + shared_lib.full_path()],
   depends: [bowline, shared_lib])
+
+test('chaos-replicas', files('replicas.sh'),
+  suite: 'chaos',
+  is_parallel: false,
+  timeout: 400,
+  env: ['BOWLINE=' + bowline.full_path()],
+  depends: bowline)

@@ -57,6 +57,8 @@ e2e_seconds = {
   'quick_start': 120,
   'reload': 60,
   'replay': 120,
+  'replicas': 300,
+  'replicas_page': 200,
   'security': 240,
   'seed_bugs': 180,
   'stop_signals': 120,
@@ -91,7 +93,7 @@ e2e_quick_part = {
   'doctor': ['quick'],
   'etcd': ['-k', 'join_stop_die_restart_move', '-k', 'operators_see', '-k', 'tls_with', '-k', 'a_password_from',
     '-k', 'killed_and_restarted', '-k', 'is_revoked_by_its_key', '-k', '.Keys.', '-k', '.Released.', '-k', '.Topics.',
-    '-k', '.Udp.'],
+    '-k', '.Udp.', '-k', 'takes_over_on_udp'],
   'guest': ['-k', 'process_test.', '-k', 'relative_paths', '-k', 'root_finds'],
   'host': ['-k', '.Logs.', '-k', '.Names.', '-k', '.Sockets.', '-k', 'uses_both_ways', '-k', 'which_users_may_join',
     '-k', 'operators_see_it', '-k', 'wrong_groups'],
@@ -102,6 +104,7 @@ e2e_quick_part = {
   'monitoring': ['quick'],
   'python': ['package'],
   'replay': ['quick'],
+  'replicas': ['quick'],
   'symbols': ['quick'],
 }
 e2e_slow += e2e_quick_part.keys()
@@ -135,7 +138,7 @@ e2e_environment = [
 installed = [static_lib, bowline_sim] + bench_helpers + pages
 e2e_needs = {'embedded': embedded, 'examples': examples, 'guest': landlord, 'install': installed,
   'journal_orders': examples, 'market_data': examples, 'positions': examples,
-  'packages': installed}
+  'packages': installed, 'replicas': examples}
 foreach scenario, seconds : e2e_seconds
   if not is_complete and scenario not in e2e_small
     continue

@@ -373,3 +373,65 @@ tests:
               summary: "A replay could not read the journal of feed."
               runbook: docs/operate/MONITORING.md#bowlinejournalreaderrors
       - {eval_time: 17m, alertname: BowlineJournalReadErrors, exp_alerts: []}
+
+  - name: BowlineReplicaNoLeader
+    interval: 15s
+    input_series:
+      - series: 'bowline_replica_has_leader{job="bowline",instance="r1",topic="orders"}'
+        values: 1x3 0x8
+    alert_rule_test:
+      - {eval_time: 1m, alertname: BowlineReplicaNoLeader, exp_alerts: []}
+      - eval_time: 1m30s
+        alertname: BowlineReplicaNoLeader
+        exp_alerts:
+          - exp_labels: {severity: critical, job: bowline, instance: r1, topic: orders}
+            exp_annotations:
+              summary: "r1 hears no leader of orders."
+              runbook: docs/operate/MONITORING.md#bowlinereplicanoleader
+
+  - name: BowlineReplicaOutOfSync
+    interval: 15s
+    input_series:
+      - series: 'bowline_replica_in_sync{job="bowline",instance="r1",topic="orders",replica="r2"}'
+        values: 1x3 0x8
+      - series: 'bowline_replica_leads{job="bowline",instance="r1",topic="orders"}'
+        values: 1x12
+    alert_rule_test:
+      - {eval_time: 1m, alertname: BowlineReplicaOutOfSync, exp_alerts: []}
+      - eval_time: 2m
+        alertname: BowlineReplicaOutOfSync
+        exp_alerts:
+          - exp_labels: {severity: warning, job: bowline, instance: r1, topic: orders, replica: r2}
+            exp_annotations:
+              summary: "The replica r2 of orders is down or not in sync."
+              runbook: docs/operate/MONITORING.md#bowlinereplicaoutofsync
+
+  - name: BowlineReplicaError
+    interval: 15s
+    input_series:
+      - series: 'bowline_replica_error{job="bowline",instance="r1",topic="orders"}'
+        values: 0x3 1x8
+    alert_rule_test:
+      - {eval_time: 1m, alertname: BowlineReplicaError, exp_alerts: []}
+      - eval_time: 1m30s
+        alertname: BowlineReplicaError
+        exp_alerts:
+          - exp_labels: {severity: critical, job: bowline, instance: r1, topic: orders}
+            exp_annotations:
+              summary: "The replica of orders on r1 needs attention."
+              runbook: docs/operate/MONITORING.md#bowlinereplicaerror
+
+  - name: BowlineLeaderUnstable
+    interval: 15s
+    input_series:
+      - series: 'bowline_replica_leader_changes_total{job="bowline",instance="r1",topic="orders"}'
+        values: 1x3 2+2x8
+    alert_rule_test:
+      - {eval_time: 1m, alertname: BowlineLeaderUnstable, exp_alerts: []}
+      - eval_time: 2m
+        alertname: BowlineLeaderUnstable
+        exp_alerts:
+          - exp_labels: {severity: warning, job: bowline, instance: r1, topic: orders}
+            exp_annotations:
+              summary: "The leader of orders has changed more than five times in ten minutes."
+              runbook: docs/operate/MONITORING.md#bowlineleaderunstable

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # `./run demo`: passes a real file through three processes of this machine and across a lossy network to a fourth, shows
-# a feed with three subscribers and one that outlives its publisher, and measures latency and message rate over shared memory.
+# a feed with three subscribers and one that outlives its publisher, kills the leader of a replicated topic, and measures
+# latency and message rate over shared memory.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 source tests/e2e/lib.sh
@@ -137,6 +138,33 @@ show_restart() {
     same_file "$work/day" "$work/late.out"
 }
 
+# Two replicas, which both read the topic. The leader is killed while a gateway submits.
+show_failover() {
+    local total=200000 name
+    printf '\nA replicated topic loses its leader to kill -9, at 100,000 orders a second:\n\n'
+    make_ticks "$work/orders" "$total"
+    for name in r1 r2; do
+        start "$name" by_name "$name" sub fills --lines --from first --count "$total" --json \
+            -o "journal=$work/$name" -o replicas=fills=r1,r2 -o failover_after=100ms
+    done
+    start audit by_name audit sub fills --lines --times --from first --count "$total"
+    input=$work/orders start gateway by_name gateway pub fills --lines --submit --rate 100k
+    wait_for 60 "a quarter of the orders" lines_in "$work/r2.out" $((total / 4))
+    kill_hard r1
+    for name in gateway audit r2; do
+        finish_ok "$name" 60
+    done
+    cut -d' ' -f4- "$work/audit.out" >"$work/audited"
+    # The second field is the time of arrival, as in 2026-03-02T14:30:00.000009700Z.
+    awk -F '[ T:Z]' '{ at = $7 * 3600 + $8 * 60 + $9; if (NR > 1 && at - before > pause) pause = at - before; before = at }
+        END { printf "  longest pause   %.0f ms at the subscriber, with failover_after = 100ms\n", pause * 1000 }' "$work/audit.out"
+    printf '  sha256 sent     %s\n' "$(sha256 "$work/orders")"
+    printf '  sha256 standby  %s\n' "$(sha256 "$work/r2.out")"
+    printf '  sha256 received %s\n' "$(sha256 "$work/audited")"
+    same_file "$work/orders" "$work/r2.out"
+    same_file "$work/orders" "$work/audited"
+}
+
 # row SIZE: prints one table row, from a ping run and a flood run between two processes.
 row() {
     local size=$1
@@ -173,5 +201,6 @@ else
 fi
 show_feed
 show_restart
+show_failover
 show_speed
 [[ -z $left_out ]] || printf '\nLeft out: %s\n' "$left_out"

@@ -1,0 +1,11 @@
+#!/usr/bin/env bash
+# Runs replica_driver.py with the given options: docs/internals/CHAOS.md. BOWLINE chooses the command.
+chaos=$(dirname "$0")
+# shellcheck source=tests/e2e/lib.sh
+source "$chaos/../e2e/lib.sh"
+need_bowline
+need_root "network namespaces"
+need_command ip nft etcd
+unshare --net true || leave_out "needs namespaces, which this kernel or container refuses"
+
+BOWLINE=$BOWLINE python3 -B "$chaos/replica_driver.py" "$work" "$@"

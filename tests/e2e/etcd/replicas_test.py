@@ -1,0 +1,48 @@
+"""A replicated topic whose record is in etcd."""
+
+import base64
+import json
+
+from cluster import Cluster
+from servers import b64, wait_for
+
+KEY = "/bowline/desk/replicas/orders"
+
+
+class Replicas(Cluster):
+    def record(self):
+        pairs = self.etcd.call("kv/range", key=b64(KEY)).get("kvs")
+        return json.loads(base64.b64decode(pairs[0]["value"])) if pairs else {}
+
+    def survive_a_kill(self, keys_of):
+        def start(name, host, *command, **keys):
+            return self.node(name, host, command, **keys_of(host), **keys)
+
+        def submit(first, last):
+            gateway.process.stdin.write("".join(f"{number}\n" for number in range(first, last + 1)))
+            gateway.process.stdin.flush()
+
+        replicas = {name: start(name, host, "node", journal=self.folder / name, replicas="orders=r1,r2")
+                    for host, name in ((1, "r1"), (2, "r2"))}
+        audit = start("audit", 3, "sub", "orders", "--lines", "--from", "first", "--count", "2000", "--json")
+        gateway = start("gateway", 4, "pub", "orders", "--lines", "--submit")
+        submit(1, 1000)
+        wait_for("commits", lambda: replicas["r2"].ask("replicas")["topics"][0]["committed"] == 1000)
+        wait_for("both in sync", lambda: len(self.record()["in_sync"]) == 2)
+        before = self.record()
+        replicas.pop(before["leader"]).kill()
+        submit(1001, 2000)
+        self.assertEqual(gateway.finish()[0], 0)
+        self.assertEqual(audit.finish(), (0, "".join(f"{number}\n" for number in range(1, 2001)) + audit.log()))
+        after, (successor,) = self.record(), replicas
+        self.assertEqual((after["format"], after["leader"], [*after["in_sync"]]), (1, successor, [successor]))
+        self.assertGreater(int(after["epoch"], 16), int(before["epoch"], 16))
+        return replicas[successor]
+
+    def test_a_follower_takes_over_on_udp_and_a_damaged_record_is_explained(self):
+        leader = self.survive_a_kill(lambda host: {"device": "udp", "address": f"127.0.0.1:{7000 + host}"})
+        self.etcd.put(KEY, "{")
+        leader.says(f"{KEY} is damaged")
+
+    def test_a_follower_takes_over_on_dpdk_with_multicast(self):
+        self.survive_a_kill(lambda host: {"multicast": "239.9.0.0/24"})

@@ -1,0 +1,154 @@
+#!/usr/bin/env bash
+# Replicated topics on one machine, as an operator meets them. Needs no root. With `quick`, only the first steps.
+source "$(dirname "$0")/lib.sh"
+source "$(dirname "$0")/feed.sh"
+need_bowline
+need_command curl
+examples=${EXAMPLES:-$build_root/examples}
+list=r1,r2,r3
+failover=1min
+
+on_group() {
+    exec "$BOWLINE" "${@:2}" --device "host:$work/group" --name "$1" -o suspect_after=1min
+}
+replica() {
+    start "$1" on_group "$1" node --json -o "control_socket=$work/$1.sock" -o "journal=$work/$1" \
+        -o "replicas=orders=$list" -o "failover_after=$failover" "${@:2}"
+    await_node "$1"
+}
+ctl() {
+    "$BOWLINE" ctl --socket "$work/$1.sock" "${@:2}"
+}
+# shows NODE REGEX: whether its answer to `replicas` matches.
+shows() {
+    [[ $(ctl "$1" replicas --json) =~ $2 ]]
+}
+await_in_sync() {
+    local name
+    for name in "${@:2}"; do
+        wait_for 60 "$name to be in sync" shows "$1" "\"name\":\"$name\",\"up\":true,\"in_sync\":true"
+    done
+}
+# refuses NODE WORDS COMMAND…
+refuses() {
+    ! ctl "$1" "${@:3}" 2>"$work/refusal" || fail "$1 has accepted '${*:3}'"
+    grep -qF -- "$2" "$work/refusal" || fail "expected '$2', found: $(cat "$work/refusal")"
+}
+# orders FIRST LAST: submits those, and waits until the subscriber has them.
+orders() {
+    pour gateway seq "$1" "$2"
+    await_number audit "$2"
+}
+
+step "three replicas, a submitter and a subscriber"
+port=$(free_port)
+replica r1 -o "metrics=127.0.0.1:$port"
+replica r2
+replica r3
+subscribe audit on_group audit sub orders --from first
+open_input gateway
+input=$work/gateway.in start gateway on_group gateway pub orders --lines --submit --json
+orders 1 1000
+await_event r1 leadership_gained topic=orders
+ctl r1 replicas | grep -Eq '^orders +r1 +[0-9a-f]{16} +1000 +1000 +2 +1$' || fail "ctl shows: $(ctl r1 replicas)"
+
+step "the metrics that the alert rules name"
+curl --noproxy '*' -sS "http://127.0.0.1:$port/metrics" >"$work/metrics"
+check_metrics "$work/metrics"
+grep -qx 'bowline_replica_committed_message{topic="orders"} 1000' "$work/metrics" || fail "the commit mark is wrong"
+grep -o 'bowline_replica_[a-z_]*' "$source_root/monitoring/alerts.yml" | while read -r name; do
+    grep -q "^$name{" "$work/metrics" || fail "a replica lacks $name"
+done
+
+step "a hand-over, and a replica that is replaced"
+refuses r2 "'r1' leads it" hand-over orders r3
+refuses r1 "'r9' is not one of its replicas" hand-over orders r9
+pour gateway seq 1001 5000
+ctl r1 hand-over orders r2 >/dev/null
+orders 5001 6000
+await_in_sync r2 r1 r3
+ctl r2 replace-replica orders r3 r4 >/dev/null
+kill_hard r3
+list=r1,r2,r4
+replica r4
+orders 6001 7000
+await_in_sync r2 r4
+ctl r2 hand-over orders r4 >/dev/null
+orders 7001 8000
+
+step "the submitter ends once all is committed, and the subscriber has each order once"
+close_input gateway
+finish_ok gateway 60
+[[ $(figure gateway committed) == 8000 ]] || fail "the gateway reports $(figure gateway committed) as committed"
+seq 8000 >"$work/orders"
+end_subscriber audit
+accounts_for "$work/orders" audit
+[[ $(count_events audit topic_started) == 1 && $(figure audit gaps) == 0 ]] || fail "the subscriber has seen more than a pause"
+for name in r1 r2 r4; do
+    kill_hard "$name"
+done
+
+step "the example: the standby takes over, and both engines make the same trades"
+engine() {
+    start "$1" env --chdir "$work" "$examples/matching_engine" "$1" "host:$work/exchange"
+}
+engine primary
+engine standby
+start trader "$examples/matching_engine" trader "host:$work/exchange"
+wait_for 60 "trades" lines_in "$work/standby.out" 1000
+kill_hard primary
+finish_ok trader 120
+engine primary
+wait_for 60 "the standby to lead" says standby '^leading from order'
+for name in primary standby; do
+    wait_for 60 "all trades of $name" lines_in "$work/$name.out" 16092
+    kill -TERM "${pids[$name]}"
+    finish_ok "$name" 30
+done
+same_file "$work/primary.out" "$work/standby.out"
+
+end_of_quick_part "$@"
+failover=250ms
+
+step "too few replicas commit nothing, and say so"
+replica r1
+wait_for 60 "the explanation" shows r1 'nothing is committed, because 2 replicas must be up'
+echo 8001 | (on_group gateway pub orders --lines --submit --timeout 1s) 2>"$work/refusal" && fail "one of three has committed"
+grep -q "no leader of 'orders'" "$work/refusal" || fail "pub says: $(cat "$work/refusal")"
+replica r2
+replica r4
+await_in_sync r1 r1 r2 r4
+
+step "a record that is lost is made again"
+rm "$work"/group/replica-records/*.json
+wait_for 60 "a new record" compgen -G "$work/group/replica-records/*.json"
+echo 8001 | (on_group gateway pub orders --lines --submit)
+
+step "copies of all folders are not trusted until an operator forces a leader"
+for name in r1 r2 r4; do
+    kill_hard "$name"
+done
+for name in r1 r2 r4; do
+    mv "$work/$name" "$work/old"
+    cp -a "$work/old" "$work/$name"
+    rm -r "$work/old"
+    replica "$name"
+done
+wait_for 60 "the explanation" shows r1 'no in-sync copy is left'
+last_of() {
+    ctl "$1" replicas | awk -v name="$1" '$2 == name && $3 ~ /^(yes|no)$/ { print $5, name }'
+}
+furthest=$(for name in r1 r2 r4; do last_of "$name"; done | sort -n | tail -n 1)
+ctl "${furthest#* }" force-leader orders >/dev/null
+echo 8002 | (on_group gateway pub orders --lines --submit)
+(on_group late sub orders --lines --from first --count 8002) | cmp - <(seq 8002)
+
+step "replicas that disagree about the list create no record"
+for name in r1 r2 r4; do
+    kill_hard "$name"
+done
+rm -r "$work"/{group,r1,r2}
+list=r1,r2 replica r1
+list=r1,r2,r3 replica r2
+wait_for 60 "the explanation" shows r1 "'r2' and this node disagree"
+shows r1 '"leader":null' || fail "r1 has a leader"
