@@ -1,3 +1,4 @@
+#include <chrono>
 #include <optional>
 #include <vector>
 
@@ -53,7 +54,12 @@ Result<void> run(const NodeOptions& options) {
     printer.started();
     IdleBackoff idle;
     while (!stop_requested()) {
-        idle.turn(session->engine.poll(printer));
+        if (config->replicas.empty()) {
+            idle.turn(session->engine.poll(printer));
+        } else {  // a replica's work yields no items, and every commit would wait for the end of a nap
+            static_cast<void>(session->engine.wait_for(std::chrono::milliseconds(10)));
+            session->engine.poll(printer);
+        }
         if (take_reload_request()) {
             reader.request();
         }
