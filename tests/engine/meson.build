@@ -82,8 +82,6 @@ if is_sanitized and dpdk.found()
   subdir_done()
 endif
 api_suites = is_sanitized ? ['unit', 'tsan-api'] : ['dpdk']
-# In these, several threads of an engine work at once.
-threaded_suites = is_sanitized ? ['unit', 'tsan'] : ['dpdk']
 # The sanitizers run them all without DPDK, so the small build takes those that go through the whole library once.
 broad_suites = api_suites + (is_sanitized ? [] : ['small'])
 as_a_library = {
@@ -106,16 +104,16 @@ engine_tests = executable('engine-tests', 'api/engine_test.cpp', 'observe/snapsh
 # ThreadSanitizer would rightly report Reporter::peek(), which answers for an inline worker that a busy machine holds up.
 test('engine', engine_tests, suite: (is_sanitized ? ['unit'] : broad_suites) + 'devices', timeout: 120)
 test('engine-dedicated', engine_tests, env: 'BOWLINE_TEST_DEDICATED=1',
-  suite: is_sanitized ? threaded_suites : broad_suites, timeout: 120)
+  suite: broad_suites, timeout: 120)
 
 embedding_tests = executable('embedding-tests', 'embedding_test.cpp', 'reflector_main.cpp', 'waiting/waiter_test.cpp',
   kwargs: as_a_program)
-test('embedding', embedding_tests, env: virtual_drivers, suite: threaded_suites + 'devices', timeout: 300)
+test('embedding', embedding_tests, env: virtual_drivers, suite: api_suites + 'devices', timeout: 300)
 # Several processes, since DPDK's memory cannot grow for a later engine.
 threads_tests = executable('engine-threads-tests', 'fork_test.cpp', 'idle_test.cpp', 'reflector_main.cpp', 'threads_test.cpp',
   'api/arrival_time_test.cpp',
   kwargs: as_a_library)
-test('engine-threads', threads_tests, args: '--gtest_filter=ThreadsTest.*', suite: threaded_suites, timeout: 300)
+test('engine-threads', threads_tests, args: '--gtest_filter=ThreadsTest.*', suite: api_suites, timeout: 300)
 test('fork-and-idle', threads_tests, args: '--gtest_filter=-ThreadsTest.*:*ArrivalTime*', suite: api_suites + 'devices',
   timeout: 300)
 test('arrival-times', threads_tests, args: '--gtest_filter=*ArrivalTime*', suite: api_suites + 'devices', timeout: 300)
