@@ -103,7 +103,7 @@ Outcome<void> remark_on_files(Disk& disk, const std::string& path, Verdict& verd
                 remark("has a damaged header: restore it from a copy");
             }
         } else if (file != head_path(path, 0) && file != head_path(path, 1) && file != mark_path(path) &&
-                   file != draft_path(path)) {
+                   file != draft_path(path) && name != "replica" && name != "replica.new" && name != "replica.anchor") {
             verdict.other_files.push_back(file);
         }
     }

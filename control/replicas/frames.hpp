@@ -8,6 +8,7 @@
 #include <tuple>
 
 #include "control/topics/frame_words.hpp"
+#include "protocol/topics/frames.hpp"
 
 /// The frames of replication. docs/PROTOCOL.md §15.2 has their words.
 namespace bowline::control::replicas {

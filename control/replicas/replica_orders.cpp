@@ -37,6 +37,10 @@ void Replica::tend_order() {
         outcome = order_->kind == Order::Kind::hand_over ? hand_over_on_order(*order_) : change_replicas(*order_);
     }
     if (outcome) {
+        if (outcome->empty()) {
+            reported_trouble_.clear();  // the answer must not repeat what the order has cured
+            trouble_since_ = now_;
+        }
         std::exchange(order_, nullptr)->finish(*std::move(outcome));
     } else {
         node_.serve_by(order_until_);
@@ -130,8 +134,11 @@ std::optional<std::string> Replica::force() {
     }
     if (may_ask_store()) {
         const Record wanted = successor_record(begin_history(known, node_.host.wall_ns()));
-        ordered_epoch_ = ordered_epoch_ != 0 ? ordered_epoch_ : wanted.epoch;
-        log(LogLevel::warning, "an operator forces this replica to lead; committed messages that it lacks are lost");
+        if (ordered_epoch_ == 0) {
+            ordered_epoch_ = wanted.epoch;
+            log(LogLevel::warning,
+                "an operator asks this replica to lead, which loses the committed messages it lacks");
+        }
         ask_store(wanted);
     }
     return std::nullopt;
@@ -178,7 +185,7 @@ std::string Replica::trouble() const {
             settings_.topic, name_);
     }
     if (!store_error_.empty()) {
-        return "the record store does not answer, so no replica can take over, join or be evicted: " + store_error_;
+        return "its record cannot be read, so no replica can take over, join or be evicted: " + store_error_;
     }
     for (const Other& other : others_) {
         if (is_heard(other) && other.status->settings != status().settings) {
@@ -193,8 +200,7 @@ std::string Replica::trouble() const {
     }
     if (following_ && following_->is_refused) {
         return "the leader lacks messages that are committed here, so this replica does not follow it; if the leader's "
-               "disk "
-               "was reverted, stop it, move its journal away, and force this replica to lead";
+               "disk was reverted, stop it, move its journal away, and force this replica to lead";
     }
     std::string absent;
     std::size_t present = 0;
@@ -210,14 +216,14 @@ std::string Replica::trouble() const {
         return !is_stuck                  ? ""
                : present >= in_sync_min() ? "this replica hears no leader; check the network between the replicas"
                                           : fmt::format(
-                                                "nothing is committed, because {} replicas must be up and in sync, and "
-                                                "{} is; start the others, "
-                                                "or replace one",
-                                                in_sync_min(), present == 1 ? "only 1" : "not enough of them");
+                                                "nothing is committed, because {} replicas must be up and in sync, but "
+                                                "only {} can be counted; start the others, or replace one",
+                                                in_sync_min(), present);
     }
     return fmt::format(
-        "it has stopped, because no in-sync copy is left: those of {} are down or have lost messages; bring one "
-        "back, or accept a loss with `bowline ctl force-leader {}` on the replica that has the most messages",
+        "it has stopped, because no in-sync copy is left: those of {} are down, or may have lost messages, as "
+        "their diagnostic logs then say; bring one back, or accept a loss with `bowline ctl force-leader {}` on the "
+        "replica that has the most messages",
         absent, settings_.topic);
 }
 

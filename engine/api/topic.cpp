@@ -245,7 +245,8 @@ Result<Publisher> Engine::publish(std::string_view name, const PublishOptions& o
                            "' to `publish` in the first [[permission]] that matches it, or add such a rule");
     }
     const control::replicas::Replication* const replication = (*topics)->manager().replication();
-    if (replication != nullptr && !options.submit && replication->replica_of(name) != nullptr) {
+    const auto lists_it = [name](std::string_view entry) { return entry.substr(0, entry.find('=')) == name; };
+    if (!options.submit && std::ranges::any_of(state_->config.replicas, lists_it)) {
         return failure(Error::Kind::misuse, "it is a replicated topic; set the option submit (--submit)");
     }
     const control::replicas::Submitter* const submitter =

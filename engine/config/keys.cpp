@@ -375,13 +375,12 @@ const std::array kKeys = {
     text("replicas", &Config::replicas, protocol::is_printable,
          "a list of up to 64 topics with 2 to 5 nodes each, such as 'orders=r1,r2,r3'",
          "The [replicated topics](../operate/REPLICAS.md). A node that is listed keeps a replica in its `journal`, and "
-         "other "
-         "nodes ignore the entry. Write an array in a file, or `orders=r1,r2,fills=r2,r3` with `-o`."),
+         "other nodes refuse to publish an ordinary topic of that name. Write an array in a file, or "
+         "`orders=r1,r2,fills=r2,r3` with `-o`."),
     text("replicas_in_memory", &Config::replicas_in_memory, is_topic_pattern,
          "a list of up to 16 patterns such as 'orders.>'",
          "The replicated topics that commit a message once the in-sync replicas have it in memory. The others wait "
-         "until "
-         "those have synced it. All replicas must use the same value."),
+         "until those have synced it. All replicas must use the same value."),
     duration(
         "failover_after", &Config::failover_after_ns, {10 * kMs, kMinute},
         "How long the leader of a replicated topic may be silent before a follower takes over, and how long a follower "

@@ -76,7 +76,7 @@ public:
 
     Result<void> run() {
         const Result<void> acquired = acquire();
-        return acquired ? take({&Start::start_threads, &Start::serve, &Start::start_replicas}) : acquired;
+        return acquired ? take({&Start::start_threads, &Start::start_replicas, &Start::serve}) : acquired;
     }
 
     /// The steps that no peer notices.

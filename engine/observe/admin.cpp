@@ -103,9 +103,10 @@ Result<void> Admin::order(control::replicas::Order::Kind kind, const std::string
                           const std::string& new_name) const {
     BOWLINE_TRY(check_topic_name(topic));
     for (const std::string& name : {old_name, new_name}) {
-        if (!name.empty() && !is_legal_name(name)) {
+        if (!name.empty() && (!is_legal_name(name) || name.find_first_of(",=") != std::string::npos)) {
             return usage_error("'" + protocol::excerpt(name) +
-                               "' is no node's name, which has 1 to 63 printable ASCII characters without space");
+                               "' is no replica's name, which has 1 to 63 printable ASCII characters without "
+                               "space, comma or '='");
         }
     }
     if (topics_.get() == nullptr) {

@@ -67,7 +67,7 @@ StoreAnswer StoreThread::carry_out(const StoreRequest& request) const {
     StoreAnswer answer{.topic = request.topic, .record = read_record(stored->text), .revision = stored->revision};
     if (!answer.record && answer.revision != 0) {
         answer.error = store_->place_of(request.topic) +
-                       " is damaged, or was written by a later Bowline; upgrade this node, or delete it";
+                       " is damaged, or was written by a later Bowline; upgrade this node, or delete that record";
     }
     return answer;
 }

@@ -62,6 +62,7 @@ done
 
 step "a hand-over, and a replica that is replaced"
 refuses r2 "'r1' leads it" hand-over orders r3
+refuses r1 "is no replica's name" add-replica orders r8,r9
 refuses r1 "'r9' is not one of its replicas" hand-over orders r9
 pour gateway seq 1001 5000
 ctl r1 hand-over orders r2 >/dev/null
@@ -84,9 +85,17 @@ seq 8000 >"$work/orders"
 end_subscriber audit
 accounts_for "$work/orders" audit
 [[ $(count_events audit topic_started) == 1 && $(figure audit gaps) == 0 ]] || fail "the subscriber has seen more than a pause"
+
+step "another node goes on from that position file, and the files of a replica are sound"
+echo 8001 | (on_group gateway pub orders --lines --submit)
+[[ $(on_group other sub orders --lines --count 1 --position-file "$work/audit.place" 2>"$work/other.err") == 8001 ]] ||
+    fail "another node does not go on at 8001"
+! says other gap || fail "another node reports a gap"
 for name in r1 r2 r4; do
     kill_hard "$name"
 done
+"$BOWLINE" journal verify "$work/r4" >"$work/verify.out"
+! says verify 'not part of the journal' || fail "verify does not know a replica's files"
 
 step "the example: the standby takes over, and both engines make the same trades"
 engine() {
@@ -113,7 +122,7 @@ failover=250ms
 step "too few replicas commit nothing, and say so"
 replica r1
 wait_for 60 "the explanation" shows r1 'nothing is committed, because 2 replicas must be up'
-echo 8001 | (on_group gateway pub orders --lines --submit --timeout 1s) 2>"$work/refusal" && fail "one of three has committed"
+echo 8002 | (on_group gateway pub orders --lines --submit --timeout 1s) 2>"$work/refusal" && fail "one of three has committed"
 grep -q "no leader of 'orders'" "$work/refusal" || fail "pub says: $(cat "$work/refusal")"
 replica r2
 replica r4
@@ -121,8 +130,8 @@ await_in_sync r1 r1 r2 r4
 
 step "a record that is lost is made again"
 rm "$work"/group/replica-records/*.json
-wait_for 60 "a new record" compgen -G "$work/group/replica-records/*.json"
-echo 8001 | (on_group gateway pub orders --lines --submit)
+wait_for 60 "a new record" compgen -G "$work/group/replica-records/*.json" >/dev/null
+echo 8002 | (on_group gateway pub orders --lines --submit)
 
 step "copies of all folders are not trusted until an operator forces a leader"
 for name in r1 r2 r4; do
@@ -140,8 +149,8 @@ last_of() {
 }
 furthest=$(for name in r1 r2 r4; do last_of "$name"; done | sort -n | tail -n 1)
 ctl "${furthest#* }" force-leader orders >/dev/null
-echo 8002 | (on_group gateway pub orders --lines --submit)
-(on_group late sub orders --lines --from first --count 8002) | cmp - <(seq 8002)
+echo 8003 | (on_group gateway pub orders --lines --submit)
+(on_group late sub orders --lines --from first --count 8003) | cmp - <(seq 8003)
 
 step "replicas that disagree about the list create no record"
 for name in r1 r2 r4; do

@@ -103,7 +103,7 @@ Result<Session> start_publishing(const CommonOptions& common, const PublicationO
     if (!config) {
         return config.error();
     }
-    if (options.deliver == Deliver::synced && config->journal.empty()) {
+    if (options.deliver == Deliver::synced && !options.submit && config->journal.empty()) {
         return usage_error("--deliver synced needs a journal: name its folder with -o journal=DIR");
     }
     if (options.restore_latest && config->journal.empty()) {

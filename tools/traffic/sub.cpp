@@ -4,9 +4,11 @@
 #include <climits>
 #include <cstddef>
 #include <iterator>
+#include <map>
 #include <optional>
 #include <span>
 #include <string>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -228,6 +230,25 @@ private:
     std::optional<Clock::time_point> give_up_at_;
 };
 
+/// The position in a replicated topic, whose epoch is even, has the name of the node that stored it. It holds for every
+/// node, so each such topic keeps only its furthest one.
+std::vector<TopicPosition> under_own_name(std::vector<TopicPosition> stored, const std::string& name) {
+    std::map<std::string, TopicPosition> replicated;
+    std::erase_if(stored, [&](const TopicPosition& it) {
+        if (it.epoch == 0 || it.epoch % 2 != 0) {
+            return false;
+        }
+        if (TopicPosition& kept = replicated[it.topic]; std::tie(kept.epoch, kept.next) < std::tie(it.epoch, it.next)) {
+            kept = {name, it.topic, it.epoch, it.next};
+        }
+        return true;
+    });
+    for (auto& [topic, position] : replicated) {
+        stored.push_back(std::move(position));
+    }
+    return stored;
+}
+
 Result<void> run(const SubOptions& options) {
     if (options.journal.empty() && was_closed(STDOUT_FILENO)) {
         return system_error("standard output is closed: redirect it to a file, a pipe or /dev/null");
@@ -257,14 +278,17 @@ Result<void> run(const SubOptions& options) {
         if (!opened) {
             return opened.error();
         }
-        beginning->go_on_from(file.emplace(*std::move(opened)).positions());
-        if (file->has_been_saved()) {
-            beginning->read_new_logs_whole();
-        }
+        file.emplace(*std::move(opened));
     }
     Result<Session> session = start_session(options.common, *std::move(config), CtlSocket::only_if_named);
     if (!session) {
         return session.error();
+    }
+    if (file) {
+        beginning->go_on_from(under_own_name(file->positions(), session->config.name));
+        if (file->has_been_saved()) {
+            beginning->read_new_logs_whole();
+        }
     }
     Result<void> done = TopicPrinter(session->engine, options, *std::move(beginning), file ? &*file : nullptr).run();
     session->engine.stop();

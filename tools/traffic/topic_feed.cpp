@@ -274,7 +274,7 @@ Result<void> TopicFeed::finish(const Result<void>& outcome, const std::vector<To
     if (report_.taken_back() != 0) {
         losses.push_back(
             fmt::format("the publisher has taken back {} messages: its journal was restored or replaced, or it crashed "
-                        "and does not use `pub --deliver synced`",
+                        "and does not use `pub --deliver synced`, or an operator has forced a leader",
                         report_.taken_back()));
     }
     if (deferred != 0 && !has_count()) {

@@ -29,6 +29,11 @@ TEST(CtlCall, OfEveryCommandSurvivesTheWire) {
         if (command.argument == CtlArgument::pattern) {
             call.pattern = "md.>";
         }
+        for (const std::string_view field : command.fields) {
+            if (!field.empty()) {
+                call.names[std::string(field)] = "b \"quoted\"";
+            }
+        }
         call.reset = command.argument == CtlArgument::reset;
         const std::string line = write_call(call);
         EXPECT_EQ(line.find('\n'), std::string::npos);

@@ -7,6 +7,8 @@
 #include <stdexcept>
 #include <string>
 #include <thread>
+#include <tuple>
+#include <utility>
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -41,11 +43,11 @@ protected:
     }
     /// The others go on polling, since the stop waits for a successor.
     void stop(std::optional<TopicNode>& node) {
+        TopicNode leaving = *std::exchange(node, std::nullopt);
         // NOLINTNEXTLINE(cppcoreguidelines-pro-type-const-cast): Engine::stop() would not return in between
-        auto* const state = const_cast<detail::EngineState*>(&detail::Access::state(node->engine));
+        auto* const state = const_cast<detail::EngineState*>(&detail::Access::state(leaving.engine));
         ASSERT_TRUE(detail::begin_stop(state, std::chrono::minutes(1)));
-        ASSERT_TRUE(until([&] { return detail::step_stop(state); }));
-        node.reset();
+        ASSERT_TRUE(until([&] { return detail::step_stop(state) || (detail::take_turn(state, leaving, 256), false); }));
     }
 
     tools::ScratchFolder disk;
