@@ -357,8 +357,20 @@ TopicDeed any_deed(TopicDeed::Kind kind, NodeId node) {
         deed.size = *any_of(0U, 70'000U);
         deed.keys = *any_of(0U, TopicDeed::kKeysMax);
         deed.every = *any_duration();
-    } else {
+    } else if (kind == TopicDeed::Kind::replicas) {
+        deed.replicas = *rc::gen::element(
+            ReplicaDeed{.nodes = {0, 2}, .is_in_memory = true, .in_sync_min = 2, .failover_after = Duration::s(1)},
+            ReplicaDeed{.kind = ReplicaDeed::Kind::submit, .count = 9, .size = 1, .keys = 3, .every = Duration::us(5)},
+            ReplicaDeed{.kind = ReplicaDeed::Kind::hand_over, .nodes = {node}},
+            ReplicaDeed{.kind = ReplicaDeed::Kind::store_mute, .delay = Duration::ms(4)});
+    } else if (kind == TopicDeed::Kind::permit) {
+        deed.name.clear();
+        deed.rules.resize(*any_of<std::size_t>(0, 2), {"md.>", {"A", "B*"}, {}});
+    } else if (kind != TopicDeed::Kind::unpublish) {
         deed.name = *rc::gen::element<std::string>("md.x", "*.x", "md.>", ">");
+    }
+    if (kind == TopicDeed::Kind::add_keys || kind == TopicDeed::Kind::remove_keys) {
+        deed.key_set.emplace().assign({1, *any_of<std::uint64_t>(2, 9)});
     }
     if (kind == TopicDeed::Kind::subscribe) {
         deed.from_first = *rc::gen::arbitrary<bool>();
@@ -469,7 +481,7 @@ Action any_action(bool first) {
 Expectation any_expectation() {
     using Kind = Expectation::Kind;
     Expectation expectation;
-    expectation.kind = static_cast<Kind>(*any_of(0, static_cast<int>(Kind::holders)));
+    expectation.kind = static_cast<Kind>(*any_of(0, static_cast<int>(Kind::in_sync)));
     const auto node = *any_of<NodeId>(0, kNamedNodes - 1);
     if (expectation.kind == Kind::packets) {
         expectation.link = any_link();
@@ -483,6 +495,7 @@ Expectation any_expectation() {
     switch (expectation.kind) {
         case Kind::read:
         case Kind::missed:
+        case Kind::initial:
         case Kind::booked:
         case Kind::recorded:
         case Kind::delivered:
