@@ -230,12 +230,13 @@ private:
     std::optional<Clock::time_point> give_up_at_;
 };
 
-/// The position in a replicated topic, whose epoch is even, has the name of the node that stored it. It holds for every
+/// The position in a replicated topic has the name of the node that stored it. It holds for every
 /// node, so each such topic keeps only its furthest one.
 std::vector<TopicPosition> under_own_name(std::vector<TopicPosition> stored, const std::string& name) {
+    constexpr std::uint64_t kReplicatedEpochStep = 65536;  // any other topic's epoch is odd
     std::map<std::string, TopicPosition> replicated;
     std::erase_if(stored, [&](const TopicPosition& it) {
-        if (it.epoch == 0 || it.epoch % 2 != 0) {
+        if (it.epoch == 0 || it.epoch % kReplicatedEpochStep != 0) {
             return false;
         }
         if (TopicPosition& kept = replicated[it.topic]; std::tie(kept.epoch, kept.next) < std::tie(it.epoch, it.next)) {
