@@ -293,7 +293,7 @@ void ReplicaLog::show(Time now, std::uint64_t commit) {
 
 /// Returns whether it has stopped only to keep the poll short.
 [[gnu::flatten]] bool ReplicaLog::copy_committed(std::uint64_t commit) {
-    constexpr std::size_t kBytesMax = 65'536;
+    const std::size_t bytes_max = std::min(65'536U, settings_.history_bytes / 4);  // one poll overruns no reader
     Topic& topic = *shown_;
     const std::size_t slot_bytes = topic.writer.view().shape().slot_bytes();
     for (std::size_t bytes = 0; topic.writer.next_number() <= commit && committed_.has_next();) {
@@ -305,9 +305,9 @@ void ReplicaLog::show(Time now, std::uint64_t commit) {
             return false;
         }
         const RecordWord word = protocol::topics::word_of(record);
-        std::byte* const to = bytes < kBytesMax ? node_.publishing.reserve(topic, word) : nullptr;
+        std::byte* const to = bytes < bytes_max ? node_.publishing.reserve(topic, word) : nullptr;
         if (to == nullptr) {
-            return bytes >= kBytesMax;
+            return bytes >= bytes_max;
         }
         std::memcpy(to + RecordWord::kBytes, record + RecordWord::kBytes, word.size() - RecordWord::kBytes);
         std::optional<std::uint64_t> key = protocol::topics::key_of(record);

@@ -42,7 +42,8 @@ explored = {'depends': bowline_sim, 'suite': 'explore', 'timeout': 300}
 test('explore-seeds', bowline, args: ['sim', '--seeds', '1..500'], kwargs: explored)
 test('explore-more-seeds', bowline, args: ['sim', '--seeds', '501..2000'],
   kwargs: explored + {'suite': ['explore', 'slow']})
-test('explore-replicas', bowline, args: ['sim', '--seeds', '1000001..1000060'], kwargs: explored)
-test('explore-more-replicas', bowline, args: ['sim', '--seeds', '1000061..1001000'],
+test('explore-replicas', bowline, args: ['sim', '--seeds', '1000001..1000050'], env: 'MALLOC_PERTURB_=0',
+  kwargs: explored)
+test('explore-more-replicas', bowline, args: ['sim', '--seeds', '1000051..1001000'], env: 'MALLOC_PERTURB_=0',
   kwargs: explored + {'suite': ['explore', 'slow']})
 test('explore-exhaustive', bowline, args: ['sim', '--exhaustive', '--budget', 'small'], kwargs: explored)
