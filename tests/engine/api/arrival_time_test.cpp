@@ -383,6 +383,10 @@ TEST(ArrivalTimeOnAPairedDevice, IsThatOfTheBurst) {
         config.mode = mode;
         config.memory_mb = kDpdkMemoryMb;
         config.arrival_times = Config::ArrivalTimes::on;
+        if (!kHasDpdk) {
+            // Then `host` has no logs. An echo in a log can be overtaken by the packet that confirms its message.
+            config.integrity = Config::Integrity::always;
+        }
         Result<Engine> engine = Engine::start(config);
         ASSERT_TRUE(engine) << engine.error().message;
         Peer peer = *engine->peer("b");
