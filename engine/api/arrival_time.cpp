@@ -9,6 +9,7 @@
 #include <span>
 
 #include "bowline/message.hpp"
+#include "control/topics/feed.hpp"
 #include "control/topics/item.hpp"
 #include "control/topics/manager.hpp"
 #include "dataplane/log/layout.hpp"
@@ -91,15 +92,18 @@ std::int64_t arrival_of_run(const detail::EngineState& engine, const control::to
         return engine.topics_read_ns - static_cast<std::int64_t>(run.second);
     }
     const control::topics::TopicManager& manager = engine.topics.get()->manager();
+    // The run of a replicated topic names this node, and its feed the replica.
+    const control::topics::Feed& feed = manager.subscribing().feeds()[run.label - 1];
     const auto contains_run = [&](std::span<const std::byte> frames) {
         return std::less_equal()(frames.data(), run.bytes) && std::less()(run.bytes, frames.data() + frames.size());
     };
-    if (const std::optional<std::int64_t> arrival = find_topic_arrival(engine, manager, run.peer, contains_run)) {
+    if (const std::optional<std::int64_t> arrival = find_topic_arrival(engine, manager, feed.peer, contains_run)) {
         return *arrival;
     }
-    const protocol::topics::TopicId topic = manager.subscribing().feeds()[run.label - 1].topic;
-    const auto ends_run = [&](std::span<const std::byte> frames) { return has_last_part(frames, topic, run.number); };
-    return find_topic_arrival(engine, manager, run.peer, ends_run).value_or(engine.topics_read_ns);
+    const auto ends_run = [&](std::span<const std::byte> frames) {
+        return has_last_part(frames, feed.topic, run.number);
+    };
+    return find_topic_arrival(engine, manager, feed.peer, ends_run).value_or(engine.topics_read_ns);
 }
 
 }  // namespace
