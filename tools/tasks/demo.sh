@@ -155,9 +155,10 @@ show_failover() {
         finish_ok "$name" 60
     done
     cut -d' ' -f4- "$work/audit.out" >"$work/audited"
-    # The second field is the time of arrival, as in 2026-03-02T14:30:00.000009700Z.
-    awk -F '[ T:Z]' '{ at = $7 * 3600 + $8 * 60 + $9; if (NR > 1 && at - before > pause) pause = at - before; before = at }
-        END { printf "  longest pause   %.0f ms at the subscriber, with failover_after = 100ms\n", pause * 1000 }' "$work/audit.out"
+    # The first field is the leader's time, as in 2026-03-02T14:30:00.000009700Z. Times of arrival would hide the pause
+    # while the subscriber is behind.
+    awk -F '[ T:Z]' '{ at = $2 * 3600 + $3 * 60 + $4; if (NR > 1 && at - before > pause) pause = at - before; before = at }
+        END { printf "  longest pause   %.0f ms between two orders, with failover_after = 100ms\n", pause * 1000 }' "$work/audit.out"
     printf '  sha256 sent     %s\n' "$(sha256 "$work/orders")"
     printf '  sha256 standby  %s\n' "$(sha256 "$work/r2.out")"
     printf '  sha256 received %s\n' "$(sha256 "$work/audited")"
