@@ -133,9 +133,11 @@ int run_trader(bowline::Engine& engine) {
             }
         }
     }
+    // Before the stop, after which this number also covers the orders that are reported as uncertain.
+    const std::uint64_t committed = orders->submitter_status().committed;
     engine.stop(ignore);
-    std::printf("%" PRIu64 " orders committed\n", orders->submitter_status().committed);
-    return orders->submitter_status().committed >= kOrders ? 0 : 1;
+    std::printf("%" PRIu64 " orders committed\n", committed);
+    return committed >= kOrders ? 0 : 1;
 }
 
 }  // namespace
