@@ -21,6 +21,12 @@ STALLS = ("page_faults", "allocations", "locks", "system_calls")
 SKIPPED = 77
 
 
+def pages_moved():
+    """How often the kernel has begun or ended moving a page, on the whole machine. It does so to compact memory."""
+    counts = dict(line.split() for line in pathlib.Path("/proc/vmstat").read_text().splitlines())
+    return sum(int(counts.get(name, 0)) for name in ("compact_isolated", "pgmigrate_success", "pgmigrate_fail"))
+
+
 class Desk(unittest.TestCase):
     """The nodes a and b converse, and c may join a."""
 
@@ -67,6 +73,7 @@ class Desk(unittest.TestCase):
     def converse(self, count, meanwhile=None, rate=0):
         """Returns what each node has counted. The conversation lasts until `meanwhile` has returned."""
         os.pwrite(self.flag, b"\1" if meanwhile else b"\0", 0)
+        moved_before = pages_moved()
         for node in self.nodes.values():  # neither may begin while the other polls without counting
             print(file=node.stdin, flush=True)
             node.stdout.readline()
@@ -75,7 +82,9 @@ class Desk(unittest.TestCase):
         if meanwhile:
             meanwhile()
             os.pwrite(self.flag, b"\0", 0)
-        return self.read_counts()
+        counts = self.read_counts()
+        self.moved = pages_moved() - moved_before
+        return counts
 
     def scrape(self):
         opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
@@ -89,7 +98,12 @@ class Desk(unittest.TestCase):
         subprocess.run([NODE, self.folder / "flag", *self.settings_of("c")], check=True)
 
     def assert_no_stall(self, when, counts):
+        """A thread that uses a page while the kernel moves it takes a page fault, and no program can prevent that.
+        So each move during the conversation explains one fault. Mostly there is no move."""
         for name, counted in counts.items():
+            if 0 < counted["page_faults"] <= self.moved:
+                print(f"node {name}, {when}: {counted['page_faults']} page faults while the kernel moved pages")
+                counted["page_faults"] = 0
             with self.subTest(node=name, when=when):
                 self.assertEqual({kind: counted[kind] for kind in STALLS}, dict.fromkeys(STALLS, 0))
 
