@@ -61,11 +61,13 @@ configure_for_tests() {
 }
 
 # configure_sanitized FOLDER SANITIZERS OPTIONS…: with line numbers, yet fast enough for simulations.
+# ${unchecked:-} names a file that lists what clang does not instrument.
 configure_sanitized() {
     # Line numbers that named the folder could not be shared with another checkout.
-    local anywhere
-    anywhere=-fdebug-prefix-map=$(realpath "$1")=.
-    configure_quickly "$1" -Doptimization=1 "-Db_sanitize=$2" -Db_lundef=false "-Dcpp_args=-fPIC -g1 ${anywhere@Q}" "${@:3}"
+    local flags
+    flags=(-fPIC -g1 "-fdebug-prefix-map=$(realpath "$1")=.")
+    [[ -z ${unchecked:-} ]] || ! find_clang >/dev/null || flags+=("-fsanitize-ignorelist=$PWD/$unchecked")
+    configure_quickly "$1" -Doptimization=1 "-Db_sanitize=$2" -Db_lundef=false "-Dcpp_args=${flags[*]@Q}" "${@:3}"
 }
 
 # build_release TARGET…: builds the given targets, by default the installed ones.

@@ -11,12 +11,17 @@ source tools/tasks/build.sh
 # the packages that ./run installs.
 [[ $(deps_system) != debian-1? ]] || PATH=/usr/bin:$PATH
 
+configure_asan() {
+    configure_sanitized "$1" address,undefined -Ddpdk=disabled -Doptimize_cold=false
+}
+
 build() {
     local folder=$1 targets
     case $folder in
         build) configure_release ;;
         build-test) configure_for_tests ;;
-        build-asan) configure_sanitized "$folder" address,undefined -Ddpdk=disabled -Doptimize_cold=false ;;
+        build-asan) unchecked=tools/tasks/ubsan_in_ci.txt configure_asan "$folder" ;;
+        build-asan-full) configure_asan "$folder" ;;
         build-tsan) configure_sanitized "$folder" thread -Ddpdk=disabled ;;
         build-small) configure_quickly "$folder" -Doptimization=0 -D{dpdk,etcd,metrics}=disabled ;;
     esac
@@ -46,7 +51,7 @@ run() {
         wrapper="setarch -R $wrapper"
     fi
     # Whole processes spend much of their time waiting.
-    if [[ $folder != *san && $3 != @(unit|mutants|explore|tasks) ]]; then
+    if [[ $folder != *san* && $3 != @(unit|mutants|explore|tasks) ]]; then
         wrapper="${PWD@Q}/tests/apart.sh $wrapper"
         options+=(--num-processes "$(($(nproc) + 1))")
     fi

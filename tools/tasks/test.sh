@@ -109,7 +109,7 @@ clean_up() {
     trap '' INT TERM
     end_jobs
     hugepages_restore
-    give_back build build-{test,asan,tsan,small,results} python/bowline/__pycache__
+    give_back build build-{test,asan,asan-full,tsan,small,results} python/bowline/__pycache__
 }
 
 read_arguments "$@"
