@@ -33,9 +33,10 @@ control_tests = executable('control-tests',
   override_options: unoptimized,
   implicit_include_directories: false)
 if is_sanitized
-  # Other cases run the same code with fewer subscribers.
-  test('control', control_tests, args: '--gtest_filter=-Multicast.Sixteen*', suite: 'unit', timeout: 300)
-  test('control-large', control_tests, args: '--gtest_filter=Multicast.Sixteen*', suite: 'slow', timeout: 300)
+  # Other cases run the same code with fewer peers, subscribers or messages.
+  large = 'Multicast.Sixteen*:ControllerScale.*:Conflating.IsFullOnly*'
+  test('control', control_tests, args: '--gtest_filter=-' + large, suite: 'unit', timeout: 300)
+  test('control-large', control_tests, args: '--gtest_filter=' + large, suite: 'slow', timeout: 300)
 else
   test('control', control_tests, suite: 'unit', timeout: 300)
 endif

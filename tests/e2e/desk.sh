@@ -208,14 +208,14 @@ every_node_is_scraped
 a_node_joins_by_reload
 stop_desk
 
+end_of_quick_part "$@"
+
 step "on host"
 sed -e 's/^device = .*/device = "host"/' -e '/^address/d' "$example/desk.toml" >desk.toml
 start_desk
 desk_trades
 intern_is_kept_from_orders
 stop_desk
-
-end_of_quick_part "$@"
 
 step "a stopped subscriber and a full disk fire their alerts"
 mount -t tmpfs -o size=16m tmpfs journals/gateway

@@ -36,11 +36,14 @@ on_terminal() {
 
 port=$(free_port)
 # The reason `no_answer` lasts only until the silent peer is excluded, so the nodes must not exclude each other.
-start b on_memif b echo -o suspect_after=5min
-start a on_memif a ping b --time 1h --rate 2000 --wait 5min -o suspect_after=5min -o "metrics=127.0.0.1:$port" \
-    -o telemetry=on --peer c=10.77.0.3
-await_node a b
-wait_for 20 "pings" holds a peers 'answer["peers"][0]["acknowledged_message"] > 200'
+start_pings() {
+    start b on_memif b echo -o suspect_after=5min
+    start a on_memif a ping b --time 1h --rate 2000 --wait 5min -o suspect_after=5min \
+        -o "metrics=127.0.0.1:$port" -o telemetry=on --peer c=10.77.0.3
+    await_node a b
+    wait_for 20 "pings" holds a peers 'answer["peers"][0]["acknowledged_message"] > 200'
+}
+start_pings
 
 step "why a peer stalls: nobody answers for c's address"
 wait_for 20 "b not to stall" holds a peers 'answer["peers"][0]["stalled"] is None' # may lag on a busy machine
@@ -56,31 +59,6 @@ ctl a rotate b >"$work/rotate"
 wait_for 20 "the rotation" in_file "$work/follower.out" ' b rotated conn_id=1$'
 kill -INT "${pids[follower]}"
 finish_ok follower 10
-
-step "events: thousands of them push out the oldest, and the rest stays in order"
-python3 -S - "$work/a.sock" <<'PY' || fail "events after many rotations"
-import json, socket, sys
-with socket.socket(socket.AF_UNIX) as s:
-    s.settimeout(30)
-    s.connect(sys.argv[1])
-    lines = s.makefile("rw")
-    def ask(**request):
-        lines.write(json.dumps(request) + "\n")
-        lines.flush()
-        answer = json.loads(lines.readline())
-        assert answer["ok"], answer
-        return answer
-    begin = ask(command="events")["next"]
-    # Rotations merge when the worker is short of CPU, so count the events, not the commands.
-    while ask(command="events")["next"][0] < begin[0] + 3000:
-        for _ in range(500):
-            ask(command="rotate", peer="b")
-    page = ask(command="events", after=begin)
-    rotated = [e["conn_id"] for e in page["events"] if e["event"] == "rotated"]
-    assert 1000 < len(page["events"]) < 1024 and page["missed"] > 1000, (len(page["events"]), page["missed"])
-    assert rotated == list(range(rotated[0], rotated[0] + len(rotated))), rotated
-    assert len(ask(command="events", after=[10**15])["events"]) > 1000, "a number of another process"
-PY
 
 step "timings: round trips, waiting, turns"
 holds a timings '{t["what"] for t in answer["timings"]} == {"rtt", "send_queue", "send_ring", "turn"}' ||
@@ -102,7 +80,7 @@ telemetry /bowline/connections,b
 python3 -S - "$work/answer" <<'PY' || fail "/bowline/connections,b: $(cat "$work/answer")"
 import json, sys
 answer = json.load(open(sys.argv[1]))["/bowline/connections"]
-assert answer["peer"] == "b" and answer["send"]["conn_id"] > 1000 and answer["receive"]["packets"] > 100, answer
+assert answer["peer"] == "b" and answer["send"]["conn_id"] > 0 and answer["receive"]["packets"] > 100, answer
 PY
 telemetry /bowline/connections,nobody
 in_file "$work/answer" 'error.*name a peer' || fail "an unknown peer: $(cat "$work/answer")"
@@ -119,10 +97,6 @@ in_file "$work/metrics" '^bowline_peer_messages_accepted_total\{peer="b"\} [1-9]
 in_file "$work/metrics" '^bowline_peer_stalled\{peer="c",reason="neighbour"\} 1' || fail "no reason for c"
 in_file "$work/metrics" '^bowline_rtt_seconds_bucket\{peer="b",le="\+Inf"\} [1-9]' || fail "no histogram of round trips"
 in_file "$work/metrics" '^# TYPE bowline_turn_seconds histogram' || fail "no histogram of turns"
-# More silent clients than server threads.
-exec 4<>"/dev/tcp/127.0.0.1/$port" 5<>"/dev/tcp/127.0.0.1/$port" 6<>"/dev/tcp/127.0.0.1/$port"
-curl --silent --fail --max-time 20 "http://127.0.0.1:$port/metrics" >/dev/null || fail "silent clients keep others out"
-exec 4>&- 5>&- 6>&-
 check_metrics "$work/metrics"
 status=0
 b_is "null"
@@ -156,14 +130,6 @@ status=0
 term=nothing on_terminal -- stat --socket "$work/a.sock" >"$work/stat" || status=$?
 ((status == 1)) || fail "stat on a terminal that nobody knows ended with status $status"
 
-step "a peer that stands still gives no answer, and goes on"
-kill -STOP "${pids[b]}"
-wait_for 20 "a to know why" holds a peers 'answer["peers"][0]["stalled"] == "no_answer"'
-wait_for 20 "the watchdog" holds a counters 'answer["counters"]["peer_stalls"] >= 1'
-kill -CONT "${pids[b]}"
-wait_for 20 "pings again" holds a peers 'answer["peers"][0]["stalled"] is None'
-wait_for 20 "the stall to be seen at b" holds b events 'any(e["event"] == "stalled" for e in answer["events"])'
-
 step "a process that crashes leaves its events, and who watches it sees it go and come back"
 # A crash prints only the latest events, and on a busy machine most of them are stalls, which name no peer.
 ctl b rotate a >"$work/rotate"
@@ -196,3 +162,45 @@ finish_ok a 30
 finish_ok b 30
 exec 3>&-
 same_file "$work/input" "$work/output"
+
+end_of_quick_part "$@"
+rm "$work/b.out"
+start_pings
+
+step "events: thousands of them push out the oldest, and the rest stays in order"
+python3 -S - "$work/a.sock" <<'PY' || fail "events after many rotations"
+import json, socket, sys
+with socket.socket(socket.AF_UNIX) as s:
+    s.settimeout(30)
+    s.connect(sys.argv[1])
+    lines = s.makefile("rw")
+    def ask(**request):
+        lines.write(json.dumps(request) + "\n")
+        lines.flush()
+        answer = json.loads(lines.readline())
+        assert answer["ok"], answer
+        return answer
+    begin = ask(command="events")["next"]
+    # Rotations merge when the worker is short of CPU, so count the events, not the commands.
+    while ask(command="events")["next"][0] < begin[0] + 3000:
+        for _ in range(500):
+            ask(command="rotate", peer="b")
+    page = ask(command="events", after=begin)
+    rotated = [e["conn_id"] for e in page["events"] if e["event"] == "rotated"]
+    assert 1000 < len(page["events"]) < 1024 and page["missed"] > 1000, (len(page["events"]), page["missed"])
+    assert rotated == list(range(rotated[0], rotated[0] + len(rotated))), rotated
+    assert len(ask(command="events", after=[10**15])["events"]) > 1000, "a number of another process"
+PY
+
+step "more silent clients of the metrics than server threads"
+exec 4<>"/dev/tcp/127.0.0.1/$port" 5<>"/dev/tcp/127.0.0.1/$port" 6<>"/dev/tcp/127.0.0.1/$port"
+curl --silent --fail --max-time 20 "http://127.0.0.1:$port/metrics" >/dev/null || fail "silent clients keep others out"
+exec 4>&- 5>&- 6>&-
+
+step "a peer that stands still gives no answer, and goes on"
+kill -STOP "${pids[b]}"
+wait_for 20 "a to know why" holds a peers 'answer["peers"][0]["stalled"] == "no_answer"'
+wait_for 20 "the watchdog" holds a counters 'answer["counters"]["peer_stalls"] >= 1'
+kill -CONT "${pids[b]}"
+wait_for 20 "pings again" holds a peers 'answer["peers"][0]["stalled"] is None'
+wait_for 20 "the stall to be seen at b" holds b events 'any(e["event"] == "stalled" for e in answer["events"])'

@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # Builds the wheel and installs it, both without a package index, then checks its types and uses it. Needs no root.
+# With arguments, it only uses the package, with python_ARGUMENT.py for each.
 source "$(dirname "$0")/lib.sh"
 need_bowline
 python=/usr/bin/python3 # the one that Debian's pip and mypy belong to
@@ -13,12 +14,14 @@ cp -r "$source_root/python" "$work/source"
 } >"$work/pip.err" 2>&1 || fail "pip failed"
 export BOWLINE PYTHONPATH=$work/site XDG_RUNTIME_DIR=$work
 
-step "its types"
 cd "$work"
-printf 'import bowline\nbowline.Engine().peer("b").send("text")\n' >wrong.py
-"$python" -m mypy --strict "$source_root/python/bowline" >&2
-[[ $("$python" -m mypy --strict wrong.py) == *'incompatible type "str"'* ]] || fail "mypy does not see the package's types"
-
+if (($# == 0)); then # `./run lint` checks the package's own types too
+    step "its types"
+    printf 'import bowline\nbowline.Engine().peer("b").send("text")\n' >wrong.py
+    "$python" -m mypy --strict "$source_root/python/bowline" >&2
+    [[ $("$python" -m mypy --strict wrong.py) == *'incompatible type "str"'* ]] ||
+        fail "mypy does not see the package's types"
+fi
 step "in use"
 BOWLINE_LIBRARY=$(dirname "$BOWLINE")/../engine/libbowline.so.1
 # glibc then overwrites what is freed, so that a use after it shows.

@@ -94,6 +94,8 @@ has_passed stuck "$(wc -l <"$work/stuck.out")" || fail "the position is behind t
 ! has_passed stuck $(($(wc -l <"$work/stuck.out") + 1)) || fail "the position is ahead of the output"
 stop_publisher feed
 
+end_of_quick_part "$@"
+
 step "the advice for going on can be pasted, whatever a publisher calls its topic"
 input=$work/ticks start feed by_name feed pub "md.o'neil;\$0" --lines --stay --json
 start late by_name late sub 'md.*' --lines --from first --count 1

@@ -26,13 +26,9 @@ config_tests = executable('config-tests',
   cpp_args: engine_args + isa_args + ['-DBOWLINE_SOURCE_DIR="' + meson.project_source_root() + '"'],
   override_options: unoptimized,
   implicit_include_directories: false)
-if is_sanitized
-  # Other cases run the same code on smaller inputs.
-  test('config', config_tests, args: '--gtest_filter=-*LinearTime', timeout: 120)
-  test('config-large', config_tests, args: '--gtest_filter=*LinearTime', suite: 'slow', timeout: 300)
-else
-  test('config', config_tests, timeout: 120)
-endif
+# Other cases run the same code on smaller inputs.
+test('config', config_tests, args: '--gtest_filter=-*LinearTime' + (omits_variants ? ':*.ADamaged*' : ''), timeout: 120)
+test('config-large', config_tests, args: '--gtest_filter=*LinearTime', suite: 'slow', timeout: 300)
 
 if prometheus.found()
   test('topic-metrics', executable('topic-metrics-tests',
@@ -108,14 +104,16 @@ test('engine-dedicated', engine_tests, env: 'BOWLINE_TEST_DEDICATED=1',
 
 embedding_tests = executable('embedding-tests', 'embedding_test.cpp', 'reflector_main.cpp', 'waiting/waiter_test.cpp',
   kwargs: as_a_program)
-test('embedding', embedding_tests, env: virtual_drivers, suite: api_suites + 'devices', timeout: 300)
+test('embedding', embedding_tests, args: omits_variants ? '--gtest_filter=-Mode/Embedded.*/1' : [],  # dedicated mode
+  env: virtual_drivers, suite: api_suites + 'devices', timeout: 300)
 # Several processes, since DPDK's memory cannot grow for a later engine.
 threads_tests = executable('engine-threads-tests', 'fork_test.cpp', 'idle_test.cpp', 'reflector_main.cpp', 'threads_test.cpp',
   'api/arrival_time_test.cpp',
   kwargs: as_a_library)
 test('engine-threads', threads_tests, args: '--gtest_filter=ThreadsTest.*', suite: api_suites, timeout: 300)
-test('fork-and-idle', threads_tests, args: '--gtest_filter=-ThreadsTest.*:*ArrivalTime*', suite: api_suites + 'devices',
-  timeout: 300)
+test('fork-and-idle', threads_tests,
+  args: '--gtest_filter=-ThreadsTest.*:*ArrivalTime*' + (omits_variants ? ':Modes/ForkTest.*/1' : ''),  # dedicated mode
+  suite: api_suites + 'devices', timeout: 300)
 test('arrival-times', threads_tests, args: '--gtest_filter=*ArrivalTime*', suite: api_suites + 'devices', timeout: 300)
 test('several-engines',
   executable('several-engines-tests', 'built_without_test.cpp', 'several_engines_test.cpp', kwargs: as_a_program),

@@ -33,7 +33,9 @@ sim_tests = executable('sim-tests',
   implicit_include_directories: false)
 searches = 'Explore.TwoThousandSeedsKeepTheContract:KeyExchange.SurvivesAnyTwoFaults*:Multicast.AHundred*'
 searches += ':Members.AHundred*:LossCost.AnEndlessStream*'
-test('sim', sim_tests, args: '--gtest_filter=-' + searches, suite: slow_if_sanitized, timeout: 600,
+variants = ':*.ADamaged*:*LinearTime:Multicast.Sixteen*:Milliseconds/OneWayCut.*/2:Explore.AHundredMoreSeeds*'
+test('sim', sim_tests, args: '--gtest_filter=-' + searches + (omits_variants ? variants : ''),
+  suite: slow_if_sanitized, timeout: 600,
   priority: 2)  # the longest starts first
 test('sim-searches', sim_tests, args: '--gtest_filter=' + searches, suite: 'slow', timeout: 900, priority: 3)
 

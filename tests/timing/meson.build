@@ -10,7 +10,7 @@ timed = {
   'etcd': [files('../e2e/etcd.sh'), ['-k', 'first_message']],
   'idle-sleep': [threads_tests, '--gtest_filter=IdleSleep.*'],
   'market': [python, [market_script, market_bench, '--only=age']],
-  'operating': [python, [files('../tools/operating_test.py'), bowline.full_path(), 'Hangup']],
+  'operating': [python, [files('../tools/operating_test.py'), bowline.full_path(), 'Hangup', 'ManyPeers']],
   'python': [python, [files('../python/asyncio_test.py'), '-k', 'an_idle_engine_sleeps']],
   'sim': [sim_tests, '--gtest_filter=*LinearTime'],
   'steady': [python, [steady_test, steady_node, bowline.full_path(), 'KeepsAhead']],

@@ -40,7 +40,8 @@ tools_tests = executable('tools-tests',
   override_options: unoptimized,
   implicit_include_directories: false)
 # With sanitizers, the commands would be compiled for this test alone.
-test('tools', tools_tests, suite: slow_if_sanitized, timeout: is_sanitized ? 400 : 120)
+test('tools', tools_tests, args: omits_variants ? '--gtest_filter=-*.ADamaged*:*LinearTime' : [],
+  suite: slow_if_sanitized, timeout: is_sanitized ? 400 : 120)
 
 bowline_on_public_api = executable('bowline-on-public-api', 'public_api_main.cpp',
   link_with: [unicast_commands_lib, topic_commands_lib, topic_list_lib, file_commands_lib, shared_lib],
@@ -101,12 +102,13 @@ test('trial', python, args: [files('trial_test.py'), bowline], depends: bowline_
   is_parallel: false, timeout: 120)
 bench_parts = {
   'bench-udp': {'class': 'UdpTest', 'suite': ['dpdk', 'small'], 'needs': peer_socket},
-  'bench-harness': {'class': 'HarnessTest', 'suite': ['dpdk', 'small'], 'needs': peer_bowline},
+  'bench-harness': {'class': 'HarnessTest', 'suite': ['dpdk', 'small', 'slow'], 'needs': peer_bowline},
   'bench-journal': {'class': 'JournalTest', 'suite': ['dpdk', 'slow'], 'needs': journal_bench},
 }
 if dpdk.found()
-  test('operating', python, args: [files('operating_test.py'), bowline], suite: 'dpdk', timeout: 240,
-    env: virtual_drivers, workdir: meson.project_source_root())
+  test('operating', python,
+    args: [files('operating_test.py'), bowline, omits_variants ? ['Hangup', 'Output', 'Monitoring'] : []],
+    suite: 'dpdk', timeout: 240, env: virtual_drivers, workdir: meson.project_source_root())
   bench_parts += {
     'bench': {'class': 'TwoHostsTest', 'suite': ['dpdk', 'slow']},
     'bench-side-by-side': {'class': 'SideBySideTest', 'suite': ['dpdk', 'slow']},

@@ -1,5 +1,5 @@
 """What an operator gets from a running node: signals, its output, telemetry and metrics. Run in the project's folder.
-Usage: operating_test.py BOWLINE
+Usage: operating_test.py BOWLINE [CASE...]
 """
 
 import calendar
@@ -145,21 +145,6 @@ class Hangup(NodeTest):
         node.says("cannot be read again")
         self.assertEqual([peer["name"] for peer in node.ask("peers")["peers"]], ["b"])
 
-    def test_with_ten_thousand_peers_takes_less_than_peers_wait(self):
-        peers = [f"peer-{i}" for i in range(10_000)]
-        node = self.node(peers=peers, views="external")
-        self.file.write_text(configuration([*peers, "new"], views="external"))
-        before = node.polling_seconds()
-        node.hang_up()
-        node.says("1 changed, 0 refused")
-        used = node.polling_seconds() - before
-        node.ask("install-view", "a")
-        node.says("view 1 ")  # so the turn with the reload is over
-        # Both bound the reload's work from above: the first includes idle polling, the second waiting for a CPU.
-        if checks_timing():
-            turns = next(timing for timing in node.ask("timings")["timings"] if timing["what"] == "turn")
-            self.assertLess(min(used, turns["max_ns"] / 1e9), 1)
-
 
 class Output(NodeTest):
     def test_view_lines_say_what_changed(self):
@@ -273,6 +258,23 @@ class Monitoring(NodeTest):
         self.assertIn(r'bowline_peer_up{peer="b\"\\"} 0', lines)
         self.assertIn("# TYPE bowline_device_link_up gauge", lines)
         self.assertIn("# HELP bowline_rx_stray_bad_udp_checksum_total Packets with a wrong UDP checksum.", lines)
+
+
+class ManyPeers(NodeTest):
+    def test_a_reload_with_ten_thousand_peers_takes_less_than_peers_wait(self):
+        peers = [f"peer-{i}" for i in range(10_000)]
+        node = self.node(peers=peers, views="external")
+        self.file.write_text(configuration([*peers, "new"], views="external"))
+        before = node.polling_seconds()
+        node.hang_up()
+        node.says("1 changed, 0 refused")
+        used = node.polling_seconds() - before
+        node.ask("install-view", "a")
+        node.says("view 1 ")  # so the turn with the reload is over
+        # Both bound the reload's work from above: the first includes idle polling, the second waiting for a CPU.
+        if checks_timing():
+            turns = next(timing for timing in node.ask("timings")["timings"] if timing["what"] == "turn")
+            self.assertLess(min(used, turns["max_ns"] / 1e9), 1)
 
     def test_telemetry_hands_out_long_answers_in_pages(self):
         # The first page ends at the limit on entries, the second at the limit on bytes.

@@ -3,6 +3,7 @@ test('engine-log',
   executable('engine-log-tests', 'messages_test.cpp', 'one_mapping_test.cpp',
     link_args: '-Wl,--wrap=mmap64,--wrap=munmap,--wrap=madvise',
     kwargs: as_a_library),
+  args: omits_variants ? '--gtest_filter=-Modes/OnTheLog.*/Dedicated' : [],
   suite: api_suites, timeout: 600)
 
 if not is_sanitized

@@ -17,7 +17,9 @@ test('promise', executable('promise-tests',
     'sending_test.cpp', 'waiting_test.cpp'),
   include_directories: [public_include, include_directories('../../..')],
   override_options: unoptimized,
-  kwargs: with_partner), kwargs: runs)
+  kwargs: with_partner),
+  args: omits_variants ? '--gtest_filter=-Modes/Promise.*/Dedicated:Modes/Answering.*/Dedicated' : [],
+  kwargs: runs)
 
 # The released Config has another ABI tag, so the sanitizer would take its log callback for a function of another type.
 released_args = is_sanitized ? cpp.get_supported_arguments('-fno-sanitize=function') : []

@@ -6,4 +6,15 @@ engine_topics_tests = (
     'positions_test.cpp', 'symbols_test.cpp', 'closing_test.cpp', '../api/health_test.cpp', '../api/recorder_test.cpp',
     'replicas_test.cpp',
     kwargs: as_a_library))
-test('engine-topics', engine_topics_tests, suite: api_suites, timeout: 600, priority: 1)
+# Between them, `./run test` and the stage `asan` take every way in both modes.
+variants = ''
+if omits_variants
+  variants = 'Ways/Topics.*/Dedicated*:Ways/JournaledTopics.*/Dedicated*:Ways/ListedTopics.*/Dedicated*'
+  variants += ':Ways/Topics.*/InlineHostStream'
+elif is_sanitized
+  variants = 'Ways/Topics.*/InlineUdp:Ways/ListedTopics.*/Inline*'
+  test('engine-topics-variants', engine_topics_tests, args: '--gtest_filter=' + variants, suite: api_suites + 'slow',
+    timeout: 600)
+endif
+test('engine-topics', engine_topics_tests, args: variants == '' ? [] : '--gtest_filter=-' + variants,
+  suite: api_suites, timeout: 600, priority: 1)
