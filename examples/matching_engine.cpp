@@ -122,8 +122,15 @@ int run_trader(bowline::Engine& engine) {
         return fail(orders.error().message);
     }
     const auto ignore = [](const bowline::Message& /*message*/) {};
+    std::uint64_t uncertain = 0;
+    const auto on_event = [&](const bowline::Event& event) {
+        if (event.kind == bowline::Event::Kind::submissions_uncertain) {
+            std::fprintf(stderr, "orders %" PRIu64 " to %" PRIu64 " may be missing\n", event.first, event.last);
+            uncertain += event.last - event.first + 1;
+        }
+    };
     while (interrupted == 0 && orders->submitter_status().committed < kOrders && engine.wait()) {
-        engine.poll(ignore);
+        engine.poll(ignore, on_event);
         const std::uint64_t last = std::min(orders->submitter_status().committed + kOpenMax, kOrders);
         for (std::uint64_t number = orders->status().sent + 1; number <= last; ++number) {
             const auto mix = static_cast<std::uint32_t>(number * 0x9E37'79B9'7F4A'7C15U >> 32U);
@@ -133,9 +140,9 @@ int run_trader(bowline::Engine& engine) {
             }
         }
     }
-    // Before the stop, after which this number also covers the orders that are reported as uncertain.
-    const std::uint64_t committed = orders->submitter_status().committed;
-    engine.stop(ignore);
+    engine.stop(ignore, on_event);
+    const std::uint64_t passed = orders->submitter_status().committed;  // which includes the uncertain orders
+    const std::uint64_t committed = passed - std::min(passed, uncertain);
     std::printf("%" PRIu64 " orders committed\n", committed);
     return committed >= kOrders ? 0 : 1;
 }
