@@ -186,7 +186,7 @@ struct Event {
         /// have led for some time already.
         leadership_lost,
         /// This node can now submit to the replicated topic(). Its next message gets the number `first`, because
-        /// earlier processes with its name got as far as the number before that. See PublishOptions::submit.
+        /// earlier processes with its name got as far as the number before that. See SubmitterStatus::first.
         submitter_ready,
         /// The messages `first` to `last` that this node has submitted to topic() may be missing from it, and are not
         /// submitted again. `certainty` is `uncertain`. The diagnostic log gives the reason.
