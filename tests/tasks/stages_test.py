@@ -47,8 +47,10 @@ STAND_INS = {
 }
 QUICK = ["device", "nodes", "plain", "threads"]
 CI = ["bounds", "mutant", "plain", "some-seeds", "threads", "threads"]
+# The stage `searches` runs "plain" and "threads" again, with all of UBSan's checks.
 SLOW = sorted(CI + ["api", "device", "every-order", "faults", "feed", "guest", "interpreter", "lean", "nodes", "old",
-                    "packages", "parser", "promises", "scripts", "seeds", "tidy", "timed", "compose"])
+                    "packages", "parser", "plain", "promises", "scripts", "seeds", "threads", "tidy", "timed",
+                    "compose"])
 
 
 class Stages(unittest.TestCase):
