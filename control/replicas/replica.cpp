@@ -94,8 +94,9 @@ void Replica::on_new_stream(PeerIndex peer) {
     }
 }
 
-bool Replica::has_submitters() const {
-    return std::ranges::any_of(clients_, [this](const auto& entry) { return node_.is_up[entry.first]; });
+std::uint64_t Replica::submitters_up() const {
+    return static_cast<std::uint64_t>(
+        std::ranges::count_if(clients_, [this](const auto& entry) { return node_.is_up[entry.first]; }));
 }
 
 // — frames —
@@ -244,7 +245,7 @@ Status Replica::status() const {
              {Status::kLacksRecord, lacks_record_},
              {Status::kWasInSync, log_.in_sync_among() == replicas_hash_ && !log_.has_failed()},
              {Status::kIsStopping, is_stopping_ || log_.has_failed()},
-             {Status::kHasSubmitters, has_submitters()},
+             {Status::kHasSubmitters, submitters_up() != 0},
          }}) {
         status.flags |= is_set ? flag : 0;
     }
@@ -297,7 +298,7 @@ ReplicaFigures Replica::figures() const {
                            .last = log_.last_seen(),
                            .committed = commit_,
                            .in_sync_min = in_sync_min(),
-                           .submitters = clients_.size(),
+                           .submitters = submitters_up(),
                            .leader_changes = leader_changes_,
                            .has_store = store_error_.empty(),
                            .trouble = reported_trouble_,

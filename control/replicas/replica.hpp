@@ -125,7 +125,7 @@ private:
         return other.status && now_ < other.heard_at + settings_.failover_after;
     }
     [[nodiscard]] bool hears_leader() const { return following_ && now_ < leader_heard_at_ + settings_.failover_after; }
-    [[nodiscard]] bool has_submitters() const;
+    [[nodiscard]] std::uint64_t submitters_up() const;
     [[nodiscard]] const Other* other_named(const std::string& name) const;
     [[nodiscard]] Other* other_at(PeerIndex peer);
     void list_others();

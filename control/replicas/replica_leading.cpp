@@ -195,7 +195,7 @@ void Replica::tend_office() {
         (std::exchange(leading.stored, log_.stored()) != leading.stored || leading.stored + 1 == log_.next())) {
         leading.advanced_at = now_;
     }
-    const Other* const reachable = has_submitters() ? nullptr : best_successor(true);
+    const Other* const reachable = submitters_up() != 0 ? nullptr : best_successor(true);
     if (reachable == nullptr || protocol::mutated(protocol::Mutant::r40_unreachable_stays)) {
         leading.reached_at = now_;
     }

@@ -128,6 +128,13 @@ replica r2
 replica r4
 await_in_sync r1 r1 r2 r4
 
+step "a submitter that is killed does not count as one"
+open_input doomed
+input=$work/doomed.in start doomed on_group doomed pub orders --lines --submit
+wait_for 60 "the submitter to count" shows r1 '"submitters":1'
+kill_hard doomed
+wait_for 60 "the submitter not to count" shows r1 '"submitters":0'
+
 step "a record that is lost is made again"
 rm "$work"/group/replica-records/*.json
 wait_for 60 "a new record" compgen -G "$work/group/replica-records/*.json" >/dev/null
