@@ -75,6 +75,10 @@ batched = get_option('batched') ? ['unity=on', 'unity_size=100'] : []
 unoptimized = batched + ['optimization=0']
 # The builds for tests have -O1. There, optimizing most code would take longer than its tests run.
 is_for_tests = get_option('optimization') == '1' and get_option('dchecks')
+if is_for_tests and cpp.get_id() == 'clang'
+  # Less inlining and a simpler code generator: the simulator compiles a fifth sooner, and runs a tenth slower.
+  add_project_arguments('-mllvm', '-inline-threshold=25', '-mllvm', '-fast-isel', language: 'cpp')
+endif
 # Hot code runs for every message or packet.
 hot = is_for_tests ? unoptimized : batched
 # Cold code is the rest: settings, start and stop, reports, command lines.

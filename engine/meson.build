@@ -138,7 +138,7 @@ workers_lib = static_library('bowline-workers',
   kwargs: as_workers)
 dedicated_lib = static_library('bowline-dedicated',
   files('transport/pool_dedicated.cpp'), dpdk.found() ? files('transport/dpdk_dedicated.cpp') : [],
-  kwargs: as_workers)
+  kwargs: as_workers + {'override_options': hot + ['unity=off']})
 
 engine_lib = static_library('bowline-engine',
   files(

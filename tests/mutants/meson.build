@@ -11,7 +11,7 @@ if get_option('mutants')
     implicit_include_directories: false)
   sequences = '*Sequences.Any*'
   # MALLOC_PERTURB_ would touch all that each of the many child processes allocates, which triples the time. The test
-  # `sim` runs the same scenarios with it.
+  # `sim-scenarios` runs the same scenarios with it.
   test('mutants', mutants_tests, args: '--gtest_filter=-' + sequences, env: 'MALLOC_PERTURB_=0', suite: 'mutants',
     timeout: 900)
   test('sequences', mutants_tests, args: '--gtest_filter=' + sequences, suite: ['mutants', 'slow'], timeout: 900)

@@ -34,9 +34,12 @@ sim_tests = executable('sim-tests',
 searches = 'Explore.TwoThousandSeedsKeepTheContract:KeyExchange.SurvivesAnyTwoFaults*:Multicast.AHundred*'
 searches += ':Members.AHundred*:LossCost.AnEndlessStream*'
 variants = ':*.ADamaged*:*LinearTime:Multicast.Sixteen*:Milliseconds/OneWayCut.*/2:Explore.AHundredMoreSeeds*'
-test('sim', sim_tests, args: '--gtest_filter=-' + searches + (omits_variants ? variants : ''),
-  suite: slow_if_sanitized, timeout: 600,
-  priority: 2)  # the longest starts first
+# In two parts, which run side by side. The longest tests start first.
+whole_runs = 'Explore.*:ScenarioFiles.*'
+left_out = searches + (omits_variants ? variants : '')
+foreach name, filter : {'sim': '-' + whole_runs + ':' + left_out, 'sim-scenarios': whole_runs + '-' + left_out}
+  test(name, sim_tests, args: '--gtest_filter=' + filter, suite: slow_if_sanitized, timeout: 600, priority: 2)
+endforeach
 test('sim-searches', sim_tests, args: '--gtest_filter=' + searches, suite: 'slow', timeout: 900, priority: 3)
 
 # A short exploration, through the command.

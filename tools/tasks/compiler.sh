@@ -28,6 +28,7 @@ for word in "$@"; do
     case $word in
         -DGTEST_HAS_PTHREAD=1) continue ;; # the precompiled gtest.h has defined it
         -fdiagnostics-* | -ftime-* | -fsyntax-only | -fcolor-* | -f*-prefix-map=* | -fsanitize-coverage=*) ;;
+        -mllvm | -fast-isel) ;; # of the code generator
         -Og) flags+=(-Og -DBOWLINE_COLD) arguments+=(-DBOWLINE_COLD) ;;
         -march=*) architecture=$word ;; # the last one counts
         -DBOWLINE_*=*) ;;               # of one target; those without a value are the build's switches
