@@ -276,6 +276,7 @@ const char* name_of(Mutant mutant) {
         "r37_damage_is_gap",
         "r38_resumes_from_commit",
         "r38_table_not_sent",
+        "r38_forgets_silently",
         "r39_shows_uncommitted",
         "r39_ahead_is_rewound",
         "r40_deaf_claims",

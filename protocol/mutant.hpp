@@ -322,6 +322,7 @@ enum class Mutant : std::uint16_t {
     // R38: submitting
     r38_resumes_from_commit,  ///< a new leader tells a submitter to go on before it has committed its own log
     r38_table_not_sent,       ///< NATS 6486: a new replica lacks the submitters from before retention
+    r38_forgets_silently,     ///< a restarted submitter that the topic has forgotten is taken for a new one
     // R39: subscribing
     r39_shows_uncommitted,  ///< Aeron 1898: a follower delivers all that it has
     r39_ahead_is_rewound,   ///< a subscriber that is ahead of a replica is told of a rewind

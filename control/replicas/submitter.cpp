@@ -5,6 +5,8 @@
 
 #include <fmt/format.h>
 
+#include "protocol/mutant.hpp"
+
 namespace bowline::control::replicas {
 
 using topics::Item;
@@ -82,18 +84,13 @@ bool Submitter::on_resume(PeerIndex peer, const Frame& frame) {
     if (last >= protocol::topics::kNumberLimit / 2 || (run == run_ && last >= log_.writer.next_number())) {
         return false;
     }
+    const bool may_be_forgotten = run == 0 && word_in(frame.bytes, 4) != 0;
     if (first_ == 0) {
         if (log_.phase != topics::Topic::Phase::open) {
             return true;
         }
-        log_.writer.begin_at(last + 1);
-        log_.is_withheld = false;
-        logged_ = before_ = last;
-        advance(last);
-        first_ = last + 1;
-        node_.publishing.note_room();
-        node_.tell(Item::Kind::submitter_ready, log_.label, last + 1, 0);
-    } else if (!reconcile(run, last, word_in(frame.bytes, 4) != 0)) {
+        begin(last, may_be_forgotten && !protocol::mutated(protocol::Mutant::r38_forgets_silently));
+    } else if (!reconcile(run, last, may_be_forgotten)) {
         node_.host.log(LogLevel::error,
                        fmt::format("topic '{}': another process has submitted under this node's name, so this "
                                    "one stops submitting; give each submitter a name of its own",
@@ -114,8 +111,24 @@ bool Submitter::on_resume(PeerIndex peer, const Frame& frame) {
     return true;
 }
 
-bool Submitter::reconcile(std::uint64_t run, std::uint64_t last, bool has_forgotten) {
-    if (run == 0 && has_forgotten) {
+void Submitter::begin(std::uint64_t last, bool may_be_forgotten) {
+    log_.writer.begin_at(last + 1);
+    log_.is_withheld = false;
+    logged_ = before_ = last;
+    advance(last);
+    first_ = last + 1;
+    node_.publishing.note_room();
+    node_.tell(Item::Kind::submitter_ready, log_.label, last + 1, may_be_forgotten ? 1 : 0);
+    if (may_be_forgotten) {
+        node_.host.log(LogLevel::warning,
+                       fmt::format("topic '{}': the leader may have forgotten this node's earlier submissions, so its "
+                                   "numbers begin at 1; read the topic before you submit a message again",
+                                   log_.name));
+    }
+}
+
+bool Submitter::reconcile(std::uint64_t run, std::uint64_t last, bool may_be_forgotten) {
+    if (may_be_forgotten) {
         report(committed_ + 1, log_.writer.next_number() - 1, "the leader no longer knows how far this node had got");
         advance(log_.writer.next_number() - 1);
         return true;

@@ -41,9 +41,11 @@ public:
 
 private:
     bool on_resume(PeerIndex peer, const Frame& frame);
+    /// Opens the private topic behind the last message of this node's earlier processes.
+    void begin(std::uint64_t last, bool may_be_forgotten);
     /// Compares the leader's latest message under this node's name with what this process knows. Returns false if
     /// another process has taken its place.
-    bool reconcile(std::uint64_t run, std::uint64_t last, bool has_forgotten);
+    bool reconcile(std::uint64_t run, std::uint64_t last, bool may_be_forgotten);
     void report(std::uint64_t first, std::uint64_t last, const char* why) const;
     void advance(std::uint64_t number);
     void set_source(std::optional<PeerIndex> peer);

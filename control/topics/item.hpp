@@ -42,7 +42,7 @@ struct Item {
         keys_added,       ///< `second`: the version of the key set
         leading,          ///< `number`: the first of its epoch. `second`: that epoch
         deposed,          ///< `second`: the epoch that it has led
-        submitter_ready,  ///< `number`: the first that it is going to submit
+        submitter_ready,  ///< `number`: the first that it is going to submit; `second`: 1 if it may be forgotten
         unsubmitted,      ///< up to `second`
         initial_value,    ///< one record like a run, which does not move the position
     };

@@ -73,6 +73,7 @@ struct bowline_batch {  // NOLINT(readability-identifier-naming): named by the C
                                 event->certainty, event->down};
         // The Python package of 0.3.0 takes `down` for a bowline_down in every event that it does not know.
         if (topic != nullptr && event->kind >= BOWLINE_EVENT_TOPIC_ENDED) {
+            item.down = event->certainty;
             item.certainty = batch.number_of(topic);
         } else if (topic != nullptr && event->kind >= BOWLINE_EVENT_SUBSCRIPTION_DENIED) {
             item.last = batch.number_of(topic);

@@ -186,11 +186,13 @@ void Topics::add_message(detail::Batch& batch, detail::PeerState& publisher, con
         {TopicItem::Kind::unsubmitted, Event::Kind::submissions_uncertain},
     });
     const auto* const known = std::ranges::find_if(kKinds, [&](const auto& kinds) { return kinds.first == item.kind; });
+    const bool is_ready = item.kind == TopicItem::Kind::submitter_ready;
+    const bool is_uncertain = item.kind == TopicItem::Kind::unsubmitted || (is_ready && item.second != 0);
     return {.kind = known != kKinds.end() ? known->second : Event::Kind::topic_gap,
             .peer = detail::Access::handle(peers_[item.peer]),
             .first = item.number,
-            .last = item.second,
-            .certainty = item.kind == TopicItem::Kind::unsubmitted ? Certainty::uncertain : Certainty::undelivered,
+            .last = is_ready ? 0 : item.second,
+            .certainty = is_uncertain ? Certainty::uncertain : Certainty::undelivered,
             .topic_id = item.label};
 }
 

@@ -229,7 +229,10 @@ typedef enum bowline_event_kind {
     BOWLINE_EVENT_LEADERSHIP_GAINED = 23,
     /** This node has stopped leading the replicated topic, which it led in the epoch `last`. */
     BOWLINE_EVENT_LEADERSHIP_LOST = 24,
-    /** This node can now submit to the replicated topic. Its next message gets the number `first`. */
+    /**
+     * This node can now submit to the replicated topic. Its next message gets the number `first`. If `certainty` is
+     * BOWLINE_UNCERTAIN, the topic may have forgotten this node's earlier messages, and `first` is 1.
+     */
     BOWLINE_EVENT_SUBMITTER_READY = 25,
     /** This node's submissions `first` to `last` may be missing from the replicated topic, and are not repeated. */
     BOWLINE_EVENT_SUBMISSIONS_UNCERTAIN = 26
@@ -258,7 +261,7 @@ typedef struct bowline_event {
     uint64_t first;     /**< see bowline_event_kind */
     uint64_t last;      /**< the end of a range of messages, inclusive; see also bowline_event_restarted() */
     uint32_t kind;      /**< a bowline_event_kind; more may be added */
-    uint32_t certainty; /**< a bowline_certainty, for BOWLINE_EVENT_UNDELIVERED */
+    uint32_t certainty; /**< a bowline_certainty; see bowline_event_kind */
     uint32_t down;      /**< a bowline_down, for BOWLINE_EVENT_PEER_DOWN */
     uint32_t reserved;  /**< 0 without a topic, otherwise private to bowline_event_topic() */
 } bowline_event;

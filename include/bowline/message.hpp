@@ -186,7 +186,8 @@ struct Event {
         /// have led for some time already.
         leadership_lost,
         /// This node can now submit to the replicated topic(). Its next message gets the number `first`, because
-        /// earlier processes with its name got as far as the number before that. See SubmitterStatus::first.
+        /// earlier processes with its name got as far as the number before that. If `certainty` is `uncertain`, the
+        /// topic may have forgotten the name: `first` is then 1, although earlier messages may be in the topic.
         submitter_ready,
         /// The messages `first` to `last` that this node has submitted to topic() may be missing from it, and are not
         /// submitted again. `certainty` is `uncertain`. The diagnostic log gives the reason.
@@ -206,7 +207,7 @@ struct Event {
     Peer peer = {};             ///< the peer that the event is about
     std::uint64_t first = 0;    ///< see Kind
     std::uint64_t last = 0;     ///< the last message of a range, inclusive; if restarted(), the previous incarnation
-    Certainty certainty = Certainty::undelivered;  ///< set in an `undelivered` event
+    Certainty certainty = Certainty::undelivered;  ///< see Kind
     Down down = Down::none;                        ///< set in a `peer_down` event
     std::uint32_t topic_id = 0;                    ///< the engine's internal id for topic(); 0: no topic
 

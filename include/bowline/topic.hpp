@@ -167,8 +167,7 @@ struct PublisherStatus {
 /// processes to the next.
 struct SubmitterStatus {
     /// The number of this process's first message. Earlier processes with this node's name got exactly as far as the
-    /// number before it, unless the topic has forgotten that name: then this is 1. A topic remembers 4,096 names.
-    /// 0 until the `submitter_ready` event.
+    /// number before it, unless the `submitter_ready` event is `uncertain`. 0 until that event.
     std::uint64_t first = 0;
     /// All messages up to this one are committed, except those that a `submissions_uncertain` event reports.
     /// Engine::wait() returns when this number advances.

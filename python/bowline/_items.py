@@ -44,7 +44,7 @@ class EventKind(enum.Enum):
     TOPIC_KEYS_ADDED = 22  # the keys of the add_keys() that returned `last` are delivered from message `first` on
     LEADERSHIP_GAINED = 23  # this node leads the replicated topic, in epoch `last`; all before `first` are committed
     LEADERSHIP_LOST = 24  # it has stopped leading the replicated topic, which it led in epoch `last`
-    SUBMITTER_READY = 25  # it can submit to the replicated topic, and its next message gets the number `first`
+    SUBMITTER_READY = 25  # it can submit, from the number `first` on; `uncertain` if the topic may have forgotten it
     SUBMISSIONS_UNCERTAIN = 26  # its submissions `first` to `last` may be missing, and are not submitted again
     UNKNOWN = -1  # from a library that is newer than this package
 
@@ -303,8 +303,7 @@ def unpack(parcel: Parcel, peers: Mapping[int, Peer], topics: Mapping[int, str])
         elif JOURNAL_FAILED < kind <= PUBLICATION_DENIED:
             items.append(TopicEvent(peers[handle], EventKind(kind), first, 0, topic=topics[last]))
         elif PUBLICATION_DENIED < kind <= SUBMISSIONS_UNCERTAIN:
-            items.append(TopicEvent(peers[handle], EventKind(kind), first, last, kind == SUBMISSIONS_UNCERTAIN,
-                                    topic=topics[certainty]))
+            items.append(TopicEvent(peers[handle], EventKind(kind), first, last, bool(down), topic=topics[certainty]))
         elif kind < 0:
             fragment = Fragment(peers[handle], first, read(length))
             fragment.is_first, fragment.remaining = kind == FIRST_FRAGMENT, last

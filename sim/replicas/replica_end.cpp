@@ -140,6 +140,7 @@ void ReplicaEnd::damage(const std::string& topic, std::uint64_t number) {
         const std::vector<std::byte>& file = machine->disk().content(path);
         if (const auto found = std::search(file.begin(), file.end(), bytes.begin(), bytes.end()); found != file.end()) {
             machine->disk().flip_bit(path, 8 * static_cast<std::uint64_t>(found - file.begin()));
+            world_.oracles[topic].was_damaged = true;
         }
     }
 }
@@ -199,7 +200,8 @@ bool ReplicaEnd::handle(const control::topics::Item& item) {
         return is_replicated;
     }
     if (item.kind == Kind::submitter_ready) {
-        expect(topic, world_.oracles[topic].on_ready(name(), item.number - 1));
+        ReplicaOracle& oracle = world_.oracles[topic];
+        expect(topic, item.second != 0 ? oracle.on_forgotten(name()) : oracle.on_ready(name(), item.number - 1));
     } else if (item.kind == Kind::unsubmitted) {
         world_.oracles[topic].on_reported(name(), {item.number, item.second});
         expect(topic, is_stopping_ || world_.oracles[topic].was_forced ? "" : "submissions are reported for no reason");

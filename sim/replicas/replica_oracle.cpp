@@ -49,6 +49,11 @@ std::string ReplicaOracle::on_ready(const std::string& submitter, std::uint64_t 
                              last_of(submitter));
 }
 
+std::string ReplicaOracle::on_forgotten(const std::string& submitter) {
+    forgotten_.insert(submitter);
+    return was_forced || was_damaged ? "" : "it is told that it may be forgotten, but no message was lost";
+}
+
 void ReplicaOracle::on_histories(const control::replicas::Epochs& histories) {
     const auto [log, is_new] = logs_.try_emplace(histories.back().epoch);
     if (const auto before = histories.size() > 1 ? logs_.find(histories[histories.size() - 2].epoch) : logs_.end();
@@ -93,7 +98,10 @@ std::string ReplicaOracle::check_order(Log& log) const {
     for (; log.ordered != log.entries.size() && !log.entries[log.ordered].submitter.empty(); ++log.ordered) {
         const Entry& entry = log.entries[log.ordered];
         const std::uint64_t due = std::exchange(log.last[entry.submitter], entry.number) + 1;
-        if (entry.number < due ||
+        const bool begins_again =
+            entry.number == 1 && forgotten_.contains(entry.submitter) && entry.run != log.runs[entry.submitter];
+        log.runs[entry.submitter] = entry.run;
+        if ((entry.number < due && !begins_again) ||
             (entry.number > due && !was_forced && !is_reported(entry.submitter, entry.number - 1))) {
             return fmt::format("message {} is submission {} of {}, where {} is due", log.ordered + 1, entry.number,
                                entry.submitter, due);

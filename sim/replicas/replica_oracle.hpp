@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -27,6 +28,8 @@ public:
     [[nodiscard]] std::string on_committed(const std::string& submitter, std::uint64_t number) const;
     /// A submitter has been told how far its earlier processes got.
     [[nodiscard]] std::string on_ready(const std::string& submitter, std::uint64_t last) const;
+    /// A submitter has been told that the topic may have forgotten it, so its numbers may begin again.
+    [[nodiscard]] std::string on_forgotten(const std::string& submitter);
     /// A replica shows the last of these histories.
     void on_histories(const control::replicas::Epochs& histories);
     /// A replica or a subscriber has a committed record.
@@ -41,7 +44,8 @@ public:
     /// Whether the two histories have the same messages below `end`.
     [[nodiscard]] bool agree(std::uint64_t one, std::uint64_t other, std::uint64_t end) const;
 
-    bool was_forced = false;  ///< only then may committed messages be lost
+    bool was_forced = false;   ///< only then may committed messages be lost
+    bool was_damaged = false;  ///< then a submitter may be forgotten
 
 private:
     struct Accepted {
@@ -63,6 +67,7 @@ private:
         std::vector<Entry> entries;
         std::size_t ordered = 0;                    ///< so many have been checked for their order
         std::map<std::string, std::uint64_t> last;  ///< by submitter, among those
+        std::map<std::string, std::uint64_t> runs;  ///< the run of each of these last messages
     };
 
     [[nodiscard]] bool is_reported(const std::string& submitter, std::uint64_t number) const;
@@ -72,6 +77,7 @@ private:
     std::map<std::uint64_t, Log> logs_;  ///< by history
     std::multimap<std::pair<std::string, std::uint64_t>, Accepted> accepted_;
     std::multimap<std::string, NumberRange> reported_;
+    std::set<std::string> forgotten_;
 };
 
 }  // namespace bowline::sim

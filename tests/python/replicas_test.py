@@ -2,6 +2,8 @@
 
 import asyncio
 import os
+import pathlib
+import struct
 import subprocess
 import unittest
 
@@ -11,12 +13,25 @@ from nodes import PATIENCE, Case, messages_in, next_message, poll_until
 from topics_test import events_in
 
 
+def mark_as_having_forgotten(path):
+    """Sets the word of a file `replica` that says so, and its CRC: see docs/reference/JOURNAL_FORMAT.md."""
+    state = bytearray(path.read_bytes())
+    struct.pack_into("<Q", state, 72, 1)
+    crc = 0xFFFFFFFF
+    for byte in state[16:]:
+        crc ^= byte
+        for _ in range(8):
+            crc = crc >> 1 ^ (0x82F63B78 if crc & 1 else 0)
+    struct.pack_into("<Q", state, 8, crc ^ 0xFFFFFFFF)
+    path.write_bytes(state)
+
+
 class Replicas(Case):
     def replica_keys(self, name):
         return {"journal": f"{self.folder}/{self.mode}-{name}", "replicas": "orders=r1,r2", "failover_after": "1min"}
 
-    def replica(self, name):
-        keys = self.keys(name, log_level="error", **self.replica_keys(name))
+    def replica(self, name, **changes):
+        keys = self.keys(name, log_level="error", **(self.replica_keys(name) | changes))
         process = subprocess.Popen([os.environ["BOWLINE"], "node", *(f"-o{key}={it}" for key, it in keys.items())],
                                    stdout=subprocess.DEVNULL)
         self.addCleanup(process.wait)
@@ -40,6 +55,28 @@ class Replicas(Case):
             self.assertEqual([(it.number, it.data, it.submitter, it.submission_number, it.key) for it in got],
                              [(n, b"%d" % n, "gateway", n, bowline.symbol_key("ACME")) for n in range(1, 41)])
             self.assertTrue(all(it.send_time_ns and it.peer.name == "audit" and it.topic == "orders" for it in got))
+
+    def test_a_submitter_that_may_be_forgotten_is_told_so(self):
+        def first_number_of(name):
+            with self.node(name) as engine:
+                orders = engine.publish("orders", submit=True)
+                ready, = events_in(poll_until(engine, lambda items: events_in(items, EventKind.SUBMITTER_READY)),
+                                   EventKind.SUBMITTER_READY)
+                orders.wait_for_commit(orders.send(b"order"), timeout=PATIENCE)
+                return ready.first, ready.last, ready.uncertain
+
+        replicas = self.replica("r1"), self.replica("r2")
+        self.assertEqual(first_number_of("known"), (1, 0, False))
+        for process in replicas:
+            process.kill()
+        for process in replicas:
+            process.wait()
+        for path in pathlib.Path(self.folder).glob(f"{self.mode}-r?/*/replica"):
+            mark_as_having_forgotten(path)
+        for name in "r1", "r2":
+            self.replica(name, failover_after="250ms")  # so long they wait for the leader that the record names
+        self.assertEqual(first_number_of("known"), (2, 0, False))
+        self.assertEqual(first_number_of("unknown"), (1, 0, True))
 
     def test_a_standby_is_told_when_it_leads(self):
         leader = self.replica("r1")
