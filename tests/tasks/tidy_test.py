@@ -129,6 +129,13 @@ class Tidy(unittest.TestCase):
         self.commit()
         self.assertRegex(self.tidy(1), "(?s)failed on protocol/b.cpp by itself.* 30 also alone.* 2 changed files")
 
+    def test_a_file_is_not_checked_alone_again_once_a_bounded_run_has_passed(self):
+        self.add("protocol/b.hpp", "// changed\n" + (self.root / "protocol/b.hpp").read_text())
+        self.assertIn(" 1 also alone", self.tidy(0))
+        self.add(TESTS_MARK, self.commit())
+        self.assertRegex(self.tidy(0), "(?s) 0 also alone.* 1 changed files by themselves")
+        self.assertIn(" 1 also alone", self.tidy(0, "--all"))
+
     def test_unchanged_tests_are_left_to_all(self):
         self.add("tests/a_test.cpp", '#include "tests/fixture.hpp"\n' + BAD_NAME)
         self.add("tests/fixture.hpp", "#pragma once\n")

@@ -7,8 +7,9 @@ common headers precompiled. Both hide a missing include, and clang looks for unu
 it was given. Every source and header that differs from the commit in tidy_mark.txt is therefore checked once more, by
 itself.
 
-Without --all the time is bounded: tests that have not changed since they passed, at the commit in tidy_tests_mark.txt,
-are left out, and only the files that changed last are checked by themselves. The output says how much was left out.
+Without --all the time is bounded. tidy_tests_mark.txt names a commit at which such a run has passed. Tests that have
+not changed since then are left out, and only the files that changed last, and after that commit, are checked by
+themselves. The output says how much was left out.
 Run in the project's root."""
 
 import concurrent.futures
@@ -18,13 +19,14 @@ import sys
 from pathlib import Path
 
 from source_graph import HEADERS, SourceGraph
-from tidy_units import Unit, alone_units, built_units, switched_units, unbuilt_units, without_unchanged_tests
+from tidy_units import (WORKERS, Unit, alone_units, built_units, first_include, switched_units, unbuilt_units,
+                        with_workers_together, without_unchanged_tests)
 
 MARK = Path("tools/tasks/tidy_mark.txt")
 TESTS_MARK = Path("tools/tasks/tidy_tests_mark.txt")
 PRECOMPILED = Path("tools/tasks/precompiled.hpp")
 CHECKS = Path(".clang-tidy")
-ALONE_MAX = 30  # units of about three seconds; more need --all, and then the mark should move
+ALONE_MAX = 30  # units of about five seconds; more need --all, and then the mark should move
 
 # Alone, the bodies of libraries' templates are not read, and they may be what uses these. The batches report them.
 SEEN_ONLY_WITH_BODIES = ["-Wno-unused-function", "-Wno-unused-member-function", "-Wno-unneeded-internal-declaration"]
@@ -123,7 +125,10 @@ def main(folder: Path, plugin: Path, checks_all: bool) -> int:
         unread = changed_since(marked_commit(TESTS_MARK))
         if unread is not None and CHECKS not in unread:
             units = without_unchanged_tests(units, unread, graph)
-    units.sort(key=lambda unit: -len(unit.sources))  # the longest start first
+            # The others were among the latest at that commit too. A source also stands for its first include.
+            alone = [unit for unit in alone if unread & {unit.file, *first_include(unit.file, graph)}]
+    units = with_workers_together(units, folder)
+    units.sort(key=lambda unit: (unit.file.name != WORKERS, -len(unit.sources)))  # the longest start first
     with concurrent.futures.ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
         results = pool.map(lambda unit: check(unit, folder, plugin, precompiled), units + switched + alone)
         for findings in filter(None, results):

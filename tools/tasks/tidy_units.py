@@ -14,6 +14,9 @@ from source_graph import HEADERS, INCLUDE, SourceGraph, rings
 OTHER_SWITCHES = ["-UBOWLINE_MUTANTS", "-DBOWLINE_DCHECKS", "-DBOWLINE_ASAN"]
 SWITCHED = re.compile(r"^\s*#\s*(if|elif).*\bBOWLINE_(MUTANTS|DCHECKS|ASAN)\b", re.MULTILINE)
 
+# The batch of the engine's units that each instantiate the worker.
+WORKERS = "workers-unity.cpp"
+
 # Sources that scripts compile: a shell command that prints the flags of each.
 UNBUILT = {
     "tests/e2e/faulty_machine.c": "echo -fPIC",
@@ -40,7 +43,9 @@ class Unit:
     def takes_precompiled_header(self) -> bool:
         """The others read every header themselves. Among them are the precompiled header's own unit, and the engine's
         units that instantiate the worker."""
-        if self.alone or self.file.suffix != ".cpp" or any("tests/released/" in flag for flag in self.flags):
+        if self.alone or self.file.suffix != ".cpp" or self.file.name == WORKERS:
+            return False
+        if any("tests/released/" in flag for flag in self.flags):
             return False
         return self.is_batch() or self.file.parts[0] in ("bench", "tests")
 
@@ -65,11 +70,23 @@ def unbuilt_units(graph: SourceGraph) -> list[Unit]:
             for name, command in UNBUILT.items() if Path(name) in graph.text]
 
 
+def write_batch(file: Path, sources: list[Path], flags: list[str]) -> Unit:
+    file.write_text("".join(f'#include "{source.resolve()}"\n' for source in sources))
+    return Unit(file, sources, flags)
+
+
 def part_of(batch: Unit, sources: list[Path]) -> Unit:
     """Writes a smaller batch beside the given one."""
-    file = batch.file.with_name(f"part-of-{batch.file.name}")
-    file.write_text("".join(f'#include "{source.resolve()}"\n' for source in sources))
-    return Unit(file, sources, batch.flags)
+    return write_batch(batch.file.with_name(f"part-of-{batch.file.name}"), sources, batch.flags)
+
+
+def with_workers_together(units: list[Unit], folder: Path) -> list[Unit]:
+    """They are apart only so that each compiles soon, and nearly all that they read is the same."""
+    workers = [unit for unit in units if unit.file.match("engine/transport/*")]
+    if not workers:
+        return units
+    batch = write_batch(folder / WORKERS, [unit.file for unit in workers], workers[0].flags)
+    return [batch, *(unit for unit in units if unit not in workers)]
 
 
 def without_unchanged_tests(units: list[Unit], changed: set[Path], graph: SourceGraph) -> list[Unit]:
