@@ -46,6 +46,8 @@ header=$root/tools/tasks/precompiled.hpp
 # By default GCC would soon collect garbage, and walk through all that it has loaded.
 large_heap=--param=ggc-min-heapsize=1000000
 if [[ $path == *clang* ]]; then
+    # CI has so few of these units that precompiling takes longer than it saves.
+    [[ $* != *-fsanitize=thread* && ($* != *-fsanitize=* || " $* " == *" -O0 "*) ]] || exec "$compiler" "$@"
     flags+=(-fpch-instantiate-templates)
     use=(-include-pch "$result")
 elif [[ $* == *BOWLINE_FEW_HEADERS* ||
