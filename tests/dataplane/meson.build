@@ -53,8 +53,12 @@ test('dataplane-searches', dataplane_tests, args: '--gtest_filter=' + searches, 
 # Tests of state shared between threads, also meant for ThreadSanitizer.
 dataplane_thread_tests = executable('dataplane-thread-tests',
   files(
+    'capture/capture_test.cpp',
+    'capture/frame_queue_test.cpp',
     'dedicated_test.cpp',
     'event_log_threads_test.cpp',
+    'host/host_port_test.cpp',
+    'host/mesh_test.cpp',
     'message_buffer_test.cpp',
     'pool/pool_cache_test.cpp',
     'ring_threads_test.cpp',
@@ -62,8 +66,8 @@ dataplane_thread_tests = executable('dataplane-thread-tests',
     'topics/cursor_test.cpp',
     'topics/key_set_test.cpp',
   ),
-  dependencies: [dataplane_dep, gtest, threads],
-  cpp_args: dataplane_args + isa_args,
+  dependencies: [dataplane_dep, gtest, threads, transports_dep],
+  cpp_args: tools_args,
   override_options: racing,
   implicit_include_directories: false)
 test('dataplane-threads', dataplane_thread_tests, suite: ['unit', 'tsan'], timeout: 300)
@@ -81,7 +85,6 @@ dataplane_allocation_tests = executable('dataplane-allocation-tests',
   implicit_include_directories: false)
 test('dataplane-allocation', dataplane_allocation_tests, suite: 'unit', timeout: 300)
 
-subdir('capture')
 subdir('conformance')
 subdir('device')
 if dpdk.found()

@@ -21,25 +21,18 @@ config_tests = executable('config-tests',
     'threads/control_inbox_test.cpp',
     'threads/joined_groups_test.cpp',
   ),
+  prometheus.found()
+    ? files('../../engine/operate/series_limit.cpp', '../../engine/operate/topic_metrics.cpp',
+      'operate/series_limit_test.cpp', 'operate/topic_metrics_test.cpp')
+    : [],
   link_with: report_lib,
-  dependencies: [config, gtest, threads],
+  dependencies: [config, gtest, prometheus, threads],
   cpp_args: engine_args + isa_args + ['-DBOWLINE_SOURCE_DIR="' + meson.project_source_root() + '"'],
   override_options: unoptimized,
   implicit_include_directories: false)
 # Other cases run the same code on smaller inputs.
 test('config', config_tests, args: '--gtest_filter=-*LinearTime' + (omits_variants ? ':*.ADamaged*' : ''), timeout: 120)
 test('config-large', config_tests, args: '--gtest_filter=*LinearTime', suite: 'slow', timeout: 300)
-
-if prometheus.found()
-  test('topic-metrics', executable('topic-metrics-tests',
-    files('../../engine/operate/series_limit.cpp', '../../engine/operate/topic_metrics.cpp',
-      'operate/series_limit_test.cpp', 'operate/topic_metrics_test.cpp'),
-    link_with: protocol_lib,
-    dependencies: [config, gtest, prometheus],
-    cpp_args: engine_args + isa_args,
-    override_options: unoptimized,
-    implicit_include_directories: false))
-endif
 
 sender_queue_tests = executable('sender-queue-tests',
   files('../../engine/threads/futex_alarm.cpp', 'api/sender_queue_test.cpp'),
@@ -96,36 +89,67 @@ as_a_program = {
   'implicit_include_directories': false,
 }
 
-engine_tests = executable('engine-tests', 'api/engine_test.cpp', 'observe/snapshot_taker_test.cpp', kwargs: as_a_library)
-# ThreadSanitizer would rightly report Reporter::peek(), which answers for an inline worker that a busy machine holds up.
-test('engine', engine_tests, suite: (is_sanitized ? ['unit'] : broad_suites) + 'devices', timeout: 120)
-test('engine-dedicated', engine_tests, env: 'BOWLINE_TEST_DEDICATED=1',
-  suite: broad_suites, timeout: 120)
-
-embedding_tests = executable('embedding-tests', 'embedding_test.cpp', 'reflector_main.cpp', 'waiting/waiter_test.cpp',
-  kwargs: as_a_program)
-test('embedding', embedding_tests, args: omits_variants ? '--gtest_filter=-Mode/Embedded.*/1' : [],  # dedicated mode
-  env: virtual_drivers, suite: api_suites + 'devices', timeout: 300)
-# Several processes, since DPDK's memory cannot grow for a later engine.
-threads_tests = executable('engine-threads-tests', 'fork_test.cpp', 'idle_test.cpp', 'reflector_main.cpp', 'threads_test.cpp',
-  'api/arrival_time_test.cpp',
+# Every unit costs seconds to compile, so these are two programs. Each runs in several processes, since DPDK's memory
+# cannot grow for a later engine. A new test suite runs in `fork-and-idle` or `embedding` unless a filter names it.
+engine_tests = executable('engine-tests',
+  files(
+    'api/arrival_time_test.cpp',
+    'api/engine_test.cpp',
+    'fork_test.cpp',
+    'idle_test.cpp',
+    'journal_reader/merged_reader_test.cpp',
+    'journal_reader/reader_test.cpp',
+    'observe/snapshot_taker_test.cpp',
+    'reflector_main.cpp',
+    'threads_test.cpp',
+    'warming/dry_run_test.cpp',
+    'warming/send_now_test.cpp',
+  ),
+  dpdk.found() ? files('memory_test.cpp', 'restart_test.cpp') : [],
   kwargs: as_a_library)
-test('engine-threads', threads_tests, args: '--gtest_filter=ThreadsTest.*', suite: api_suites, timeout: 300)
-test('fork-and-idle', threads_tests,
-  args: '--gtest_filter=-ThreadsTest.*:*ArrivalTime*' + (omits_variants ? ':Modes/ForkTest.*/1' : ''),  # dedicated mode
-  suite: api_suites + 'devices', timeout: 300)
-test('arrival-times', threads_tests, args: '--gtest_filter=*ArrivalTime*', suite: api_suites + 'devices', timeout: 300)
-test('several-engines',
-  executable('several-engines-tests', 'built_without_test.cpp', 'several_engines_test.cpp', kwargs: as_a_program),
-  suite: broad_suites, timeout: 300)
-test('without-addresses',
-  executable('without-addresses-tests', 'members/folder_members_test.cpp', kwargs: as_a_program),
-  suite: api_suites, timeout: 300)
-test('warming', executable('warming-tests', 'warming/dry_run_test.cpp', 'warming/send_now_test.cpp', kwargs: as_a_library),
-  suite: api_suites + 'devices', timeout: 300)
-test('journal-reader', executable('journal-reader-tests', 'journal_reader/merged_reader_test.cpp',
-    'journal_reader/reader_test.cpp', kwargs: as_a_library),
-  suite: api_suites, timeout: 300)
+whole_engine = 'EngineTest.*:SnapshotTakerTest.*'
+engine_parts = {
+  # ThreadSanitizer would rightly report Reporter::peek(), which answers for an inline worker that a busy machine holds up.
+  'engine': {'filter': whole_engine, 'suite': (is_sanitized ? ['unit'] : broad_suites) + 'devices'},
+  'engine-dedicated': {'filter': whole_engine, 'suite': broad_suites, 'env': ['BOWLINE_TEST_DEDICATED=1']},
+  'engine-threads': {'filter': 'ThreadsTest.*', 'suite': api_suites},
+  'arrival-times': {'filter': 'ArrivalTime*:Ways/ArrivalTime*', 'suite': api_suites + 'devices'},
+  'warming': {'filter': 'DryRun.*:WarmTimer.*:Modes/Warming.*:Modes/SendNow.*', 'suite': api_suites + 'devices'},
+  'journal-reader': {'filter': 'JournalMerging.*:JournalReading.*', 'suite': api_suites},
+}
+if dpdk.found()
+  engine_parts += {
+    # Starts engines in forked children, so the parent must not run any DPDK code.
+    'memory': {'filter': 'Memory.*', 'suite': 'dpdk'},
+    'restart': {'filter': 'LiveThreads.*:Restart.*:FreshEngine.*', 'suite': ['dpdk', 'devices'], 'env': virtual_drivers},
+  }
+endif
+elsewhere = omits_variants ? ['Modes/ForkTest.*/1'] : []  # dedicated mode
+foreach name, part : engine_parts
+  test(name, engine_tests, args: '--gtest_filter=' + part['filter'], env: part.get('env', []), suite: part['suite'],
+    timeout: 300)
+  elsewhere += part['filter']
+endforeach
+test('fork-and-idle', engine_tests, args: '--gtest_filter=-' + ':'.join(elsewhere), suite: api_suites + 'devices',
+  timeout: 300)
+
+embedding_tests = executable('embedding-tests',
+  files(
+    'built_without_test.cpp',
+    'embedding_test.cpp',
+    'members/folder_members_test.cpp',
+    'reflector_main.cpp',
+    'several_engines_test.cpp',
+    'waiting/waiter_test.cpp',
+  ),
+  kwargs: as_a_program)
+several_engines = 'BuiltWithout.*:ConfigFields.*:SeveralOnOneAddress.*:Devices/SeveralEngines.*'
+without_addresses = 'Modes/WithoutAddresses.*'
+elsewhere = [several_engines, without_addresses] + (omits_variants ? ['Mode/Embedded.*/1'] : [])  # dedicated mode
+test('embedding', embedding_tests, args: '--gtest_filter=-' + ':'.join(elsewhere),
+  env: virtual_drivers, suite: api_suites + 'devices', timeout: 300)
+test('several-engines', embedding_tests, args: '--gtest_filter=' + several_engines, suite: broad_suites, timeout: 300)
+test('without-addresses', embedding_tests, args: '--gtest_filter=' + without_addresses, suite: api_suites, timeout: 300)
 subdir('log')
 subdir('promise')
 subdir('topics')
@@ -165,10 +189,6 @@ if not is_sanitized
 endif
 
 if dpdk.found()
-  # Starts engines in forked children, so the parent must not run any DPDK code.
-  test('memory', executable('memory-tests', 'memory_test.cpp', kwargs: as_a_library), suite: 'dpdk', timeout: 120)
-  test('restart', executable('restart-tests', 'reflector_main.cpp', 'restart_test.cpp', kwargs: as_a_library),
-    env: virtual_drivers, suite: ['dpdk', 'devices'], timeout: 300)
   test('python-processes', python, args: files('processes_test.py'),
     env: ['BOWLINE_LIBRARY=' + shared_lib.full_path()],
     depends: shared_lib,

@@ -31,7 +31,7 @@ constexpr std::uint64_t kMessages = 200;
 Config lonely_config() { return tests::config_of("a", "null", "10.0.0.1/24"); }
 
 /// Sends kMessages numbers to a peer that echoes them: this node or another process.
-struct Talk {
+struct Exchange {
     Peer peer;
     std::uint64_t sent = 0;
     std::uint64_t received = 0;
@@ -88,14 +88,14 @@ std::ptrdiff_t live_threads() {
 }
 
 /// Process resources used by engines.
-struct Taken {
+struct InUse {
     std::ptrdiff_t bytes = 0;  ///< DPDK memory
     std::ptrdiff_t pools = 0;  ///< pools in DPDK memory
     std::ptrdiff_t descriptors = 0;
     std::ptrdiff_t threads = 0;
 
-    static Taken now() {
-        Taken taken;
+    static InUse now() {
+        InUse taken;
         rte_malloc_socket_stats heap{};
         rte_malloc_get_socket_stats(0, &heap);
         taken.bytes = static_cast<std::ptrdiff_t>(heap.heap_allocsz_bytes);
@@ -119,7 +119,7 @@ constexpr Residue kMemifServerResidue{.bytes = 56'000, .descriptors = 1};
 /// Starts an engine, calls talk() and stops the engine, `engines` times.
 template <typename DoTalk>
 void start_again_and_again(int engines, Config config, const Residue& residue, DoTalk&& talk) {
-    std::optional<Taken> first;
+    std::optional<InUse> first;
     for (int i = 0; i < engines; ++i) {
         config.mode = i % 2 == 0 ? Config::Mode::inline_ : Config::Mode::dedicated;
         {
@@ -127,7 +127,7 @@ void start_again_and_again(int engines, Config config, const Residue& residue, D
             ASSERT_TRUE(engine) << "engine " << i << ": " << engine.error().message;
             ASSERT_TRUE(talk(*engine)) << "engine " << i;
         }
-        const Taken now = Taken::now();
+        const InUse now = InUse::now();
         if (!first.has_value()) {
             first = now;  // DPDK and its drivers have made their one-time allocations
         }
@@ -159,7 +159,7 @@ TEST(Restart, AFailedStartLeavesRoomForAnother) {
     }
     Result<Engine> good = Engine::start(lonely_config());
     ASSERT_TRUE(good) << good.error().message;
-    EXPECT_TRUE(Talk{.peer = *good->peer("a")}.run(*good));
+    EXPECT_TRUE(Exchange{.peer = *good->peer("a")}.run(*good));
 }
 
 TEST(Restart, AFailedStartEscapesTheDeviceName) {
@@ -173,7 +173,7 @@ TEST(Restart, AFailedStartEscapesTheDeviceName) {
 
 TEST(Restart, TwentyEnginesLeaveNothing) {
     start_again_and_again(20, lonely_config(), kNullResidue,
-                          [](Engine& engine) { return Talk{.peer = *engine.peer("a")}.run(engine); });
+                          [](Engine& engine) { return Exchange{.peer = *engine.peer("a")}.run(engine); });
 }
 
 /// The peer process keeps running. Either end may be the listener.
@@ -186,7 +186,7 @@ void talk_again_and_again(const std::string& role, const std::string& others_rol
     config.peers = {{"b", "10.0.0.2", ""}};
     const tests::Reflector other(device + others_role, engines);
     start_again_and_again(engines, config, residue,
-                          [](Engine& engine) { return Talk{.peer = *engine.peer("b")}.run(engine); });
+                          [](Engine& engine) { return Exchange{.peer = *engine.peer("b")}.run(engine); });
     EXPECT_TRUE(other.wait());
     std::filesystem::remove_all(folder);
 }
@@ -208,7 +208,7 @@ TEST(Restart, WhatAMemifPeerHasSentBeforeHangingUpIsRead) {
             engine->poll([](const Message& /*message*/) {},
                          [&](const Event& event) { events += std::string(Event::name_of(event.down)) + " "; });
         };
-        ASSERT_TRUE(Talk{.peer = b}.run(*engine));
+        ASSERT_TRUE(Exchange{.peer = b}.run(*engine));
         // The other waits up to a second for the ack of its last echo, and then leaves all the same.
         ASSERT_TRUE(b.send(tests::Reflector::kStop));
         poll();
@@ -239,10 +239,10 @@ TEST(Restart, ASecondEngineIsRefusedOnDpdkAndStartsBesideIt) {
     const tools::ScratchFolder folder;
     Result<Engine> beside = Engine::start(tests::config_of("a", "host:" + folder.path(), "10.0.0.1/24"));
     ASSERT_TRUE(beside) << beside.error().message;
-    EXPECT_TRUE(Talk{.peer = *beside->peer("a")}.run(*beside));
+    EXPECT_TRUE(Exchange{.peer = *beside->peer("a")}.run(*beside));
     beside->stop();
     EXPECT_NE(failure_of(lonely_config()), "") << "the first still has DPDK";
-    EXPECT_TRUE(Talk{.peer = *first->peer("a")}.run(*first));
+    EXPECT_TRUE(Exchange{.peer = *first->peer("a")}.run(*first));
 }
 
 TEST(Restart, OfTwoThatStartAtOnceOneIsTold) {
@@ -268,14 +268,14 @@ TEST(Restart, WhatIsLeftOfAStoppedEngineDoesNotTouchTheNext) {
     ASSERT_NE(mkdtemp(folder), nullptr);
     std::optional<Result<Engine>> first(Engine::start(lonely_config()));
     ASSERT_TRUE(*first);
-    Talk unheard{.peer = *(*first)->peer("a")};
+    Exchange unheard{.peer = *(*first)->peer("a")};
     (*first)->stop(unheard);
     Result<Engine> second = Engine::start(lonely_config());
     ASSERT_TRUE(second) << second.error().message;
     first.reset();
     const Result<void> captures = engine::admin_of(*second).capture().start(std::string(folder) + "/x.pcapng", "", 0);
     EXPECT_TRUE(captures) << captures.error().message;
-    EXPECT_TRUE(Talk{.peer = *second->peer("a")}.run(*second));
+    EXPECT_TRUE(Exchange{.peer = *second->peer("a")}.run(*second));
     std::filesystem::remove_all(folder);
 }
 

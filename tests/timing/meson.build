@@ -8,7 +8,7 @@ timed = {
   'embedding': [embedding_tests, '--gtest_filter=*AnIdleEngineSleeps*'],
   'empty-pool': [with_engine_tests, '--gtest_filter=EmptyPoolTest.*'],
   'etcd': [files('../e2e/etcd.sh'), ['-k', 'first_message']],
-  'idle-sleep': [threads_tests, '--gtest_filter=IdleSleep.*'],
+  'idle-sleep': [engine_tests, '--gtest_filter=IdleSleep.*'],
   'market': [python, [market_script, market_bench, '--only=age']],
   'operating': [python, [files('../tools/operating_test.py'), bowline.full_path(), 'Hangup', 'ManyPeers']],
   'python': [python, [files('../python/asyncio_test.py'), '-k', 'an_idle_engine_sleeps']],

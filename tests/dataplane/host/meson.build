@@ -1,11 +1,3 @@
-host_tests = executable('host-tests',
-  files('host_port_test.cpp', 'mesh_test.cpp'),
-  dependencies: [transports_dep, gtest],
-  cpp_args: tools_args,
-  override_options: racing,
-  implicit_include_directories: false)
-test('host-mesh', host_tests, suite: ['unit', 'tsan'], timeout: 300)
-
 # In the release build, where a fork is cheap.
 killed_tests = executable('host-killed-tests',
   files('killed_test.cpp'),
