@@ -110,6 +110,16 @@ class Stages(unittest.TestCase):
         self.assertEqual([line.strip() for line in done.stdout.splitlines()[-53:-3]],
                          [f"failed: unit: A.Case{n}: a.cpp:{n} Expected: true" for n in range(50)])
 
+    def test_a_program_that_runs_twice_counts_as_its_cases(self):
+        root = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        for n in 1, 2:
+            case = {"name": f"Case{n}", "status": "RUN", "result": "COMPLETED"}
+            (root / f"a-tests_{n}.json").write_text(json.dumps({"testsuites": [{"name": "A", "testsuite": [case]}]}))
+        runs = [json.dumps({"command": [program], "result": "OK"}) for program in ["a-tests", "python3"] * 2]
+        (root / "meson.json").write_text("\n".join(runs))
+        said = subprocess.check_output(["python3", ROOT / "tools/tasks/test_report.py", f"unit={root}"], text=True)
+        self.assertEqual(said.splitlines()[-1], "4 passed, 0 failed")
+
     def test_a_stages_quick_tests_run_by_themselves(self):
         status, output, ran = self.run_task("test", "--quick", "e2e")
         self.assertEqual((status, ran), (0, ["nodes"]), output)

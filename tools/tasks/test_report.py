@@ -61,12 +61,12 @@ def stage_summary(name, reports):
     if not tests:
         return Summary(0, [f"{name}: no test ran (did it build?)"], [])
     passed, failed, left_out = 0, [], []
-    programs_seen = set()
+    has_cases = {}  # by program; all its cases are counted with its first test
     for test in tests:
         words = [pathlib.PurePath(word).name for word in test["command"] if not word.startswith("-")]
         program = next(word for word in words if word not in ("setarch", "apart.sh", "own_report.sh"))
-        cases = None if program in programs_seen else gtest_cases(reports, program)
-        programs_seen.add(program)
+        cases = None if program in has_cases else gtest_cases(reports, program)
+        has_cases.setdefault(program, cases is not None)
         ok = test["result"] in ("OK", "EXPECTEDFAIL")
         if test["result"] == "SKIP":
             left_out.append(f"{name}: {test['name']}: {reason(test)}")
@@ -75,7 +75,7 @@ def stage_summary(name, reports):
             passed += cases[0]
             failed += [f"{name}: {case}" for case in cases[1]]
             left_out += [f"{name}: {case}: skipped itself" for case in cases[2]]
-        elif ok:
+        elif ok and not has_cases[program]:
             passed += 1
         if not ok and not (cases and cases[1]):
             failed.append(f"{name}: {test['name']} ({test['result'].lower()}, status {test['returncode']}){last_words(test)}")
