@@ -57,9 +57,9 @@ TEST(TopicListReport, EveryNodeWithoutAnAnswerIsNamedWithTheReason) {
     EXPECT_TRUE(problems[1].starts_with("no complete answer from 'd': "));
     EXPECT_TRUE(problems[2].starts_with("no list from 'a': version 0.3.0 cannot be asked"));
     EXPECT_TRUE(problems[3].starts_with("no list from 'e': the answer was malformed"));
-    const nlohmann::json json = nlohmann::json::parse(report.json());
-    EXPECT_EQ(json["complete"], false);
-    EXPECT_EQ(json["nodes"][0]["state"], "too_old");
+    const nlohmann::json parsed = nlohmann::json::parse(report.json());
+    EXPECT_EQ(parsed["complete"], false);
+    EXPECT_EQ(parsed["nodes"][0]["state"], "too_old");
 }
 
 }  // namespace
