@@ -76,7 +76,7 @@ unoptimized = batched + ['optimization=0']
 # The builds for tests have -O1. There, optimizing most code would take longer than its tests run.
 is_for_tests = get_option('optimization') == '1' and get_option('dchecks')
 if is_for_tests and cpp.get_id() == 'clang'
-  # Less inlining and a simpler code generator: the simulator compiles a fifth sooner, and runs a tenth slower.
+  # Less inlining and a simpler code generator: the simulator takes less time to compile, and a little more to run.
   add_project_arguments('-mllvm', '-inline-threshold=25', '-mllvm', '-fast-isel', language: 'cpp')
 endif
 # Hot code runs for every message or packet.
