@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
-# docs/operate/MONITORING.md: a real Prometheus scrapes a desk and a node with 1,000 topics, with the rules as they are
-# shipped. A stopped subscriber and a full disk raise their alerts, and every query of the dashboard returns data.
+# docs/operate/MONITORING.md: a real Prometheus scrapes a desk, a node with 1,000 topics and a replicated topic, with
+# the rules as they are shipped. A stopped subscriber, a stopped replica and a full disk raise their alerts, and every
+# query of the dashboard returns data.
 # With the argument `quick`, it is enough that an alert is pending, because it takes a minute to fire.
 source "$(dirname "$0")/lib.sh"
 enter_own_mounts "$@"
@@ -64,6 +65,15 @@ start_market() {
     node archive sub t.999 --device "$device" --journal "$work/archive"
 }
 
+# r1 leads `fills`, since it is first in the list.
+start_replicas() {
+    local name device=host:$work/replicas
+    for name in r1 r2; do
+        node "$name" node --device "$device" -o "journal=$work/$name" -o replicas=fills=r1,r2 -o failover_after=1min
+    done
+    publisher venue fills --submit --device "$device"
+}
+
 # — Prometheus —
 
 start_prometheus() {
@@ -123,12 +133,14 @@ names_are() {
 step "a healthy desk has no alert"
 start_desk
 start_market
+start_replicas
 start_prometheus
 await_data "sum(bowline_answering) == ${#metrics[@]}"
 await_data 'bowline_overall_subscriber_handled_messages{instance="feed", peer="strategy-2"} > 0'
 await_data 'count(bowline_overall_subscriber_handled_messages{instance="market"} > 0) == 3'
 await_data 'bowline_overall_subscriber_topics{instance="market", peer="screen"} == 1000'
 await_data 'bowline_overall_feeds_open{instance="screen"} == 1000'
+await_data 'sum(bowline_replica_in_sync{instance="r1"}) == 2 and count(bowline_replica_committed_message > 0) == 2'
 await_data 'absent(ALERTS{alertname!="BowlinePacketLoss"})' # on busy cores, a late acknowledgement counts as a loss
 
 step "the desk has all its series, and 1,000 topics have a limited number"
@@ -158,14 +170,15 @@ for pattern in 't.>.x' '' 't 1'; do
     { ((status == 2)) && grep -qF "pattern '$pattern' " "$work/shown"; } || fail "status $status: $(cat "$work/shown")"
 done
 
-step "stopped subscribers and a full disk raise their alerts, also for a topic beyond the limits"
-kill -STOP "${pids[strategy-2]}" "${pids[risk]}"
+step "stopped nodes and a full disk raise their alerts, also for a topic beyond the limits"
+kill -STOP "${pids[strategy-2]}" "${pids[risk]}" "${pids[r2]}"
 ! cat /dev/zero >"$disk/ballast" 2>/dev/null || fail "the disk has no end"
 await_alert BowlineJournalFull 'instance="gateway"'
 await_alert BowlineJournalFull 'instance="market"'
 await_alert BowlineSubscriberStopped 'instance="feed", peer="strategy-2"'
 await_alert BowlineSubscriberStopped 'instance="market", peer="risk"'
 await_alert BowlineNodeDown 'instance="strategy-2"'
+await_alert BowlineReplicaOutOfSync 'instance="r1", topic="fills", replica="r2"'
 # A recorder on a full disk stands still too, which the rule needs one more minute to see.
 [[ $raised != firing ]] || await_alert BowlineSubscriberStopped 'instance="gateway", peer="recorder"'
 await_data 'absent(ALERTS{alertname="BowlineSubscriberStopped", peer!~"strategy-2|risk|recorder"})'
@@ -178,6 +191,6 @@ ask_prometheus dashboard "$source_root/monitoring/dashboard.json"
 
 step "the alerts end with their causes"
 rm "$disk/ballast"
-kill -CONT "${pids[strategy-2]}" "${pids[risk]}"
+kill -CONT "${pids[strategy-2]}" "${pids[risk]}" "${pids[r2]}"
 await_data "sum(bowline_answering) == ${#metrics[@]} and
-    absent(ALERTS{alertname=~'BowlineJournalFull|BowlineSubscriberStopped|BowlineNodeDown'})"
+    absent(ALERTS{alertname=~'BowlineJournalFull|BowlineSubscriberStopped|BowlineNodeDown|BowlineReplica.*'})"

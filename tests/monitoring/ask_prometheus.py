@@ -17,9 +17,6 @@ import urllib.request
 BUILT_IN = {"__rate_interval": "1m"}
 # Only a node that uses etcd has it. tests/e2e/etcd/members_test.py reads it.
 NOT_ON_THIS_DESK = {"bowline_etcd_connected"}
-# Only a replica has these. tests/e2e/replicas.sh reads them.
-NOT_ON_THIS_DESK |= {"bowline_replica_" + name
-                     for name in ("has_leader", "in_sync", "leads", "error", "leader_changes_total")}
 
 
 def ask(address, path, **parameters):
