@@ -122,6 +122,41 @@ TEST_P(ReplicatedTopics, AnotherThreadSubmitsAndClosingWaitsForTheCommit) {
     EXPECT_TRUE(commit(1, 16));
 }
 
+TEST_P(ReplicatedTopics, AMessageThatWaitsKeepsTheArrivalTimeOfItsPacket) {
+    using Clock = std::chrono::system_clock;
+    Config config = config_of("c");
+    config.arrival_times = Config::ArrivalTimes::on;
+    stop(c);
+    c.emplace(config);
+    topic = *b->engine.publish("orders", {.submit = true});
+    ASSERT_TRUE(c->engine.subscribe("orders", {.from = From::first}) && commit(1, 64));
+
+    c->limit = 0;
+    Peer to_c = *a->engine.peer("c");
+    const auto unicast_arrives = [&] {
+        const SendResult sent = to_c.send("x");
+        return sent && until([&] { return to_c.status().acknowledged >= sent.number; });
+    };
+    Clock::time_point submitted;
+    for (int i = 0; i < 2; ++i) {  // even these polls read the first message
+        submitted = Clock::now();
+        ASSERT_TRUE(publish(1, 64) && until([&] { return topic.submitter_status().committed == topic.status().sent; }));
+        // A unicast message can overtake the packet within one turn of the worker. The one after it cannot.
+        a->engine.poll(*a);
+        ASSERT_TRUE(unicast_arrives() && unicast_arrives());
+    }
+    const Clock::time_point received = Clock::now();
+    std::optional<Clock::time_point> arrival;
+    const auto note_last = [&](const Message& message) {
+        if (!message.topic().empty() && message.number() == 3) {
+            arrival = message.arrival_time();
+        }
+    };
+    ASSERT_TRUE(until([&] { return c->engine.poll(note_last), arrival.has_value(); }));
+    EXPECT_GE(arrival, submitted);
+    EXPECT_LE(arrival, received);
+}
+
 TEST_P(ReplicatedTopics, WrongUsesAreExplained) {
     using testing::HasSubstr;
     EXPECT_THAT(a->engine.publish("orders").error().message, HasSubstr("set the option submit"));
