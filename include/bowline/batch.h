@@ -28,7 +28,7 @@ typedef struct bowline_batch bowline_batch;
  *
  * A topic event up to BOWLINE_EVENT_JOURNAL_FAILED has T in `down`. The four events from
  * BOWLINE_EVENT_SUBSCRIPTION_DENIED to BOWLINE_EVENT_PUBLICATION_DENIED have it in `last`. Those from
- * BOWLINE_EVENT_TOPIC_ENDED on have it in `certainty`, and have their certainty in `down`.
+ * BOWLINE_EVENT_TOPIC_ENDED on have T in the field `certainty`. Their bowline_certainty is in the field `down`.
  */
 typedef struct bowline_batch_item {
     bowline_peer* peer; /**< the sender of a message, or the peer that an event is about */
