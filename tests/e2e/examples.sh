@@ -66,18 +66,26 @@ for node in a b; do
     wait_for 20 "the engines to meet" says "loop_$node" 'peer_?up' # the released example says PeerUp
 done
 python3 - "$work/a.sock" "$work/b.sock" <<'EOF'
-import socket, sys
+import fcntl, socket, sys, termios, time
 ends = [socket.socket(socket.AF_UNIX) for _ in range(3)]
 for end, path in zip(ends, (sys.argv[1], sys.argv[2], sys.argv[2])):
     end.settimeout(20)
     end.connect(path)
 files = [end.makefile("rw", newline="\n") for end in ends]
 a, b, c = files
-# The loop knows b and c once it has read a line from each.
+# A loop writes only to the clients that it has accepted. It has accepted a once it has read the start of a line from it.
+ends[0].sendall(b"hel")
+deadline = time.monotonic() + 20
+while any(fcntl.ioctl(ends[0], termios.TIOCOUTQ, bytes(4))):
+    assert time.monotonic() < deadline, "the loop does not read"
+    time.sleep(0.001)
+# The other loop has accepted b and c once it has read a line from each.
 for number, file in enumerate((b, c)):
     file.write(f"here {number}\n")
     file.flush()
     assert a.readline() == f"here {number}\n"
+ends[0].sendall(b"lo\n")
+assert b.readline() == c.readline() == "hello\n"
 # Small batches: a client that does not read loses lines.
 for first in range(0, 2000, 100):
     lines = [f"line {number}\n" for number in range(first, first + 100)]
