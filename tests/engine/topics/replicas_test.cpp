@@ -154,7 +154,8 @@ TEST_P(ReplicatedTopics, AMessageThatWaitsKeepsTheArrivalTimeOfItsPacket) {
     };
     ASSERT_TRUE(until([&] { return c->engine.poll(note_last), arrival.has_value(); }));
     EXPECT_GE(arrival, submitted);
-    EXPECT_LE(arrival, received);
+    // A message in a shared topic log has no packet, and gets the time of the poll that reads it.
+    EXPECT_LE(arrival, shares_logs() ? Clock::now() : received);
 }
 
 TEST_P(ReplicatedTopics, WrongUsesAreExplained) {
