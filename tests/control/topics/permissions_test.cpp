@@ -71,7 +71,8 @@ TEST_F(NodeWithRules, AnOpenWithoutAnOfferIsRefusedAndNeverEarnsTheName) {
 }
 
 TEST_F(NodeWithRules, TheAnswerToAPatternDoesNotShowWhetherATopicExists) {
-    node.manager.set_permissions(protocol::topics::Permissions({{"*", {"self"}, {}}}));
+    const protocol::topics::PermissionRule only_self{"*", {"self"}, {}};
+    node.manager.set_permissions(protocol::topics::Permissions(std::vector{only_self}));
     EXPECT_EQ(answer_to({.kind = Kind::hello, .flags = protocol::topics::kHelloPermissions}), Kinds{Kind::permission});
     EXPECT_EQ(state_pattern(1, "own"), Kinds{Kind::permission});
     EXPECT_EQ(state_pattern(2, "absent"), Kinds{Kind::permission});
