@@ -65,7 +65,7 @@ start_market() {
     node archive sub t.999 --device "$device" --journal "$work/archive"
 }
 
-# r1 leads `fills`, since it is first in the list.
+# r1 leads `fills`, since its name sorts first.
 start_replicas() {
     local name device=host:$work/replicas
     for name in r1 r2; do
