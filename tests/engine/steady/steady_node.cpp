@@ -2,9 +2,10 @@
 // Usage: steady-node FLAG_FILE KEY=VALUE...
 //
 // The node "a" sends, and the node "b" sends each message back the same way: by unicast, on a topic, or on a topic with
-// a journal. For each line "COUNT RATE" on standard input, "a" sends at least COUNT messages, and more while the first
-// byte of FLAG_FILE is not 0. RATE is in messages a second, or 0 for no limit. Both then print what they have counted,
-// and poll now and then until they read an empty line, which they echo.
+// a journal. For each line "COUNT RATE IN_FLIGHT" on standard input, "a" sends at least COUNT messages, and more while
+// the first byte of FLAG_FILE is not 0. RATE is in messages a second, or 0 for no limit. At most IN_FLIGHT messages are
+// without a reply. Both then print what they have counted, and poll now and then until they read an empty line, which
+// they echo.
 // The node "c" only reads the topics of "a" from their first messages, and then leaves.
 #include <array>
 #include <chrono>
@@ -80,7 +81,7 @@ public:
         }
     }
 
-    void converse(std::uint64_t count, double rate) {
+    void converse(std::uint64_t count, double rate, std::uint64_t in_flight) {
         const std::uint64_t ticks_per_message = rate > 0 ? static_cast<std::uint64_t>(ticks_per_second_ / rate) : 0;
         const std::uint64_t sent_before = sent_;
         lasts_ = 0;
@@ -90,7 +91,7 @@ public:
             if (counts_system_calls_) {
                 StallCounter::count_system_calls();
             }
-            while (is_sender_ && lasts_sent != ways && sent_ - received_ < kInFlight && __rdtsc() >= due) {
+            while (is_sender_ && lasts_sent != ways && sent_ - received_ < in_flight && __rdtsc() >= due) {
                 const bool is_last = lasts_sent != 0 || (sent_ - sent_before >= count && goes_on_ == 0);
                 if (!send_next(is_last)) {
                     break;
@@ -115,8 +116,6 @@ public:
     }
 
 private:
-    static constexpr std::uint64_t kInFlight = 300;
-
     void poll() {
         engine_.poll([this](const Message& message) { on_message(message.bytes()); },
                      [this](const Event& event) {
@@ -210,9 +209,10 @@ int main(int argc, char** argv) {
     std::array<char, 64> line{};
     const auto read_line = [&] { return std::fgets(line.data(), line.size(), stdin) != nullptr; };
     for (node.poll_until_input(); read_line() && std::printf("\n") > 0 && read_line(); node.poll_until_input()) {
-        char* rate = nullptr;
-        const std::uint64_t count = std::strtoull(line.data(), &rate, 10);
-        node.converse(count, std::strtod(rate, nullptr));
+        char* rest = nullptr;
+        const std::uint64_t count = std::strtoull(line.data(), &rest, 10);
+        const double rate = std::strtod(rest, &rest);
+        node.converse(count, rate, std::strtoull(rest, nullptr, 10));
     }
     return 0;
 }

@@ -70,7 +70,7 @@ class Desk(unittest.TestCase):
             os._exit(SKIPPED)
         return {name: json.loads(line) for name, line in lines.items()}
 
-    def converse(self, count, meanwhile=None, rate=0):
+    def converse(self, count, meanwhile=None, rate=0, in_flight=300):
         """Returns what each node has counted. The conversation lasts until `meanwhile` has returned."""
         os.pwrite(self.flag, b"\1" if meanwhile else b"\0", 0)
         moved_before = pages_moved()
@@ -78,7 +78,7 @@ class Desk(unittest.TestCase):
             print(file=node.stdin, flush=True)
             node.stdout.readline()
         for node in self.nodes.values():
-            print(count, rate, file=node.stdin, flush=True)
+            print(count, rate, in_flight, file=node.stdin, flush=True)
         if meanwhile:
             meanwhile()
             os.pwrite(self.flag, b"\0", 0)
@@ -147,9 +147,13 @@ class KeepsAhead(Desk):
     """For a quiet machine, where the thread that touches pages gets its turns."""
 
     def check(self, device):
-        """Each of the two topics has 20,000 messages a second, and goes once round its log."""
+        """Each of the two topics has 20,000 messages a second, and goes once round its log.
+
+        Few messages are in flight, because the thread does not touch packet buffers. With 300 in flight, a pause of
+        one node makes the other use new buffers, which takes up to 200 faults whatever the thread does.
+        """
         self.start(device)
-        for name, counted in self.converse(200_000, rate=60_000).items():
+        for name, counted in self.converse(200_000, rate=60_000, in_flight=60).items():
             print(f"{device}, node {name}: {counted['page_faults']} page faults in {counted['received']} messages")
             self.assertLess(counted["page_faults"], 2 * 2 * 200_000 / 3 / 1500)
 
