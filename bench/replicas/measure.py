@@ -8,6 +8,7 @@ import argparse
 import contextlib
 import functools
 import json
+import os
 import pathlib
 import re
 import shutil
@@ -18,7 +19,7 @@ import subprocess
 import tempfile
 import time
 from collections import defaultdict
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 
 import bowline
 
@@ -71,7 +72,16 @@ class Processes(contextlib.ExitStack):
         return float(next(json.loads(line) for line in said.splitlines() if b'"kind":"summary"' in line)["seconds"])
 
 
-def latencies(name: str, commit: Callable[[], object]) -> Figures:
+def cpu_seconds(pids: Iterable[int]) -> float:
+    """Of all threads of these processes, in user and kernel mode."""
+    fields = (pathlib.Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split() for pid in pids)
+    return sum(int(it[11]) + int(it[12]) for it in fields) / os.sysconf("SC_CLK_TCK")
+
+
+def latencies(name: str, commit: Callable[[], object], replicas: Iterable["subprocess.Popen[bytes]"]) -> Figures:
+    """If all processes share a few cores, their CPU time for a commit limits its latency."""
+    users = {"the replicas": [it.pid for it in replicas], "the client": [os.getpid()]}
+    before = {user: cpu_seconds(pids) for user, pids in users.items()}
     times = []
     for _ in range(SAMPLES):
         began = time.perf_counter()
@@ -79,6 +89,8 @@ def latencies(name: str, commit: Callable[[], object]) -> Figures:
         times.append(1e6 * (time.perf_counter() - began))
     yield f"{name}: commit latency, median, us", statistics.median(times)
     yield f"{name}: commit latency, p99, us", statistics.quantiles(times, n=100)[98]
+    for user, pids in users.items():
+        yield f"{name}: CPU time of {user} for such a commit, us", 1e6 * (cpu_seconds(pids) - before[user]) / SAMPLES
 
 
 def longest_pause(commit: Callable[[], object], fault: Callable[[], object]) -> float:
@@ -103,7 +115,7 @@ def with_bowline(program: str, is_synced: bool, fault: str) -> Figures:
         engine = run.enter_context(bowline.Engine(None, **run.keys("client")))  # type: ignore[arg-type]
         orders = engine.publish("orders", submit=True)
         orders.wait_for_leader(PATIENCE)
-        yield from latencies(name, lambda: orders.wait_for_commit(orders.send(MESSAGE), PATIENCE))
+        yield from latencies(name, lambda: orders.wait_for_commit(orders.send(MESSAGE), PATIENCE), replicas.values())
         engine.subscribe("orders")
         while not any(getattr(it, "kind", None) is bowline.EventKind.TOPIC_STARTED for it in engine.poll(PATIENCE)):
             pass
@@ -185,7 +197,7 @@ def with_jetstream(program: str) -> Figures:
         commit = functools.partial(near.ask, "orders", MESSAGE, b'"seq":', 1)
         commit()
         yield "JetStream: committed messages a second", FLOOD / near.flood(FLOOD)
-        yield from latencies("JetStream", commit)
+        yield from latencies("JetStream", commit, servers.values())
         other = Nats(next(port for name, (port, _) in ports.items() if name != leader))
         yield "JetStream: a publisher's longest pause after a kill, ms", longest_pause(
             functools.partial(other.ask, "orders", MESSAGE, b'"seq":', 0.05), servers[leader].kill)
