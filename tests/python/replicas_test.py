@@ -13,10 +13,13 @@ from nodes import PATIENCE, Case, messages_in, next_message, poll_until
 from topics_test import events_in
 
 
-def mark_as_having_forgotten(path):
+def mark_as_having_forgotten(path, drops_submitters=False):
     """Sets the word of a file `replica` that says so, and its CRC: see docs/reference/JOURNAL_FORMAT.md."""
     state = bytearray(path.read_bytes())
     struct.pack_into("<Q", state, 72, 1)
+    if drops_submitters:
+        histories, = struct.unpack_from("<Q", state, 80)
+        state[88 + 16 * histories:] = bytes(8)
     crc = 0xFFFFFFFF
     for byte in state[16:]:
         crc ^= byte
@@ -77,6 +80,32 @@ class Replicas(Case):
             self.replica(name, failover_after="250ms")  # so long they wait for the leader that the record names
         self.assertEqual(first_number_of("known"), (2, 0, False))
         self.assertEqual(first_number_of("unknown"), (1, 0, True))
+
+    def test_a_forgotten_submitter_finds_its_messages_before_a_marker(self):
+        """The steps of "A forgotten submitter" in docs/learn/REPLICAS.md."""
+        replicas = self.replica("r1"), self.replica("r2")
+        with self.node("gateway") as engine:
+            orders = engine.publish("orders", submit=True)
+            for order in b"id 1", b"id 2":
+                orders.wait_for_commit(orders.send(order, timeout=PATIENCE), timeout=PATIENCE)
+            engine.subscribe("orders", start="first")
+            poll_until(engine, lambda items: len(messages_in(items)) == 2)
+        for process in replicas:  # a clean stop stores the table of submitters
+            process.terminate()
+            process.wait()
+        for path in pathlib.Path(self.folder).glob(f"{self.mode}-r?/*/replica"):
+            mark_as_having_forgotten(path, drops_submitters=True)
+        for name in "r1", "r2":
+            self.replica(name, failover_after="250ms")
+        with self.node("gateway") as engine:
+            orders = engine.publish("orders", submit=True)
+            ready, = events_in(poll_until(engine, lambda items: events_in(items, EventKind.SUBMITTER_READY)),
+                               EventKind.SUBMITTER_READY)
+            self.assertEqual((ready.first, ready.uncertain), (1, True))
+            orders.send(b"marker")
+            engine.subscribe("orders", start="first")
+            got = messages_in(poll_until(engine, lambda items: any(it.data == b"marker" for it in messages_in(items))))
+        self.assertEqual([(it.submission_number, it.data) for it in got], [(1, b"id 1"), (2, b"id 2"), (1, b"marker")])
 
     def test_a_standby_is_told_when_it_leads(self):
         leader = self.replica("r1")
