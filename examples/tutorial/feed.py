@@ -9,4 +9,7 @@ with bowline.Engine(name="feed", device="host") as engine:
     prices.wait_for_subscribers(1)
     for line in lines:
         prices.send(line, timeout=None)  # waits if a subscriber applies back-pressure
-    engine.stop(linger=60)  # waits until the subscribers have every message
+    prices.close()
+    for item in engine:  # until the subscribers have every message
+        if isinstance(item, bowline.TopicEvent) and item.kind is bowline.EventKind.TOPIC_CLOSED:
+            break
