@@ -25,13 +25,16 @@ def strategy(engine: bowline.Engine) -> None:
     engine.subscribe("prices.>")
     engine.subscribe("fills")
     prices = itertools.count()
+    reads_fills = False  # an order can overtake the subscription, and its fill would then be missed
     for item in engine:
+        if isinstance(item, bowline.TopicEvent) and item.kind is bowline.EventKind.TOPIC_STARTED:
+            reads_fills = reads_fills or item.topic == "fills"
         if not isinstance(item, bowline.TopicMessage):
             continue
         text = item.data.decode(errors="replace")
         if item.topic == "fills":
             print(text, flush=True)
-        elif next(prices) % 5 == 0:
+        elif reads_fills and next(prices) % 5 == 0:
             try:
                 engine.peer("gateway").send(f"buy {item.topic.removeprefix('prices.')} at {text}".encode())
             except (bowline.Excluded, bowline.BackPressured):
