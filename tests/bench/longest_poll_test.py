@@ -30,6 +30,7 @@ def longest_polls(program, device):
                         "--combine-dumps=yes", f"--callgrind-out-file={folder}/counts",
                         program, folder, *ports], check=True)
         text = pathlib.Path(folder, "counts").read_text(errors="replace")
+    assert re.search(r"^totals: [1-9]", text, re.M), "no instruction was counted"
     longest = {}
     for messages, name, total in re.findall(r"^desc: Trigger: Client Request: (\d+) (.*?)$.*?^totals: (\d+)", text,
                                             re.M | re.S):

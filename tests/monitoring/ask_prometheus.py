@@ -58,6 +58,8 @@ def dashboard_faults(address, path):
                 yield f"the variable {variable['name']} has no values"
             variables[variable["name"]] = variable["allValue"]
     panels = [panel for row in dashboard["panels"] for panel in [row, *row.get("panels", [])] if panel["type"] != "row"]
+    if not any(panel["targets"] for panel in panels):
+        yield "the dashboard has no query"
     for panel in panels:
         for target in panel["targets"]:
             yield from (f"{panel['title']}: {fault}" for fault in target_faults(address, target, variables))

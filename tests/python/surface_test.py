@@ -90,7 +90,9 @@ class Surface(unittest.TestCase):
                           and not re.search(rf'\.bowline_{name}\b|new_handle\("{name}"\)', code)], [])
 
     def test_the_declarations_have_as_many_arguments_as_the_headers(self):
-        for name, arguments in re.findall(r"\bbowline_(\w+)\((.*?)\);", HEADERS, re.S):
+        declarations = re.findall(r"\bbowline_(\w+)\((.*?)\);", HEADERS, re.S)
+        self.assertTrue(SIGNATURES.keys() & dict(declarations))
+        for name, arguments in declarations:
             if name in SIGNATURES:
                 count = 0 if arguments == "void" else arguments.count(",") + 1
                 self.assertEqual(len(SIGNATURES[name]) - 1, count, name)

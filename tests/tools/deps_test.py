@@ -65,6 +65,7 @@ class DepsTest(unittest.TestCase):
         cls.promised = promised("build demo test bench")
 
     def check(self, paths, packages):
+        self.assertTrue(paths)
         found = owners(paths.values())
         for what, path in paths.items():
             with self.subTest(what=what):

@@ -81,14 +81,17 @@ class DocumentsTest(unittest.TestCase):
             self.assertIsNotNone(fault(command.split()), command)
 
     def test_keys_exist(self):
+        seen = 0
         for page in documents():
             text = page.read_text()
             named = [match.group(1) for span in SPAN.findall(FENCE.sub("", text)) if (match := SETTING.match(span))]
             for block in TOML.findall(text):
                 named += tomllib.loads(block)
+            seen += len(named)
             for key in named:
                 with self.subTest(page=str(page), key=key):
                     self.assertIn(key, keys())
+        self.assertGreater(seen, 20)
 
 
 if __name__ == "__main__":

@@ -163,6 +163,7 @@ class Output(NodeTest):
         self.assertNotEqual(second.returncode, 0)
         self.assertIn("is already running", json.loads(second.stderr)["message"])
         node.stop()
+        self.assertTrue(node.lines())
         for line in node.lines():
             self.assertLessEqual({"time", "level", "node", "message"}, set(json.loads(line)))
 
