@@ -118,6 +118,9 @@ def main():
     if not options.card and "igb" in cards and '"igb"' not in guest_image.output(*QEMU, "-device", "help"):
         print("This QEMU has no igb.")
         cards.remove("igb")
+    if not cards:
+        print("left out: this QEMU has none of the case's cards")
+        return 77
     guest_image.fill_cache()
     with tempfile.TemporaryDirectory(prefix="bowline-cards.") as work:
         passed = run_guest(pathlib.Path(work), options.bowline, case, cards, settings.get("iommu") != "no")

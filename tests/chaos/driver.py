@@ -136,6 +136,12 @@ def seeds(text: str) -> range:
     return numbers
 
 
+def positive(text: str) -> int:
+    if int(text) < 1:
+        raise ValueError(text)
+    return int(text)
+
+
 def parse_options() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--seeds", type=seeds, default="1", metavar="FIRST[..LAST]",

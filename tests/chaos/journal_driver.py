@@ -13,7 +13,7 @@ import journal_checker
 import loop_disk
 import network
 from cluster import Setup
-from driver import run_seeds, seeds
+from driver import positive, run_seeds, seeds
 from journal_cluster import ADDRESSES, Abandoned, Cluster
 from journal_faults import FAULTS, disturb, stop
 
@@ -69,7 +69,7 @@ def main() -> int:
     parser = argparse.ArgumentParser(prog="journal.sh", description=__doc__)
     parser.add_argument("--seeds", type=seeds, default="1..2", metavar="FIRST[..LAST]",
                         help="odd seeds run on `host`, and even seeds on `udp`")
-    parser.add_argument("--rounds", type=int, default=1, help="how often each fault occurs for each seed")
+    parser.add_argument("--rounds", type=positive, default=1, help="how often each fault occurs for each seed")
     parser.add_argument("--faults", nargs="+", choices=FAULTS, metavar="KIND", help="only these: " + ", ".join(FAULTS))
     parser.add_argument("--keep", action="store_true", help="keep the records of seeds that pass, too")
     parser.set_defaults(bowline=pathlib.Path(os.environ["BOWLINE"]))

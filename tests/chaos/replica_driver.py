@@ -18,6 +18,7 @@ import threading
 import time
 
 import network
+from driver import positive
 
 MACHINES = {"r1": "10.9.0.1", "r2": "10.9.0.2", "r3": "10.9.0.3", "desk": "10.9.0.4"}
 REPLICAS = ["r1", "r2", "r3"]
@@ -136,7 +137,7 @@ class Desk:
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("folder", type=pathlib.Path)
-    parser.add_argument("--faults", type=int, default=100)
+    parser.add_argument("--faults", type=positive, default=100)
     parser.add_argument("--seed", type=int, default=1)
     options = parser.parse_args()
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))

@@ -10,4 +10,5 @@ unshare --net true || leave_out "needs network namespaces, which this kernel or 
 export BOWLINE TMPDIR=$work PYTHONPATH=$source_root/tests
 # With a PID namespace, no process outlives the test. libfaketime leaves files in /dev/shm.
 unshare --net --pid --mount-proc --kill-child sh -c 'mount -t tmpfs tmpfs /dev/shm && exec "$@"' sh \
-    python3 -B -m unittest discover -v --buffer -s "$source_root/tests/e2e/etcd" -p '*_test.py' "$@"
+    python3 -B "$source_root/tests/strict_unittest.py" discover -v --buffer \
+    -s "$source_root/tests/e2e/etcd" -p '*_test.py' "$@"

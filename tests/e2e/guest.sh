@@ -12,4 +12,5 @@ chmod 755 "$work"
 # With a PID namespace, no process outlives the test.
 unshare --net --pid --mount-proc --kill-child \
     sh -c 'mount -t tmpfs tmpfs /run && ip link set lo up && exec "$@"' sh \
-    python3 -B -m unittest discover -v --buffer -s "$source_root/tests/e2e/guest" -p '*_test.py' "$@"
+    python3 -B "$source_root/tests/strict_unittest.py" discover -v --buffer \
+    -s "$source_root/tests/e2e/guest" -p '*_test.py' "$@"

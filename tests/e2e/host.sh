@@ -15,4 +15,5 @@ chmod 755 "$work"
 # /dev/shm has no room at all. With a PID namespace, no process outlives the test.
 unshare --net --pid --mount-proc --kill-child \
     sh -c 'mount -t tmpfs -o ro tmpfs /dev/shm && mount -t tmpfs tmpfs /run && exec "$@"' sh \
-    python3 -B -m unittest discover -v --buffer -s "$source_root/tests/e2e/host" -p '*_test.py' "$@"
+    python3 -B "$source_root/tests/strict_unittest.py" discover -v --buffer \
+    -s "$source_root/tests/e2e/host" -p '*_test.py' "$@"

@@ -8,4 +8,4 @@ BOWLINE=$(realpath "$BOWLINE")
 export BOWLINE TMPDIR=$work PATH=${BOWLINE%/*}:$PATH
 cd "$work"
 python3 "$source_root/tests/e2e/console_page.py" "$source_root/docs/operate/SECURITY.md"
-python3 -B "$source_root/tests/e2e/security_test.py" -v --buffer "$@"
+python3 -B "$source_root/tests/strict_unittest.py" "$source_root/tests/e2e/security_test.py" -v --buffer "$@"

@@ -143,7 +143,8 @@ embedding_tests = executable('embedding-tests',
     'waiting/waiter_test.cpp',
   ),
   kwargs: as_a_program)
-several_engines = 'BuiltWithout.*:ConfigFields.*:SeveralOnOneAddress.*:Devices/SeveralEngines.*'
+several_engines = 'ConfigFields.*:SeveralOnOneAddress.*:Devices/SeveralEngines.*'
+several_engines += is_complete ? '' : ':BuiltWithout.*'
 without_addresses = 'Modes/WithoutAddresses.*'
 elsewhere = [several_engines, without_addresses] + (omits_variants ? ['Mode/Embedded.*/1'] : [])  # dedicated mode
 test('embedding', embedding_tests, args: '--gtest_filter=-' + ':'.join(elsewhere),

@@ -98,7 +98,7 @@ def setUpModule():
     for name, text in PROJECT.items():
         (root / name).parent.mkdir(parents=True, exist_ok=True)
         (root / name).write_text(text)
-    for name in ("check.py", "choose_tests.py", "meson_tree.py", "source_graph.py"):
+    for name in ("check.py", "choose_tests.py", "gtest_filter.py", "meson_tree.py", "source_graph.py"):
         shutil.copy(TASKS / name, root / "tools/tasks")
     os.chdir(root)
     os.environ["CCACHE_DISABLE"] = "1"  # its folder is never seen again
@@ -174,6 +174,8 @@ class Running(unittest.TestCase):
         self.assertIn("[  PASSED  ] 2 tests.", said)
         self.assertIn("[  PASSED  ] 1 test.", self.check(0, os.path.abspath("net/rtt.cpp"), "Backs"))
         self.assertIn('no test matches "Fails". There are:\n  Rtt.BacksOff\n', self.check(2, "net/rtt.hpp", "Fails"))
+        for stale in ("Backs:Fails", "Backs-Fails"):
+            self.assertIn('"*Fails*" in the filter selects no test', self.check(2, "net/rtt.hpp", stale))
         source = pathlib.Path("net/rtt.cpp")
         source.write_text(source.read_text().replace("10", "11"))
         self.assertIn("[  FAILED  ] Rtt.BacksOff", self.check(1, "net/rtt.hpp"))

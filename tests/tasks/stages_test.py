@@ -25,7 +25,7 @@ foreach name, suites : {
   'mutant': ['mutants'], 'parser': ['fuzz'], 'lean': ['small'], 'bounds': ['release'], 'scripts': ['tasks'],
   'some-seeds': ['explore'], 'every-order': ['mutants', 'slow'], 'api': ['tsan-api'], 'old': ['old-releases'],
   'interpreter': ['pythons'], 'packages': ['packages'], 'faults': ['chaos'], 'timed': ['timing'],
-  'tidy': ['tidy'], 'compose': ['manifests'],
+  'tidy': ['tidy'], 'compose': ['manifests'], 'more-seeds': ['explore', 'slow'],
 }
   test(name, note, args: name, suite: suites, depends: program, is_parallel: name not in ['device', 'guest'])
 endforeach
@@ -50,7 +50,7 @@ CI = ["bounds", "mutant", "plain", "some-seeds", "threads", "threads"]
 # The stage `searches` runs "plain" and "threads" again, with all of UBSan's checks.
 SLOW = sorted(CI + ["api", "device", "every-order", "faults", "feed", "guest", "interpreter", "lean", "nodes", "old",
                     "packages", "parser", "plain", "promises", "scripts", "seeds", "threads", "tidy", "timed",
-                    "compose"])
+                    "compose", "more-seeds"])
 
 
 class Stages(unittest.TestCase):

@@ -11,7 +11,7 @@ timed = {
   'idle-sleep': [engine_tests, '--gtest_filter=IdleSleep.*'],
   'market': [python, [market_script, market_bench, '--only=age']],
   'operating': [python, [files('../tools/operating_test.py'), bowline.full_path(), 'Hangup', 'ManyPeers']],
-  'python': [python, [files('../python/asyncio_test.py'), '-k', 'an_idle_engine_sleeps']],
+  'python': [python, [files('../strict_unittest.py', '../python/asyncio_test.py'), '-k', 'an_idle_engine_sleeps']],
   'sim': [sim_tests, '--gtest_filter=*LinearTime'],
   'steady': [python, [steady_test, steady_node, bowline.full_path(), 'KeepsAhead']],
   'tools': [tools_tests, '--gtest_filter=*LinearTime'],

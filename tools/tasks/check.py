@@ -14,6 +14,7 @@ import tempfile
 from pathlib import Path
 
 from choose_tests import Choice, CodeChooser, choose_by_scripts, in_tests, is_gtest
+from gtest_filter import idle_patterns
 from meson_tree import MesonTree, Test
 from source_graph import SOURCES, SourceGraph
 
@@ -102,24 +103,26 @@ def environment(test: Test) -> dict[str, str]:
 def run_sources(tree: MesonTree, file: Path, sources: list[Path], wanted: str | None) -> bool:
     # The file is compiled even if these tests do not link it.
     own = [name for name, source in tree.source_of.items() if source == file and not is_gtest(file)][:1]
-    passed, ran, known = True, False, []
+    runs, known = [], []
     for program, parts in tree.programs.items():
         if not (chosen := [source for source in sources if source in parts]):
             continue
         whole = tree.folder / program
         test = next(iter(tree.tests_naming(whole)), Test(program, [program], {}, tree.folder, [whole], [], []))
         part = link_part(tree, program, chosen, test.needs + own)
+        known += tests_in(part, chosen, "*", tree, test)
         if names := tests_in(part, chosen, gtest_filter(wanted or "*"), tree, test):
             command = [str(part) if path == whole else word for word, path in zip(test.command, test.files)]
-            done = subprocess.run([*command, f"--gtest_filter={':'.join(names)}"], cwd=test.folder,
-                                  env=environment(test), check=False)
-            passed, ran = passed and done.returncode == 0, True
-        else:
-            known += tests_in(part, chosen, "*", tree, test)
-    if not ran:
-        raise Refusal(f'no test matches "{wanted}". There are:{listed(known)}' if known else
-                      f"no test is defined in:{listed([str(source) for source in sources])}")
-    return passed
+            runs.append(([*command, f"--gtest_filter={':'.join(names)}"], test))
+    if not known:
+        raise Refusal(f"no test is defined in:{listed([str(source) for source in sources])}")
+    if not runs:
+        raise Refusal(f'no test matches "{wanted}". There are:{listed(known)}')
+    if idle := idle_patterns(gtest_filter(wanted or "*"), known):
+        raise Refusal(f'"{idle[0]}" in the filter selects no test. There are:{listed(known)}')
+    statuses = [subprocess.run(command, cwd=test.folder, env=environment(test), check=False).returncode
+                for command, test in runs]
+    return not any(statuses)
 
 
 def run_whole(tree: MesonTree, tests: list[Test]) -> bool:

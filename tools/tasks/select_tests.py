@@ -18,11 +18,18 @@ def introspect(folder: pathlib.Path, what: str) -> list[dict[str, Any]]:
     return found
 
 
+def suites_of(test: Test) -> set[str]:
+    return {suite.partition(":")[2] for suite in test["suite"]}
+
+
+def kinds_of(test: Test) -> set[str]:
+    """A test that names no other suite needs no device."""
+    return suites_of(test) - {"", "slow", "devices"} or {"unit"}
+
+
 def is_selected(test: Test, options: argparse.Namespace) -> bool:
-    suites = {suite.partition(":")[2] for suite in test["suite"]}
-    # A test that names no other suite needs no device.
-    kinds = suites - {"", "slow", "devices"} or {"unit"}
-    return (not kinds.isdisjoint(options.suites)
+    suites = suites_of(test)
+    return (not kinds_of(test).isdisjoint(options.suites)
             and options.speed in ("any", "slow" if "slow" in suites else "quick")
             and options.cores in ("any", "shared" if test["is_parallel"] else "own")
             and (options.also is None or options.also in suites))
@@ -47,6 +54,10 @@ def main() -> None:
         if count > 1:
             parser.error(f"{count} tests are named {name}, and meson would run them all: rename one in its meson.build")
     tests = [test for test in tests if is_selected(test, options)]
+    if options.cores == "any":  # a stage need not have tests of both kinds
+        for suite in options.suites:
+            if not any(suite in kinds_of(test) for test in tests):
+                parser.error(f"no test of the suite {suite} meets the conditions")
     for line in targets_of(tests, options.folder) if options.targets else [test["name"] for test in tests]:
         print(line)
 

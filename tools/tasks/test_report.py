@@ -71,7 +71,9 @@ def stage_summary(name, reports):
         if test["result"] == "SKIP":
             left_out.append(f"{name}: {test['name']}: {reason(test)}")
             continue
-        if cases:
+        if ok and cases == (0, [], []):
+            failed.append(f"{name}: {test['name']} ran no case")
+        elif cases:
             passed += cases[0]
             failed += [f"{name}: {case}" for case in cases[1]]
             left_out += [f"{name}: {case}: skipped itself" for case in cases[2]]
