@@ -18,7 +18,7 @@ ip -n "$net-s" link set dev port_c master bridge0 up
 ip -n "$net-c" link set dev eth0 up
 
 mac_of() {
-    in_ns "$1" cat /sys/class/net/eth0/address
+    in_ns "$1" cat /sys/class/net/eth0/address || fail "$1 has no MAC address"
 }
 
 # refused NAME ADDRESS HOLDER

@@ -42,7 +42,7 @@ finds "peer b: handshake" unreachable "127.0.0.1 port 7728"
 finds "peer c: name" unreachable "nowhere.invalid"
 finds "socket buffer" slows "net.core.rmem_max is [0-9]+, which limits the window"
 [[ $mend == "sysctl -w net.core.rmem_max="[1-9]* ]] || fail "it advises: $mend"
-! grep -Eq 'hugepages|privilege|memlock' "$work/report" || fail "it asks for what udp does not need"
+lacks "$work/report" -E 'hugepages|privilege|memlock' || fail "it asks for what udp does not need"
 
 step "an address that the machine does not have"
 diagnose 0 --wait 100ms --address 192.0.2.1

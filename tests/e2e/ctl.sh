@@ -52,7 +52,8 @@ says a 'view [0-9]+ is installed: b joined; 2 members' || fail "a does not say w
 await_event a peer_up peer=b
 await_event b peer_up peer=a
 is_field True a peers 'answer["peers"][0]["up"] and answer["peers"][0]["in_view"]' || fail "peers: $(cat "$work/ctl.out")"
-[[ $(field a view 'answer["view"]["members"][0]["incarnation"]') == "$(field b view 'answer["view"]["self"]["incarnation"]')" ]] ||
+incarnation=$(field b view 'answer["view"]["self"]["incarnation"] or sys.exit("b has no incarnation")')
+is_field "$incarnation" a view 'answer["view"]["members"][0]["incarnation"]' ||
     fail "a has another incarnation for b than b itself"
 ctl a peers
 grep -Eq '^PEER +ADDRESS' "$work/ctl.out" || fail "no table of peers: $(cat "$work/ctl.out")"
@@ -164,7 +165,7 @@ for word in "a rotate b" "b rotate a" "b close a" "a close b" "a rotate b"; do
     ctl "${words[@]}"
 done
 wait_for 20 "later conn-ids" is_field True a connections "answer['connections'][0]['send']['conn_id'] >= $before + 2"
-enough=$(($(field a connections 'answer["connections"][0]["send"]["acknowledged_message"]') + 1000))
+enough=$(field a connections 'answer["connections"][0]["send"]["acknowledged_message"] + 1000')
 wait_for 30 "more pings" is_field True a connections "answer['connections'][0]['send']['acknowledged_message'] > $enough"
 interrupt_ping a
 ctl b stop

@@ -111,7 +111,7 @@ intern_cannot_read_orders() {
     wait_for 60 "the intern to get prices" lines_in intern.out 1
     kill -TERM "${pids[intern]}"
     finish intern 60
-    ! grep -v '^feed prices\.' intern.out || fail "the intern has read more than prices"
+    lacks intern.out -v '^feed prices\.' || fail "the intern has read more than prices"
 }
 
 intern_cannot_forge_orders() {
@@ -121,13 +121,13 @@ intern_cannot_forge_orders() {
     kill -TERM "${pids[intern]}"
     finish intern 60
     "$BOWLINE" journal list journals/recorder --json >recorded.json
-    ! grep -q '"publisher": *"intern"' recorded.json || fail "the recorder has accepted orders from the intern"
+    lacks recorded.json '"publisher": *"intern"' || fail "the recorder has accepted orders from the intern"
 }
 
 # The intern has deleted the rules from its own copy of the file.
 intern_is_kept_from_orders() {
     sed '/^\[\[permission\]\]/,/^$/d' desk.toml >intern.toml
-    ! grep -q '^subscribe' intern.toml || fail "the intern's copy still has rules"
+    lacks intern.toml '^subscribe' || fail "the intern's copy still has rules"
     intern_cannot_see_orders
     intern_cannot_read_orders
     intern_cannot_forge_orders

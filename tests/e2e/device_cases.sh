@@ -15,7 +15,10 @@ enter_own_network() {
 # run_cases [CASE ARGUMENT…]: that case, or all of the array `cases`.
 run_cases() {
     local line words
-    (($# == 0)) || cases=("$*")
+    if (($# > 0)); then
+        need_case "$*"
+        cases=("$*")
+    fi
     for line in "${cases[@]}"; do
         step "$line"
         rm -f "$work"/*.{out,err}

@@ -43,7 +43,7 @@ for mode in inline dedicated; do
     kill -USR1 "${pids[b]}"
     prints '"packets": ?[1-9]' "$BOWLINE" capture "$work/$mode.pcapng" --name "$node" --count 1 --time 20s --json
     says b '^log 2 \{"time":.*"message":".* on null.*\}$' || fail "the callback got no JSON line"
-    [[ ! -s $work/b.err ]] || fail "the log went past the callback"
+    is_empty "$work/b.err" || fail "the log went past the callback"
 
     step "$mode: a namesake runs without the sockets; a forked child neither keeps nor removes them"
     program twin "${keys[@]}"
@@ -124,9 +124,8 @@ python3 -S -c 'import json, sys; [json.loads(line) for line in sys.stdin]' <"$wo
 
 # Prints how often b's main thread has slept, and its CPU time in ticks.
 effort() {
-    local task=/proc/${pids[b]}/task/${pids[b]}
-    awk '/^voluntary/ { printf "%s ", $2 }' "$task/status"
-    awk '{ print $14 + $15 }' "$task/stat"
+    local stat=/proc/${pids[b]}/task/${pids[b]}/stat
+    printf '%s %s\n' "$(times_asleep b)" "$(awk '{ print $14 + $15 }' "$stat" | number "the ticks of b")"
 }
 # wakes MEDIUM: b answers, although it neither spins nor polls every millisecond. With checks_timing, it answers sooner
 # than its timers would wake it.
@@ -139,7 +138,7 @@ wakes() {
     await_event a peer_up peer=b
     await_long_sleeps b 5000
     if checks_timing; then
-        at_least 15000000 "$(json_field rtt_ns.p50 <"$work/ping.out")" || fail "packets do not wake b"
+        at_least 15000000 "$(figure ping rtt_ns.p50)" || fail "packets do not wake b"
         read -r sleeps ticks < <(effort)
         sleep 1
         read -r sleeps_after ticks_after < <(effort)

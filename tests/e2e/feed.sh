@@ -84,6 +84,7 @@ accounts_for() {
     python3 -S - "$1" "$work/$2.out" "$work/$2.err" <<'END' || fail "$2 does not account for $1"
 import json, sys
 sent, output, reports = (open(path).read().splitlines() for path in sys.argv[1:])
+assert sent, "nothing was sent"
 events = [json.loads(line) for line in reports if line.startswith('{"event"')]
 gaps = {event["first"]: event["last"] for event in events if event["event"] == "topic_gap"}
 number = next(event["first"] for event in events if event["event"] == "topic_started")
@@ -100,6 +101,7 @@ END
 
 # has_last_prices FILE NAME: whether the subscriber's last line of each symbol is the file's.
 has_last_prices() {
+    [[ -s $1 ]] || fail "there are no prices in $1"
     awk 'NR == FNR { sent[$1] = $2; next } { got[$4] = $5 } END { for (s in sent) if (got[s] != sent[s]) exit 1 }' \
         "$1" "$work/$2.out"
 }

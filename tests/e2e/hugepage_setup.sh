@@ -77,7 +77,7 @@ expect 0 'reserved 64 pages of 2 MiB on NUMA node 1' "$hugepage_setup" --apply -
 [[ $(<"$machine/$node1") == 64 && $(<"$machine/${node1/node1/node0}") == 0 ]] || fail "the pages are on the wrong node"
 [[ -L $machine/etc/systemd/system/sysinit.target.wants/${unit##*/} ]] || fail "the unit does not start at boot"
 systemd-analyze verify "$machine/$unit" 2>"$work/verify.err" || fail "systemd does not take the unit"
-[[ ! -s $work/verify.err ]] || fail "systemd warns of the unit"
+is_empty "$work/verify.err" || fail "systemd warns of the unit"
 # The unit's commands must reproduce this reservation.
 printf '0\n' >"$machine/$node1"
 sed -n 's/^ExecStart=//p' "$machine/$unit" | sed "s|>/sys|>$machine/sys|" | sh -e
@@ -133,9 +133,9 @@ alive=$mount_point/e2e$$-alivemap_0
 exec 4>"$alive"
 flock 4
 expect 1 "$dead" "$hugepage_setup" --check --pages 9999999
-! grep -q "$alive" "$work/output" || fail "a file that a living process holds is called stale"
+lacks "$work/output" "$alive" || fail "a file that a living process holds is called stale"
 expect 1 "$dead" unshare --pid --fork --mount-proc "$hugepage_setup" --check --pages 9999999
-! grep -q "$alive" "$work/output" || fail "in a container, a file that a process outside holds is called stale"
+lacks "$work/output" "$alive" || fail "in a container, a file that a process outside holds is called stale"
 
 step "--apply removes the files of the dead only"
 expect 0 "removed $dead" "$hugepage_setup" --apply --until-boot --pages "$pages"

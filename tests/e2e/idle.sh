@@ -6,11 +6,11 @@ need_bowline
 
 # ticks: prints the node's CPU time so far.
 ticks() {
-    awk '{ sub(/^.*\) /, ""); print $12 + $13 }' "/proc/${pids[node]}/stat"
+    awk '{ sub(/^.*\) /, ""); print $12 + $13 }' "/proc/${pids[node]}/stat" | number "the node's ticks"
 }
 # A thread that spins is always in state R, also while it waits for a core.
 is_asleep() {
-    awk '$1 == "State:" && $2 != "S" { exit 1 }' "/proc/${pids[node]}"/task/*/status
+    awk '$1 == "State:" { threads++; awake += $2 != "S" } END { exit awake || !threads }' "/proc/${pids[node]}"/task/*/status
 }
 for mode in inline dedicated; do
     start node on_memif b node --json -o "mode=$mode" -o idle_sleep=1ms

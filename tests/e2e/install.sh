@@ -39,13 +39,13 @@ LD_LIBRARY_PATH=$libraries greet ./hello ./hello-c
 step "the same program with the static library: nothing of Bowline or DPDK is loaded from elsewhere"
 mv hello hello-shared
 make -s STATIC=--static CXXFLAGS=-O0 hello >&2
-! ldd hello | grep -E 'libbowline|librte' || fail "the static program loads the above"
+ldd hello | lacks - -E 'libbowline|librte' || fail "the static program loads the above"
 LD_LIBRARY_PATH=$libraries greet ./hello ./hello-shared
 
 step "with the drivers that it needs and no others"
 read -ra flags < <("$installed/bin/bowline-static-libs" host memif ixgbe)
 cc c/hello.c -o hello-rack "-I$installed/include" "${flags[@]}"
-! ldd hello-rack | grep -E 'libbowline|librte|libmlx|libxdp|libpcap|libncurses' || fail "the program loads the above"
+ldd hello-rack | lacks - -E 'libbowline|librte|libmlx|libxdp|libpcap|libncurses' || fail "the program loads the above"
 drivers=$(nm hello-rack | grep -oP 'initfn_(net|pmd)_\K[a-z0-9]+' | sort -u | xargs)
 [[ $drivers == 'ixgbe memif null ring' ]] || fail "it has the drivers $drivers"
 greet ./hello-rack ./hello
@@ -66,7 +66,7 @@ greet "$work/cmake/build/program" ./hello
 step "the command, its manual pages, its completion"
 "$installed/bin/bowline" --version | grep -q '^DPDK' || fail "bowline --version does not say which DPDK it found"
 [[ $("$installed/bin/bowline" sim --seeds 1..1) == 'seed 1: ok' ]] || fail "bowline does not run its helper program"
-! nm -C "$installed/bin/bowline" | grep -E 'bowline::sim::|run_bench' || fail "the command contains the above"
+nm -C "$installed/bin/bowline" | lacks - -E 'bowline::sim::|run_bench' || fail "the command contains the above"
 "$installed/sbin/hugepage-setup" --help >/dev/null
 [[ -f $libraries/wireshark/plugins/bowline.lua ]] || fail "the dissector is not where Wireshark looks"
 for file in alerts.yml dashboard.json; do
@@ -91,10 +91,10 @@ cp "$source_root/examples/hello.cpp" "$project/program.cpp"
 snippet meson >"$project/meson.build"
 unset PKG_CONFIG_PATH
 meson setup "$project/build" "$project" >"$work/subproject.err" || fail "meson setup failed"
-! grep -Ei 'dependency (ncurses|cli11|libpcap|gtest)' "$work/subproject.err" || fail "the library alone asks for the above"
-! grep -q -- ' -O0 ' "$project/build/compile_commands.json" || fail "the engine would be unoptimized"
-! grep -q -- -Werror "$project/build/compile_commands.json" || fail "a warning would break the user's build"
-! meson introspect --installed "$project/build" | grep -Eo '"[^"]*/(bin/bowline|sbin|share|libexec|systemd)[/"]' ||
+lacks "$work/subproject.err" -Ei 'dependency (ncurses|cli11|libpcap|gtest)' || fail "the library alone asks for the above"
+lacks "$project/build/compile_commands.json" -- ' -O0 ' || fail "the engine would be unoptimized"
+lacks "$project/build/compile_commands.json" -- -Werror || fail "a warning would break the user's build"
+meson introspect --installed "$project/build" | lacks - -Eo '"[^"]*/(bin/bowline|sbin|share|libexec|systemd)[/"]' ||
     fail "the library alone installs the above"
 ninja -C "$project/build" program.p/program.cpp.o >>"$work/subproject.err" || fail "the program does not compile"
 # Use ninja's link command on the existing build: the engine takes minutes to compile.

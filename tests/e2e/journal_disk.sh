@@ -23,7 +23,7 @@ publish() {
 }
 # The first line of a process that matches must have a group, which this prints.
 number_in() {
-    sed -En "s/.*$2.*/\1/p" "$work/$1.err" | head -n 1
+    sed -En "s/.*$2.*/\1/p" "$work/$1.err" | sed -n 1p | number "/$2/ in what $1 says"
 }
 
 step "a full disk holds the publisher, until there is room"

@@ -80,7 +80,7 @@ interface_stops_sending() {
     ip link del if_a
 }
 
-xdp_on() { ip link show "$1" | grep -o 'xdp[a-z]*' | head -1 || true; }
+xdp_on() { { ip link show "$1" || fail "there is no interface $1"; } | grep -o 'xdp[a-z]*' | head -1 || true; }
 has_no_xdp() { [[ -z $(xdp_on "$1") ]]; }
 
 # The program runs in the mode that was asked for, and is gone after the node, however that ends.

@@ -40,7 +40,7 @@ in_ns b ip neighbour flush dev eth0
 wait_for 20 "an answer to ping" in_ns b ping -q -c 1 -W 1 "$address_a" >"$work/ping.out"
 wait_for 20 "an ARP answer from the engine" watched answered
 mac=$(in_ns b ip neighbour show "$address_a" dev eth0 | awk '{ print $3 }')
-[[ $mac == "$(in_ns a cat /sys/class/net/eth0/address)" ]] || fail "the engine answers ARP with $mac"
+[[ -n $mac && $mac == "$(in_ns a cat /sys/class/net/eth0/address)" ]] || fail "the engine answers ARP with $mac"
 
 step "ping of every kind of size that fits into a frame"
 for size in 0 1 17 18 56 57 1000 1471 1472; do

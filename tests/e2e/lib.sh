@@ -30,6 +30,10 @@ clean_up() {
     local status=$? name i
     trap '' INT TERM
     set +e
+    if ((status == 0 || status == exit_left_out)) && [[ -e $work/.failed ]]; then
+        printf 'FAILED: %s\n' "$(<"$work/.failed")" >&2
+        status=1
+    fi
     if ((status != 0 && status != exit_left_out)); then
         show_outputs
     fi
@@ -58,8 +62,11 @@ show_outputs() {
     done
 }
 
+# fail WHY: fails the script. In a subshell, such as $(…) or a part of a pipeline, `exit` ends only that. The note then
+# fails the script at its next wait, or at its end.
 fail() {
     printf 'FAILED: %s\n' "$*" >&2
+    printf '%s\n' "$*" 2>/dev/null >>"$work/.failed" || true
     exit 1
 }
 
@@ -73,6 +80,16 @@ end_of_quick_part() {
     [[ ${1:-} == quick ]] || return 0
     step "the other steps run in ./run test long"
     exit 0
+}
+
+# need_case LINE: the line's first word must begin one of the script's ${cases[@]}.
+need_case() {
+    local line
+    # shellcheck disable=SC2154 # the script sets it
+    for line in "${cases[@]}"; do
+        [[ ${line%% *} != "${1%% *}" ]] || return 0
+    done
+    fail "there is no case '$1'"
 }
 
 # — what a scenario needs —
@@ -102,6 +119,7 @@ need_command() {
 check_metrics() {
     local status=0
     need_command promtool
+    [[ -s $1 ]] || fail "there are no metrics in $1"
     promtool check metrics <"$1" >"$work/promtool" 2>&1 || status=$?
     if ((status != 0 && status != 3)) ||
         grep -qvE '^bowline_(control_not_for_us|multicast_b)_[a-z_]+ .* abbreviated units$' "$work/promtool"; then
@@ -162,7 +180,8 @@ wait_for() {
     local wait_left_us=$(($1 * 1000000)) wait_what=$2 wait_since=${EPOCHREALTIME//[!0-9]/} wait_now wait_load
     local wait_pause_ms=20 wait_pause
     shift 2
-    until "$@"; do
+    until [[ ! -e $work/.failed ]] && "$@"; do
+        [[ ! -e $work/.failed ]] || fail "$(<"$work/.failed")"
         ((wait_left_us >= 0)) || fail "waited in vain for $wait_what"
         # Each attempt starts processes, so the pauses of a long wait grow to about 100 ms.
         printf -v wait_pause '0.%03d' "$wait_pause_ms"
@@ -206,7 +225,29 @@ kill_hard() {
 # says NAME REGEX: whether the process has printed a matching line (stdout or stderr). It checks the wording of a
 # message. To wait for something to happen, use await_event.
 says() {
+    need_output "$1"
     grep -Eqsi -- "$2" "$work/$1.out" "$work/$1.err"
+}
+
+need_output() {
+    [[ -e $work/$1.out || -e $work/$1.err ]] || fail "no process named '$1' has left its output"
+}
+
+# lacks FILE GREP-ARGUMENTS…: whether no line matches. Prints those that do. Unlike a negated grep, it fails if the file
+# is missing or empty, or the pattern is wrong. The file - is standard input.
+lacks() {
+    local text status=0
+    text=$(cat -- "$1") || text=''
+    [[ -n $text ]] || fail "nothing to search for '${*:2}' in $1"
+    grep "${@:2}" <<<"$text" || status=$?
+    ((status <= 1)) || fail "grep cannot search for '${*:2}'"
+    ((status == 1))
+}
+
+# is_empty FILE: whether it is empty. It must exist.
+is_empty() {
+    [[ -f $1 ]] || fail "there is no file $1"
+    (($(wc -c <"$1") == 0))
 }
 
 # lines_in FILE N: whether the file has N lines or more.
@@ -220,6 +261,7 @@ lines_in() {
 # given without quotes.
 events() {
     local line field
+    need_output "$1"
     # The closing brace leaves out a line that is still being written.
     { LC_ALL=C grep -ahs --devices=skip "^{.*\"kind\":\"$2\".*}\$" "$work/$1".{out,err} || true; } | while read -r line; do
         for field in "${@:3}"; do
@@ -283,7 +325,7 @@ let_nodes_sleep_longer() {
 
 # times_asleep NAME: prints how often the process's main thread has gone to sleep.
 times_asleep() {
-    awk '$1 == "voluntary_ctxt_switches:" { print $2 }' "/proc/${pids[$1]}/status"
+    awk '$1 == "voluntary_ctxt_switches:" { print $2 }' "/proc/${pids[$1]}/status" | number "the sleeps of $1"
 }
 
 # await_long_sleeps NAME MICROSECONDS: waits until the main thread has slept three times or more, for that long on
@@ -309,20 +351,24 @@ EOF
 }
 
 sha256() {
-    sha256sum -- "$1" | cut -d' ' -f1
+    sha256sum -- "$1" | cut -d' ' -f1 || fail "cannot read $1"
 }
 
+# same_file EXPECTED FOUND: EXPECTED must have content, unless $may_be_empty is set.
 same_file() {
-    [[ $(sha256 "$1") == $(sha256 "$2") ]] || fail "$2 ($(stat -c %s -- "$2") bytes) differs from $1 ($(stat -c %s -- "$1") bytes)"
+    [[ -s $1 || -n ${may_be_empty:-} ]] || fail "$1 is missing or empty, so there is nothing to compare"
+    cmp -s -- "$1" "$2" || fail "$2 ($(stat -c %s -- "$2") bytes) differs from $1 ($(stat -c %s -- "$1") bytes)"
 }
 
-# json_field KEY: prints a value of the one JSON object on standard input. KEY may be a.b.
+# json_field KEY: prints a value of the one JSON object on standard input. KEY may be a.b. Fails if the value is
+# missing, null or empty.
 json_field() {
     python3 -S -c 'import json, sys
 found = json.load(sys.stdin)
 for part in sys.argv[1].split("."):
     found = found[part]
-print(found)' "$1"
+print(found)
+sys.exit(found in (None, ""))' "$1" || fail "the JSON object has no value for $1"
 }
 
 # figure NAME KEY [FIELD=VALUE…]: prints a value of the process's summary. The fields choose among several summaries.
@@ -333,7 +379,19 @@ figure() {
     json_field "$2" <<<"$summary"
 }
 
-# at_least A B: whether A >= B, for decimal numbers.
+# number WHAT: prints its input, which must be one whole number. Arithmetic would take an empty value for 0.
+number() {
+    local text
+    text=$(cat)
+    [[ $text =~ ^-?[0-9]+$ ]] || fail "expected a number for $1, found '$text'"
+    printf '%s\n' "$text"
+}
+
+# at_least A B: whether A >= B, for decimal numbers. Fails if either is something else, which awk would compare as text.
 at_least() {
+    local value
+    for value in "$1" "$2"; do
+        [[ $value =~ ^-?[0-9]+(\.[0-9]+)?([eE][-+]?[0-9]+)?$ ]] || fail "expected a number to compare, found '$value'"
+    done
     awk -v a="$1" -v b="$2" 'BEGIN { exit !(a >= b) }'
 }

@@ -31,4 +31,4 @@ for i in {1..4}; do
     says "subscriber$i" "$sum\$" || fail "subscriber $i has other last prices: $(<"$work/subscriber$i.out"), not $sum"
 done
 read -r messages _ <"$work/subscriber3.out"
-((messages < 50000)) || fail "the stopped subscriber was sent $messages of 50000 prices"
+at_least 49999 "$messages" || fail "the stopped subscriber was sent $messages of 50000 prices"

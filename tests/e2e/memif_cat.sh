@@ -38,20 +38,20 @@ transfer on_memif "$work/lines" 60 --lines
 step "nothing at all"
 : >"$work/empty"
 began=$SECONDS
-transfer on_memif "$work/empty" 60
+may_be_empty=1 transfer on_memif "$work/empty" 60
 
 step "nothing was said but the figures"
 allowed='running without hugepages'
 # DPDK starts in one process of the machine at a time. A node rightly warns of a peer that is 5 seconds late.
 ((SECONDS - began < 5)) || allowed+='|has not come up'
 for side in sender receiver; do
-    ! grep -v '^{' "$work/$side.err" | grep -Ev "$allowed" || fail "$side says more than it should"
+    cat "$work/$side".{out,err} | lacks - -Ev "^\{|$allowed" || fail "$side says more than it should"
 done
 
 end_of_quick_part "$@"
 
 step "with log_level = info it says how it has started DPDK"
-transfer on_memif "$work/empty" 60 -o log_level=info
+may_be_empty=1 transfer on_memif "$work/empty" 60 -o log_level=info
 says sender 'EAL: bowline .*--lcores=' || fail "DPDK's arguments are not in the log"
 
 step "a pipe that opens late and comes in pieces"

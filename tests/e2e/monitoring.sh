@@ -149,7 +149,7 @@ topic_series market >"$work/series"
 # 100 topics and t.500, each with one subscriber.
 (($(wc -l <"$work/series") == 101 * (6 + 8))) || fail "market has $(wc -l <"$work/series") series of topics"
 grep -q 'topic="t.500"' "$work/series" || fail "metrics_topics has no effect"
-! grep -q 'topic="t.999"' "$work/series" || fail "t.999 is not beyond the limit"
+lacks "$work/series" 'topic="t.999"' || fail "t.999 is not beyond the limit"
 await_data 'bowline_omitted_series{instance="market"} == 899 * (6 + 8) + 2 * 8 + 15'
 await_data 'count(bowline_feed_open{instance="screen"}) == 200 and sum(bowline_omitted_series{instance="screen"}) == 800 * 7'
 get "http://${metrics[market]}/metrics" >"$work/metrics"

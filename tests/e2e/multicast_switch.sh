@@ -240,6 +240,9 @@ line_on_vlan() {
 
 cases=('devices 4' 'devices 6' 'publishers 4' 'publishers 6' 'memif 6' workers keys clusters line_on_groups
     line_on_vlan 'leaving 4' 'leaving 6' 'queries 4' 'queries 6')
+for case in "$@"; do
+    need_case "$case"
+done
 (($# == 0)) || cases=("$@")
 for case in "${cases[@]}"; do
     step "$case"

@@ -73,7 +73,7 @@ EOF
 # net_count dropped_a: prints a packet count; _a means sent by a. Also takes passed_a, dropped_b, passed_b and the
 # test's own counters.
 net_count() {
-    in_ns s nft list counter bridge bowline "$1" | awk '$1 == "packets" { print $2 }'
+    in_ns s nft list counter bridge bowline "$1" | awk '$1 == "packets" { print $2 }' | number "the counter $1"
 }
 
 # net_watch NAME MATCH: counts packets entering the bridge that match an nft expression.
@@ -90,7 +90,7 @@ EOF
 }
 
 net_watched() {
-    in_ns s nft list counter bridge bowline_watch "$1" | awk '$1 == "packets" { print $2 }'
+    in_ns s nft list counter bridge bowline_watch "$1" | awk '$1 == "packets" { print $2 }' | number "the counter $1"
 }
 
 net_delete() {

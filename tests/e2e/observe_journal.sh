@@ -104,7 +104,7 @@ before=$(files)
 wait_for 30 "doctor" doctor_says "(good|slows) journal sync the running node's last sync took .*"
 doctor other 1 || fail "$(cat "$work/shown")"
 shows "stops journal another process writes $folder"
-! grep -q 'journal sync' "$work/shown" || fail "doctor has tried a folder that is in use"
+lacks "$work/shown" 'journal sync' || fail "doctor has tried a folder that is in use"
 [[ $(files) == "$before" ]] || fail "the files have changed"
 
 step "a replay that would take minutes, in ctl, stat and the metrics"

@@ -59,7 +59,7 @@ in_machine /usr/bin/python3 -c 'import bowline; bowline.Engine(name="a", device=
 
 step "the container recipe's user and folder: shared memory without capabilities, network or a writable root"
 recipe() {
-    sed -n "s/^$1 //p" "$source_root/packaging/Containerfile" | grep -v apt-get
+    sed -n "s/^$1 //p" "$source_root/packaging/Containerfile" | grep -v apt-get || fail "the Containerfile has no $1"
 }
 # contained ARGUMENTS…: runs the command with the restrictions that docs/operate/CONTAINERS.md gives to podman.
 contained() {

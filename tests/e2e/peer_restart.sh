@@ -36,7 +36,7 @@ says sender 'restart' || fail "the sender does not say that its peer has restart
 # Message 1 announces the transfer; the 100 lines before the crash were acknowledged.
 says sender '102\.\.12[12]' || fail "the sender does not name messages 102..121 (and the end, 122), which may be lost"
 seq -f 'before %g' 1 100 | cmp - "$work/first.out" || fail "the first receiver got something else than was sent"
-[[ ! -s $work/second.out ]] || fail "messages were replayed into a process that never knew the stream"
+is_empty "$work/second.out" || fail "messages were replayed into a process that never knew the stream"
 kill -TERM "${pids[second]}"
 finish second 20
 

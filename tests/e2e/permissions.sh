@@ -66,7 +66,7 @@ for medium in "${media[@]}"; do
     write_rules '["b", "no name"]'
     ! reload || fail "a bad rule is taken"
     grep -q 'a.toml:6:' "$work/reload.out" || fail "the error names no line: $(<"$work/reload.out")"
-    [[ ! -s $work/b.out ]] || fail "b has read without permission"
+    is_empty "$work/b.out" || fail "b has read without permission"
     write_rules '["b"]'
     reload || fail "$(<"$work/reload.out")"
     wait_for 120 "the replay" lines_in "$work/b.out" 1000
@@ -88,5 +88,5 @@ for medium in "${media[@]}"; do
     await_event b publication_denied topic=orders subscriber=a
     stop_publisher b
     stop a
-    [[ ! -s $work/a.out ]] || fail "a has believed b"
+    is_empty "$work/a.out" || fail "a has believed b"
 done

@@ -82,7 +82,7 @@ step "packets that were not captured whole are counted, not sent"
 replay snaplen.pcap some.pcapng --speed max
 ((status == 0)) || fail "status $status"
 (($(figure replay skipped.truncated) + $(figure replay count) == 400)) || fail "packets are missing"
-! payloads "$work/some.pcapng" | grep -Evxf "$work/feed.expected" || fail "a part of a message was sent"
+payloads "$work/some.pcapng" | lacks - -Evxf "$work/feed.expected" || fail "a part of a message was sent"
 
 step "interfaces that differ, compressed"
 gzip "$work/unlike.pcapng"

@@ -39,4 +39,4 @@ pour r1 cat "$work/ticks"
 await_number old 1000
 stop old
 accounts_for "$work/ticks" old
-! grep -q 'orders\|peer_down.*"r[123]"' "$work/old.err" || fail "it reports: $(<"$work/old.err")"
+lacks "$work/old.err" 'orders\|peer_down.*"r[123]"' || fail "it reports: $(<"$work/old.err")"

@@ -80,12 +80,12 @@ END
 }
 
 switch_count() {
-    in_ns s nft list counter bridge bowline "$1" | awk '$1 == "packets" { print $2 }'
+    in_ns s nft list counter bridge bowline "$1" | awk '$1 == "packets" { print $2 }' | number "the counter $1"
 }
 
 # bytes_from MACHINE: all that it has put on the wire, by its port's counter.
 bytes_from() {
-    in_ns s cat "/sys/class/net/$1/statistics/rx_bytes"
+    in_ns s cat "/sys/class/net/$1/statistics/rx_bytes" | number "the bytes from $1"
 }
 
 # is_member MACHINE: whether the bridge passes it a group of the feed.

@@ -53,7 +53,8 @@ subscribe risk by_name risk sub md --key NONE --until-end
 input=$work/ticks start feed by_name feed pub md --lines --keyed --history 64KiB --wait-for 1 --hold-for risk --hold-limit 5min
 finish_ok feed 60
 finish_ok risk 60
-[[ $(<"$work/risk.place") == *:10001 && ! -s $work/risk.out ]] || fail "the position is $(<"$work/risk.place")"
+[[ $(<"$work/risk.place") == *:10001 ]] || fail "the position is $(<"$work/risk.place")"
+is_empty "$work/risk.out" || fail "risk has had messages of other keys"
 
 step "a reader that pauses gets the last prices without the stale ones, and that is no failure"
 subscribe_slowly screen by_name screen sub md --conflate-after 1ms --count 10000

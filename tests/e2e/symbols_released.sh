@@ -32,7 +32,7 @@ for medium in by_name on_udp; do
 
     step "$medium: the old release refuses that journal"
     ! "$OLD_BOWLINE" journal cat "$work/$medium" md >"$work/cat.out" 2>"$work/cat.err" || fail "it reads the journal"
-    [[ ! -s $work/cat.out ]] || fail "it prints: $(head -c 100 "$work/cat.out")"
+    is_empty "$work/cat.out" || fail "it prints: $(head -c 100 "$work/cat.out")"
 
     step "$medium: the new subscriber filters an old publisher's messages for itself"
     start b "$medium" b sub md --lines --key S0 --key S37 --initial-values --until-end --json

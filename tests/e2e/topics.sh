@@ -81,6 +81,7 @@ fails late 1 "cannot write standard output"
 to_full() { by_name "$@" >/dev/full; }
 start late to_full late sub md.xnas --from first --position-file "$work/full.place"
 fails late 1 "cannot write standard output: No space"
+[[ -e $work/full.place ]] || fail "there is no position file"
 ! has_passed full $((total - 1000)) || fail "the position is ahead of the output"
 stop_publisher feed
 input=$work/ticks start feed by_name feed pub md.xnas --lines --stay --json

@@ -23,7 +23,7 @@ on_loopback() {
 }
 
 datagrams_delivered() {
-    awk '$1 == "Udp:" && $2 ~ /^[0-9]/ { print $2 }' /proc/net/snmp
+    awk '$1 == "Udp:" && $2 ~ /^[0-9]/ { print $2 }' /proc/net/snmp | number "the delivered datagrams"
 }
 
 ipv6() {
@@ -190,7 +190,7 @@ a_stopped_handler_loses_nothing() {
     kill -CONT "${pids[sink]}"
     finish_ok flood 90
     [[ $(figure flood messages) == 30000 ]] || fail "$(figure flood messages) messages arrived, not 30000"
-    ! counter_is b device_rx_missed '[1-9][0-9]*' || fail "the socket has dropped packets of a window that should fit"
+    counter_is b device_rx_missed 0 || fail "the socket has dropped packets of a window that should fit"
     stop_node sink
 }
 sender_has_given_its_all() {

@@ -56,7 +56,7 @@ admitted=$(counter data_packets_admitted)
 seen=$(counter rx_packets) # before the queues' counters, since all of them may still grow
 received=$(($(counter queue_0_rx_packets) + $(counter queue_1_rx_packets)))
 ((admitted > 0 && received >= admitted)) || fail "the queues have received $received packets, of which $admitted were admitted"
-((received >= seen)) || fail "the workers have seen more packets than the queues"
+((seen > 0 && received >= seen)) || fail "the workers have seen $seen packets, and the queues $received"
 step "on the queues: $(counter queue_0_rx_packets) and $(counter queue_1_rx_packets) packets; handed over: \
 $(counter queue_0_handed_over) and $(counter queue_1_handed_over)"
 

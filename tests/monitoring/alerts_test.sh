@@ -9,6 +9,7 @@ promtool check rules --lint-fatal "$rules"
 promtool test rules "$tests"
 
 sed -n 's/^ *- alert: //p' "$rules" | sort >"$work/alerts"
+lines_in "$work/alerts" 1 || fail "no alert was found in $rules"
 sed -n 's/^ *alertname: //p' "$tests" | sort -u | diff "$work/alerts" - || fail "every alert needs a test in which it fires"
 sed -n 's/^### \(Bowline\)/\1/p' "$source_root/docs/operate/MONITORING.md" | sort | diff "$work/alerts" - ||
     fail "every alert needs a section in MONITORING.md"
