@@ -109,6 +109,16 @@ class HouseRules(unittest.TestCase):
         self.check_place("", "engine/new/a.cpp", "engine/api/a.cpp", "`engine/new/`")
         self.check_text("tests/scenarios/a.scn", "node a", "# Why.\nnode a", "what this scenario guards")
 
+    def test_checks_that_pass_on_nothing(self):
+        path = "tests/e2e/a.sh"
+        self.check_text(path, "! grep -q a file || fail", "lacks file a || fail", "use lacks")
+        self.check_text(path, "! ldd a | grep b || fail", "ldd a | lacks - b || fail", "use lacks")
+        self.check_text(path, "[[ ! -s a ]] || fail", "is_empty a || fail", "use is_empty")
+        self.check_text(path, "! says a b\nstep c\n", "! says a b || fail\nf() {\n    ! says a b\n}\n", "add || fail")
+        self.check_text(path, "python3 -m unittest discover", "python3 strict_unittest.py discover", "strict_unittest")
+        self.check_text("tests/meson.build", "[files('a.py'), '-k', 'b']",
+                        "[files('strict_unittest.py', 'a.py'), '-k', 'b']", "-k matches nothing")
+
     def test_every_form_of_import_can_close_a_cycle(self):
         for text in ("from ._a import A", "from . import _a", "import bowline._a", "from bowline import A",
                      "import bowline", "if TYPE_CHECKING:\n  from ._a import A", "def f():\n  from ._a import A"):

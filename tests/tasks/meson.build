@@ -4,6 +4,7 @@ test('tasks-check', python, args: files('check_test.py'), suite: 'tasks', timeou
 test('tasks-stages', python, args: files('stages_test.py'), suite: 'tasks', timeout: 300)
 test('tasks-lint', python, args: files('lint_test.py'), suite: 'tasks', timeout: 300)
 test('tasks-house-rules', python, args: files('house_rules_test.py'), suite: 'tasks')
+test('tasks-guards', python, args: files('guards_test.py'), timeout: 120)
 test('tasks-bench-page', python, args: files('bench_page_test.py'))
 test('tasks-generate-docs', python, args: files('generate_docs_test.py'), suite: 'tasks', timeout: 300)
 

@@ -213,6 +213,20 @@ def scenarios_are_described(tree: Tree) -> Iterator[str]:
             yield f"{path}: begin with a comment that says what this scenario guards"
 
 
+def checks_need_their_input(tree: Tree) -> Iterator[str]:
+    traps = {r"^ *! (?:.*\| )?grep\b": "this passes if its input is missing, so use lacks",
+             r"! -s ": "this passes if the file is missing, so use is_empty",
+             r"^ *! (?!.*(?:\|\||&&|\\$)).*$(?!\n *\})": "set -e ignores a negated command, so add || fail",
+             r"-m unittest\b": "this passes if -k matches nothing, so use tests/strict_unittest.py"}
+    for path, text in tree.text.items():
+        if path.startswith("tests/") and path.endswith(".sh"):
+            for pattern, advice in traps.items():
+                yield from (f"{path}:{line_of(found)}: {advice}" for found in re.finditer(pattern, text, re.MULTILINE))
+        if path.startswith("tests/") and path.endswith("meson.build"):
+            for found in re.finditer(r"^(?!.*strict_unittest).*\.py'.*'-k'", text, re.MULTILINE):
+                yield f"{path}:{line_of(found)}: this passes if -k matches nothing, so use tests/strict_unittest.py"
+
+
 def imported_modules(source: str) -> Iterator[str]:
     """The names that a module of the Python package imports from it, also in functions and for type checking."""
     for node in ast.walk(ast.parse(source)):
@@ -238,11 +252,11 @@ def python_has_no_import_cycles(tree: Tree) -> Iterator[str]:
 
 RULES = (layers, purity, worker_takes_no_lock, worker_has_no_virtual_functions, engine_state, dpdk, include_style,
          expensive_templates, assertions, lint_exemptions, sizes, folders_are_described, scenarios_are_described,
-         python_has_no_import_cycles, worker_only_sequences)
+         python_has_no_import_cycles, worker_only_sequences, checks_need_their_input)
 
 
 def main() -> int:
-    suffixes = (*SOURCES, *HEADERS, ".py", ".md", ".scn", ".txt")
+    suffixes = (*SOURCES, *HEADERS, ".py", ".md", ".scn", ".txt", ".sh", ".build")
     tree = Tree({str(file): file.read_text(errors="replace") for file in our_files() if file.suffix in suffixes})
     violations = [violation for rule in RULES for violation in rule(tree)]
     for violation in violations:
