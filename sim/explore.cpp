@@ -1,6 +1,8 @@
 #include "sim/explore.hpp"
 
+#include <algorithm>
 #include <mutex>
+#include <variant>
 
 #include <fmt/format.h>
 #include <tbb/blocked_range.h>
@@ -17,8 +19,40 @@ namespace bowline::sim {
 
 namespace {
 
-/// Wall-clock limit; a longer run counts as hung.
-constexpr Duration kPatience = Duration::s(20);
+/// The CPU time after which a run counts as hung. One that never becomes quiet may simulate 2,000 s of heartbeats.
+constexpr Duration kPatience = Duration::s(180);
+/// Attempts at shrinking wait only so long for quiet, and get only so much CPU time.
+constexpr Duration kShortWait = Duration::s(5);
+constexpr Duration kShortPatience = Duration::s(10);
+
+std::string failure_within(Duration patience, const Scenario& scenario, const std::function<bool()>& stop) {
+    const Isolated run = run_isolated(
+        [&] {
+            Arena arena;
+            return run_scenario(scenario, arena, {.trace = {}, .last_lines = 0}).failure;
+        },
+        patience, stop);
+    switch (run.end) {
+        case Isolated::End::returned:
+            return run.text;
+        case Isolated::End::broken:
+            return run.text.empty() ? "the process ended" : run.text;
+        case Isolated::End::hung:
+            return "it does not come to an end";
+        case Isolated::End::stopped:
+            break;
+    }
+    return {};
+}
+
+Scenario with_short_waits(Scenario scenario) {
+    for (Statement& statement : scenario.statements) {
+        if (Run* const run = std::get_if<Run>(&statement.what); run != nullptr && run->quiet) {
+            run->time = std::min(run->time, kShortWait);
+        }
+    }
+    return scenario;
+}
 
 }  // namespace
 
@@ -34,29 +68,29 @@ SeedResult explore_seed(std::uint64_t seed, Arena& arena, const Simulation::Trac
     return {.seed = seed, .run = run_scenario(scenario, arena, {.trace = trace, .last_lines = 0})};
 }
 
-std::string failure_of(const Scenario& scenario) {
-    const Isolated run = run_isolated(
-        [&] {
-            Arena arena;
-            return run_scenario(scenario, arena, {.trace = {}, .last_lines = 0}).failure;
-        },
-        kPatience);
-    switch (run.end) {
-        case Isolated::End::returned:
-            return run.text;
-        case Isolated::End::broken:
-            return run.text.empty() ? "the process ended" : run.text;
-        case Isolated::End::hung:
-            return "it does not come to an end";
-    }
-    return {};
+std::string failure_of(const Scenario& scenario, const std::function<bool()>& stop) {
+    return failure_within(kPatience, scenario, stop);
 }
 
-Scenario shrink_failure(const Scenario& scenario, std::size_t tries_max) {
-    const std::string failure = failure_class(failure_of(scenario));
-    return shrink(
-        scenario, [&](const Scenario& candidate) { return failure_class(failure_of(candidate)) == failure; },
-        tries_max);
+Shrunk shrink_failure(const Scenario& scenario, const std::string& failure, const std::function<bool()>& is_late,
+                      const std::function<bool()>& stop) {
+    const std::function<bool()> is_over = [&] { return stop() || is_late(); };
+    const auto is_same = [&](const std::string& other) { return failure_class(other) == failure_class(failure); };
+    // A scenario that is only slow also fails with short waits, so the result has to fail with the real ones.
+    for (const bool waits_shortly : {true, false}) {
+        const auto fails = [&](const Scenario& candidate) {
+            return is_same(
+                failure_within(kShortPatience, waits_shortly ? with_short_waits(candidate) : candidate, is_over));
+        };
+        if (!fails(scenario)) {
+            continue;
+        }
+        Scenario shrunk = shrink(scenario, fails, is_over);
+        if (std::string real = failure_of(shrunk, stop); is_same(real)) {
+            return {std::move(shrunk), std::move(real)};
+        }
+    }
+    return {scenario, failure};
 }
 
 ExploreTotals explore(const ExploreOptions& options, const std::function<void(const SeedResult&)>& failed) {

@@ -44,11 +44,18 @@ struct ExploreTotals {
 /// command to reproduce it and aborts the process.
 ExploreTotals explore(const ExploreOptions& options, const std::function<void(const SeedResult&)>& failed);
 
-/// Shrinks a failing scenario to a short one that fails the same way. Each attempt runs in its own process, so failed
-/// assertions and hangs count as ordinary failures. All other threads must be idle.
-[[nodiscard]] Scenario shrink_failure(const Scenario& scenario, std::size_t tries_max = 3000);
-/// Runs the scenario in its own process and returns the failure; empty if it passes.
-[[nodiscard]] std::string failure_of(const Scenario& scenario);
+/// Runs the scenario in its own process and returns the failure; empty if it passes, or if `stop` has returned true.
+/// Failed assertions and hangs count as ordinary failures. All other threads must be idle.
+[[nodiscard]] std::string failure_of(const Scenario& scenario, const std::function<bool()>& stop = {});
+
+struct Shrunk {
+    Scenario scenario;
+    std::string failure;
+};
+/// Shrinks a scenario with that failure to a short one that fails the same way. Each attempt runs in its own process.
+/// Once `is_late` returns true, it settles for what it has. Once `stop` does, it returns its arguments.
+[[nodiscard]] Shrunk shrink_failure(const Scenario& scenario, const std::string& failure,
+                                    const std::function<bool()>& is_late, const std::function<bool()>& stop);
 
 /// The command that reruns this seed and, if it fails, shrinks it and writes the scenario file.
 [[nodiscard]] std::string replay_command(std::uint64_t seed);

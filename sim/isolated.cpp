@@ -1,13 +1,13 @@
 #include "sim/isolated.hpp"
 
-#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <csignal>
 #include <cstdio>
-#include <ctime>
 
 #include <poll.h>
+#include <sys/prctl.h>
+#include <sys/time.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -19,7 +19,12 @@ namespace {
 
 constexpr char kReturned = 'R';
 
-[[noreturn]] void be_child(const std::function<std::string()>& work, int out) {
+[[noreturn]] void be_child(const std::function<std::string()>& work, Duration patience, int out) {
+    ::prctl(PR_SET_PDEATHSIG, SIGKILL);
+    std::signal(SIGPROF, SIG_DFL);
+    const itimerval limit{.it_interval = {},
+                          .it_value = {patience.ns() / 1'000'000'000, patience.ns() % 1'000'000'000 / 1000}};
+    ::setitimer(ITIMER_PROF, &limit, nullptr);
     // Send assertion output to the same descriptor as the result.
     ::dup2(out, STDERR_FILENO);
     std::signal(SIGABRT, SIG_DFL);
@@ -34,23 +39,16 @@ constexpr char kReturned = 'R';
     ::_exit(0);
 }
 
-std::int64_t real_ns() {
-    timespec now{};
-    ::clock_gettime(CLOCK_MONOTONIC, &now);
-    return now.tv_sec * std::int64_t{1'000'000'000} + now.tv_nsec;
-}
-
-/// Reads until EOF. Returns false if the deadline `end` passes first.
-bool read_all(int in, std::int64_t end, std::string& text) {
+/// Reads until EOF. Returns false if it is stopped first.
+bool read_all(int in, const std::function<bool()>& stop, std::string& text) {
+    constexpr int kAskEveryMs = 50;
     for (;;) {
-        const std::int64_t left_ms = (end - real_ns()) / 1'000'000;
-        pollfd ready{.fd = in, .events = POLLIN, .revents = 0};
-        const int count = ::poll(&ready, 1, static_cast<int>(std::clamp<std::int64_t>(left_ms, 0, 3'600'000)));
-        if (count < 0 && errno == EINTR) {
-            continue;
-        }
-        if (count <= 0) {
+        if (stop && stop()) {
             return false;
+        }
+        pollfd ready{.fd = in, .events = POLLIN, .revents = 0};
+        if (::poll(&ready, 1, kAskEveryMs) <= 0) {
+            continue;
         }
         std::array<char, 4096> bytes{};
         const ssize_t got = ::read(in, bytes.data(), bytes.size());
@@ -63,7 +61,7 @@ bool read_all(int in, std::int64_t end, std::string& text) {
 
 }  // namespace
 
-Isolated run_isolated(const std::function<std::string()>& work, Duration patience) {
+Isolated run_isolated(const std::function<std::string()>& work, Duration patience, const std::function<bool()>& stop) {
     std::fflush(nullptr);  // otherwise the child would repeat buffered output
     std::array<int, 2> ends{};
     BOWLINE_CHECK(::pipe(ends.data()) == 0);
@@ -71,11 +69,11 @@ Isolated run_isolated(const std::function<std::string()>& work, Duration patienc
     BOWLINE_CHECK(child >= 0);
     if (child == 0) {
         ::close(ends[0]);
-        be_child(work, ends[1]);
+        be_child(work, patience, ends[1]);
     }
     ::close(ends[1]);
     Isolated result;
-    const bool ended = read_all(ends[0], real_ns() + patience.ns(), result.text);
+    const bool ended = read_all(ends[0], stop, result.text);
     ::close(ends[0]);
     if (!ended) {
         ::kill(child, SIGKILL);
@@ -84,6 +82,8 @@ Isolated run_isolated(const std::function<std::string()>& work, Duration patienc
     while (::waitpid(child, &status, 0) < 0 && errno == EINTR) {
     }
     if (!ended) {
+        result.end = Isolated::End::stopped;
+    } else if (WIFSIGNALED(status) && WTERMSIG(status) == SIGPROF) {
         result.end = Isolated::End::hung;
     } else if (WIFEXITED(status) && WEXITSTATUS(status) == 0 && !result.text.empty() &&
                result.text.front() == kReturned) {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cctype>
+#include <initializer_list>
 #include <variant>
 #include <vector>
 
@@ -11,58 +12,71 @@ namespace {
 
 const Action* action_of(const Statement& statement) { return std::get_if<Action>(&statement.what); }
 
-/// The action that ends a fault of this kind, or `kind` itself if there is none.
-Action::Kind end_of(Action::Kind kind) {
-    switch (kind) {
-        case Action::Kind::cut:
-            return Action::Kind::heal;
-        case Action::Kind::pause:
-            return Action::Kind::resume;
-        case Action::Kind::stall:
-            return Action::Kind::unstall;
-        case Action::Kind::crash:
-        case Action::Kind::stop:
-        case Action::Kind::exit:
-        case Action::Kind::die:
-            return Action::Kind::restart;
-        case Action::Kind::exhaust:
-            return Action::Kind::restore;
-        case Action::Kind::hold:
-            return Action::Kind::release;
-        default:
-            return kind;
-    }
+bool is_disk(const Action& action, std::initializer_list<DiskDeed::Kind> kinds) {
+    return action.kind == Action::Kind::disk && std::ranges::count(kinds, action.disk.kind) != 0;
 }
 
-bool ends_something(Action::Kind kind) {
-    return kind == Action::Kind::heal || kind == Action::Kind::resume || kind == Action::Kind::unstall ||
-           kind == Action::Kind::restart || kind == Action::Kind::restore || kind == Action::Kind::release ||
-           kind == Action::Kind::clear;
+bool is_for_replicas(const Action& action, std::initializer_list<ReplicaDeed::Kind> kinds) {
+    return action.kind == Action::Kind::replicas && std::ranges::count(kinds, action.topic.replicas.kind) != 0;
+}
+
+/// Whether `fault` may last for ever without `action`.
+bool ends(const Action& action, const Action& fault) {
+    using Kind = Action::Kind;
+    using Disk = DiskDeed::Kind;
+    using Replicas = ReplicaDeed::Kind;
+    const auto is_one_of = [&](std::initializer_list<Kind> kinds) {
+        return std::ranges::count(kinds, fault.kind) != 0;
+    };
+    if (action == fault || (action.node != fault.node && action.node != kNoNode)) {
+        return false;
+    }
+    switch (action.kind) {
+        case Kind::heal:
+            return fault.kind == Kind::cut && fault.link == action.link;
+        case Kind::resume:
+            return fault.kind == Kind::pause;
+        case Kind::unstall:
+            return fault.kind == Kind::stall;
+        case Kind::restore:
+            return fault.kind == Kind::exhaust;
+        case Kind::release:
+            return fault.kind == Kind::hold;
+        case Kind::view:
+            return action.node == kNoNode && fault.kind == Kind::view;
+        case Kind::clear:
+            return is_one_of({Kind::drop, Kind::dup, Kind::corrupt, Kind::delay, Kind::hold});
+        case Kind::restart:
+            return is_one_of({Kind::crash, Kind::stop, Kind::exit, Kind::die, Kind::tear}) ||
+                   is_disk(fault, {Disk::power_cut, Disk::kill, Disk::restore});
+        default:
+            return (is_disk(action, {Disk::free}) && is_disk(fault, {Disk::full})) ||
+                   (is_disk(action, {Disk::ready}) && is_disk(fault, {Disk::busy})) ||
+                   (is_for_replicas(action, {Replicas::store_up}) &&
+                    is_for_replicas(fault, {Replicas::store_down, Replicas::store_mute}));
+    }
 }
 
 class Shrinker {
 public:
-    Shrinker(Scenario scenario, const std::function<bool(const Scenario&)>& fails, std::size_t tries_max)
-        : best_(std::move(scenario)), fails_(fails), tries_left_(tries_max) {}
+    Shrinker(Scenario scenario, const std::function<bool(const Scenario&)>& fails, const std::function<bool()>& is_over)
+        : best_(std::move(scenario)), fails_(fails), is_over_(is_over) {}
 
     Scenario run() {
-        for (bool better = true; better && tries_left_ > 0;) {
+        for (bool better = true; better && !is_over_();) {
             better = drop_actions();
             better = drop_from(&Scenario::settings) || better;
             better = drop_from(&Scenario::links) || better;
             better = drop_last_node() || better;
             better = send_less() || better;
+            better = publish_less() || better;
         }
         return std::move(best_);
     }
 
 private:
     bool attempt(Scenario candidate) {
-        if (tries_left_ == 0 || candidate == best_) {
-            return false;
-        }
-        --tries_left_;
-        if (!fails_(candidate)) {
+        if (is_over_() || candidate == best_ || !fails_(candidate)) {
             return false;
         }
         best_ = std::move(candidate);
@@ -74,7 +88,7 @@ private:
     bool drop_chunks(std::vector<Element> Scenario::*part, Removable&& removable) {
         bool any = false;
         for (std::size_t chunk = std::max<std::size_t>((best_.*part).size() / 2, 1);; chunk /= 2) {
-            for (std::size_t from = 0; from < (best_.*part).size() && tries_left_ > 0;) {
+            for (std::size_t from = 0; from < (best_.*part).size() && !is_over_();) {
                 Scenario candidate = best_;
                 std::vector<Element>& elements = candidate.*part;
                 const auto first = elements.begin() + static_cast<std::ptrdiff_t>(from);
@@ -97,52 +111,27 @@ private:
         return drop_chunks(part, [](const Element&) { return true; });
     }
 
-    [[nodiscard]] bool has(Action::Kind kind) const {
-        return std::ranges::any_of(best_.statements, [&](const Statement& statement) {
-            const Action* action = action_of(statement);
-            return action != nullptr && action->kind == kind;
-        });
-    }
-    [[nodiscard]] bool mends_something(const Action& action) const {
-        if (action.kind == Action::Kind::view && action.node == kNoNode) {
-            // A view for all nodes is needed only if there is another view to undo.
-            return std::ranges::count_if(best_.statements, [](const Statement& statement) {
-                       const Action* other = action_of(statement);
-                       return other != nullptr && other->kind == Action::Kind::view;
-                   }) > 1;
-        }
-        if (action.kind == Action::Kind::clear) {
-            return has(Action::Kind::drop) || has(Action::Kind::dup) || has(Action::Kind::corrupt) ||
-                   has(Action::Kind::delay) || has(Action::Kind::hold);
-        }
-        for (const Action::Kind kind :
-             {Action::Kind::cut, Action::Kind::pause, Action::Kind::stall, Action::Kind::crash, Action::Kind::stop,
-              Action::Kind::exit, Action::Kind::die, Action::Kind::exhaust, Action::Kind::hold}) {
-            if (end_of(kind) == action.kind && has(kind)) {
-                return true;
-            }
-        }
-        return false;
-    }
-
     bool drop_actions() {
         return drop_chunks(&Scenario::statements, [this](const Statement& statement) {
             const Action* const action = action_of(statement);
-            if (action == nullptr) {
-                return false;  // keep runs and expectations: they detect the failure
+            // Runs and expectations detect the failure, and a topic without one of its replicas never begins.
+            if (action == nullptr || is_for_replicas(*action, {ReplicaDeed::Kind::keep})) {
+                return false;
             }
-            if (action->kind == Action::Kind::disk && action->disk.kind == DiskDeed::Kind::free) {
-                return false;  // a disk that stays full holds its publisher for ever
-            }
-            const bool mends =
-                ends_something(action->kind) || (action->kind == Action::Kind::view && action->node == kNoNode);
-            return !mends || !mends_something(*action);
+            return std::ranges::none_of(best_.statements, [action](const Statement& other) {
+                const Action* const fault = action_of(other);
+                return fault != nullptr && ends(*action, *fault);
+            });
         });
     }
 
     bool drop_last_node() {
         const auto last = static_cast<NodeId>(best_.nodes.size() - 1);
-        if (last < 2) {
+        const auto is_replica = [last](const Statement& statement) {
+            const Action* const action = action_of(statement);
+            return action != nullptr && std::ranges::count(action->topic.replicas.nodes, last) != 0;
+        };
+        if (last < 2 || std::ranges::any_of(best_.statements, is_replica)) {
             return false;
         }
         Scenario candidate = best_;
@@ -170,7 +159,7 @@ private:
 
     bool send_less() {
         bool any = false;
-        for (std::size_t i = 0; i < best_.statements.size() && tries_left_ > 0; ++i) {
+        for (std::size_t i = 0; i < best_.statements.size() && !is_over_(); ++i) {
             const Action* const action = action_of(best_.statements[i]);
             if (action == nullptr || action->kind != Action::Kind::send) {
                 continue;
@@ -190,15 +179,37 @@ private:
         return any;
     }
 
+    bool publish_less() {
+        bool any = false;
+        for (std::size_t i = 0; i < best_.statements.size(); ++i) {
+            const auto halved = [&] {
+                Scenario candidate = best_;
+                TopicDeed& deed = std::get<Action>(candidate.statements[i].what).topic;
+                std::uint64_t& count = deed.kind == TopicDeed::Kind::publish ? deed.count : deed.replicas.count;
+                count = (count + 1) / 2;
+                return candidate;
+            };
+            const Action* const action = action_of(best_.statements[i]);
+            if (action != nullptr &&
+                (action->kind == Action::Kind::publish || is_for_replicas(*action, {ReplicaDeed::Kind::submit}))) {
+                while (attempt(halved())) {
+                    any = true;
+                }
+            }
+        }
+        return any;
+    }
+
     Scenario best_;
     const std::function<bool(const Scenario&)>& fails_;
-    std::size_t tries_left_;
+    const std::function<bool()>& is_over_;
 };
 
 }  // namespace
 
-Scenario shrink(Scenario scenario, const std::function<bool(const Scenario&)>& fails, std::size_t tries_max) {
-    return Shrinker(std::move(scenario), fails, tries_max).run();
+Scenario shrink(Scenario scenario, const std::function<bool(const Scenario&)>& fails,
+                const std::function<bool()>& is_over) {
+    return Shrinker(std::move(scenario), fails, is_over).run();
 }
 
 std::string failure_class(const std::string& failure) {
@@ -207,7 +218,7 @@ std::string failure_class(const std::string& failure) {
     const std::size_t colon = failure.find(": ");
     for (const char c :
          failure.starts_with("at ") && colon != std::string::npos ? failure.substr(colon + 2) : failure) {
-        if (c == ';' || c == ':') {
+        if (c == ';' || c == '\n') {
             break;
         }
         if (std::isdigit(static_cast<unsigned char>(c)) == 0 && c != '.') {

@@ -1,6 +1,5 @@
 #pragma once
 
-#include <cstddef>
 #include <functional>
 #include <string>
 
@@ -9,15 +8,15 @@
 namespace bowline::sim {
 
 /// Removes everything that a failing scenario does not need in order to fail: actions, settings, link faults, messages,
-/// nodes. Calls `fails` at most `tries_max` times, and returns a scenario for which it was true.
+/// nodes. Returns a scenario for which `fails` was true, at the latest when `is_over` is.
 ///
 /// Recovery actions (heal, resume, the last view, ...) stay while the faults they undo remain; otherwise the shrunk
 /// scenario would fail for a different reason.
 [[nodiscard]] Scenario shrink(Scenario scenario, const std::function<bool(const Scenario&)>& fails,
-                              std::size_t tries_max);
+                              const std::function<bool()>& is_over);
 
-/// Classifies a failure message, so that shrinking does not turn one failure into another. The class is the first
-/// clause, without location or numbers.
+/// Classifies a failure message, so that shrinking does not turn one failure into another. The class is the text
+/// before the first semicolon or line break, without its time and numbers.
 [[nodiscard]] std::string failure_class(const std::string& failure);
 
 }  // namespace bowline::sim

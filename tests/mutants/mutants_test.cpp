@@ -33,7 +33,7 @@ namespace {
 
 using protocol::Mutant;
 
-constexpr Duration kPatience = Duration::s(10);  // wall-clock time per file or batch of seeds
+constexpr Duration kPatience = Duration::s(10);  // CPU time per file or batch of seeds
 constexpr std::uint64_t kSeeds = 600;
 constexpr std::uint64_t kHistories = 400;
 constexpr std::uint64_t kSeedsAtOnce = 50;
@@ -88,6 +88,7 @@ std::string with_mutant(Mutant mutant, const std::function<std::string()>& work)
         case Isolated::End::broken:
             return "an assertion broke: " + run.text;
         case Isolated::End::hung:
+        case Isolated::End::stopped:
             return "it did not come to an end";
     }
     return {};

@@ -4,8 +4,8 @@
 #include <cstdint>
 #include <cstdio>
 #include <fstream>
+#include <optional>
 #include <string>
-#include <vector>
 
 #include <fmt/format.h>
 
@@ -60,6 +60,7 @@ void print_line_at_once(const std::string& line) {
 }
 
 Result<void> trace_seeds(const SeedRange& range) {
+    release_stop_signals();
     sim::Arena arena;
     std::uint64_t failed = 0;
     for (std::uint64_t seed = range.first; seed <= range.last; ++seed) {
@@ -107,15 +108,19 @@ Result<void> run_scenarios(const SimOptions& options) {
 Result<void> interrupted() { return Error{Error::Kind::system, "interrupted; the results above are partial"}; }
 
 /// Shrinks a failing seed to a short scenario file with the same failure, and prints its path.
-Result<void> write_shrunk(std::uint64_t seed, const std::string& folder) {
-    fmt::print("seed {}: shrinking ...\n", seed);
-    std::fflush(stdout);
-    const sim::Scenario shrunk = sim::shrink_failure(sim::make_scenario(seed));
+Result<void> write_shrunk(std::uint64_t seed, const std::string& failure, const std::string& folder) {
+    constexpr std::chrono::minutes kShrinkFor(2);
+    print_line_at_once(fmt::format("seed {}: shrinking for up to {} minutes ...", seed, kShrinkFor.count()));
+    const auto end = std::chrono::steady_clock::now() + kShrinkFor;
+    const sim::Shrunk shrunk = sim::shrink_failure(
+        sim::make_scenario(seed), failure, [end] { return std::chrono::steady_clock::now() >= end; }, stop_requested);
+    if (stop_requested()) {
+        return interrupted();
+    }
     const std::string path = fmt::format("{}/seed-{}.scn", folder, seed);
     std::ofstream file(path);
-    file << fmt::format("# Shrunk from `bowline sim --seeds {0}..{0}`: {1}\n", seed,
-                        first_line(sim::failure_of(shrunk)))
-         << sim::format(shrunk);
+    file << fmt::format("# Shrunk from `bowline sim --seeds {0}..{0}`: {1}\n", seed, first_line(shrunk.failure))
+         << sim::format(shrunk.scenario);
     file.close();
     if (!file) {
         return Error{Error::Kind::system, fmt::format("cannot write {}: give a directory with --out", path)};
@@ -126,13 +131,16 @@ Result<void> write_shrunk(std::uint64_t seed, const std::string& folder) {
 
 /// Runs a single seed in a child process, so that a failed assertion is shrunk like any other failure.
 Result<void> explore_one(const SimOptions& options, std::uint64_t seed) {
-    const std::string failure = sim::failure_of(sim::make_scenario(seed));
+    const std::string failure = sim::failure_of(sim::make_scenario(seed), stop_requested);
+    if (stop_requested()) {
+        return interrupted();
+    }
     if (failure.empty()) {
         fmt::print("seed {}: ok\n", seed);
         return {};
     }
     fmt::print("seed {}: {}\n", seed, failure);
-    if (const Result<void> written = write_shrunk(seed, options.out); !written) {
+    if (const Result<void> written = write_shrunk(seed, failure, options.out); !written) {
         return written;
     }
     return Error{Error::Kind::system, fmt::format("seed {} broke the contract", seed)};
@@ -142,24 +150,26 @@ Result<void> explore(const SimOptions& options, const SeedRange& range) {
     if (range.first == range.last) {
         return explore_one(options, range.first);
     }
-    std::vector<std::uint64_t> failed;
+    std::optional<sim::SeedResult> first_failed;
     const auto begun = std::chrono::steady_clock::now();
-    const sim::ExploreTotals totals = sim::explore(
-        {.first = range.first, .last = range.last, .jobs = options.jobs, .stop = stop_requested},
-        [&](const sim::SeedResult& result) {
-            failed.push_back(result.seed);
-            fmt::print("seed {}: {}\nagain: {}\n", result.seed, result.run.failure, sim::replay_command(result.seed));
-        });
+    const sim::ExploreTotals totals =
+        sim::explore({.first = range.first, .last = range.last, .jobs = options.jobs, .stop = stop_requested},
+                     [&](const sim::SeedResult& result) {
+                         first_failed = first_failed.value_or(result);
+                         print_line_at_once(fmt::format("seed {}: {}\nagain: {}", result.seed, result.run.failure,
+                                                        sim::replay_command(result.seed)));
+                     });
     const std::chrono::duration<double> took = std::chrono::steady_clock::now() - begun;
     fmt::print(
         "{} seeds in {:.1f} s: {} messages accepted, {} delivered, {} reported as undelivered; {} seeds broke the "
         "contract\n",
         totals.seeds, took.count(), totals.accepted, totals.delivered, totals.reported, totals.failed);
-    if (failed.empty()) {
+    if (!first_failed) {
         return stop_requested() ? interrupted() : Result<void>();
     }
     // Shrink only the first: the others probably share its cause, and each can be rerun with its command.
-    if (const Result<void> written = write_shrunk(failed.front(), options.out); !written) {
+    if (const Result<void> written = write_shrunk(first_failed->seed, first_failed->run.failure, options.out);
+        !written) {
         return written;
     }
     return Error{Error::Kind::system, fmt::format("{} of {} seeds broke the contract", totals.failed, totals.seeds)};
