@@ -285,6 +285,11 @@ private:
         return other < node ? other : static_cast<NodeId>(other + 1);
     }
 
+    Action& act_on_any_peer(Action::Kind kind, NodeId node) {
+        const NodeId peer = other_than(node);
+        return act(moment(), kind, node, peer);
+    }
+
     void send_from(NodeId node) {
         const std::uint64_t jobs = between(random_, 1, 5);
         for (std::uint64_t i = 0; i < jobs; ++i) {
@@ -368,7 +373,7 @@ private:
                                             std::pair(Action::Kind::forget, 20)}) {
             if (chance(random_, static_cast<std::uint64_t>(percent))) {
                 for (std::uint64_t times = between(random_, 1, 3); times > 0; --times) {
-                    act(moment(), kind, node, other_than(node));
+                    act_on_any_peer(kind, node);
                 }
             }
         }
@@ -387,10 +392,10 @@ private:
             }
             set(node, "host", "on");
             if (chance(random, 30)) {
-                act(moment(), Action::Kind::scribble, node, other_than(node));
+                act_on_any_peer(Action::Kind::scribble, node);
             }
             if (chance(random, 30)) {
-                act(moment(), Action::Kind::send, node, other_than(node)).count = 200;
+                act_on_any_peer(Action::Kind::send, node).count = 200;
             }
         }
     }

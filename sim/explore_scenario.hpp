@@ -11,6 +11,8 @@ namespace bowline::sim {
 ///
 /// The scenario ends by clearing all faults (nothing cut, armed, stalled, paused, exhausted or crashed, and all nodes
 /// in every view) and sending messages between all pairs, which must arrive. Random link faults stay active.
+///
+/// No planner draws random numbers in two arguments of one call, because compilers evaluate those in different orders.
 [[nodiscard]] Scenario make_scenario(std::uint64_t seed);
 
 }  // namespace bowline::sim

@@ -121,8 +121,9 @@ private:
             if (one_in(3)) {
                 disk(before, node, Kind::power_cut);
             } else {
-                disk(before - up_to(std::min(before, active_ / 2)), node, one_in(4) ? Kind::kill : Kind::power_cut)
-                    .after = random_.below(one_in(2) ? 8 : 40);
+                const std::uint64_t calls = random_.below(one_in(2) ? 8 : 40);
+                const Kind kind = one_in(4) ? Kind::kill : Kind::power_cut;
+                disk(before - up_to(std::min(before, active_ / 2)), node, kind).after = calls;
             }
         }
     }
@@ -138,10 +139,10 @@ private:
 
     void trouble_disk(NodeId node) {
         for (std::uint64_t changes = random_.below(3); changes > 0; --changes) {
-            disk(one_in(2) ? Duration() : up_to(active_), node, Kind::takes).times = {
-                .write = up_to(Duration::us(one_in(4) ? 2000 : 20)),
-                .sync = up_to(Duration::us(one_in(2) ? 8000 : 200)),
-                .read = up_to(Duration::us(one_in(4) ? 1000 : 20))};
+            DiskDeed& change = disk(one_in(2) ? Duration() : up_to(active_), node, Kind::takes);
+            change.times = {.write = up_to(Duration::us(one_in(4) ? 2000 : 20)),
+                            .sync = up_to(Duration::us(one_in(2) ? 8000 : 200)),
+                            .read = up_to(Duration::us(one_in(4) ? 1000 : 20))};
         }
         if (one_in(3)) {
             const Duration at = up_to(active_);
@@ -149,10 +150,13 @@ private:
             disk(at + up_to(active_ * (one_in(4) ? 10 : 1)), node, Kind::free);
         }
         if (one_in(5)) {
-            disk(up_to(active_), node, one_in(3) ? Kind::fail_write : Kind::fail_sync).after = random_.below(6);
+            const std::uint64_t calls = random_.below(6);
+            const Kind kind = one_in(3) ? Kind::fail_write : Kind::fail_sync;
+            disk(up_to(active_), node, kind).after = calls;
         }
         for (std::uint64_t harms = one_in(4) ? 1 + random_.below(4) : 0; harms > 0; --harms) {
-            disk(up_to(active_ * 2), node, one_in(4) ? Kind::lose : Kind::flip);
+            const Kind kind = one_in(4) ? Kind::lose : Kind::flip;
+            disk(up_to(active_ * 2), node, kind);
         }
     }
 

@@ -1,5 +1,6 @@
 #include "sim/multicast/plan.hpp"
 
+#include <algorithm>
 #include <cstddef>
 #include <string>
 #include <utility>
@@ -23,7 +24,8 @@ public:
         }
         configure();
         for (std::uint64_t feeds = 1 + random_.below(2); feeds > 0; --feeds) {
-            feed(any_node(), any_of({"md.a", "md.c"}));
+            const char* const name = any_of({"md.a", "md.c"});
+            feed(any_node(), name);
         }
         for (std::uint64_t faults = random_.below(5); faults > 0; --faults) {
             one_in(2) ? disturb_lines() : arm();
@@ -62,6 +64,12 @@ private:
         return action.topic;
     }
 
+    /// Such a node's application stores only what its recorder's subscription gets, so it must have no other.
+    [[nodiscard]] bool records(NodeId node) const {
+        return std::ranges::any_of(plan_.actions,
+                                   [node](const Action& it) { return it.node == node && it.topic.records; });
+    }
+
     void configure() {
         set(kNoNode, "multicast", "on");
         set(kNoNode, "multicast_b", any_of({"off", "off", "on", "vlan"}));
@@ -89,6 +97,9 @@ private:
         for (NodeId node = 0; node < nodes_; ++node) {
             if (!one_in(5)) {
                 act(up_to(active_ / 4), Action::Kind::subscribe, node, name).wants_latest = one_in(4);
+                if (records(node)) {
+                    plan_.actions.pop_back();
+                }
             }
         }
         for (std::uint64_t bursts = 2 + random_.below(3); bursts > 0; --bursts) {

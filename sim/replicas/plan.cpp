@@ -36,8 +36,9 @@ public:
             nodes, seed_);
         text += any(
             {"", "", "", "set host=log\n", "set security=sealed\n", "set multicast=on\n", "set packet_bytes=300\n"});
-        text += fmt::format("link * delay={}us jitter={}us loss={}%\n", 5 + random_.below(200), random_.below(50),
-                            any({0, 0, 1, 5}));
+        const int loss = any({0, 0, 1, 5});
+        const std::uint64_t jitter = random_.below(50);
+        text += fmt::format("link * delay={}us jitter={}us loss={}%\n", 5 + random_.below(200), jitter, loss);
         for (const std::string& node : replicas_) {
             at(0, fmt::format("disk {} takes sync={}us", node, any({20, 100, 1000})));
             begin(random_.below(2000), node);
@@ -76,9 +77,10 @@ private:
         }
         if (node == "S" || node == "T" || (is_replica && random_.below(5) == 0)) {
             const bool floods = random_.below(4) == 0;
+            const char* const keys = any({"", " keys=5"});
             act(time, node,
                 fmt::format("submit {} size={} every={}us{}", floods ? 300 : 60, any({8, 32, 600}), floods ? 100 : 1500,
-                            any({"", " keys=5"})));
+                            keys));
         }
         if (node > "S" || (is_replica && random_.below(3) == 0)) {
             act(time, node, "read");
@@ -93,13 +95,14 @@ private:
     bool may_lose_copy() { return replicas_.size() > 2 && !std::exchange(has_lost_copy_, true); }
 
     void disturb(std::uint64_t time) {
-        const std::uint64_t end = time + any<std::uint64_t>({100, 3000, 12'000, 25'000, 50'000}) + random_.below(3000);
+        const auto length = any<std::uint64_t>({100, 3000, 12'000, 25'000, 50'000});
+        const std::uint64_t end = time + length + random_.below(3000);
         const std::string node = random_.below(2) == 0 ? replicas_.front() : any_replica();
         const std::uint64_t kind = random_.below(14);
         if (kind < 3 && (!is_in_memory_ || may_lose_copy())) {
+            const char* const when = kind == 0 ? "" : any({"", " after=3", " after=9"});
             at(time, kind == 0 ? "crash " + node
-                               : fmt::format("disk {} {}{}", node, any({"power_cut", "power_cut", "kill"}),
-                                             any({"", " after=3", " after=9"})));
+                               : fmt::format("disk {} {}{}", node, any({"power_cut", "power_cut", "kill"}), when));
             restart(end, node);
         } else if (kind == 3 && !is_in_memory_) {
             at(time, "stop " + node + " linger=10ms");
