@@ -105,6 +105,7 @@ struct LogRecord {
     std::map<std::uint64_t, MessageRecord> messages = {};
     std::map<std::uint64_t, std::uint64_t> newest = {};  ///< numbers, by key
     std::map<NodeId, Hold> holds = {};
+    std::set<NodeId> openers = {};  ///< whose opens this process has had
     std::optional<JournalRecord> journal = {};
     LogId id = 0;
     LogId parent = 0;                 ///< whose files it has recovered; 0: none

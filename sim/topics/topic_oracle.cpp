@@ -62,10 +62,11 @@ void TopicOracle::on_holders(LogId id) {
     const topics::TopicSettings& settings = log.topic->settings;
     std::map<NodeId, Hold> holds;
     for (const auto& [peer, subscriber] : log.topic->subscribers) {
+        const NodeId node = node_of_peer(log.node, names_.size(), peer);
+        log.openers.insert(node);
         if (!subscriber.holds || subscriber.has_died) {
             continue;
         }
-        const NodeId node = node_of_peer(log.node, names_.size(), peer);
         if (!settings.hold_for_all && std::ranges::find(settings.hold_for, names_[node]) == settings.hold_for.end()) {
             fail(log.node, fmt::format("{} holds {} and is not named", names_[node], log.name));
         }
@@ -281,6 +282,7 @@ std::string TopicOracle::take_item(NodeId node, const LogRecord& log, Reading& r
         }
         reading.rewound.clear();
         reading.epoch = feed.epoch;
+        reading.started_in = log.id;
         reading.next = item.number;
         reading.stored =
             earliest_for(node, log.name)->interest.holds_until_stored ? std::optional(item.number - 1) : std::nullopt;

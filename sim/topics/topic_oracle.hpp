@@ -35,6 +35,7 @@ public:
         std::vector<NumberRange> initial_values;
         std::vector<NumberRange> rewound;  ///< as told since the last start
         std::uint64_t epoch = 0;
+        LogId started_in = 0;
         std::uint64_t next = 0;
         bool is_open = false;
         bool is_refused = false;
