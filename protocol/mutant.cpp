@@ -126,6 +126,7 @@ const char* name_of(Mutant mutant) {
         "r15_old_packet_taken",
         "r16_opens_once",
         "r16_offers_cut_short",
+        "r16_own_offers_end_early",
         "r16_deferred_frame_lost",
         "r16_closes_once",
         "r16_lists_once",

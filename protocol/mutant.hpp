@@ -148,6 +148,7 @@ enum class Mutant : std::uint16_t {
     // R16: subscriptions are state
     r16_opens_once,             ///< a subscription is not stated again on a new stream
     r16_offers_cut_short,       ///< offers that do not fit in one poll wait for something else to happen
+    r16_own_offers_end_early,   ///< a node offers itself no topic behind one that it may not offer
     r16_deferred_frame_lost,    ///< the frame at which a poll stops reading is skipped
     r16_closes_once,            ///< nor is its end
     r16_lists_once,             ///< nor is a request for the list of topics

@@ -541,8 +541,12 @@ bool TopicManager::read_packet(Time now, PeerIndex peer, std::span<const std::by
         }
         outbox_.pop_own();
         dispatch_control(now, outbox_.self(), command.frame);
-        if (!outbox_.has_own()) {
+        // A topic that may not be offered makes no frame, and only a frame brings the next poll here.
+        while (!outbox_.has_own() && publishing_.owes_offers(outbox_.self())) {
             publishing_.offer_next(now, outbox_.self());
+            if (protocol::mutated(protocol::Mutant::r16_own_offers_end_early)) {
+                break;
+            }
         }
     }
 }
