@@ -221,6 +221,87 @@ def topics(bowline, shapes, names, exact):
         note("sub --journal", finish(recorder))
 
 
+class Group(Pair):
+    """Commands of one version in a host group."""
+
+    def __init__(self, bowline):
+        super().__init__({})
+        self.bowline = bowline
+
+    def command(self, node, line, *files):
+        return [self.bowline, *line.split(), *files, "--json", "--name", node, "--device", f"host:{self.path('group')}",
+                *PATIENT, "-o", "journal_segment_bytes=64KiB", "-o", f"control_socket={self.path(node + '.sock')}"]
+
+    def start(self, node, line, *files):
+        with self.path(node + ".out").open("w") as output:
+            self.started.append(subprocess.Popen(self.command(node, line, *files), stdin=subprocess.PIPE, stdout=output,
+                                                 stderr=output, text=True))
+        await_listener(self.path(node + ".sock"))
+        return self.started[-1]
+
+    def ctl(self, node, line):
+        return run([self.bowline, "ctl", "--socket", self.path(node + ".sock"), *line.split()])
+
+    def output(self, node):
+        """Its whole lines so far."""
+        return self.path(node + ".out").read_text().rpartition("\n")[0]
+
+    def event(self, node, kind):
+        def found():
+            return [line for line in objects(self.output(node)) if line.get("kind") == kind]
+
+        until(f"the event {kind} of {node}", found)
+        return found()[0]
+
+
+def symbols(bowline, shapes, exact):
+    """Message keys, send times, permissions and the list of topics."""
+    with Group(bowline) as group:
+        pub = group.start("a", f"pub t --lines --keyed --timestamps --hold-for b -o journal={group.path('journal')}",
+                          "-o", "permission=t publish=a subscribe=b,lister")
+        group.start("b", "sub t --lines --label --times --from first --key ACME --until-end")
+        group.start("c", "sub t")
+        shapes["pub subscriber_denied"] = group.event("a", "subscriber_denied")
+        shapes["sub subscription_denied"] = group.event("c", "subscription_denied")
+        group.event("a", "subscriber_joined")
+        print("7 one\nACME two", file=pub.stdin, flush=True)
+        until("b to have its symbol", lambda: "ACME two" in group.output("b"))
+        line = next(line for line in group.output("b").splitlines() if line.endswith("ACME two"))
+        exact["sub --times"] = re.sub(r"Z -?\d+ ", "Z N ", re.sub(r"[-\d]{10}T[:\d]{8}\.\d{9}Z", "TIMEZ", line))
+        for name, role in ("a", "publisher"), ("b", "subscriber"):
+            shapes[f"ctl topics of a {role} of symbols"] = objects(group.ctl(name, "--json topics t"))[0]
+        shapes["topics"] = objects(run(group.command("lister", "topics t --interval 100ms --timeout 30s")))[-1]
+        pub.stdin.close()
+        shapes["sub --key summary"] = group.event("b", "summary")
+
+
+def replicas(bowline, shapes, names):
+    with Group(bowline) as group:
+        def have_the_message():
+            topics = answer_to(group.path("r1.sock"), '{"command":"replicas"}').get("topics", [])
+            return [it["last"] for topic in topics for it in topic["replicas"] if it["in_sync"]] == [1, 1]
+
+        metrics = f"127.0.0.1:{free_port()}"
+        for name, address in ("r1", metrics), ("r2", "none"):
+            group.start(name, f"node -o journal={group.path(name)} -o replicas=t=r1,r2 -o failover_after=1min "
+                              f"-o in_sync_min=1 -o metrics={address}")
+        pub = group.start("a", "pub t --lines --submit")
+        print("one", file=pub.stdin, flush=True)
+        until("both replicas to have the message", have_the_message)
+        for name, role in ("r1", "replica"), ("a", "submitter"):
+            shapes[f"ctl replicas of a {role}"] = objects(group.ctl(name, "--json replicas"))[0]
+        names["columns of ctl replicas"] = [word for line in group.ctl("r1", "replicas").splitlines()
+                                            if line.startswith("TOPIC") for word in line.split()]
+        until("the metrics of replicas", lambda: "bowline_replica_in_sync gauge" in metrics_at(metrics))
+        names["metrics of replicas"] = metrics_at(metrics)
+        pub.stdin.close()
+        shapes["pub --submit summary"] = group.event("a", "summary")
+        for order in "add-replica t r3", "replace-replica t r3 r4", "remove-replica t r4", "hand-over t r2":
+            shapes["ctl " + order] = objects(group.ctl("r1", "--json " + order))[0]
+        for kind in "leadership_gained", "leadership_lost":
+            shapes["node " + kind] = group.event("r1", kind)
+
+
 def options_of(bowline, words=()):
     """Yields every subcommand with its options."""
     page = run([bowline, *words, "--help"])
@@ -239,6 +320,8 @@ def collect(bowline, other):
     secured({"a": bowline, "b": other if has_keys else bowline}, shapes, names, exact)  # 0.1.0 has no security
     sharing(bowline, shapes)
     topics(bowline, shapes, names, exact)
+    symbols(bowline, shapes, exact)
+    replicas(bowline, shapes, names)
     for line in ("version", "devices", "doctor --name a --device null --address 10.0.0.1/24"):
         done = subprocess.run([bowline, *line.split(), "--json"], capture_output=True, timeout=60, check=False)
         shapes[line] = json.loads(done.stdout)

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """The configuration files that released versions took (RELEASE/configuration) are read by this one, and mean the same:
-RELEASE/values.json has the value of every key of each, as the C interface gives it.
+RELEASE/values.json has the value of every key of each, as the C interface gives it. "FILE as NAME" is one of the nodes
+that a file describes.
 
 usage: configuration_test.py LIBRARY [RELEASE]     LIBRARY: libbowline.so
 """
@@ -19,12 +20,13 @@ def library(path):
     bowline.bowline_config_load.argtypes = [ctypes.c_char_p, ctypes.POINTER(ctypes.c_void_p)]
     bowline.bowline_config_get.argtypes = [ctypes.c_void_p, ctypes.c_char_p, ctypes.c_char_p, ctypes.c_size_t,
                                            ctypes.c_void_p]
+    bowline.bowline_config_set.argtypes = [ctypes.c_void_p, ctypes.c_char_p, ctypes.c_char_p]
     bowline.bowline_config_validate.argtypes = [ctypes.c_void_p]
     bowline.bowline_config_destroy.argtypes = [ctypes.c_void_p]
     return bowline
 
 
-def values_of(bowline, file, keys):
+def values_of(bowline, file, node, keys):
     """What the file sets each key to, as text."""
     config = ctypes.c_void_p()
 
@@ -33,6 +35,8 @@ def values_of(bowline, file, keys):
             raise AssertionError(f"{file}: {bowline.bowline_last_error().decode()}")
 
     call(bowline.bowline_config_load(str(file).encode(), ctypes.byref(config)))
+    if node:
+        call(bowline.bowline_config_set(config, b"name", node.encode()))
     call(bowline.bowline_config_validate(config))
     values = {}
     for key in keys:
@@ -49,7 +53,8 @@ def main():
     checked = 0
     for release in releases:
         for name, expected in json.loads((release / "values.json").read_text()).items():
-            found = values_of(bowline, release / "configuration" / name, expected)
+            file, _, node = name.partition(" as ")
+            found = values_of(bowline, release / "configuration" / file, node, expected)
             assert found == expected, f"{release.name}/{name}: {found} is not {expected}"
             checked += 1
     assert checked >= 5, f"only {checked} configurations"

@@ -30,9 +30,14 @@ def answer_of(*words):
 
 
 def messages_of(journal):
-    """Each as its number, text without padding, length, epoch, message key and time."""
+    """Each as its number, text without padding, length, epoch, message key, time, and send time if it has one."""
     return [[it.number, it.data.decode().rstrip("."), len(it.data), it.epoch, it.key, it.time_ns]
+            + ([] if it.send_time_ns is None else [it.send_time_ns])
             for it in bowline.JournalReader(journal, "orders")]
+
+
+def without_time(messages):
+    return [message[:5] + message[6:] for message in messages]
 
 
 def lines_of(messages):
@@ -54,8 +59,10 @@ class Journals(unittest.TestCase):
     def serve(self, directory, name, *options, output=None):
         """Continues a journal by the message "new", and serves it to a `bowline sub` with these options."""
         device = f"host:{directory}/group"
-        with bowline.Engine(name="gateway", device=device, journal=directory / "journals" / name, **SETTINGS) as engine:
-            topic = engine.publish("orders", history_bytes=256 << 10)
+        journal = directory / "journals" / name
+        has_timestamps = any(it.send_time_ns for it in bowline.JournalReader(journal, "orders"))
+        with bowline.Engine(name="gateway", device=device, journal=journal, **SETTINGS) as engine:
+            topic = engine.publish("orders", history_bytes=256 << 10, timestamps=has_timestamps)
             topic.wait_for_sync(topic.send(b"new"), PATIENCE)
             settings = [word for key, value in SETTINGS.items() for word in ("-o", f"{key}={value}")]
             with subprocess.Popen(command("sub", "orders", "--name", "desk", "--device", device, "--timeout", "1min",
@@ -84,7 +91,7 @@ class Journals(unittest.TestCase):
                                "--count", missing, output=file)
                 self.assertEqual(output.read_text(), lines_of(old) + "new\n")
                 *kept, new = messages_of(directory / "journals" / name)
-                self.assertEqual((kept, new[:2]), (old, [len(old) + 1, "new"]))
+                self.assertEqual((kept, new[:2], len(new)), (old, [len(old) + 1, "new"], len(old[-1])))
 
     def test_a_recorder_continues_its_recording(self):
         """The journal `recorded` is a recording of the journal `closed`."""
@@ -95,7 +102,7 @@ class Journals(unittest.TestCase):
                 self.serve(directory, "closed", "--journal", recording, "--count", missing)
                 copied = messages_of(recording)
                 self.assertEqual(copied[:-missing], expected["messages"])
-                self.assertEqual([it[:5] for it in copied], [it[:5] for it in messages_of(source)])
+                self.assertEqual(without_time(copied), without_time(messages_of(source)))
                 self.assertEqual(bowline.list_journal(recording)[0].epochs, bowline.list_journal(source)[0].epochs)
                 self.assertEqual(len(bowline.list_journal(recording)), 1)
 

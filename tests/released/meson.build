@@ -1,7 +1,7 @@
 # What released versions offered, run against this one: see "Compatibility" in CONTRIBUTING.md.
 test('released-packets', executable('packets-tests', 'packets_test.cpp',
-  dependencies: [protocol, gtest],
-  cpp_args: protocol_args + isa_args + ['-DBOWLINE_RELEASED="' + meson.current_source_dir() + '"'],
+  dependencies: [control_dep, gtest],
+  cpp_args: control_args + isa_args + ['-DBOWLINE_RELEASED="' + meson.current_source_dir() + '"'],
   override_options: unoptimized,
   implicit_include_directories: false))
 
@@ -23,13 +23,29 @@ environment = ['BOWLINE=' + bowline.full_path(), 'BOWLINE_LIBRARY=' + shared_lib
 todays_package = 'PYTHONPATH=' + meson.project_source_root() / 'python'
 
 # The quick tests take the programs of the newest release alone.
-newest = '0.3.0'
+newest = '0.4.0'
 slow = {'suite': 'old-releases'}
+
+# A release in `changed_examples` keeps only those, and shares the others with the release before it.
+example_sources = {}
+changed_examples = {
+  '0.4.0': {
+    'market_data': ['market_data/feed.cpp', 'market_data/generate.cpp', 'market_data/main.cpp', 'market_data/screen.cpp',
+      'market_data/strategy.cpp'],
+    'matching_engine': ['matching_engine.cpp'],
+    'order_gateway': ['order_gateway.cpp'],
+  },
+}
+all_examples = {'hello-c': ['hello.c'], 'hello': ['hello.cpp'], 'market_data': ['market_data.cpp'],
+  'order_gateway': ['order_gateway.cpp'], 'poll_loop': ['poll_loop.cpp'], 'request_reply': ['request_reply.cpp']}
+example_scripts = {'0.3.0': ['market_data_released.sh'], '0.4.0': ['market_data.sh', 'matching_engine_released.sh']}
 
 foreach version, programs : {
   '0.1.0': {'cpp': 'whole_api.cpp', 'c': 'c_api_test.c'},
   '0.2.0': {'cpp': 'whole_api.cpp', 'c': 'c_api_test.c', 'c-rest': 'whole_api.c'},
   '0.3.0': {'cpp': 'whole_api.cpp', 'c': 'c_api_test.c', 'c-topics': 'c_topic_test.c', 'c-journal': 'c_journal_test.c'},
+  '0.4.0': {'cpp': 'whole_api.cpp', 'c': 'c_api_test.c', 'c-topics': 'c_topic_test.c', 'c-journal': 'c_journal_test.c',
+    'c-replicas': 'c_replica_test.c', 'c-rest': 'whole_api.c'},
 }
   prefix = 'released-' + version
   age = version == newest ? {} : slow
@@ -44,16 +60,22 @@ foreach version, programs : {
     endforeach
   endforeach
 
+  foreach name, sources : changed_examples.get(version, all_examples)
+    paths = []
+    foreach source : sources
+      paths += version / 'programs' / source
+    endforeach
+    example_sources += {name: paths}
+  endforeach
   released_examples = []
-  foreach source : ['hello.c', 'hello.cpp', 'market_data.cpp', 'order_gateway.cpp', 'poll_loop.cpp', 'request_reply.cpp']
-    released_examples += executable(version + '-' + source.replace('.cpp', '').replace('.', '-'),
-      version / 'programs' / source, include_directories: public_include, kwargs: as_a_user)
+  foreach name, sources : example_sources
+    released_examples += executable(version + '-' + name, sources, include_directories: public_include, kwargs: as_a_user)
   endforeach
   is_before_topics = version.version_compare('<0.3.0')
   test(prefix + '-examples', files('examples.sh'),
-    args: [meson.current_build_dir() / version + '-', 'examples.sh', is_before_topics ? [] : 'market_data_released.sh'],
-    env: is_before_topics ? ['WITH_ADDRESSES=1'] : [],
-    depends: released_examples, kwargs: released + slow + {'is_parallel': false})
+    args: [meson.current_build_dir() / version + '-', 'examples.sh', example_scripts.get(version, [])],
+    env: environment + (is_before_topics ? ['WITH_ADDRESSES=1'] : []),
+    depends: released_examples + bowline, kwargs: released + slow + {'is_parallel': false})
   if is_before_topics
     test(prefix + '-ctypes', python, args: [files(version / 'programs/hello.py'), '--self-test'],
       env: environment, kwargs: with_library + age)
@@ -61,14 +83,22 @@ foreach version, programs : {
   test(prefix + '-files', files('files.sh'), args: [bowline, version], depends: bowline_sim, kwargs: released + age)
 endforeach
 
-# The C++ program of 0.3.0 uses only what that release added. That of 0.2.0 uses the rest of its headers.
+# From 0.3.0 on, a release's C++ program uses only what that release added. Those of the earlier ones use the rest of
+# its headers.
 if soversion == '1'
-  test('released-0.3.0-cpp-rest-abi', executable('released-0.3.0-cpp-rest-abi', '0.2.0/programs/whole_api.cpp',
-    include_directories: include_directories('0.3.0/include'), kwargs: as_a_user), kwargs: released + slow)
+  foreach name, versions : {
+    '0.3.0-cpp-rest': ['0.3.0', '0.2.0'], '0.4.0-cpp-rest': ['0.4.0', '0.2.0'], '0.4.0-cpp-topics': ['0.4.0', '0.3.0'],
+  }
+    name = 'released-' + name + '-abi'
+    test(name, executable(name, versions[1] / 'programs/whole_api.cpp',
+      include_directories: include_directories(versions[0] / 'include'), kwargs: as_a_user), kwargs: released + slow)
+  endforeach
 endif
 
 # The same for Python: with today's package, and with the release's own.
-foreach version, local_peer : {'0.2.0': '0.2.0/programs/neighbour.py', '0.3.0': 'local_peer_test.py'}
+foreach version, local_peer : {
+  '0.2.0': '0.2.0/programs/neighbour.py', '0.3.0': 'local_peer_test.py', '0.4.0': '0.4.0/programs/local_peer.py',
+}
   prefix = 'released-' + version
   age = version == newest ? {} : slow
   released_package = 'PYTHONPATH=' + meson.current_source_dir() / version / 'python'
@@ -79,9 +109,17 @@ foreach version, local_peer : {'0.2.0': '0.2.0/programs/neighbour.py', '0.3.0': 
   test(prefix + '-shared-memory', python, args: files(local_peer),
     env: environment + released_package, kwargs: with_library + age)
 endforeach
+test('released-0.4.0-python-rest-abi', python, args: files('0.3.0/programs/whole_api.py'),
+  env: environment + ('PYTHONPATH=' + meson.current_source_dir() / '0.4.0/python'), kwargs: with_library + slow)
 
 # Each of these takes the data of all releases in one run.
 test('released-answers', python, args: [files('answers_test.py'), bowline], depends: whole_command,
   env: virtual_drivers, kwargs: released)
 test('released-configuration', python, args: [files('configuration_test.py'), shared_lib], kwargs: released)
 test('released-journals', python, args: files('journals_test.py'), env: environment + todays_package, kwargs: with_library)
+test('released-permissions', python, args: files('permissions_test.py'), env: environment + todays_package,
+  kwargs: with_library)
+test('released-replicas', python, args: [files('replicas_test.py'), 'InHostGroup'], env: environment + todays_package,
+  kwargs: with_library)
+test('released-replicas-etcd', python, args: [files('replicas_test.py'), 'InEtcd'], env: environment + todays_package,
+  kwargs: with_library + {'suite': 'e2e'})

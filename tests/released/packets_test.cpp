@@ -13,20 +13,29 @@
 #include <span>
 #include <sstream>
 #include <string>
+#include <tuple>
+#include <utility>
 #include <vector>
 
 #include <gtest/gtest.h>
 
+#include "control/replicas/epochs.hpp"
+#include "control/replicas/frames.hpp"
+#include "control/replicas/summary.hpp"
+#include "control/replicas/words.hpp"
+#include "control/topics/frame_words.hpp"
 #include "protocol/multicast/prefix.hpp"
 #include "protocol/security/key_message.hpp"
 #include "protocol/security/noise.hpp"
 #include "protocol/security/open_envelope.hpp"
 #include "protocol/topics/frames.hpp"
+#include "protocol/topics/records.hpp"
 #include "protocol/wire/bytes.hpp"
 #include "protocol/wire/control_body.hpp"
 #include "protocol/wire/envelope.hpp"
 #include "protocol/wire/frame.hpp"
 #include "protocol/wire/header.hpp"
+#include "protocol/wire/topic_list.hpp"
 
 namespace bowline::protocol::wire {
 namespace {
@@ -69,23 +78,96 @@ std::string hello_of(const Segment& segment) {
 
 std::string name_of_kind(topics::FrameKind kind) {
     using enum topics::FrameKind;
-    const std::map<topics::FrameKind, const char*> names = {
-        {hello, "hello"},   {offer, "offer"}, {start, "start"},  {refuse, "refuse"},     {records, "records"},
-        {part, "part"},     {ask, "ask"},     {open, "open"},    {progress, "progress"}, {close, "close"},
-        {source, "source"}, {cast, "cast"},   {uncast, "uncast"}};
+    const std::map<topics::FrameKind, const char*> names = {{hello, "hello"},
+                                                            {offer, "offer"},
+                                                            {start, "start"},
+                                                            {refuse, "refuse"},
+                                                            {records, "records"},
+                                                            {part, "part"},
+                                                            {ask, "ask"},
+                                                            {open, "open"},
+                                                            {progress, "progress"},
+                                                            {close, "close"},
+                                                            {epochs, "epochs"},
+                                                            {permission, "permission"},
+                                                            {end, "end"},
+                                                            {end_ack, "end_ack"},
+                                                            {source, "source"},
+                                                            {cast, "cast"},
+                                                            {uncast, "uncast"},
+                                                            {list, "list"},
+                                                            {list_topic, "list_topic"},
+                                                            {list_figures, "list_figures"},
+                                                            {list_subscriber, "list_subscriber"},
+                                                            {list_end, "list_end"},
+                                                            {keys, "keys"},
+                                                            {value_request, "value_request"},
+                                                            {keys_applied, "keys_applied"},
+                                                            {value, "value"},
+                                                            {values_end, "values_end"},
+                                                            {lead, "lead"},
+                                                            {replica_status, "replica_status"},
+                                                            {follow, "follow"},
+                                                            {replica_state, "replica_state"},
+                                                            {replica_start, "replica_start"},
+                                                            {submitter_join, "submitter_join"},
+                                                            {submitter_leave, "submitter_leave"},
+                                                            {resume, "resume"},
+                                                            {submitter_start, "submitter_start"},
+                                                            {committed, "committed"},
+                                                            {submitter_denied, "submitter_denied"}};
     return names.at(kind);
 }
 
 std::string flags_of(const topics::Frame& frame) {
     using enum topics::FrameKind;
-    const auto flag = [&](topics::FrameKind kind, std::uint8_t bit, const char* name) {
-        return std::string(frame.kind == kind && (frame.flags & bit) != 0 ? name : "");
-    };
-    return flag(offer, topics::kOfferJournaled, "+journaled") + flag(start, topics::kStartPrompt, "+prompt") +
-           flag(start, topics::kStartSnapshot, "+snapshot") + flag(start, topics::kStartRewound, "+rewound") +
-           flag(open, topics::kOpenLatest, "+latest") + flag(open, topics::kOpenShared, "+shared") +
-           flag(open, topics::kOpenReplay, "+replay") + flag(open, topics::kOpenEpoch, "+epoch") +
-           flag(open, topics::kOpenMulticast, "+multicast");
+    const std::vector<std::tuple<topics::FrameKind, std::uint8_t, const char*>> flags = {
+        {hello, topics::kHelloPermissions, "+permissions"},
+        {hello, topics::kHelloLists, "+lists"},
+        {hello, topics::kHelloSymbols, "+symbols"},
+        {hello, topics::kHelloReplicas, "+replicas"},
+        {offer, topics::kOfferJournaled, "+journaled"},
+        {offer, topics::kOfferReplicated, "+replicated"},
+        {start, topics::kStartPrompt, "+prompt"},
+        {start, topics::kStartSnapshot, "+snapshot"},
+        {start, topics::kStartRewound, "+rewound"},
+        {start, topics::kStartKeys, "+keys"},
+        {open, topics::kOpenLatest, "+latest"},
+        {open, topics::kOpenShared, "+shared"},
+        {open, topics::kOpenReplay, "+replay"},
+        {open, topics::kOpenEpoch, "+epoch"},
+        {open, topics::kOpenMulticast, "+multicast"},
+        {open, topics::kOpenEpochList, "+epoch_list"},
+        {open, topics::kOpenExtended, "+extended"},
+        {records, topics::kPassedFiltered, "+filtered"},
+        {records, topics::kPassedSuperseded, "+superseded"},
+        {part, topics::kPassedFiltered, "+filtered"},
+        {part, topics::kPassedSuperseded, "+superseded"},
+        {keys, topics::kKeysRemove, "+remove"},
+        {keys, topics::kKeysDrop, "+drop"},
+        {keys, topics::kKeysLast, "+last"},
+        {value_request, topics::kKeysLast, "+last"},
+        {end, topics::kEndGone, "+gone"},
+        {end_ack, topics::kEndGone, "+gone"}};
+    std::string names;
+    for (const auto& [kind, bit, name] : flags) {
+        names += frame.kind == kind && (frame.flags & bit) != 0 ? name : "";
+    }
+    return names;
+}
+
+std::string stamped_record_of(const std::byte* record) {
+    const topics::RecordWord word = topics::word_of(record);
+    std::ostringstream out;
+    out << " key=" << topics::key_of(record).value_or(0) << " sent=" << topics::stamp_of(record).value_or(0);
+    if (const auto submission = topics::submission_of(record)) {
+        const std::uint32_t bytes = topics::Submission::bytes_for(submission->name.size());
+        EXPECT_EQ(topics::RecordWord::of_submission(word.length(), word.is_keyed(), bytes).value, word.value);
+        out << " submission=" << submission->name << '/' << submission->run << '/' << submission->number;
+    } else {
+        EXPECT_EQ(topics::RecordWord::of(word.length(), word.is_keyed(), true).value, word.value);
+    }
+    return out.str();
 }
 
 std::string records_of(std::span<const std::byte> rest) {
@@ -95,11 +177,144 @@ std::string records_of(std::span<const std::byte> rest) {
         if (!word.is_record() || word.size() > rest.size()) {
             return " record refused";
         }
-        EXPECT_EQ(topics::RecordWord::of(word.length(), word.is_keyed()).value, word.value);
         out << " record=" << word.message_offset() << '/' << word.length();
+        if (word.is_stamped()) {
+            out << stamped_record_of(rest.data());
+        } else {
+            EXPECT_EQ(topics::RecordWord::of(word.length(), word.is_keyed()).value, word.value);
+        }
         rest = rest.subspan(word.size());
     }
     return out.str();
+}
+
+std::string words_of(std::span<const std::byte> bytes) {
+    std::ostringstream out;
+    for (std::size_t index = 0; index < bytes.size() / 8; ++index) {
+        out << (index == 0 ? " words=" : ",") << control::topics::word_in(bytes, index);
+    }
+    return out.str();
+}
+
+std::string permission_of(const topics::Frame& frame) {
+    using enum topics::PermissionNotice;
+    const std::map<topics::PermissionNotice, std::string> notices = {{has_rules, "has_rules"},
+                                                                     {pattern_denied, "pattern_denied"},
+                                                                     {withdrawn, "withdrawn"},
+                                                                     {pattern, "pattern"},
+                                                                     {declined, "declined"}};
+    const std::map<topics::Denial, std::string> denials = {{topics::Denial::none, "none"},
+                                                           {topics::Denial::subscriber, "subscriber"},
+                                                           {topics::Denial::publisher, "publisher"}};
+    return " notice=" + notices.at(static_cast<topics::PermissionNotice>(frame.flags)) +
+           " denial=" + denials.at(static_cast<topics::Denial>(frame.b));
+}
+
+void expect_same(const ListFrame& again, const topics::Frame& frame) {
+    EXPECT_EQ(std::tie(again.header.kind, again.header.flags, again.header.topic, again.header.a, again.header.b),
+              std::tie(frame.kind, frame.flags, frame.topic, frame.a, frame.b));
+    EXPECT_TRUE(std::ranges::equal(view_of(again.bytes()), frame.bytes));
+}
+
+std::string listed_topic_of(const topics::Frame& frame) {
+    const auto figures = decode_topic_figures(frame);
+    if (!figures) {
+        return " figures refused";
+    }
+    expect_same(encode_topic_figures(frame.a, frame.topic, *figures), frame);
+    std::ostringstream out;
+    out << " sent=" << figures->sent << " age=" << figures->age_ns << " oldest=" << figures->oldest
+        << " synced=" << figures->synced << " journal=" << static_cast<int>(figures->journal) << '/'
+        << figures->journal_bytes;
+    return out.str();
+}
+
+std::string listed_subscriber_of(const topics::Frame& frame) {
+    const auto figures = decode_subscriber_figures(frame);
+    if (!figures) {
+        return " subscriber refused";
+    }
+    expect_same(encode_subscriber_figures(frame.a, frame.topic, *figures), frame);
+    std::ostringstream out;
+    out << " name=" << figures->name << " handled=" << figures->handled << " lag=" << figures->lag
+        << " up=" << figures->is_up << " holds=" << figures->holds << " blocks=" << figures->blocks
+        << " replays=" << figures->replays;
+    return out.str();
+}
+
+std::string replica_status_of(const topics::Frame& frame) {
+    using control::replicas::Status;
+    const Status status = Status::of(frame);
+    EXPECT_TRUE(std::ranges::equal(view_of(control::topics::FrameWords(status.words()).bytes()), frame.bytes));
+    const std::vector<std::pair<std::uint64_t, const char*>> flags = {{Status::kLeads, " leads"},
+                                                                      {Status::kIsInEpoch, " in_epoch"},
+                                                                      {Status::kHearsLeader, " hears_leader"},
+                                                                      {Status::kLacksRecord, " lacks_record"},
+                                                                      {Status::kWasInSync, " was_in_sync"},
+                                                                      {Status::kIsStopping, " stopping"},
+                                                                      {Status::kTakeOver, " take_over"},
+                                                                      {Status::kHasSubmitters, " has_submitters"}};
+    std::ostringstream out;
+    for (const auto& [flag, name] : flags) {
+        out << (status.has(flag) ? name : "");
+    }
+    out << " of_orders=" << (frame.a == control::replicas::hash_of("orders")) << " epoch=" << status.epoch
+        << " copy=" << status.copy << " version=" << status.version << " number=" << status.number
+        << " round=" << status.round << " settings=" << status.settings << " log=" << status.log_epoch << '/'
+        << status.log_end;
+    return out.str();
+}
+
+std::string replica_state_of(const topics::Frame& frame) {
+    constexpr std::size_t kSerialAndSizeBytes = 16;
+    if (control::topics::word_in(frame.bytes, 1) + kSerialAndSizeBytes != frame.bytes.size()) {
+        return words_of(frame.bytes);  // only a piece
+    }
+    control::replicas::WordReader in(frame.bytes.subspan(kSerialAndSizeBytes));
+    std::ostringstream out;
+    out << words_of(frame.bytes.first(kSerialAndSizeBytes));
+    for (const control::replicas::Epoch& epoch : in.epochs()) {
+        out << " epoch=" << epoch.epoch << '/' << epoch.first;
+    }
+    const auto summary = control::replicas::Summary::read(in);
+    const auto gateway = summary.latest("gateway");
+    out << " covers=" << summary.number() << " has_forgotten=" << summary.has_forgotten()
+        << " history=" << summary.history() << " gateway=" << gateway.run << '/' << gateway.number << '/' << gateway.at;
+    return in.is_sound() ? out.str() : " state refused";
+}
+
+std::string content_of(const topics::Frame& frame) {
+    using enum topics::FrameKind;
+    switch (frame.kind) {
+        case records:
+            return records_of(frame.bytes);
+        case value:
+            return frame.b >> 32U == frame.bytes.size() ? records_of(frame.bytes) : "";
+        case open:
+            return (frame.flags & topics::kOpenExtended) != 0 ? words_of(frame.bytes) : "";
+        case start:
+            return (frame.flags & topics::kStartKeys) != 0 ? words_of(frame.bytes) : "";
+        case permission:
+            return permission_of(frame);
+        case list:
+            return " pattern=" + std::string(decode_list_pattern(frame).value_or("refused"));
+        case list_topic:
+            return " name=" + std::string(decode_listed_name(frame).value_or("refused"));
+        case list_figures:
+            return listed_topic_of(frame);
+        case list_subscriber:
+            return listed_subscriber_of(frame);
+        case replica_status:
+            return replica_status_of(frame);
+        case replica_state:
+            return replica_state_of(frame);
+        case offer:
+        case part:
+        case source:
+            return "";
+        default:
+            return words_of(frame.bytes);
+    }
 }
 
 std::string topic_frames_of(std::span<const std::byte> rest) {
@@ -114,8 +329,7 @@ std::string topic_frames_of(std::span<const std::byte> rest) {
         topics::encode_frame_header(*frame, frame->bytes.size(), again.data());
         EXPECT_TRUE(std::equal(again.begin(), again.end(), begin));
         out << ' ' << name_of_kind(frame->kind) << flags_of(*frame) << '=' << frame->topic << '/' << frame->a << '/'
-            << frame->b << '/' << frame->bytes.size()
-            << (frame->kind == topics::FrameKind::records ? records_of(frame->bytes) : "");
+            << frame->b << '/' << frame->bytes.size() << content_of(*frame);
     }
     return out.str();
 }
@@ -213,7 +427,7 @@ TEST_P(ReleasedPackets, MeanWhatTheyMeant) {
     EXPECT_GE(packets, 50U);
 }
 
-INSTANTIATE_TEST_SUITE_P(Releases, ReleasedPackets, testing::Values("0.1.0", "0.2.0", "0.3.0"));
+INSTANTIATE_TEST_SUITE_P(Releases, ReleasedPackets, testing::Values("0.1.0", "0.2.0", "0.3.0", "0.4.0"));
 
 // Each line has a prefix, a topic, and the multicast group to which the release has sent that topic.
 TEST(ReleasedMulticastGroups, AreThoseOfToday) {
@@ -315,7 +529,7 @@ TEST_P(ReleasedEnvelopes, OpenAndMeanWhatTheyMeant) {
     EXPECT_GE(payloads, 50U);
 }
 
-INSTANTIATE_TEST_SUITE_P(Releases, ReleasedEnvelopes, testing::Values("0.2.0", "0.3.0"));
+INSTANTIATE_TEST_SUITE_P(Releases, ReleasedEnvelopes, testing::Values("0.2.0", "0.3.0", "0.4.0"));
 
 }  // namespace
 }  // namespace bowline::protocol::wire

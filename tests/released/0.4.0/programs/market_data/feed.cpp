@@ -1,0 +1,112 @@
+// Publishes an ITCH file on one topic, with each message's symbol as its message key.
+#include <cerrno>
+#include <chrono>
+#include <cinttypes>
+#include <cstdint>
+#include <cstdio>
+#include <cstring>
+#include <fstream>
+#include <stdexcept>
+#include <string>
+#include <string_view>
+
+#include "bowline/bowline.hpp"
+#include "decoder.hpp"
+#include "itch.hpp"
+#include "market.hpp"
+
+namespace {
+
+class Feed {
+public:
+    explicit Feed(const std::string& device)
+        : engine_(value_of(bowline::Engine::start({.name = "feed", .device = device}))),
+          // The feed waits for the strategy, which needs every message of its symbols. It never waits for a screen.
+          topic_(value_of(engine_.publish(
+              kTopic, {.hold_for = {"strategy"}, .keys_max = 65'536, .keyed_message_max = 128, .timestamps = true}))) {}
+
+    void await_subscribers(std::uint64_t count) {
+        while (topic_.subscribers().size() < count) {
+            poll(std::chrono::milliseconds(100));
+        }
+    }
+
+    void publish(const Summary& summary, std::string_view message) {
+        bytes_.resize(sizeof summary);
+        std::memcpy(bytes_.data(), &summary, sizeof summary);
+        bytes_ += message;
+        // A system event has no message key, so every subscriber gets it.
+        const std::string_view symbol = summary.symbol.data();
+        for (;;) {
+            const bowline::SendResult sent =
+                symbol.empty() ? topic_.send(bytes_) : topic_.send_keyed(bowline::symbol_key(symbol), bytes_);
+            if (sent) {
+                return;
+            }
+            if (sent.status != bowline::SendStatus::back_pressured) {
+                throw std::runtime_error(std::string("cannot publish: ") + to_string(sent.status));
+            }
+            poll(std::chrono::milliseconds(100));
+        }
+    }
+
+    void poll_until(Clock::time_point time) {
+        for (poll({}); Clock::now() < time;) {
+            poll(std::chrono::microseconds(200));
+        }
+    }
+
+    /// Returns when the subscribers have had the rest, and a `topic_ended` event.
+    void close() {
+        if (const bowline::Result<void> closing = topic_.close(); !closing) {
+            throw std::runtime_error(closing.error().message);
+        }
+        while (!is_closed_) {
+            poll(std::chrono::milliseconds(100));
+        }
+    }
+
+private:
+    void poll(std::chrono::nanoseconds sleep) {
+        if (sleep.count() != 0) {
+            value_of(engine_.wait(sleep));
+        }
+        engine_.poll([](const bowline::Message&) {},
+                     [this](const bowline::Event& event) {
+                         is_closed_ = is_closed_ || event.kind == bowline::Event::Kind::topic_closed;
+                     });
+    }
+
+    bowline::Engine engine_;
+    bowline::Publisher topic_;
+    std::string bytes_;
+    bool is_closed_ = false;
+};
+
+}  // namespace
+
+void feed(const std::string& device, const std::string& path, std::uint64_t subscribers, std::uint64_t rate) {
+    std::ifstream file(path == "-" ? "/dev/stdin" : path, std::ios::binary);
+    if (!file) {
+        throw std::runtime_error(path + ": " + std::strerror(errno));
+    }
+    itch::Reader reader(file, path);
+    std::string_view message = reader.next();  // a wrong file fails before anybody waits
+    Feed market(device);
+    market.await_subscribers(subscribers);
+
+    Decoder decoder;
+    std::uint64_t count = 0;
+    for (const Clock::time_point start = Clock::now(); !message.empty(); message = reader.next()) {
+        const Summary* const summary = decoder.apply(message);
+        if (summary == nullptr) {
+            reader.fail("no stock directory message has named this stock; the file must begin with the day");
+        }
+        market.publish(*summary, message);
+        if (++count % 100 == 0) {
+            market.poll_until(start + std::chrono::microseconds(rate == 0 ? 0 : count * 1'000'000 / rate));
+        }
+    }
+    market.close();
+    std::printf("published %" PRIu64 " messages\n", count);
+}

@@ -1,0 +1,197 @@
+"""Today's replicas take over the directories and the records that those of released versions have left.
+
+RELEASE/replicas/STORE/ has the journals of the replicas r1, r2 and r3, their record from that store, and the position
+file of a subscriber. RELEASE/replicas.json says where the record was, at which message the position is, and what a
+subscriber of that release has read. In each set, r3 lacks the last messages and is not in sync. The others have
+stopped cleanly in the set `host`, and were killed in the set `etcd`.
+BOWLINE names the command.
+"""
+
+import contextlib
+import json
+import os
+import pathlib
+import shutil
+import struct
+import subprocess
+import sys
+import tempfile
+import time
+import unittest
+
+import bowline
+from answers import answer_to, await_listener, free_port, let_idle_nodes_sleep_longer
+
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "e2e" / "etcd"))
+import servers  # noqa: E402
+
+RELEASES = pathlib.Path(__file__).parent
+PATIENCE = 60  # seconds
+REPLICAS = "r1", "r2", "r3"
+SETTINGS = {"control_socket": "none", "suspect_after": "60s", "give_up": "120s", "journal_segment_bytes": "64KiB",
+            "idle_sleep": "200us", "peers_max": 8, "log_level": "error"}
+
+
+def crc32c(data):
+    crc = 0xFFFFFFFF
+    for byte in data:
+        crc ^= byte
+        for _ in range(8):
+            crc = crc >> 1 ^ (0x82F63B78 if crc & 1 else 0)
+    return crc ^ 0xFFFFFFFF
+
+
+def disguise_copy(path):
+    """Gives a file `replica` the present ctime of its anchor, as if the directory had never been copied.
+
+    docs/reference/JOURNAL_FORMAT.md has the layout."""
+    state = bytearray(path.read_bytes())
+    struct.pack_into("<Q", state, 40, path.with_name("replica.anchor").stat().st_ctime_ns)
+    struct.pack_into("<Q", state, 8, crc32c(state[16:]))
+    path.write_bytes(state)
+
+
+def fields_of(it):
+    return [it.number, it.data.decode().rstrip("."), len(it.data), it.epoch, it.key, it.send_time_ns, it.submitter,
+            it.submission_number]
+
+
+def take(engine, is_wanted, count):
+    items, deadline = [], time.monotonic() + PATIENCE
+    while len(items) < count:
+        assert time.monotonic() < deadline, f"expected {count} items, and got only {items}"
+        items += filter(is_wanted, engine.poll(0.01))
+    return items
+
+
+class Replicas:
+    """A subclass has the name of its `store`, restore_record() and network_of()."""
+
+    def sets(self):
+        """Copies the set of each release to `directory`, restores its record, and gives its description."""
+        listings = sorted(RELEASES.glob("*/replicas.json"))
+        self.assertTrue(listings)
+        for listing in listings:
+            kept = listing.parent / "replicas" / self.store
+            expected = json.loads(listing.read_text())[self.store]
+            with contextlib.ExitStack() as self.stack:
+                self.directory = pathlib.Path(self.stack.enter_context(tempfile.TemporaryDirectory()))
+                shutil.copytree(kept, self.directory, dirs_exist_ok=True)
+                self.record = json.loads((kept / "record.json").read_text())
+                self.restore_record(expected["record"], (kept / "record.json").read_text())
+                yield expected
+
+    def command(self, name, *words, **changes):
+        keys = {"name": name, **self.network_of(name), **SETTINGS, **changes}
+        return [os.environ["BOWLINE"], *map(str, words), *(f"-o{key}={value}" for key, value in keys.items())]
+
+    def engine(self, name):
+        return bowline.Engine(name=name, **self.network_of(name), **SETTINGS)
+
+    def start(self, *names):
+        for name in names:
+            socket = self.directory / f"{name}.sock"
+            process = self.stack.enter_context(subprocess.Popen(
+                self.command(name, "node", journal=self.directory / name, replicas="orders=" + ",".join(REPLICAS),
+                             control_socket=socket), stdout=subprocess.DEVNULL))
+            self.stack.callback(process.kill)
+            await_listener(socket)
+
+    def state(self, name="r1"):
+        def topics():
+            return answer_to(self.directory / f"{name}.sock", '{"command":"replicas"}').get("topics")
+
+        return servers.wait_for(f"the topic at {name}", topics, PATIENCE)[0]
+
+    def check_that_it_goes_on(self, expected):
+        """Each submitter sends one more message. Returns all messages."""
+        old = expected["messages"]
+        last_numbers = {submitter: number for *_, submitter, number in old}
+        new = []
+        for number, (name, last) in enumerate(last_numbers.items(), len(old) + 1):
+            with self.engine(name) as engine:
+                orders = engine.publish("orders", submit=True)
+                ready, = take(engine, lambda it: getattr(it, "kind", None) is bowline.EventKind.SUBMITTER_READY, 1)
+                self.assertEqual((name, ready.first, ready.uncertain), (name, last + 1, False))
+                orders.wait_for_commit(orders.send(b"new"), PATIENCE)
+            new.append([number, "new", name, last + 1])
+
+        with self.engine("reader") as engine:
+            engine.subscribe("orders", start="first")
+            found = [*map(fields_of, take(engine, lambda it: isinstance(it, bowline.TopicMessage), len(old + new)))]
+        self.assertEqual([it[:3] + it[4:] for it in found[:len(old)]], [it[:3] + it[4:] for it in old])
+        self.assertEqual([it[:2] + it[6:] for it in found[len(old):]], new)
+
+        servers.wait_for("all replicas to have all messages", lambda: all(
+            it["in_sync"] and it["last"] == len(found) for it in self.state()["replicas"]), PATIENCE)
+        return found
+
+    def check_that_a_subscriber_resumes(self, expected, messages):
+        self.assertEqual({it[3] for it in messages}, {it[3] for it in expected["messages"]}, "the epoch has changed")
+        rest = messages[expected["position"] - 1:]
+        output = subprocess.check_output(self.command("audit", "sub", "orders", "--lines", "--count", len(rest),
+                                                      "--position-file", self.directory / "position"), timeout=PATIENCE)
+        self.assertEqual(output.decode().splitlines(), [text.ljust(length, ".") for _, text, length, *_ in rest])
+
+    def test_they_go_on_after_an_upgrade_in_place(self):
+        """Without r3, the others cannot create a record. So they take over only if they understand the kept one."""
+        with contextlib.closing(self.sets()) as sets:
+            for expected in sets:
+                for path in self.directory.glob("r?/*/replica"):
+                    disguise_copy(path)
+                self.start("r1", "r2")
+                servers.wait_for("a leader", lambda: self.state()["leader"], PATIENCE)
+                self.start("r3")
+                self.check_that_a_subscriber_resumes(expected, self.check_that_it_goes_on(expected))
+                self.assertGreater(int(self.state()["epoch"], 16), int(self.record["epoch"], 16))
+
+    def test_copies_of_their_directories_go_on(self):
+        """Replicas may distrust a copy. If none counts as in sync, the test forces a leader, as an operator would.
+
+        That changes the epoch, and may rewind a subscriber."""
+        def has_leader():
+            state = self.state()
+            if state["error"] and all(it["up"] and not it["in_sync"] for it in state["replicas"]):
+                subprocess.run([os.environ["BOWLINE"], "ctl", "--socket", self.directory / "r1.sock", "force-leader",
+                                "orders"], stdout=subprocess.DEVNULL, check=False)
+            return state["leader"]
+
+        with contextlib.closing(self.sets()) as sets:
+            for expected in sets:
+                self.start(*REPLICAS)
+                servers.wait_for("a leader", has_leader, PATIENCE)
+                self.check_that_it_goes_on(expected)
+
+
+class InHostGroup(Replicas, unittest.TestCase):
+    store = "host"
+
+    def restore_record(self, place, text):
+        path = self.directory / "group" / place
+        path.parents[1].mkdir(mode=0o700)
+        path.parent.mkdir()
+        path.write_text(text)
+
+    def network_of(self, _):
+        return {"device": f"host:{self.directory}/group"}
+
+
+class InEtcd(Replicas, unittest.TestCase):
+    store = "etcd"
+
+    def restore_record(self, place, text):
+        self.etcd = servers.Etcd(self.directory)
+        self.etcd.start(wait=False)
+        self.stack.callback(self.etcd.kill)
+        servers.wait_for("etcd", self.etcd.answers, PATIENCE)
+        self.etcd.put(place, text)
+
+    def network_of(self, _):
+        return {"device": "udp", "address": f"127.0.0.1:{free_port()}", "views": "etcd", "etcd": self.etcd.url,
+                "cluster": "desk"}
+
+
+if __name__ == "__main__":
+    servers.PORTS = iter(free_port, None)  # this test has no network namespace of its own
+    let_idle_nodes_sleep_longer()
+    unittest.main()
