@@ -60,6 +60,7 @@ e2e_seconds = {
   'replicas': 300,
   'replicas_page': 200,
   'replicas_released': 1800,
+  'replicas_upgrade': 1800,
   'security': 240,
   'seed_bugs': 180,
   'stop_signals': 120,
@@ -86,7 +87,8 @@ e2e_alone = ['goodput_under_loss', 'hugepage_setup', 'workers']
 e2e_slow = ['clang', 'goodput_under_loss', 'multicast', 'multicast_switch', 'observe_journal', 'observe_multicast',
   'observe_topics', 'tutorial', 'udp_loopback', 'udp_network']
 e2e_other_suite = {'install': 'packages', 'packages': 'packages', 'udp_released': 'old-releases',
-  'symbols_released': 'old-releases', 'replicas_released': 'old-releases', 'desk_manifests': 'manifests'}
+  'symbols_released': 'old-releases', 'replicas_released': 'old-releases', 'replicas_upgrade': 'old-releases',
+  'desk_manifests': 'manifests'}
 # These scripts try many variants of one feature. They are slow, and the quick tests run them with these arguments.
 e2e_quick_part = {
   'containers': ['quick'],

@@ -3,8 +3,12 @@
 
 history() { git -c safe.directory="$source_root" -C "$source_root" "$@"; }
 
-# build_release COMMIT: exports the path of its command as OLD_BOWLINE.
+# build_release COMMIT [OPTIONS…]: exports the path of its command as OLD_BOWLINE. The options are meson's. Nothing is
+# built if OLD_BOWLINE already names a command of that commit.
 build_release() {
+    if [[ -n ${OLD_BOWLINE:-} && $("$OLD_BOWLINE" version) == *"commit $1"* ]]; then
+        return
+    fi
     cd "$source_root" || fail "cannot enter $source_root"
     source tools/tasks/build.sh
     need_command git meson ninja
@@ -19,7 +23,7 @@ build_release() {
     (
         cd "$work/source" &&
             configure_quickly ../build -Doptimization=0 "-Dcpp_args=-g0 '-fmacro-prefix-map=$work/='" \
-                -Dtests=false -Dbench_peers=disabled &&
+                -Dtests=false -Dbench_peers=disabled "${@:2}" &&
             cd .. && compile build -j "$cores" tools/bowline
     ) >"$work/build.err" 2>&1 || fail "it does not build"
     export OLD_BOWLINE=$work/build/tools/bowline
