@@ -140,11 +140,20 @@ share_lib = static_library('bowline-share',
   kwargs: with_engine)
 # Linked whole, so that they come before the cold code: see hot_parts.
 hot_commands = [unicast_commands_lib, topic_commands_lib, share_lib, traffic_lib]
+for_the_demo = with_engine + {'override_options': cold, 'build_by_default': false}
+demo_workers_lib = static_library('bowline-demo-workers', 'demo_workers.cpp', kwargs: for_the_demo)
 bowline_demo = executable('bowline-demo',
-  link_whole: hot_parts + hot_commands + static_library('bowline-demo-main', 'demo_main.cpp', override_options: cold,
-    build_by_default: false, kwargs: with_engine),
+  link_whole: hot_parts + hot_commands + demo_workers_lib +
+    static_library('bowline-demo-main', 'demo_main.cpp', kwargs: for_the_demo),
   build_by_default: false,
   kwargs: with_engine)
+# For `./run example`: the C++ API, from the same objects.
+demo_library = shared_library('bowline-demo',
+  link_whole: hot_parts + demo_workers_lib + cold_parts,
+  link_args: '-Wl,--version-script=' + library_map,
+  link_depends: library_map,
+  dependencies: library_deps,
+  build_by_default: false)
 
 # — the other subcommands —
 

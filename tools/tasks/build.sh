@@ -70,32 +70,47 @@ configure_sanitized() {
     configure_quickly "$1" -Doptimization=1 "-Db_sanitize=$2" -Db_lundef=false "-Dcpp_args=${flags[*]@Q}" "${@:3}"
 }
 
-# build_release TARGET…: builds the given targets, by default the installed ones.
+# build_release TARGET…
 build_release() {
     configure build --buildtype=release -Dtests=false
-    local targets=("$@") status=0
-    ((${#targets[@]} > 0)) || mapfile -t targets < <(installed_targets build)
-    compile build "${targets[@]}" || status=$?
+    local status=0
+    compile build "$@" || status=$?
     give_back build
     return "$status"
 }
 
-# Builds the demo's program, and sets demo_program to its path. Clang needs about half of g++'s time. The release build
-# is used instead if it has been made already, if the user has chosen a compiler, or if there is no clang.
-# shellcheck disable=SC2034 # the caller reads demo_program
+# Builds all that is installed. The library and the command come first, since most users need nothing else.
+build_everything() {
+    local all first cores
+    cores=$(nproc)
+    # The figures are minutes of one core.
+    [[ -e build/tools/bowline ]] ||
+        printf 'On %d cores, the library and the command take about %d minutes, and the simulator and the benchmarks %d more.\n' \
+            "$cores" $((14 / cores + 1)) $((9 / cores + 1))
+    configure build --buildtype=release -Dtests=false
+    mapfile -t all < <(installed_targets build)
+    mapfile -t first < <(printf '%s\n' "${all[@]}" | grep -E '^(tools/bowline|engine/libbowline\.so.*)$')
+    build_release "${first[@]}" || return
+    printf 'The library and build/tools/bowline are ready. You can use them now, or stop the rest with Ctrl-C.\n'
+    build_release "${all[@]}"
+}
+
+# build_demo TARGET…: builds those targets for the demo, and sets demo_folder and demo_compiler. Clang needs
+# about half of g++'s time. The release build is used instead if it has been made already, if the user has chosen a
+# compiler, or if there is no clang.
+# shellcheck disable=SC2034 # the caller reads the variables
 build_demo() {
-    local target=tools/bowline-demo status=0
-    if [[ -e build/tools/bowline || -e build/$target || -n ${CXX:-} ]] || ! provide_clang; then
-        demo_program=$PWD/build/$target
-        build_release "$target"
+    local status=0
+    if [[ -e build/tools/bowline || -e build/tools/bowline-demo || -n ${CXX:-} ]] || ! provide_clang; then
+        demo_folder=build demo_compiler=${CXX:-c++}
+        build_release "$@"
         return
     fi
-    demo_program=$PWD/build-demo/$target
+    demo_folder=build-demo demo_compiler=$(find_clang)
     configure_with_clang build-demo --buildtype=release -Dtests=false -Doptimize_cold=false
-    compile build-demo "$target" || status=$?
+    compile build-demo "$@" || status=$?
     give_back build-demo
-    ((status == 0)) || return "$status"
-    printf 'This is a quick build by clang. After ./run build, the demo measures the release build.\n'
+    return "$status"
 }
 
 # Whether clang is installed. As root, it tries to install clang first. Other users are not asked for a password.
