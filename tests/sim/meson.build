@@ -24,6 +24,7 @@ sim_tests = executable('sim-tests',
     'scenario/parse_test.cpp',
     'scenario/run_test.cpp',
     'security_test.cpp',
+    'shrink_test.cpp',
     'sim_port_test.cpp',
   ),
   dependencies: [sim_dep, gtest, rapidcheck],
@@ -52,3 +53,14 @@ test('explore-replicas', bowline, args: ['sim', '--seeds', '1000001..1000050'], 
 test('explore-more-replicas', bowline, args: ['sim', '--seeds', '1000051..1001000'], env: 'MALLOC_PERTURB_=0',
   kwargs: explored + {'suite': ['explore', 'slow']})
 test('explore-exhaustive', bowline, args: ['sim', '--exhaustive', '--budget', 'small'], kwargs: explored)
+test('seeds', executable('seeds-tests', 'seeds_test.cpp', dependencies: [sim_dep, gtest], cpp_args: sim_args + isa_args,
+  override_options: unoptimized, implicit_include_directories: false), suite: 'dpdk')
+
+# Each kind of seed has its own range: see sim/replicas/plan.hpp.
+foreach kind, range_and_count : {
+  'streams': ['3000001', '999999999999', '5000'],
+  'replicas': ['1001001', '2000000', '500'],
+}
+  test('new-seeds-' + kind, files('new_seeds.sh'), args: [bowline, range_and_count], env: 'MALLOC_PERTURB_=0',
+    depends: bowline_sim, suite: 'new-seeds', is_parallel: false, verbose: true, timeout: 900)
+endforeach

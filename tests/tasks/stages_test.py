@@ -17,6 +17,10 @@ program = executable('program', 'program.c', install: true)
 subdir('tests')
 subdir('tools')
 """
+TOOLS = """
+executable('bowline-demo', '../program.c')
+executable('bowline', '../program.c', install: true)
+"""
 TESTS = """
 note = find_program('note.sh')
 foreach name, suites : {
@@ -25,7 +29,7 @@ foreach name, suites : {
   'mutant': ['mutants'], 'parser': ['fuzz'], 'lean': ['small'], 'bounds': ['release'], 'scripts': ['tasks'],
   'some-seeds': ['explore'], 'every-order': ['mutants', 'slow'], 'api': ['tsan-api'], 'old': ['old-releases'],
   'interpreter': ['pythons'], 'packages': ['packages'], 'faults': ['chaos'], 'timed': ['timing'],
-  'tidy': ['tidy'], 'compose': ['manifests'], 'more-seeds': ['explore', 'slow'],
+  'tidy': ['tidy'], 'compose': ['manifests'], 'more-seeds': ['explore', 'slow'], 'new-seeds': ['new-seeds'],
 }
   test(name, note, args: name, suite: suites, depends: program, is_parallel: name not in ['device', 'guest'])
 endforeach
@@ -50,7 +54,7 @@ CI = ["bounds", "mutant", "plain", "some-seeds", "threads", "threads"]
 # The stage `searches` runs "plain" and "threads" again, with all of UBSan's checks.
 SLOW = sorted(CI + ["api", "device", "every-order", "faults", "feed", "guest", "interpreter", "lean", "nodes", "old",
                     "packages", "parser", "plain", "promises", "scripts", "seeds", "threads", "tidy", "timed",
-                    "compose", "more-seeds"])
+                    "compose", "more-seeds", "new-seeds"])
 
 
 class Stages(unittest.TestCase):
@@ -63,7 +67,7 @@ class Stages(unittest.TestCase):
         (cls.root / "tests").mkdir()
         shutil.copy(ROOT / "tests/apart.sh", cls.root / "tests")
         files = {"meson.build": PROJECT, "tests/meson.build": TESTS, "tests/note.sh": NOTE,
-                 "tools/meson.build": "executable('bowline-demo', '../program.c')\n",
+                 "tools/meson.build": TOOLS,
                  "program.c": "#warning new to this compiler\nint main(void) { return 0; }\n",
                  **{f"tools/tasks/{name}": text for name, text in STAND_INS.items()}}
         for name, text in files.items():
@@ -165,6 +169,13 @@ class Stages(unittest.TestCase):
             status, output, _ = self.run_task("build", **variables)
             self.assertIn("new to this compiler", output)
             self.assertEqual(status, expected, output)
+
+    def test_a_build_says_how_long_it_takes_and_makes_the_command_first(self):
+        shutil.rmtree(self.root / "build", ignore_errors=True)
+        status, output, _ = self.run_task("build")
+        self.assertEqual(status, 0, output)
+        self.assertRegex(output, r"(?s)about \d+ minutes.*Linking target tools/bowline\n.*are ready.*Linking target program\n")
+        self.assertNotIn("minutes", self.run_task("build")[1])
 
     def test_the_demo_prefers_clang_until_there_is_a_release_build(self):
         shutil.rmtree(self.root / "build", ignore_errors=True)

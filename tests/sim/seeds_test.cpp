@@ -1,0 +1,28 @@
+// A program of its own, so that the tests of the release build also run it, and both compilers are compared.
+#include <cstdint>
+
+#include <gtest/gtest.h>
+
+#include "control/replicas/frames.hpp"
+#include "sim/explore_scenario.hpp"
+#include "sim/replicas/plan.hpp"
+
+namespace bowline::sim {
+namespace {
+
+std::uint64_t hash_of_seeds(std::uint64_t first, std::uint64_t count) {
+    std::uint64_t hash = 0;
+    for (std::uint64_t seed = first; seed != first + count; ++seed) {
+        hash = control::replicas::hash_of(format(make_scenario(seed)), hash);
+    }
+    return hash;
+}
+
+// After a change to a planner, put the new numbers here, and run the stage `optimized`.
+TEST(Seeds, ASeedIsTheSameScenarioWithEveryCompiler) {
+    EXPECT_EQ(hash_of_seeds(1, 500), 278040962395039324U);
+    EXPECT_EQ(hash_of_seeds(kFirstReplicaSeed, 100), 16997993927004211642U);
+}
+
+}  // namespace
+}  // namespace bowline::sim
