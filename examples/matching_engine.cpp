@@ -108,7 +108,7 @@ int run_engine(bowline::Engine& engine) {
         engine.poll(matching);
         std::fflush(stdout);
     }
-    engine.stop(matching);  // a leader hands over
+    engine.stop(matching, std::chrono::seconds(20));  // a leader hands over, and the last replica waits for subscribers
     std::fprintf(stderr, "matched up to order %" PRIu64 "\n", matching.last_order());
     return matching.is_book_wrong() ? fail("some orders are gone, so the book cannot be rebuilt") : 0;
 }

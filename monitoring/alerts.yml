@@ -172,6 +172,16 @@ groups:
           summary: "{{ $labels.instance }} hears no leader of {{ $labels.topic }}."
           runbook: docs/operate/MONITORING.md#bowlinereplicanoleader
 
+      # This one also fires if no replica is left to raise the one above.
+      - alert: BowlineLeaderUnreachable
+        expr: bowline_feed_has_leader == 0 or bowline_submitter_has_leader == 0
+        for: 30s
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.instance }} reaches no leader of {{ $labels.topic }}."
+          runbook: docs/operate/MONITORING.md#bowlineleaderunreachable
+
       - alert: BowlineReplicaOutOfSync
         expr: bowline_replica_in_sync == 0 and ignoring (replica) bowline_replica_leads == 1
         for: 1m

@@ -325,8 +325,11 @@ enum class Mutant : std::uint16_t {
     r38_table_not_sent,       ///< NATS 6486: a new replica lacks the submitters from before retention
     r38_forgets_silently,     ///< a restarted submitter that the topic has forgotten is taken for a new one
     // R39: subscribing
-    r39_shows_uncommitted,  ///< Aeron 1898: a follower delivers all that it has
-    r39_ahead_is_rewound,   ///< a subscriber that is ahead of a replica is told of a rewind
+    r39_shows_uncommitted,    ///< Aeron 1898: a follower delivers all that it has
+    r39_ahead_is_rewound,     ///< a subscriber that is ahead of a replica is told of a rewind
+    r39_last_replica_leaves,  ///< the last replica stops before a subscriber has moved over to it
+    r39_no_leader_untold,     ///< subscribers and submitters wait for a leader in silence
+    r39_deposed_untold,       ///< a replaced leader lets subscribers and submitters believe that it leads
     // R40: liveness
     r40_deaf_claims,        ///< TigerBeetle 476: a replica that hears nobody replaces a healthy leader
     r40_unreachable_stays,  ///< TigerBeetle 3528: a leader that no submitter reaches stays

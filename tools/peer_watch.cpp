@@ -88,6 +88,10 @@ std::string describe(const Event& event) {
             return fmt::format("submitting to '{}' from number {}", topic, event.first);
         case Event::Kind::submissions_uncertain:
             return fmt::format("submissions {}..{} may be missing from '{}'", event.first, event.last, topic);
+        case Event::Kind::leader_down:
+            return fmt::format("'{}' has no leader", topic);
+        case Event::Kind::leader_up:
+            return fmt::format("'{}' leads '{}'", name, topic);
     }
     return fmt::format("event {} of '{}'", static_cast<int>(event.kind), name);
 }

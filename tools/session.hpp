@@ -36,6 +36,12 @@ struct Session {
     std::unique_ptr<AbsenceWarning> absence = {};
 };
 
+/// How long the stop of a subcommand's engine may wait. The last replica of a topic needs time for subscribers that are
+/// behind.
+inline std::chrono::seconds linger_of(const Config& config) {
+    return std::chrono::seconds(config.replicas.empty() || config.journal.empty() ? 1 : 20);
+}
+
 /// Whether `control_socket = auto` opens a socket.
 enum class CtlSocket : std::uint8_t { only_if_named, by_default };
 

@@ -227,6 +227,9 @@ void Replica::serve(Time now) {
         report_trouble();
     }
     has_told_of_stop_ = is_stopping_;
+    if (is_stopping_) {
+        log_.set_has_heir(has_heir());
+    }
     node_.serve_by(heartbeat_at_);
 }
 
@@ -286,9 +289,33 @@ void Replica::send_statuses() {
 
 // — the stop —
 
-void Replica::begin_stop() { is_stopping_ = true; }
+/// The status goes first. So of two replicas that stop at once, one at least knows that it is the last.
+void Replica::begin_stop() {
+    is_stopping_ = true;
+    send_statuses();
+}
 
-bool Replica::is_drained() const { return has_told_of_stop_ && (!leading_ || best_successor() == nullptr); }
+bool Replica::has_heir() const {
+    return std::ranges::any_of(others_, [this](const Other& other) {
+        return is_heard(other) && !other.status->has(Status::kIsStopping) && other.status->has(Status::kIsInEpoch) &&
+               other.status->log_end > log_.shown() && !log_.is_unaware(*other.peer);
+    });
+}
+
+bool Replica::is_drained() const {
+    const bool is_copying = log_.is_ready() && log_.is_showing() && log_.shown() < commit_ && !has_heir() &&
+                            (is_leading_log() || is_following_log());
+    return has_told_of_stop_ && !is_copying && (!leading_ || best_successor() == nullptr);
+}
+
+void Replica::end() {
+    for (const PeerIndex peer : log_.left_behind()) {
+        log(LogLevel::warning, fmt::format("the last replica stops although '{}' has not read all messages; that node "
+                                           "gets the rest once a replica is back",
+                                           node_.name_of(peer)));
+    }
+    log_.end();
+}
 
 ReplicaFigures Replica::figures() const {
     ReplicaFigures figures{.topic = settings_.topic,

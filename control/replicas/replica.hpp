@@ -47,9 +47,9 @@ public:
     void on_order(Time now, std::shared_ptr<Order> order);
 
     void begin_stop();
-    /// Whether it has handed over, or cannot.
+    /// Whether it has handed over or cannot, and offers all that it knows to be committed.
     [[nodiscard]] bool is_drained() const;
-    void end() { log_.end(); }
+    void end();
 
 private:
     /// Another replica.
@@ -134,6 +134,8 @@ private:
     void enter_epoch(Time now, std::uint64_t epoch);
     [[nodiscard]] Status status() const;
     void send_statuses();
+    /// Whether another replica knows that this one is stopping, and goes on.
+    [[nodiscard]] bool has_heir() const;
     void log(LogLevel level, const std::string& text) const;
 
     // replica_record.cpp

@@ -51,8 +51,14 @@ void Replica::step_down() {
         stop_serving(other);
         other.is_joining = false;
     }
+    const bool tells = !protocol::mutated(protocol::Mutant::r39_deposed_untold);
     for (auto& [peer, client] : clients_) {
-        client.phase = Client::Phase::joined;
+        if (std::exchange(client.phase, Client::Phase::joined) != Client::Phase::joined && tells) {
+            node_.send(peer, FrameKind::resigned, key_, epoch_, {client.run});
+        }
+    }
+    if (tells) {
+        log_.resign(now_);
     }
     if (leading_->is_announced) {
         node_.tell(topics::Item::Kind::deposed, log_.label(), 0, epoch_);

@@ -264,6 +264,30 @@ void ReplicaLog::announce(Time now, std::uint64_t epoch) {
     }
 }
 
+void ReplicaLog::resign(Time now) {
+    if (is_showing() && shown_->leader_epoch != 0) {
+        node_.publishing.announce(now, *shown_, 0);
+    }
+}
+
+void ReplicaLog::set_has_heir(bool has) {
+    if (is_showing()) {
+        shown_->has_heir = has;
+    }
+}
+
+std::vector<PeerIndex> ReplicaLog::left_behind() const {
+    std::vector<PeerIndex> peers;
+    if (is_showing() && !shown_->has_heir) {
+        for (const auto& [peer, subscriber] : shown_->subscribers) {
+            if (subscriber.is_up && subscriber.handled < shown() && peer != node_.self()) {
+                peers.push_back(peer);
+            }
+        }
+    }
+    return peers;
+}
+
 void ReplicaLog::show(Time now, std::uint64_t commit) {
     if (shown_ == nullptr) {
         open_shown(now, commit);

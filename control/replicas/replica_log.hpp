@@ -88,7 +88,15 @@ public:
     [[nodiscard]] bool is_showing() const { return shown_ != nullptr && shown_->phase == topics::Topic::Phase::open; }
     /// Offers the shown topic as its leader. Needs is_showing().
     void announce(Time now, std::uint64_t epoch);
+    /// Takes that back.
+    void resign(Time now);
     void hide();
+    /// Whether the peer has yet to acknowledge that this node is stopping.
+    [[nodiscard]] bool is_unaware(PeerIndex peer) const { return is_showing() && shown_->unaware.contains(peer); }
+    /// See Topic::has_heir.
+    void set_has_heir(bool has);
+    /// The subscribers that are up and lack messages, unless another replica serves them.
+    [[nodiscard]] std::vector<PeerIndex> left_behind() const;
 
     /// The first number that a replay has found damaged, or 0.
     [[nodiscard]] std::uint64_t damaged_at() const;

@@ -106,6 +106,9 @@ void Replication::serve(Time polled) {
     for (const std::unique_ptr<Replica>& replica : replicas_) {
         replica->serve(now);
     }
+    for (Submitter* const submitter : submitters_) {
+        submitter->watch_leader(now);
+    }
 }
 
 void Replication::on_hello(PeerIndex peer) {
@@ -125,12 +128,12 @@ void Replication::on_liveness(PeerIndex peer, bool is_up) {
 }
 
 bool Replication::on_frame(Time polled, PeerIndex peer, const Frame& frame) {
-    if (frame.kind < FrameKind::replica_status || frame.kind > FrameKind::submitter_denied ||
+    if (frame.kind < FrameKind::replica_status || frame.kind > FrameKind::resigned ||
         !node_.outbox.knows_replicas(peer)) {
         return true;
     }
     if (frame.kind == FrameKind::resume || frame.kind == FrameKind::committed ||
-        frame.kind == FrameKind::submitter_denied) {
+        frame.kind == FrameKind::submitter_denied || frame.kind == FrameKind::resigned) {
         Submitter* const submitter = submitter_with(frame.a);
         return submitter == nullptr || submitter->on_frame(peer, frame);
     }

@@ -19,11 +19,19 @@ Submitter::Submitter(Context& node, topics::Topic& log)
     for (PeerIndex peer = 0; peer <= node_.self(); ++peer) {
         on_hello(peer);
     }
+    node_.serve_by(Time());
 }
 
 std::optional<PeerIndex> Submitter::leader() const {
     const std::int32_t peer = shown_source_;
     return peer >= 0 ? std::optional(static_cast<PeerIndex>(peer)) : std::nullopt;
+}
+
+void Submitter::watch_leader(Time now) {
+    if (!is_denied_ && !has_given_up_) {  // otherwise it has been told why nothing is committed
+        watch_.update(now, leader(), {log_.name, log_.label, node_.self(), node_.items, node_.host.log, node_.name_of});
+        node_.serve_by(watch_.deadline());
+    }
 }
 
 /// It does not know the replicas, so it tells every peer.
@@ -42,6 +50,7 @@ void Submitter::on_new_stream(PeerIndex peer) {
 void Submitter::on_liveness(PeerIndex peer, bool is_up) {
     if (source_ == peer) {
         shown_source_ = is_up ? std::int32_t{peer} : -1;
+        node_.serve_by(Time());
     }
 }
 
@@ -52,6 +61,7 @@ void Submitter::set_source(std::optional<PeerIndex> peer) {
     local_.expect(1);
     source_ = peer;
     shown_source_ = peer ? std::int32_t{*peer} : -1;
+    node_.serve_by(Time());
 }
 
 bool Submitter::on_frame(PeerIndex peer, const Frame& frame) {
@@ -61,6 +71,12 @@ bool Submitter::on_frame(PeerIndex peer, const Frame& frame) {
     }
     if (frame.kind == FrameKind::resume) {
         return on_resume(peer, frame);
+    }
+    if (frame.kind == FrameKind::resigned) {
+        if (source_ == peer) {
+            set_source(std::nullopt);
+        }
+        return true;
     }
     if (frame.kind == FrameKind::submitter_denied) {
         set_source(std::nullopt);

@@ -6,6 +6,7 @@
 
 #include "control/replicas/context.hpp"
 #include "control/replicas/record_reader.hpp"
+#include "control/topics/leader_watch.hpp"
 
 namespace bowline::control::replicas {
 
@@ -29,6 +30,7 @@ public:
     /// That has read all, and wants to be served at the next message.
     void await_next() { node_.publishing.retire(log_); }
 
+    void watch_leader(Time now);
     void on_hello(PeerIndex peer) const;
     void on_new_stream(PeerIndex peer);
     void on_liveness(PeerIndex peer, bool is_up);
@@ -64,6 +66,7 @@ private:
     bool is_denied_ = false;
     bool has_given_up_ = false;
     RecordReader local_;
+    topics::LeaderWatch watch_;
 };
 
 }  // namespace bowline::control::replicas

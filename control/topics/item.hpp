@@ -44,7 +44,9 @@ struct Item {
         deposed,          ///< `second`: the epoch that it has led
         submitter_ready,  ///< `number`: the first that it is going to submit; `second`: 1 if it may be forgotten
         unsubmitted,      ///< up to `second`
-        initial_value,    ///< one record like a run, which does not move the position
+        leader_down,
+        leader_up,      ///< `peer` is the leader
+        initial_value,  ///< one record like a run, which does not move the position
     };
 
     [[nodiscard]] bool is_message() const { return kind <= Kind::keyed_message; }

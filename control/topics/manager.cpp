@@ -29,7 +29,8 @@ constexpr std::size_t kItemsReserved = 2 * kRefillItems + protocol::topics::kTop
 constexpr std::size_t kBacklogMax = 16 * protocol::topics::kTopicsMax;
 constexpr Frame kHello{.kind = FrameKind::hello,
                        .flags = protocol::topics::kHelloPermissions | protocol::topics::kHelloLists |
-                                protocol::topics::kHelloSymbols | protocol::topics::kHelloReplicas};
+                                protocol::topics::kHelloSymbols | protocol::topics::kHelloReplicas |
+                                protocol::topics::kHelloAnswersAsk};
 
 /// Removes the first `count` messages from a run.
 void drop_messages(Item& run, std::size_t count) {
@@ -573,8 +574,7 @@ bool TopicManager::dispatch_control(Time now, PeerIndex peer, const Frame& frame
             return publishing_.on_progress(peer, frame);
         case FrameKind::hello:
             guard_.set_known_to(peer, (frame.flags & protocol::topics::kHelloPermissions) != 0);
-            outbox_.set_knows_symbols(peer, (frame.flags & protocol::topics::kHelloSymbols) != 0);
-            outbox_.set_knows_replicas(peer, (frame.flags & protocol::topics::kHelloReplicas) != 0);
+            outbox_.set_hello(peer, frame.flags);
             publishing_.on_hello(peer);
             list_asking_->on_hello(peer, frame);
             if (owned_replication_ != nullptr) {
@@ -635,11 +635,11 @@ void TopicManager::begin_stop() {
     items_.erase(std::remove_if(items_.begin() + static_cast<std::ptrdiff_t>(first_), items_.end(),
                                 [](const Item& item) { return item.label < kOwnLabel; }),
                  items_.end());
-    publishing_.begin_stop();
-    list_answering_->begin_stop();
     if (owned_replication_ != nullptr) {
         owned_replication_->begin_stop();
     }
+    publishing_.begin_stop();
+    list_answering_->begin_stop();
 }
 
 bool TopicManager::is_drained() const {
@@ -729,6 +729,9 @@ TopicManager::Figures::Read TopicManager::figures_of(const Feed& feed) const {
                        feed.peer == outbox_.self() || inputs_[feed.peer].is_up};
     read.filtered = feed.filtered;
     read.conflated = feed.conflated;
+    if (feed.is_replicated) {
+        read.has_leader = subscribing_.has_leader(feed);
+    }
     if (feed.has_joined) {
         const dataplane::multicast::MulticastContext& context = *shared_state_.multicast_context;
         read.way = context.peer_state(feed.peer)->ways_in[feed.topic];

@@ -67,6 +67,7 @@ public:
             std::string group = {};  ///< of line A; empty unless it has been joined
             std::uint64_t filtered = 0;
             std::uint64_t conflated = 0;
+            std::optional<bool> has_leader = {};  ///< only for a replicated topic
         };
         std::vector<Published> published;
         std::vector<std::string> patterns;

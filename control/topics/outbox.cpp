@@ -7,8 +7,7 @@ namespace bowline::control::topics {
 
 void Outbox::begin_generation(PeerIndex peer, std::uint32_t generation) {
     generations_[peer] = generation;
-    knows_symbols_[peer] = false;
-    knows_replicas_[peer] = false;
+    hellos_[peer] = 0;
     waiting_.erase(peer);
     // The worker has halted the cursors of earlier generations before it showed this one.
     lent_.erase(lent_.lower_bound({peer, 0}), lent_.upper_bound({peer, protocol::topics::kTopicsMax}));

@@ -24,8 +24,7 @@ public:
     Outbox(dataplane::topics::SharedState& shared_state, std::pmr::memory_resource* memory)
         : shared_state_(shared_state),
           generations_(self() + 1U),
-          knows_symbols_(self() + 1U),
-          knows_replicas_(self() + 1U),
+          hellos_(self() + 1U),
           waiting_(memory),
           lent_(memory),
           returning_(memory) {}
@@ -34,12 +33,11 @@ public:
     [[nodiscard]] std::uint32_t generation(PeerIndex peer) const { return generations_[peer]; }
     /// What has not left is void.
     void begin_generation(PeerIndex peer, std::uint32_t generation);
-    /// Whether the peer's present stream has said kHelloSymbols.
-    [[nodiscard]] bool knows_symbols(PeerIndex peer) const { return knows_symbols_[peer]; }
-    void set_knows_symbols(PeerIndex peer, bool knows) { knows_symbols_[peer] = knows; }
-    /// The same for kHelloReplicas.
-    [[nodiscard]] bool knows_replicas(PeerIndex peer) const { return knows_replicas_[peer]; }
-    void set_knows_replicas(PeerIndex peer, bool knows) { knows_replicas_[peer] = knows; }
+    /// The flags of the `hello` on the peer's present stream.
+    void set_hello(PeerIndex peer, std::uint8_t flags) { hellos_[peer] = flags; }
+    [[nodiscard]] bool has_said(PeerIndex peer, std::uint8_t flag) const { return (hellos_[peer] & flag) != 0; }
+    [[nodiscard]] bool knows_symbols(PeerIndex peer) const { return has_said(peer, protocol::topics::kHelloSymbols); }
+    [[nodiscard]] bool knows_replicas(PeerIndex peer) const { return has_said(peer, protocol::topics::kHelloReplicas); }
 
     void send(PeerIndex peer, const protocol::topics::Frame& frame, std::string_view name = {});
     /// `serial`: see Topic::serial(). `memory` is what `reading` points to. It is kept until the cursor has ended.
@@ -82,8 +80,7 @@ private:
 
     dataplane::topics::SharedState& shared_state_;
     std::vector<std::uint32_t> generations_;
-    std::vector<bool> knows_symbols_;
-    std::vector<bool> knows_replicas_;
+    std::vector<std::uint8_t> hellos_;
     std::pmr::map<PeerIndex, std::pmr::deque<TopicCommand>> waiting_;  ///< none is empty
     std::pmr::map<std::pair<PeerIndex, protocol::topics::TopicId>, std::shared_ptr<const void>> lent_;  ///< to cursors
     std::pmr::multimap<PeerIndex, Returning> returning_;

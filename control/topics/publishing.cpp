@@ -170,6 +170,8 @@ void Publishing::offer(Time now, Topic& topic, PeerIndex peer) {
     }
     if (topic.phase == Topic::Phase::ending) {
         tell_end(topic, peer);
+    } else if (is_stopping_ && topic.settings.role == Role::replicated) {
+        ask(topic, peer);
     }
 }
 
@@ -222,7 +224,7 @@ void Publishing::on_new_stream(Time now, PeerIndex peer, bool has_restarted) {
     if (has_restarted) {
         std::erase_if(unheard_ends_, [peer](const auto& entry) { return entry.first.first == peer; });
     }
-    for (Topic* const topic : closing_) {
+    for (Topic* const topic : is_stopping_ ? topics_ : closing_) {
         if (has_restarted) {
             topic->unaware.erase(peer);
         }
@@ -589,7 +591,13 @@ void Publishing::begin_stop() {
     for (Topic* const topic : topics_) {
         retire(*topic);  // so that cursors tell at once what they have filtered out
         for (const auto& [peer, subscriber] : topic->subscribers) {
-            outbox_.send(peer, {.kind = FrameKind::ask, .topic = topic->id, .a = topic->writer.next_number()});
+            ask(*topic, peer);
+        }
+        for (const auto& [peer, greeting] : greeted_) {
+            if (topic->settings.role == Role::replicated && !topic->subscribers.contains(peer) &&
+                is_introduced(*topic, peer) && may_offer(*topic, peer) && may_subscribe(peer, topic->name)) {
+                ask(*topic, peer);
+            }
         }
     }
 }
@@ -597,15 +605,19 @@ void Publishing::begin_stop() {
 bool Publishing::is_drained() const {
     // A closed topic's subscribers are owed its end.
     const auto is_ending = [](const Topic* topic) { return topic->phase < Topic::Phase::gone; };
-    return std::ranges::none_of(closing_, is_ending) && std::ranges::all_of(topics_, [](const Topic* each) {
+    const auto is_read = [this](const Topic& topic) {
+        const auto is_behind = [&](const auto& entry) {
+            return (entry.second.is_up || entry.second.holds) && entry.second.handled + 1 != topic.writer.next_number();
+        };
+        const auto may_come = [this](PeerIndex peer) { return greeted_.contains(peer) && !down_.contains(peer); };
+        return std::ranges::none_of(topic.subscribers, is_behind) && std::ranges::none_of(topic.unaware, may_come);
+    };
+    return std::ranges::none_of(closing_, is_ending) && std::ranges::all_of(topics_, [&](const Topic* each) {
                const Topic& topic = *each;
                const std::uint64_t synced = topic.journal != nullptr ? topic.journal->synced.load() : 0;
                const bool is_syncing = topic.journal != nullptr && topic.journal->state != JournalLink::State::failed &&
                                        synced + 1 != topic.front().writer.next_number();
-               return !is_syncing && synced < topic.writer.next_number() &&
-                      std::ranges::all_of(topic.subscribers, [&](const auto& entry) {
-                          return !entry.second.is_up || entry.second.handled + 1 == topic.writer.next_number();
-                      });
+               return !is_syncing && synced < topic.writer.next_number() && (topic.has_heir || is_read(topic));
            });
 }
 

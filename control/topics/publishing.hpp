@@ -182,7 +182,8 @@ public:
 
     /// Asks every subscriber to tell its progress promptly.
     void begin_stop();
-    /// Whether every subscriber that is up has handled everything, and every journal that can has synced it.
+    /// Whether every subscriber that is up or holds has handled everything or has another replica, and every journal
+    /// that can has synced it.
     [[nodiscard]] bool is_drained() const;
 
 private:
@@ -220,6 +221,8 @@ private:
     /// Returns false if the topic is held.
     static bool begin_segment(Topic& topic);
     [[nodiscard]] bool may_offer(const Topic& topic, PeerIndex peer) const;
+    /// Tells a peer that this node is stopping, if it reads the topic, or might yet move here from another replica.
+    void ask(Topic& topic, PeerIndex peer);
     /// Keeps an open until a replicated topic has reached its number. Returns false if it can be answered now.
     bool defer(const Topic& topic, PeerIndex peer, const protocol::topics::Frame& open, std::uint64_t key_set);
     [[gnu::noinline]] Refusal make_any_room(Topic& topic, std::size_t size, std::optional<std::uint64_t> key);

@@ -51,7 +51,7 @@ bool Publishing::on_end_ack(PeerIndex peer, const protocol::topics::Frame& frame
         }
     } else if (Topic* const topic = at(frame.topic); topic != nullptr && topic->epoch == frame.a) {
         topic->unaware.erase(peer);
-        look_at_closing();
+        deadline_ = Time();
     }
     return true;
 }

@@ -39,6 +39,14 @@ void Publishing::announce(protocol::Time now, Topic& topic, std::uint64_t leader
     }
 }
 
+void Publishing::ask(Topic& topic, PeerIndex peer) {
+    outbox_.send(peer, {.kind = protocol::topics::FrameKind::ask, .topic = topic.id, .a = topic.writer.next_number()});
+    if (topic.settings.role == Role::replicated && outbox_.has_said(peer, protocol::topics::kHelloAnswersAsk) &&
+        !protocol::mutated(protocol::Mutant::r39_last_replica_leaves)) {
+        topic.unaware.insert(peer);
+    }
+}
+
 bool Publishing::defer(const Topic& topic, PeerIndex peer, const protocol::topics::Frame& open, std::uint64_t key_set) {
     if (topic.settings.role != Role::replicated || open.b >= protocol::topics::kNumberLimit ||
         protocol::mutated(protocol::Mutant::r39_ahead_is_rewound)) {

@@ -345,6 +345,9 @@ void Subscribing::send_open(Feed& feed) {
 
 bool Subscribing::on_answer(PeerIndex peer, const Frame& frame) {
     Feed* const feed = feed_of(peer, frame.topic);
+    if (frame.kind == FrameKind::ask) {
+        on_replica_ask(peer, frame.topic);
+    }
     if (feed != nullptr && frame.kind == FrameKind::ask) {
         feed->stops_at = std::min(frame.a, protocol::topics::kNumberLimit);
         feed->is_prompt = true;
@@ -484,6 +487,7 @@ void Subscribing::on_new_stream(PeerIndex peer, bool has_restarted) {
     Source& source = sources_[peer];
     source.offers.clear();
     source.wants_patterns = false;
+    choose_all_soon();
     if (!protocol::mutated(protocol::Mutant::r30_keys_sent_once)) {
         uploads_.erase(peer);
     }
@@ -515,9 +519,7 @@ void Subscribing::on_new_stream(PeerIndex peer, bool has_restarted) {
 
 void Subscribing::on_liveness(PeerIndex peer, bool is_up) {
     sources_[peer].is_up = is_up;
-    for (const auto& [name, feed] : replicated_) {
-        choose_soon(*feed);
-    }
+    choose_all_soon();
     for (Feed* const feed : sources_[peer].feeds) {
         if (feed != nullptr && is_up && feed->state == Feed::State::away && feed->is_offered) {
             open(*feed);
@@ -539,6 +541,7 @@ void Subscribing::take_ends(PeerIndex peer, const dataplane::topics::Mailbox& ma
 
 void Subscribing::on_stopped(PeerIndex peer) {
     sources_[peer].has_stopped = true;
+    choose_all_soon();
     for (Feed* const feed : sources_[peer].feeds) {
         if (feed != nullptr && !feed->cursor) {  // a shared log is still read to its end
             end_log(*feed);
@@ -678,7 +681,9 @@ void Subscribing::on_deadline(Time now) {
     if (owing_seen_ == 0) {
         next_round_at_ = Time::never();
     }
-    std::erase_if(choosing_, [this](Label label) { return choose_replica(*by_label_[label]); });
+    if (!replicas_.empty() || !asked_.empty()) {
+        serve_replicas(now);
+    }
     bool is_done = true;
     for (auto peer = sharing_.begin(); peer != sharing_.end() && is_done;) {
         is_done = continue_sharing(peer->second);

@@ -20,6 +20,7 @@
 #include "control/topics/exact_clock.hpp"
 #include "control/topics/feed.hpp"
 #include "control/topics/figures_lock.hpp"
+#include "control/topics/leader_watch.hpp"
 #include "control/topics/outbox.hpp"
 #include "control/topics/permission_guard.hpp"
 #include "control/topics/work_budget.hpp"
@@ -64,6 +65,8 @@ public:
         return subscriptions_;
     }
     [[nodiscard]] const std::pmr::deque<Feed>& feeds() const { return feeds_; }
+    /// The subscription that a topic of that name follows; 0: none.
+    [[nodiscard]] std::uint64_t earliest_for(std::string_view name) const;
     /// The caller has checked pattern and limit. Returns its id, which is not 0.
     std::uint64_t subscribe(protocol::Time now, Interest interest);
     /// Returns the feeds that have been closed. Their items are void.
@@ -123,6 +126,7 @@ public:
     // — replicated topics: subscribing_replicas.cpp —
 
     void on_lead(PeerIndex peer, const protocol::topics::Frame& frame);
+    [[nodiscard]] bool has_leader(const Feed& feed) const { return replicas_.at(feed.label).leader.has_leader(); }
     /// Gets the `records` and `part` frames that are for no open feed, such as those of a private topic.
     std::function<bool(PeerIndex, const protocol::topics::Frame&)> on_other_data;
 
@@ -205,7 +209,7 @@ private:
         bool is_journaled = false;
         std::uint64_t ends_at = 0;  ///< the number after its last, if it is closed
         bool is_replicated = false;
-        std::uint64_t leader_epoch = 0;  ///< the last in which the peer has led the topic
+        std::uint64_t leader_epoch = 0;  ///< in which the peer leads the topic; 0: it does not
     };
     struct KeyChange {
         std::uint64_t set;
@@ -233,6 +237,14 @@ private:
         bool has_stopped = false;
         bool wants_patterns = false;  ///< on the present stream
     };
+    /// What is known of the replicas of one feed.
+    struct Replicas {
+        explicit Replicas(std::pmr::memory_resource* memory) : offers(memory) {}
+
+        std::pmr::set<std::pair<PeerIndex, protocol::topics::TopicId>> offers;  ///< an entry may be outdated
+        std::uint64_t leader_epoch = 0;                                         ///< the latest that any has stated
+        LeaderWatch leader;
+    };
     /// An ActivityRing of a peer with shared logs.
     struct Watch {
         PeerIndex peer;
@@ -241,7 +253,6 @@ private:
     };
 
     [[nodiscard]] Feed* feed_of(PeerIndex peer, protocol::topics::TopicId topic) const;
-    [[nodiscard]] std::uint64_t earliest_for(std::string_view name) const;
     [[nodiscard]] std::optional<Position> position_of(const Feed& feed) const;
     /// For a feed that is being closed: other subscriptions that were given a position for it keep its last one.
     void update_given_positions(const Feed& feed);
@@ -320,7 +331,15 @@ private:
     void consider_replica(PeerIndex peer, protocol::topics::TopicId topic);
     /// Has a poll choose the replica that the feed reads from.
     void choose_soon(Feed& feed);
+    void choose_all_soon();
     void leave_replica(Feed& feed);
+    /// The peer's offer of the feed's topic, if that still holds.
+    [[nodiscard]] const Offer* replica_offer(const Feed& feed, PeerIndex peer, protocol::topics::TopicId topic) const;
+    void on_replica_ask(PeerIndex peer, protocol::topics::TopicId topic);
+    /// Chooses replicas, watches leaders, and answers the replicas that are stopping.
+    void serve_replicas(protocol::Time now);
+    void watch_leader(protocol::Time now, const Feed& feed, Replicas& replicas);
+    [[nodiscard]] bool is_about_to_open(const Feed& feed) const;
     /// Returns false if it has to wait for a later poll.
     bool choose_replica(Feed& feed);
     /// Whether the application has yet to get any of the feed's items from `first` on.
@@ -369,8 +388,9 @@ private:
     std::pmr::vector<Feed*> by_label_{memory_};  ///< into `feeds_`, because indexing a deque is slow
 
     std::pmr::map<std::string_view, Feed*> replicated_{memory_};
-    /// Where those have been offered. An entry may be outdated.
-    std::pmr::map<Label, std::pmr::set<std::pair<PeerIndex, protocol::topics::TopicId>>> replica_offers_{memory_};
+    std::pmr::map<Label, Replicas> replicas_{memory_};
+    /// The offers of replicas that are stopping, and wait for this node's answer.
+    std::pmr::set<std::pair<PeerIndex, protocol::topics::TopicId>> asked_{memory_};
     std::pmr::set<Label> choosing_{memory_};
 
     std::map<std::uint64_t, Selection> selections_;  ///< by subscription

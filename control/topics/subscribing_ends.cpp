@@ -31,6 +31,7 @@ bool Subscribing::on_end(PeerIndex peer, const protocol::topics::Frame& frame) {
         offers[frame.topic].ends_at = frame.b;
         if (is_gone) {
             offers[frame.topic].name.clear();
+            choose_all_soon();
         }
     }
     Feed* const feed = feed_of(peer, frame.topic);

@@ -36,7 +36,7 @@ void Subscribing::consider_replica(PeerIndex peer, TopicId topic) {
         known = replicated_.emplace(made->name, made).first;
     }
     Feed& feed = *known->second;
-    replica_offers_[feed.label].emplace(peer, topic);
+    replicas_.try_emplace(feed.label, memory_).first->second.offers.emplace(peer, topic);
     feed_of(peer, topic) == &feed ? leave_replica(feed) : choose_soon(feed);  // each offer gets an answer
 }
 
@@ -55,6 +55,12 @@ void Subscribing::choose_soon(Feed& feed) {
     look_soon();
 }
 
+void Subscribing::choose_all_soon() {
+    for (const auto& [name, feed] : replicated_) {
+        choose_soon(*feed);
+    }
+}
+
 /// The feed keeps its position. The new serial voids answers that are on their way.
 void Subscribing::leave_replica(Feed& feed) {
     if (feed_of(feed.peer, feed.topic) == &feed) {
@@ -65,6 +71,13 @@ void Subscribing::leave_replica(Feed& feed) {
         feed.shuns_sharing = false;
     }
     choose_soon(feed);
+}
+
+const Subscribing::Offer* Subscribing::replica_offer(const Feed& feed, PeerIndex peer, TopicId topic) const {
+    const Source& source = sources_[peer];
+    const bool is_valid = !source.has_stopped && topic < source.offers.size() && source.offers[topic].is_replicated &&
+                          source.offers[topic].name == feed.name;
+    return is_valid ? &source.offers[topic] : nullptr;
 }
 
 /// Every replica offers only committed messages, so any will do. The node's own is the nearest, and the leader's is the
@@ -81,11 +94,9 @@ bool Subscribing::choose_replica(Feed& feed) {
                           feed_of(peer, topic) == &feed);
     };
     std::optional<std::pair<PeerIndex, TopicId>> best;
-    for (const auto& [peer, topic] : replica_offers_[feed.label]) {
-        const Source& source = sources_[peer];
-        const bool is_valid = !source.has_stopped && topic < source.offers.size() &&
-                              source.offers[topic].is_replicated && source.offers[topic].name == feed.name &&
-                              (feed.subscription == 0 || source.offers[topic].epoch >= feed.epoch);
+    for (const auto& [peer, topic] : replicas_.at(feed.label).offers) {
+        const Offer* const offer = replica_offer(feed, peer, topic);
+        const bool is_valid = offer != nullptr && (feed.subscription == 0 || offer->epoch >= feed.epoch);
         if (is_valid && (!best || merit_of(peer, topic) > merit_of(best->first, best->second))) {
             best = {peer, topic};
         }
@@ -105,6 +116,72 @@ bool Subscribing::choose_replica(Feed& feed) {
     feed.peer = peer;
     accept(feed, topic, subscription);
     return true;
+}
+
+void Subscribing::watch_leader(protocol::Time now, const Feed& feed, Replicas& replicas) {
+    if (has_left_ || earliest_for(feed.name) == 0) {
+        replicas.leader = {};
+        return;
+    }
+    std::optional<PeerIndex> leader;
+    for (const auto& [peer, topic] : replicas.offers) {
+        // A replica of 0.4.0 does not say when it stops leading.
+        if (const Offer* const offer = replica_offer(feed, peer, topic);
+            offer != nullptr && offer->leader_epoch != 0 && offer->leader_epoch >= replicas.leader_epoch) {
+            replicas.leader_epoch = offer->leader_epoch;
+            leader = sources_[peer].is_up ? std::optional(peer) : std::nullopt;
+        }
+    }
+    if (feed.denial.first != protocol::topics::Denial::none && !leader) {  // it has been told why it gets nothing
+        replicas.leader = {};
+        return;
+    }
+    replicas.leader.update(now, leader, {feed.name, feed.label, outbox_.self(), items_, guard_.hooks.log, name_of_});
+}
+
+// — replicas that stop —
+
+void Subscribing::on_replica_ask(PeerIndex peer, TopicId topic) {
+    if (const std::pmr::vector<Offer>& offers = sources_[peer].offers;
+        topic < offers.size() && offers[topic].is_replicated) {
+        asked_.emplace(peer, topic);
+        look_soon();
+    }
+}
+
+bool Subscribing::is_about_to_open(const Feed& feed) const {
+    const auto upload = uploads_.find(feed.peer);
+    return choosing_.contains(feed.label) || feed.state == Feed::State::sharing ||
+           (upload != uploads_.end() && std::ranges::count(upload->second.waiting, &feed) != 0);
+}
+
+void Subscribing::serve_replicas(protocol::Time now) {
+    constexpr protocol::Duration kAnswerSoon = protocol::Duration::us(200);
+    for (auto& [label, replicas] : replicas_) {
+        Feed& feed = *by_label_[label];
+        if (choosing_.contains(label) || replicas.leader.deadline() <= now) {
+            watch_leader(clock_.now(now), feed, replicas);
+        }
+        if (choosing_.contains(label) && choose_replica(feed)) {
+            choosing_.erase(label);
+        }
+        look_by(replicas.leader.deadline());
+    }
+    // The answer follows the open, so the replica then knows whether it has to wait for this node.
+    std::erase_if(asked_, [&](const std::pair<PeerIndex, TopicId>& asker) {
+        const auto [peer, topic] = asker;
+        if (topic >= sources_[peer].offers.size()) {
+            return true;  // its stream has been replaced
+        }
+        const Offer& offer = sources_[peer].offers[topic];
+        if (const auto known = replicated_.find(offer.name);
+            known != replicated_.end() && is_about_to_open(*known->second)) {
+            look_by(now + kAnswerSoon);
+            return false;
+        }
+        outbox_.send(peer, {.kind = protocol::topics::FrameKind::end_ack, .topic = topic, .a = offer.epoch});
+        return true;
+    });
 }
 
 }  // namespace bowline::control::topics

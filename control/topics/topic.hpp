@@ -135,6 +135,7 @@ struct Topic {
     bool refuses_owner = false;  ///< the application has closed it, but Senders may still have messages queued
     bool is_sealed = false;      ///< it takes no message from anybody
     bool is_withheld = false;    ///< a replicated topic is not offered yet, or submissions are not accepted yet
+    bool has_heir = false;       ///< this node is stopping, and another replica goes on serving the subscribers
     Phase phase = Phase::open;
     const protocol::topics::TopicId id;
     const Label label;
@@ -151,10 +152,10 @@ struct Topic {
     std::unique_ptr<Stage> stage;
     std::pmr::map<PeerIndex, DeniedPeer> denied;  ///< by this node's rules
     std::pmr::set<PeerIndex> declined;  ///< their own rules keep them from reading, and that has been reported
-    std::pmr::set<PeerIndex> unaware;   ///< they have not acknowledged its end
+    std::pmr::set<PeerIndex> unaware;   ///< they have not acknowledged its end, or that its replica stops
     protocol::Time gone_at;             ///< at the latest, once it is ending
     std::uint64_t last = 0;             ///< its last number, once it is not open
-    std::uint64_t leader_epoch = 0;     ///< the last in which this node has led it
+    std::uint64_t leader_epoch = 0;     ///< in which this node leads it; 0: it does not
 };
 
 /// The private log of a topic that delivers only what is synced. The journal reads this one. The topic's own log gets

@@ -107,6 +107,10 @@ KindNames names_of_kind(Event::Kind kind) {
             return {"SubmitterReady", "submitter_ready"};
         case Event::Kind::submissions_uncertain:
             return {"SubmissionsUncertain", "submissions_uncertain"};
+        case Event::Kind::leader_down:
+            return {"LeaderDown", "leader_down"};
+        case Event::Kind::leader_up:
+            return {"LeaderUp", "leader_up"};
     }
     return {"unknown", "unknown"};
 }

@@ -125,7 +125,8 @@ TopicsReport report_topics(const TopicsSlot& slot, const Roster& roster, const C
                                 .way = dataplane::multicast::name_of(feed.way),
                                 .group = feed.group,
                                 .filtered = feed.filtered,
-                                .conflated = feed.conflated});
+                                .conflated = feed.conflated,
+                                .has_leader = feed.has_leader});
     }
     if (!config.multicast.empty()) {
         report.multicast = multicast_report(config, slot.counters().multicast);

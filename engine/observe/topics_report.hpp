@@ -50,8 +50,9 @@ struct TopicsReport {
         bool shares_log = false;
         std::string way = "unicast";
         std::string group = {};
-        std::uint64_t filtered = 0;   ///< messages whose keys its subscription does not have
-        std::uint64_t conflated = 0;  ///< messages that newer ones have replaced
+        std::uint64_t filtered = 0;           ///< messages whose keys its subscription does not have
+        std::uint64_t conflated = 0;          ///< messages that newer ones have replaced
+        std::optional<bool> has_leader = {};  ///< only for a replicated topic
     };
     /// What is on disk of a published topic. The totals are this process's.
     struct Journal {

@@ -224,6 +224,11 @@ constexpr std::array kSubmitterMetrics = {
                     MetricType::Gauge, [](const SubmitterFigures& s) { return number(s.submitted - s.committed); }},
 };
 
+constexpr std::array kReplicatedFeedMetrics = {
+    FeedMetric{"bowline_feed_has_leader", "Whether this subscriber reaches a leader of the replicated topic.",
+               MetricType::Gauge, [](const TopicsReport::Feed& f) { return f.has_leader == true ? 1.0 : 0.0; }},
+};
+
 /// Something that has one series in each family of a table.
 template <typename Of>
 struct MetricRow {
@@ -246,8 +251,9 @@ void add_rows(std::vector<MetricFamily>& families, const std::array<KnownMetric<
     }
 }
 
-/// A node has few replicas, so they are all shown. Of its submitters, only as many as it can have replicas.
-void add_replication(std::vector<MetricFamily>& families, const control::replicas::Figures& figures) {
+/// A node has few replicas, so they are all shown. Of its submitters and feeds, only as many as it can have replicas.
+void add_replication(std::vector<MetricFamily>& families, const TopicsReport& report) {
+    const control::replicas::Figures& figures = report.replication;
     std::vector<MetricRow<ReplicaFigures>> replicas;
     std::vector<MetricRow<ReplicaFigures::Member>> members;
     for (const ReplicaFigures& replica : figures.replicas) {
@@ -262,6 +268,13 @@ void add_replication(std::vector<MetricFamily>& families, const control::replica
             submitters.push_back({&submitter, {{"topic", submitter.topic}}});
         }
     }
+    std::vector<MetricRow<TopicsReport::Feed>> feeds;
+    for (const TopicsReport::Feed& feed : report.feeds) {
+        if (feed.has_leader && feeds.size() < control::replicas::kReplicatedTopicsMax) {
+            feeds.push_back({&feed, {{"topic", feed.name}}});
+        }
+    }
+    add_rows(families, kReplicatedFeedMetrics, feeds);
     add_rows(families, kReplicaMetrics, replicas);
     add_rows(families, kMemberMetrics, members);
     add_rows(families, kSubmitterMetrics, submitters);
@@ -368,7 +381,7 @@ void TopicMetrics::add_to(std::vector<MetricFamily>& families, const TopicsRepor
                      {.missed = count_missed(report), .omitted_series = unlimited_series(report) - series});
     add_overall_subscribers(families, report);
     add_overall_journal(families, report);
-    add_replication(families, report.replication);
+    add_replication(families, report);
 }
 
 bool TopicMetrics::is_listed(const std::string& topic) const {

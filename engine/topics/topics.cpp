@@ -184,6 +184,8 @@ void Topics::add_message(detail::Batch& batch, detail::PeerState& publisher, con
         {TopicItem::Kind::deposed, Event::Kind::leadership_lost},
         {TopicItem::Kind::submitter_ready, Event::Kind::submitter_ready},
         {TopicItem::Kind::unsubmitted, Event::Kind::submissions_uncertain},
+        {TopicItem::Kind::leader_down, Event::Kind::leader_down},
+        {TopicItem::Kind::leader_up, Event::Kind::leader_up},
     });
     const auto* const known = std::ranges::find_if(kKinds, [&](const auto& kinds) { return kinds.first == item.kind; });
     const bool is_ready = item.kind == TopicItem::Kind::submitter_ready;

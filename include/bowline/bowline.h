@@ -235,7 +235,11 @@ typedef enum bowline_event_kind {
      */
     BOWLINE_EVENT_SUBMITTER_READY = 25,
     /** This node's submissions `first` to `last` may be missing from the replicated topic, and are not repeated. */
-    BOWLINE_EVENT_SUBMISSIONS_UNCERTAIN = 26
+    BOWLINE_EVENT_SUBMISSIONS_UNCERTAIN = 26,
+    /** This node reads the replicated topic or submits to it, and has reached no leader for a second. */
+    BOWLINE_EVENT_LEADER_DOWN = 27,
+    /** After BOWLINE_EVENT_LEADER_DOWN, the replicated topic has a leader again, which is the peer. */
+    BOWLINE_EVENT_LEADER_UP = 28
 } bowline_event_kind;
 
 /** What the sender knows about a message that was reported to it as possibly lost. */

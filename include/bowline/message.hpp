@@ -192,6 +192,11 @@ struct Event {
         /// The messages `first` to `last` that this node has submitted to topic() may be missing from it, and are not
         /// submitted again. `certainty` is `uncertain`. The diagnostic log gives the reason.
         submissions_uncertain,
+        /// This node reads the replicated topic() or submits to it, and has reached no leader for a second. It goes on
+        /// waiting, and loses nothing. A node that does both gets the event twice. `peer` is this node.
+        leader_down,
+        /// After a `leader_down` event, topic() has a leader again, which is `peer`.
+        leader_up,
     };
     /// Why a peer is down.
     enum class Down : std::uint8_t {

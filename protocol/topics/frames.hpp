@@ -53,7 +53,7 @@ enum class FrameKind : std::uint8_t {
     value = 28,         ///< the newest record of a key, or a piece of it, as in `part`
     values_end = 29,    ///< a: the token
     // These go only to a peer whose hello has kHelloReplicas.
-    lead = 30,  ///< the sender leads this replicated topic. a: the offer's epoch. b: the leader's
+    lead = 30,  ///< the sender leads this replicated topic. a: the offer's epoch. b: the leader's, or 0
     // See control/replicas/frames.hpp. a: the hash of the topic's name. b: a leader's epoch.
     replica_status = 32,
     follow = 33,
@@ -65,6 +65,7 @@ enum class FrameKind : std::uint8_t {
     submitter_start = 39,
     committed = 40,
     submitter_denied = 41,
+    resigned = 42,
 };
 
 /// What a `permission` frame says.
@@ -124,6 +125,8 @@ inline constexpr std::uint32_t kKeysMax = 1U << 21U;
 
 inline constexpr std::uint8_t kHelloReplicas = 8;    ///< the node knows replicated topics
 inline constexpr std::uint8_t kOfferReplicated = 2;  ///< other nodes offer the same messages under the same numbers
+/// A flag of `hello`: the node answers the `ask` of a replica with an `end_ack`.
+inline constexpr std::uint8_t kHelloAnswersAsk = 16;
 
 inline constexpr std::size_t kFrameHeaderBytes = 24;
 

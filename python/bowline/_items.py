@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple, TypeVar
 from ._calls import HEADER_BYTES, REQUEST_MARK, id_in
 from ._inbox import KEYED, UNKEYED, Parcel, has_only_messages, kinds_of
 from ._library import (BATCH_ITEM, DETAIL_WORDS, FIRST_FRAGMENT, INITIAL_VALUE, JOURNAL_FAILED, LATER_FRAGMENT,
-                       MESSAGE, PUBLICATION_DENIED, SUBMISSIONS_UNCERTAIN, TOPIC_STARTED, Data)
+                       LEADER_UP, MESSAGE, PUBLICATION_DENIED, TOPIC_STARTED, Data)
 
 if TYPE_CHECKING:
     from ._peer import Peer
@@ -46,6 +46,8 @@ class EventKind(enum.Enum):
     LEADERSHIP_LOST = 24  # it has stopped leading the replicated topic, which it led in epoch `last`
     SUBMITTER_READY = 25  # it can submit, from the number `first` on; `uncertain` if the topic may have forgotten it
     SUBMISSIONS_UNCERTAIN = 26  # its submissions `first` to `last` may be missing, and are not submitted again
+    LEADER_DOWN = 27  # this node reads the replicated topic or submits to it, and has reached no leader for a second
+    LEADER_UP = 28  # the replicated topic has a leader again, which is the peer
     UNKNOWN = -1  # from a library that is newer than this package
 
     @classmethod
@@ -302,7 +304,7 @@ def unpack(parcel: Parcel, peers: Mapping[int, Peer], topics: Mapping[int, str])
             items.append(TopicEvent(peers[handle], EventKind(kind), first, last, topic=topics[down] if down else ""))
         elif JOURNAL_FAILED < kind <= PUBLICATION_DENIED:
             items.append(TopicEvent(peers[handle], EventKind(kind), first, 0, topic=topics[last]))
-        elif PUBLICATION_DENIED < kind <= SUBMISSIONS_UNCERTAIN:
+        elif PUBLICATION_DENIED < kind <= LEADER_UP:
             items.append(TopicEvent(peers[handle], EventKind(kind), first, last, bool(down), topic=topics[certainty]))
         elif kind < 0:
             fragment = Fragment(peers[handle], first, read(length))

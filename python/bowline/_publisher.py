@@ -260,7 +260,7 @@ class Publisher(Outlet):
             return self.submitter_status().committed >= status.sent
         if status.is_journaled and status.synced < status.sent and not self.journal_error():
             return False  # the stop would wait for the disk, and the event loop with it
-        behind = {it.peer.name for it in self.subscribers() if it.up and it.handled < status.sent}
+        behind = {it.peer.name for it in self.subscribers() if (it.up or it.holds) and it.handled < status.sent}
         return not behind or behind == {read_view(self._node.enter()).name}
 
     def _senders(self) -> tuple[Callable[..., int], Callable[..., int]]:

@@ -191,6 +191,12 @@ void ReplicaEnd::check_replica(const std::string& topic, Watching& watching) {
 bool ReplicaEnd::handle(const control::topics::Item& item) {
     using Kind = control::topics::Item::Kind;
     const std::string topic(parts_.manager.name_of(item.label));
+    if (item.kind == Kind::leader_down || item.kind == Kind::leader_up) {
+        const bool is_news =
+            item.kind == Kind::leader_down ? leaderless_.insert(item.label).second : leaderless_.erase(item.label) != 0;
+        expect(topic, is_news ? "" : "it is told the same about the leader twice");
+        return true;
+    }
     if (item.label < control::topics::kOwnLabel) {
         const bool is_replicated =
             item.label != 0 && parts_.manager.subscribing().feeds()[item.label - 1].is_replicated;
@@ -293,6 +299,9 @@ Time ReplicaEnd::deadline(Time local) const {
 // — what is known —
 
 const char* ReplicaEnd::owed() const {
+    if (!leaderless_.empty()) {
+        return "hearing of a leader";
+    }
     for (const auto& [topic, it] : submitting_) {
         if (!it.jobs.empty() || !it.submitter->is_drained()) {
             return "its submissions";

@@ -5,6 +5,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <span>
 #include <string>
 #include <vector>
@@ -103,6 +104,7 @@ private:
     std::map<std::string, Submitting> submitting_;
     std::map<std::string, Reading> reading_;
     std::map<std::string, Watching> watching_;
+    std::set<control::topics::Label> leaderless_;  ///< as it has been told
     bool is_stopping_ = false;
 };
 

@@ -595,8 +595,10 @@ void Parser::expect_event(Expectation& expectation) {
                                "leadership_gained",
                                "leadership_lost",
                                "submitter_ready",
-                               "submissions_uncertain"});
-    static_assert(kAppEvents == 27, "each event has both spellings, in the same order");
+                               "submissions_uncertain",
+                               "leader_down",
+                               "leader_up"});
+    static_assert(kAppEvents == 29, "each event has both spellings, in the same order");
     const auto found = protocol::find_word(known, word);
     if (found == known.end()) {
         return in_.fail_unknown("event", word, known);

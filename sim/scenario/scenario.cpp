@@ -175,7 +175,9 @@ const char* name_of(AppEvent event) {
                                          "LeadershipGained",
                                          "LeadershipLost",
                                          "SubmitterReady",
-                                         "SubmissionsUncertain"};
+                                         "SubmissionsUncertain",
+                                         "LeaderDown",
+                                         "LeaderUp"};
     static_assert(names.size() == kAppEvents);
     return names[static_cast<std::size_t>(event)];
 }

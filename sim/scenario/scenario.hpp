@@ -215,9 +215,11 @@ enum class AppEvent : std::uint8_t {
     leadership_gained,
     leadership_lost,
     submitter_ready,
-    submissions_uncertain
+    submissions_uncertain,
+    leader_down,
+    leader_up
 };
-inline constexpr std::size_t kAppEvents = 27;
+inline constexpr std::size_t kAppEvents = 29;
 [[nodiscard]] const char* name_of(AppEvent event);
 
 /// A condition that must hold at its position in the script.

@@ -61,6 +61,7 @@ e2e_seconds = {
   'replicas_page': 200,
   'replicas_released': 1800,
   'replicas_upgrade': 1800,
+  'replicas_stopping': 200,
   'security': 240,
   'seed_bugs': 180,
   'stop_signals': 120,
@@ -172,4 +173,6 @@ endforeach
 if is_complete
   test('demo', files('../../run'), args: 'demo', depends: bowline_demo, suite: 'release', is_parallel: false,
     timeout: 900)
+  test('run-example', files('run_example.sh'), depends: [bowline_demo, demo_library], suite: 'release',
+    is_parallel: false, timeout: 300)
 endif

@@ -389,6 +389,28 @@ tests:
               summary: "r1 hears no leader of orders."
               runbook: docs/operate/MONITORING.md#bowlinereplicanoleader
 
+  - name: BowlineLeaderUnreachable
+    interval: 15s
+    input_series:
+      - series: 'bowline_feed_has_leader{job="bowline",instance="audit",topic="orders"}'
+        values: 0 1x2 0x4 1x4
+      - series: 'bowline_submitter_has_leader{job="bowline",instance="gateway",topic="orders"}'
+        values: 0 1x2 0x4 stale
+    alert_rule_test:
+      - {eval_time: 1m, alertname: BowlineLeaderUnreachable, exp_alerts: []}
+      - eval_time: 1m30s
+        alertname: BowlineLeaderUnreachable
+        exp_alerts:
+          - exp_labels: {severity: critical, job: bowline, instance: audit, topic: orders}
+            exp_annotations:
+              summary: "audit reaches no leader of orders."
+              runbook: docs/operate/MONITORING.md#bowlineleaderunreachable
+          - exp_labels: {severity: critical, job: bowline, instance: gateway, topic: orders}
+            exp_annotations:
+              summary: "gateway reaches no leader of orders."
+              runbook: docs/operate/MONITORING.md#bowlineleaderunreachable
+      - {eval_time: 2m30s, alertname: BowlineLeaderUnreachable, exp_alerts: []}
+
   - name: BowlineReplicaOutOfSync
     interval: 15s
     input_series:

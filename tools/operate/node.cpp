@@ -70,7 +70,7 @@ Result<void> run(const NodeOptions& options) {
             *news ? printer.reloaded((*news)->changes, (*news)->log_format) : printer.not_reloaded(news->error());
         }
     }
-    session->engine.stop(printer);
+    session->engine.stop(printer, linger_of(*config));
     printer.stopped();
     // The engine has failed (see EndEngine). A node says so in the format of its log.
     if (session->engine.stop_requested()) {

@@ -164,7 +164,8 @@ void NodePrinter::on_event(const Event& event) {
     if (event.kind == Event::Kind::undelivered) {
         fields["certainty"] = to_string(event.certainty);
     }
-    print(Event::name_of(event.kind), loss ? "warning" : "info", describe(event), fields);
+    print(Event::name_of(event.kind), loss || event.kind == Event::Kind::leader_down ? "warning" : "info",
+          describe(event), fields);
 }
 
 // The engine only keeps the newest view, so the changes are those up to that one.

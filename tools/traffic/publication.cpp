@@ -227,6 +227,8 @@ void Publication::on_event(const Event& event) {
         if (event.kind == Kind::submissions_uncertain) {
             not_submitted_ += fmt::format("{}messages {} to {} may be missing from '{}'",
                                           not_submitted_.empty() ? "" : "; ", event.first, event.last, event.topic());
+        } else if (event.kind == Kind::leader_down || event.kind == Kind::leader_up) {
+            topics_.front().tell_of_leader(event);
         }
     } else if (event.kind == Kind::journal_full || event.kind == Kind::journal_gap ||
                event.kind == Kind::journal_failed) {
@@ -364,7 +366,8 @@ Result<void> Publication::finish() {
 Result<void> Publication::stop(const Result<void>& outcome) {
     is_stopping_ = true;
     for (Session& session : sessions_) {
-        session.engine.stop(*this);
+        // A submitter that has given up does not wait for its commits again.
+        session.engine.stop(*this, options_->submit && !outcome ? std::chrono::seconds(1) : linger_of(session.config));
     }
     std::string failures = not_submitted_;
     for (PublishedTopic& topic : topics_) {

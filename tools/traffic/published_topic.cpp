@@ -19,6 +19,15 @@ PublishedTopic::PublishedTopic(Publisher publisher, Settings settings)
 
 void PublishedTopic::count_from_now() { first_ = publisher_.status().sent + 1; }
 
+void PublishedTopic::tell_of_leader(const Event& event) const {
+    if (settings_.json && event.kind == Event::Kind::leader_up) {
+        say("{}\n",
+            JsonObject{{"event", event.name()}, {"topic", event.topic()}, {"leader", event.peer.name()}}.as_event());
+    } else if (settings_.json) {
+        say("{}\n", JsonObject{{"event", event.name()}, {"topic", event.topic()}}.as_event());
+    }
+}
+
 void PublishedTopic::tell_of_no_leader() const {
     const JsonObject line = {{"event", "no_leader"}, {"topic", publisher_.name()}};
     say("{}\n",

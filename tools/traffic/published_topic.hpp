@@ -40,6 +40,8 @@ public:
     /// For a submitter, whose numbers are known only once it has met a leader.
     void count_from_now();
     void tell_of_no_leader() const;
+    /// `leader_down` and `leader_up`. For people, the engine has logged them.
+    void tell_of_leader(const Event& event) const;
 
     void on_subscriber_event(const Event& event);
     /// `subscriber_denied` and `publication_denied`.

@@ -292,7 +292,8 @@ Result<void> run(const SubOptions& options) {
         }
     }
     Result<void> done = TopicPrinter(session->engine, options, *std::move(beginning), file ? &*file : nullptr).run();
-    session->engine.stop();
+    session->config.replicas.empty() ? session->engine.stop()
+                                     : session->engine.stop(IgnoringHandler(), linger_of(session->config));
     return done;
 }
 

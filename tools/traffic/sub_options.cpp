@@ -183,7 +183,8 @@ void bind_sub(Command& command, SubOptions& options) {
     command.add_option("--count", options.count, "exit after this many messages").type_name("N").positive();
     command.add_flag("--until-end", options.until_end,
                      "exit when each topic that was being read is closed, or its publisher has stopped");
-    add_duration(command, "--wait", options.wait, "with --until-end: how long to wait for a publisher that is down");
+    add_duration(command, "--wait", options.wait,
+                 "with --until-end: how long to wait for a publisher or a leader that is down");
     add_duration(command, "--timeout", options.timeout, "time limit for the whole command; 0: none");
     bind_json(command, options.common.json);
     command.footer(

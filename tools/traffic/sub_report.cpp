@@ -77,6 +77,22 @@ void SubReport::denied(const Event& event) {
     lines_ += json_ ? json_about_log(event.name(), event, {{"first", event.first}}) : "";
 }
 
+/// For people, the engine has logged a warning about `leader_down`.
+void SubReport::leader(const Event& event) {
+    nlohmann::ordered_json line = {{"event", event.name()}, {"topic", event.topic()}};
+    if (event.kind == Event::Kind::leader_up) {
+        line["leader"] = event.peer.name();
+        lines_ += json_ ? "" : fmt::format("'{}' has a leader again: '{}'\n", event.topic(), event.peer.name());
+    }
+    lines_ += json_ ? json_event(line) + '\n' : "";
+}
+
+void SubReport::leadership(const Event& event) {
+    const nlohmann::ordered_json line = {
+        {"event", event.name()}, {"topic", event.topic()}, {"epoch", fmt::format("{:016x}", event.last)}};
+    lines_ += json_ ? json_event(line) + '\n' : "";
+}
+
 void SubReport::publisher_down(const Event& event) {
     const char* const reason = Event::name_of(event.down);
     const nlohmann::ordered_json line = {{"event", "peer_down"}, {"publisher", event.peer.name()}, {"down", reason}};

@@ -36,6 +36,10 @@ public:
     void refused(const Event& event);
     /// `subscription_denied` and `publisher_denied`.
     void denied(const Event& event);
+    /// `leader_down` and `leader_up`.
+    void leader(const Event& event);
+    /// `leadership_gained` and `leadership_lost`, if this node is a replica.
+    void leadership(const Event& event);
     void publisher_down(const Event& event);
     /// Of a recorder's own journal.
     void journal_full(const RecorderWarning& full);

@@ -138,6 +138,12 @@ void TopicFeed::on_event(const Event& event) {
     } else if (event.kind == Kind::topic_ended) {
         sources_[event.peer].open_topics.erase(std::string(event.topic()));
         report_.ended(event);
+    } else if (event.kind == Kind::leader_down || event.kind == Kind::leader_up) {
+        event.kind == Kind::leader_down ? void(leaderless_.emplace(event.topic(), Clock::now()))
+                                        : void(leaderless_.erase(std::string(event.topic())));
+        report_.leader(event);
+    } else if (event.kind == Kind::leadership_gained || event.kind == Kind::leadership_lost) {
+        report_.leadership(event);
     } else if (event.kind == Kind::topic_refused) {
         report_.refused(event);
     } else if (event.kind == Kind::subscription_denied || event.kind == Kind::publisher_denied) {
@@ -241,6 +247,15 @@ Result<void> TopicFeed::look_for_the_end(Clock::time_point now) {
     for (const auto& [peer, source] : sources_) {
         has_publisher = has_publisher || source.publishes;
         if (source.open_topics.empty() || source.down == Event::Down::stopped) {
+            continue;
+        }
+        const auto has_lost_leader = [&](const std::string& topic) {
+            const auto found = leaderless_.find(topic);
+            return found != leaderless_.end() && (now - found->second).count() > options_.wait.ns();
+        };
+        if (std::ranges::all_of(source.open_topics, has_lost_leader)) {
+            ending = system_error(fmt::format("'{}' has had no leader for --wait {}", *source.open_topics.begin(),
+                                              format_duration(options_.wait)));
             continue;
         }
         if (source.down == Event::Down::none || (now - source.since).count() <= options_.wait.ns()) {

@@ -118,6 +118,7 @@ private:
     std::vector<Subscription> subscriptions_;
     std::map<std::pair<std::string, std::string>, Log> logs_;  // by publisher and topic
     std::unordered_map<Peer, Source> sources_;
+    std::map<std::string, Clock::time_point> leaderless_;  ///< replicated topics, with when that was told
     bool is_done_ = false;
     SubReport::Totals totals_;
     std::uint64_t empty_polls_ = 0;
