@@ -12,6 +12,7 @@ source tools/tasks/deps.sh
 source tools/tasks/hugepages.sh
 
 readonly loss=5
+readonly patient=(--wait 2min) # on a busy machine, a process may start or answer much later than its peer
 set_timer_slack_ns 0 # the demo prints times
 
 # Picks the largest shared library of 2 to 16 MiB on this machine, as a real file of useful size.
@@ -34,11 +35,11 @@ by_name() {
 # first → second | a → b, where b is outside.
 pass_along() {
     start share ip netns exec "$net-a" "$BOWLINE" share --device af_packet:eth0 --host "$work/group" --sleep-after 50us
-    start receiver on_veth b cat --from a --json
+    start receiver on_veth b cat --from a --json "${patient[@]}"
     mkfifo "$work/second.out"
-    input=$work/second.out start sender on_host a cat --to b --json
-    start second by_name second cat --from first
-    input=$1 start first by_name first cat --to second
+    input=$work/second.out start sender on_host a cat --to b --json "${patient[@]}"
+    start second by_name second cat --from first "${patient[@]}"
+    input=$1 start first by_name first cat --to second "${patient[@]}"
     local name
     for name in first second sender receiver; do
         finish_ok "$name" 60
@@ -138,21 +139,48 @@ show_restart() {
     same_file "$work/day" "$work/late.out"
 }
 
-# Two replicas, which both read the topic. The leader is killed while a gateway submits.
+# Prints the replica that has led last.
+last_leader() {
+    local name
+    for name in r1 r2 r3; do
+        events "$name" leadership_gained | sed "s/.*\"epoch\":\"\([0-9a-f]*\)\".*/\1 $name/"
+    done | sort | tail -n 1 | cut -d' ' -f2
+}
+
+# Three replicas, which also read the topic. The leader is killed while a gateway submits. With only two, a busy machine
+# could have put the other one out of sync just then, and it could not take over.
 show_failover() {
-    local total=200000 name
-    printf '\nA replicated topic loses its leader to kill -9, at 100,000 orders a second:\n\n'
+    local total=200000 name leader survivors=()
+    printf '\nA topic with three replicas loses its leader to kill -9, at 100,000 orders a second:\n\n'
     make_ticks "$work/orders" "$total"
-    for name in r1 r2; do
-        start "$name" by_name "$name" sub fills --lines --from first --count "$total" --json \
-            -o "journal=$work/$name" -o replicas=fills=r1,r2 -o failover_after=100ms
+    for name in r1 r2 r3; do
+        start "$name" by_name "$name" sub fills --lines --from first --json \
+            -o "journal=$work/$name" -o replicas=fills=r1,r2,r3 -o failover_after=100ms
     done
     start audit by_name audit sub fills --lines --times --from first --count "$total"
-    input=$work/orders start gateway by_name gateway pub fills --lines --submit --rate 100k
-    wait_for 60 "a quarter of the orders" lines_in "$work/r2.out" $((total / 4))
-    kill_hard r1
-    for name in gateway audit r2; do
+    open_input gateway
+    input=$work/gateway.in start gateway by_name gateway pub fills --lines --submit --rate 100k
+    pour gateway head -n $((total / 2)) "$work/orders"
+    start orders pour gateway sed -n "$((total / 2 + 1)),$((total - 1))p" "$work/orders"
+    wait_for 60 "a quarter of the orders" lines_in "$work/audit.out" $((total / 4))
+    leader=$(last_leader)
+    [[ -n $leader ]] || fail "no replica has said that it leads"
+    kill_hard "$leader"
+    finish_ok orders 120
+    pour gateway tail -n 1 "$work/orders"
+    close_input gateway
+    finish_ok gateway 120
+    finish_ok audit 120
+    for name in r1 r2 r3; do
+        [[ $name == "$leader" ]] || survivors+=("$name")
+    done
+    for name in "${survivors[@]}"; do
+        wait_for 120 "the orders at $name" lines_in "$work/$name.out" "$total"
+    done
+    for name in "${survivors[@]}"; do
+        kill -TERM "${pids[$name]}"
         finish_ok "$name" 60
+        same_file "$work/orders" "$work/$name.out"
     done
     cut -d' ' -f4- "$work/audit.out" >"$work/audited"
     # The first field is the leader's time, as in 2026-03-02T14:30:00.000009700Z. Times of arrival would hide the pause
@@ -160,9 +188,8 @@ show_failover() {
     awk -F '[ T:Z]' '{ at = $2 * 3600 + $3 * 60 + $4; if (NR > 1 && at - before > pause) pause = at - before; before = at }
         END { printf "  longest pause   %.0f ms between two orders, with failover_after = 100ms\n", pause * 1000 }' "$work/audit.out"
     printf '  sha256 sent     %s\n' "$(sha256 "$work/orders")"
-    printf '  sha256 standby  %s\n' "$(sha256 "$work/r2.out")"
+    printf '  sha256 standby  %s\n' "$(sha256 "$work/${survivors[0]}.out")"
     printf '  sha256 received %s\n' "$(sha256 "$work/audited")"
-    same_file "$work/orders" "$work/r2.out"
     same_file "$work/orders" "$work/audited"
 }
 
@@ -170,12 +197,12 @@ show_failover() {
 row() {
     local size=$1
     start echo by_name b echo
-    start ping by_name a ping b --size "$size" --time 1s --json
+    start ping by_name a ping b --size "$size" --time 1s --json "${patient[@]}"
     finish_ok ping 30
     kill -TERM "${pids[echo]}"
     finish_ok echo 10
     start sink by_name b sink
-    start flood by_name a flood b --size "$size" --time 1s --json
+    start flood by_name a flood b --size "$size" --time 1s --json "${patient[@]}"
     finish_ok flood 30
     kill -TERM "${pids[sink]}"
     finish_ok sink 10
@@ -191,17 +218,35 @@ show_speed() {
     row 1024
 }
 
+# scene NAME ADVICE: runs show_NAME. If that fails, only its own logs are left to be shown.
+scene() {
+    rm -f "$work"/*.{out,err}
+    failed_scene=$1 advice=$2
+    "show_$1"
+    failed_scene=''
+}
+
+advise() {
+    [[ -n $failed_scene ]] && ((status == 1)) || return 0
+    printf '\nThe scene "%s" has failed, and the logs above are those of its processes.\n%s\n' "$failed_scene" "$advice"
+    printf 'After ./run build, build/tools/bowline doctor --device host checks this machine.\n'
+}
+
 need_bowline
+failed_scene=''
+on_exit 'advise >&2'
+room="Check that ${TMPDIR:-/tmp} has 500 MB free, and the machine 1 GB of memory. TMPDIR chooses another directory for the demo's files."
 left_out=''
 if ((EUID == 0)); then
     ensure_deps demo
     use_hugepages
-    show_lossy_network
+    scene lossy_network "It needs network namespaces, nftables and packet sockets, which a container may not have. Run \
+./run demo as an ordinary user to leave this scene out."
 else
     left_out="the transfer through a lossy network: it needs root (network namespaces, packet sockets). Try: sudo ./run demo"
 fi
-show_feed
-show_restart
-show_failover
-show_speed
+scene feed "$room"
+scene restart "$room"
+scene failover "$room"
+scene speed "Both of its processes poll without a pause, so try again when two cores are free."
 [[ -z $left_out ]] || printf '\nLeft out: %s\n' "$left_out"
