@@ -2,6 +2,7 @@
 #include "bowline/recorder.hpp"
 
 #include <algorithm>
+#include <map>
 #include <new>
 #include <optional>
 #include <set>
@@ -72,15 +73,25 @@ std::vector<TopicPosition> topic_positions(const std::vector<journal::Recorder::
 }
 
 /// A topic that started before the end of its recording would look like a rollback, which removes messages.
-Result<void> check_continues(journal::Recorder& recorder, const control::topics::Interest& interest) {
-    std::set<std::pair<std::string_view, std::string_view>> given;
-    for (const control::topics::Position& position : interest.positions) {
-        given.emplace(position.publisher, position.topic);
-    }
+/// The earliest subscription that matches a topic decides where it starts.
+Result<void> check_continues(journal::Recorder& recorder, const control::topics::Subscribing& subscribing,
+                             const control::topics::Interest& attached) {
+    using Log = std::pair<std::string_view, std::string_view>;
+    std::map<const control::topics::Interest*, std::set<Log>> given;
     for (const journal::Recorder::Position& end : recorder.positions()) {
-        if (topic_matches(interest.pattern, end.name.topic) && !given.contains({end.name.publisher, end.name.topic})) {
+        if (!topic_matches(attached.pattern, end.name.topic)) {
+            continue;
+        }
+        const control::topics::Interest& earliest =
+            subscribing.subscriptions().at(subscribing.earliest_for(end.name.topic)).first;
+        const auto [logs, is_new] = given.try_emplace(&earliest);
+        for (std::size_t index = 0; is_new && index != earliest.positions.size(); ++index) {
+            logs->second.emplace(earliest.positions[index].publisher, earliest.positions[index].topic);
+        }
+        if (!logs->second.contains({end.name.publisher, end.name.topic})) {
             const std::string message = fmt::format(
-                "the subscription does not continue the recording of '{}' from '{}': subscribe with its positions()",
+                "the {} does not continue the recording of '{}' from '{}': subscribe with its positions()",
+                &earliest == &attached ? "subscription" : "earlier subscription to '" + earliest.pattern + "'",
                 protocol::printable(end.name.topic), protocol::printable(end.name.publisher));
             recorder.fail({journal::Fault::Kind::refused, message});
             return Error{Error::Kind::misuse, message};
@@ -133,7 +144,7 @@ Result<void> JournalRecorder::attach(Subscription subscription) {
         if (found == manager.subscribing().subscriptions().end()) {
             return Error{Error::Kind::misuse, "the subscription has been cancelled: subscribe again"};
         }
-        BOWLINE_TRY(check_continues(state_->recorder, found->second.first));
+        BOWLINE_TRY(check_continues(state_->recorder, manager.subscribing(), found->second.first));
         manager.ask_for_epochs();
         state_->subscriptions.push_back(subscription);
         return {};

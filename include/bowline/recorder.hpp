@@ -81,7 +81,8 @@ public:
     /// Subscription::hold_until_stored(), and asks the publishers for their lists of epochs.
     ///
     /// Fails on the wrong thread, if the engine is stopping, or if the subscription is cancelled. It also fails if the
-    /// subscription has no position for a topic that is already recorded. The recorder then writes nothing.
+    /// subscription has no position for a topic that is already recorded, or if an earlier subscription gets that
+    /// topic and has none. The recorder then writes nothing.
     Result<void> attach(Subscription subscription);
 
     /// Queues a copy of a topic message, with its send time. Unicast messages and initial values are ignored.

@@ -68,6 +68,20 @@ TEST_P(RecordedTopics, ASubscriptionMustContinueTheRecording) {
     EXPECT_EQ(list_journal(disk.path())->at(0).synced, 20U);
 }
 
+TEST_P(RecordedTopics, AnEarlierSubscriptionMustContinueItToo) {
+    b->limit = 0;
+    topic = *a->engine.publish("md.x", {.hold_for_all = true});
+    ASSERT_TRUE(publish(20, 1000));
+    ASSERT_NO_FATAL_FAILURE(record_all());
+    JournalRecorder recorder = *JournalRecorder::open(disk.path());
+    ASSERT_TRUE(b->engine.subscribe("md.*", {.from = From::first}));
+    const Result<void> attached =
+        recorder.attach(*b->engine.subscribe(">", {.from = From::first, .positions = *recorder.positions()}));
+    ASSERT_FALSE(attached);
+    EXPECT_NE(attached.error().message.find("the earlier subscription to 'md.*'"), std::string::npos);
+    EXPECT_EQ(list_journal(disk.path())->at(0).synced, 20U);
+}
+
 TEST_P(RecordedTopics, MisuseIsAnError) {
     EXPECT_FALSE(JournalRecorder::open(""));
     EXPECT_FALSE(JournalRecorder::open(disk.path(), {.segment_bytes = 1}));
