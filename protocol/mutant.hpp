@@ -145,6 +145,7 @@ enum class Mutant : std::uint16_t {
     r15_young_log_from_now,  ///< what is published before the two ends meet is passed over
     r15_position_forgotten,  ///< a position is lost while its publisher begins a new epoch
     r15_old_packet_taken,    ///< the stream of topics admits a packet of any age
+    r15_now_is_birth,        ///< `from now` gets messages that were published before the subscription
     // R16: subscriptions are state
     r16_opens_once,             ///< a subscription is not stated again on a new stream
     r16_offers_cut_short,       ///< offers that do not fit in one poll wait for something else to happen
@@ -201,6 +202,7 @@ enum class Mutant : std::uint16_t {
     r22_joins_at_end,        ///< a replay goes back to the log at its end, and not by number
     r22_time_ignored,        ///< a subscriber that asks for a time starts at the next message
     r22_future_time_sticks,  ///< timestamps do not follow a clock that is set back
+    r22_time_of_copy,        ///< a time is looked up by when a replica copied a message
     // R23: a number is reused only in a new epoch
     r23_rewind_untold,         ///< a subscriber that has had lost messages is not told
     r23_position_trusted,      ///< a position beyond the end of its epoch is taken as it is
@@ -208,6 +210,7 @@ enum class Mutant : std::uint16_t {
     r23_epoch_list_cut,        ///< a recorder is told only the newest epoch
     r23_only_last_epoch,       ///< a position is held against the newest epoch's start alone
     r23_unknown_epoch_untold,  ///< a position in an epoch that the journal lacks gets no rewind
+    r23_rewound_to_one,        ///< a subscriber is rewound further than to where two histories part
     // The journal's files (docs/reference/JOURNAL_FORMAT.md)
     store_synced_unsynced,    ///< `synced` moves without a sync
     store_folder_unsynced,    ///< the folder is not synced after a new segment
@@ -280,6 +283,8 @@ enum class Mutant : std::uint16_t {
     r29_channel_stays,       ///< a channel goes on after its topic has become restricted
     r29_names_listed,        ///< a list names a topic that the asking node may not read
     r29_any_list_believed,   ///< a list keeps the topics of a node that may not publish them
+    r29_replica_unchecked,   ///< a replica that the rules exclude is still sent messages
+    r29_forbidden_leads,     ///< a leader that has lost its permission keeps leading
     // R30: a subscriber gets exactly its keys
     r30_filtered_is_gap,      ///< the publisher does not say that it has left numbers out for their keys
     r30_gap_is_filtered,      ///< an overrun is passed off as filtering
@@ -291,12 +296,13 @@ enum class Mutant : std::uint16_t {
     r30_stale_initial_value,  ///< an initial value follows a newer message of its key
     r30_request_sent_once,    ///< a request for initial values that was lost with its stream is not repeated
     // R31: conflation drops only what is superseded
-    r31_drops_newest,        ///< conflation keeps the oldest message of a key
-    r31_drops_unkeyed,       ///< it drops messages without a key
-    r31_unkeyed_superseded,  ///< an overrun that takes messages without a key is not a gap
-    r31_no_lag,              ///< messages are dropped before they have waited
-    r31_pass_restarts,       ///< a pass is conflated again before it is done, so that busy keys starve
-    r31_oldest_restored,     ///< a restarted publisher restores the oldest message of a key
+    r31_drops_newest,            ///< conflation keeps the oldest message of a key
+    r31_drops_unkeyed,           ///< it drops messages without a key
+    r31_unkeyed_superseded,      ///< an overrun that takes messages without a key is not a gap
+    r31_no_lag,                  ///< messages are dropped before they have waited
+    r31_pass_restarts,           ///< a pass is conflated again before it is done, so that busy keys starve
+    r31_oldest_restored,         ///< a restarted publisher restores the oldest message of a key
+    r31_replica_forgets_values,  ///< a restarted replica offers its topic without the newest message of each key
     // R32: a topic ends after its last message
     r32_ends_early,          ///< the end is told before the remaining messages
     r32_waits_for_nobody,    ///< a closed topic is freed before its subscribers have finished
@@ -317,22 +323,37 @@ enum class Mutant : std::uint16_t {
     // R36: following
     r36_follows_older_epoch,  ///< a follower goes back to a leader that has been replaced
     r36_no_truncation,        ///< KIP-279: a follower keeps messages that its leader does not have
+    r36_asks_once,            ///< a follower waits for ever for the answer to a request that the leader has ignored
     // R37: forgetting
-    r37_copy_survives,  ///< KIP-966: a replica that has lost messages keeps the id of its copy
-    r37_damage_is_gap,  ///< NATS 7549: damage becomes a gap although another replica has the messages
+    r37_copy_survives,      ///< KIP-966: a replica that has lost messages keeps the id of its copy
+    r37_damage_is_gap,      ///< NATS 7549: damage becomes a gap although another replica has the messages
+    r37_restore_unnoticed,  ///< a folder that was restored in place keeps the id of its copy
+    r37_stop_is_crash,      ///< a stop during a change of the epoch leaves the files open
     // R38: submitting
     r38_resumes_from_commit,  ///< a new leader tells a submitter to go on before it has committed its own log
     r38_table_not_sent,       ///< NATS 6486: a new replica lacks the submitters from before retention
     r38_forgets_silently,     ///< a restarted submitter that the topic has forgotten is taken for a new one
+    r38_summary_late,         ///< retention waits for a summary that is stored only once a minute
+    r38_trims_before_start,   ///< retention removes what the summary lacks before the replica has opened its log
+    r38_gap_forgets,          ///< a follower that falls behind retention does not ask for the summary
+    r38_forced_loss_untold,   ///< a submitter takes the older messages of a forced leader for those of another process
     // R39: subscribing
     r39_shows_uncommitted,    ///< Aeron 1898: a follower delivers all that it has
     r39_ahead_is_rewound,     ///< a subscriber that is ahead of a replica is told of a rewind
     r39_last_replica_leaves,  ///< the last replica stops before a subscriber has moved over to it
     r39_no_leader_untold,     ///< subscribers and submitters wait for a leader in silence
     r39_deposed_untold,       ///< a replaced leader lets subscribers and submitters believe that it leads
+    r39_plain_mixed_in,       ///< a subscriber of a replicated topic reads an ordinary one of that name
     // R40: liveness
     r40_deaf_claims,        ///< TigerBeetle 476: a replica that hears nobody replaces a healthy leader
     r40_unreachable_stays,  ///< TigerBeetle 3528: a leader that no submitter reaches stays
+    // R41: committed messages are kept
+    r41_repair_truncates,     ///< a repair begins by deleting all that follows the damage
+    r41_truncates_committed,  ///< a follower deletes committed messages that its leader lacks
+    r41_commit_forgotten,     ///< a replica that is killed forgets what it knew to be committed
+    r41_lacking_claims,       ///< a replica takes over although another has committed messages that it lacks
+    r41_shorter_claims,       ///< a replica takes over although it hears an in-sync one that has more
+    r41_forces_worse,         ///< a replica lets itself be forced although it hears a better copy
     // Membership (docs/operate/MEMBERSHIP.md)
     members_obey_source,       ///< a peer that answers is moved or removed on the source's word
     members_oldest_wins,       ///< the entry of a dead incarnation hides that of its successor
