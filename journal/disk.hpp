@@ -111,6 +111,8 @@ public:
     virtual bool is_locked(const std::string& path) = 0;
     /// When the file last changed, by a clock that no copy can carry over. Makes that time durable. 0: unknown.
     virtual std::uint64_t changed_ns(const std::string& path, Syncing syncing) = 0;
+    /// When the file was made. Unlike changed_ns(), a new owner, mode or name leaves that as it is. 0: unknown.
+    virtual std::uint64_t created_ns(const std::string& path) = 0;
     /// The clocks of the machine that uses the disk. Without them, the journal takes every timestamp as it is.
     virtual std::optional<ClockReading> read_clocks() { return std::nullopt; }
 

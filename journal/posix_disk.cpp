@@ -415,6 +415,14 @@ Outcome<std::unique_ptr<Lock>> PosixDisk::lock(const std::string& path) {
     return std::unique_ptr<Lock>(std::make_unique<PosixLock>(std::move(fd), path));
 }
 
+std::uint64_t PosixDisk::created_ns(const std::string& path) {
+    struct statx status {};
+    if (::statx(AT_FDCWD, path.c_str(), 0, STATX_BTIME, &status) != 0 || (status.stx_mask & STATX_BTIME) == 0) {
+        return 0;
+    }
+    return static_cast<std::uint64_t>(status.stx_btime.tv_sec) * 1'000'000'000 + status.stx_btime.tv_nsec;
+}
+
 std::uint64_t PosixDisk::changed_ns(const std::string& path, Syncing syncing) {
     // fdatasync() would leave the time in the cache. If this fails, a power cut at worst causes a needless epoch.
     if (const auto fd = syncing == Syncing::alone ? open_descriptor(path, O_RDONLY, patience_) : os::Descriptor()) {

@@ -54,6 +54,7 @@ public:
     Outcome<std::unique_ptr<Lock>> lock(const std::string& path) override;
     bool is_locked(const std::string& path) override;
     std::uint64_t changed_ns(const std::string& path, Syncing syncing) override;
+    std::uint64_t created_ns(const std::string& path) override;
     std::optional<ClockReading> read_clocks() override;
 
 private:

@@ -45,7 +45,8 @@ sim_cold_lib = static_library('bowline-sim-cold',
   override_options: simulator_setup,
   kwargs: sim_options)
 sim_replicas_lib = static_library('bowline-sim-replicas',
-  files('replicas/plan.cpp', 'replicas/replica_end.cpp', 'replicas/replica_oracle.cpp', 'replicas/script.cpp'),
+  files('replicas/copy_oracle.cpp', 'replicas/plan.cpp', 'replicas/planner.cpp', 'replicas/replica_end.cpp',
+    'replicas/replica_oracle.cpp', 'replicas/script.cpp'),
   override_options: simulator_setup,
   kwargs: sim_options)
 sim_lib = static_library('bowline-sim',

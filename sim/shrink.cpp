@@ -44,11 +44,13 @@ bool ends(const Action& action, const Action& fault) {
             return fault.kind == Kind::hold;
         case Kind::view:
             return action.node == kNoNode && fault.kind == Kind::view;
+        case Kind::permit:  // the last rules of a node stay as long as any earlier ones
+            return fault.kind == Kind::permit && fault.time < action.time;
         case Kind::clear:
             return is_one_of({Kind::drop, Kind::dup, Kind::corrupt, Kind::delay, Kind::hold});
         case Kind::restart:
             return is_one_of({Kind::crash, Kind::stop, Kind::exit, Kind::die, Kind::tear}) ||
-                   is_disk(fault, {Disk::power_cut, Disk::kill, Disk::restore});
+                   is_disk(fault, {Disk::power_cut, Disk::kill, Disk::restore, Disk::restore_in_place, Disk::revert});
         default:
             return (is_disk(action, {Disk::free}) && is_disk(fault, {Disk::full})) ||
                    (is_disk(action, {Disk::ready}) && is_disk(fault, {Disk::busy})) ||
@@ -114,8 +116,8 @@ private:
     bool drop_actions() {
         return drop_chunks(&Scenario::statements, [this](const Statement& statement) {
             const Action* const action = action_of(statement);
-            // Runs and expectations detect the failure, and a topic without one of its replicas never begins.
-            if (action == nullptr || is_for_replicas(*action, {ReplicaDeed::Kind::keep})) {
+            // Runs and expectations detect the failure, and a topic may wait for ever for a replica or an operator.
+            if (action == nullptr || is_for_replicas(*action, {ReplicaDeed::Kind::keep, ReplicaDeed::Kind::force})) {
                 return false;
             }
             return std::ranges::none_of(best_.statements, [action](const Statement& other) {

@@ -66,6 +66,8 @@ enum class FrameKind : std::uint8_t {
     committed = 40,
     submitter_denied = 41,
     resigned = 42,
+    repair_request = 43,
+    repair = 44,
 };
 
 /// What a `permission` frame says.

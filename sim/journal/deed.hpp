@@ -44,7 +44,10 @@ struct DiskDeed {
         takes,
         backup,
         restore,
-        clock
+        clock,
+        restore_in_place,
+        revert,
+        chown
     };
 
     Kind kind = Kind::power_cut;
@@ -58,9 +61,9 @@ struct DiskDeed {
 
     bool operator==(const DiskDeed&) const = default;
 };
-inline constexpr std::array kDiskWords = {"power_cut", "kill",      "busy",   "fail_write", "fail_sync",
-                                          "flip",      "bad_block", "lose",   "full",       "free",
-                                          "ready",     "takes",     "backup", "restore",    "clock"};
+inline constexpr std::array kDiskWords = {
+    "power_cut", "kill",  "busy",  "fail_write", "fail_sync", "flip",  "bad_block",        "lose",   "full",
+    "free",      "ready", "takes", "backup",     "restore",   "clock", "restore_in_place", "revert", "chown"};
 
 /// The time of day in ns since 1970, on a simulated machine whose clock is right.
 [[nodiscard]] inline std::uint64_t time_of_day(Time simulated) {

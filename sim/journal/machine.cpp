@@ -61,12 +61,17 @@ bool Machine::suffer(const DiskDeed& deed, bool is_running) {
             break;
         case Kind::backup:
             backup_ = disk_.backup();
+            backup_births_ = disk_.births();
             oracle_.on_backup(node_);
             break;
         case Kind::restore:
-            disk_.restore(backup_);
-            oracle_.on_restore(node_);
+        case Kind::restore_in_place:
+        case Kind::revert:
+            restore(deed.kind);
             return true;
+        case Kind::chown:
+            disk_.touch_all();
+            break;
         case Kind::clock:
             if (const std::int64_t step_ns = std::abs((deed.clock_error - record.clock.error).ns());
                 step_ns != 0 && std::cmp_less_equal(step_ns, 2 * journal::kClockToleranceNs)) {
@@ -79,6 +84,24 @@ bool Machine::suffer(const DiskDeed& deed, bool is_running) {
             times_ = deed.times;
     }
     return false;
+}
+
+void Machine::restore(DiskDeed::Kind how) {
+    if (how == DiskDeed::Kind::restore) {
+        disk_.restore(backup_);
+    } else if (how == DiskDeed::Kind::revert) {
+        disk_.restore_keeping(backup_, backup_births_);
+    } else {
+        SimDisk::Births unchanged = disk_.births();
+        std::erase_if(unchanged, [this](const auto& file) {
+            const auto saved = backup_.find(file.first);
+            return saved == backup_.end() || saved->second != disk_.content(file.first);
+        });
+        disk_.restore_keeping(backup_, unchanged);
+    }
+    was_restored_ = true;
+    may_lack_unnoticed = may_lack_unnoticed || how != DiskDeed::Kind::restore;
+    oracle_.on_restore(node_);
 }
 
 std::uint64_t Machine::wall_ns(Time now) {

@@ -26,12 +26,18 @@ public:
     /// What the system clock shows at the simulated time `now`.
     [[nodiscard]] std::uint64_t wall_ns(Time now);
 
+    /// Whether an earlier state of the disk has ever been put back.
+    [[nodiscard]] bool was_restored() const { return was_restored_; }
+    /// The same, in a way that the files may not show. Whoever checks a replica clears it once that has caught up.
+    bool may_lack_unnoticed = false;
+
     /// Returns whether the node's process, if it runs, ends at once.
     bool suffer(const DiskDeed& deed, bool is_running);
     /// Call when the node's process has ended, for whatever reason.
     void on_process_end();
 
 private:
+    void restore(DiskDeed::Kind how);
     void harm_anywhere(DiskDeed::Kind how);
     void harm_message(const DiskDeed& deed);
     void lose(const std::string& path);
@@ -43,6 +49,8 @@ private:
     SimDisk disk_;
     RecordingOracle recording_{node_, oracle_, disk_};
     SimDisk::Backup backup_;
+    SimDisk::Births backup_births_;
+    bool was_restored_ = false;
     DiskTimes times_;
     SimDisk::Crash armed_ = SimDisk::Crash::kill;
 };

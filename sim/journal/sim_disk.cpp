@@ -38,6 +38,7 @@ struct SimDisk::Inode {
     using Sector = std::vector<std::byte>;
 
     bool is_folder = false;
+    std::uint64_t born = 0;
     std::vector<std::byte> cached;
     std::vector<std::byte> durable;
     std::map<std::size_t, std::vector<Sector>> dirty;  ///< by offset: each content since the last sync
@@ -382,6 +383,7 @@ journal::Outcome<std::shared_ptr<SimDisk::Inode>> SimDisk::make(const std::strin
     }
     auto inode = std::make_shared<Inode>();
     inode->is_folder = is_folder;
+    inode->born = ++births_;
     parent->apply({{last_name_of(path), inode}});
     return inode;
 }
@@ -414,6 +416,7 @@ void SimDisk::put(const std::string& path, std::vector<std::byte> content) {
         if (!child) {
             child = std::make_shared<Inode>();
             child->is_folder = end != std::string::npos;
+            child->born = ++births_;
         }
         inode->durable_entries[name] = child;
         inode = child;
@@ -438,6 +441,25 @@ void SimDisk::restore(const Backup& files) {
     for (const auto& [path, bytes] : files) {
         put(path, bytes);
     }
+}
+
+SimDisk::Births SimDisk::births() const {
+    Births all;
+    root_->each_file("", [&](const std::string& path, const Inode& file) { all[path] = file.born; });
+    return all;
+}
+
+void SimDisk::restore_keeping(const Backup& files, const Births& kept) {
+    restore(files);
+    --restores_;
+    for (const auto& [path, born] : kept) {
+        find(path)->born = born;
+    }
+}
+
+std::uint64_t SimDisk::created_ns(const std::string& path) {
+    const auto inode = find(path);
+    return inode ? inode->born : 0;
 }
 
 void SimDisk::flip_bit(const std::string& path, std::uint64_t bit) {

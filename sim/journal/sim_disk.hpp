@@ -82,6 +82,13 @@ public:
     [[nodiscard]] Backup backup() const;
     /// Ends the processes, removes all files, and copies those of `files` in durably.
     void restore(const Backup& files);
+    /// What created_ns() says, by path.
+    using Births = std::map<std::string, std::uint64_t>;
+    [[nodiscard]] Births births() const;
+    /// Like restore(), but changed_ns() stays, and so does created_ns() for the files in `kept`.
+    void restore_keeping(const Backup& files, const Births& kept);
+    /// Changes changed_ns() alone, as a new owner does.
+    void touch_all() { ++restores_; }
 
     journal::Outcome<std::unique_ptr<journal::File>> open(const std::string& path, Mode mode) override;
     journal::Outcome<journal::FileStatus> examine(const std::string& path) override;
@@ -96,6 +103,7 @@ public:
     std::uint64_t changed_ns(const std::string& /*path*/, journal::Syncing /*syncing*/) override {
         return restores_ + 1;
     }
+    std::uint64_t created_ns(const std::string& path) override;
     std::optional<journal::ClockReading> read_clocks() override {
         return clocks_ ? std::optional(clocks_()) : std::nullopt;
     }
@@ -125,6 +133,7 @@ private:
     std::set<std::string> locks_;
     std::uint64_t boot_ = 0;
     std::uint64_t restores_ = 0;
+    std::uint64_t births_ = 0;
     std::uint64_t changes_ = 0;
     std::uint64_t syncs_ = 0;
     std::uint64_t failed_file_syncs_ = 0;

@@ -24,11 +24,14 @@ struct ReplicaDeed {
         store_down,  ///< requests fail, and change nothing
         store_mute,  ///< requests fail, and swaps take effect much later
         store_loses,
+        store_saves,     ///< makes a backup of the record
+        store_restores,  ///< puts that back
     };
 
     Kind kind = Kind::keep;
     std::vector<NodeId> nodes = {};  ///< keep: the replicas. For an operator's order, those that it names
     bool is_in_memory = false;
+    bool is_insisting = false;  ///< force: even if another replica has a better copy
     std::uint32_t in_sync_min = 0;
     Duration failover_after = Duration::ms(10);
     std::uint64_t count = 0;  ///< submit: messages. damage: the message's number
@@ -39,8 +42,8 @@ struct ReplicaDeed {
 
     bool operator==(const ReplicaDeed&) const = default;
 };
-inline constexpr std::array kReplicaWords = {"keep",       "submit",     "read",       "hand_over", "add",
-                                             "remove",     "replace",    "force",      "damage",    "store_up",
-                                             "store_down", "store_mute", "store_loses"};
+inline constexpr std::array kReplicaWords = {
+    "keep",   "submit",   "read",       "hand_over",  "add",         "remove",      "replace",       "force",
+    "damage", "store_up", "store_down", "store_mute", "store_loses", "store_saves", "store_restores"};
 
 }  // namespace bowline::sim

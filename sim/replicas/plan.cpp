@@ -1,8 +1,5 @@
 #include "sim/replicas/plan.hpp"
 
-#include <cstddef>
-#include <initializer_list>
-#include <map>
 #include <string>
 #include <utility>
 #include <vector>
@@ -10,152 +7,256 @@
 #include <fmt/format.h>
 
 #include "protocol/check.hpp"
-#include "protocol/random.hpp"
+#include "sim/replicas/planner.hpp"
 #include "sim/scenario/parse.hpp"
 
 namespace bowline::sim {
 
 namespace {
 
-/// The replicas are A, B and so on. S and T submit, and T and U read. Times are in microseconds.
-class ReplicaPlanner {
+std::string plan_failures(std::uint64_t seed) {
+    ReplicaPlanner plan(seed);
+    plan.begin_all();
+    for (std::uint64_t faults = 1 + plan.random.below(9); faults != 0; --faults) {
+        plan.disturb(plan.any_time());
+    }
+    return plan.text("", "", "20s");
+}
+
+/// Adds retention, damage, full disks, orderly stops, new owners and permissions to those failures. Each seed also has
+/// one *theme*. Two themes together could lose every in-sync copy, and only a forced leader would then end the wait.
+class OperatorPlanner {
 public:
-    explicit ReplicaPlanner(std::uint64_t seed) : seed_(seed), random_(seed) {}
+    explicit OperatorPlanner(std::uint64_t seed) : plan_(seed) {}
 
     std::string make() {
-        std::string nodes;
-        for (char name = 'A', end = static_cast<char>('A' + any({2U, 2U, 3U, 3U, 3U, 4U, 5U})); name != end; ++name) {
-            replicas_.emplace_back(1, name);
-            nodes += ' ' + replicas_.back();
+        choose_theme();
+        plan_.begin_all(theme_ == Theme::lists ? std::vector<std::string>{"R"} : std::vector<std::string>());
+        for (std::uint64_t faults = theme_ == Theme::snapshot ? 0 : plan_.random.below(5); faults != 0; --faults) {
+            plan_.disturb(plan_.any_time());
         }
-        is_in_memory_ = random_.below(4) == 0;
-        keep_ = fmt::format("keep{}{}", nodes, is_in_memory_ ? " commit=memory" : "");
-        std::string text = fmt::format(
-            "nodes{} S T U detector\nseed {}\nset journal=on heartbeat=5ms suspect_after=30ms rto_min=500us "
-            "rto_max=4ms\n",
-            nodes, seed_);
-        text += any(
-            {"", "", "", "set host=log\n", "set security=sealed\n", "set multicast=on\n", "set packet_bytes=300\n"});
-        const int loss = any({0, 0, 1, 5});
-        const std::uint64_t jitter = random_.below(50);
-        text += fmt::format("link * delay={}us jitter={}us loss={}%\n", 5 + random_.below(200), jitter, loss);
-        for (const std::string& node : replicas_) {
-            at(0, fmt::format("disk {} takes sync={}us", node, any({20, 100, 1000})));
-            begin(random_.below(2000), node);
+        for (std::uint64_t faults = 1 + plan_.random.below(4); faults != 0; --faults) {
+            disturb(plan_.any_time());
         }
-        for (const char* const node : {"S", "T", "U"}) {
-            begin(random_.below(2000), node);
-        }
-        for (std::uint64_t faults = 1 + random_.below(9); faults != 0; --faults) {
-            disturb(kFaultsBegin + random_.below(kFaultsLast));
-        }
-        for (const auto& [time, action] : actions_) {
-            text += fmt::format("at {}us {}\n", time, action);
-        }
-        return text + "after 0us replicas S orders submit 3\nrun quiet max=20s\n";
+        play_theme();
+        plan_.act(ReplicaPlanner::kFaultsEnd, "V", "read");  // from the files, as far as the replicas have restarted
+        const std::string retention = fmt::format("set journal_segment_bytes=2KiB journal_retain_bytes={}\n",
+                                                  plan_.any({"8KiB", "32KiB", "128KiB"}));
+        return plan_.text(theme_ == Theme::lists ? " V R" : " V", one_in(2) ? retention : "", "3s");
     }
 
 private:
-    static constexpr std::uint64_t kFaultsBegin = 15'000;
-    static constexpr std::uint64_t kFaultsLast = 80'000;
+    enum class Theme : std::uint8_t { restore, snapshot, lists, record, force };
 
-    template <typename Value>
-    Value any(std::initializer_list<Value> values) {
-        return values.begin()[random_.below(values.size())];
-    }
-    const std::string& any_replica() { return replicas_[random_.below(replicas_.size())]; }
-    void at(std::uint64_t time, std::string action) { actions_.emplace(time, std::move(action)); }
-    void act(std::uint64_t time, const std::string& node, const std::string& deed) {
-        at(time, fmt::format("replicas {} orders {}", node, deed));
-    }
+    bool one_in(std::uint64_t cases) { return plan_.random.below(cases) == 0; }
 
-    /// What the node's program does at each start.
-    void begin(std::uint64_t time, const std::string& node) {
-        const bool is_replica = node < "S";
-        if (is_replica) {
-            act(time, node, keep_);
+    void choose_theme() {
+        theme_ = plan_.any({Theme::restore, Theme::snapshot, Theme::lists, Theme::record, Theme::force, Theme::force});
+        if (plan_.replicas.size() == 2 && (theme_ == Theme::restore || theme_ == Theme::snapshot)) {
+            theme_ = Theme::record;
         }
-        if (node == "S" || node == "T" || (is_replica && random_.below(5) == 0)) {
-            const bool floods = random_.below(4) == 0;
-            const char* const keys = any({"", " keys=5"});
-            act(time, node,
-                fmt::format("submit {} size={} every={}us{}", floods ? 300 : 60, any({8, 32, 600}), floods ? 100 : 1500,
-                            keys));
-        }
-        if (node > "S" || (is_replica && random_.below(3) == 0)) {
-            act(time, node, "read");
-        }
-    }
-    void restart(std::uint64_t time, const std::string& node) {
-        at(time, "restart " + node);
-        begin(time, node);
+        damages_ = one_in(2);
+        const bool may_lose_all = theme_ == Theme::force;
+        plan_.copies_to_lose = may_lose_all ? 100 : 0;
+        // A power cut makes damage to the last messages cost the copy, and so does a full disk in memory mode.
+        plan_.has_power_cuts = may_lose_all || !damages_;
+        // A node cannot start on a disk that is both empty and full.
+        fills_disks_ = (may_lose_all || !plan_.is_in_memory) && one_in(2);
+        plan_.empties_disks = !fills_disks_;
     }
 
-    /// With two replicas, the in-sync set may have only one. So a copy is lost only where there are more, and only one.
-    bool may_lose_copy() { return replicas_.size() > 2 && !std::exchange(has_lost_copy_, true); }
+    /// Whether the node has no other stop or restore in that time. One would turn a stop into a crash.
+    bool reserve(const std::string& node, std::uint64_t time, std::uint64_t end) {
+        for (const auto& [other, from, to] : reserved_) {
+            if (other == node && from <= end && time <= to) {
+                return false;
+            }
+        }
+        reserved_.push_back({node, time, end});
+        return true;
+    }
 
     void disturb(std::uint64_t time) {
-        const auto length = any<std::uint64_t>({100, 3000, 12'000, 25'000, 50'000});
-        const std::uint64_t end = time + length + random_.below(3000);
-        const std::string node = random_.below(2) == 0 ? replicas_.front() : any_replica();
-        const std::uint64_t kind = random_.below(14);
-        if (kind < 3 && (!is_in_memory_ || may_lose_copy())) {
-            const char* const when = kind == 0 ? "" : any({"", " after=3", " after=9"});
-            at(time, kind == 0 ? "crash " + node
-                               : fmt::format("disk {} {}{}", node, any({"power_cut", "power_cut", "kill"}), when));
-            restart(end, node);
-        } else if (kind == 3 && !is_in_memory_) {
-            at(time, "stop " + node + " linger=10ms");
-            restart(end, node);
-        } else if (kind == 4 && may_lose_copy()) {
-            at(time, "disk " + node + " restore");
-            restart(end, node);
-        } else if (kind == 5 || kind == 6) {
-            at(time, "pause " + node);
-            at(end, "resume " + node);
-        } else if (kind >= 7 && kind <= 9) {
-            cut(time, end, node);
-        } else if (kind == 10 || kind == 11) {
-            act(time, node, any({"store_down", "store_mute", "store_mute delay=4ms", "store_up delay=15ms"}));
-            act(end, node, "store_up");
-            act(kFaultsBegin + kFaultsLast + 60'000, node, "store_up");  // it may not have been running
-        } else if (kind == 12) {
-            for (const std::string& leader : replicas_) {
-                act(time, leader, "hand_over");
-            }
+        const std::uint64_t kind = plan_.random.below(6);
+        const std::string node = plan_.any_replica();
+        const std::uint64_t end = plan_.end_after(time);
+        if (kind < 2 && damages_) {
+            damage(time);
+        } else if (theme_ == Theme::snapshot) {
+            return;  // every replica has to be in sync
+        } else if (kind == 2 && fills_disks_) {
+            plan_.at(time, fmt::format("disk {} full{}", node, plan_.any({"", " room=3KiB"})));
+            plan_.at(end, "disk " + node + " free");
+        } else if (kind == 3) {
+            forbid(time, end, node);
         } else {
-            const std::string client = any({"S", "T", "U"});
-            at(time, "crash " + client);
-            restart(end, client);
+            stop(time, node);
         }
     }
-    void cut(std::uint64_t time, std::uint64_t end, const std::string& node) {
-        const char* const form = any({"{0}<->{1}", "{0}<->{1}", "{0}->{1}", "{1}->{0}"});
-        const bool is_from_all = random_.below(2) == 0;
-        std::vector<std::string> others = replicas_;
-        others.insert(others.end(), {"S", "T", "U"});
-        for (const std::string& other : others) {
-            if (other != node && (is_from_all || random_.below(2) == 0)) {
-                const std::string link = fmt::format(fmt::runtime(form), node, other);
-                at(time, "cut " + link);
-                at(end, "heal " + link);
+
+    /// The same message on several replicas, or others.
+    void damage(std::uint64_t time) {
+        std::uint64_t number = 0;
+        for (const std::string& node : plan_.replicas) {
+            number = number == 0 || one_in(2) ? 1 + plan_.random.below(time / 1000) : number;
+            if (!one_in(3)) {
+                plan_.act(time, node, fmt::format("damage {}", number));
+            }
+        }
+        if (theme_ != Theme::snapshot) {
+            stop(time + 1000, plan_.any_replica());
+        }
+    }
+
+    /// One replica, or all of them within a moment. Their files may get a new owner meanwhile.
+    void stop(std::uint64_t time, const std::string& first) {
+        const bool is_all = one_in(2);
+        const bool chowns = one_in(3) && theme_ != Theme::restore && theme_ != Theme::lists;
+        for (const std::string& node : plan_.replicas) {
+            const std::uint64_t at = time + plan_.random.below(plan_.any<std::uint64_t>({1, 1000, 5000}));
+            const auto linger = plan_.any<std::uint64_t>({0, 300, 10'000});
+            const std::uint64_t end = at + linger + 5000 + plan_.random.below(20'000);
+            // In memory mode, a pause would let the restart come before the end of the stop.
+            if ((is_all || node == first) && reserve(node, at, end)) {
+                plan_.at(at, "resume " + node);
+                plan_.at(at, fmt::format("stop {} linger={}us", node, linger));
+                plan_.at(end - 2000, "resume " + node);
+                if (chowns) {
+                    plan_.at(end, "disk " + node + " chown");
+                }
+                plan_.restart(end, node);
             }
         }
     }
 
-    const std::uint64_t seed_;
-    protocol::Random random_;
-    std::vector<std::string> replicas_;
-    std::string keep_;
-    bool is_in_memory_ = false;
-    bool has_lost_copy_ = false;
-    std::multimap<std::uint64_t, std::string> actions_;
+    /// The nodes reload their rules one after the other, and some may miss the change.
+    void forbid(std::uint64_t time, std::uint64_t end, const std::string& forbidden) {
+        std::vector<std::string> nodes = plan_.replicas;
+        nodes.insert(nodes.end(), {"S", "T", "U"});
+        std::string others;
+        for (const std::string& node : nodes) {
+            others += node == forbidden ? "" : (others.empty() ? "" : ",") + node;
+        }
+        for (const std::string& node : nodes) {
+            const std::uint64_t late = plan_.random.below(2000);
+            if (!one_in(6)) {
+                plan_.at(time + late, fmt::format("permit {} > publish={} subscribe=*", node, others));
+                plan_.at(end + late, fmt::format("permit {} > publish=* subscribe=*", node));
+                plan_.at(ReplicaPlanner::kFaultsEnd + 5000, fmt::format("permit {} > publish=* subscribe=*", node));
+            }
+        }
+    }
+
+    void play_theme() {
+        const std::uint64_t time = plan_.any_time();
+        switch (theme_) {
+            case Theme::restore:
+                return restore(time, plan_.any_replica());
+            case Theme::snapshot:
+                return revert(time, plan_.any_replica());
+            case Theme::lists:
+                return change_lists();
+            case Theme::record:
+                return lose_record(time);
+            case Theme::force:
+                return lose_and_force();
+        }
+    }
+
+    void restore(std::uint64_t time, const std::string& node) {
+        if (fills_disks_ || !one_in(3)) {
+            plan_.at(5000 + plan_.random.below(time - 5000), "disk " + node + " backup");
+        }
+        const std::uint64_t end = plan_.end_after(time);
+        if (reserve(node, time, end)) {
+            plan_.at(time, "disk " + node + " restore");
+            plan_.restart(end, node);
+        }
+    }
+
+    /// The replica may not notice. The others run on, or are killed with it and start together.
+    void revert(std::uint64_t time, const std::string& reverted) {
+        plan_.at(5000 + plan_.random.below(time - 5000), "disk " + reverted + " backup");
+        plan_.at(time, "disk " + reverted + plan_.any({" revert", " restore_in_place"}));
+        const std::uint64_t end = plan_.end_after(time);
+        plan_.restart(end, reverted);
+        const std::uint64_t later = end + plan_.any<std::uint64_t>({0, 15'000});
+        const bool kills_all = !plan_.is_in_memory && one_in(2);
+        for (const std::string& node : plan_.replicas) {
+            if (kills_all && node != reverted) {
+                plan_.at(time, "crash " + node);
+                plan_.restart(later, node);
+            }
+        }
+    }
+
+    /// Only the leader carries an order out.
+    void change_lists() {
+        for (std::uint64_t changes = 1 + plan_.random.below(4); changes != 0; --changes) {
+            const std::uint64_t time = plan_.any_time();
+            const std::string node = plan_.any_replica();
+            const std::string order =
+                plan_.any<std::string>({"add R", "remove " + node, node == "R" ? "add R" : "replace " + node + " R"});
+            const std::uint64_t end = plan_.end_after(time);
+            for (const std::string& leader : plan_.replicas) {
+                plan_.act(time, leader, order);
+                plan_.act(end, leader, "add " + node);
+            }
+        }
+    }
+
+    /// A replica that starts alone would believe an old record. That takes a majority of three or more to prevent.
+    void lose_record(std::uint64_t time) {
+        if (plan_.replicas.size() > 2 && one_in(2)) {
+            plan_.act(5000 + plan_.random.below(time - 5000), "V", "store_saves");
+            plan_.act(time, "V", "store_restores");
+        } else {
+            plan_.act(time, "V", "store_loses");
+        }
+    }
+
+    /// An operator tries each replica, now and then and at the end. A topic that has a leader refuses.
+    void lose_and_force() {
+        for (std::uint64_t losses = 1 + plan_.random.below(3); losses != 0; --losses) {
+            const std::uint64_t time = plan_.any_time();
+            const std::string kept = plan_.any_replica();
+            for (const std::string& node : plan_.replicas) {
+                if (node != kept || one_in(3)) {
+                    restore(time, node);
+                }
+            }
+            const std::uint64_t end = plan_.end_after(time);
+            plan_.act(end, kept, one_in(3) ? "force anyway" : "force");
+        }
+        if (one_in(4)) {
+            plan_.act(plan_.any_time(), "V", "store_loses");
+        }
+        plan_.act(ReplicaPlanner::kFaultsBegin - 1, "A", "force");  // which tells the oracle what may happen
+        for (const std::uint64_t round : {20'000U, 60'000U, 100'000U}) {
+            for (const std::string& node : plan_.replicas) {
+                plan_.act(ReplicaPlanner::kFaultsEnd + round, node, "force");
+            }
+        }
+    }
+
+    struct Reserved {
+        std::string node;
+        std::uint64_t from;
+        std::uint64_t to;
+    };
+
+    ReplicaPlanner plan_;
+    Theme theme_ = Theme::restore;
+    bool damages_ = false;
+    bool fills_disks_ = false;
+    std::vector<Reserved> reserved_;
 };
 
 }  // namespace
 
 Scenario make_replica_scenario(std::uint64_t seed) {
-    ParsedScenario parsed = parse_scenario(ReplicaPlanner(seed).make());
+    ParsedScenario parsed =
+        parse_scenario(seed < kFirstOperatorSeed ? plan_failures(seed) : OperatorPlanner(seed).make());
     BOWLINE_CHECK(!parsed.error);
     return std::move(parsed.scenario);
 }

@@ -6,10 +6,12 @@
 
 namespace bowline::sim {
 
-/// The seeds from here on, a million of them, have a replicated topic and nothing else.
+/// The seeds from here on, two million of them, have a replicated topic and nothing else. The second million also has
+/// what happens to files and what operators do.
 inline constexpr std::uint64_t kFirstReplicaSeed = 1'000'001;
+inline constexpr std::uint64_t kFirstOperatorSeed = 2'000'001;
 [[nodiscard]] constexpr bool is_replica_seed(std::uint64_t seed) {
-    return seed >= kFirstReplicaSeed && seed < kFirstReplicaSeed + 1'000'000;
+    return seed >= kFirstReplicaSeed && seed < kFirstOperatorSeed + 1'000'000;
 }
 
 /// Replicas, submitters and subscribers, with crashes, power cuts, partitions, pauses and a record store that fails.

@@ -24,7 +24,15 @@ public:
     /// `deed` is of a kind from `store_up` on.
     void suffer(Time now, NodeId node, const std::string& topic, const ReplicaDeed& deed) {
         advance(now);
-        deed.kind == ReplicaDeed::Kind::store_loses ? void(stored_.erase(topic)) : void(ways_[node] = deed);
+        if (deed.kind == ReplicaDeed::Kind::store_loses) {
+            stored_.erase(topic);
+        } else if (deed.kind == ReplicaDeed::Kind::store_saves) {
+            saved_[topic] = stored_[topic];
+        } else if (deed.kind == ReplicaDeed::Kind::store_restores) {
+            stored_[topic] = saved_[topic];
+        } else {
+            ways_[node] = deed;
+        }
     }
     Pending ask(Time now, NodeId node, control::replicas::StoreRequest request) {
         const ReplicaDeed& way =
@@ -57,6 +65,7 @@ public:
 
 private:
     std::map<std::string, std::pair<std::optional<control::replicas::Record>, std::uint64_t>> stored_;
+    decltype(stored_) saved_;
     std::uint64_t last_revision_ = 0;
     std::map<NodeId, ReplicaDeed> ways_;
     std::multimap<Time, std::pair<control::replicas::StoreRequest, std::shared_ptr<control::replicas::StoreAnswer>>>

@@ -51,7 +51,8 @@ void ReplicaEnd::expect(const std::string& topic, const std::string& violation) 
 
 void ReplicaEnd::carry_out(Time local, const std::string& topic, const ReplicaDeed& deed) {
     using Kind = ReplicaDeed::Kind;
-    world_.oracles.try_emplace(topic);
+    ReplicaOracle& oracle = world_.oracles[topic];
+    world_.copies.try_emplace(topic, parts_.world, oracle, topic);
     if (deed.kind == Kind::keep) {
         keep(local, topic, deed);
     } else if (deed.kind == Kind::submit) {
@@ -61,6 +62,7 @@ void ReplicaEnd::carry_out(Time local, const std::string& topic, const ReplicaDe
     } else if (deed.kind == Kind::damage) {
         damage(topic, deed.count);
     } else if (deed.kind >= Kind::store_up) {
+        oracle.was_store_restored = oracle.was_store_restored || deed.kind == Kind::store_restores;
         world_.store.suffer(parts_.world.clock.now(), parts_.node, topic, deed);
     } else {
         order(topic, deed);
@@ -94,6 +96,7 @@ void ReplicaEnd::keep(Time local, const std::string& topic, const ReplicaDeed& d
     }
     replication().add_replica(local, std::move(settings), *journal, *std::move(opened));
     watching_[topic];
+    world_.copies.at(topic).on_open(parts_.node);
 }
 
 void ReplicaEnd::begin_submitting(Time local, const std::string& topic, const ReplicaDeed& deed) {
@@ -180,12 +183,8 @@ void ReplicaEnd::check_replica(const std::string& topic, Watching& watching) {
             reader.pop(record != nullptr ? protocol::topics::word_of(record).size() : 0);
         }
     }
-    const replicas::Record* const record = world_.store.record_of(topic);
-    const replicas::ReplicaLog& log = replication().replica_of(topic)->log();
-    if (is_in_sync(topic) && replicas::history_of(record->epoch) == oracle.history() &&
-        log.next() <= oracle.committed()) {
-        expect(topic, fmt::format("it may take over, but lacks the committed message {}", log.next()));
-    }
+    expect(topic, world_.copies.at(topic).on_poll(parts_.node, *replication().replica_of(topic),
+                                                  world_.store.record_of(topic)));
 }
 
 bool ReplicaEnd::handle(const control::topics::Item& item) {
@@ -219,8 +218,6 @@ void ReplicaEnd::on_feed_item(const std::string& topic, const control::topics::I
     using Kind = control::topics::Item::Kind;
     Reading& reading = reading_[topic];
     ReplicaOracle& oracle = world_.oracles[topic];
-    const bool may_lack =
-        std::ranges::any_of(parts_.world.machines, [](const auto& it) { return it && it->config().retain_bytes != 0; });
     if (item.is_message() || item.kind == Kind::gap) {
         expect(topic, item.number == reading.next && reading.has_started
                           ? ""
@@ -231,8 +228,7 @@ void ReplicaEnd::on_feed_item(const std::string& topic, const control::topics::I
                          reading.history, item.number,
                          item.bytes -
                              protocol::topics::RecordWord::of(0, item.kind == Kind::keyed_message).message_offset())
-               : may_lack ? ""
-                          : fmt::format("it misses messages {} to {}", item.number, item.second));
+                   : world_.copies.at(topic).on_gap(reading.history, {item.number, item.second}));
         reading.next = (item.is_message() ? item.number : item.second) + 1;
     } else if (item.kind == Kind::rewound) {
         expect(topic, oracle.was_forced
@@ -241,13 +237,15 @@ void ReplicaEnd::on_feed_item(const std::string& topic, const control::topics::I
         reading.next = item.number;
     } else if (item.kind == Kind::started) {
         const bool is_first = reading.history == 0;
-        const bool goes_on = is_first ? item.number == 1 || may_lack
+        const bool goes_on = is_first ? item.number <= oracle.retired_below
                                       : item.number == reading.next &&
                                             oracle.agree(reading.history, item.second, item.number) &&
                                             (!reading.has_started || item.second != reading.history);
         expect(topic,
                goes_on ? "" : fmt::format("it starts at {}, having had all before {}", item.number, reading.next));
         reading = {item.second, item.number, true};
+    } else if (item.kind == Kind::publisher_denied || item.kind == Kind::subscription_denied) {
+        return expect(topic, parts_.world.has_permissions ? "" : "its subscriber is denied, but there are no rules");
     } else {
         expect(topic, fmt::format("its subscriber gets an event of kind {}", static_cast<int>(item.kind)));
     }
@@ -330,6 +328,13 @@ const char* ReplicaEnd::owed() const {
             replica.log().shown() != world_.oracles[topic].committed() ||
             replica.log().shown() + 1 != replica.log().next()) {
             return "its replica";
+        }
+    }
+    for (const auto& [topic, it] : submitting_) {
+        if (const ReplicaOracle& oracle = world_.oracles[topic];
+            oracle.was_forced && it.submitter->first() != 0 &&
+            !oracle.accounts_for(name(), process_, {it.submitter->first(), it.submitter->committed()})) {
+            return "hearing of its lost submissions";
         }
     }
     return nullptr;

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "control/replicas/replication.hpp"
+#include "sim/replicas/copy_oracle.hpp"
 #include "sim/replicas/record_store.hpp"
 #include "sim/replicas/replica_oracle.hpp"
 #include "sim/topics/topic_end.hpp"
@@ -21,6 +22,7 @@ namespace bowline::sim {
 struct ReplicaWorld {
     SimRecordStore store;
     std::map<std::string, ReplicaOracle> oracles;  ///< by topic
+    std::map<std::string, CopyOracle> copies;      ///< likewise
     /// What each node's subscriber has stored, by topic.
     std::map<std::pair<NodeId, std::string>, control::topics::Position> positions;
     std::uint64_t processes = 0;

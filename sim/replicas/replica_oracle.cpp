@@ -110,6 +110,35 @@ std::string ReplicaOracle::check_order(Log& log) const {
     return {};
 }
 
+bool ReplicaOracle::is_committed(std::uint64_t history, std::uint64_t number, const std::byte* record) const {
+    const std::vector<Entry>& entries = logs_.at(history).entries;
+    const auto submission = protocol::topics::submission_of(record);
+    return submission && number <= entries.size() &&
+           entries[number - 1] == Entry{std::string(submission->name),
+                                        submission->number,
+                                        submission->run,
+                                        *protocol::topics::stamp_of(record),
+                                        {}};
+}
+
+bool ReplicaOracle::accounts_for(const std::string& submitter, std::uint64_t process, NumberRange range) const {
+    std::set<std::uint64_t> logged;
+    for (const Entry& entry : logs_.rbegin()->second.entries) {
+        if (entry.submitter.empty()) {
+            return true;  // any of them may be this one
+        }
+        if (entry.accepted.key.incarnation == process) {
+            logged.insert(entry.number);
+        }
+    }
+    for (std::uint64_t number = range.first; number <= range.last; ++number) {
+        if (!logged.contains(number) && !is_reported(submitter, number)) {
+            return false;
+        }
+    }
+    return true;
+}
+
 std::vector<std::byte> ReplicaOracle::content_of(std::uint64_t number) const {
     std::vector<std::byte> bytes;
     if (number != 0 && number <= committed()) {

@@ -44,8 +44,15 @@ public:
     /// Whether the two histories have the same messages below `end`.
     [[nodiscard]] bool agree(std::uint64_t one, std::uint64_t other, std::uint64_t end) const;
 
-    bool was_forced = false;   ///< only then may committed messages be lost
-    bool was_damaged = false;  ///< then a submitter may be forgotten
+    /// Whether the record is the committed message with that number.
+    [[nodiscard]] bool is_committed(std::uint64_t history, std::uint64_t number, const std::byte* record) const;
+    /// Whether each of these submissions of a process is in the latest history, or has been reported.
+    [[nodiscard]] bool accounts_for(const std::string& submitter, std::uint64_t process, NumberRange range) const;
+
+    std::uint64_t retired_below = 1;  ///< some replica's retention has removed the messages before this one
+    bool was_store_restored = false;  ///< then the record may be wrong about who is in sync
+    bool was_forced = false;          ///< only then may committed messages be lost
+    bool was_damaged = false;         ///< then a submitter may be forgotten
 
 private:
     struct Accepted {

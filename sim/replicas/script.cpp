@@ -56,6 +56,7 @@ ReplicaDeed parse_replica_deed(LineReader& in, const std::function<NodeId()>& no
     if (deed.kind == Kind::submit || deed.kind == Kind::damage) {
         deed.count = in.number(deed.kind == Kind::submit ? "the number of messages" : "the number of a message", 1);
     }
+    deed.is_insisting = deed.kind == Kind::force && in.take("anyway");
     while (!in.done() && !in.failed()) {
         in.peek(1) == "=" ? parse_replica_option(deed, in) : deed.nodes.push_back(node());
     }
@@ -79,6 +80,7 @@ std::string format(const ReplicaDeed& deed, const std::vector<std::string>& node
     for (const NodeId node : deed.nodes) {
         add(true, nodes[node]);
     }
+    add(deed.is_insisting, "anyway");
     add(deed.is_in_memory, "commit=memory");
     add(deed.in_sync_min != 0, fmt::format("in_sync_min={}", deed.in_sync_min));
     add(deed.failover_after != usual.failover_after,
