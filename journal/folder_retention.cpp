@@ -20,8 +20,12 @@
 namespace bowline::journal {
 
 FolderRetention::FolderRetention(Folder& folder, std::uint64_t retain_bytes, std::uint64_t retain_age_ns,
-                                 WarningSink warn)
-    : folder_(folder), retain_bytes_(retain_bytes), retain_age_ns_(retain_age_ns), warn_(std::move(warn)) {
+                                 WarningSink warn, KeepFrom keep_from)
+    : folder_(folder),
+      retain_bytes_(retain_bytes),
+      retain_age_ns_(retain_age_ns),
+      warn_(std::move(warn)),
+      keep_from_(keep_from) {
     const std::uint64_t wall_ns = folder_.clock().check().wall_ns;
     std::uint64_t newest_ns = 0;
     const auto names = has_limit() ? folder_.disk().list(folder_.path()) : std::vector<std::string>();
@@ -49,6 +53,11 @@ Outcome<void> FolderRetention::load(Log& log) {
     BOWLINE_TRY(head);
     const Outcome<Point> synced = read_synced_point(disk, log.path, *head);
     BOWLINE_TRY(synced);
+    if (keep_from_ != nullptr && head->name.publisher == kReplicaPublisher) {
+        const Outcome<std::uint64_t> kept = keep_from_(disk, log.path);
+        BOWLINE_TRY(kept);
+        log.keep_from = *kept;
+    }
     log.last_ns = synced->time_ns;
     log.has_leftovers = head->oldest > 1 && disk.open(segment_path(log.path, head->oldest - 1), Disk::Mode::read);
     log.retention = Retention(retain_bytes_, retain_age_ns_);
@@ -129,7 +138,7 @@ Outcome<void> FolderRetention::trim(Log& log, const ClockMonitor::Status& clock)
     const RetentionTime now = {clock.wall_ns, clock.trusted_ns};
     const auto retire = [&]() -> Outcome<void> {
         for (bool has_retired = true; has_retired;) {
-            const auto retired = log.retention.retire_one(disk, log.path, head, now, UINT64_MAX);
+            const auto retired = log.retention.retire_one(disk, log.path, head, now, log.keep_from);
             BOWLINE_TRY(retired);
             has_retired = *retired;
         }

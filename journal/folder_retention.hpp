@@ -20,9 +20,13 @@ namespace bowline::journal {
 /// Thread: one at a time. The folder's Writers may be on other threads.
 class FolderRetention {
 public:
+    /// From which number on retention must leave a replica's log at that path.
+    using KeepFrom = Outcome<std::uint64_t> (*)(Disk& disk, const std::string& log);
+
     /// Create it before the first Writer, also if there is no limit, because it starts the folder's ClockMonitor. With
     /// a limit, it reads the head of every log. 0: no limit. `folder` outlives this.
-    FolderRetention(Folder& folder, std::uint64_t retain_bytes, std::uint64_t retain_age_ns, WarningSink warn);
+    FolderRetention(Folder& folder, std::uint64_t retain_bytes, std::uint64_t retain_age_ns, WarningSink warn,
+                    KeepFrom keep_from = nullptr);
 
     [[nodiscard]] bool has_limit() const { return retain_bytes_ != 0 || retain_age_ns_ != 0; }
     /// Call about once a second. After 0.1 s of work it leaves the rest to the next call. Returns false if a log could
@@ -35,6 +39,7 @@ private:
         Retention retention;
         std::optional<Head> head = {};  ///< as it was last read or stored
         std::uint64_t last_ns = 0;      ///< the time of the last synced batch, or of a clock step after it
+        std::uint64_t keep_from = UINT64_MAX;
         bool had_writer = false;        ///< in this process
         bool is_stale = false;          ///< this process may have changed the head since it was read
         bool is_foreign = false;        ///< another process has changed the head
@@ -54,6 +59,7 @@ private:
     const std::uint64_t retain_bytes_;
     const std::uint64_t retain_age_ns_;
     const WarningSink warn_;
+    const KeepFrom keep_from_;
     std::map<std::string, Log> logs_;  ///< by path
     std::string resume_at_;            ///< the path at which the last call ran out of time
 };

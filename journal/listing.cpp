@@ -18,6 +18,11 @@
 namespace bowline::journal {
 namespace {
 
+bool is_replicas_file(std::string_view name) {
+    name.remove_suffix(name.ends_with(".new") ? 4 : 0);
+    return name == "replica" || name == "replica.anchor" || name == "replica.commit" || patch_in_name(name);
+}
+
 /// Moves `info.end` over the whole batches that are written and not synced.
 Outcome<void> add_unsynced(Disk& disk, const LogView& view, LogInfo& info) {
     auto segment = Segment::open(disk, view.path(), view.head(), view.head().newest);
@@ -103,7 +108,7 @@ Outcome<void> remark_on_files(Disk& disk, const std::string& path, Verdict& verd
                 remark("has a damaged header: restore it from a copy");
             }
         } else if (file != head_path(path, 0) && file != head_path(path, 1) && file != mark_path(path) &&
-                   file != draft_path(path) && name != "replica" && name != "replica.new" && name != "replica.anchor") {
+                   file != draft_path(path) && !is_replicas_file(name)) {
             verdict.other_files.push_back(file);
         }
     }
@@ -127,7 +132,8 @@ Outcome<std::vector<std::string>> list_other_files(Disk& disk, const std::string
     std::vector<std::string> paths;
     for (const std::string& name : *names) {
         const bool is_new_log = name.ends_with(".new") && name.find('@') != std::string::npos;
-        if (!is_new_log && folder + '/' + name != lock_path(folder) && !is_log(disk, entry_path(folder, name))) {
+        if (!is_new_log && folder + '/' + name != lock_path(folder) && folder + '/' + name != discarded_path(folder) &&
+            !is_log(disk, entry_path(folder, name))) {
             paths.push_back(entry_path(folder, name));
         }
     }

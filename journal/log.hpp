@@ -15,6 +15,9 @@ struct LogName {
     bool operator==(const LogName&) const = default;
 };
 
+/// Stands for the publisher in a replica's log, which is the same on every node. No node can have this name.
+inline constexpr const char* kReplicaPublisher = "replica log";
+
 /// A stretch of a log within which a number has only ever meant one message.
 struct Epoch {
     std::uint64_t id = 0;

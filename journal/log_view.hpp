@@ -37,6 +37,7 @@ public:
     /// That of a crashed log is sealed, as recovery will leave it.
     [[nodiscard]] const Head& head() const { return head_; }
     [[nodiscard]] const std::string& path() const { return file_.path(); }
+    [[nodiscard]] Disk& disk() const { return file_.disk(); }
     [[nodiscard]] bool is_crashed() const { return is_crashed_; }
     [[nodiscard]] const Point& synced() const { return synced_; }
     /// The numbers below this exist. While the log grows there may be more.

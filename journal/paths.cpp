@@ -8,6 +8,7 @@ namespace bowline::journal {
 namespace {
 
 constexpr std::string_view kHexDigits = "0123456789abcdef";
+constexpr std::string_view kPatchSuffix = ".patch";
 constexpr std::size_t kHexWidth = 16;
 constexpr std::size_t kSlugBytesMax = 64;
 constexpr std::string_view kSegmentSuffix = ".seg";
@@ -68,6 +69,17 @@ std::string segment_path(const std::string& log, std::uint64_t segment) {
 
 std::optional<std::uint64_t> segment_in_name(std::string_view name) {
     if (name.size() != kHexWidth + kSegmentSuffix.size() || !name.ends_with(kSegmentSuffix)) {
+        return std::nullopt;
+    }
+    return from_hex(name.substr(0, kHexWidth));
+}
+
+std::string patch_path(const std::string& log, std::uint64_t first) {
+    return log + '/' + to_hex(first) + std::string(kPatchSuffix);
+}
+
+std::optional<std::uint64_t> patch_in_name(std::string_view name) {
+    if (name.size() != kHexWidth + kPatchSuffix.size() || !name.ends_with(kPatchSuffix)) {
         return std::nullopt;
     }
     return from_hex(name.substr(0, kHexWidth));

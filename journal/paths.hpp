@@ -19,6 +19,11 @@ namespace bowline::journal {
 
 [[nodiscard]] std::string segment_path(const std::string& log, std::uint64_t segment);
 [[nodiscard]] std::optional<std::uint64_t> segment_in_name(std::string_view name);
+/// `first`: the number of its first message.
+[[nodiscard]] std::string patch_path(const std::string& log, std::uint64_t first);
+[[nodiscard]] std::optional<std::uint64_t> patch_in_name(std::string_view name);
+/// Where replicas keep the messages that a forced leader lacks.
+[[nodiscard]] inline std::string discarded_path(const std::string& folder) { return folder + "/discarded"; }
 
 [[nodiscard]] inline std::string lock_path(const std::string& folder) { return folder + "/lock"; }
 [[nodiscard]] inline std::string head_path(const std::string& log, unsigned copy) {

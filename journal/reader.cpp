@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "journal/patch.hpp"
 #include "journal/paths.hpp"
 #include "protocol/mutant.hpp"
 
@@ -33,10 +34,46 @@ Outcome<Item> Reader::next(std::span<std::byte> buffer) {
     for (;;) {
         auto item = step(buffer);
         BOWLINE_TRY(item);
+        if (*item && (*item)->kind == Item::Kind::gap && (*item)->cause != GapCause::retired &&
+            name().publisher == kReplicaPublisher) [[unlikely]] {
+            return patch(std::move(**item), buffer);
+        }
         if (*item) {
             return std::move(**item);
         }
     }
+}
+
+[[gnu::cold]] Outcome<Item> Reader::patch(Item gap, std::span<std::byte> buffer) {
+    const auto go_on_at = [this](std::uint64_t number) {
+        if (std::exchange(number_, number) != number) {
+            stretch_.reset();
+        }
+    };
+    const Outcome<Patched> found = find_patch(view_.disk(), view_.path(), head(), gap.first, gap.first + gap.count);
+    if (!found) {
+        go_on_at(gap.first);
+        return found.fault();
+    }
+    if (!found->patch) {
+        gap.count = found->gap_end - gap.first;
+        go_on_at(found->gap_end);
+        return gap;
+    }
+    const Patch& patch = *found->patch;
+    if (patch.records.size() > buffer.size()) {
+        go_on_at(gap.first);
+        return Item{
+            .kind = Item::Kind::needs_room, .first = gap.first, .epoch = gap.epoch, .bytes = patch.records.size()};
+    }
+    std::ranges::copy(patch.records, buffer.begin());
+    go_on_at(patch.first + patch.count);
+    return Item{.kind = Item::Kind::batch,
+                .first = patch.first,
+                .count = patch.count,
+                .epoch = patch.epoch,
+                .time_ns = patch.time_ns,
+                .records = buffer.first(patch.records.size())};
 }
 
 Outcome<Item> Reader::next_growing(std::vector<std::byte>& buffer) {

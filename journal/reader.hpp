@@ -73,6 +73,8 @@ private:
     using Step = std::optional<Item>;
 
     Outcome<Step> step(std::span<std::byte> buffer);
+    /// For a replica's log: replaces a gap, or its end, by what a patch has.
+    Outcome<Item> patch(Item gap, std::span<std::byte> buffer);
     Outcome<Step> locate();
     Outcome<Step> read_batch(const Probe& batch, std::uint64_t end, std::span<std::byte> buffer);
     /// No batch can be read at the offset.

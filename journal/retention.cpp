@@ -5,6 +5,7 @@
 
 #include "journal/clock_steps.hpp"
 #include "journal/log_view.hpp"
+#include "journal/patch.hpp"
 #include "journal/paths.hpp"
 #include "journal/segment.hpp"
 #include "protocol/mutant.hpp"
@@ -102,6 +103,8 @@ Outcome<std::uint64_t> remove_retired(Disk& disk, const std::string& log, const 
                 BOWLINE_TRY(disk.remove(segment_path(log, *number)));
                 ++removed;
             }
+        } else if (const auto first = patch_in_name(name)) {
+            BOWLINE_TRY(remove_patch_if_retired(disk, log, head, *first));
         }
     }
     return removed;

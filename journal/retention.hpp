@@ -47,7 +47,8 @@ private:
     std::optional<SegmentHeader> second_;  ///< says where the oldest ends
 };
 
-/// Removes the segments before the head's oldest, but no file that is not surely this log's. Returns how many.
+/// Removes the segments before the head's oldest and their patches, but no file that is not surely this log's. Returns
+/// how many segments.
 Outcome<std::uint64_t> remove_retired(Disk& disk, const std::string& log, const Head& head);
 
 }  // namespace bowline::journal

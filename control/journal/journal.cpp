@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "control/journal/latest_values.hpp"
+#include "control/replicas/state_file.hpp"
 #include "protocol/mutant.hpp"
 #include "protocol/printable.hpp"
 #include "protocol/topics/names.hpp"
@@ -16,6 +17,9 @@ Journal::Journal(std::unique_ptr<journal::Folder> folder, JournalSettings settin
     : folder_(std::move(folder)),
       settings_(std::move(settings)),
       report_(std::move(report)),
+      retention_(
+          *folder_, settings_.retain_bytes, settings_.retain_age_ns,
+          [this](const std::string& line) { report_(LogLevel::warning, line); }, replicas::first_unsummarized),
       budget_(settings_.replay_rate) {}
 
 bool Journal::keeps(std::string_view topic) const {
@@ -35,9 +39,10 @@ journal::WriterOptions Journal::options_for(journal::LogName name, std::uint64_t
 journal::Outcome<std::weak_ptr<journal::Writer>> Journal::open_for_replica(const std::string& topic,
                                                                            std::uint64_t entropy,
                                                                            std::uint64_t wall_ns) {
-    journal::WriterOptions options = options_for({topic, kReplicaPublisher}, entropy, wall_ns);
+    journal::WriterOptions options = options_for({topic, journal::kReplicaPublisher}, entropy, wall_ns);
     options.epoch = kNoLeaderYet;
     options.is_recorder = true;  // its epochs are the leaders'
+    options.may_create_later = true;
     journal::Outcome<std::unique_ptr<journal::Writer>> writer = journal::Writer::open(*folder_, options);
     BOWLINE_TRY(writer);
     return std::weak_ptr(replica_writers_.emplace_back(*std::move(writer)));
@@ -241,8 +246,17 @@ journal::Outcome<void> Journal::try_close(std::uint64_t wall_ns) {
     return outcome;
 }
 
-void Journal::close(std::uint64_t wall_ns) {
+void Journal::close_idle_replica_logs() {
     run_jobs();
+    for (const std::shared_ptr<journal::Writer>& writer : replica_writers_) {
+        if (writer.use_count() == 1 && !protocol::mutated(protocol::Mutant::r37_stop_is_crash)) {
+            static_cast<void>(writer->close());  // otherwise the next start finds that it has crashed
+        }
+    }
+}
+
+void Journal::close(std::uint64_t wall_ns) {
+    close_idle_replica_logs();
     for (const std::unique_ptr<Log>& log : logs()) {
         if (log->appender) {
             log->appender->close(wall_ns);

@@ -22,9 +22,7 @@
 
 namespace bowline::control::journaling {
 
-/// Stands for the publisher in a replica's log, which is the same on every node. No node can have this name.
-inline constexpr const char* kReplicaPublisher = "replica log";
-/// The epoch of such a log until it has had a leader.
+/// The epoch of a replica's log until it has had a leader.
 inline constexpr std::uint64_t kNoLeaderYet = 1;
 
 struct JournalSettings {
@@ -83,6 +81,7 @@ public:
                 const dataplane::topics::LogView& written = {});
     /// Has the writing thread call `job` until it returns true. Jobs are done in order.
     void post(std::function<bool()> job);
+    [[nodiscard]] const JournalSettings& settings() const { return settings_; }
     [[nodiscard]] journal::Disk& disk() const { return folder_->disk(); }
 
     // — the writing thread —
@@ -114,6 +113,8 @@ public:
 
     /// Once both threads have ended: Appender::try_close() for each log. Returns a Fault::Kind::busy if any has one.
     journal::Outcome<void> try_close(std::uint64_t wall_ns);
+    /// Once both threads have ended: closes the replicas' logs that are between two Appenders. close() does so too.
+    void close_idle_replica_logs();
     /// Once both threads have ended: Appender::close() for each log. Lets go of the folder, and keeps the links.
     void close(std::uint64_t wall_ns);
 
@@ -130,8 +131,7 @@ private:
     std::unique_ptr<journal::Folder> folder_;
     const JournalSettings settings_;
     const LogSink report_;
-    journal::FolderRetention retention_{*folder_, settings_.retain_bytes, settings_.retain_age_ns,
-                                        [this](const std::string& line) { report_(LogLevel::warning, line); }};
+    journal::FolderRetention retention_;
     std::vector<std::shared_ptr<journal::Writer>> replica_writers_;
     std::mutex jobs_mutex_;
     std::deque<std::function<bool()>> jobs_;

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "control/topics/holes.hpp"
 #include "protocol/mutant.hpp"
 #include "protocol/topics/records.hpp"
 
@@ -182,16 +183,26 @@ bool Replayer::admit(Time now, Session& session, journal::Outcome<journal::Item>
     if (session.next >= end) {
         return false;
     }
-    if (!item || (item->kind == journal::Item::Kind::gap && journal::is_harm(item->cause))) {
-        link_.damaged_at = session.next;
+    const auto rest = [&] {
         link_.bells.has_news = true;
-        if (link_.may_be_repaired && !protocol::mutated(protocol::Mutant::r37_damage_is_gap)) {  // R37
-            session.reader.reset();
-            session.rests_until = now + kTryReadAfter;
-            return false;
-        }
+        session.reader.reset();
+        session.rests_until = now + kTryReadAfter;
+        return false;
+    };
+    if (!item) {
+        link_.holes->fail(item.fault().message);
+        return rest();
     }
-    if (item && item->first + item->count > end) {
+    if (item->kind == journal::Item::Kind::gap && item->cause != journal::GapCause::retired &&
+        !protocol::mutated(protocol::Mutant::r37_damage_is_gap)) {  // R37
+        const std::uint64_t given_up_to =
+            link_.holes->meet({item->first, std::min(item->first + item->count, end), journal::is_harm(item->cause)});
+        if (given_up_to == item->first) {
+            return rest();
+        }
+        item->count = given_up_to - item->first;
+    }
+    if (item->first + item->count > end) {
         item->count = end - item->first;
         item->records = item->records.first(protocol::topics::measure_run(item->records, item->count).bytes);
     }
@@ -221,9 +232,12 @@ bool Replayer::read(Time now, Queue& queue, Session& session, ReplayBudget& budg
         run.first = session.next = item->first + item->count;
         if (journal::is_harm(item->cause)) {
             ++link_.unreadable;
-            report_(LogLevel::error, fmt::format("messages {} to {} cannot be replayed, since {} is {}: see `bowline "
-                                                 "journal verify`, and put back a copy if there is one",
-                                                 item->first, run.first - 1, item->file, name_of(item->cause)));
+            report_(
+                LogLevel::error,
+                fmt::format("messages {} to {} cannot be replayed, since {} is {}: {}", item->first, run.first - 1,
+                            item->file, name_of(item->cause),
+                            link_.is_of_replica ? "see `bowline ctl replicas`"
+                                                : "see `bowline journal verify`, and put back a copy if there is one"));
         }
     } else if (session.next < oldest) {
         session.next = oldest;

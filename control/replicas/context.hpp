@@ -1,5 +1,6 @@
 #pragma once
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -47,6 +48,19 @@ struct Context {
     void send(PeerIndex peer, FrameKind kind, std::uint64_t topic, std::uint64_t epoch,
               std::initializer_list<std::uint64_t> words, protocol::topics::TopicId log = 0) const {
         send(peer, kind, topic, epoch, std::span(words.begin(), words.size()), log);
+    }
+    /// Sends `bytes` in frames that each have `serial`, their whole size and a piece. See Pieces.
+    void send_in_pieces(PeerIndex peer, FrameKind kind, std::uint64_t topic, std::uint64_t epoch, std::uint64_t serial,
+                        std::vector<std::byte> bytes) const {
+        bytes.resize((bytes.size() + 7) / 8 * 8);
+        for (std::size_t at = 0; at < bytes.size();) {
+            std::array<std::uint64_t, topics::FrameWords::kMost> words{serial, bytes.size()};
+            std::size_t count = 2;
+            for (; count < words.size() && at < bytes.size(); ++count, at += 8) {
+                words[count] = protocol::wire::load_le64(&bytes[at]);
+            }
+            send(peer, kind, topic, epoch, std::span(words).first(count));
+        }
     }
     /// Has the next poll, or the rest of this one, call Replication::serve().
     void serve_by(Time time) const { publishing.advance_deadline(time); }

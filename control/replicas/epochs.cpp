@@ -39,6 +39,12 @@ const Epoch& epoch_at(const Epochs& epochs, std::uint64_t number) {
     return later == epochs.begin() ? *later : *(later - 1);
 }
 
+bool contains(const Epochs& epochs, std::uint64_t end, const CommitPoint& point) {
+    return point.number == 0 ||
+           (point.number < end && !epochs.empty() &&
+            (point.number < epochs.front().first || epoch_at(epochs, point.number).epoch == point.epoch));
+}
+
 std::uint64_t first_difference(const Epochs& own, std::uint64_t end, const Epochs& leaders) {
     for (std::size_t index = own.size(); index-- != 0; end = own[index].first) {
         const auto same = std::ranges::lower_bound(leaders, own[index].epoch, {}, &Epoch::epoch);

@@ -21,6 +21,15 @@ inline constexpr std::uint64_t kEpochsPerHistory = std::uint64_t{1} << 16U;
 /// created again does not repeat an earlier one.
 [[nodiscard]] std::uint64_t begin_history(std::uint64_t known, std::int64_t wall_ns);
 
+/// The last message that a replica knows to be committed. Two logs that have a number in the same epoch agree up to it.
+struct CommitPoint {
+    std::uint64_t history = 0;
+    std::uint64_t number = 0;  ///< 0: none
+    std::uint64_t epoch = 0;   ///< to which that number belongs
+};
+/// Whether a log that ends before `end` has that message.
+[[nodiscard]] bool contains(const Epochs& epochs, std::uint64_t end, const CommitPoint& point);
+
 /// Makes `next` the last epoch. Those that it replaces go.
 void add_epoch(Epochs& epochs, Epoch next);
 /// Of a journal, whose list also has the epochs that have been replaced.

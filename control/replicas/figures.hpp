@@ -15,6 +15,7 @@ struct ReplicaFigures {
         std::string name;
         bool is_up = false;
         bool is_in_sync = false;
+        bool is_best = false;    ///< there is no leader, and this is the one to force
         std::uint64_t last = 0;  ///< its last message, as it has last told
         std::uint64_t lag = 0;   ///< behind the leader's last message, or this node's if it hears no leader
     };
@@ -47,7 +48,7 @@ struct Figures {
 
 /// What an operator asks of a replica. The asking thread waits for `is_done`.
 struct Order {
-    enum class Kind : std::uint8_t { hand_over, add, remove, replace, force };
+    enum class Kind : std::uint8_t { hand_over, add, remove, replace, force, force_worse, repair };
 
     Order(Kind what, std::string its_topic, std::string removed, std::string added)
         : kind(what), topic(std::move(its_topic)), old_name(std::move(removed)), new_name(std::move(added)) {}

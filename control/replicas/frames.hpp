@@ -3,10 +3,14 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <string_view>
 #include <tuple>
+#include <utility>
+#include <vector>
 
+#include "control/replicas/epochs.hpp"
 #include "control/topics/frame_words.hpp"
 #include "protocol/topics/frames.hpp"
 
@@ -32,6 +36,8 @@ struct Status {
     static constexpr std::uint64_t kIsStopping = 32;
     static constexpr std::uint64_t kTakeOver = 64;  ///< the leader asks the receiver to
     static constexpr std::uint64_t kHasSubmitters = 128;
+    static constexpr std::uint64_t kExcludes = 256;  ///< the sender's rules do not let the receiver be a replica
+    static constexpr std::uint64_t kRepairs = 512;   ///< it answers `repair_request`
     static constexpr std::size_t kWords = 8;
 
     std::uint64_t epoch = 0;  ///< the latest that the sender knows
@@ -48,6 +54,18 @@ struct Status {
     [[nodiscard]] std::array<std::uint64_t, kWords> words() const {
         return {flags, copy, version, number, round, settings, log_epoch, log_end};
     }
+    /// A heartbeat also says what the sender knows to be committed.
+    [[nodiscard]] std::array<std::uint64_t, kWords + 3> words_with(const CommitPoint& point) const {
+        return {flags,     copy,    version,       number,       round,      settings,
+                log_epoch, log_end, point.history, point.number, point.epoch};
+    }
+    [[nodiscard]] static std::optional<CommitPoint> commit_point_in(const protocol::topics::Frame& frame) {
+        const auto word = [&frame](std::size_t index) { return topics::word_in(frame.bytes, kWords + index); };
+        return frame.bytes.size() >= 8 * (kWords + 3) ? std::optional(CommitPoint{word(0), word(1), word(2)})
+                                                      : std::nullopt;
+    }
+    /// Of two copies, the one with the higher rank has all committed messages of the other.
+    [[nodiscard]] std::pair<std::uint64_t, std::uint64_t> rank() const { return {log_epoch, log_end}; }
     [[nodiscard]] static Status of(const protocol::topics::Frame& frame) {
         const auto word = [&frame](std::size_t index) { return topics::word_in(frame.bytes, index); };
         return {frame.b, word(0), word(1), word(2), word(3), word(4), word(5), word(6), word(7)};
@@ -57,6 +75,24 @@ struct Status {
         return std::tie(epoch, flags, copy, version, number, round) !=
                std::tie(sent.epoch, sent.flags, sent.copy, sent.version, sent.number, sent.round);
     }
+};
+
+/// Joins what Context::send_in_pieces() has sent. The caller checks the serial.
+class Pieces {
+public:
+    /// Returns all bytes with the last piece.
+    std::optional<std::vector<std::byte>> take(const protocol::topics::Frame& frame) {
+        constexpr std::size_t kBytesMax = std::size_t{4} << 20U;
+        const std::uint64_t size = topics::word_in(frame.bytes, 1);
+        if (size == 0 || size > kBytesMax) {
+            return std::nullopt;
+        }
+        bytes_.insert(bytes_.end(), frame.bytes.begin() + 16, frame.bytes.end());
+        return bytes_.size() >= size ? std::optional(std::exchange(bytes_, {})) : std::nullopt;
+    }
+
+private:
+    std::vector<std::byte> bytes_;
 };
 
 /// In `follow`, in place of a number.

@@ -21,6 +21,9 @@ public:
 
     /// Forgets what it has. A peer's cursor begins at `first`.
     void expect(std::uint64_t first) {
+        if (cursor_) {
+            cursor_->end_replay();
+        }
         cursor_.reset();
         feed_.next = first;
         feed_.parts = {};

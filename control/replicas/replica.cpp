@@ -19,9 +19,14 @@ Replica::Replica(Context& node, ReplicaSettings settings, journaling::Journal& j
       key_(hash_of(settings_.topic)),
       process_(node.host.entropy()),
       log_(node, settings_, journal, std::move(opened)),
+      repair_(node, settings_, log_),
+      repair_server_(log_.files(), key_, std::min(settings_.history_bytes / 64U, 32'768U)),
+      started_at_(now),
       now_(now),
       epoch_(log_.stored_epoch()),
-      leader_heard_at_(now) {
+      commit_(history_of(epoch_) == log_.summary().history() ? log_.committed() : 0),
+      leader_heard_at_(now),
+      is_permitted_(is_permitted(name_)) {
     list_others();
 }
 
@@ -55,7 +60,7 @@ void Replica::list_others() {
     for (const std::string& name : sorted) {
         replicas_hash_ = hash_of(name, hash_of(" ", replicas_hash_));
         if (name != name_ && other_named(name) == nullptr) {
-            others_.push_back({.name = name, .advanced_at = now_});
+            others_.push_back({.name = name, .is_permitted = is_permitted(name), .advanced_at = now_});
         }
     }
     std::erase_if(others_, [&](Other& other) {
@@ -84,14 +89,54 @@ void Replica::on_hello(PeerIndex peer) {
 
 void Replica::on_new_stream(PeerIndex peer) {
     clients_.erase(peer);
+    repair_.on_new_stream(peer);
+    repair_server_.forget(peer);
     if (Other* const other = other_at(peer)) {
         other->peer.reset();
         other->status.reset();
+        other->committed = {};
         other->is_served = other->is_joining = false;
     }
     if (following_ && following_->leader == peer) {
         following_.reset();
     }
+}
+
+bool Replica::is_permitted(const std::string& name) const {
+    return node_.guard.rules().may_publish(name, settings_.topic) ||
+           protocol::mutated(name == name_ ? protocol::Mutant::r29_forbidden_leads
+                                           : protocol::Mutant::r29_replica_unchecked);
+}
+
+void Replica::on_rules() {
+    is_permitted_ = is_permitted(name_);
+    for (Other& other : others_) {
+        other.is_permitted = is_permitted(other.name);
+        if (other.peer && (!is_permitted_ || !other.is_permitted)) {
+            if (other.is_served) {
+                node_.outbox.set_barred(*other.peer, other.log, true);
+            }
+            stop_serving(other);
+            repair_server_.forget(*other.peer);
+            other.is_joining = false;
+            if (following_ && following_->leader == other.peer) {
+                stop_following();
+            }
+        }
+    }
+    if (!is_permitted_) {
+        step_down();
+    } else if (is_leading_log()) {
+        serve_clients();
+    }
+    node_.serve_by(Time());
+}
+
+void Replica::stop_following() {
+    if (following_ && following_->has_cursor) {
+        ask_leader(kFollowNothing);
+    }
+    following_.reset();
 }
 
 std::uint64_t Replica::submitters_up() const {
@@ -116,8 +161,16 @@ bool Replica::on_frame(Time now, PeerIndex peer, const Frame& frame) {
             status.epoch >= protocol::topics::kNumberLimit) {
             return false;
         }
+        other->committed = Status::commit_point_in(frame).value_or(other->committed);
         on_status(now, *other, status);
         return true;
+    }
+    if (!is_permitted_ || !other->is_permitted) {
+        return true;
+    }
+    if (frame.kind == FrameKind::repair_request || frame.kind == FrameKind::repair) {
+        return frame.kind == FrameKind::repair ? repair_.on_answer(now, peer, frame)
+                                               : repair_server_.on_request(peer, frame);
     }
     if (frame.b != epoch_) {
         return true;
@@ -149,11 +202,20 @@ void Replica::on_status(Time now, Other& other, const Status& status) {
     if (other.status && other.status->copy != status.copy) {
         other.is_joining = false;
     }
+    const bool was_partner = is_partner(other);
     other.status = status;
     other.heard_at = now;
+    if (!was_partner && is_partner(other)) [[unlikely]] {
+        repair_.try_again();
+    }
     if (!status.has(Status::kLacksRecord) && (!record_ || status.epoch > record_->epoch ||
                                               (status.epoch == record_->epoch && status.version > record_->version))) {
         read_at_ = earlier(read_at_, retry_at_ + std::min(interval(), Duration::ms(5)));
+    }
+    if (!is_permitted_ || !other.is_permitted) [[unlikely]] {
+        is_asked_to_lead_ =
+            is_asked_to_lead_ || (is_permitted_ && status.has(Status::kTakeOver) && status.epoch == epoch_);
+        return;
     }
     const bool is_current =
         status.epoch >= epoch_ || (!leading_ && protocol::mutated(protocol::Mutant::r36_follows_older_epoch));
@@ -173,14 +235,12 @@ void Replica::on_status(Time now, Other& other, const Status& status) {
 
 void Replica::enter_epoch(Time now, std::uint64_t epoch) {
     step_down();
-    if (following_ && following_->has_cursor) {
-        ask_leader(kFollowNothing);
-    }
-    following_.reset();
+    stop_following();
     commit_ = history_of(epoch) == history_of(epoch_) ? commit_ : 0;
     epoch_ = epoch;
     leader_heard_at_ = now;
     is_asked_to_lead_ = false;
+    outranked_since_ = Time::never();
     ++leader_changes_;
 }
 
@@ -213,6 +273,10 @@ void Replica::serve(Time now) {
         std::ranges::for_each(others_, [](Other& other) { other.owes_status = true; });
     }
     log_.serve(now);
+    if (repair_.has_work()) [[unlikely]] {
+        tend_repair();
+    }
+    repair_server_.serve();
     if (leading_) {
         lead();
         tend_in_sync(is_heartbeat);
@@ -224,6 +288,12 @@ void Replica::serve(Time now) {
     tend_record();
     send_statuses();
     if (is_heartbeat) {
+        for (const Other& other : others_) {
+            if (other.is_permitted && log_.is_ready()) {
+                log_.learn(other.committed);
+            }
+        }
+        log_.store_commit_point();
         report_trouble();
     }
     has_told_of_stop_ = is_stopping_;
@@ -233,8 +303,18 @@ void Replica::serve(Time now) {
     node_.serve_by(heartbeat_at_);
 }
 
+void Replica::tend_repair() {
+    std::vector<Repair::Source> sources;
+    for (const Other& other : others_) {
+        const bool answers = is_listed() && is_partner(other) && other.status->has(Status::kRepairs);
+        sources.push_back({other.name, answers ? other.peer : std::nullopt, std::max(other.heard_at, started_at_)});
+    }
+    repair_.serve(now_, sources);
+}
+
 Status Replica::status() const {
     Status status{.epoch = epoch_,
+                  .flags = Status::kRepairs,
                   .copy = log_.copy(),
                   .version = record_ ? record_->version : 0,
                   .settings = replicas_hash_ + 2 * in_sync_min() + (settings_.is_synced ? 1 : 0),
@@ -247,7 +327,7 @@ Status Replica::status() const {
              {Status::kHearsLeader, hears_leader()},
              {Status::kLacksRecord, lacks_record_},
              {Status::kWasInSync, log_.in_sync_among() == replicas_hash_ && !log_.has_failed()},
-             {Status::kIsStopping, is_stopping_ || log_.has_failed()},
+             {Status::kIsStopping, is_stopping_ || log_.has_failed() || !is_permitted_},
              {Status::kHasSubmitters, submitters_up() != 0},
          }}) {
         status.flags |= is_set ? flag : 0;
@@ -264,6 +344,17 @@ Status Replica::status() const {
     return status;
 }
 
+/// The pauses grow, since the peer may be gone for days. Each heartbeat brings another attempt in any case.
+bool Replica::is_blocked(PeerIndex peer, Time& since) const {
+    if (peer == node_.self() || node_.outbox.backlog(peer) == 0) {
+        since = Time::never();
+        return false;
+    }
+    since = earlier(since, now_);
+    node_.serve_by(now_ + std::max(std::min(interval() / 16, Duration::us(200)), (now_ - since) / 4));
+    return true;
+}
+
 void Replica::send_statuses() {
     if (!is_listed()) {
         return;
@@ -272,16 +363,20 @@ void Replica::send_statuses() {
     for (Other& other : others_) {
         Status status = common;
         status.flags |= leading_ && leading_->successor == other.name ? Status::kTakeOver : 0;
+        status.flags |= other.is_permitted ? 0 : Status::kExcludes;
         const bool is_concerned =
             leading_ || (following_ && following_->leader == other.peer) || status.flags != other.sent.flags;
         if (!other.peer || !(other.owes_status || (is_concerned && status.is_news_after(other.sent)))) {
             continue;
         }
-        if (node_.outbox.backlog(*other.peer) != 0) {  // only the last one would count
-            node_.serve_by(now_ + backlog_pause());
+        if (is_blocked(*other.peer, other.blocked_since)) {  // only the last one would count
             continue;
         }
-        node_.send(*other.peer, FrameKind::replica_status, key_, epoch_, status.words());
+        if (other.owes_status) {
+            node_.send(*other.peer, FrameKind::replica_status, key_, epoch_, status.words_with(log_.commit_point()));
+        } else {
+            node_.send(*other.peer, FrameKind::replica_status, key_, epoch_, status.words());
+        }
         other.sent = status;
         other.owes_status = false;
     }
@@ -337,6 +432,7 @@ ReplicaFigures Replica::figures() const {
             furthest = std::max(other.status->log_end, std::uint64_t{1}) - 1;
         }
     }
+    const Other* const best = better_copy();
     for (const std::string& name : replicas()) {
         const Other* const other = other_named(name);
         const bool is_known = other != nullptr && other->status;
@@ -350,6 +446,7 @@ ReplicaFigures Replica::figures() const {
                                                                       : is_known       ? other->status->copy
                                                                                        : it.copy);
                             });
+        member.is_best = figures.leader.empty() && other == best;
         figures.members.push_back(std::move(member));
     }
     return figures;

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "control/replicas/figures.hpp"
+#include "control/replicas/repair.hpp"
 #include "control/replicas/replica_log.hpp"
 #include "control/replicas/submitter.hpp"
 
@@ -38,6 +39,8 @@ public:
     void serve(Time now);
     void on_hello(PeerIndex peer);
     void on_new_stream(PeerIndex peer);
+    /// The node has new rules. By its return, a replica that they exclude gets no later message (R29).
+    void on_rules();
     /// False for a frame that no replica or submitter sends.
     bool on_frame(Time now, PeerIndex peer, const Frame& frame);
     /// `records` and `part`. Nothing if they are not for this replica, and otherwise whether they are well-formed. It
@@ -52,13 +55,19 @@ public:
     void end();
 
 private:
+    /// A replica that answers may need this many times `failover_after` for its disk, or for the record store.
+    static constexpr std::int64_t kPatienceFactor = 4;
+
     /// Another replica.
     struct Other {
         std::string name;
         std::optional<PeerIndex> peer = {};  ///< once it has said hello
         std::optional<Status> status = {};   ///< the last, on the present stream
+        CommitPoint committed = {};          ///< likewise
         Time heard_at = {};
+        bool is_permitted = true;  ///< by this node's rules
         Status sent = {};
+        Time blocked_since = Time::never();
         bool owes_status = true;
         // While this one leads.
         Time advanced_at = {};              ///< when it last had everything, or acknowledged more
@@ -78,6 +87,7 @@ private:
         std::uint64_t mark = 0;   ///< and this number is committed
         std::uint64_t serial = 0;
         std::uint64_t told = 0;  ///< as committed
+        Time blocked_since = Time::never();
         protocol::topics::TopicId log = 0;
         RecordReader reader;
     };
@@ -93,6 +103,7 @@ private:
         Time reached_at;   ///< when it last had a submitter, or no follower had
         Time advanced_at;  ///< when its own disk last had everything, or synced more
         std::uint64_t stored = 0;
+        std::uint64_t damages = 0;  ///< that had been found when it took over
     };
     struct Following {
         enum class Phase : std::uint8_t { new_leader, asking, matching, idle, opening, reading };
@@ -100,7 +111,10 @@ private:
         PeerIndex leader = 0;
         Phase phase = Phase::new_leader;
         std::uint64_t serial = 0;
-        std::vector<std::byte> state = {};
+        Time answer_by = {};     ///< or it asks again
+        Duration patience = {};  ///< for that
+        Pieces state = {};
+        std::uint64_t gap_end = 0;  ///< not 0: the leader lacks the messages from the log's end up to there
         Epochs epochs = {};
         std::optional<Summary> summary = {};
         std::uint64_t goal = 0;  ///< not 0: the log has to go on there
@@ -119,16 +133,23 @@ private:
     [[nodiscard]] std::size_t in_sync_min(std::size_t replicas) const;
     [[nodiscard]] std::size_t in_sync_min() const { return in_sync_min(replicas().size()); }
     [[nodiscard]] Duration interval() const { return settings_.failover_after / 4; }
-    /// Before it tries again to send a frame that supersedes earlier ones.
-    [[nodiscard]] Duration backlog_pause() const { return std::min(interval() / 16, Duration::us(200)); }
+    /// Whether a frame that supersedes earlier ones has to wait. If so, it sees to a later attempt.
+    bool is_blocked(PeerIndex peer, Time& since) const;
     [[nodiscard]] bool is_heard(const Other& other) const {
         return other.status && now_ < other.heard_at + settings_.failover_after;
+    }
+    /// Whether it is there, and both nodes' rules let the two work together.
+    [[nodiscard]] bool is_partner(const Other& other) const {
+        return is_heard(other) && is_permitted_ && other.is_permitted && !other.status->has(Status::kExcludes);
     }
     [[nodiscard]] bool hears_leader() const { return following_ && now_ < leader_heard_at_ + settings_.failover_after; }
     [[nodiscard]] std::uint64_t submitters_up() const;
     [[nodiscard]] const Other* other_named(const std::string& name) const;
     [[nodiscard]] Other* other_at(PeerIndex peer);
     void list_others();
+    [[nodiscard]] bool is_permitted(const std::string& name) const;
+    void stop_following();
+    void tend_repair();
     void excuse_pause(Time now);
     void on_status(Time now, Other& other, const Status& status);
     void enter_epoch(Time now, std::uint64_t epoch);
@@ -143,6 +164,13 @@ private:
     [[nodiscard]] bool may_ask_store() const { return !is_asking_ && retry_at_ <= now_; }
     void tend_record();
     void take_record(Time now, Record record);
+    /// Another replica that knows a message to be committed which this one lacks, or nullptr (R41).
+    [[nodiscard]] const Other* ahead_in_commits() const;
+    /// An in-sync member that a copy with changed attributes has to hear before it takes over, or nullptr.
+    [[nodiscard]] const Member* missing_witness() const;
+    /// The replica with the best copy, if that is better than this one's; otherwise nullptr.
+    [[nodiscard]] const Other* better_copy() const;
+    [[nodiscard]] bool is_outdated(const Record& record) const;
     void try_claim();
     void try_create();
     [[nodiscard]] Record successor_record(std::uint64_t epoch) const;
@@ -152,9 +180,12 @@ private:
     /// Returns the refusal, or an empty string once the order is carried out. Nothing while it is under way.
     std::optional<std::string> hand_over_on_order(const Order& order);
     std::optional<std::string> change_replicas(const Order& order);
-    std::optional<std::string> force();
+    std::optional<std::string> force(bool discards_better_copy);
     [[nodiscard]] std::string trouble() const;
     [[nodiscard]] std::string trouble_without_record() const;
+    [[nodiscard]] std::string trouble_with_others() const;
+    [[nodiscard]] std::string trouble_with_leading() const;
+    [[nodiscard]] std::string advice_to_force() const;
     void report_trouble();
 
     // replica_leading.cpp
@@ -194,10 +225,13 @@ private:
     const std::uint64_t key_;
     const std::uint64_t process_;
     ReplicaLog log_;
+    Repair repair_;
+    RepairServer repair_server_;
+    const Time started_at_;
     Time now_;  ///< of the last serve()
     Time heartbeat_at_;
     std::uint64_t epoch_;  ///< the latest that it knows. It acknowledges no other
-    std::uint64_t commit_ = 0;
+    std::uint64_t commit_;
     std::uint64_t round_ = 0;
     std::uint64_t last_serial_ = 0;
     std::uint64_t leader_changes_ = 0;
@@ -208,6 +242,9 @@ private:
     std::optional<Following> following_;
     RecordReader from_leader_;
     Time leader_heard_at_;
+    Time outranked_since_ = Time::never();  ///< by an in-sync replica, while it would otherwise take over
+    bool is_permitted_ = true;              ///< by its own rules
+    bool has_caught_up_ = false;            ///< in this process. Until then, its disk may have gone back in time
     bool is_asked_to_lead_ = false;
     bool is_stopping_ = false;
     bool has_told_of_stop_ = false;

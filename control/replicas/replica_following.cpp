@@ -20,6 +20,9 @@ bool Replica::is_following_log() const {
 
 void Replica::ask_leader(std::uint64_t first) {
     following_->serial = ++last_serial_;
+    following_->state = {};
+    following_->patience = std::max(following_->patience, std::min(settings_.failover_after * 2, Duration::s(1)));
+    following_->answer_by = now_ + following_->patience;
     following_->has_cursor = first != kFollowNothing && first != kFollowState;
     node_.send(following_->leader, FrameKind::follow, key_, epoch_, {following_->serial, first});
 }
@@ -28,7 +31,16 @@ void Replica::follow() {
     using Phase = Following::Phase;
     Following& following = *following_;
     const Status& leader = *other_at(following.leader)->status;
-    log_.set_may_be_repaired(true);
+    if (leader.has(Status::kExcludes)) [[unlikely]] {
+        following = {.leader = following.leader};
+        return;
+    }
+    // A leader ignores a node that is not on its list, and may put it there later.
+    if ((following.phase == Phase::asking || following.phase == Phase::opening) && following.answer_by <= now_ &&
+        !protocol::mutated(protocol::Mutant::r36_asks_once)) {
+        following.phase = Phase::new_leader;
+        following.patience = std::min(following.patience * 2, Duration::s(8));
+    }
     if (following.phase == Phase::new_leader && leader.has(Status::kIsInEpoch)) {
         following.phase = Phase::asking;
         ask_leader(kFollowState);
@@ -40,17 +52,8 @@ void Replica::follow() {
         (following.phase == Phase::matching && !match_leader())) {
         return;
     }
-    if (const std::uint64_t damaged = log_.damaged_at(); damaged != 0 && damaged < log_.next() && hears_leader()) {
-        log(LogLevel::warning,
-            fmt::format("message {} is damaged in this replica's journal, so it fetches that and all later "
-                        "ones from the leader again",
-                        damaged));
-        following.phase = Phase::idle;
-        following.goal = following.goal != 0 && following.goal < damaged ? following.goal : 0;
-        return log_.forget_from(damaged);
-    }
     const std::uint64_t goal = following.goal != 0 ? std::exchange(following.goal, 0) : log_.next();
-    if (goal != log_.next() || log_.epoch() != epoch_at(following.epochs, goal).epoch) {
+    if (goal != log_.next() || log_.epoch() != epoch_at(following.epochs, goal).epoch || log_.needs_change()) {
         following.phase = Phase::idle;
         return log_.change(steps_to(following.epochs, std::min(goal, log_.next()), goal));
     }
@@ -64,14 +67,18 @@ void Replica::follow() {
         protocol::mutated(protocol::Mutant::r39_shows_uncommitted) ? log_.next() - 1 : leader.number;
     commit_ = std::max(commit_, std::min(commit, log_.next() - 1));
     log_.show(now_, std::max(commit, commit_));
+    if (!has_caught_up_ && log_.epoch() == epoch_ && log_.next() > leader.number) [[unlikely]] {
+        has_caught_up_ = true;
+        log_.clear_touched();
+    }
 }
 
 bool Replica::match_leader() {
     Following& following = *following_;
     const std::uint64_t agreed = first_difference(log_.epochs(), log_.next(), following.epochs);
-    // Only a leader whose folder has gone back in time unnoticed can lack committed messages.
-    following.is_refused = following.summary->history() == log_.summary().history() && agreed < log_.next() &&
-                           agreed <= std::max(commit_, log_.shown());
+    // Only a leader whose folder has gone back in time unnoticed can lack committed messages (R41).
+    following.is_refused = following.summary->history() == log_.summary().history() && agreed <= log_.committed() &&
+                           !protocol::mutated(protocol::Mutant::r41_truncates_committed);
     if (following.is_refused) {
         return false;
     }
@@ -80,7 +87,8 @@ bool Replica::match_leader() {
     }
     log_.adopt(*std::move(following.summary));
     following.summary.reset();
-    following.goal = agreed;
+    const std::uint64_t gap_end = std::exchange(following.gap_end, 0);
+    following.goal = agreed == log_.next() ? std::max(agreed, gap_end) : agreed;
     if (protocol::mutated(protocol::Mutant::r36_no_truncation)) {
         following.goal = log_.next();
     }
@@ -90,7 +98,6 @@ bool Replica::match_leader() {
 
 bool Replica::on_leader_frame(const Frame& frame) {
     using Phase = Following::Phase;
-    constexpr std::size_t kStateBytesMax = std::size_t{4} << 20U;
     Following& following = *following_;
     const std::uint64_t word = topics::word_in(frame.bytes, 1);
     if (frame.bytes.size() < 16 || topics::word_in(frame.bytes, 0) != following.serial) {
@@ -102,11 +109,10 @@ bool Replica::on_leader_frame(const Frame& frame) {
         following.phase = Phase::reading;
         following.log = frame.topic;
         from_leader_.expect(log_.next());
-    } else if (frame.kind == FrameKind::replica_state && following.phase == Phase::asking && word <= kStateBytesMax) {
-        following.state.insert(following.state.end(), frame.bytes.begin() + 16, frame.bytes.end());
-        if (following.state.size() >= word) {
-            const std::vector<std::byte> state = std::exchange(following.state, {});
-            WordReader in(state);
+    } else if (frame.kind == FrameKind::replica_state && following.phase == Phase::asking) {
+        following.answer_by = now_ + following.patience;
+        if (const std::optional<std::vector<std::byte>> state = following.state.take(frame)) {
+            WordReader in(*state);
             following.epochs = in.epochs();
             following.summary = Summary::read(in);
             if (!in.is_sound() || following.epochs.empty() || following.epochs.back().epoch != epoch_ ||
@@ -134,8 +140,13 @@ bool Replica::on_leader_frame(const Frame& frame) {
             stage != nullptr && record != nullptr && is_sound && from_leader_.number() < following.epoch_end;
         std::byte* const to = fits ? node_.publishing.reserve(*stage, word) : nullptr;
         if (to == nullptr) [[unlikely]] {
-            following.goal = record == nullptr ? from_leader_.gap_end() : 0;
             following.phase = Following::Phase::idle;
+            if (record == nullptr && protocol::mutated(protocol::Mutant::r38_gap_forgets)) {
+                following.goal = from_leader_.gap_end();
+            } else if (record == nullptr) {  // only the leader's summary tells who has submitted those messages
+                following.gap_end = from_leader_.gap_end();
+                following.phase = Following::Phase::new_leader;
+            }
             break;
         }
         std::memcpy(to + RecordWord::kBytes, record + RecordWord::kBytes, word.size() - RecordWord::kBytes);

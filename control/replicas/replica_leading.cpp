@@ -1,8 +1,5 @@
 // Part of Replica: committing (R33), the in-sync set (R34), and giving up the lead (R40).
 #include <algorithm>
-#include <array>
-#include <cstring>
-#include <span>
 #include <utility>
 
 #include <fmt/format.h>
@@ -12,13 +9,6 @@
 
 namespace bowline::control::replicas {
 
-namespace {
-
-/// A replica that answers may need this many times `failover_after` for its disk.
-constexpr std::int64_t kPatienceFactor = 4;
-
-}  // namespace
-
 void Replica::lead() {
     Leading& leading = *leading_;
     if (leading.first == 0 && log_.is_ready()) {
@@ -26,6 +16,8 @@ void Replica::lead() {
             log_.begin_history(epoch_);
         }
         leading.first = log_.next();
+        has_caught_up_ = true;
+        log_.clear_touched();
         log_.change({{epoch_, leading.first}});
         log(LogLevel::info, fmt::format("this node leads from message {} on, in epoch {:016x}", leading.first, epoch_));
     }
@@ -114,6 +106,9 @@ bool Replica::is_failing(const Member& member) const {
     if (other == nullptr || protocol::mutated(protocol::Mutant::r34_never_evicts)) {
         return false;
     }
+    if (!other->is_permitted) {
+        return true;
+    }
     if (!is_heard(*other)) {
         return now_ >= std::max(other->heard_at, leading_->since) + settings_.failover_after;
     }
@@ -153,9 +148,9 @@ void Replica::tend_in_sync(bool is_heartbeat) {
     for (const Member& member : record_->in_sync) {
         if (wanted.in_sync.size() > in_sync_min() && is_failing(member) && std::erase(wanted.in_sync, member) != 0 &&
             store_error_.empty()) {
-            log(LogLevel::warning,
-                fmt::format("replica '{}' has stopped, is silent or is too slow, so it leaves the in-sync set",
-                            member.name));
+            log(LogLevel::warning, fmt::format("replica '{}' {}, so it leaves the in-sync set", member.name,
+                                               is_permitted(member.name) ? "has stopped, is silent or is too slow"
+                                                                         : "may not publish it"));
         }
     }
     if (wanted.in_sync == record_->in_sync && leading_->asked.empty()) {
@@ -180,7 +175,7 @@ const Replica::Other* Replica::best_successor(bool needs_submitters) const {
     for (const Member& member : record_->in_sync) {
         const Other* const other = other_named(member.name);
         if (other != nullptr && is_heard(*other) && other->status->copy == member.copy &&
-            !other->status->has(Status::kIsStopping) &&
+            !other->status->has(Status::kIsStopping) && other->is_permitted && other->status->log_end > commit_ &&
             (!needs_submitters || other->status->has(Status::kHasSubmitters)) &&
             (best == nullptr || other->status->log_end > best->status->log_end)) {
             best = other;
@@ -206,7 +201,6 @@ void Replica::tend_office() {
         leading.reached_at = now_;
     }
     const Other* const successor = best_successor();
-    log_.set_may_be_repaired(successor != nullptr);
     if (leading.hand_over_until <= now_) {
         leading.successor.clear();
     }
@@ -214,9 +208,16 @@ void Replica::tend_office() {
         return;
     }
     const Duration patience = settings_.failover_after * kPatienceFactor;
+    const auto objects = [this](const Other& other) {
+        return is_heard(other) && other.status->has(Status::kExcludes) && other.is_permitted &&
+               !other.status->has(Status::kIsStopping) && record_->is_in_sync({other.name, other.status->copy});
+    };
     if (is_stopping_) {
         hand_over(*successor, "it is stopping");
-    } else if (log_.damaged_at() != 0) {
+    } else if (const auto objector = std::ranges::find_if(others_, objects); objector != others_.end()) {
+        hand_over(*objector, "the rules of that node do not let this one publish the topic");
+    } else if (std::exchange(leading.damages, repair_.damages()) != repair_.damages() ||
+               (!successor->status->has(Status::kRepairs) && repair_.is_waiting())) {  // 0.4.0 can only take over
         hand_over(*successor, "its journal is damaged");
     } else if (log_.has_failed() || now_ >= leading.advanced_at + std::max(patience, Duration::s(1))) {
         hand_over(*successor, "its disk takes no messages");
@@ -238,15 +239,7 @@ bool Replica::on_follow(Other& other, const Frame& frame) {
         WordWriter state;
         state.add(log_.epochs());
         log_.summary().write(state);
-        state.bytes.resize((state.bytes.size() + 7) / 8 * 8);
-        for (std::size_t at = 0; at < state.bytes.size();) {
-            std::array<std::uint64_t, topics::FrameWords::kMost> words{serial, state.bytes.size()};
-            std::size_t count = 2;
-            for (; count < words.size() && at < state.bytes.size(); ++count, at += 8) {
-                words[count] = protocol::wire::load_le64(&state.bytes[at]);
-            }
-            node_.send(*other.peer, FrameKind::replica_state, key_, epoch_, std::span(words).first(count));
-        }
+        node_.send_in_pieces(*other.peer, FrameKind::replica_state, key_, epoch_, serial, std::move(state.bytes));
     } else if (first != kFollowNothing && first <= log_.next()) {
         node_.send(*other.peer, FrameKind::replica_start, key_, epoch_, {serial, first}, log_.stage().id);
         log_.run_cursor(*other.peer, first);

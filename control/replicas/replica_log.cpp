@@ -6,7 +6,9 @@
 
 #include <fmt/format.h>
 
+#include "control/replicas/discarded.hpp"
 #include "protocol/mutant.hpp"
+#include "protocol/printable.hpp"
 
 namespace bowline::control::replicas {
 
@@ -17,16 +19,14 @@ using topics::Topic;
 ReplicaLog::ReplicaLog(Context& node, const ReplicaSettings& settings, journaling::Journal& journal, OpenedCopy opened)
     : node_(node),
       settings_(settings),
-      journal_(journal),
-      writer_(opened.writer),
-      path_(writer_.lock()->path()),
-      state_(opened.state),
+      files_{node, journal, opened.writer},
+      path_(files_.writer.lock()->path()),
+      keeper_(files_, opened, settings.store_state_every),
       summary_(std::move(opened.summary)),
-      epochs_(epochs_in(writer_.lock()->epochs())),
-      next_(writer_.lock()->end()),
-      stored_number_(summary_.number()),
-      durable_number_(stored_number_) {
-    for (const journal::Epoch& epoch : writer_.lock()->epochs()) {
+      epochs_(epochs_in(files_.writer.lock()->epochs())),
+      next_(files_.writer.lock()->end()),
+      committed_number_(opened.committed) {
+    for (const journal::Epoch& epoch : files_.writer.lock()->epochs()) {
         stored_epoch_ = std::max(stored_epoch_, epoch.id != journaling::kNoLeaderYet ? epoch.id : 0);
     }
 }
@@ -41,55 +41,110 @@ std::string ReplicaLog::trouble() const {
     if (has_failed() || lacks_memory_) {
         return has_failed() ? failure_ : "there is no memory or topic number for its log";
     }
+    if (!keeper_.is_established() && keeper_.fault() != nullptr) {
+        return keeper_.fault()->message;
+    }
+    if (jobs_->is_blocked) {
+        return "its disk is full or busy, so it cannot begin the leader's epoch; make room in " + path_;
+    }
     return stage_ != nullptr && stage_->journal->state != JournalLink::State::writing ? stage_->journal->error() : "";
+}
+
+// — what is committed —
+
+CommitPoint ReplicaLog::point_at(std::uint64_t number) const {
+    return number != 0 && !epochs_.empty() ? CommitPoint{summary_.history(), number, epoch_at(epochs_, number).epoch}
+                                           : CommitPoint();
+}
+
+CommitPoint ReplicaLog::durable_commit_point() const {
+    const bool is_known = is_ready() && !must_store_summary_;
+    return point_at(is_known ? std::min(committed_number_, stage_->journal->synced.load()) : 0);
+}
+
+void ReplicaLog::learn(const CommitPoint& point) {
+    if (point.history == summary_.history() && contains(epochs_, next(), point)) {
+        committed_number_ = std::max(committed_number_, point.number);
+    }
 }
 
 // — the files —
 
 /// A job that meets a full or busy disk is repeated, so it drops each step that it has done.
 void ReplicaLog::post(Change change) {
-    ++jobs_->pending;
-    journal_.post([change = std::move(change), jobs = jobs_, kept = writer_, &disk = journal_.disk(),
-                   &bells = node_.publishing.journal_bells()]() mutable {
+    jobs_->is_pending = true;
+    files_.journal.post([change = std::move(change), jobs = jobs_, kept = files_.writer, &disk = files_.journal.disk(),
+                         &bells = node_.publishing.journal_bells()]() mutable {
         journal::Writer& writer = *kept.lock();
-        const auto store = [&](std::vector<std::byte>& state) -> journal::Outcome<void> {
-            BOWLINE_TRY(state.empty() ? journal::Outcome<void>() : store_state(disk, writer.path(), state));
-            state.clear();
-            return {};
-        };
         const auto take_steps = [&]() -> journal::Outcome<void> {
-            BOWLINE_TRY(store(change.state_before));
+            if (change.aside_for != 0) {
+                BOWLINE_TRY(keep_discarded(disk, writer, change.steps.front().first, change.aside_for));
+                change.aside_for = 0;
+            }
             for (; !change.steps.empty(); change.steps.erase(change.steps.begin())) {
                 BOWLINE_TRY(writer.begin_epoch(change.steps.front().epoch, change.steps.front().first));
             }
-            return store(change.state_after);
+            if (change.store) {
+                BOWLINE_TRY(change.store(disk, writer));
+            }
+            return {};
         };
-        const journal::Outcome<void> outcome = jobs->has_failed ? journal::Outcome<void>() : take_steps();
-        if (outcome.may_pass() && !writer.fault()) {
+        const journal::Outcome<void> outcome = take_steps();
+        jobs->is_blocked = outcome.may_pass() && !writer.fault();
+        if (jobs->is_blocked) {
             return false;
         }
         if (!outcome) {
             jobs->failure = outcome.fault().message;
             jobs->has_failed = true;
         }
-        --jobs->pending;
+        jobs->is_pending = false;
         bells.has_news = true;
         return true;
     });
     node_.host.wake();
 }
 
-void ReplicaLog::store_state_soon() { store_at_ = Time(); }
-
-void ReplicaLog::set_in_sync_among(std::uint64_t replicas) {
-    if (std::exchange(state_.in_sync_among, replicas) != replicas) {
-        store_state_soon();
+void ReplicaLog::end() {
+    keeper_.store(durable_commit_point(), true);
+    if (change_ == nullptr && !must_store_summary_ && !has_failed()) {
+        keeper_.store_at_end(summary_);
     }
 }
 
-void ReplicaLog::end() {
-    if (change_ == nullptr && !must_store_history_) {
-        post({.steps = {}, .state_before = {}, .state_after = encode_state(state_, summary_)});
+void ReplicaLog::notice_failure() {
+    if (jobs_->has_failed) {
+        failure_ = jobs_->failure;
+    } else if (stage_ != nullptr && stage_->journal->state == JournalLink::State::failed) {
+        failure_ = stage_->journal->error();
+    } else if (holes_->has_failed()) {
+        failure_ = holes_->failure();
+    } else if (keeper_.fault() != nullptr && !keeper_.fault()->may_pass()) {
+        failure_ = keeper_.fault()->message;
+    } else {
+        return;
+    }
+    hide();
+}
+
+void ReplicaLog::continue_change() {
+    if (!change_->is_posted && stage_->phase == Topic::Phase::closed) {
+        stage_ = nullptr;
+        post(*change_);
+        change_->is_posted = true;
+    } else if (change_->is_posted && !jobs_->is_pending && !jobs_->has_failed) {
+        for (const Epoch& step : change_->steps) {
+            add_epoch(epochs_, step);
+            stored_epoch_ = std::max(stored_epoch_, step.epoch);
+            next_ = step.first;
+        }
+        if (change_->store) {
+            keeper_.on_stored();
+        }
+        change_.reset();
+        if (shown_ != nullptr) {
+            ++shown_->journal->truncations;
+        }
     }
 }
 
@@ -98,46 +153,53 @@ void ReplicaLog::serve(Time now) {
         shown_ = nullptr;
     }
     next_ = next();
-    const bool is_idle = jobs_->pending == 0;
-    if (!has_failed() &&
-        (jobs_->has_failed || (stage_ != nullptr && stage_->journal->state == JournalLink::State::failed))) {
-        failure_ = jobs_->has_failed ? jobs_->failure : stage_->journal->error();
-        hide();
+    keeper_.collect(now);
+    if (!has_failed()) {
+        notice_failure();
     }
     if (has_failed()) {
         return;
     }
-    durable_number_ = is_idle ? stored_number_ : std::min(durable_number_, stored_number_);
-    if (change_ != nullptr && !change_->is_posted && stage_->phase == Topic::Phase::closed) {
-        stage_ = nullptr;
-        post(*change_);
-        change_->is_posted = true;
-    } else if (change_ != nullptr && change_->is_posted && is_idle) {
-        for (const Epoch& step : change_->steps) {
-            add_epoch(epochs_, step);
-            stored_epoch_ = std::max(stored_epoch_, step.epoch);
-            next_ = step.first;
-        }
-        change_.reset();
-        if (shown_ != nullptr) {
-            ++shown_->journal->truncations;
-        }
+    if (change_ != nullptr) {
+        continue_change();
     }
-    if (stage_ == nullptr && change_ == nullptr) {
+    if (stage_ == nullptr && change_ == nullptr && keeper_.is_established()) {
         open_stage(now);
+    }
+    if (change_ == nullptr && !must_store_summary_) {
+        keeper_.store_if_due(now, summary_);
     }
     if (!is_ready()) {
         return;
     }
-    stage_->journal->keep_from = durable_number_ + 1;       // the summary is derived again from there
-    constexpr std::uint64_t kMessagesPerState = 4'000'000;  // which a restart reads again
-    const bool has_changed = summary_.number() != stored_number_;
-    if (is_idle && !must_store_history_ &&
-        (store_at_ == Time() || (has_changed && store_at_ <= now) ||
-         summary_.number() > stored_number_ + kMessagesPerState)) {
-        store_at_ = now + settings_.store_state_every;
-        stored_number_ = summary_.number();
-        post({.steps = {}, .state_before = {}, .state_after = encode_state(state_, summary_)});
+    // A restart derives the summary again from there. But on a full disk, only retention can make room to store it.
+    const bool is_stuck = keeper_.fault() != nullptr && keeper_.fault()->kind == journal::Fault::Kind::full;
+    stage_->journal->keep_from = (is_stuck && !must_store_summary_ ? summary_.number() : keeper_.durable_number()) + 1;
+    if (is_restoring_ || is_checking_) [[unlikely]] {
+        continue_scan();
+    }
+}
+
+void ReplicaLog::check() {
+    is_checking_ = true;
+    scan_.begin(next());
+    scan_.attach(*stage_, node_.self());
+}
+
+void ReplicaLog::continue_scan() {
+    if (scan_.step(is_restoring_ && is_showing() ? shown_ : nullptr)) {
+        node_.serve_by(Time());
+    }
+    if (scan_.is_running()) {
+        return;
+    }
+    if (std::exchange(is_restoring_, false) && is_showing() && shown_->writer.view().keys() == 0 &&
+        shown() == summary_.number()) {
+        summary_.clear_may_have_keys();
+    }
+    if (std::exchange(is_checking_, false)) {
+        node_.host.log(LogLevel::info,
+                       fmt::format("topic '{}': this replica has read its whole journal", settings_.topic));
     }
 }
 
@@ -145,6 +207,7 @@ void ReplicaLog::serve(Time now) {
 
 Topic* ReplicaLog::add_topic(Time now, topics::TopicSettings settings, std::uint64_t epoch, JournalLink& link) {
     link.is_of_replica = true;
+    link.holes = holes_;
     settings.has_timestamps = true;
     const std::span<std::byte> memory =
         node_.publishing.next_id() ? node_.host.allocate(settings_.topic, settings) : std::span<std::byte>();
@@ -160,60 +223,67 @@ Topic* ReplicaLog::add_topic(Time now, topics::TopicSettings settings, std::uint
 
 void ReplicaLog::open_stage(Time now) {
     auto link = std::make_unique<JournalLink>(node_.publishing.journal_bells(), Epochs(), next_, false);
-    link->keep_from = durable_number_ + 1;
+    link->keep_from = keeper_.durable_number() + 1;
     stage_ = add_topic(
         now,
         {.shape = {.history_bytes = 4 * settings_.history_bytes}, .hold_for = {}, .role = topics::Role::replica_log},
         journaling::kNoLeaderYet, *link);
     if (stage_ != nullptr) {
-        journal_.attach(std::move(link), path_, stage_->writer.view(), writer_.lock(), stage_->writer.view());
+        files_.journal.attach(std::move(link), path_, stage_->writer.view(), files_.writer.lock(),
+                              stage_->writer.view());
         read_stage();
+        scan_.attach(*stage_, node_.self());
     }
 }
 
 void ReplicaLog::change(Epochs steps) {
     committed_.expect(1);
-    if (is_showing() && steps.front().first <= shown()) {
+    const std::uint64_t first = steps.front().first;
+    const bool leaves_gap = steps.back().first > next();
+    scan_.detach(first);
+    if (is_showing() && (first <= shown() || (leaves_gap && summary_.number() > shown()))) {
         hide();
     }
-    change_ = std::make_unique<Change>(Change{.steps = std::move(steps), .state_before = {}, .state_after = {}});
-    if (std::exchange(must_store_history_, false)) {
-        stored_number_ = summary_.number();
-        change_->state_after = encode_state(state_, summary_);
+    truncations_ += first < next() ? 1U : 0U;
+    change_ = std::make_unique<Change>(Change{.steps = std::move(steps)});
+    if (std::exchange(has_new_history_, false) && first < next()) {
+        change_->aside_for = summary_.history();
+        node_.host.log(LogLevel::warning,
+                       fmt::format("topic '{}': the forced leader lacks this replica's messages {} to {}, so they are "
+                                   "moved to the journal {}",
+                                   settings_.topic, first, next() - 1,
+                                   protocol::printable(discarded_journal(path_, summary_.history()))));
+    }
+    if (std::exchange(must_store_summary_, false) || leaves_gap) {
+        change_->store = keeper_.make_store(summary_);
     }
     node_.publishing.close(*stage_);
-}
-
-void ReplicaLog::forget_from(std::uint64_t first) {
-    state_.copy = node_.host.entropy() | 1U;
-    state_.in_sync_among = 0;
-    hide();
-    std::vector<std::byte> state = encode_state(state_, summary_);
-    change({{epoch_at(epochs_, first).epoch, first}});
-    change_->state_before = std::move(state);
 }
 
 void ReplicaLog::adopt(Summary summary) {
     if (summary.history() != summary_.history()) {
         hide();
-        shown_first_ = 0;
-        must_store_history_ = true;
+        shown_first_ = committed_number_ = 0;
+        must_store_summary_ = has_new_history_ = true;
     } else if (summary.number() <= summary_.number()) {
         return;
     }
     summary_ = std::move(summary);
+    keeper_.store_soon();
 }
 
 void ReplicaLog::begin_history(std::uint64_t epoch) {
     // A forced leader may have messages that differ from committed ones. A counter that has overflowed changes nothing.
-    const std::uint64_t agreed = epoch == history_of(epoch) ? next() : std::min(summary_.number() + 1, next());
+    const std::uint64_t known = std::max(summary_.number(), committed_number_);
+    const std::uint64_t agreed = epoch == history_of(epoch) ? next() : std::min(known + 1, next());
     summary_.begin_history(history_of(epoch), agreed, next());
     hide();
     shown_first_ = 0;
-    must_store_history_ = true;
+    must_store_summary_ = true;
 }
 
 void ReplicaLog::run_cursor(PeerIndex peer, std::uint64_t first) const {
+    node_.outbox.set_barred(peer, stage_->id, false);
     node_.outbox.run(peer, stage_->id, stage_->serial(), stage_->writer.view(),
                      {.first = first,
                       .wants_replay = true,
@@ -237,8 +307,15 @@ void ReplicaLog::open_shown(Time now, std::uint64_t commit) {
     if (shown_ != nullptr) {
         shown_first_ = 0;
         offer_at_ = commit;
-        journal_.attach(std::move(link), path_, shown_->writer.view());
+        files_.journal.attach(std::move(link), path_, shown_->writer.view());
         read_stage();
+        is_restoring_ =
+            first > 1 && summary_.may_have_keys() && !protocol::mutated(protocol::Mutant::r31_replica_forgets_values);
+        if (is_restoring_) {
+            scan_.begin(is_checking_ ? next() : first);
+            scan_.attach(*stage_, node_.self());
+            node_.serve_by(Time());
+        }
     }
 }
 
@@ -259,7 +336,7 @@ void ReplicaLog::hide() {
 }
 
 void ReplicaLog::announce(Time now, std::uint64_t epoch) {
-    if (shown_->is_withheld || shown_->leader_epoch != epoch) {
+    if (!is_restoring_ && (shown_->is_withheld || shown_->leader_epoch != epoch)) {
         node_.publishing.announce(now, *shown_, epoch);
     }
 }
@@ -289,6 +366,7 @@ std::vector<PeerIndex> ReplicaLog::left_behind() const {
 }
 
 void ReplicaLog::show(Time now, std::uint64_t commit) {
+    committed_number_ = std::max(committed_number_, std::min(commit, next() - 1));
     if (shown_ == nullptr) {
         open_shown(now, commit);
     }
@@ -305,6 +383,7 @@ void ReplicaLog::show(Time now, std::uint64_t commit) {
     }
     mirror_journal();
     if (shown() != before) {
+        keeper_.count((shown() - before) * (journal::kBatchHeaderBytes + 4));  // each may be a batch
         node_.host.wake();
     }
     if (shown_->is_withheld && shown() >= offer_at_) {
@@ -348,6 +427,7 @@ void ReplicaLog::show(Time now, std::uint64_t commit) {
         summary_.add(node_.publishing.commit_record(topic, word, key), record);
         committed_.pop(word.size());
         bytes += word.size();
+        keeper_.count(word.size());
     }
     return false;
 }
@@ -367,21 +447,6 @@ void ReplicaLog::mirror_journal() const {
     copy(from.written_bytes, to.written_bytes);
     copy(from.syncs, to.syncs);
     copy(from.last_sync_ns, to.last_sync_ns);
-}
-
-// — damage —
-
-std::uint64_t ReplicaLog::damaged_at() const {
-    const std::uint64_t in_stage = stage_ != nullptr ? stage_->journal->damaged_at.load() : 0;
-    return in_stage != 0 || !is_showing() ? in_stage : shown_->journal->damaged_at.load();
-}
-
-void ReplicaLog::set_may_be_repaired(bool may) {
-    for (const Topic* const topic : {stage_, shown_}) {
-        if (topic != nullptr) {
-            topic->journal->may_be_repaired.store(may, std::memory_order_relaxed);
-        }
-    }
 }
 
 }  // namespace bowline::control::replicas

@@ -9,8 +9,10 @@
 
 #include "control/journal/journal.hpp"
 #include "control/replicas/context.hpp"
+#include "control/replicas/log_scan.hpp"
 #include "control/replicas/record_reader.hpp"
-#include "control/replicas/state_file.hpp"
+#include "control/replicas/state_keeper.hpp"
+#include "control/topics/holes.hpp"
 
 namespace bowline::control::replicas {
 
@@ -24,6 +26,7 @@ struct ReplicaSettings {
     std::uint32_t keys_max = 4096;
     std::uint32_t history_bytes = 16U << 20U;  ///< of the committed messages. The private log has four times as much
     Duration store_state_every = Duration::s(60);
+    Duration repair_wait = Duration::s(30);  ///< for a replica that may have messages which this one lacks
 };
 
 /// A replica's messages. All of them go to a private topic, the *stage*, which the journal writes and followers read.
@@ -37,10 +40,12 @@ public:
 
     /// Goes on with a change, and stores the state from time to time.
     void serve(Time now);
+    /// Call at each heartbeat.
+    void store_commit_point() { keeper_.store(durable_commit_point(), false); }
     /// Stores the state. Call just before the journal is closed.
     void end();
 
-    [[nodiscard]] std::uint64_t copy() const { return state_.copy; }
+    [[nodiscard]] std::uint64_t copy() const { return keeper_.state().copy; }
     [[nodiscard]] const Epochs& epochs() const { return epochs_; }
     /// The last; 0 if it has never had a leader.
     [[nodiscard]] std::uint64_t epoch() const { return epochs_.empty() ? 0 : epochs_.back().epoch; }
@@ -57,17 +62,32 @@ public:
     /// Why it takes no messages, or an empty string.
     [[nodiscard]] std::string trouble() const;
     [[nodiscard]] const Summary& summary() const { return summary_; }
-    [[nodiscard]] std::uint64_t in_sync_among() const { return state_.in_sync_among; }
-    void set_in_sync_among(std::uint64_t replicas);
+    [[nodiscard]] std::uint64_t in_sync_among() const { return keeper_.state().in_sync_among; }
+    void set_in_sync_among(std::uint64_t replicas) { keeper_.set_in_sync_among(replicas); }
+    /// See StateKeeper for these two.
+    [[nodiscard]] bool is_touched() const { return keeper_.is_touched(); }
+    void clear_touched() { keeper_.clear_touched(); }
+    /// The last of its messages that it knows to be committed, in the summary's history. That outlasts a restart.
+    [[nodiscard]] std::uint64_t committed() const { return committed_number_; }
+    [[nodiscard]] CommitPoint commit_point() const { return point_at(committed_number_); }
+    [[nodiscard]] const ReplicaFiles& files() const { return files_; }
+    [[nodiscard]] topics::Holes& holes() const { return *holes_; }
+    /// How often a change has removed messages.
+    [[nodiscard]] std::uint64_t truncations() const { return truncations_; }
     /// Names the topic in events.
     [[nodiscard]] topics::Label label() const { return label_; }
 
     // — these need is_ready() —
 
-    /// Begins these epochs. One that starts below next() truncates the log, and one beyond it leaves a gap.
+    /// Begins these epochs. One that starts below next() truncates the log, and one beyond it leaves a gap. What a new
+    /// history truncates is kept aside (R41).
     void change(Epochs steps);
-    /// Drops the messages from `first` on, which are damaged, and so becomes another copy (R37).
-    void forget_from(std::uint64_t first);
+    /// Whether change() has to follow even if the epochs stay, because the summary must be stored.
+    [[nodiscard]] bool needs_change() const { return must_store_summary_; }
+    /// Another replica knows that to be committed.
+    void learn(const CommitPoint& point);
+    /// Reads all its files, so that their holes are found.
+    void check();
     /// Takes a leader's, if that is further or of another history.
     void adopt(Summary summary);
     /// For a leader whose epoch is of another history than the summary.
@@ -98,27 +118,28 @@ public:
     /// The subscribers that are up and lack messages, unless another replica serves them.
     [[nodiscard]] std::vector<PeerIndex> left_behind() const;
 
-    /// The first number that a replay has found damaged, or 0.
-    [[nodiscard]] std::uint64_t damaged_at() const;
-    void set_may_be_repaired(bool may);
-
 private:
     /// What the journal's thread does between two stages.
     struct Change {
         Epochs steps;
-        std::vector<std::byte> state_before;
-        std::vector<std::byte> state_after;
+        std::uint64_t aside_for = 0;  ///< not 0: what the first step truncates is kept aside for that history
+        FileJob<std::uint64_t>::Work store = {};  ///< after the steps
         bool is_posted = false;
     };
     /// Shared with the jobs.
     struct Jobs {
-        std::atomic<unsigned> pending{0};
+        std::atomic<bool> is_pending{false};
+        std::atomic<bool> is_blocked{false};  ///< by a full or busy disk
         std::atomic<bool> has_failed{false};
         std::string failure;  ///< once that is set
     };
 
     void post(Change change);
-    void store_state_soon();
+    void continue_change();
+    void notice_failure();
+    [[nodiscard]] CommitPoint point_at(std::uint64_t number) const;
+    [[nodiscard]] CommitPoint durable_commit_point() const;
+    void continue_scan();
     topics::Topic* add_topic(Time now, topics::TopicSettings settings, std::uint64_t epoch, topics::JournalLink& link);
     void open_stage(Time now);
     void open_shown(Time now, std::uint64_t commit);
@@ -128,10 +149,9 @@ private:
 
     Context& node_;
     const ReplicaSettings& settings_;
-    journaling::Journal& journal_;
-    const std::weak_ptr<journal::Writer> writer_;
+    const ReplicaFiles files_;
     const std::string path_;
-    CopyState state_;
+    StateKeeper keeper_;
     Summary summary_;
     Epochs epochs_;
     std::uint64_t stored_epoch_ = 0;
@@ -140,17 +160,21 @@ private:
     topics::Topic* shown_ = nullptr;
     topics::Label label_ = 0;
     RecordReader committed_;
+    std::uint64_t committed_number_;
+    LogScan scan_;
+    bool is_restoring_ = false;      ///< the scan has yet to give the shown topic its keys
+    bool is_checking_ = false;       ///< an operator has asked for the scan
     std::uint64_t shown_first_ = 0;  ///< not 0: the next shown topic begins there, behind a gap
     std::uint64_t offer_at_ = 0;     ///< the shown topic is offered once it has this number
     std::unique_ptr<Change> change_;
     const std::shared_ptr<Jobs> jobs_ = std::make_shared<Jobs>();
+    const std::shared_ptr<topics::Holes> holes_ = std::make_shared<topics::Holes>();
+    std::uint64_t truncations_ = 0;
     std::string failure_;
     bool lacks_memory_ = false;
     bool has_warned_of_keys_ = false;
-    bool must_store_history_ = false;
-    std::uint64_t stored_number_;   ///< of the last summary that was given to a job
-    std::uint64_t durable_number_;  ///< and of the last that is on the disk
-    Time store_at_;
+    bool must_store_summary_ = false;  ///< with the next change, and not before
+    bool has_new_history_ = false;     ///< likewise
 };
 
 }  // namespace bowline::control::replicas

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "control/replicas/replica.hpp"
+#include "protocol/mutant.hpp"
 
 namespace bowline::control::replicas {
 
@@ -27,8 +28,13 @@ void Replica::tend_order() {
     } else if (order_until_ <= now_) {
         outcome = "it has not taken effect in time, but still may; see `bowline ctl replicas`" +
                   (store_error_.empty() ? "" : " (" + store_error_ + ")");
-    } else if (order_->kind == Order::Kind::force) {
-        outcome = force();
+    } else if (order_->kind == Order::Kind::force || order_->kind == Order::Kind::force_worse) {
+        outcome = force(order_->kind == Order::Kind::force_worse);
+    } else if (order_->kind == Order::Kind::repair) {
+        if (log_.is_ready()) {
+            log_.check();
+            outcome = "";
+        }
     } else if (!leading_ && ordered_epoch_ == 0) {
         const std::string leader = figures().leader;
         outcome = leader.empty() ? "this node does not lead it, and hears no leader"
@@ -37,7 +43,7 @@ void Replica::tend_order() {
         outcome = order_->kind == Order::Kind::hand_over ? hand_over_on_order(*order_) : change_replicas(*order_);
     }
     if (outcome) {
-        if (outcome->empty()) {
+        if (outcome->empty() && order_->kind != Order::Kind::repair) {
             reported_trouble_.clear();  // the answer must not repeat what the order has cured
             trouble_since_ = now_;
         }
@@ -59,7 +65,8 @@ std::optional<std::string> Replica::hand_over_on_order(const Order& order) {
         return order.new_name.empty() ? "no other replica is up and in sync"
                                       : fmt::format("'{}' is not one of its replicas", order.new_name);
     }
-    if (!is_heard(*successor) || !record_->is_in_sync({successor->name, successor->status->copy})) {
+    if (!is_heard(*successor) || !successor->is_permitted || successor->status->log_end <= commit_ ||
+        !record_->is_in_sync({successor->name, successor->status->copy})) {
         return fmt::format("'{}' is down or not in sync; try again when it has caught up", successor->name);
     }
     hand_over(*successor, "an operator wants that");
@@ -81,6 +88,11 @@ std::optional<std::string> Replica::change_replicas(const Order& order) {
     }
     if (is_replica(order.new_name)) {
         return fmt::format("'{}' is one of its replicas already", order.new_name);
+    }
+    if (!order.new_name.empty() && !is_permitted(order.new_name)) {
+        return fmt::format(
+            "'{0}' may not publish it; add '{0}' to `publish` in its [[permission]] on every node, and reload",
+            order.new_name);
     }
     Record wanted = *record_;
     ++wanted.version;
@@ -113,11 +125,11 @@ std::optional<std::string> Replica::change_replicas(const Order& order) {
     return std::nullopt;
 }
 
-std::optional<std::string> Replica::force() {
+std::optional<std::string> Replica::force(bool discards_better_copy) {
     if (ordered_epoch_ != 0 && leading_ && epoch_ >= ordered_epoch_) {
         return std::string();
     }
-    if (!is_listed() || log_.has_failed()) {
+    if (!is_listed() || log_.has_failed() || !is_permitted_) {
         return trouble();
     }
     std::uint64_t known = std::max(epoch_, ordered_epoch_);
@@ -131,6 +143,19 @@ std::optional<std::string> Replica::force() {
     }
     if (has_leader) {
         return "it has a leader, so nothing needs to be forced";
+    }
+    // A process that has just started has not heard yet who else is there.
+    if (const Time heard_by = started_at_ + std::min(settings_.failover_after * 2, Duration::s(2));
+        now_ < heard_by && !std::ranges::all_of(others_, [this](const Other& it) { return is_heard(it); })) {
+        node_.serve_by(heard_by);
+        return std::nullopt;
+    }
+    if (const Other* const best = better_copy(); best != nullptr && !leads() && !discards_better_copy &&
+                                                 !protocol::mutated(protocol::Mutant::r41_forces_worse)) {
+        return fmt::format(
+            "'{}' has a better copy, so force that replica; to discard what only that one has, add "
+            "--discard-better-copy",
+            best->name);
     }
     if (may_ask_store()) {
         const Record wanted = successor_record(begin_history(known, node_.host.wall_ns()));
@@ -146,6 +171,12 @@ std::optional<std::string> Replica::force() {
 
 // — trouble —
 
+std::string Replica::advice_to_force() const {
+    const Other* const best = leads() ? nullptr : better_copy();
+    return fmt::format("run `bowline ctl force-leader {}` on '{}', which has the best copy of those that are up",
+                       settings_.topic, best != nullptr ? best->name : name_);
+}
+
 std::string Replica::trouble_without_record() const {
     const bool is_new = log_.epoch() == 0 && std::ranges::all_of(others_, [](const Other& it) {
                             return !it.status || it.status->log_epoch == 0;
@@ -153,8 +184,7 @@ std::string Replica::trouble_without_record() const {
     const std::string lost = revision_ == 0 ? "its record is lost" : "its record is older than this replica's log";
     const std::string advice =
         leading_ ? "this leader goes on, but no other can take over" : "nothing is committed until there is one again";
-    const std::string force =
-        "run `bowline ctl force-leader " + settings_.topic + "` on the replica that has the most messages";
+    const std::string force = advice_to_force();
     for (const Other& other : others_) {
         if (!is_heard(other)) {
             return is_new
@@ -184,10 +214,41 @@ std::string Replica::trouble() const {
             "replace-replica {0} OLD {1}` on the leader, or take the topic out of this node's setting 'replicas'",
             settings_.topic, name_);
     }
+    if (!is_permitted_) {
+        return fmt::format(
+            "this node may not publish it, so it neither leads nor follows; add '{}' to `publish` in its "
+            "[[permission]] "
+            "and reload, or remove this replica",
+            name_);
+    }
     if (!store_error_.empty()) {
         return "its record cannot be read, so no replica can take over, join or be evicted: " + store_error_;
     }
+    if (std::string others = trouble_with_others(); !others.empty()) {
+        return others;
+    }
+    if (lacks_record_ || !record_) {
+        return lacks_record_ ? trouble_without_record() : "";
+    }
+    const std::string leading = trouble_with_leading();
+    return leading.empty() ? repair_.trouble() : leading;
+}
+
+std::string Replica::trouble_with_others() const {
     for (const Other& other : others_) {
+        if (!other.is_permitted) {
+            return fmt::format(
+                "the replica '{0}' may not publish it, so it gets no messages; add '{0}' to `publish` in its "
+                "[[permission]] and reload, or remove that replica",
+                other.name);
+        }
+        if (is_heard(other) && other.status->has(Status::kExcludes)) {
+            return fmt::format(
+                "the rules of '{}' do not let this node publish it; add '{}' to `publish` in its [[permission]] there "
+                "and "
+                "reload, or remove this replica",
+                other.name, name_);
+        }
         if (is_heard(other) && other.status->settings != status().settings) {
             return fmt::format(
                 "'{}' and this node disagree about 'replicas', 'in_sync_min' or 'replicas_in_memory'; give all "
@@ -195,13 +256,19 @@ std::string Replica::trouble() const {
                 other.name);
         }
     }
-    if (lacks_record_ || !record_) {
-        return lacks_record_ ? trouble_without_record() : "";
+    const Other* const ahead = leading_ ? ahead_in_commits() : nullptr;
+    if (ahead != nullptr || (following_ && following_->is_refused)) {
+        return fmt::format(
+            "the leader lacks committed messages that '{0}' has, as after a disk was reverted to a snapshot, so '{0}' "
+            "does not follow it; to keep those, stop all other replicas, move their journals away, and run `bowline "
+            "ctl "
+            "force-leader {1}` on '{0}'; to keep the leader's, stop '{0}' and move its journal away",
+            ahead != nullptr ? ahead->name : name_, settings_.topic);
     }
-    if (following_ && following_->is_refused) {
-        return "the leader lacks messages that are committed here, so this replica does not follow it; if the leader's "
-               "disk was reverted, stop it, move its journal away, and force this replica to lead";
-    }
+    return {};
+}
+
+std::string Replica::trouble_with_leading() const {
     std::string absent;
     std::size_t present = 0;
     for (const Member& member : record_->in_sync) {
@@ -211,20 +278,36 @@ std::string Replica::trouble() const {
         present += is_there ? 1 : 0;
         absent += is_there ? "" : (absent.empty() ? "'" : ", '") + member.name + "'";
     }
-    if (leading_ || hears_leader() || present != 0) {
-        const bool is_stuck = leading_ ? present < in_sync_min() : !hears_leader();
-        return !is_stuck                  ? ""
-               : present >= in_sync_min() ? "this replica hears no leader; check the network between the replicas"
-                                          : fmt::format(
-                                                "nothing is committed, because {} replicas must be up and in sync, but "
-                                                "only {} can be counted; start the others, or replace one",
-                                                in_sync_min(), present);
+    if (leading_ ? present >= in_sync_min() : hears_leader()) {
+        return {};
     }
-    return fmt::format(
-        "it has stopped, because no in-sync copy is left: those of {} are down, or may have lost messages, as "
-        "their diagnostic logs then say; bring one back, or accept a loss with `bowline ctl force-leader {}` on the "
-        "replica that has the most messages",
-        absent, settings_.topic);
+    if (present == 0) {
+        return fmt::format(
+            "it has stopped, because no in-sync copy is left: those of {} are down, or may have lost messages, as "
+            "their diagnostic logs then say; bring one back, or accept a loss and {}",
+            absent, advice_to_force());
+    }
+    const auto heard =
+        1 + static_cast<std::size_t>(std::ranges::count_if(others_, [this](const Other& it) { return is_heard(it); }));
+    if (leading_ || heard < in_sync_min()) {
+        return fmt::format(
+            "nothing is committed, because {} replicas must be up and in sync, but only {} can be counted; start the "
+            "others, or replace one",
+            in_sync_min(), present);
+    }
+    if (const Other* const ahead = ahead_in_commits(); ahead != nullptr && record_->is_in_sync(self())) {
+        return fmt::format(
+            "this replica does not take over, because it lacks committed messages that '{}' has; if no other does, {}",
+            ahead->name, advice_to_force());
+    }
+    if (!absent.empty()) {
+        return fmt::format(
+            "no replica takes over, as when the owner or mode of its files has changed, and the in-sync copies of {} "
+            "are "
+            "down or may have lost messages; bring those back, or {}",
+            absent, advice_to_force());
+    }
+    return "this replica hears no leader; check the network between the replicas";
 }
 
 /// Most trouble passes by itself, as at a start or a failover. So it is reported only once it has lasted.

@@ -28,8 +28,8 @@ void Replica::on_answer(Time now, StoreAnswer answer) {
     retry_at_ = now;
     read_at_ = now + kReadEvery;
     revision_ = answer.revision;
-    lacks_record_ =
-        !answer.record || answer.record->epoch < epoch_when_asked_ || (record_ && answer.record->is_before(*record_));
+    lacks_record_ = !answer.record || answer.record->epoch < epoch_when_asked_ ||
+                    (record_ && answer.record->is_before(*record_)) || is_outdated(*answer.record);
     if (!lacks_record_) {
         take_record(now, *std::move(answer.record));
     }
@@ -52,8 +52,8 @@ void Replica::take_record(Time now, Record record) {
     const bool is_in_sync = record_->is_in_sync(self());
     if (record_->epoch > epoch_) {
         enter_epoch(now, record_->epoch);
-        if (record_->leader == name_ && record_->process == process_ && is_in_sync) {
-            leading_.emplace(Leading{.since = now, .reached_at = now, .advanced_at = now});
+        if (record_->leader == name_ && record_->process == process_ && is_in_sync && is_permitted_) {
+            leading_.emplace(Leading{.since = now, .reached_at = now, .advanced_at = now, .damages = repair_.damages()});
             std::ranges::for_each(others_, [now](Other& other) { other.advanced_at = now; });
         }
     }
@@ -67,7 +67,7 @@ void Replica::take_record(Time now, Record record) {
 }
 
 void Replica::tend_record() {
-    if (may_ask_store() && is_listed() && !is_stopping_ && !log_.has_failed()) {
+    if (may_ask_store() && is_listed() && !is_stopping_ && !log_.has_failed() && is_permitted_) {
         if (lacks_record_) {
             try_create();
         } else if (record_ && !leading_) {
@@ -91,30 +91,81 @@ Record Replica::successor_record(std::uint64_t epoch) const {
             .in_sync = {self()}};
 }
 
+/// Whether another replica has read a later one, and has then found that the store has gone back.
+bool Replica::is_outdated(const Record& record) const {
+    return std::ranges::any_of(others_, [&](const Other& other) {
+        return is_heard(other) && other.status->has(Status::kLacksRecord) && other.status->epoch == record.epoch &&
+               other.status->log_epoch == record.epoch && other.status->version > record.version;
+    });
+}
+
+const Replica::Other* Replica::ahead_in_commits() const {
+    const auto found = std::ranges::find_if(others_, [this](const Other& other) {
+        return other.is_permitted && other.committed.history == history_of(epoch_) &&
+               !contains(log_.epochs(), log_.next(), other.committed);
+    });
+    return found != others_.end() && !protocol::mutated(protocol::Mutant::r41_lacking_claims) ? &*found : nullptr;
+}
+
+const Member* Replica::missing_witness() const {
+    const auto found = std::ranges::find_if(record_->in_sync, [this](const Member& member) {
+        const Other* const other = other_named(member.name);
+        return other != nullptr && (!is_heard(*other) || other->status->copy != member.copy);
+    });
+    return log_.is_touched() && found != record_->in_sync.end() ? &*found : nullptr;
+}
+
+const Replica::Other* Replica::better_copy() const {
+    const Other* best = nullptr;
+    auto rank = std::pair(log_.epoch(), log_.last_seen() + 1);
+    for (const Other& other : others_) {
+        if (is_heard(other) && other.is_permitted && !other.status->has(Status::kIsStopping) &&
+            other.status->rank() > rank) {
+            best = &other;
+            rank = other.status->rank();
+        }
+    }
+    return best;
+}
+
 void Replica::try_claim() {
     const bool is_in_sync = record_->is_in_sync(self()) || protocol::mutated(protocol::Mutant::r35_anybody_claims);
-    if (!is_in_sync || record_->epoch < epoch_) {
+    const Time due = leader_heard_at_ + settings_.failover_after;
+    if (!is_asked_to_lead_ && now_ < due) {
+        outranked_since_ = Time::never();
+        return node_.serve_by(due);
+    }
+    if (!is_in_sync || record_->epoch < epoch_ || is_outdated(*record_) ||
+        (!protocol::mutated(protocol::Mutant::r35_anybody_claims) &&
+         (ahead_in_commits() != nullptr || missing_witness() != nullptr))) {
         return;
     }
+    const auto rank = std::pair(log_.epoch(), log_.next());
     std::size_t heard = 1;
     std::int64_t turn = 0;  // so that the replicas seldom try at once
     bool has_leader = false;
+    bool is_outranked = false;
     for (const Other& other : others_) {
-        if (is_heard(other)) {
+        if (is_heard(other) && other.status->epoch > record_->epoch) {
+            return;
+        }
+        if (is_heard(other) && other.is_permitted) {
             ++heard;
-            turn += other.name < name_ && !other.status->has(Status::kIsStopping) &&
-                            record_->is_in_sync({other.name, other.status->copy})
-                        ? 1
-                        : 0;
             has_leader = has_leader || other.status->has(Status::kLeads | Status::kHearsLeader);
-            if (other.status->epoch > record_->epoch) {
-                return;
+            if (!other.status->has(Status::kIsStopping) && record_->is_in_sync({other.name, other.status->copy})) {
+                turn += other.name < name_ && other.status->rank() == rank ? 1 : 0;
+                is_outranked = is_outranked || other.status->rank() > rank;
             }
         }
     }
     if (!is_asked_to_lead_) {
-        if (const Time due = leader_heard_at_ + settings_.failover_after; now_ < due + interval() * turn) {
-            return node_.serve_by(now_ < due ? due : due + interval() * turn);
+        // What that one has more may be committed, if this one's disk has gone back in time unnoticed (R41).
+        outranked_since_ = is_outranked ? earlier(outranked_since_, now_) : Time::never();
+        const bool defers = is_outranked && !has_caught_up_ && !protocol::mutated(protocol::Mutant::r41_shorter_claims);
+        if (const Time own =
+                (defers ? outranked_since_ + settings_.failover_after * kPatienceFactor : due) + interval() * turn;
+            now_ < own) {
+            return node_.serve_by(own);
         }
         // Otherwise it is more likely that this replica is cut off, than that the leader is dead (R40).
         if ((has_leader || heard < in_sync_min()) && !protocol::mutated(protocol::Mutant::r40_deaf_claims)) {
@@ -125,8 +176,8 @@ void Replica::try_claim() {
     std::vector<Member> absent;
     for (const Member& member : record_->in_sync) {
         if (const Other* const other = other_named(member.name)) {
-            const bool is_there =
-                is_heard(*other) && other->status->copy == member.copy && !other->status->has(Status::kIsStopping);
+            const bool is_there = is_heard(*other) && other->status->copy == member.copy &&
+                                  !other->status->has(Status::kIsStopping) && other->is_permitted;
             (is_there ? wanted.in_sync : absent).push_back(member);
         }
     }

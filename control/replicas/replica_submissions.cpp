@@ -82,8 +82,8 @@ void Replica::serve_client(PeerIndex peer, Client& client) {
     }
     if (const Summary::Latest latest = summary.latest(node_.name_of(peer));
         latest.run == client.run && latest.number > client.told) {
-        if (peer != node_.self() && node_.outbox.backlog(peer) != 0) {  // only the last one would count
-            return node_.serve_by(now_ + backlog_pause());
+        if (is_blocked(peer, client.blocked_since)) {  // only the last one would count
+            return;
         }
         client.told = latest.number;
         node_.send(peer, FrameKind::committed, key_, epoch_, {client.run, client.told});

@@ -122,13 +122,18 @@ void Replication::on_new_stream(PeerIndex peer) {
     std::ranges::for_each(submitters_, [peer](Submitter* submitter) { submitter->on_new_stream(peer); });
 }
 
+void Replication::on_rules() {
+    std::ranges::for_each(replicas_, [](const auto& replica) { replica->on_rules(); });
+    std::ranges::for_each(submitters_, [](Submitter* submitter) { submitter->on_rules(); });
+}
+
 void Replication::on_liveness(PeerIndex peer, bool is_up) {
     node_.is_up[peer] = is_up;
     std::ranges::for_each(submitters_, [&](Submitter* submitter) { submitter->on_liveness(peer, is_up); });
 }
 
 bool Replication::on_frame(Time polled, PeerIndex peer, const Frame& frame) {
-    if (frame.kind < FrameKind::replica_status || frame.kind > FrameKind::resigned ||
+    if (frame.kind < FrameKind::replica_status || frame.kind > FrameKind::repair ||
         !node_.outbox.knows_replicas(peer)) {
         return true;
     }

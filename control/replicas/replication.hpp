@@ -38,6 +38,7 @@ public:
     void serve(Time polled);
     void on_hello(PeerIndex peer);
     void on_new_stream(PeerIndex peer);
+    void on_rules();
     void on_liveness(PeerIndex peer, bool is_up);
     /// These two return false for a frame that is malformed.
     bool on_frame(Time polled, PeerIndex peer, const Frame& frame);

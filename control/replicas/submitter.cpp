@@ -47,6 +47,28 @@ void Submitter::on_new_stream(PeerIndex peer) {
     }
 }
 
+bool Submitter::may_use(PeerIndex peer) const {
+    const protocol::topics::Permissions& rules = node_.guard.rules();
+    return rules.may_publish(node_.name_of(peer), log_.name) &&
+           rules.may_publish(node_.name_of(node_.self()), log_.name);
+}
+
+void Submitter::on_rules() {
+    if (source_ && !may_use(*source_)) {
+        node_.outbox.set_barred(*source_, log_.id, true);
+        set_source(std::nullopt);
+    }
+    if (!may_use(node_.self()) && !has_given_up_ && !std::exchange(is_denied_, true)) {
+        node_.guard.report({.label = log_.label, .peer = node_.self(), .kind = Item::Kind::publication_denied},
+                           log_.name, node_.self());
+    }
+    for (PeerIndex peer = 0; peer <= node_.self(); ++peer) {
+        if (peer != source_ && may_use(peer)) {  // it may have ignored that one's answer
+            on_hello(peer);
+        }
+    }
+}
+
 void Submitter::on_liveness(PeerIndex peer, bool is_up) {
     if (source_ == peer) {
         shown_source_ = is_up ? std::int32_t{peer} : -1;
@@ -66,7 +88,7 @@ void Submitter::set_source(std::optional<PeerIndex> peer) {
 
 bool Submitter::on_frame(PeerIndex peer, const Frame& frame) {
     if (word_in(frame.bytes, 0) != run_ || frame.b < epoch_ || has_given_up_ ||
-        !node_.guard.rules().may_publish(node_.name_of(peer), log_.name)) {
+        (frame.kind != FrameKind::committed && !may_use(peer))) {
         return true;
     }
     if (frame.kind == FrameKind::resume) {
@@ -106,11 +128,15 @@ bool Submitter::on_resume(PeerIndex peer, const Frame& frame) {
             return true;
         }
         begin(last, may_be_forgotten && !protocol::mutated(protocol::Mutant::r38_forgets_silently));
-    } else if (!reconcile(run, last, may_be_forgotten)) {
-        node_.host.log(LogLevel::error,
-                       fmt::format("topic '{}': another process has submitted under this node's name, so this "
-                                   "one stops submitting; give each submitter a name of its own",
-                                   log_.name));
+    } else if (const bool is_forced = history_of(frame.b) != history_of(epoch_);
+               !reconcile(run, last, may_be_forgotten, is_forced)) {
+        node_.host.log(
+            LogLevel::error,
+            fmt::format("topic '{}': another process has submitted under this node's name, so this one stops "
+                        "submitting; {}",
+                        log_.name,
+                        is_forced ? "the forced leader has messages of an earlier one, so restart this one"
+                                  : "give each submitter a name of its own"));
         give_up();
         return true;
     }
@@ -122,6 +148,7 @@ bool Submitter::on_resume(PeerIndex peer, const Frame& frame) {
     if (peer == node_.self()) {
         local_.read(log_.writer.view(), reading);
     } else {
+        node_.outbox.set_barred(peer, log_.id, false);
         node_.outbox.run(peer, log_.id, log_.serial(), log_.writer.view(), reading);
     }
     return true;
@@ -130,6 +157,7 @@ bool Submitter::on_resume(PeerIndex peer, const Frame& frame) {
 void Submitter::begin(std::uint64_t last, bool may_be_forgotten) {
     log_.writer.begin_at(last + 1);
     log_.is_withheld = false;
+    was_forgotten_ = may_be_forgotten;
     logged_ = before_ = last;
     advance(last);
     first_ = last + 1;
@@ -143,14 +171,29 @@ void Submitter::begin(std::uint64_t last, bool may_be_forgotten) {
     }
 }
 
-bool Submitter::reconcile(std::uint64_t run, std::uint64_t last, bool may_be_forgotten) {
+bool Submitter::reconcile(std::uint64_t run, std::uint64_t last, bool may_be_forgotten, bool is_forced) {
+    const std::uint64_t sent = log_.writer.next_number() - 1;
     if (may_be_forgotten) {
-        report(committed_ + 1, log_.writer.next_number() - 1, "the leader no longer knows how far this node had got");
-        advance(log_.writer.next_number() - 1);
+        report(is_forced ? first_.load() : committed_ + 1, sent,
+               "the leader no longer knows how far this node had got");
+        advance(sent);
+        return true;
+    }
+    if (run != run_ && was_forgotten_ && (logged_ == 0 || is_forced)) {  // this leader remembers an earlier process
+        report(first_, logged_, "a leader was forced that lacks them");
+        logged_ = 0;
         return true;
     }
     if (run != run_ && last > before_) {
-        return false;
+        if (!is_forced || protocol::mutated(protocol::Mutant::r38_forced_loss_untold)) {
+            return false;
+        }
+        // The forced leader has given this process's numbers to messages of an earlier one, which were not committed.
+        const std::uint64_t lost = std::min(std::max(logged_, last), sent);
+        report(first_, lost, "a leader was forced that lacks them");
+        advance(lost);
+        logged_ = before_ = last;
+        return last <= sent;
     }
     if (last < logged_) {
         report(std::max(last + 1, first_.load()), logged_, "a leader was forced that lacks them");

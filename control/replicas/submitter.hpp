@@ -33,6 +33,8 @@ public:
     void watch_leader(Time now);
     void on_hello(PeerIndex peer) const;
     void on_new_stream(PeerIndex peer);
+    /// The node has new rules.
+    void on_rules();
     void on_liveness(PeerIndex peer, bool is_up);
     /// False for a frame that no leader sends.
     bool on_frame(PeerIndex peer, const Frame& frame);
@@ -47,7 +49,9 @@ private:
     void begin(std::uint64_t last, bool may_be_forgotten);
     /// Compares the leader's latest message under this node's name with what this process knows. Returns false if
     /// another process has taken its place.
-    bool reconcile(std::uint64_t run, std::uint64_t last, bool may_be_forgotten);
+    bool reconcile(std::uint64_t run, std::uint64_t last, bool may_be_forgotten, bool is_forced);
+    /// Whether this node's rules let it submit to that leader.
+    [[nodiscard]] bool may_use(PeerIndex peer) const;
     void report(std::uint64_t first, std::uint64_t last, const char* why) const;
     void advance(std::uint64_t number);
     void set_source(std::optional<PeerIndex> peer);
@@ -63,6 +67,7 @@ private:
     std::uint64_t epoch_ = 0;
     std::optional<PeerIndex> source_;
     std::atomic<std::int32_t> shown_source_{-1};
+    bool was_forgotten_ = false;  ///< by its first leader
     bool is_denied_ = false;
     bool has_given_up_ = false;
     RecordReader local_;

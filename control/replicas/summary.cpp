@@ -53,6 +53,7 @@ void Summary::write(WordWriter& out) const {
         out.add(latest.number);
         out.add(latest.at);
     }
+    out.add(may_have_keys_ ? 0U : 1U);
 }
 
 Summary Summary::read(WordReader& in) {
@@ -65,6 +66,7 @@ Summary Summary::read(WordReader& in) {
         Latest& latest = summary.submitters_[in.name()];
         latest = {in.word(), in.number(), in.number()};
     }
+    summary.may_have_keys_ = in.word_if_any() == 0;
     return summary;
 }
 

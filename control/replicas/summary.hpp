@@ -34,6 +34,10 @@ public:
     /// It covers the messages up to this one.
     [[nodiscard]] std::uint64_t number() const { return number_; }
     [[nodiscard]] bool has_forgotten() const { return has_forgotten_; }
+    /// False if no message that it covers has a key.
+    [[nodiscard]] bool may_have_keys() const { return may_have_keys_; }
+    /// For one of version 0.4.0, which did not note that.
+    void clear_may_have_keys() { may_have_keys_ = false; }
     /// Zeros for a name that it does not know.
     [[nodiscard]] Latest latest(std::string_view submitter) const;
     [[nodiscard]] const Epochs& histories() const { return histories_; }
@@ -46,6 +50,7 @@ public:
             return;
         }
         number_ = number;
+        may_have_keys_ = may_have_keys_ || protocol::topics::word_of(record).is_keyed();
         if (const auto submission = protocol::topics::submission_of(record)) {
             if (recent_ == nullptr || recent_->run != submission->run) [[unlikely]] {
                 recent_ = &entry_of(submission->name);
@@ -66,6 +71,7 @@ private:
 
     std::uint64_t number_ = 0;
     bool has_forgotten_ = false;
+    bool may_have_keys_ = false;
     Epochs histories_;
     std::map<std::string, Latest, std::less<>> submitters_;
     Latest* recent_ = nullptr;

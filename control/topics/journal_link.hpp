@@ -2,6 +2,7 @@
 
 #include <atomic>
 #include <cstdint>
+#include <memory>
 #include <memory_resource>
 #include <mutex>
 #include <string>
@@ -12,6 +13,8 @@
 #include "dataplane/topics/replay_queue.hpp"
 
 namespace bowline::control::topics {
+
+class Holes;
 
 /// What the journal's threads and the application's raise for each other. They wake nobody.
 struct JournalBells {
@@ -130,8 +133,7 @@ public:
     bool is_of_replica = false;                        ///< set before the journal's threads get the link
     std::atomic<std::uint64_t> keep_from{UINT64_MAX};  ///< retention leaves this number and the later ones
     std::atomic<std::uint64_t> truncations{0};         ///< a reader that is older than the last one may be outdated
-    std::atomic<bool> may_be_repaired{false};          ///< a replay waits at damage, instead of reporting a gap
-    std::atomic<std::uint64_t> damaged_at{0};          ///< the Replayer has found that number damaged
+    std::shared_ptr<Holes> holes;                      ///< set like `is_of_replica`
 
     // The Appender writes these.
     std::atomic<State> state{State::writing};

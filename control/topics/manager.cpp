@@ -146,6 +146,9 @@ void TopicManager::take_permissions(Time now) {
         const protocol::topics::Permissions before = guard_.replace_rules(std::exchange(next_rules_, {}));
         publishing_.on_rules(now, before);
         subscribing_.on_rules(before);
+        if (owned_replication_ != nullptr) {
+            owned_replication_->on_rules();
+        }
     }
 }
 

@@ -303,7 +303,8 @@ Json replicas_answer(const TopicsReport& report) {
                                {"up", member.is_up},
                                {"in_sync", member.is_in_sync},
                                {"last", member.last},
-                               {"lag", member.lag}});
+                               {"lag", member.lag},
+                               {"best", member.is_best}});
         }
         replicas.push_back({{"name", it.topic},
                             {"leader", text_or_null(it.leader)},

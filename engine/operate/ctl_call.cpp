@@ -53,6 +53,11 @@ constexpr std::array kCommands = {
                "make this replica lead a topic that has stopped for good; committed messages that it lacks are lost",
                {"topic"},
                1},
+    CtlCommand{"repair",
+               CtlArgument::names,
+               "make this replica read its whole journal, and fetch damaged messages from the other replicas",
+               {"topic"},
+               1},
     CtlCommand{"install-view", CtlArgument::members,
                "make these nodes, and the node itself, the members of the view (views = \"external\")"},
     CtlCommand{"exclude", CtlArgument::peer, "install the current view without this peer"},
@@ -131,6 +136,13 @@ const char* shape_of(CtlArgument argument) {
 Result<CtlCall> read_names(const CtlCommand& command, const nlohmann::json& request) {
     CtlCall call{.command = std::string(command.name), .peer = {}, .members = {}, .after = {}};
     for (const auto& [key, value] : request.items()) {
+        if (key == "discard_better_copy" && command.name == "force-leader") {
+            if (!value.is_boolean()) {
+                return usage_error(fmt::format("{}: '{}' must be true or false", call.command, key));
+            }
+            value.get_to(call.discards_better_copy);
+            continue;
+        }
         if (key != "command" && (key.empty() || std::ranges::count(command.fields, key) == 0)) {
             return usage_error(fmt::format("{}: unknown field '{}'", call.command, protocol::excerpt(key)));
         }
@@ -198,6 +210,9 @@ std::string write_call(const CtlCall& call) {
     nlohmann::ordered_json request = {{"command", call.command}};
     for (const auto& [field, name] : call.names) {
         request[field] = name;
+    }
+    if (call.discards_better_copy) {
+        request["discard_better_copy"] = true;
     }
     for (const CtlCommand& command : kCommands) {
         if (command.name != call.command) {

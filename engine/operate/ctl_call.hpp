@@ -24,6 +24,7 @@ struct CtlCall {
     std::vector<std::uint64_t> after;               ///< for `events`: `next` from an earlier reply
     std::optional<std::string> pattern = {};        ///< for `topics`
     std::map<std::string, std::string> names = {};  ///< by field, for CtlArgument::names
+    bool discards_better_copy = false;              ///< for `force-leader`
 
     bool operator==(const CtlCall&) const = default;
 };

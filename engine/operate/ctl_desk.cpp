@@ -59,7 +59,9 @@ Result<Json> order_replica(const Admin& admin, CtlCall call) {
                 : call.command == "add-replica"     ? admin.order(Kind::add, topic, "", names["replica"])
                 : call.command == "remove-replica"  ? admin.order(Kind::remove, topic, names["replica"], "")
                 : call.command == "replace-replica" ? admin.order(Kind::replace, topic, names["old"], names["new"])
-                                                    : admin.order(Kind::force, topic, "", ""));
+                : call.command == "repair"
+                    ? admin.order(Kind::repair, topic, "", "")
+                    : admin.order(call.discards_better_copy ? Kind::force_worse : Kind::force, topic, "", ""));
     TopicsReport report = admin.topics();
     std::erase_if(report.replication.replicas, [&](const auto& replica) { return replica.topic != topic; });
     report.replication.submitters.clear();

@@ -9,10 +9,10 @@
 #include <fmt/format.h>
 
 #include "control/replicas/frames.hpp"
-#include "control/replicas/state_file.hpp"
 #include "engine/config/etcd.hpp"
 #include "engine/etcd/gateway.hpp"
 #include "journal/posix_disk.hpp"
+#include "journal/whole_file.hpp"
 
 namespace bowline::engine {
 
@@ -93,7 +93,7 @@ private:
         if (!before || before->revision != revision) {
             return before;
         }
-        BOWLINE_TRY(control::replicas::replace_file(disk_, path, std::as_bytes(std::span(wanted))));
+        BOWLINE_TRY(journal::replace_file(disk_, path, std::as_bytes(std::span(wanted))));
         return read(path);
     }
 

@@ -208,7 +208,7 @@ void JournalEnd::replay(Time local) {
 void JournalEnd::close() {
     is_closing_ = true;
     if (has_replicas_) {
-        journal_->run_jobs();
+        journal_->close_idle_replica_logs();
     }
     // One by one, since the oracle has to see each before the next may bring the crash.
     for_each_log(true, [this](journaling::Appender& appender) {

@@ -37,19 +37,23 @@ std::string CopyOracle::on_poll(NodeId node, const control::replicas::Replica& r
     const bool may_take_over = record != nullptr && record->is_in_sync({world_.names[node], log.copy()}) &&
                                control::replicas::history_of(record->epoch) == committed_.history() &&
                                copy.next <= committed_.committed();
-    // Where the record or the files mislead a replica, the others have to keep it from leading.
+    // Where the record or the files mislead a replica, the others have to keep it from leading. Two that are
+    // misled can elect each other.
     const bool is_misled = machine.may_lack_unnoticed || committed_.was_store_restored;
-    if (may_take_over && (!is_misled || (replica.leads() && replica.epoch() == record->epoch))) {
+    const auto may_lack = [](const auto& it) { return it != nullptr && it->may_lack_unnoticed; };
+    if (may_take_over && (!is_misled || (replica.leads() && replica.epoch() == record->epoch &&
+                                         std::ranges::count_if(world_.machines, may_lack) < 2))) {
         return fmt::format("it may take over, but lacks the committed message {}", copy.next);
     }
-    return world_.has_permissions ? check_permission(node, copy) : "";
+    return world_.has_permissions ? check_permission(node, copy, replica.leads()) : "";
 }
 
-/// What was on its way when the last rules changed may still arrive.
-std::string CopyOracle::check_permission(NodeId node, Copy& copy) const {
+/// What was on its way when the last rules changed may still arrive. A leader needs only its own permission to get
+/// messages, from submitters whose rules agree.
+std::string CopyOracle::check_permission(NodeId node, Copy& copy, bool leads) const {
     const auto allows_it = [&](const auto& other) {
         const TopicEnd* const end = world_.ends[other.first];
-        return other.first != node &&
+        return (other.first == node) == leads &&
                (end == nullptr || end->manager().guard().rules().may_publish(world_.names[node], topic_));
     };
     copy.ceiling =
@@ -76,7 +80,7 @@ std::string CopyOracle::on_gap(std::uint64_t history, NumberRange gap) const {
 
 std::uint64_t CopyOracle::first_on_disk(NodeId node, std::uint64_t history, NumberRange range) const {
     SimDisk& disk = world_.machines[node]->disk();
-    const std::string stem = '/' + journal::log_stem({topic_, control::journaling::kReplicaPublisher});
+    const std::string stem = '/' + journal::log_stem({topic_, journal::kReplicaPublisher});
     const std::vector<std::string> files = disk.files();
     const auto file =
         std::ranges::find_if(files, [&](const std::string& it) { return it.starts_with("/journal" + stem); });

@@ -41,7 +41,7 @@ private:
         std::optional<std::uint64_t> ceiling;  ///< for `next`, while the rules of all others exclude it
     };
 
-    [[nodiscard]] std::string check_permission(NodeId node, Copy& copy) const;
+    [[nodiscard]] std::string check_permission(NodeId node, Copy& copy, bool leads) const;
     /// The first of those messages that the node's disk has whole; 0: none.
     [[nodiscard]] std::uint64_t first_on_disk(NodeId node, std::uint64_t history, NumberRange range) const;
 

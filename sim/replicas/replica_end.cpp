@@ -90,7 +90,8 @@ void ReplicaEnd::keep(Time local, const std::string& topic, const ReplicaDeed& d
                                        .is_synced = !deed.is_in_memory,
                                        .keys_max = 16,
                                        .history_bytes = kReplicaHistoryBytes,
-                                       .store_state_every = deed.failover_after * 2};
+                                       .store_state_every = deed.failover_after * 2,
+                                       .repair_wait = kSimulatedRepairWait};
     for (const NodeId node : deed.nodes) {
         settings.replicas.push_back(parts_.world.names[node]);
     }
@@ -130,7 +131,7 @@ void ReplicaEnd::order(const std::string& topic, const ReplicaDeed& deed) {
     const bool has_old = kind == Kind::remove || kind == Kind::replace;
     const bool has_new = kind != Kind::remove && !deed.nodes.empty();
     world_.oracles[topic].was_forced = world_.oracles[topic].was_forced || kind == Kind::force;
-    replication().order(std::make_shared<replicas::Order>(kind, topic,
+    replication().order(std::make_shared<replicas::Order>(deed.is_insisting ? Kind::force_worse : kind, topic,
                                                           has_old ? parts_.world.names[deed.nodes.front()] : "",
                                                           has_new ? parts_.world.names[deed.nodes.back()] : ""));
 }
@@ -169,6 +170,11 @@ void ReplicaEnd::check() {
 
 void ReplicaEnd::check_replica(const std::string& topic, Watching& watching) {
     ReplicaOracle& oracle = world_.oracles[topic];
+    const auto check_keys = [&](const control::topics::Topic& shown) {
+        for (const std::uint64_t key : oracle.keys_before(shown.epoch, shown.journal->first)) {
+            expect(topic, shown.writer.find_slot(key) ? "" : fmt::format("it has no initial value for key {}", key));
+        }
+    };
     for (const control::topics::Topic* const shown : parts_.manager.publishing().topics()) {
         if (shown->name != topic || shown->settings.role != control::topics::Role::replicated) {
             continue;
@@ -176,6 +182,11 @@ void ReplicaEnd::check_replica(const std::string& topic, Watching& watching) {
         if (std::exchange(watching.label, shown->label) != shown->label) {
             oracle.on_histories(shown->journal->epochs);
             watching.reader.read(shown->writer.view(), {.first = shown->journal->first});
+            watching.is_offered = false;
+        }
+        if (!shown->is_withheld && !std::exchange(watching.is_offered, true) && !oracle.was_damaged &&
+            !oracle.was_forced) {
+            check_keys(*shown);
         }
         for (replicas::RecordReader& reader = watching.reader; reader.has_next();) {
             const std::byte* const record = reader.record();

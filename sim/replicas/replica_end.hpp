@@ -85,6 +85,7 @@ private:
     struct Watching {
         control::topics::Label label = 0;  ///< of the shown topic
         control::replicas::RecordReader reader;
+        bool is_offered = false;
     };
 
     [[nodiscard]] const std::string& name() const { return parts_.world.names[parts_.node]; }

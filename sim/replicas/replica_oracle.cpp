@@ -82,6 +82,7 @@ std::string ReplicaOracle::on_record(std::uint64_t history, std::uint64_t number
         return fmt::format("message {} is not what {} has submitted as {}", number, entry.submitter, entry.number);
     }
     entry.accepted = accepted->second;
+    entry.key = protocol::topics::key_of(record);
     Log& log = logs_.at(history);
     log.entries.resize(std::max<std::size_t>(log.entries.size(), number));
     Entry& known = log.entries[number - 1];
@@ -92,6 +93,17 @@ std::string ReplicaOracle::on_record(std::uint64_t history, std::uint64_t number
     }
     known = std::move(entry);
     return check_order(log);
+}
+
+std::set<std::uint64_t> ReplicaOracle::keys_before(std::uint64_t history, std::uint64_t end) const {
+    std::set<std::uint64_t> keys;
+    const std::vector<Entry>& entries = logs_.at(history).entries;
+    for (std::uint64_t number = retired_below; number < end && number <= entries.size(); ++number) {
+        if (const std::optional<std::uint64_t>& key = entries[number - 1].key) {
+            keys.insert(*key);
+        }
+    }
+    return keys;
 }
 
 std::string ReplicaOracle::check_order(Log& log) const {

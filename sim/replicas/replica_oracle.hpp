@@ -46,6 +46,8 @@ public:
 
     /// Whether the record is the committed message with that number.
     [[nodiscard]] bool is_committed(std::uint64_t history, std::uint64_t number, const std::byte* record) const;
+    /// The keys of the messages below `end` that no retention has removed.
+    [[nodiscard]] std::set<std::uint64_t> keys_before(std::uint64_t history, std::uint64_t end) const;
     /// Whether each of these submissions of a process is in the latest history, or has been reported.
     [[nodiscard]] bool accounts_for(const std::string& submitter, std::uint64_t process, NumberRange range) const;
 
@@ -65,6 +67,7 @@ private:
         std::uint64_t run = 0;
         std::int64_t time_ns = 0;
         Accepted accepted;
+        std::optional<std::uint64_t> key = {};
         bool operator==(const Entry& other) const {
             return submitter == other.submitter && number == other.number && run == other.run &&
                    time_ns == other.time_ns;

@@ -204,6 +204,7 @@ void TopicEnd::unpublish(const TopicDeed& deed) {
 
 void TopicEnd::release(const topics::Topic& topic) {
     if (topic.settings.role != topics::Role::plain) {
+        lent_.erase(topic.id);
         scheduler_.drop_topic(topic.id, topic.serial());
         memory_->logs.erase(topic.id);
         return;

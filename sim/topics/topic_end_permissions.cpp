@@ -60,6 +60,12 @@ void TopicEnd::show_what_is_exposed() {
     if (!world_.has_permissions) {
         return;
     }
+    for (auto& [id, lent] : lent_) {
+        const control::topics::Topic* const topic = manager_.publishing().at(id);
+        if (topic != nullptr && topic->settings.role != control::topics::Role::plain) {
+            lent.update(topic->writer.view());
+        }
+    }
     for (const auto& [name, own] : topics_) {
         const protocol::topics::TopicId id = own.topic->id;
         if (const auto lent = lent_.find(id); lent != lent_.end() && lent->second.update(own.topic->writer.view())) {

@@ -137,6 +137,10 @@ void bind(Command& command, CtlOptions& options) {
                         option.required();
                     }
                 }
+                if (known.name == "force-leader") {
+                    sub.add_flag("--discard-better-copy", options.call.discards_better_copy,
+                                 "force this replica even if another one that is up has a better copy");
+                }
                 break;
         }
         sub.callback([&options, name = known.name] { options.call.command = name; });

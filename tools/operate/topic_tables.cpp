@@ -192,7 +192,7 @@ std::string topic_rates_text(const Json& rates) {
 
 std::string replicas_text(const Json& answer) {
     Table topics({"TOPIC", "LEADER", "EPOCH", "LAST", "COMMITTED", "IN-SYNC-MIN", "SUBMITTERS"});
-    Table replicas({"TOPIC", "REPLICA", "UP", "IN-SYNC", "LAST", "LAG"});
+    Table replicas({"TOPIC", "REPLICA", "UP", "IN-SYNC", "LAST", "LAG", "COPY"});
     Table submitting({"SUBMITS-TO", "LEADER", "SUBMITTED", "COMMITTED"});
     std::string errors;
     for (const Json& topic : list(answer, "topics")) {
@@ -200,7 +200,7 @@ std::string replicas_text(const Json& answer) {
                     cell(topic, "committed"), cell(topic, "in_sync_min"), cell(topic, "submitters")});
         for (const Json& it : list(topic, "replicas")) {
             replicas.add({cell(topic, "name"), cell(it, "name"), cell(it, "up"), cell(it, "in_sync"), cell(it, "last"),
-                          cell(it, "lag")});
+                          cell(it, "lag"), cell(it, "best") == "yes" ? "best" : "-"});
         }
         if (topic.contains("error") && !topic["error"].is_null()) {
             errors += '\n' + cell(topic, "name") + ": " + cell(topic, "error") + '\n';

@@ -1,0 +1,58 @@
+#include "control/replicas/log_scan.hpp"
+
+#include <algorithm>
+#include <optional>
+
+namespace bowline::control::replicas {
+
+namespace {
+
+void restore_if_newest(dataplane::topics::TopicWriter& writer, const std::byte* record, std::uint64_t number) {
+    const std::optional<std::uint64_t> key = protocol::topics::key_of(record);
+    if (!key || protocol::topics::word_of(record).size() > writer.view().shape().slot_bytes()) {
+        return;
+    }
+    if (const std::optional<std::uint32_t> slot = writer.find_slot(*key);
+        slot ? writer.view().number_in(*slot) < number : writer.has_room_for_key(*key)) {
+        writer.restore(record, number);
+    }
+}
+
+}  // namespace
+
+void LogScan::attach(const topics::Topic& stage, PeerIndex self) {
+    next_ = std::max(next_, stage.journal->oldest.load());
+    if (is_running()) {
+        const auto nobody = static_cast<PeerIndex>(self + 1);  // the node's own queue serves the shown topic
+        reader_.read(stage.writer.view(),
+                     {.first = next_,
+                      .wants_replay = true,
+                      .replay = &stage.journal->reader(nobody, std::pmr::new_delete_resource()).queue});
+    }
+}
+
+void LogScan::detach(std::uint64_t end) {
+    reader_.expect(1);
+    end_ = std::min(end_, end);
+}
+
+bool LogScan::step(topics::Topic* shown) {
+    constexpr std::size_t kBytesPerPoll = 32'768;
+    std::size_t bytes = 0;
+    while (is_running() && bytes < kBytesPerPoll && reader_.has_next()) {
+        const std::byte* const record = reader_.record();
+        const std::size_t size = record != nullptr ? protocol::topics::word_of(record).size() : 0;
+        next_ = record != nullptr ? reader_.number() + 1 : reader_.gap_end();
+        if (record != nullptr && shown != nullptr && reader_.number() < shown->journal->first) {
+            restore_if_newest(shown->writer, record, reader_.number());
+        }
+        reader_.pop(size);
+        bytes += size;
+    }
+    if (!is_running()) {
+        reader_.expect(1);
+    }
+    return bytes >= kBytesPerPoll;
+}
+
+}  // namespace bowline::control::replicas
