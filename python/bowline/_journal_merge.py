@@ -13,7 +13,8 @@ from ._journal_batch import DEFAULT_MESSAGES, JournalBatch
 from ._journal_items import GAP, GapCause
 from ._journal_logs import JournalLog, LogStruct, log_of
 from ._journal_reading import Reading
-from ._library import as_unsigned, c_string, check, library, new_handle
+from ._library import c_string, check, library, new_handle
+from ._symbols import Key, as_key, several_keys
 from ._times import datetime_of
 
 
@@ -66,15 +67,13 @@ class MergedJournalReader(Reading[MergedMessage, MergedGap | MergedRewound]):
     """
 
     def __init__(self, source: str | os.PathLike[str] | Iterable[JournalLog], pattern: str | None = None, /, *,
-                 keys: Iterable[int] | None = None, start: int | datetime | None = None) -> None:
+                 keys: Iterable[Key] | None = None, start: int | datetime | None = None) -> None:
         """Takes a folder and a pattern of topics, by default all of them, or some logs of list_journal().
 
-        With `keys`, messages that have another message key are passed over. `start` is as for seek().
-        Raises ConfigurationError if there is no such folder, or if no topic matches.
+        With `keys`, which are numbers or symbols, messages that have another message key are passed over. `start` is
+        as for seek(). Raises ConfigurationError if there is no such folder, or if no topic matches.
         """
-        if isinstance(keys, (str, bytes)):
-            raise TypeError(f"keys must be a list of numbers, such as [symbol_key({keys!r})]")
-        wanted = [as_unsigned("a message key", key) for key in (() if keys is None else keys)]
+        wanted = [] if keys is None else [*map(as_key, several_keys(keys))]
         array = None if keys is None else (c_uint64 * (len(wanted) + 1))(*wanted)  # an empty one is not NULL
         self._library, handle = library(), new_handle("merged_reader_close")
         if isinstance(source, (str, os.PathLike)):

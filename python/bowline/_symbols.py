@@ -34,10 +34,16 @@ def as_key(key: Key) -> int:
     return as_unsigned("key", key.__index__())
 
 
-def as_keys(keys: Iterable[Key]) -> ctypes.Array[ctypes.c_uint64]:
+def several_keys(keys: Iterable[Key]) -> Iterable[Key]:
+    """Refuses a single symbol, whose letters would pass for keys."""
     if isinstance(keys, (str, bytes, bytearray)) or not isinstance(keys, Iterable):
-        raise TypeError(f"give a list of message keys or symbols, such as [{keys!r}]")
-    given: list[Any] = [*islice(keys, KEYS_MOST + 1)]
+        example = keys if isinstance(keys, (str, bytes, int)) else "ACME"
+        raise TypeError(f"give a list of message keys or symbols, such as [{example!r}]")
+    return keys
+
+
+def as_keys(keys: Iterable[Key]) -> ctypes.Array[ctypes.c_uint64]:
+    given: list[Any] = [*islice(several_keys(keys), KEYS_MOST + 1)]
     if len(given) > KEYS_MOST:
         raise ValueError(f"a node can subscribe to {KEYS_MOST:,} message keys at most, and more were given: give each "
                          "key only once, or subscribe without `keys` to get all messages")

@@ -310,6 +310,17 @@ class BatchesAndMerging(Journals):
         batch, = JournalReader(self.journal, "c").batches()
         self.assertEqual((batch.keys.tolist(), batch.flags.tolist()), ([1, 2**64 - 1, 0, 0], [1, 1, 0, 1]))
 
+    def test_symbols_select_as_their_keys_do(self):
+        engine = self.started()
+        publisher = engine.publish("c")
+        for key in "ACME", "BOLT", "700", "CORE":
+            publisher.send(b"", key=key)
+        engine.stop(0)
+        with bowline.MergedJournalReader(self.journal, "c", keys=iter(["ACME", b"CORE", 700])) as reader:
+            self.assertEqual([it.number for it in reader], [1, 3, 4])
+        with bowline.MergedJournalReader(reader.logs, keys={"BOLT"}) as reader:
+            self.assertEqual([it.number for it in reader], [2])
+
     def test_batches_have_what_a_loop_gives_and_end_at_a_gap(self):
         sorted(self.journal.glob("b@*/*.seg"))[1].unlink()
         for reader in JournalReader(self.journal, "b"), bowline.MergedJournalReader(self.journal):
