@@ -83,10 +83,15 @@ public:
             fail("the file is compressed; use `zcat FILE | market_data feed - ...`");
         }
         const int type = input_.peek();
-        if (type != std::istream::traits_type::eof() && (size == 0 || size != size_of(static_cast<char>(type)))) {
+        if (type == std::istream::traits_type::eof()) {
+            return read(size);  // which fails
+        }
+        // Some programs, such as the R package RITCH, write 0 for every length.
+        const std::size_t expected = size_of(static_cast<char>(type));
+        if (expected == 0 || (size != 0 && size != expected)) {
             fail("this is not an ITCH 5.0 message behind its length of two bytes");
         }
-        return read(size);
+        return read(expected);
     }
 
     /// Throws an error about the current message.

@@ -66,6 +66,21 @@ while read -r name line; do
     grep -Eaq -- "$line" "$work/$name".{out,err} || fail "$name does not say $line, but: $(tail -n 4 "$work/$name.out")"
 done <"$work/expected"
 
+step "lengths of 0, as RITCH writes them"
+python3 -S - "$work/again" >"$work/zeros" <<'END'
+import sys
+data, at = bytearray(open(sys.argv[1], "rb").read()), 0
+while at < len(data):
+    size, data[at:at + 2] = int.from_bytes(data[at:at + 2], "big"), bytes(2)
+    at += 2 + size
+sys.stdout.buffer.write(data)
+END
+for name in again zeros; do
+    start "$name" "$program" feed "$work/$name" 0 0 "$group"
+    finish_ok "$name" 60
+done
+same_file "$work/again.out" "$work/zeros.out"
+
 step "files that are not a day of ITCH 5.0"
 # refuses REGEX COMMAND…
 refuses() {
@@ -75,6 +90,7 @@ refuses() {
 }
 refuses "14: the file ends within a message" head -c 30 "$work/day"
 refuses "0: this is not an ITCH 5.0 message" seq 100
+refuses "0: this is not an ITCH 5.0 message" head -c 100 /dev/zero
 refuses "0: the file is compressed" gzip -c "$0"
 refuses "0: the file is empty" true
 refuses "14: no stock directory message" tail -c +$((14 + 2000 * 41 + 1)) "$work/day"
