@@ -5,11 +5,12 @@
 #include <sys/mman.h>
 
 #include "os/prefault.hpp"
+#include "os/reserve.hpp"
 
 namespace bowline::dataplane {
 
 LargeBuffer::LargeBuffer(std::size_t bytes) {
-    void* at = mmap(nullptr, bytes, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
+    void* at = os::reserve(bytes);
     if (at != MAP_FAILED) {
         bytes_ = {static_cast<std::byte*>(at), bytes};
         os::PrefaultScope::touch(bytes_);

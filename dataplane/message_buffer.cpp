@@ -6,11 +6,12 @@
 #include <sys/mman.h>
 
 #include "os/prefault.hpp"
+#include "os/reserve.hpp"
 
 namespace bowline::dataplane {
 
 MessageBuffer::MessageBuffer(std::uint32_t bytes) {
-    void* const at = mmap(nullptr, bytes, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
+    void* const at = os::reserve(bytes);
     if (at != MAP_FAILED) {
         bytes_ = static_cast<std::byte*>(at);
         size_ = bytes;

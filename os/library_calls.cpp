@@ -16,6 +16,7 @@
 
 #include <dlfcn.h>
 #include <fcntl.h>
+#include <linux/magic.h>
 #include <pthread.h>
 #include <sys/epoll.h>
 #include <sys/eventfd.h>
@@ -24,11 +25,13 @@
 #include <sys/resource.h>
 #include <sys/socket.h>
 #include <sys/timerfd.h>
+#include <sys/vfs.h>
 #include <syslog.h>
 #include <unistd.h>
 
 #include "os/import_table.hpp"
 #include "os/open_descriptors.hpp"
+#include "os/reserve.hpp"
 #include "os/threads.hpp"
 
 namespace bowline::os {
@@ -198,6 +201,24 @@ int guest_ioctl(int fd, unsigned long request, ...) {
     return is_left_out ? 0 : ::ioctl(fd, request, argument);
 }
 
+/// Without huge pages, EAL maps all of its memory at once, over address space that it has reserved.
+void* guest_mmap(void* place, std::size_t bytes, int protection, int flags, int fd, off_t offset) {
+    constexpr std::size_t kMemoryBytesMin = std::size_t{16} << 20U;
+    struct statfs system {};
+    if (!EngineScope::is_inside() || bytes < kMemoryBytesMin || flags != (MAP_SHARED | MAP_FIXED) || offset != 0 ||
+        ::fstatfs(fd, &system) != 0 || system.f_type != TMPFS_MAGIC) {
+        return ::mmap(place, bytes, protection, flags, fd, offset);
+    }
+    void* const start = reserve(bytes, protection, MAP_SHARED, fd);
+    if (start != MAP_FAILED && ::mremap(start, bytes, bytes, MREMAP_MAYMOVE | MREMAP_FIXED, place) == place) {
+        return place;
+    }
+    if (start != MAP_FAILED) {
+        ::munmap(start, bytes);
+    }
+    return ::mmap(place, bytes, protection, flags, fd, offset);
+}
+
 template <typename Function>
 Redirection replace(const char* symbol, Function* replacement) {
     return {symbol, reinterpret_cast<void*>(replacement)};
@@ -233,6 +254,8 @@ bool redirect_dpdk_calls() {
         replace("openlog", guest_openlog),
         replace("getenv", guest_getenv),
         replace("ioctl", guest_ioctl),
+        replace("mmap", guest_mmap),
+        replace("mmap64", guest_mmap),
     };
     return redirect_imports(redirections, "librte_");
 }

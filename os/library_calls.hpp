@@ -8,7 +8,8 @@
 ///
 /// - every descriptor is close-on-exec from the start;
 /// - a new thread blocks signals, and is within an EngineScope itself;
-/// - signal handlers, resource limits and the name in syslog stay as they are.
+/// - signal handlers, resource limits and the name in syslog stay as they are;
+/// - memory on ordinary pages is only reserved, also after mlockall().
 ///
 /// On other threads the calls pass unchanged. No other library is changed, and neither is the program.
 namespace bowline::os {

@@ -1,6 +1,7 @@
 # The bottom layer: what the rest needs of Linux, as a guest in somebody else's process.
 os_lib = static_library('bowline-os',
   files(
+    'cgroup.cpp',
     'cpus.cpp',
     'cycle_clock.cpp',
     'descriptor.cpp',
@@ -12,6 +13,7 @@ os_lib = static_library('bowline-os',
     'obstacle.cpp',
     'open_descriptors.cpp',
     'prefault.cpp',
+    'reserve.cpp',
     'rights.cpp',
     'standard_descriptors.cpp',
     'threads.cpp',

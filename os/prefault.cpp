@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <bit>
 #include <cerrno>
-#include <sstream>
 #include <string>
 #include <utility>
 
@@ -11,30 +10,17 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-#include "os/text_file.hpp"
+#include "os/cgroup.hpp"
+#include "os/reserve.hpp"
 
 namespace bowline::os {
 namespace {
 
 thread_local PrefaultScope* innermost_scope = nullptr;
 
-/// The number after `name` in a file of the kernel's; nothing if there is none.
-std::optional<std::uint64_t> figure_in(const char* path, const std::string& name) {
-    std::istringstream text = read_text_file(path);
-    for (std::string word; !name.empty() && text >> word && word != name;) {
-    }
-    std::uint64_t figure = 0;
-    return text >> figure ? std::optional(figure) : std::nullopt;
-}
-
-/// What this process can take without swapping, on the machine and in its container. A tenth is left to others.
+/// A tenth is left to others.
 std::uint64_t available_bytes() {
-    std::uint64_t bytes = figure_in("/proc/meminfo", "MemAvailable:").value_or(UINT64_MAX >> 10U) << 10U;
-    if (const std::optional<std::uint64_t> limit = figure_in("/sys/fs/cgroup/memory.max", "")) {
-        const std::uint64_t used = figure_in("/sys/fs/cgroup/memory.stat", "anon").value_or(0) +
-                                   figure_in("/sys/fs/cgroup/memory.stat", "shmem").value_or(0);
-        bytes = std::min(bytes, *limit - std::min(*limit, used));
-    }
+    const std::uint64_t bytes = memory_left();
     return bytes - bytes / 10;
 }
 
@@ -113,6 +99,7 @@ void PrefaultScope::touch(std::span<const std::byte> memory, PageAccess access) 
     if (is_on() && innermost_scope->has_room_for(memory.size())) {
         innermost_scope->touched_ += memory.size();
         touch_pages(memory, access);
+        lock_like_the_program(memory);
     }
 }
 

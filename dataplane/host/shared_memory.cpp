@@ -16,6 +16,7 @@
 #include <unistd.h>
 
 #include "os/prefault.hpp"
+#include "os/reserve.hpp"
 
 namespace bowline::dataplane::host {
 namespace {
@@ -86,7 +87,7 @@ Result<Mapping> Mapping::map(const os::Descriptor& memory, std::size_t bytes, Ac
         return Error{Error::Kind::system, "what it offers is not sealed memory of the right size"};
     }
     void* const start =
-        ::mmap(nullptr, bytes, PROT_READ | (access == Access::write ? PROT_WRITE : 0), MAP_SHARED, memory.get(), 0);
+        os::reserve(bytes, PROT_READ | (access == Access::write ? PROT_WRITE : 0), MAP_SHARED, memory.get());
     if (start == MAP_FAILED) {
         return no_shared_memory(errno);
     }

@@ -12,6 +12,7 @@
 
 #include "dataplane/host/shared_memory.hpp"
 #include "dataplane/topics/moved_log.hpp"
+#include "os/reserve.hpp"
 
 namespace bowline::engine {
 
@@ -56,9 +57,7 @@ Result<os::Descriptor> move_log(const dataplane::topics::TopicWriter& writer, co
     const Result<os::Descriptor> memory = dataplane::host::make_shared_memory(bytes);
     Result<os::Descriptor> reading = memory ? dataplane::host::read_only(*memory) : memory.error();
     MappedLog copy = mapped_log(
-        ::mmap(nullptr, bytes, PROT_READ | PROT_WRITE,
-               reading ? MAP_SHARED : MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, reading ? memory->get() : -1, 0),
-        bytes);
+        reading ? os::reserve(bytes, PROT_READ | PROT_WRITE, MAP_SHARED, memory->get()) : os::reserve(bytes), bytes);
     if (copy == nullptr) {
         return no_memory();
     }

@@ -9,6 +9,7 @@
 
 #include "os/cpus.hpp"
 #include "os/memory_limit.hpp"
+#include "os/prefault.hpp"
 #include "os/threads.hpp"
 
 namespace bowline::engine {
@@ -76,11 +77,14 @@ void PageThread::run() {
 
 void PageThread::on_mapped(const control::topics::SharedLog& shared) {
     LogPages pages(shared.log, os::PageAccess::read);
-    if (prefaults_) {
+    // The pages that the publisher has not used yet count against this process's limit.
+    os::PrefaultScope scope(prefaults_);
+    const bool touches_all = prefaults_ && scope.has_room_for(shared.log.shape().bytes());
+    if (touches_all) {
         const auto* const start = static_cast<const std::byte*>(static_cast<const void*>(&shared.log.header()));
-        os::touch_pages({start, shared.log.shape().bytes()}, os::PageAccess::read);
+        os::PrefaultScope::touch({start, shared.log.shape().bytes()}, os::PageAccess::read);
     }
-    pages.keep_ahead(prefaults_ ? shared.log.shape().history_bytes : lead_bytes_for(log_count_));
+    pages.keep_ahead(touches_all ? shared.log.shape().history_bytes : lead_bytes_for(log_count_));
     logs_.push_back({pages, shared.keep, false});
     ++log_count_;
 }

@@ -11,6 +11,10 @@ if is_complete
     test('python-' + part, python, args: files(part + '_test.py'), env: environment, depends: [bowline, shared_lib],
       suite: 'dpdk', timeout: 180)
   endforeach
+  foreach part : ['limits']
+    test('command-' + part, python, args: files('../tools/' + part + '_test.py'), env: environment,
+      depends: [bowline, shared_lib], suite: 'dpdk', timeout: 180)
+  endforeach
   recording_test = files('../tools/recording_test.py')
   test('recording', python, args: [recording_test, 'Recordings', 'StalledDisk'], env: environment,
     depends: [bowline, shared_lib], suite: 'dpdk', timeout: 180)

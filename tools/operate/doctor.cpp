@@ -27,6 +27,7 @@
 #include "engine/security/key_files.hpp"
 #include "engine/transport/factory.hpp"
 #include "engine/transport/kernel_paths.hpp"
+#include "os/cgroup.hpp"
 #include "os/cpus.hpp"
 #include "os/wall_clock.hpp"
 #include "protocol/letter_case.hpp"
@@ -142,6 +143,9 @@ void look_at_machine(const Config& config, const DoctorOptions& options, const D
     }
     const std::optional<int> cpu = polling_cpu(config, options);
     diagnosis.add(look_at_cores(config, options));
+    if (const std::optional<os::CpuQuota> quota = os::cgroup_cpu_quota()) {
+        diagnosis.add(check_cpu_quota(*quota, os::allowed_cpus().size()));
+    }
     diagnosis.add(check_governor("", cpu));
     diagnosis.add(check_clock_source(""));
     if (spec.kind != DeviceKind::udp) {  // the clouds' advice is about taking a card from the kernel

@@ -171,6 +171,21 @@ Finding check_cores(const std::string& root, std::optional<int> pinned, const st
     return {"cores", Verdict::good, fmt::format("CPU {} is isolated", *pinned), ""};
 }
 
+Finding check_cpu_quota(const os::CpuQuota& quota, std::size_t allowed) {
+    std::string reason = fmt::format("{} has a CPU quota of {:g} CPUs, and this process may run on {}", quota.folder,
+                                     quota.cpus, allowed);
+    if (quota.cpus >= static_cast<double>(allowed)) {
+        return {"cpu quota", Verdict::good, std::move(reason), ""};
+    }
+    return {
+        "cpu quota", Verdict::slows,
+        fmt::format("{}: each thread that polls takes a whole CPU, and once the quota is used up, the kernel stops "
+                    "all threads for up to {:g} ms",
+                    reason, static_cast<double>(quota.period_us) / 1000),
+        "remove the quota (CPUQuota= in a service, --cpus in Docker, limits.cpu in Kubernetes), and give the process "
+        "CPUs of its own instead"};
+}
+
 Finding check_governor(const std::string& root, std::optional<int> cpu) {
     std::vector<int> cpus =
         cpu ? std::vector<int>{*cpu} : parse_cpu_list(first_line(root + "/sys/devices/system/cpu/online"));

@@ -1,11 +1,13 @@
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "bowline/config.hpp"
+#include "os/cgroup.hpp"
 #include "protocol/wire/address.hpp"
 #include "tools/operate/finding.hpp"
 
@@ -32,6 +34,9 @@ Finding check_clock_source(const std::string& root);
 
 /// Checks the polling thread's core. `pinned`: its CPU, if any; `allowed`: the CPUs this process may use.
 Finding check_cores(const std::string& root, std::optional<int> pinned, const std::vector<int>& allowed);
+
+/// Checks that the quota cannot run out on the `allowed` CPUs.
+Finding check_cpu_quota(const os::CpuQuota& quota, std::size_t allowed);
 
 /// Checks that the governor keeps `cpu` (or every CPU, if unset) at full speed.
 Finding check_governor(const std::string& root, std::optional<int> cpu);

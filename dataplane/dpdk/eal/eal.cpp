@@ -188,12 +188,18 @@ std::uint32_t memory_mb_of(const EalOptions& options, bool use_hugepages) {
 /// Avoids wasting EAL's only start attempt on a mapping that the kernel refuses.
 Result<void> check_address_space(std::uint32_t memory_mb) {
     const std::size_t bytes = std::size_t{memory_mb} << 20U;
-    void* const room = mmap(nullptr, bytes, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
-    if (room == MAP_FAILED) {
-        return Error{Error::Kind::system, "memory: cannot reserve " + std::to_string(memory_mb) + " MB for DPDK (" +
-                                              std::strerror(errno) + "): lower it, or " + os::kRaiseMemoryLimit};
+    // In steps, so that it is not filled after mlockall().
+    void* const room = mmap(nullptr, bytes, PROT_NONE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+    int error = errno;
+    if (room != MAP_FAILED) {
+        munlock(room, bytes);
+        error = mprotect(room, bytes, PROT_READ | PROT_WRITE) == 0 ? 0 : errno;
+        munmap(room, bytes);
     }
-    munmap(room, bytes);
+    if (error != 0) {
+        return Error{Error::Kind::system, "memory: cannot reserve " + std::to_string(memory_mb) + " MB for DPDK (" +
+                                              std::strerror(error) + "): lower it, or " + os::kRaiseMemoryLimit};
+    }
     return {};
 }
 
