@@ -3,10 +3,10 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
-#include <iterator>
 #include <optional>
 #include <span>
 #include <string>
+#include <string_view>
 #include <type_traits>
 #include <utility>
 #include <vector>
@@ -32,6 +32,7 @@
 #include "tools/support/text.hpp"
 #include "tools/traffic/output_stream.hpp"
 #include "tools/traffic/time_text.hpp"
+#include "tools/traffic/topic_text.hpp"
 
 namespace bowline::tools {
 
@@ -336,7 +337,16 @@ Result<void> print_merged(const JournalCatOptions& options) {
     }
     MergeOptions merge;
     if (!options.symbols.empty()) {
-        std::ranges::transform(options.symbols, std::back_inserter(merge.keys.emplace()), symbol_key);
+        merge.keys.emplace();
+    }
+    for (const std::string& text : options.symbols) {
+        merge.keys->push_back(symbol_key(text));  // a program may have made its keys from any text
+        const std::optional<std::string_view> symbol = sole_symbol(text);
+        if (symbol && !symbol->empty()) {
+            merge.keys->push_back(symbol_key(*symbol));
+        } else if (!options.json) {
+            say("warning: --key '{}' is taken as one symbol; for several, give one --key each\n", excerpt(text));
+        }
     }
     Result<MergedJournalReader> reader = MergedJournalReader::open(*std::move(logs), merge);
     return reader ? print_from_start(*reader, options) : reader.error();

@@ -78,10 +78,34 @@ private:
     std::chrono::steady_clock::time_point start_ = std::chrono::steady_clock::now();
 };
 
+/// With the largest --history.
+std::size_t largest_message(const PublicationOptions& options) {
+    return options.submit ? kSubmissionMax
+                          : topic_message_max(kTopicHistoryMax) - (options.timestamps ? kTopicTimestampBytes : 0);
+}
+
+/// Why a line of --keyed may not be read as its author meant it; or null.
+const char* doubt_about(std::string_view line) {
+    const auto [symbol, rest] = first_field(line);
+    if (rest.find('\r') != std::string_view::npos) {
+        return "a CR alone does not end a line; if it should, convert the input with `tr '\\r' '\\n'`";
+    }
+    bool is_ascii = true;
+    for (const char letter : symbol) {
+        if ((letter == ';' || (letter == '|' && rest.empty())) && !without_padding(line).starts_with('"')) {
+            return "only a space, a tab or a comma ends a symbol; convert the input, or put each symbol in double "
+                   "quotes";
+        }
+        is_ascii = is_ascii && letter >= ' ' && letter <= '~';
+    }
+    return is_ascii || printable(symbol) == symbol ? nullptr : "that is not UTF-8 text; convert the input with iconv";
+}
+
 class InputPublisher {
 public:
-    InputPublisher(Publication& publication, const PubOptions& options)
-        : publication_(publication),
+    InputPublisher(Engine& engine, Publication& publication, const PubOptions& options)
+        : engine_(engine),
+          publication_(publication),
           topic_(publication.topics().front()),
           options_(options),
           input_(STDIN_FILENO, options.lines ? InputBlocks::Cut::lines : InputBlocks::Cut::blocks, block_max(),
@@ -123,11 +147,31 @@ private:
         return options_.lines ? message_max() + 1 : std::min(size, message_max());
     }
     [[nodiscard]] std::string too_long() const {
-        if (options_.publication.submit) {
-            return fmt::format("longer than the {} bytes that this submission may have; divide it", message_max());
+        const bool submits = options_.publication.submit;
+        const std::size_t limit = options_.keyed ? (submits ? kKeyedSubmissionMax : kTopicKeyedMessageMax)
+                                                 : largest_message(options_.publication);
+        return fmt::format("longer than the {} bytes that {} may have; {}", message_max(),
+                           submits ? "this submission" : "a message",
+                           message_max() >= limit                             ? "divide it"
+                           : message_max() < topic_.publisher().message_max() ? "raise --keyed-message-max"
+                                                                              : "raise --history");
+    }
+
+    /// Fails on a file in UTF-16, and warns once of a line whose key nobody is likely to ask for.
+    bool check_symbol(std::string_view line) {
+        if (topic_.messages() == 0) {
+            if (const std::string advice = advice_on_utf16(line); !advice.empty()) {
+                failure_ = "standard input " + advice;
+                return false;
+            }
         }
-        return fmt::format("longer than the {} bytes that a message may have; raise {}", message_max(),
-                           message_max() < topic_.publisher().message_max() ? "--keyed-message-max" : "--history");
+        if (const char* const doubt = has_doubted_ ? nullptr : doubt_about(line)) {
+            has_doubted_ = true;
+            engine_.log(Config::LogLevel::warning,
+                        fmt::format("line {} of standard input has the symbol '{}': {}", topic_.messages() + 1,
+                                    excerpt(first_field(line).symbol), doubt));
+        }
+        return true;
     }
 
     Hindrance publish_one() {
@@ -140,6 +184,9 @@ private:
             const std::span<const std::byte> block = input_.block();
             message_.emplace(static_cast<const char*>(static_cast<const void*>(block.data())), block.size());
             message_->remove_suffix(options_.lines && message_->ends_with('\n') ? 1 : 0);
+            if (options_.keyed && !check_symbol(*message_)) {
+                return Hindrance::end;
+            }
         }
         if (pace_.time_left().count() != 0) {
             return Hindrance::pace;
@@ -171,6 +218,7 @@ private:
         return status == SendStatus::too_large ? "is " + too_long() : fmt::format("was refused: {}", to_string(status));
     }
 
+    Engine& engine_;
     Publication& publication_;
     const PublishedTopic& topic_;
     const PubOptions& options_;
@@ -179,6 +227,7 @@ private:
     std::optional<std::string_view> message_;  // read, and not yet accepted
     std::uint64_t bytes_ = 0;
     std::string failure_;
+    bool has_doubted_ = false;
 };
 
 void print(const PublishedTopic& topic, const std::string& journal, bool json, std::uint64_t bytes, double seconds) {
@@ -244,13 +293,17 @@ Result<void> publish(Publication& publication, const PubOptions& options, Send s
     return finished && options.stay ? serve_until_stopped(publication) : finished;
 }
 
-Result<void> publish_input(Publication& publication, const PubOptions& options) {
+Result<void> publish_input(Engine& engine, Publication& publication, const PubOptions& options) {
+    if (const std::size_t most = largest_message(options.publication); options.size > most) {
+        return usage_error(fmt::format("--size {}: must be at most {}, the limit for {}", options.size, most,
+                                       options.publication.submit ? "a submission" : "any topic"));
+    }
     if (const std::size_t most = publication.topics().front().publisher().message_max(); options.size > most) {
         return usage_error(fmt::format("--size {}: must be at most {}, because --history is {}; raise that",
                                        options.size, most, format_size(options.publication.history)));
     }
     return publish(publication, options, [&]() -> Result<std::vector<std::uint64_t>> {
-        const Result<std::uint64_t> bytes = InputPublisher(publication, options).run();
+        const Result<std::uint64_t> bytes = InputPublisher(engine, publication, options).run();
         if (!bytes) {
             return bytes.error();
         }
@@ -268,9 +321,14 @@ Result<std::size_t> play_round(Playback& playback, std::size_t first, const PubO
     }
     if (std::error_code absent;
         std::filesystem::equivalent(options.playback.folder, nodes->front().config.journal, absent)) {
+        Config without = nodes->front().config;
+        without.journal.clear();
+        const bool needs_one = options.publication.deliver == Deliver::synced || options.publication.restore_latest;
         return usage_error(
-            "--replay: that folder is this node's `journal` too, and would get each message twice; "
-            "give the node another, or none with -o journal=");
+            fmt::format("--replay: that folder is this node's `journal` too, and would get each message twice; {}",
+                        !without.validate() ? "this node is a replica, so use the --name of another"
+                        : needs_one         ? "give the node another with -o journal=DIR"
+                                            : "give the node another, or none with -o journal="));
     }
     const std::size_t count = std::min(rest.size(), nodes->size() * kTopicsPerNode);
     if (count < rest.size() && options.stay) {
@@ -308,12 +366,12 @@ Result<std::size_t> play_round(Playback& playback, std::size_t first, const PubO
 
 Result<void> play_journal(PubOptions options) {
     options.publication.topic = options.has_topic ? options.publication.topic : ">";
-    options.publication.is_pattern = true;
     const Deadline deadline(options.publication.timeout);
     Result<Playback> playback = Playback::open(options.playback, options.publication.topic, deadline);
     if (!playback) {
         return playback.error();
     }
+    options.publication.replayed = playback->topics();
     for (std::size_t first = 0; first < playback->topics().size();) {
         const Result<std::size_t> count = play_round(*playback, first, options, deadline);
         if (!count) {
@@ -331,14 +389,12 @@ Result<void> run(const PubOptions& options) {
     if (!options.has_topic) {
         return usage_error("TOPIC is required");
     }
+    const char* const with_lines = options.lines ? "" : ", and --keyed requires --lines";
     if (options.has_key_limits && !options.keyed) {
-        return usage_error("--keys-max and --keyed-message-max require --keyed or --replay");
+        return usage_error(fmt::format("--keys-max and --keyed-message-max require --keyed or --replay{}", with_lines));
     }
-    if (options.publication.restore_latest && !options.keyed) {
-        return usage_error("--restore-latest requires --keyed or --replay");
-    }
-    if (options.publication.submit && options.publication.wait_for != 0) {
-        return usage_error("--wait-for cannot be used with --submit: the replicas serve the subscribers");
+    if (options.publication.restore_latest && !options.keyed && !options.publication.submit) {
+        return usage_error(fmt::format("--restore-latest requires --keyed or --replay{}", with_lines));
     }
     if (was_closed(STDIN_FILENO)) {
         return system_error("standard input is closed: redirect it from a file or a pipe");
@@ -352,7 +408,7 @@ Result<void> run(const PubOptions& options) {
         return publication.error();
     }
     const DiskThread disk = keep_polling(session->engine);
-    return publication->stop(publish_input(*publication, options));
+    return publication->stop(publish_input(session->engine, *publication, options));
 }
 
 void bind(Command& command, PubOptions& options) {
@@ -401,10 +457,6 @@ void bind(Command& command, PubOptions& options) {
                      "at the start, read the newest message for each message key from this node's journal");
     command.add_flag("--timestamps", publication.timestamps,
                      "stamp each message with the time at which it is sent, for `sub --times`");
-    command
-        .add_flag("--submit", publication.submit,
-                  "submit to the replicated topic of that name, instead of publishing one's own")
-        .excludes(replay);
     command.add_flag("--stay", options.stay,
                      "after the input ends, keep serving late subscribers until a signal arrives");
     add_duration(command, "--timeout", publication.timeout, "time limit for the whole command; 0: none");

@@ -46,6 +46,72 @@ PublishOptions enlarged_for(const TopicNeeds& needs, PublishOptions settings) {
     return settings;
 }
 
+/// A submitter has no subscribers and no journal.
+PublishOptions for_submitting(const PublishOptions& own) {
+    return {.history_bytes = own.history_bytes,
+            .keys_max = own.keys_max,
+            .keyed_message_max = std::min<std::uint32_t>(own.keyed_message_max, kKeyedSubmissionMax),
+            .timestamps = own.timestamps,
+            .submit = true};
+}
+
+bool is_replicated(const Config& config, const std::string& topic) {
+    return std::ranges::any_of(config.replicas,
+                               [&](const std::string& entry) { return entry.starts_with(topic + '='); });
+}
+
+/// Whether --submit leaves out the topics that the setting `replicas` does not list. A day may have both kinds.
+bool submits_only_listed(const Config& config, const PublicationOptions& options) {
+    return std::ranges::any_of(options.replayed, [&](const TopicNeeds& it) { return is_replicated(config, it.name); });
+}
+
+/// The given options that a submitter cannot have.
+std::string unfit_for_submitting(const PublicationOptions& options) {
+    std::string list;
+    for (const auto& [name, is_given] : {std::pair("--wait-for", options.wait_for != 0),
+                                         {"--hold-for", !options.hold_for.empty()},
+                                         {"--deliver", options.deliver != Deliver::at_once},
+                                         {"--restore-latest", options.restore_latest},
+                                         {"--keyed-message-max", options.keyed_message_max > kKeyedSubmissionMax}}) {
+        if (is_given) {
+            list += fmt::format("{}{}", list.empty() ? "" : " and ", name);
+        }
+    }
+    return list;
+}
+
+Result<void> check_submitting(const Config& config, const PublicationOptions& options) {
+    const TopicNeeds named{.name = options.topic};
+    const std::span<const TopicNeeds> topics = options.replayed.empty() ? std::span(&named, 1) : options.replayed;
+    const bool is_selective = submits_only_listed(config, options);
+    const auto is_listed = [&](const TopicNeeds& it) { return is_replicated(config, it.name); };
+    const bool has_own_topics = is_selective && !std::ranges::all_of(topics, is_listed);
+    const std::string unfit = has_own_topics ? "" : unfit_for_submitting(options);
+    if (options.submit && !unfit.empty()) {
+        return usage_error(
+            fmt::format("{} cannot be used with --submit: the replicas store the topic and serve its "
+                        "subscribers, and a message with a key has at most {} bytes",
+                        unfit, kKeyedSubmissionMax));
+    }
+    for (const TopicNeeds& topic : topics) {
+        if (!is_listed(topic) && (is_selective || !options.submit)) {
+            continue;
+        }
+        if (topic.message_bytes > kSubmissionMax || topic.keyed_message_bytes > kKeyedSubmissionMax) {
+            const bool is_keyed = topic.keyed_message_bytes > kKeyedSubmissionMax;
+            return system_error(fmt::format(
+                "cannot replay into the replicated topic '{}': a message {} a key has {} bytes, and may have {}",
+                topic.name, is_keyed ? "with" : "without", is_keyed ? topic.keyed_message_bytes : topic.message_bytes,
+                is_keyed ? kKeyedSubmissionMax : kSubmissionMax));
+        }
+        if (!options.submit) {
+            return system_error(fmt::format("cannot publish '{}': it is a replicated topic; add --submit{}{}",
+                                            topic.name, unfit.empty() ? "" : ", and leave out ", unfit));
+        }
+    }
+    return {};
+}
+
 }  // namespace
 
 std::vector<Option> bind_publication(Command& command, PublicationOptions& options) {
@@ -83,6 +149,8 @@ std::vector<Option> bind_publication(Command& command, PublicationOptions& optio
                                  "deliver messages immediately, or only after the journal has synced them")
             .type_name("at_once|synced")
             .default_str("at_once"),
+        command.add_flag("--submit", options.submit,
+                         "submit to the replicated topic of that name, instead of publishing one's own"),
     };
 }
 
@@ -96,14 +164,18 @@ Option add_speed(Command& command, double& speed, const std::string& help) {
 }
 
 Result<Session> start_publishing(const CommonOptions& common, const PublicationOptions& options) {
-    if (const Result<void> valid = options.is_pattern ? Result<void>() : check_topic_name(options.topic); !valid) {
+    if (const Result<void> valid = options.replayed.empty() ? check_topic_name(options.topic) : Result<void>();
+        !valid) {
         return valid.error();
     }
     Result<Config> config = common.config();
     if (!config) {
         return config.error();
     }
-    if (options.deliver == Deliver::synced && !options.submit && config->journal.empty()) {
+    if (const Result<void> fit = check_submitting(*config, options); !fit) {
+        return fit.error();
+    }
+    if (options.deliver == Deliver::synced && config->journal.empty()) {
         return usage_error("--deliver synced needs a journal: name its folder with -o journal=DIR");
     }
     if (options.restore_latest && config->journal.empty()) {
@@ -136,24 +208,25 @@ Result<Publication> Publication::open(std::span<Session> sessions, const Publica
                             .keyed_message_max = static_cast<std::uint32_t>(options.keyed_message_max),
                             .deliver = options.deliver,
                             .timestamps = options.timestamps,
-                            .restore_latest = options.restore_latest,
-                            .submit = options.submit};
+                            .restore_latest = options.restore_latest};
     settings.hold_for_all = std::erase(settings.hold_for, kHoldForAll) != 0;
     const Result<int> descriptor = session.engine.descriptor();
     if (!descriptor) {
         return descriptor.error();
     }
-    const PublishedTopic::Settings watching{
-        .hold_for = options.hold_for,
-        .hold_limit = options.hold_limit,
-        .may_leave_out =
-            session.config.journal_when_full == Config::WhenFull::gap && options.deliver == Deliver::at_once,
-        .json = json,
-        .is_one_of_several = topics.size() > 1};
+    PublishedTopic::Settings watching{.hold_for = options.hold_for,
+                                      .hold_limit = options.hold_limit,
+                                      .may_leave_out = session.config.journal_when_full == Config::WhenFull::gap &&
+                                                       options.deliver == Deliver::at_once,
+                                      .json = json,
+                                      .is_one_of_several = topics.size() > 1};
     Publication publication(sessions, options, *descriptor, deadline);
+    const bool is_selective = submits_only_listed(session.config, options);
     for (const TopicNeeds& topic : topics) {
+        watching.submits = options.submit && (!is_selective || is_replicated(session.config, topic.name));
+        const PublishOptions own = enlarged_for(topic, settings);
         Engine& node = sessions[publication.topics_.size() / kTopicsPerNode].engine;
-        const Result<Publisher> publisher = node.publish(topic.name, enlarged_for(topic, settings));
+        const Result<Publisher> publisher = node.publish(topic.name, watching.submits ? for_submitting(own) : own);
         if (!publisher) {
             return publisher.error();
         }
@@ -183,9 +256,9 @@ Result<void> Publication::turn(std::chrono::nanoseconds length, pollfd other) {
         }
         return interrupted_error(fmt::format("after {} messages", messages));
     }
-    if (is_denied_) {
+    if (!denied_.empty()) {
         return system_error(
-            fmt::format("permission denied: the leader's rules do not let this node publish '{}'", options_->topic));
+            fmt::format("permission denied: the leader's rules do not let this node publish '{}'", denied_));
     }
     return deadline_.check();
 }
@@ -222,34 +295,35 @@ void Publication::on_event(const Event& event) {
     if (!places_.contains(event.topic())) {
         return;  // the node may also be a replica
     }
-    if (options_->submit) {
-        is_denied_ = is_denied_ || event.kind == Kind::publication_denied;
-        if (event.kind == Kind::submissions_uncertain) {
+    PublishedTopic& topic = topics_[places_.at(event.topic())];
+    if (topic.submits()) {
+        if (event.kind == Kind::publication_denied) {
+            denied_ = event.topic();
+        } else if (event.kind == Kind::submissions_uncertain) {
             not_submitted_ += fmt::format("{}messages {} to {} may be missing from '{}'",
                                           not_submitted_.empty() ? "" : "; ", event.first, event.last, event.topic());
         } else if (event.kind == Kind::leader_down || event.kind == Kind::leader_up) {
-            topics_.front().tell_of_leader(event);
+            topic.tell_of_leader(event);
         }
     } else if (event.kind == Kind::journal_full || event.kind == Kind::journal_gap ||
                event.kind == Kind::journal_failed) {
-        topics_[places_.at(event.topic())].on_journal_event(event);
+        topic.on_journal_event(event);
     } else if (event.kind == Kind::subscriber_denied || event.kind == Kind::publication_denied) {
-        topics_[places_.at(event.topic())].tell_of_denial(event);
+        topic.tell_of_denial(event);
     } else if (!is_stopping_ && (event.kind == Kind::subscriber_joined || event.kind == Kind::subscriber_left ||
                                  event.kind == Kind::hold_expired)) {
-        topics_[places_.at(event.topic())].on_subscriber_event(event);
+        topic.on_subscriber_event(event);
     }
 }
 
 // — the beginning —
 
-Result<void> Publication::await_leader() {
+Result<void> Publication::await_leader(PublishedTopic& topic) {
     constexpr std::chrono::seconds kHintAfter(3);
-    PublishedTopic& topic = topics_.front();
     for (Clock::time_point hint_at = Clock::now() + kHintAfter; topic.publisher().submitter_status().first == 0;) {
         if (const Result<void> well = turn(kNapMax); !well) {
             return system_error(fmt::format("{}: no leader of '{}' has taken this submitter on", well.error().message,
-                                            options_->topic));
+                                            topic.publisher().name()));
         }
         if (Clock::now() > hint_at) {
             hint_at = Clock::time_point::max();
@@ -274,7 +348,7 @@ std::size_t Publication::subscribers_up() const {
     std::set<std::string_view> up;
     for (const PublishedTopic& topic : topics_) {
         for (const SubscriberStatus& status : topic.publisher().subscribers()) {
-            if (status.up) {
+            if (status.up && !topic.submits()) {
                 up.insert(status.peer.name());
             }
         }
@@ -283,8 +357,13 @@ std::size_t Publication::subscribers_up() const {
 }
 
 Result<void> Publication::await_subscribers() {
-    if (options_->submit) {
-        return await_leader();
+    for (PublishedTopic& topic : topics_) {
+        if (Result<void> led = topic.submits() ? await_leader(topic) : Result<void>(); !led) {
+            return led;
+        }
+    }
+    if (std::ranges::all_of(topics_, &PublishedTopic::submits)) {
+        return {};
     }
     for (std::size_t there = subscribers_up(); there < options_->wait_for; there = subscribers_up()) {
         if (const Result<void> well = turn(kNapMax); !well) {
@@ -305,7 +384,7 @@ std::string Publication::debt() const {
         if (std::string debt = topic.debt(); !debt.empty()) {
             return debt;
         }
-        has_messages = has_messages || topic.publisher().status().sent != 0;
+        has_messages = has_messages || (!topic.submits() && topic.publisher().status().sent != 0);
     }
     for (const std::string& name : options_->hold_for) {
         if (has_messages && name != kHoldForAll &&
@@ -327,7 +406,7 @@ Result<void> Publication::await_readers() {
             return well;
         }
         for (PublishedTopic& topic : topics_) {
-            moved_at = topic.look() ? Clock::now() : moved_at;
+            moved_at = !topic.submits() && topic.look() ? Clock::now() : moved_at;
         }
         const std::string owed = debt();
         const bool has_given_up = (now - moved_at).count() > options_->hold_limit.ns();
@@ -341,21 +420,10 @@ Result<void> Publication::await_readers() {
     }
 }
 
-Result<void> Publication::await_commit() {
-    const Publisher publisher = topics_.front().publisher();
-    Result<void> well = turn();
-    while (well && publisher.submitter_status().committed < publisher.status().sent) {
-        well = turn(kNapMax);
-    }
-    return well;
-}
-
 Result<void> Publication::finish() {
-    if (options_->submit) {
-        return await_commit();
-    }
     // Without a limit of its own: to give up on a full disk would lose what only this process has.
-    while (std::ranges::any_of(topics_, &PublishedTopic::awaits_sync)) {
+    while (std::ranges::any_of(topics_, &PublishedTopic::awaits_sync) ||
+           std::ranges::any_of(topics_, &PublishedTopic::awaits_commit)) {
         if (Result<void> well = turn(kNapMax); !well) {
             return well;
         }

@@ -24,10 +24,18 @@
 
 namespace bowline::tools {
 
+/// A topic to publish, and what it must be able to carry, even if the options allow less.
+struct TopicNeeds {
+    std::string name;
+    std::size_t message_bytes = 0;
+    std::size_t keyed_message_bytes = 0;
+    std::size_t keys = 0;
+};
+
 /// The options of a command that publishes a topic.
 struct PublicationOptions {
     std::string topic;
-    bool is_pattern = false;  ///< `topic` has chosen the names, and is checked already
+    std::span<const TopicNeeds> replayed;  ///< if not empty, `topic` is the pattern that has chosen these
     unsigned wait_for = 0;
     std::vector<std::string> hold_for;  ///< names, or "all"
     Duration hold_limit = Duration::s(10);
@@ -42,15 +50,7 @@ struct PublicationOptions {
     bool submit = false;
 };
 
-/// A topic to publish, and what it must be able to carry, even if the options allow less.
-struct TopicNeeds {
-    std::string name;
-    std::size_t message_bytes = 0;
-    std::size_t keyed_message_bytes = 0;
-    std::size_t keys = 0;
-};
-
-/// Adds --wait-for, --hold-for, --hold-limit, --history, --linger and --deliver, and returns them.
+/// Adds --wait-for, --hold-for, --hold-limit, --history, --linger, --deliver and --submit, and returns them.
 std::vector<Option> bind_publication(Command& command, PublicationOptions& options);
 /// Adds --speed: a factor, or 0 for `max`.
 Option add_speed(Command& command, double& speed, const std::string& help);
@@ -71,15 +71,15 @@ public:
     static Result<Publication> open(std::span<Session> sessions, const PublicationOptions& options, bool json,
                                     std::span<const TopicNeeds> topics, Deadline deadline);
 
-    /// Waits for --wait-for; without it, briefly for those who are already running. A submitter waits for a leader.
+    /// Waits for --wait-for; without it, briefly for those who are already running. A submitter waits for its leaders.
     Result<void> await_subscribers();
     /// Sleeps for up to `length`, until the engine has work or `other` is ready, and polls once.
     Result<void> turn(std::chrono::nanoseconds length = {}, pollfd other = kNoDescriptor);
     /// Polls until `due`, and sends the message once the topic takes it. Any other refusal is the value.
     Result<SendStatus> send_at(Clock::time_point due, Publisher publisher, std::optional<std::uint64_t> key,
                                std::span<const std::byte> message);
-    /// Waits for the journal to sync all that was sent, and for the subscribers to have it. Fails if one for which a
-    /// topic holds may not have.
+    /// Waits until all that was sent is committed or synced, and until the subscribers have it. Fails if one for which
+    /// a topic holds may not have.
     Result<void> finish();
     /// Stops the engine, which is the journal's last chance. Returns `outcome`, and what the journal lacks.
     Result<void> stop(const Result<void>& outcome);
@@ -94,8 +94,7 @@ public:
 private:
     Publication(std::span<Session> sessions, const PublicationOptions& options, int descriptor, Deadline deadline);
 
-    Result<void> await_leader();
-    Result<void> await_commit();
+    Result<void> await_leader(PublishedTopic& topic);
     Result<void> await_meeting();
     Result<void> await_readers();
     [[nodiscard]] std::size_t subscribers_up() const;
@@ -111,7 +110,7 @@ private:
     unsigned sent_since_turn_ = 0;
     bool is_stopping_ = false;
     std::string not_submitted_;  // why some submissions may be missing
-    bool is_denied_ = false;
+    std::string denied_;         // a topic to which the leader does not let this node submit
 };
 
 }  // namespace bowline::tools

@@ -37,6 +37,10 @@ void PublishedTopic::tell_of_no_leader() const {
                           publisher_.name()));
 }
 
+bool PublishedTopic::awaits_commit() const {
+    return submits() && publisher_.submitter_status().committed < publisher_.status().sent;
+}
+
 // — subscribers —
 
 void PublishedTopic::on_subscriber_event(const Event& event) {

@@ -27,11 +27,13 @@ public:
         bool may_leave_out = false;  ///< what a full journal does not take
         bool json = false;
         bool is_one_of_several = false;
+        bool submits = false;
     };
 
     PublishedTopic(Publisher publisher, Settings settings);
 
     [[nodiscard]] Publisher publisher() const { return publisher_; }
+    [[nodiscard]] bool submits() const { return settings_.submits; }
     /// The number of this run's first message. With a journal there may have been others before.
     [[nodiscard]] std::uint64_t first() const { return first_; }
     /// How many this run has published.
@@ -62,6 +64,7 @@ public:
     void on_journal_event(const Event& event);
     /// A gap grows for as long as the disk is full, so it is told only when the next begins, or by this call.
     void tell_left_out();
+    [[nodiscard]] bool awaits_commit() const;
     /// Whether the journal has messages that it is to sync, however long that takes.
     [[nodiscard]] bool awaits_sync() const;
     /// Which of this run's messages are not safe in the journal, and why; or empty.

@@ -271,6 +271,21 @@ private:
 
     void print(double seconds, std::uint64_t shortened) const {
         const Publisher publisher = topic_.publisher();
+        if (topic_.submits()) {
+            const SubmitterStatus status = publisher.submitter_status();
+            if (!options_.common.json) {
+                fmt::print("{} messages ({}) submitted to '{}' in {:.3f} s; committed up to this node's number {}\n",
+                           topic_.messages(), human_bytes(static_cast<double>(bytes_)), publisher.name(), seconds,
+                           status.committed);
+            }
+            return print_replayed({{"count", topic_.messages()},
+                                   {"bytes", bytes_},
+                                   {"seconds", seconds},
+                                   {"topic", publisher.name()},
+                                   {"first", status.first},
+                                   {"committed", status.committed}},
+                                  options_, capture_, shortened);
+        }
         if (!options_.common.json) {
             fmt::print("{} messages ({}) on '{}' in {:.3f} s; {} of {} subscribers have reached the end\n",
                        topic_.messages(), human_bytes(static_cast<double>(bytes_)), publisher.name(), seconds,

@@ -23,9 +23,10 @@ bool is_same_log(const TopicPosition& one, const TopicPosition& other) {
 
 Result<Beginning> with_selection(Beginning beginning, const SubOptions& options) {
     if (options.initial_values && !options.has_keys()) {
-        return usage_error(
-            "--initial-values requires --key or --key-file; to begin with the newest message of every symbol, use "
-            "--when-behind latest");
+        return usage_error(fmt::format(
+            "--initial-values requires --key or --key-file; to begin with the newest message of every symbol, {}",
+            options.conflate_after.ns() != 0 ? "leave it out, since --conflate-after does that"
+                                             : "replace it with --when-behind latest"));
     }
     // `--from NUMBER` reads from the oldest message and skips, so the initial values would be those before the oldest.
     if (options.initial_values && beginning.number != 0) {

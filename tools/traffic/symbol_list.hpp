@@ -20,8 +20,9 @@ class SymbolList {
 public:
     explicit SymbolList(std::size_t keys_max = kTopicKeysMax) : keys_max_(keys_max) {}
 
-    /// Adds the argument of one --key.
-    Result<void> add(std::string_view symbol);
+    /// Adds the argument of one --key. If that has quotes or padding, it is also added as it stands, since a program
+    /// may have made its keys from the same text.
+    Result<void> add(std::string_view text);
     /// Adds one symbol for each line that is not blank. The file may be a pipe. Reading stops at the first fault.
     Result<void> add_file(const std::string& path);
 
