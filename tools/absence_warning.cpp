@@ -50,7 +50,7 @@ std::string list_of_absent(const std::map<std::string, std::string>& absent) {
 AbsenceWarning::AbsenceWarning(Engine& engine, const Config& config, std::string only)
     : engine_(engine),
       only_(std::move(only)),
-      advice_(advice_on_absence(engine, config)),
+      advice_(advice_on_absence(engine, config) + advice_on_shared_interface(config, ". ")),
       discovers_(discovers_peers(config)),
       thread_(start_thread([this, ended = warns_at_end_.get_future().share()] {
           if (ended.wait_for(kWarnOfAbsenceAfter) == std::future_status::timeout || ended.get()) {

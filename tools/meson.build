@@ -17,6 +17,7 @@ general_headers = [
   'protocol/near_word.hpp',
   'protocol/printable.hpp',
   'protocol/settings_text.hpp',
+  'protocol/shell_word.hpp',
   'protocol/time.hpp',
   'protocol/wire/address.hpp',
   'protocol/wire/bytes.hpp',

@@ -101,7 +101,7 @@ void EndEngine::operator()(Engine* engine) const {
 }
 
 Result<void> require_peer(const Config& config, const std::string& name) {
-    if (discovers_peers(config) && name == config.name) {
+    if (name == config.name) {
         return usage_error(fmt::format("'{}' is this node's own name: name another node", name));
     }
     if (discovers_peers(config)) {
@@ -186,11 +186,13 @@ Error absent_error(Session& session, Peer peer, Duration waited) {
             peer.name(), address, text(waited), session.engine.describe()));
     }
     const std::string seen = attempts(session);
+    const std::string sharing = advice_on_shared_interface(session.config, " ");
     return system_error(fmt::format(
         "peer '{}' ({}) did not come up within {} on {}; is its process running, on the same network, with this node "
-        "('{}', {}) among its peers?{}",
+        "('{}', {}) among its peers?{}{}",
         peer.name(), address, text(waited), session.config.device, session.config.name,
-        own_address_text(session.config), seen.empty() ? "" : " Local counters: " + seen));
+        own_address_text(session.config), sharing.empty() ? "" : sharing + '.',
+        seen.empty() ? "" : " Local counters: " + seen));
 }
 
 Error silent_error(Peer peer, Duration waited) {
@@ -249,10 +251,12 @@ Result<Session> start_session(const CommonOptions& options, const std::string& n
         return known.error();
     }
     if (size > config->message_max || size + overhead > config->message_max) {
-        return usage_error(
-            fmt::format("--size {}: must be at most {}, because message_max is {}; raise it with -o "
-                        "message_max=SIZE, on both nodes",
-                        size, config->message_max - overhead, config->message_max));
+        const bool can_be_raised =
+            size + overhead >= size && Config().set("message_max", std::to_string(size + overhead));
+        return usage_error(fmt::format(
+            "--size {}: must be at most {}, because message_max is {}; {}", size, config->message_max - overhead,
+            config->message_max,
+            can_be_raised ? "raise it with -o message_max=SIZE, on both nodes" : "no message can be that large"));
     }
     if (adjust != nullptr) {
         adjust(*config);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <cstdint>
 #include <cstring>
 #include <filesystem>
 
@@ -9,6 +10,7 @@
 #include <net/if.h>
 #include <net/if_arp.h>
 #include <sys/ioctl.h>
+#include <sys/prctl.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -28,9 +30,14 @@ Error failed(const DeviceSpec& spec, const std::string& what) {
     return {Error::Kind::system, "device '" + spec.text + "': " + what};
 }
 
-Error lacks(const DeviceSpec& spec, const std::string& privilege) {
-    return failed(spec,
-                  privilege + ": run as root, or once 'sudo " + setcap_command(spec.kind) + "'; " + kWithoutPrivilege);
+Error lacks(const DeviceSpec& spec, unsigned capability, const std::string& privilege) {
+    // Neither root nor a file's capabilities get past the bounding set.
+    const char* const first =
+        prctl(PR_CAPBSET_READ, std::uintptr_t{capability}, 0, 0, 0) == 0
+            ? "the container or service withholds it, so allow it there (--cap-add, CapabilityBoundingSet=); then "
+            : "";
+    return failed(spec, privilege + ": " + first + "run as root, or once 'sudo " + setcap_command(spec.kind) + "'; " +
+                            kWithoutPrivilege);
 }
 
 std::string interfaces() {
@@ -57,10 +64,10 @@ Result<void> check_interface(const DeviceSpec& spec, std::uint32_t mtu) {
     }
     if (!os::Descriptor(socket(AF_PACKET, SOCK_RAW | SOCK_CLOEXEC, 0))) {
         const std::string why_not = std::strerror(errno);
-        return lacks(spec, "raw packets need the privilege CAP_NET_RAW (" + why_not + ")");
+        return lacks(spec, CAP_NET_RAW, "raw packets need the privilege CAP_NET_RAW (" + why_not + ")");
     }
     if (spec.kind == DeviceKind::af_xdp && !os::has_capability(CAP_NET_ADMIN)) {
-        return lacks(spec, "AF_XDP needs the privilege CAP_NET_ADMIN");
+        return lacks(spec, CAP_NET_ADMIN, "AF_XDP needs the privilege CAP_NET_ADMIN");
     }
     if (const std::string shortage = os::locked_memory_shortage(kXdpLockedLeast);
         spec.kind == DeviceKind::af_xdp && !shortage.empty()) {
@@ -80,7 +87,7 @@ Result<void> check_tap(const DeviceSpec& spec) {
                                 kWithoutPrivilege);
     }
     if (!os::has_capability(CAP_NET_ADMIN)) {
-        return lacks(spec, "creating an interface needs the privilege CAP_NET_ADMIN");
+        return lacks(spec, CAP_NET_ADMIN, "creating an interface needs the privilege CAP_NET_ADMIN");
     }
     return {};
 }

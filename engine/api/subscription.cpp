@@ -28,7 +28,8 @@ std::string fault_of(const SubscribeOptions& options) {
         return "from or when_behind is none of its enumerators";
     }
     if (options.initial_values && !options.keys) {
-        return "initial_values needs keys: give some, or use when_behind = latest to begin with the values of all keys";
+        return "initial_values needs keys: give some, or replace it with when_behind = latest to begin with the values "
+               "of all keys";
     }
     if (options.conflate_after.count() < 0) {
         return "conflate_after is negative: give a time, or 0 for no conflation";
@@ -126,10 +127,15 @@ Result<Subscription> Engine::subscribe(std::string_view pattern, const Subscribe
                                        .wants_initial_values = options.initial_values,
                                        .conflate_after = protocol::Duration::ns(options.conflate_after.count())};
     if (const std::string* const rival = manager.find_rival(interest)) {
-        return failure(Error::Kind::misuse,
-                       "a topic could also match the subscription " + in_quotes(*rival) +
-                           ", and one with keys or conflation cannot share a topic; add the keys to that subscription, "
-                           "or cancel it");
+        const auto takes_the_keys = [&](const auto& entry) {
+            const control::topics::Selection* const selection = manager.subscribing().selection_of(entry.first);
+            return &entry.second.first.pattern == rival && *rival == pattern && selection != nullptr && selection->keys;
+        };
+        const bool can_add = options.keys && std::ranges::any_of(manager.subscribing().subscriptions(), takes_the_keys);
+        return failure(Error::Kind::misuse, "a topic could also match the subscription " + in_quotes(*rival) +
+                                                ", and one with keys or conflation cannot share a topic; " +
+                                                (can_add ? "add the keys to that subscription, or cancel it"
+                                                         : "cancel that subscription first"));
     }
     if (options.from == From::time) {
         interest.since = std::chrono::nanoseconds(options.since.time_since_epoch()).count();

@@ -50,7 +50,7 @@ std::string fault_of(const PublishOptions& options) {
         return "subscribers_max is 0: give at least 1";
     }
     if (options.hold_limit.count() <= 0) {
-        return "hold_limit is not above 0: give a time, or leave out hold_for";
+        return "hold_limit is not above 0: give a time, or leave it at its default";
     }
     if (options.deliver > Deliver::synced) {
         return "deliver is none of its enumerators";
@@ -247,7 +247,11 @@ Result<Publisher> Engine::publish(std::string_view name, const PublishOptions& o
     const control::replicas::Replication* const replication = (*topics)->manager().replication();
     const auto lists_it = [name](std::string_view entry) { return entry.substr(0, entry.find('=')) == name; };
     if (!options.submit && std::ranges::any_of(state_->config.replicas, lists_it)) {
-        return failure(Error::Kind::misuse, "it is a replicated topic; set the option submit (--submit)");
+        PublishOptions advised = options;
+        advised.submit = true;
+        const std::string further = fault_of(advised);
+        return failure(Error::Kind::misuse,
+                       "it is a replicated topic; set the option submit" + (further.empty() ? "" : "; " + further));
     }
     const control::replicas::Submitter* const submitter =
         replication != nullptr ? replication->submitter_of(name) : nullptr;

@@ -64,13 +64,13 @@ Problem check_udp_keys(const Config& config, const control::OwnAddress& own) {
     if (config.etcd_publish_mac == Config::PublishMac::on) {
         return "key 'etcd_publish_mac': a node on udp has no MAC address of its own: leave it out";
     }
-    if (own.has_wildcard() && config.views == Config::Views::etcd && config.advertise.empty()) {
-        return "key 'address': views = 'etcd' publishes it, so it cannot be a wildcard or left out: give the address "
-               "at which the other nodes reach this one, here or in 'advertise'";
-    }
     if (own.has_wildcard() && !config.host.empty()) {
         return "key 'address': the processes of a 'host' group find each other by it, so it cannot be a wildcard or "
                "left out: give the address that they have for this node";
+    }
+    if (own.has_wildcard() && config.views == Config::Views::etcd && config.advertise.empty()) {
+        return "key 'address': views = 'etcd' publishes it, so it cannot be a wildcard or left out: give the address "
+               "at which the other nodes reach this one, here or in 'advertise'";
     }
     return std::nullopt;
 }

@@ -206,7 +206,8 @@ Result<std::vector<PeerIndex>> Roster::find_view(std::span<const std::string_vie
                                        : views_ == Config::Views::host ? "views = host"
                                                                        : "views = static") +
                            ": the view consists of the peers that respond and cannot be replaced; set "
-                           "views = \"external\" to install views");
+                           "views = \"external\" to install views" +
+                           (views_ == Config::Views::etcd ? ", and leave out 'etcd'" : ""));
     }
     std::vector<PeerIndex> peers;
     std::vector<bool> taken(capacity());

@@ -22,6 +22,7 @@
 #include "engine/errors.hpp"
 #include "os/obstacle.hpp"
 #include "os/unix_socket.hpp"
+#include "protocol/shell_word.hpp"
 
 namespace bowline::engine {
 
@@ -156,9 +157,9 @@ Result<void> clear(const std::string& path) {
     const int error = os::connect_unix(path, SOCK_STREAM) ? 0 : errno;
     if (error == 0 || error == EAGAIN) {
         return system_error(fmt::format(
-            "{0}: another process listens here: a node of this name is already running; stop it (`bowline ctl --socket "
-            "{0} stop`), or set control_socket to another path or to none",
-            path));
+            "{}: another process listens here: a node of this name is already running; stop it (`bowline ctl --socket "
+            "{} stop`), or set control_socket to another path or to none",
+            path, protocol::shell_word(path)));
     }
     if (error != ECONNREFUSED) {
         return system_error(fmt::format("{}: a socket exists, but checking whether its process is alive failed: {}",

@@ -21,7 +21,9 @@ namespace bowline::engine {
 Result<detail::PublisherState*> Topics::publish(detail::EngineState& engine, Wanted wanted) {
     os::PrefaultScope prefaulting(prefaults_);
     if (prefaults_ && !prefaulting.has_room_for(wanted.settings.shape.bytes() * (wanted.delivers_synced ? 2 : 1))) {
-        return prefaulting.result("lower history_bytes (--history), keys_max (--keys-max) or keyed_message_max")
+        return prefaulting
+            .result(
+                "lower history_bytes (--history) or, if messages have keys, keys_max (--keys-max) or keyed_message_max")
             .error();
     }
     // Once the topic exists, its memory has to stay, whatever throws.

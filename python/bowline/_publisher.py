@@ -216,6 +216,8 @@ class Publisher(Outlet):
             raise self._too_few(count)
 
     def _last_to_sync(self, number: int | None) -> int:
+        if self._submits:
+            raise Error(f"{self.name!r} has no journal on this node, which only submits to it: use wait_for_commit()")
         if not self.status().is_journaled:
             raise Error(f"{self.name!r} has no journal, so nothing syncs it: see the keys journal and journal_topics")
         return self._sent_number(number)

@@ -100,7 +100,7 @@ e2e_quick_part = {
     '-k', '.Udp.', '-k', 'takes_over_on_udp'],
   'guest': ['-k', 'while_the_engine_starts', '-k', 'nothing_of_the_services', '-k', 'only_dpdk_has_them',
     '-k', 'the_process_is_restored', '-k', '.State.', '-k', 'all_services_go_on', '-k', '.Limits.',
-    '-k', 'relative_paths', '-k', 'root_finds'],
+    '-k', 'relative_paths', '-k', 'root_finds', '-k', 'on_one_interface'],
   'host': ['-k', 'streams_are_on_a_log', '-k', 'a_stopped_reader', '-k', 'a_capture_shows', '-k', 'need_only_a_name',
     '-k', 'mistakes_are_explained', '-k', 'the_killed_come_back', '-k', 'only_those_who_hold_them',
     '-k', 'a_port_is_taken', '-k', 'does_not_apply_is_refused', '-k', 'uses_both_ways', '-k', 'which_users_may_join',

@@ -43,7 +43,7 @@ hugetlb_limit() {
     await_text a 'running without hugepages.*hugetlb limit'
     await_node a
     stop_node a
-    ends_with 1 "hugetlb limit.*'hugepage-setup --apply'" on null a node -o hugepages=on
+    ends_with 1 "hugetlb limit.*: raise that limit" on null a node -o hugepages=on
     umount "$pages"
 }
 

@@ -11,7 +11,7 @@ if is_complete
     test('python-' + part, python, args: files(part + '_test.py'), env: environment, depends: [bowline, shared_lib],
       suite: 'dpdk', timeout: 180)
   endforeach
-  foreach part : ['limits', 'symbols']
+  foreach part : ['advice', 'limits', 'symbols']
     test('command-' + part, python, args: files('../tools/' + part + '_test.py'), env: environment,
       depends: [bowline, shared_lib], suite: 'dpdk', timeout: 180)
   endforeach

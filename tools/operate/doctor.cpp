@@ -18,6 +18,7 @@
 #include "dataplane/host/group_name.hpp"
 #include "dataplane/transport.hpp"
 #include "dataplane/udp/routing_table.hpp"
+#include "engine/config/cpu_list.hpp"
 #include "engine/config/multicast.hpp"
 #include "engine/config/security.hpp"
 #include "engine/lifecycle/sizing.hpp"
@@ -80,10 +81,12 @@ Result<engine::Sizing> size_for(Config config) {
 // DPDK's memory requirement: the engine's estimate, but at least what EAL needs to start.
 std::uint64_t memory_mb(const engine::Sizing& sizing) { return std::max(sizing.memory_mb, 64U); }
 
-/// The polling CPU: the `cpu` key in dedicated mode, the --cpu option in inline mode.
+/// The polling CPU: the first worker's in dedicated mode, the --cpu option in inline mode.
 std::optional<int> polling_cpu(const Config& config, const DoctorOptions& options) {
     if (config.mode == Config::Mode::dedicated) {
-        return config.cpu >= 0 ? std::optional(config.cpu) : std::nullopt;
+        const std::vector<int> cpus = engine::parse_cpu_list(config.cpus).value_or(std::vector<int>());
+        const int cpu = cpus.empty() ? config.cpu : cpus.front();
+        return cpu >= 0 ? std::optional(cpu) : std::nullopt;
     }
     return options.common.cpu;
 }
@@ -97,7 +100,12 @@ Finding look_at_cores(const Config& config, const DoctorOptions& options) {
     if (own && config.mode == Config::Mode::inline_) {
         allowed.push_back(*own);  // --cpu can name an isolated CPU, which is outside the initial affinity mask
     }
-    return check_cores("", polling_cpu(config, options), allowed);
+    const std::optional<int> cpu = polling_cpu(config, options);
+    Finding finding = check_cores("", cpu, allowed);
+    if (!cpu && config.workers > 1) {
+        finding.mend = fmt::format("-o cpus=LIST, with one CPU for each of the {} workers", config.workers);
+    }
+    return finding;
 }
 
 Finding look_for_stale_files(bool remove) {
@@ -193,7 +201,9 @@ void look_at_device(const Config& config, const DoctorOptions& options, const De
     }
     if (const Result<void> usable = dataplane::check_device(spec, 0); !usable) {
         // Every other error has its own remedy.
-        const bool lacks_privilege = usable.error().message.find("CAP_") != std::string::npos;
+        const std::string& why = usable.error().message;
+        const bool lacks_privilege =
+            why.find("CAP_") != std::string::npos && why.find("withholds") == std::string::npos;
         const bool is_unbound = listed != listings.end() && spec.on_pci() && !listed->usable;
         const std::string mend = lacks_privilege ? dataplane::setcap_command(spec.kind)
                                  : is_unbound    ? listed->note

@@ -241,7 +241,10 @@ Finding check_own_address(const std::string& address, const std::string& holder)
             fmt::format("the kernel has {} on '{}', too, and answers every packet with \"port unreachable\". If ssh or "
                         "another program uses that address, leave it there and give the engine another",
                         address, holder),
-            fmt::format("ip address del {} dev {}, or another address for the engine", address, holder)};
+            // Without its prefix length, `del` finds only an IPv4 address.
+            (address.find(':') == std::string::npos ? fmt::format("ip address del {} dev {}", address, holder)
+                                                    : fmt::format("ip address flush dev {} to {}", holder, address)) +
+                ", or another address for the engine"};
 }
 
 Finding check_forwarding(const std::string& root, const std::string& interface) {

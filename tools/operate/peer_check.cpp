@@ -11,6 +11,7 @@
 #include "protocol/handshake.hpp"
 #include "protocol/wire/header.hpp"
 #include "protocol/wire/kernel_mac.hpp"
+#include "tools/node_kind.hpp"
 
 namespace bowline::tools {
 
@@ -192,8 +193,9 @@ PeerCheck::Step PeerCheck::finish_arp() {
     if (!mac_) {
         report(resolution(), Verdict::unreachable,
                fmt::format("nobody on {} has the address {}{}: the peer is not running, is on another "
-                           "network or VLAN, or has another address",
-                           config_.device, next_hop_.to_string(), next_hop_ == to_.dst_ip ? "" : " (gateway)"),
+                           "network or VLAN, or has another address{}",
+                           config_.device, next_hop_.to_string(), next_hop_ == to_.dst_ip ? "" : " (gateway)",
+                           advice_on_shared_interface(config_, ". ")),
                command_there("node"));
         return Step::done;
     }
@@ -243,8 +245,8 @@ PeerCheck::Step PeerCheck::finish_handshake() {
                                  "the kernel does not have",
                                  there)
                    : fmt::format("no engine answers at {}: it is not running, a firewall drops UDP, it uses another "
-                                 "port, or it has no peer '{}' at {}",
-                                 there, config_.name, own_address_there()),
+                                 "port, or it has no peer '{}' at {}{}",
+                                 there, config_.name, own_address_there(), advice_on_shared_interface(config_, ". ")),
                command_there("doctor"));
     } else if (hello_->from.view() != peer_.name || hello_->to.view() != config_.name) {
         report("handshake", Verdict::unreachable,

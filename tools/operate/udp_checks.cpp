@@ -20,16 +20,19 @@ namespace bowline::tools {
 
 namespace {
 
-Finding check_local_address(engine::IpAddress ip) {
+Finding check_local_address(engine::IpAddress ip, const Config& config) {
     if (ip.is_unspecified()) {
         return {"address", Verdict::good, fmt::format("every {} address of this machine", ip.family()), ""};
     }
     if (dataplane::udp::machine_has(ip).value_or(true)) {
         return {"address", Verdict::good, "this machine has " + ip.to_string(), ""};
     }
+    const bool takes_wildcard =
+        config.host.empty() && (config.views != Config::Views::etcd || !config.advertise.empty());
     return {"address", Verdict::unreachable,
             fmt::format("no interface of this machine has {}: nothing passes until one does", ip.to_string()),
-            fmt::format("--address with one that `ip address` shows, or {} for all", ip.unspecified().to_string())};
+            "--address with one that `ip address` shows" +
+                (takes_wildcard ? fmt::format(", or {} for all", ip.unspecified().to_string()) : "")};
 }
 
 /// The address that a node would try first.
@@ -52,7 +55,7 @@ Findings check_sockets(const Config& config, std::uint32_t window_pkts) {
     Findings findings;
     const control::OwnAddress own = engine::own_address(config);
     for (const control::Subnet& subnet : own.subnets) {
-        findings.push_back(check_local_address(subnet.ip));
+        findings.push_back(check_local_address(subnet.ip, config));
     }
     // A trial on a free port also works in a container that does not show net.core.rmem_max.
     const std::uint32_t mtu = engine::mtu_of(config);

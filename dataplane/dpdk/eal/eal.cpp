@@ -95,6 +95,7 @@ PageChoice choose_pages(const EalOptions& options) {
     const std::uint64_t needed = std::uint64_t{std::max(options.memory_mb, kLeastHugeMemoryMb)} << 20U;
     const std::uint64_t available = hugepage_bytes_available();
     std::string trouble;
+    std::string remedy = how_to_reserve(needed);
     if (available < needed) {
         trouble = std::to_string(needed >> 20U) + " MB of hugepages are needed and " +
                   std::to_string(available >> 20U) + " MB are free";
@@ -108,17 +109,19 @@ PageChoice choose_pages(const EalOptions& options) {
             return {.hugepages = true, .warning = {}, .refusal = {}};
         }
         trouble = "hugepages are free, but unavailable to this process (" + why_not + ")";
+        if (why_not.find("hugetlb limit") != std::string::npos) {
+            remedy = "raise that limit";
+        }
     }
     if (options.hugepages == EalOptions::Hugepages::on) {
-        return {.hugepages = false,
-                .warning = {},
-                .refusal = trouble + ": " + how_to_reserve(needed) + ", or use hugepages = \"auto\""};
+        return {
+            .hugepages = false, .warning = {}, .refusal = trouble + ": " + remedy + ", or use hugepages = \"auto\""};
     }
     return {.hugepages = false,
             .warning = "running without hugepages: " + trouble +
                        ". This adds a few tenths of a microsecond per round trip, lowers "
                        "throughput under load, and rules out PCI devices without an IOMMU; " +
-                       how_to_reserve(needed),
+                       remedy,
             .refusal = {}};
 }
 

@@ -35,6 +35,27 @@ class Advice(House):
                                  (1, {(needed, str(BOWLINE.resolve()))}), said)
                 self.ends(self.command(*words, program=(*wrap, f"--bounding-set=-all,+{needed[4:]}", BOWLINE)), 0)
 
+    def test_a_capability_that_is_withheld_is_to_be_allowed_first(self):
+        wrap = ("setpriv", "--inh-caps=-all", "--bounding-set=-all")
+        self.ends(self.node(1, f"af_packet:{self.cable()[0]}", program=(*wrap, BOWLINE)), 1, "service withholds it")
+
+    def test_two_nodes_on_one_interface_are_told_to_join_a_host_group(self):
+        device = f"af_packet:{self.cable()[0]}"
+        words = [*self.as_node(1, 2, device), "-o", "hugepages=off"]
+        self.node(2, device, host=self.group)
+        self.ends(self.command("doctor", *words, "--wait", "10ms"), 0, 'set host = "default" on both')
+        self.ends(self.command("ping", "n2", *words, "--wait", "10ms"), 1, 'set host = "default" on both')
+        self.node(1, device, host=self.group, control_socket=self.folder / "n1.sock")
+        self.meets(self.folder / "n1.sock")
+
+    def test_the_kernels_ipv6_address_goes_by_the_command_of_doctor(self):
+        ours = self.cable()[0]
+        ip(f"address add fd00::1/64 dev {ours} nodad")
+        words = ["doctor", "--name", "n1", "--address", "fd00::1/64", "--device", f"af_packet:{ours}"]
+        _, said = self.command(*words, "-o", "hugepages=off", "--wait", "10ms").finish()
+        ip(re.search("-> ip (address [^,]*)", said)[1])
+        self.assertNotIn("fd00::1", subprocess.check_output(["ip", "address", "show", ours], text=True))
+
     def test_devices_warns_before_the_only_interface_is_unbound(self):
         def note(cards):
             root = self.folder / f"sys{cards}"
