@@ -2,6 +2,7 @@
 
 #include <cstddef>
 
+#include "journal/inventory.hpp"
 #include "journal/paths.hpp"
 
 namespace bowline::journal {
@@ -27,6 +28,18 @@ Outcome<std::unique_ptr<Folder>> Folder::open(Disk& disk, const std::string& pat
     }
     BOWLINE_TRY(lock);
     return std::make_unique<Folder>(disk, folder, std::move(*lock));
+}
+
+void Folder::keep_inventory() {
+    keeps_inventory_ = true;
+    static_cast<void>(complete_inventory(disk_, path_));
+}
+
+void Folder::note_created(const std::string& path) {
+    if (keeps_inventory_) {
+        const std::lock_guard guard(inventory_mutex_);
+        static_cast<void>(add_to_inventory(disk_, path_, {path.substr(path.rfind('/') + 1)}));
+    }
 }
 
 Outcome<Folder::Claim> Folder::claim(const std::string& path) {

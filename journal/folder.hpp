@@ -33,6 +33,12 @@ public:
     [[nodiscard]] const std::string& path() const { return path_; }
     [[nodiscard]] ClockMonitor& clock() { return clock_; }
 
+    /// Completes the folder's inventory, and has note_created() add to it. Call it before any Writer is opened.
+    /// No message depends on the inventory, so both ignore faults: the next writer makes up for them.
+    void keep_inventory();
+    /// Call once the log at `path` is durable.
+    void note_created(const std::string& path);
+
     struct LeaveSeat {
         void operator()(Folder* folder) const { folder->seated_.fetch_sub(1); }
     };
@@ -56,6 +62,8 @@ private:
     std::mutex claims_mutex_;
     std::map<std::string, std::weak_ptr<const void>> claims_;
     std::set<std::string> new_claims_;
+    bool keeps_inventory_ = false;
+    std::mutex inventory_mutex_;
     ClockMonitor clock_{disk_};
 };
 

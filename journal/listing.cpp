@@ -9,6 +9,7 @@
 #include "journal/clock_steps.hpp"
 #include "journal/format.hpp"
 #include "journal/head_file.hpp"
+#include "journal/inventory.hpp"
 #include "journal/log_view.hpp"
 #include "journal/paths.hpp"
 #include "journal/reader.hpp"
@@ -132,8 +133,9 @@ Outcome<std::vector<std::string>> list_other_files(Disk& disk, const std::string
     std::vector<std::string> paths;
     for (const std::string& name : *names) {
         const bool is_new_log = name.ends_with(".new") && name.find('@') != std::string::npos;
-        if (!is_new_log && folder + '/' + name != lock_path(folder) && folder + '/' + name != discarded_path(folder) &&
-            !is_log(disk, entry_path(folder, name))) {
+        const std::string path = folder + '/' + name;
+        if (!is_new_log && path != lock_path(folder) && path != inventory_path(folder) &&
+            path != discarded_path(folder) && !is_log(disk, path)) {
             paths.push_back(entry_path(folder, name));
         }
     }

@@ -92,6 +92,7 @@ Outcome<void> Writer::create() {
         BOWLINE_TRY(earlier_attempt);
         BOWLINE_TRY(disk.sync_folder(folder_.path()));
     }
+    folder_.note_created(path());
     unfinished_.creation = false;
     return {};
 }

@@ -76,6 +76,7 @@ void WriterGroup::create_logs(Members members) {
     step(members, [&](Writer& writer) { return HeadFile::name_log(disk, folder_.path(), writer.head_); });
     sync_file_system(members);
     for (Writer* const writer : members) {
+        folder_.note_created(writer->path());
         writer->unfinished_.creation = false;
     }
 }

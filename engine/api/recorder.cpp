@@ -51,6 +51,7 @@ journal::ClockReading recorder_clocks() {
             .retain_bytes = options.retain_bytes,
             .retain_age_ns = static_cast<std::uint64_t>(options.retain_age.count()),
             .skips_when_full = options.when_full == Config::WhenFull::gap,
+            .keeps_inventory = true,
             .keeps = [filter = options.filter](std::string_view topic) { return !filter || filter(topic); },
             .read_clocks = recorder_clocks,
             .entropy = os::entropy,

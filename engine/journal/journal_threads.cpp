@@ -94,6 +94,7 @@ Result<std::unique_ptr<JournalThreads>> JournalThreads::open(const Config& confi
         return error_of(folder.fault());
     }
     journal::restore_marks(**folder);
+    (*folder)->keep_inventory();
     made->journal_ = std::make_unique<control::journaling::Journal>(
         *std::move(folder),
         control::journaling::JournalSettings{.publisher = config.name,

@@ -34,6 +34,9 @@ Outcome<void> Recorder::open(Disk& disk, const std::string& path) {
     BOWLINE_TRY(folder);
     folder_ = *std::move(folder);
     restore_marks(*folder_);
+    if (options_.keeps_inventory) {
+        folder_->keep_inventory();
+    }
     retention_.emplace(*folder_, options_.retain_bytes, options_.retain_age_ns, options_.on_warning);
     Outcome<std::vector<LogInfo>> logs = list(disk, path);
     BOWLINE_TRY(logs);

@@ -34,6 +34,7 @@ public:
         std::uint64_t retain_bytes = 0;   ///< 0: no limit
         std::uint64_t retain_age_ns = 0;  ///< 0: no limit
         bool skips_when_full = false;
+        bool keeps_inventory = false;  ///< see Folder::keep_inventory()
         /// A longer delay loses nothing, because the messages that a power cut removes are fetched again.
         std::uint64_t sync_delay_ns = 100'000'000;
         /// With more topics than this, the recorder uses a WriterGroup. That also syncs other programs' files.

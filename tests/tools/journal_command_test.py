@@ -170,6 +170,51 @@ class JournalCommandTest(unittest.TestCase):
         self.assertIn(words, self.expect(1, "verify").stdout)
         self.assertEqual(self.files(), before)
 
+    def test_a_log_that_is_gone_is_missing_until_its_line_is_deleted(self):
+        shutil.rmtree(self.orders)
+        for _ in "before", "after a new log has taken its place":
+            self.assertIn(f"{self.orders}: missing", self.expect(1, "verify", says="1 log is missing").stdout)
+            publish(self.journal, "orders", "anew\n")
+        verdict = json.loads(self.expect(1, "verify", "--json", says=f"line from {self.journal}/inventory").stdout)
+        self.assertEqual((verdict["sound"], verdict["missing_logs"]), (False, [str(self.orders)]))
+        self.expect(1, "verify", "orders")
+        self.expect(1, "verify", "*")
+        self.expect(0, "verify", "other")
+        inventory = self.journal / "inventory"
+        inventory.write_text("\ufeff" + inventory.read_text().replace(self.orders.name, "").replace("\n", "\r\n"))
+        self.expect(0, "verify")
+        for log in self.journal.glob("*@*"):
+            shutil.rmtree(log)
+        self.expect(1, "verify", says="2 logs are missing")
+
+    def test_the_next_writer_completes_an_inventory(self):
+        (self.journal / "inventory").write_text(self.other.name[:-3])
+        self.expect(0, "verify")
+        publish(self.journal, "third", "one\n")
+        shutil.rmtree(self.orders)
+        shutil.rmtree(self.other)
+        self.expect(1, "verify", says="2 logs are missing")
+
+    def test_a_recorder_keeps_an_inventory(self):
+        device = ["--device", f"host:{self.journal}-group"]
+        self.journal = self.journal.with_name("recording")
+        recorder = self.enterContext(subprocess.Popen(
+            [BOWLINE, "sub", "fills", "--count", "1", "--journal", self.journal, "--name", "recorder", *device],
+            stderr=subprocess.DEVNULL))
+        self.addCleanup(recorder.kill)
+        run("pub", "fills", "--hold-for", "recorder", "--name", "desk", *device, input="one")
+        self.assertEqual(recorder.wait(PATIENCE), 0)
+        shutil.rmtree(*self.journal.glob("fills@*"))
+        self.expect(1, "verify", says="1 log is missing")
+
+    def test_a_named_topic_must_be_there_even_without_an_inventory(self):
+        (self.journal / "inventory").unlink()
+        shutil.rmtree(self.other)
+        self.assertEqual(self.expect(0, "verify", "orders").stdout, f"'orders' from 'desk': sound, {LAST} messages\n")
+        verdict = json.loads(self.expect(1, "verify", "orders", "other", "--json", says="has no topic 'other'").stdout)
+        self.assertEqual((verdict["sound"], verdict["missing_topics"]), (False, ["other"]))
+        self.expect(2, "verify", "a.>.b")
+
     def test_an_unreadable_log_hides_no_other(self):
         for file in self.orders.iterdir():
             file.write_text("scrawl")
