@@ -220,18 +220,32 @@ void Session::note_revocations(const std::vector<control::MemberEntry>& entries)
     }
 }
 
+/// Call when an endpoint is behind. No member of a sound etcd stays so, because reads are linearizable. So if no
+/// endpoint has anything newer, etcd was emptied or restored from a backup. That is certain at once if our lease is
+/// gone. But a backup may have the lease, and then only time tells.
+bool Session::has_lost_history() {
+    if (behind_since_.is_never()) {
+        behind_since_ = clock_.now();
+        unlisted_ = failures_ = 0;  // etcd answers again, so the other endpoints are asked anew, and soon
+    }
+    if (unlisted_ < endpoints_.size()) {
+        return false;
+    }
+    if (clock_.now() - behind_since_ >= timeout_) {
+        return true;
+    }
+    const Result<bool> known = gateway_.knows(lease_);
+    return known && !*known;
+}
+
 Result<void> Session::list() {
     const Result<Gateway::Listing> listing = gateway_.list();
     BOWLINE_TRY(listing);
-    // A member that lags still knows our lease, since it asks its leader. If the lease is gone and no endpoint has
-    // anything newer, etcd was emptied or restored from a backup.
-    if (list_.is_behind(listing->version) && unlisted_ > endpoints_.size()) {
-        if (const Result<bool> known = gateway_.knows(lease_); known && !*known) {
-            hooks_.log(LogLevel::warning, fmt::format("etcd has lost its history (revision {} after {}); starting over",
-                                                      listing->version.revision, list_.revision()));
-            list_.forget_version();
-            ++status_.resets;
-        }
+    if (list_.is_behind(listing->version) && has_lost_history()) {
+        hooks_.log(LogLevel::warning, fmt::format("etcd has lost its history (revision {} after {}); starting over",
+                                                  listing->version.revision, list_.revision()));
+        list_.forget_version();
+        ++status_.resets;
     }
     if (!list_.replace(listing->version, listing->entries)) {
         ++status_.stale_answers;
@@ -239,7 +253,8 @@ Result<void> Session::list() {
             fmt::format("it is behind, or of another etcd cluster (term {}, revision {}; {} was read before)",
                         listing->version.term, listing->version.revision, list_.revision()));
     }
-    unlisted_ = counts_ = 0;
+    behind_since_ = Time::never();
+    counts_ = 0;
     ++status_.listings;
     return {};
 }

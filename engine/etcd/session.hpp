@@ -54,6 +54,7 @@ private:
     Result<void> follow();
     Result<bool> is_current();
     Result<void> list();
+    bool has_lost_history();
     Result<void> restore_revocations();
     void note_revocations(const std::vector<control::MemberEntry>& entries);
     Result<void> keep_lease();
@@ -79,9 +80,10 @@ private:
     Status status_;
     Gateway::LeaseId lease_ = 0;
     std::size_t failures_ = 0;      ///< since the last connection that lasted
-    std::size_t unlisted_ = 0;      ///< failures since the last good listing
+    std::size_t unlisted_ = 0;      ///< failures since `behind_since_`
     std::optional<Error> refusal_;  ///< of credentials, by any endpoint
     protocol::Time connected_at_;
+    protocol::Time behind_since_ = protocol::Time::never();  ///< the first stale listing since the last good one
     bool is_watching_ = false;
     std::size_t counts_ = 0;  ///< checks in a row that only counted the entries
     protocol::Time check_at_;

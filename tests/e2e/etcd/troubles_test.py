@@ -56,7 +56,13 @@ class Troubles(Cluster):
         self.recovers()
 
     def test_restored_from_a_backup(self):
-        self.stream(**QUICK)
+        self.restore_a_backup(**QUICK)
+
+    def test_restored_from_a_backup_that_has_the_lease_for_long(self):
+        self.restore_a_backup(etcd_lease="10min", etcd=f"http://127.0.0.1:{next(PORTS)},{self.etcd.url}")
+
+    def restore_a_backup(self, **keys):
+        self.stream(**keys)
         self.etcd.kill()
         shutil.copytree(self.etcd.data, self.folder / "backup")
         self.etcd.start()
@@ -151,7 +157,7 @@ class Troubles(Cluster):
         behind.answer = lambda path, body: path == "kv/range" and (200, json.dumps({"header": header}).encode())
         self.etcd.enter("kept", "10.0.0.5")
         self.assertRegex(self.doctor(etcd=f"{behind.url},{good.url}")[1], f"unreachable +etcd revision +{behind.url}")
-        a = self.node("a", 1, etcd=f"{good.url},{behind.url}")
+        a = self.node("a", 1, etcd=f"{good.url},{behind.url}", etcd_timeout="1min")
         a.counts("members_listed")
         good.answer, good.edit = lambda path, body: (503, b"down"), lambda path, line: b"down\n"
         self.etcd.enter("new", "10.0.0.6")
