@@ -25,6 +25,7 @@ namespace {
 using Json = nlohmann::json;
 
 constexpr std::chrono::seconds kRefusedPauseMax(30);
+constexpr const char* kLoginPath = "/v3/auth/authenticate";
 
 std::string to_base64(std::string_view text) {
     std::string out((text.size() + 2) / 3 * 4, '\0');
@@ -220,8 +221,18 @@ Error Gateway::error_of(const Reply& reply) const {
 }
 
 Result<Gateway::Reply> Gateway::send(const char* path, const std::string& body, const std::string& token) {
-    const Result<Http::Response> response = http_.post({endpoint_ + path, body, token});
+    Http::Request request{endpoint_ + path, body, token};
+    if (std::string_view(path) != kLoginPath) {  // a login is slow by design, and costly
+        // The endpoint in use comes last. It is asked again, because it may have passed a write to a dead leader.
+        const auto used =
+            static_cast<std::size_t>(std::ranges::find(repeats_among_, endpoint_) - repeats_among_.begin());
+        for (std::size_t step = 1; step <= repeats_among_.size(); ++step) {
+            request.repeat_at.push_back(repeats_among_[(used + step) % repeats_among_.size()] + path);
+        }
+    }
+    const Result<Http::Response> response = http_.post(request);
     BOWLINE_TRY(response);
+    endpoint_ = response->url.substr(0, response->url.rfind(path));
     server_time_ = response->date_s;
     if (response->certificate_ends_s) {
         certificate_end_ = response->certificate_ends_s;
@@ -243,8 +254,7 @@ Result<void> Gateway::log_in() {
         return refusal.error;
     }
     const Json request = {{"name", config_.etcd_user}, {"password", password_}};
-    const Result<Reply> reply =
-        send("/v3/auth/authenticate", request.dump(-1, ' ', false, Json::error_handler_t::replace), "");
+    const Result<Reply> reply = send(kLoginPath, request.dump(-1, ' ', false, Json::error_handler_t::replace), "");
     BOWLINE_TRY(reply);
     if (reply->says("authentication failed")) {
         const std::chrono::seconds pause = std::clamp(2 * refusal.pause, std::chrono::seconds(1), kRefusedPauseMax);
@@ -370,12 +380,14 @@ std::string Gateway::revocations_denied() const {
         config_.cluster);
 }
 
-Result<void> Gateway::try_put(const MemberEntry& entry) {
+Result<void> Gateway::try_put(const MemberEntry& entry) { return try_put(key_of(entry)); }
+
+Result<void> Gateway::try_put(const std::string& key) {
     // No key has a negative version, but etcd checks permission and room for both branches of a transaction.
     return outcome_of(
         call("/v3/kv/txn", fmt::format(R"({{"compare":[{{"key":"{0}","target":"VERSION","result":"LESS",)"
                                        R"("version":"0"}}],"success":[{{"request_put":{{"key":"{0}"}}}}]}})",
-                                       to_base64(key_of(entry)))));
+                                       to_base64(key))));
 }
 
 Result<void> Gateway::put(const MemberEntry& entry, LeaseId lease) {

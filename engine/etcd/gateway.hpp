@@ -35,6 +35,10 @@ public:
     Gateway(const Config& config, Http& http);
 
     void use(std::string endpoint) { endpoint_ = std::move(endpoint); }
+    [[nodiscard]] const std::string& endpoint() const { return endpoint_; }
+    /// From now on, a request that is not answered promptly is repeated at these endpoints, and the one that answers
+    /// is used. Only for a caller whose requests are safe to repeat, as get(), swap() and try_put() are.
+    void repeat_among(std::vector<std::string> endpoints) { repeats_among_ = std::move(endpoints); }
 
     /// A linearizable read of the cluster's entries.
     Result<Listing> list();
@@ -63,6 +67,8 @@ public:
         std::uint64_t revision = 0;  ///< of its last change; 0 if it does not exist
     };
     Result<Value> get(const std::string& key);
+    /// Fails where a write of that key would, and changes nothing.
+    Result<void> try_put(const std::string& key);
     /// Writes `wanted` only if the key still has that revision. Returns what it has afterwards.
     Result<Value> swap(const std::string& key, std::uint64_t revision, const std::string& wanted);
 
@@ -109,6 +115,7 @@ private:
     std::string revoked_prefix_;  ///< sorts right before `prefix_`, so that one range has both
     bool reads_revocations_ = true;
     std::string endpoint_;
+    std::vector<std::string> repeats_among_;
     std::string password_;
     std::optional<std::string> token_;  ///< nullopt: not logged in; empty: etcd asks for none
     bool doubts_token_ = false;

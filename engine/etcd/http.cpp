@@ -143,7 +143,14 @@ struct Http::Transfer {
                                                            : text};
     }
 
+    [[nodiscard]] std::int64_t status() const {
+        std::int64_t code = 0;
+        curl_easy_getinfo(easy, CURLINFO_RESPONSE_CODE, &code);
+        return code;
+    }
+
     CURLM* multi;
+    std::string url;
     CURL* easy = curl_easy_init();
     curl_slist* headers = nullptr;
     std::string body;
@@ -196,6 +203,7 @@ void Http::dispose(void* multi) {
 
 Result<std::unique_ptr<Http::Transfer>> Http::begin(const Request& request) {
     std::unique_ptr<Transfer> transfer = std::make_unique<Transfer>(multi_);
+    transfer->url = request.url;
     // Without `hasleader`, a watch on a member that is cut off from its cluster would just stay quiet.
     for (const char* header : {"Content-Type: application/json", "Grpc-Metadata-hasleader: true"}) {
         transfer->headers = curl_slist_append(transfer->headers, header);
@@ -268,14 +276,49 @@ void Http::run_until(Duration patience, Condition condition) {
     }
 }
 
+std::unique_ptr<Http::Transfer> Http::await_answer(const Request& request, std::unique_ptr<Transfer> first) {
+    constexpr Duration kRepeatEvery = Duration::ms(200);
+    constexpr std::size_t kRepeatsMax = 8;  // that wait at one time
+    std::vector<std::unique_ptr<Transfer>> repeats;
+    // A repeat that fails, as at a member that has no leader, says nothing about the others. But an expired token
+    // is refused everywhere.
+    const auto is_answered = [](const std::unique_ptr<Transfer>& repeat) {
+        return repeat->outcome == CURLE_OK && (repeat->status() == 200 || repeat->status() == 401);
+    };
+    const auto is_over = [&] { return first->outcome.has_value() || std::ranges::any_of(repeats, is_answered); };
+    Duration left = timeout_;
+    for (std::size_t turn = 0; !request.repeat_at.empty() && left > kRepeatEvery; ++turn) {
+        run_until(kRepeatEvery, is_over);
+        if (is_over() || interrupted_) {
+            break;
+        }
+        left = left - kRepeatEvery;
+        if (repeats.size() == kRepeatsMax) {
+            drop(std::move(repeats.front()));
+            repeats.erase(repeats.begin());
+        }
+        if (auto repeat = begin({request.repeat_at[turn % request.repeat_at.size()], request.body, request.token})) {
+            repeats.push_back(*std::move(repeat));
+        }
+    }
+    run_until(left, is_over);
+    if (const auto answered = std::ranges::find_if(repeats, is_answered); answered != repeats.end()) {
+        first.swap(*answered);
+    }
+    for (std::unique_ptr<Transfer>& repeat : repeats) {
+        drop(std::move(repeat));
+    }
+    return first;
+}
+
 Result<Http::Response> Http::post(const Request& request) {
     timed_out_ = false;
     Result<std::unique_ptr<Transfer>> begun = begin(request);
     BOWLINE_TRY(begun);
-    Transfer& transfer = **begun;
-    run_until(timeout_, [&] { return transfer.outcome.has_value(); });
+    std::unique_ptr<Transfer> awaited = await_answer(request, *std::move(begun));
+    Transfer& transfer = *awaited;
     if (!transfer.outcome) {
-        drop(*std::move(begun));
+        drop(std::move(awaited));
         timed_out_ = true;
         return Error{Error::Kind::system, "no answer within " + protocol::format_duration(timeout_)};
     }
@@ -292,7 +335,8 @@ Result<Http::Response> Http::post(const Request& request) {
     }
     was_answered_ = true;
     Response response;
-    curl_easy_getinfo(transfer.easy, CURLINFO_RESPONSE_CODE, &response.status);
+    response.status = transfer.status();
+    response.url = transfer.url;
     response.body = std::move(transfer.body);
     response.date_s = transfer.date_s;
     response.certificate_ends_s = end_of_certificate(transfer.easy);

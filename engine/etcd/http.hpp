@@ -27,12 +27,17 @@ public:
         std::string url;
         std::string body;
         std::string token;  ///< empty: none
+        /// Only for a request that is safe to repeat. While post() has no answer, it also sends the request to these
+        /// URLs in turn, five times a second, and takes the first answer. It goes on waiting for the earlier ones, so
+        /// a server that is only slow is still heard.
+        std::vector<std::string> repeat_at = {};
     };
     struct Response {
         std::int64_t status = 0;
         std::string body;
         std::optional<std::int64_t> date_s;              ///< the server's clock, since the Unix epoch
         std::optional<std::int64_t> certificate_ends_s;  ///< only on a new TLS connection
+        std::string url;                                 ///< that has answered
     };
 
     /// Fails in a build without etcd, as every request then does.
@@ -66,6 +71,8 @@ private:
     struct Transfer;
 
     Result<std::unique_ptr<Transfer>> begin(const Request& request);
+    /// Waits for `first`, and repeats its request meanwhile. Returns the transfer that counts, which may be unfinished.
+    std::unique_ptr<Transfer> await_answer(const Request& request, std::unique_ptr<Transfer> first);
     /// Ends a transfer without waiting for its name lookup.
     void drop(std::unique_ptr<Transfer> transfer);
     /// Closes the connections of a CURLM that is no longer in use, and frees it.

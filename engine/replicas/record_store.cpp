@@ -1,46 +1,63 @@
 #include "engine/replicas/record_store.hpp"
 
+#include <algorithm>
+#include <cerrno>
 #include <chrono>
 #include <cstddef>
+#include <cstdio>
 #include <span>
+#include <string_view>
 #include <utility>
 #include <vector>
 
+#include <fcntl.h>
 #include <fmt/format.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #include "control/replicas/frames.hpp"
 #include "engine/config/etcd.hpp"
+#include "engine/errors.hpp"
 #include "engine/etcd/gateway.hpp"
 #include "journal/posix_disk.hpp"
-#include "journal/whole_file.hpp"
+#include "os/descriptor.hpp"
+#include "os/rights.hpp"
+#include "protocol/printable.hpp"
 
 namespace bowline::engine {
 
 namespace {
 
+std::vector<std::string> each_once(const std::vector<std::string>& endpoints) {
+    std::vector<std::string> different;
+    for (const std::string& endpoint : endpoints) {
+        if (std::ranges::count(different, endpoint) == 0) {
+            different.push_back(endpoint);
+        }
+    }
+    return different;
+}
+
 class EtcdRecordStore final : public RecordStore {
 public:
     explicit EtcdRecordStore(const Config& config)
         : prefix_("/bowline/" + config.cluster + "/replicas/"),
-          endpoints_(etcd_endpoints(config)),
+          endpoints_(each_once(etcd_endpoints(config))),
           http_(config),
-          gateway_(config, http_) {}
+          gateway_(config, http_) {
+        gateway_.use(endpoints_.front());
+        gateway_.repeat_among(endpoints_);  // a swap may be repeated, since it succeeds at most once
+    }
 
-    /// A swap may be repeated at another endpoint, since it succeeds at most once.
     Result<Stored> exchange(const std::string& topic, const std::optional<std::string>& wanted,
                             std::uint64_t revision) override {
-        for (std::size_t tries = 1;; ++tries, ++current_) {
-            gateway_.use(endpoints_[current_ % endpoints_.size()]);
-            const Result<etcd::Gateway::Value> value =
-                wanted ? gateway_.swap(prefix_ + topic, revision, *wanted) : gateway_.get(prefix_ + topic);
-            if (value) {
-                return Stored{value->text, value->revision};
-            }
-            http_.hang_up();
-            if (tries == endpoints_.size() || http_.interrupted()) {
-                return Error{value.error().kind, "etcd: " + value.error().message};
-            }
-        }
+        const Result<etcd::Gateway::Value> value = at_any_endpoint<etcd::Gateway::Value>(
+            [&] { return wanted ? gateway_.swap(prefix_ + topic, revision, *wanted) : gateway_.get(prefix_ + topic); });
+        BOWLINE_TRY(value);
+        return Stored{value->text, value->revision};
+    }
+    Result<void> try_write(const std::string& topic) override {
+        return at_any_endpoint<void>([&] { return gateway_.try_put(prefix_ + topic); });
     }
     [[nodiscard]] std::string place_of(const std::string& topic) const override {
         return "etcd's key " + prefix_ + topic;
@@ -48,56 +65,147 @@ public:
     void interrupt() override { http_.interrupt(); }
 
 private:
+    template <typename Value, typename Call>
+    Result<Value> at_any_endpoint(Call call) {
+        for (std::size_t tries = 1;; ++tries) {
+            Result<Value> result = call();
+            if (result) {
+                return result;
+            }
+            http_.hang_up();
+            if (tries == endpoints_.size() || http_.interrupted()) {
+                return Error{result.error().kind, "etcd: " + result.error().message};
+            }
+            const auto used = std::ranges::find(endpoints_, gateway_.endpoint());
+            gateway_.use(used + 1 < endpoints_.end() ? used[1] : endpoints_.front());
+        }
+    }
+
     const std::string prefix_;
     const std::vector<std::string> endpoints_;
-    std::size_t current_ = 0;
     etcd::Http http_;
     etcd::Gateway gateway_;
 };
 
-/// A file is replaced as a whole, so only a swap takes the lock.
+/// A file is replaced as a whole, so only a swap takes the lock. Whoever may join the host group must be able to do
+/// both, so the folder and its files get the rights of the group's folder, whatever the umask is.
 class FolderRecordStore final : public RecordStore {
 public:
-    explicit FolderRecordStore(std::string folder) : folder_(std::move(folder)) {}
+    explicit FolderRecordStore(std::string group_folder)
+        : group_folder_(std::move(group_folder)), folder_(group_folder_ + "/replica-records") {}
 
     Result<Stored> exchange(const std::string& topic, const std::optional<std::string>& wanted,
                             std::uint64_t revision) override {
-        const journal::Outcome<Stored> stored =
-            wanted ? swap(place_of(topic), *wanted, revision) : read(place_of(topic));
-        return stored ? Result<Stored>(*stored) : Error{Error::Kind::system, stored.fault().message};
+        return wanted ? swap(place_of(topic), *wanted, revision) : read(place_of(topic));
+    }
+    /// It does not take the lock, which a process that is then suspended would keep. It also mends the rights of this
+    /// user's files, which Bowline 0.4.0 has left to the umask.
+    Result<void> try_write(const std::string& topic) override {
+        BOWLINE_TRY(make_folder());
+        const std::string lock = place_of(topic) + ".lock";
+        share(place_of(topic), S_IFREG);
+        share(lock, S_IFREG);
+        if (::faccessat(AT_FDCWD, lock.c_str(), R_OK | W_OK, AT_EACCESS) != 0 && errno != ENOENT) {
+            return cannot_write(lock, errno);
+        }
+        const os::Descriptor trial(::open(folder_.c_str(), O_TMPFILE | O_WRONLY | O_CLOEXEC, S_IRUSR | S_IWUSR));
+        if (!trial && (errno == EOPNOTSUPP || errno == EISDIR)) {
+            return {};  // the file system has no such files, which it says only to a user who may write there
+        }
+        return trial && write_all(trial, "trial") ? Result<void>() : cannot_write(folder_, errno);
     }
     [[nodiscard]] std::string place_of(const std::string& topic) const override {
         return fmt::format("{}/{:016x}.json", folder_, control::replicas::hash_of(topic));
     }
 
 private:
-    journal::Outcome<Stored> read(const std::string& path) {
+    /// False, with errno, on failure.
+    static bool write_all(const os::Descriptor& file, std::string_view text) {
+        for (ssize_t written = 0; !text.empty(); text.remove_prefix(static_cast<std::size_t>(written))) {
+            written = ::write(file.get(), text.data(), text.size());
+            if (written < 0) {
+                return false;
+            }
+        }
+        return true;
+    }
+    [[nodiscard]] Error cannot_write(const std::string& path, int error) const {
+        const std::string advice =
+            error == EACCES || error == EPERM
+                ? fmt::format("; as root, give {} and its files the group and the permissions of {}", folder_,
+                              group_folder_)
+            : error == ENOSPC || error == EDQUOT ? "; make room on that file system"
+                                                 : "";
+        return system_error(
+            protocol::printable(fmt::format("cannot write {}: {}{}", path, os::explain_errno(error), advice)));
+    }
+    /// Only the owner can do this. If it fails, the users who are shut out say so.
+    void share(const std::string& path, mode_t type) const {
+        if (std::optional<os::Rights> rights = os::Rights::of(group_folder_ + "/.")) {
+            // Never the sticky bit, which would keep one user from replacing another's file.
+            rights->mode = type | (rights->mode & (type == S_IFDIR ? 02777U : 0666U));
+            if (type != S_IFDIR) {
+                rights->lists.back().clear();  // only a folder has a default ACL
+            }
+            static_cast<void>(rights->give_to(path));
+        }
+    }
+    [[nodiscard]] Result<void> make_folder() const {
+        if (::mkdir(folder_.c_str(), ACCESSPERMS) != 0 && errno != EEXIST) {
+            return cannot_write(folder_, errno);
+        }
+        share(folder_, S_IFDIR);
+        return {};
+    }
+    Result<Stored> read(const std::string& path) {
         constexpr std::size_t kBytesMax = 8192;
         const auto file = disk_.open(path, journal::Disk::Mode::read);
         if (file.is(journal::Fault::Kind::absent)) {
             return Stored();
         }
-        BOWLINE_TRY(file);
         std::string text(kBytesMax, '\0');
-        const journal::Outcome<std::size_t> size = (*file)->read(0, std::as_writable_bytes(std::span(text)), {});
-        BOWLINE_TRY(size);
+        const journal::Outcome<std::size_t> size =
+            file ? (*file)->read(0, std::as_writable_bytes(std::span(text)), {}) : file.fault();
+        if (!size) {
+            return system_error(size.fault().message);
+        }
         text.resize(*size);
         return Stored{text, control::replicas::hash_of(text) | 1U};
     }
-    journal::Outcome<Stored> swap(const std::string& path, const std::string& wanted, std::uint64_t revision) {
-        BOWLINE_TRY(disk_.make_folder(folder_));
+    /// The new file has its rights before it has its name, so a process that is killed here shuts nobody out.
+    Result<void> replace(const std::string& path, std::string_view text) {
+        const std::string draft = path + ".new";
+        ::unlink(draft.c_str());  // another user may have left one
+        const os::Descriptor file(::open(draft.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, DEFFILEMODE));
+        if (!file) {
+            return cannot_write(draft, errno);
+        }
+        share(draft, S_IFREG);
+        if (!write_all(file, text) || ::fsync(file.get()) != 0 || ::rename(draft.c_str(), path.c_str()) != 0) {
+            return cannot_write(path, errno);
+        }
+        const journal::Outcome<void> synced = disk_.sync_folder(folder_);
+        return synced ? Result<void>() : system_error(synced.fault().message);
+    }
+    Result<Stored> swap(const std::string& path, const std::string& wanted, std::uint64_t revision) {
+        BOWLINE_TRY(make_folder());
+        const std::string lock_file = path + ".lock";
         const auto lock = journal::repeat_while([](const auto& it) { return it.is(journal::Fault::Kind::locked); },
-                                                kPatience, [&] { return disk_.lock(path + ".lock"); });
-        BOWLINE_TRY(lock);
-        journal::Outcome<Stored> before = read(path);
+                                                kPatience, [&] { return disk_.lock(lock_file); });
+        if (!lock) {
+            return system_error(lock.fault().message);
+        }
+        share(lock_file, S_IFREG);
+        Result<Stored> before = read(path);
         if (!before || before->revision != revision) {
             return before;
         }
-        BOWLINE_TRY(journal::replace_file(disk_, path, std::as_bytes(std::span(wanted))));
+        BOWLINE_TRY(replace(path, wanted));
         return read(path);
     }
 
     static constexpr std::chrono::milliseconds kPatience{500};
+    const std::string group_folder_;
     const std::string folder_;
     journal::PosixDisk disk_{kPatience};
 };
@@ -107,7 +215,7 @@ private:
 std::unique_ptr<RecordStore> make_etcd_store(const Config& config) { return std::make_unique<EtcdRecordStore>(config); }
 
 std::unique_ptr<RecordStore> make_folder_store(const std::string& group_folder) {
-    return std::make_unique<FolderRecordStore>(group_folder + "/replica-records");
+    return std::make_unique<FolderRecordStore>(group_folder);
 }
 
 }  // namespace bowline::engine

@@ -26,6 +26,8 @@ public:
     /// After an error, the swap may still take effect.
     virtual Result<Stored> exchange(const std::string& topic, const std::optional<std::string>& wanted,
                                     std::uint64_t revision) = 0;
+    /// Fails where a swap would, and changes no record.
+    virtual Result<void> try_write(const std::string& topic) = 0;
     /// Where that topic's text is, for an operator.
     [[nodiscard]] virtual std::string place_of(const std::string& topic) const = 0;
     /// Makes the present call and later ones return soon.

@@ -57,7 +57,36 @@ void StoreThread::run() {
     }
 }
 
-StoreAnswer StoreThread::carry_out(const StoreRequest& request) const {
+StoreAnswer StoreThread::carry_out(const StoreRequest& request) {
+    constexpr std::chrono::seconds kTryEvery(5);
+    constexpr std::chrono::seconds kTryAgainAfter(1);
+    Trial& trial = trials_[request.topic];
+    const bool is_due = trial.due <= std::chrono::steady_clock::now();
+    if (!request.wanted && !is_due && !trial.error.empty()) {
+        return {.topic = request.topic, .error = trial.error};  // after an error, a replica asks many times a second
+    }
+    StoreAnswer answer = exchange(request);
+    if (!answer.error.empty()) {
+        // Otherwise a read that succeeds would hide that swaps keep failing.
+        trial.due = request.wanted ? std::chrono::steady_clock::time_point() : trial.due;
+        return answer;
+    }
+    // News is never held back: a replica that cannot write must still learn whom to follow.
+    const bool is_news =
+        trial.told.topic.empty() || answer.revision != trial.told.revision || answer.record != trial.told.record;
+    if (request.wanted || is_news) {
+        trial.error.clear();
+        return trial.told = std::move(answer);
+    }
+    if (is_due) {
+        const Result<void> tried = store_->try_write(request.topic);
+        trial.error = tried ? "" : "a trial write has failed: " + tried.error().message;
+        trial.due = std::chrono::steady_clock::now() + (tried ? kTryEvery : kTryAgainAfter);
+    }
+    return trial.error.empty() ? answer : StoreAnswer{.topic = request.topic, .error = trial.error};
+}
+
+StoreAnswer StoreThread::exchange(const StoreRequest& request) const {
     const Result<RecordStore::Stored> stored = store_->exchange(
         request.topic, request.wanted ? std::optional(write_record(request.topic, *request.wanted)) : std::nullopt,
         request.revision);

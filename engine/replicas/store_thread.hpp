@@ -1,10 +1,13 @@
 #pragma once
 
+#include <chrono>
 #include <condition_variable>
 #include <deque>
 #include <functional>
+#include <map>
 #include <memory>
 #include <mutex>
+#include <string>
 #include <thread>
 #include <vector>
 
@@ -13,7 +16,10 @@
 
 namespace bowline::engine {
 
-/// The thread that waits for the record store, so that no message does. Thread: the owner.
+/// The thread that waits for the record store, so that no message does. A store that can be read but not written would
+/// go unnoticed until a failover needs it. So some reads are followed by a trial write, and fail if that does.
+///
+/// Thread: the owner.
 class StoreThread {
 public:
     using Answer = std::function<void(control::replicas::StoreAnswer)>;
@@ -27,11 +33,20 @@ public:
     void ask(control::replicas::StoreRequest request);
 
 private:
+    /// What is known of one topic's record.
+    struct Trial {
+        std::chrono::steady_clock::time_point due;
+        std::string error;                    ///< of the last trial write
+        control::replicas::StoreAnswer told;  ///< the last answer without an error
+    };
+
     void run();
-    [[nodiscard]] control::replicas::StoreAnswer carry_out(const control::replicas::StoreRequest& request) const;
+    [[nodiscard]] control::replicas::StoreAnswer carry_out(const control::replicas::StoreRequest& request);
+    [[nodiscard]] control::replicas::StoreAnswer exchange(const control::replicas::StoreRequest& request) const;
 
     const std::unique_ptr<RecordStore> store_;
     const Answer answer_;
+    std::map<std::string, Trial> trials_;  ///< by topic; only the thread uses them
     std::mutex mutex_;
     std::condition_variable has_work_;
     std::deque<control::replicas::StoreRequest> requests_;

@@ -2,6 +2,8 @@
 
 import base64
 import json
+import threading
+import time
 
 from cluster import Cluster
 from servers import b64, wait_for
@@ -46,3 +48,41 @@ class Replicas(Cluster):
 
     def test_a_follower_takes_over_on_dpdk_with_multicast(self):
         self.survive_a_kill(lambda host: {"multicast": "239.9.0.0/24"})
+
+    def pair(self, **keys):
+        """Returns the leader and the follower, once both are in sync."""
+        nodes = {name: self.node(name, host, device="udp", address=f"127.0.0.1:{7000 + host}",
+                                 journal=self.folder / name, replicas="orders=r1,r2", **keys)
+                 for host, name in ((1, "r1"), (2, "r2"))}
+        record = wait_for("both in sync", lambda: len((found := self.record()).get("in_sync", ())) == 2 and found)
+        return nodes.pop(record["leader"]), *nodes.values()
+
+    def takes_over(self, leader, follower):
+        leader.kill()
+        wait_for("the takeover", lambda: len(self.record()["in_sync"]) == 1 and
+                 follower.ask("replicas")["topics"][0]["leader"] == self.record()["leader"])
+
+    def test_a_swap_is_repeated_long_before_the_timeout(self):
+        """One member is dead. The other passes the first swaps to it, as to a leader, and then is slow."""
+        def lose_two_swaps(path, body):
+            if b"mod_revision" in body and next(swaps) < 2:
+                threading.Event().wait()
+            time.sleep(0.5)
+
+        dead, other, swaps = self.relay(), self.relay(), iter(range(1_000_000))
+        nodes = self.pair(etcd=f"{dead.url},{other.url}", etcd_timeout="1min", failover_after="1s")
+        dead.cut()
+        other.answer = lose_two_swaps
+        self.takes_over(*nodes)
+
+    def test_a_full_etcd_is_reported_before_a_failover_needs_it(self):
+        def errors():
+            return [node.ask("replicas")["topics"][0]["error"] or "" for node in nodes]
+
+        nodes = self.pair(failover_after="1s")
+        alarm = {"alarm": "NOSPACE", "memberID": self.etcd.answers()["header"]["member_id"]}
+        self.etcd.call("maintenance/alarm", action="ACTIVATE", **alarm)
+        wait_for("the advice", lambda: all("etcdctl alarm disarm" in error for error in errors()))
+        self.etcd.call("maintenance/alarm", action="DEACTIVATE", **alarm)
+        wait_for("the errors to end", lambda: not any(errors()))
+        self.takes_over(*nodes)
