@@ -24,7 +24,7 @@ spec:
     metadata:
       labels: {app: desk, node: feed}
     spec:
-      securityContext: {runAsNonRoot: true, runAsUser: 65534, fsGroup: 65534}
+      securityContext: {runAsNonRoot: true, runAsUser: 65534, fsGroup: 65534, fsGroupChangePolicy: OnRootMismatch}
       containers:
         - name: node
           image: bowline-desk
@@ -56,7 +56,7 @@ spec:
     metadata:
       labels: {app: desk, node: strategy-1}
     spec:
-      securityContext: {runAsNonRoot: true, runAsUser: 65534, fsGroup: 65534}
+      securityContext: {runAsNonRoot: true, runAsUser: 65534, fsGroup: 65534, fsGroupChangePolicy: OnRootMismatch}
       containers:
         - name: node
           image: bowline-desk
@@ -88,7 +88,7 @@ spec:
     metadata:
       labels: {app: desk, node: gateway}
     spec:
-      securityContext: {runAsNonRoot: true, runAsUser: 65534, fsGroup: 65534}
+      securityContext: {runAsNonRoot: true, runAsUser: 65534, fsGroup: 65534, fsGroupChangePolicy: OnRootMismatch}
       containers:
         - name: node
           image: bowline-desk

@@ -44,6 +44,7 @@ def check_compose(name, node):
 
 def check_kubernetes(name, node):
     spec = kubernetes["StatefulSet", name]["spec"]
+    assert spec["template"]["spec"]["securityContext"]["fsGroupChangePolicy"] == "OnRootMismatch"
     assert is_part_of(spec, typed["StatefulSet", name]["spec"]), f"{name} has a field that Kubernetes does not know"
     host, _, published = node["advertise"].partition(":")
     service = kubernetes["Service", host]["spec"]
