@@ -168,6 +168,8 @@ local f = {
     list_bytes = ProtoField.uint64("bowline.topic.list.journal_bytes", "Size of the journal's files", base.DEC),
     list_journal = ProtoField.uint8("bowline.topic.list.journal", "Journal", base.DEC,
         { [0] = "none", "writing", "full", "failed" }),
+    list_replicated = ProtoField.bool("bowline.topic.flags.listed_replica", "Is a replica of it", 8, nil, 1),
+    list_leads = ProtoField.bool("bowline.topic.flags.leads", "Leads it", 8, nil, 2),
     list_subscriber = ProtoField.string("bowline.topic.list.subscriber", "Subscriber"),
     list_lag = ProtoField.uint64("bowline.topic.list.lag", "Lag", base.DEC),
     list_up = ProtoField.bool("bowline.topic.flags.up", "Is up", 8, nil, 1),
@@ -1028,6 +1030,7 @@ end
 
 local topic_flags = {
     [1] = { f.topic_lists }, -- hello
+    [22] = { f.list_replicated, f.list_leads }, -- list_figures
     [23] = { f.list_up, f.list_holds, f.list_blocks, f.list_replays }, -- list_subscriber
     [T_OFFER] = { f.topic_journaled },
     [T_START] = { f.topic_prompt, f.topic_snapshot, f.topic_rewound },

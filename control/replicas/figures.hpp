@@ -6,6 +6,8 @@
 #include <utility>
 #include <vector>
 
+#include "dataplane/histogram.hpp"
+
 namespace bowline::control::replicas {
 
 /// One of this node's replicas, for operators.
@@ -34,11 +36,15 @@ struct ReplicaFigures {
     std::vector<Member> members;
 };
 
+/// From a send until its submitter learns of the commit. One submission at a time is timed.
+using CommitTimes = dataplane::SharedHistogram<0>;
+
 struct SubmitterFigures {
     std::string topic;
     std::string leader;  ///< empty: none
     std::uint64_t submitted = 0;
     std::uint64_t committed = 0;
+    CommitTimes commit_times = {};
 };
 
 struct Figures {

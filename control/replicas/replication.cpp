@@ -41,7 +41,8 @@ Figures Replication::figures() const {
         const std::optional<PeerIndex> leader = submitter->leader();
         const std::uint64_t committed = submitter->committed();
         figures.submitters.push_back({submitter->log().name, std::string(leader ? node_.name_of(*leader) : ""),
-                                      submitter->log().writer.view().next_number() - 1, committed});
+                                      submitter->log().writer.view().next_number() - 1, committed,
+                                      submitter->commit_times()});
     }
     return figures;
 }

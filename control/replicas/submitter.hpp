@@ -3,8 +3,11 @@
 #include <atomic>
 #include <cstdint>
 #include <optional>
+#include <utility>
+#include <vector>
 
 #include "control/replicas/context.hpp"
+#include "control/replicas/figures.hpp"
 #include "control/replicas/record_reader.hpp"
 #include "control/topics/leader_watch.hpp"
 
@@ -22,6 +25,11 @@ public:
     [[nodiscard]] std::uint64_t committed() const { return committed_; }
     /// The first number of this run; 0 until a leader has stated it. Any thread.
     [[nodiscard]] std::uint64_t first() const { return first_; }
+    /// Whether the leader may have forgotten earlier runs. Valid once first() is not 0. Any thread.
+    [[nodiscard]] bool is_first_uncertain() const { return is_first_uncertain_; }
+    /// The first and last number of each range that has been reported as uncertain, oldest report first.
+    [[nodiscard]] const std::vector<std::pair<std::uint64_t, std::uint64_t>>& reports() const { return reports_; }
+    [[nodiscard]] const CommitTimes& commit_times() const { return commit_times_; }
     /// The one that it submits to, if that is up. Any thread.
     [[nodiscard]] std::optional<PeerIndex> leader() const;
     [[nodiscard]] bool is_drained() const { return committed_ + 1 == log_.writer.next_number(); }
@@ -52,7 +60,7 @@ private:
     bool reconcile(std::uint64_t run, std::uint64_t last, bool may_be_forgotten, bool is_forced);
     /// Whether this node's rules let it submit to that leader.
     [[nodiscard]] bool may_use(PeerIndex peer) const;
-    void report(std::uint64_t first, std::uint64_t last, const char* why) const;
+    void report(std::uint64_t first, std::uint64_t last, const char* why);
     void advance(std::uint64_t number);
     void set_source(std::optional<PeerIndex> peer);
 
@@ -62,6 +70,7 @@ private:
     const std::uint64_t run_;
     std::atomic<std::uint64_t> committed_{0};
     std::atomic<std::uint64_t> first_{0};
+    std::atomic<bool> is_first_uncertain_{false};
     std::uint64_t logged_ = 0;  ///< the last number under its name that is known to be in the log
     std::uint64_t before_ = 0;  ///< the same, among those of earlier runs
     std::uint64_t epoch_ = 0;
@@ -71,6 +80,8 @@ private:
     bool is_denied_ = false;
     bool has_given_up_ = false;
     RecordReader local_;
+    std::vector<std::pair<std::uint64_t, std::uint64_t>> reports_;
+    CommitTimes commit_times_;
     topics::LeaderWatch watch_;
 };
 

@@ -118,7 +118,9 @@ void ListAnswering::send_topic(protocol::Time now, PeerIndex peer, const Answer&
     protocol::wire::TopicFigures figures{
         .sent = topic.front().writer.next_number() - 1,
         .age_ns = static_cast<std::uint64_t>(std::max<std::int64_t>((now - topic.born).ns(), 0)),
-        .oldest = topic.writer.view().oldest_number()};
+        .oldest = topic.writer.view().oldest_number(),
+        .is_replicated = topic.settings.role == Role::replicated,
+        .leads = topic.leader_epoch != 0};
     if (const JournalLink* const journal = topic.journal) {
         figures.oldest = std::min(figures.oldest, journal->oldest.load());
         figures.synced = std::min(figures.sent, journal->synced.load());

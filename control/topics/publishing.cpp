@@ -82,6 +82,12 @@ Topic& Publishing::add(Time now, std::string name, TopicSettings settings, std::
 // — messages —
 
 Refusal Publishing::make_any_room(Topic& topic, std::size_t size, std::optional<std::uint64_t> key) {
+    const auto grant = [&] {
+        if (topic.times_next_send()) [[unlikely]] {
+            topic.begin_timing(clock_.now());
+        }
+        return Refusal::none;
+    };
     if (topic.is_sealed) {
         return Refusal::closed;
     }
@@ -92,7 +98,7 @@ Refusal Publishing::make_any_room(Topic& topic, std::size_t size, std::optional<
         return Refusal::too_many_keys;
     }
     if (topic.writer.has_room(topic.word_for(size, key.has_value()))) {
-        return Refusal::none;
+        return grant();
     }
     if (topic.is_withheld) {
         return Refusal::held;
@@ -120,7 +126,7 @@ Refusal Publishing::make_any_room(Topic& topic, std::size_t size, std::optional<
         return Refusal::held;
     }
     topic.writer.begin_segment();
-    return Refusal::none;
+    return grant();
 }
 
 void Publishing::activate(Topic& topic) {

@@ -122,15 +122,29 @@ struct Topic {
     [[nodiscard]] bool is_private() const { return settings.role >= Role::replica_log; }
     void set_active(bool active) {
         is_active = active;
-        takes_plain_sends = active && !is_stamped && !refuses_owner;
+        takes_plain_sends = active && unstamped_below != 0 && !refuses_owner;
+    }
+    /// Makes the next send take the slow path, which sets `timed_number` and `timed_at`. So other sends pay nothing.
+    /// Only for a topic without timestamps.
+    void time_next_send() {
+        timed_number = 0;
+        unstamped_below = 0;
+        takes_plain_sends = false;
+    }
+    [[nodiscard]] bool times_next_send() const { return unstamped_below == 0 && !is_stamped; }
+    void begin_timing(protocol::Time now) {
+        timed_number = writer.next_number();
+        timed_at = now;
+        unstamped_below = message_max + 1;
+        set_active(is_active);
     }
 
     dataplane::topics::TopicWriter writer;
     const std::size_t message_max;
     const std::size_t keyed_message_max;
-    const std::size_t unstamped_below;  ///< a shorter message is allowed, and gets no timestamp
-    bool is_active = false;             ///< see dataplane::topics::ActivityRing
-    bool takes_plain_sends = false;     ///< a send has nothing to do but copy and commit
+    std::size_t unstamped_below;     ///< a shorter message is allowed, and needs neither a timestamp nor timing
+    bool is_active = false;          ///< see dataplane::topics::ActivityRing
+    bool takes_plain_sends = false;  ///< a send has nothing to do but copy and commit
     const bool is_stamped;
     bool refuses_owner = false;  ///< the application has closed it, but Senders may still have messages queued
     bool is_sealed = false;      ///< it takes no message from anybody
@@ -156,6 +170,8 @@ struct Topic {
     protocol::Time gone_at;             ///< at the latest, once it is ending
     std::uint64_t last = 0;             ///< its last number, once it is not open
     std::uint64_t leader_epoch = 0;     ///< in which this node leads it; 0: it does not
+    std::uint64_t timed_number = 0;     ///< the message that was sent at `timed_at`; 0: none
+    protocol::Time timed_at;
 };
 
 /// The private log of a topic that delivers only what is synced. The journal reads this one. The topic's own log gets

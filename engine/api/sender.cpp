@@ -4,6 +4,7 @@
 #include <bit>
 
 #include "bowline/topic.hpp"
+#include "control/replicas/submitter.hpp"
 #include "engine/api/sender_queue.hpp"
 #include "engine/api/use_topics.hpp"
 #include "engine/errors.hpp"
@@ -81,17 +82,25 @@ bool Senders::feed_topic(OpenSender& sender) {
     return sender.topic->topic.writer.next_number() != before;
 }
 
-/// `is_final`: the journal has synced all that it ever will.
+/// `is_final`: the journal has synced, or the replicas have committed, all that they ever will.
 void Senders::follow_topic(OpenSender& sender, bool is_final) {
     const control::topics::Topic& topic = sender.topic->topic;
     const std::uint64_t sent = topic.writer.next_number() - 1;
     is_final =
         is_final || (topic.journal != nullptr && topic.journal->state == control::topics::JournalLink::State::failed);
-    const std::uint64_t synced = topic.journal != nullptr ? topic.journal->synced.load() : sent;
-    if (const std::uint64_t first = std::max(synced, sender.reported) + 1; is_final && first <= sent) {
+    std::uint64_t safe = topic.journal != nullptr ? topic.journal->synced.load() : sent;
+    const control::replicas::Submitter* const submitter = sender.topic->submitter;
+    if (submitter != nullptr) {
+        for (; sender.reports_passed < submitter->reports().size(); ++sender.reports_passed) {
+            const auto [first, last] = submitter->reports()[sender.reports_passed];
+            sender.queue->on_undelivered(first, last, Certainty::uncertain);
+        }
+        safe = submitter->committed();
+    }
+    if (const std::uint64_t first = std::max(safe, sender.reported) + 1; is_final && first <= sent) {
         sender.queue->on_undelivered(first, sender.reported = sent, Certainty::uncertain);
     }
-    sender.queue->on_progress(sent, is_final ? sent : synced);
+    sender.queue->on_progress(sent, is_final ? sent : safe, submitter != nullptr);
     if (topic.refuses_owner || sender.topic->engine.stop.has_begun()) {
         sender.queue->set_status(SendStatus::closed);
     }

@@ -156,6 +156,11 @@ public:
     }
     /// The stream's messages first..last were given up.
     void on_undelivered(std::uint64_t first, std::uint64_t last, Certainty certainty) {
+        if (forgotten_.last != 0 && first <= forgotten_.last) {
+            // Which of those were this sender's is no longer known, so it reports as many as there can have been.
+            const std::uint64_t own_last = forgotten_.last - forgotten_.shift;
+            add_report({own_last - std::min(own_last - 1, forgotten_.last - first), own_last, Certainty::uncertain});
+        }
         for (const Run& run : runs_) {
             if (run.first <= last && first <= run.last) {
                 add_report({std::max(first, run.first) - run.shift, std::min(last, run.last) - run.shift, certainty});
@@ -163,8 +168,12 @@ public:
         }
     }
     /// The stream's watermarks. Reports of messages up to them have been passed to on_undelivered().
-    void on_progress(std::uint64_t acknowledged, std::uint64_t handled) {
-        while (!runs_.empty() && runs_.front().last <= handled) {
+    /// `is_revocable`: a handled message may still be given up, as by a forced leader.
+    void on_progress(std::uint64_t acknowledged, std::uint64_t handled, bool is_revocable = false) {
+        while (runs_.size() > (is_revocable ? kRevocableRuns : 0) && runs_.front().last <= handled) {
+            if (is_revocable) {
+                forgotten_ = runs_.front();
+            }
             runs_.pop_front();
         }
         publish(acknowledged_, acknowledged);
@@ -192,6 +201,8 @@ private:
         std::uint64_t last;
         std::uint64_t shift;  ///< the stream's number minus the sender's, modulo 2^64
     };
+
+    static constexpr std::size_t kRevocableRuns = 1024;
 
     using Stamp = std::int64_t;  ///< nanoseconds of the monotonic clock
 
@@ -263,6 +274,7 @@ private:
     std::atomic<std::uint64_t> acknowledged_{0};
     std::atomic<std::uint64_t> handled_{0};
     std::deque<Run> runs_;  ///< the peer's queue and ring bound it, or the topic's log
+    Run forgotten_{};       ///< the last run that has left `runs_` although it may still be given up
 };
 
 }  // namespace bowline::detail

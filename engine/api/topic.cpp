@@ -409,7 +409,8 @@ SubmitterStatus Publisher::submitter_status() const {
     const std::optional<dataplane::PeerIndex> leader = state_->submitter->leader();
     return {.first = state_->submitter->first(),
             .committed = state_->submitter->committed(),
-            .leader = leader ? detail::Access::handle(state_->engine.peers[*leader]) : Peer()};
+            .leader = leader ? detail::Access::handle(state_->engine.peers[*leader]) : Peer(),
+            .is_first_uncertain = state_->submitter->is_first_uncertain()};
 }
 
 std::string Publisher::journal_error() const try {

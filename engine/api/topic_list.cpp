@@ -63,6 +63,14 @@ ListedNode::State listed_state(const detail::EngineState& engine, const ListAski
     return state == ListAsking::State::too_old ? ListedNode::State::too_old : ListedNode::State::pending;
 }
 
+/// A replica of 0.4.0 does not say that it is one, but its topic's epoch shows it (PROTOCOL.md §15.1).
+ListedTopic::Role listed_role(const ListAsking::Entry& entry) {
+    const bool has_history = entry.epoch != 0 && entry.epoch % (1U << 16U) == 0;
+    return entry.figures.leads                          ? ListedTopic::Role::leader
+           : entry.figures.is_replicated || has_history ? ListedTopic::Role::replica
+                                                        : ListedTopic::Role::publisher;
+}
+
 ListedTopic listed_topic(const ListAsking::Entry& entry) {
     ListedTopic topic{.name = entry.name,
                       .epoch = entry.epoch,
@@ -71,7 +79,8 @@ ListedTopic listed_topic(const ListAsking::Entry& entry) {
                       .age = std::chrono::nanoseconds(entry.figures.age_ns),
                       .journal = static_cast<ListedTopic::Journal>(entry.figures.journal),
                       .synced = entry.figures.synced,
-                      .journal_bytes = entry.figures.journal_bytes};
+                      .journal_bytes = entry.figures.journal_bytes,
+                      .role = listed_role(entry)};
     topic.subscribers.reserve(entry.subscribers.size());
     for (const protocol::wire::SubscriberFigures& it : entry.subscribers) {
         topic.subscribers.push_back(
@@ -86,6 +95,12 @@ ListedTopic listed_topic(const ListAsking::Entry& entry) {
 const char* to_string(ListedTopic::Journal journal) {
     constexpr std::array kNames{"none", "writing", "full", "failed"};
     const auto index = static_cast<std::size_t>(journal);
+    return index < kNames.size() ? kNames[index] : "unknown";
+}
+
+const char* to_string(ListedTopic::Role role) {
+    constexpr std::array kNames{"publisher", "replica", "leader"};
+    const auto index = static_cast<std::size_t>(role);
     return index < kNames.size() ? kNames[index] : "unknown";
 }
 

@@ -1,3 +1,4 @@
+#include <algorithm>
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
@@ -221,11 +222,16 @@ bowline_status bowline_publisher_get_submitter_status(const bowline_publisher* p
     if (bowline::detail::is_inherited()) {
         return check_owner(*publisher->engine);
     }
+    if (status->size < sizeof *status) {  // see bowline_peer_get_status()
+        status->size = std::min(status->size, offsetof(bowline_submitter_status, is_first_uncertain));
+    }
     const bowline::SubmitterStatus known = publisher->publisher.submitter_status();
     return bowline::c_abi::fill(*status, {.size = 0,
                                           .first = known.first,
                                           .committed = known.committed,
-                                          .leader = known.leader ? known.leader.name().data() : nullptr});
+                                          .leader = known.leader ? known.leader.name().data() : nullptr,
+                                          .is_first_uncertain = known.is_first_uncertain ? 1U : 0U,
+                                          .reserved = 0});
 }
 
 bowline_status bowline_publisher_get_status(const bowline_publisher* publisher, bowline_publisher_status* status) {

@@ -12,6 +12,7 @@ using bowline::c_abi::guarded;
 using bowline::c_abi::status_of;
 
 static_assert(BOWLINE_LISTED_JOURNAL_FAILED == static_cast<int>(bowline::ListedTopic::Journal::failed));
+static_assert(BOWLINE_LISTED_ROLE_LEADER == static_cast<int>(bowline::ListedTopic::Role::leader));
 static_assert(BOWLINE_LISTED_STATE_INVALID == static_cast<int>(bowline::ListedNode::State::invalid));
 
 namespace {
@@ -51,7 +52,8 @@ void call_with_listed_node(const bowline::ListedNode& node, bowline_on_listed_no
                     .subscribers = subscribers.pointers.data(),
                     .subscriber_count = subscribers.pointers.size(),
                     .journal = static_cast<std::uint32_t>(topic.journal),
-                    .reserved = 0});
+                    .reserved = 0,
+                    .role = static_cast<std::uint64_t>(topic.role)});
     }
     const bowline_listed_node out = {.size = sizeof out,
                                      .name = node.name.c_str(),

@@ -23,6 +23,9 @@ class SenderQueue;
 /// as undelivered, for example if its message key exceeds `keys_max`. One that a failed journal has not synced is
 /// reported as uncertain.
 ///
+/// With PublishOptions::submit, a message counts as handled once it is committed. What a `submissions_uncertain` event
+/// covers is also reported as uncertain here. After a forced leader, that can include messages that were handled.
+///
 /// A Sender may outlive the engine. Messages that are queued when the Sender is destroyed are still sent.
 ///
 /// Thread: any thread, but only one at a time. Give each thread its own Sender.

@@ -137,6 +137,9 @@ typedef struct bowline_submitter_status {
     uint64_t first;     /**< the number of this process's first message; 0 until BOWLINE_EVENT_SUBMITTER_READY */
     uint64_t committed; /**< all messages up to this one are committed, or have been reported as uncertain */
     const char* leader; /**< the leader's name, valid for the engine's lifetime; NULL if there is none that is up */
+    /** 1 if the topic may have forgotten this node, so that `first` does not tell what earlier processes submitted. */
+    uint64_t is_first_uncertain;
+    uint64_t reserved; /**< 0 */
 } bowline_submitter_status;
 
 /** Fills `status`, whose `size` you must set. Without the option `submit`, all is zero. Also after the stop. Any

@@ -165,15 +165,18 @@ struct PublisherStatus {
 
 /// How far a node has got with submitting to a replicated topic. The numbers are its own, which go on from one of its
 /// processes to the next.
-struct SubmitterStatus {
+struct [[gnu::abi_tag("v2")]] SubmitterStatus {
     /// The number of this process's first message. Earlier processes with this node's name got exactly as far as the
-    /// number before it, unless the `submitter_ready` event is `uncertain`. 0 until that event.
+    /// number before it, unless `is_first_uncertain`. 0 until the `submitter_ready` event.
     std::uint64_t first = 0;
     /// All messages up to this one are committed, except those that a `submissions_uncertain` event reports.
     /// Engine::wait() returns when this number advances.
     std::uint64_t committed = 0;
     /// The leader that this node submits to. False in a condition if there is none, or if that is down.
     Peer leader = {};
+    /// The topic may have forgotten this node's name, so `first` does not tell what earlier processes have submitted.
+    /// The `submitter_ready` event is then `uncertain` too.
+    bool is_first_uncertain = false;
 };
 
 /// Space that is reserved for one message in a topic log. Write the message there to avoid a copy, then call commit().

@@ -40,6 +40,13 @@ typedef enum bowline_listed_journal {
     BOWLINE_LISTED_JOURNAL_FAILED = 3   /**< the journal has failed, and `synced` never advances again */
 } bowline_listed_journal;
 
+/** What a node is to a listed topic. Each replica of a replicated topic lists it. */
+typedef enum bowline_listed_role {
+    BOWLINE_LISTED_ROLE_PUBLISHER = 0, /**< the topic is an ordinary one */
+    BOWLINE_LISTED_ROLE_REPLICA = 1,   /**< a replica that does not lead, or one of version 0.4.0, which does not say */
+    BOWLINE_LISTED_ROLE_LEADER = 2     /**< the replica that leads */
+} bowline_listed_role;
+
 /** One topic of one publisher. For a rate, divide the difference of `sent` in two lists by that of `age_ns`. */
 typedef struct bowline_listed_topic {
     size_t size;            /**< the library's sizeof(bowline_listed_topic) */
@@ -55,6 +62,7 @@ typedef struct bowline_listed_topic {
     size_t subscriber_count; /**< the number of elements in `subscribers` */
     uint32_t journal;        /**< a bowline_listed_journal */
     uint32_t reserved;       /**< 0 */
+    uint64_t role;           /**< a bowline_listed_role */
 } bowline_listed_topic;
 
 /** How far a node has answered. */

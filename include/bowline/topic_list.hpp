@@ -29,13 +29,19 @@ struct ListedSubscriber {
 };
 
 /// One topic of one publisher.
-struct ListedTopic {
+struct [[gnu::abi_tag("v2")]] ListedTopic {
     /// The state of a topic's journal.
     enum class Journal : std::uint8_t {
         none,     ///< the topic has no journal
         writing,  ///< the journal works
         full,     ///< the disk refuses messages for now
         failed,   ///< the journal has failed, and `synced` never advances again
+    };
+    /// What the node is to the topic. Each replica of a replicated topic lists it.
+    enum class Role : std::uint8_t {
+        publisher,  ///< the topic is an ordinary one
+        replica,    ///< the node is a replica that does not lead, or one of version 0.4.0, which does not say
+        leader,     ///< the node is the replica that leads
     };
 
     std::string name = {};     ///< the topic's name
@@ -49,10 +55,11 @@ struct ListedTopic {
     std::uint64_t synced = 0;                        ///< the disk has confirmed all messages up to this one
     std::uint64_t journal_bytes = 0;                 ///< the size of the topic's journal files
     std::vector<ListedSubscriber> subscribers = {};  ///< sorted by name
+    Role role = Role::publisher;                     ///< what the node is to the topic
 };
 
 /// What one node has answered.
-struct ListedNode {
+struct [[gnu::abi_tag("v2")]] ListedNode {
     /// How far the node has answered.
     enum class State : std::uint8_t {
         answered,  ///< `topics` is complete; it is empty if the node publishes no matching topic
@@ -70,6 +77,8 @@ struct ListedNode {
 
 /// Returns the enumerator's name, such as "writing". The string is static.
 const char* to_string(ListedTopic::Journal journal);
+/// Returns the enumerator's name, such as "leader". The string is static.
+const char* to_string(ListedTopic::Role role);
 /// Returns the enumerator's name, such as "too_old". The string is static.
 const char* to_string(ListedNode::State state);
 

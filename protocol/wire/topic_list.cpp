@@ -12,6 +12,8 @@ namespace bowline::protocol::wire {
 namespace {
 
 constexpr std::size_t kListedLagBytes = 8;
+constexpr unsigned kListedReplicated = 1;
+constexpr unsigned kListedLeads = 2;
 constexpr unsigned kListedUp = 1;
 constexpr unsigned kListedHolds = 2;
 constexpr unsigned kListedBlocks = 4;
@@ -36,7 +38,12 @@ std::optional<std::string_view> decode_listed_name(const topics::Frame& frame) {
 }
 
 ListFrame encode_topic_figures(std::uint64_t serial, topics::TopicId topic, const TopicFigures& figures) {
-    ListFrame frame{.header = {.kind = topics::FrameKind::list_figures, .topic = topic, .a = serial, .b = figures.sent},
+    const unsigned flags = (figures.is_replicated ? kListedReplicated : 0) | (figures.leads ? kListedLeads : 0);
+    ListFrame frame{.header = {.kind = topics::FrameKind::list_figures,
+                               .flags = static_cast<std::uint8_t>(flags),
+                               .topic = topic,
+                               .a = serial,
+                               .b = figures.sent},
                     .length = kTopicFiguresBytes};
     std::byte* const out = storage_of(frame);
     store_le64(out, figures.age_ns);
@@ -58,7 +65,9 @@ std::optional<TopicFigures> decode_topic_figures(const topics::Frame& frame) {
                                .oldest = load_le64(in + 8),
                                .synced = load_le64(in + 16),
                                .journal_bytes = load_le64(in + 24),
-                               .journal = static_cast<JournalState>(load_u8(in + 32))};
+                               .journal = static_cast<JournalState>(load_u8(in + 32)),
+                               .is_replicated = (frame.flags & kListedReplicated) != 0,
+                               .leads = (frame.flags & kListedLeads) != 0};
     const bool is_possible = std::max({figures.sent, figures.age_ns, figures.oldest}) < topics::kNumberLimit &&
                              figures.synced <= figures.sent && figures.journal <= JournalState::failed;
     return is_possible ? std::optional(figures) : std::nullopt;

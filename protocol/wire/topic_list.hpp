@@ -25,6 +25,8 @@ struct TopicFigures {
     std::uint64_t synced = 0;
     std::uint64_t journal_bytes = 0;
     JournalState journal = JournalState::none;
+    bool is_replicated = false;
+    bool leads = false;
     bool operator==(const TopicFigures&) const = default;
 };
 inline constexpr std::size_t kTopicFiguresBytes = 33;

@@ -23,7 +23,7 @@ from ._status import PeerStatus
 from ._subscription import Subscription
 from ._subscription_status import SubscriptionStatus
 from ._symbols import symbol_key
-from ._topic_list import ListedJournal, ListedNode, ListedState, ListedSubscriber, ListedTopic
+from ._topic_list import ListedJournal, ListedNode, ListedRole, ListedState, ListedSubscriber, ListedTopic
 from ._topic_names import check_topic_name, check_topic_pattern, topic_matches
 from ._watermarks import PublisherStatus, SubmitterStatus
 
@@ -32,9 +32,9 @@ __all__ = ["BackPressured", "Change", "Claim", "Closed", "Config", "Configuratio
            "Item", "JournalEpoch", "JournalFailed",
            "JournalBatch", "MergedGap", "MergedJournalReader", "MergedMessage", "MergedRewound",
            "JournalGap", "JournalItem", "JournalLog", "JournalMessage", "JournalReader", "JournalRestarted",
-           "JournalRewound", "ListedJournal", "ListedNode", "ListedState", "ListedSubscriber", "ListedTopic",
-           "JournalState", "Member", "Message", "Peer", "PeerStatus", "Publisher", "PublisherStatus", "Report",
-           "Request", "RequestFailed", "RequestTimedOut", "Sender", "SubscriberStatus", "Subscription", "TooLarge",
-           "TooManyKeys", "TopicEvent", "TopicMessage", "TopicPosition", "View", "ViewMember", "library_path",
-           "SubmitterStatus", "SubscriptionStatus", "symbol_key",
+           "JournalRewound", "ListedJournal", "ListedNode", "ListedRole", "ListedState", "ListedSubscriber",
+           "ListedTopic", "JournalState", "Member", "Message", "Peer", "PeerStatus", "Publisher", "PublisherStatus",
+           "Report", "Request", "RequestFailed", "RequestTimedOut", "Sender", "SubscriberStatus", "Subscription",
+           "TooLarge", "TooManyKeys", "TopicEvent", "TopicMessage", "TopicPosition", "View", "ViewMember",
+           "library_path", "SubmitterStatus", "SubscriptionStatus", "symbol_key",
            "check_topic_name", "check_topic_pattern", "list_journal", "topic_matches", "version"]

@@ -30,7 +30,8 @@ class Sender:
     """A queue to one peer or topic, for any threads. It numbers its messages from 1, and may outlive the engine.
 
     They leave with the next turn of the engine, also after close(). A topic's message counts as acknowledged once it
-    is in the topic log, and as handled once the journal, if there is one, has synced it.
+    is in the topic log, and as handled once the journal, if there is one, has synced it. A submission counts as handled
+    once it is committed.
     """
 
     def __init__(self, outlet: c_void_p, queue_bytes: int, is_topic: bool = False) -> None:

@@ -8,6 +8,7 @@ from ctypes import POINTER, c_char_p, c_int64, c_size_t, c_uint32, c_uint64, c_v
 from typing import NamedTuple
 
 from ._gather import gather
+from ._grown import Grown
 from ._library import library
 
 
@@ -18,6 +19,14 @@ class ListedJournal(enum.Enum):
     WRITING = 1
     FULL = 2  # the disk refuses messages for now
     FAILED = 3
+
+
+class ListedRole(enum.Enum):
+    """What a node is to a listed topic. Each replica of a replicated topic lists it."""
+
+    PUBLISHER = 0  # the topic is an ordinary one
+    REPLICA = 1  # it does not lead, or runs version 0.4.0, which does not say
+    LEADER = 2
 
 
 class ListedState(enum.Enum):
@@ -42,9 +51,7 @@ class ListedSubscriber(NamedTuple):
     replays: bool  # it is being served from the journal
 
 
-class ListedTopic(NamedTuple):
-    """One topic of one publisher. For a rate, divide the difference of `sent` in two lists by that of `age`."""
-
+class _TopicFields(NamedTuple):
     name: str
     epoch: int
     oldest: int  # the sequence number of the oldest message that is still kept
@@ -54,6 +61,12 @@ class ListedTopic(NamedTuple):
     synced: int  # the disk has confirmed all messages up to this one
     journal_bytes: int
     subscribers: list[ListedSubscriber]  # sorted by name
+
+
+class ListedTopic(Grown, _TopicFields):
+    """One topic of one publisher. For a rate, divide the difference of `sent` in two lists by that of `age`."""
+
+    role = ListedRole.PUBLISHER
 
 
 class ListedNode(NamedTuple):
@@ -74,7 +87,7 @@ class ListedTopicStruct(ctypes.Structure):
     _fields_ = [("size", c_size_t), ("name", c_char_p), ("epoch", c_uint64), ("oldest", c_uint64), ("sent", c_uint64),
                 ("age_ns", c_int64), ("synced", c_uint64), ("journal_bytes", c_uint64),
                 ("subscribers", POINTER(POINTER(ListedSubscriberStruct))), ("subscriber_count", c_size_t),
-                ("journal", c_uint32), ("reserved", c_uint32)]
+                ("journal", c_uint32), ("reserved", c_uint32), ("role", c_uint64)]
 
 
 class ListedNodeStruct(ctypes.Structure):
@@ -90,8 +103,11 @@ def _subscriber_of(found: ListedSubscriberStruct) -> ListedSubscriber:
 
 def _topic_of(found: ListedTopicStruct) -> ListedTopic:
     subscribers = [_subscriber_of(found.subscribers[i].contents) for i in range(found.subscriber_count)]
-    return ListedTopic(found.name.decode(), found.epoch, found.oldest, found.sent, found.age_ns / 1e9,
-                       ListedJournal(found.journal), found.synced, found.journal_bytes, subscribers)
+    topic = ListedTopic(found.name.decode(), found.epoch, found.oldest, found.sent, found.age_ns / 1e9,
+                        ListedJournal(found.journal), found.synced, found.journal_bytes, subscribers)
+    if found.size > ListedTopicStruct.role.offset:
+        topic.role = ListedRole(found.role)
+    return topic
 
 
 def _node_of(found: ListedNodeStruct) -> ListedNode:

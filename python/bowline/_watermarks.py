@@ -6,6 +6,7 @@ import ctypes
 from ctypes import byref, c_char_p, c_size_t, c_uint32, c_uint64, c_void_p
 from typing import NamedTuple
 
+from ._grown import Grown
 from ._library import check, library
 
 
@@ -18,16 +19,25 @@ class PublisherStatus(NamedTuple):
     has_journal_failed: bool  # `synced` will never move again
 
 
-class SubmitterStatus(NamedTuple):
-    """The numbers are the submitter's own, which go on from one of its processes to the next."""
-
+class _SubmitterFields(NamedTuple):
     first: int  # that of this process's first message; 0 until SUBMITTER_READY
     committed: int  # all up to this one are committed, except those that SUBMISSIONS_UNCERTAIN reports
     leader: str | None  # the one that it submits to, if that is up
 
 
+class SubmitterStatus(Grown, _SubmitterFields):
+    """The numbers are the submitter's own, which go on from one of its processes to the next.
+
+    If `is_first_uncertain`, the topic may have forgotten this node, so `first` does not tell what its earlier processes
+    have submitted.
+    """
+
+    is_first_uncertain = False
+
+
 class SubmitterStatusStruct(ctypes.Structure):
-    _fields_ = [("size", c_size_t), ("first", c_uint64), ("committed", c_uint64), ("leader", c_char_p)]
+    _fields_ = [("size", c_size_t), ("first", c_uint64), ("committed", c_uint64), ("leader", c_char_p),
+                ("is_first_uncertain", c_uint64), ("reserved", c_uint64)]
 
 
 class StatusStruct(ctypes.Structure):
@@ -45,7 +55,9 @@ def read_status(publisher: c_void_p) -> PublisherStatus:
 def read_submitter_status(publisher: c_void_p) -> SubmitterStatus:
     known = SubmitterStatusStruct(ctypes.sizeof(SubmitterStatusStruct))
     check(library().bowline_publisher_get_submitter_status(publisher, byref(known)))
-    return SubmitterStatus(known.first, known.committed, known.leader.decode() if known.leader else None)
+    status = SubmitterStatus(known.first, known.committed, known.leader.decode() if known.leader else None)
+    status.is_first_uncertain = bool(known.is_first_uncertain)
+    return status
 
 
 def read_journal_error(publisher: c_void_p) -> str:

@@ -93,6 +93,7 @@ int main(void) {
         CHECK_OK(bowline_publisher_get_submitter_status(orders, &status));
     }
     CHECK(status.first == 1 && status.leader != NULL && strcmp(status.leader, "r1") == 0);
+    CHECK(status.size == sizeof status && status.is_first_uncertain == 0);
     CHECK(bowline_held_message_submitter(held, submitter) == 1 && strcmp(submitter, "r2") == 0);
     bowline_held_message_release(held);
     CHECK(bowline_publisher_get_submitter_status(orders, NULL) == BOWLINE_INVALID_ARGUMENT);

@@ -1,6 +1,7 @@
 """Replicated topics. The replicas are `bowline node` processes, and the submitters and subscribers are engines here."""
 
 import asyncio
+import json
 import os
 import pathlib
 import struct
@@ -66,6 +67,7 @@ class Replicas(Case):
                 ready, = events_in(poll_until(engine, lambda items: events_in(items, EventKind.SUBMITTER_READY)),
                                    EventKind.SUBMITTER_READY)
                 orders.wait_for_commit(orders.send(b"order"), timeout=PATIENCE)
+                self.assertIs(orders.wait_for_leader().is_first_uncertain, ready.uncertain)
                 return ready.first, ready.last, ready.uncertain
 
         replicas = self.replica("r1"), self.replica("r2")
@@ -133,6 +135,48 @@ class Replicas(Case):
         self.assertRaisesRegex(TimeoutError, "submissions 1 to 1 of 'orders'", orders.wait_for_commit, timeout=0.01)
         report, = events_in(engine.stop(0), EventKind.SUBMISSIONS_UNCERTAIN)
         self.assertEqual((report.topic, report.first, report.last, report.uncertain), ("orders", 1, 1, True))
+
+    def test_a_senders_submission_is_handled_once_it_is_committed_or_else_reported(self):
+        replicas = self.replica("r1"), self.replica("r2")
+        engine = self.node("gateway")
+        orders = engine.publish("orders", submit=True)
+        orders.send(b"so that the numbers differ", timeout=PATIENCE)
+        sender = orders.open_sender()
+        sender.send(b"committed")
+        poll_until(engine, lambda _: sender.handled() == 1)
+        self.assertEqual(orders.submitter_status().committed, 2)
+        for process in replicas:
+            process.kill()
+            process.wait()
+        sender.send(b"lost"), sender.send(b"lost")
+        poll_until(engine, lambda _: sender.acknowledged() == 3)
+        self.assertEqual((sender.handled(), sender.take_report()), (1, None))
+        engine.stop(0)
+        self.assertEqual((sender.handled(), sender.take_report(), sender.take_report(), sender.handled()),
+                         (1, bowline.Report(2, 3, True), None, 3))
+
+    def test_a_list_of_topics_shows_the_leader(self):
+        def topics(*options):
+            keys = self.keys("operator")
+            return subprocess.check_output([os.environ["BOWLINE"], "topics", "--interval", "10ms", "--timeout", "1min",
+                                            *options, *(f"-o{key}={it}" for key, it in keys.items())], text=True)
+
+        def roles():
+            engine.request_topic_list()
+            poll_until(engine, lambda _: engine.is_topic_list_complete())
+            return {node.name: topic.role.name for node in engine.topic_list() for topic in node.topics}
+
+        self.replica("r1"), self.replica("r2")
+        with self.node("feed") as engine:
+            engine.publish("prices")
+            orders = engine.publish("orders", submit=True)
+            orders.wait_for_commit(orders.send(b"one", timeout=PATIENCE), timeout=PATIENCE)
+            poll_until(engine, lambda _: roles() == {"feed": "PUBLISHER", "r1": "LEADER", "r2": "REPLICA"})
+        table = [line.split() for line in topics().splitlines()]
+        self.assertEqual([row[:3] + row[-2:] for row in table],
+                         [["TOPIC", "PUBLISHER", "SENT", "LEADER", "REPLICAS"], ["orders", "r1", "1", "r1", "r1,r2"]])
+        self.assertEqual([(it["name"], it["publisher"], it["role"]) for it in json.loads(topics("--json"))["topics"]],
+                         [("orders", "r1", "leader"), ("orders", "r2", "replica")])
 
     def test_wrong_uses_are_explained(self):
         with self.node("gateway") as engine:

@@ -105,6 +105,7 @@ class Surface(unittest.TestCase):
         self.assertEqual({it.name: it.value for it in bowline.JournalState}, enumerators("BOWLINE_JOURNAL_STATE_"))
         self.assertEqual({it.name: it.value for it in bowline.ListedState}, enumerators("BOWLINE_LISTED_STATE_"))
         self.assertEqual({it.name: it.value for it in bowline.ListedJournal}, enumerators("BOWLINE_LISTED_JOURNAL_"))
+        self.assertEqual({it.name: it.value for it in bowline.ListedRole}, enumerators("BOWLINE_LISTED_ROLE_"))
         self.assertIs(BY_STATUS[enumerators("BOWLINE_")["TOO_MANY_KEYS"]], bowline.TooManyKeys)
         self.assertIs(BY_STATUS[enumerators("BOWLINE_")["JOURNAL_FAILED"]], bowline.JournalFailed)
 

@@ -234,9 +234,13 @@ void print(const PublishedTopic& topic, const std::string& journal, bool json, s
     const Publisher publisher = topic.publisher();
     const PublisherStatus status = publisher.status();
     if (const SubmitterStatus submitted = publisher.submitter_status(); submitted.first != 0) {
-        const JsonObject line = {
-            {"topic", publisher.name()}, {"messages", topic.messages()}, {"bytes", bytes},
-            {"seconds", seconds},        {"first", submitted.first},     {"committed", submitted.committed}};
+        const JsonObject line = {{"topic", publisher.name()},
+                                 {"messages", topic.messages()},
+                                 {"bytes", bytes},
+                                 {"seconds", seconds},
+                                 {"first", submitted.first},
+                                 {"committed", submitted.committed},
+                                 {"first_uncertain", submitted.is_first_uncertain}};
         return say(
             "{}\n",
             json ? line.as_summary()

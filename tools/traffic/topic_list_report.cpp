@@ -3,6 +3,9 @@
 #include <algorithm>
 #include <array>
 #include <chrono>
+#include <map>
+#include <string_view>
+#include <tuple>
 #include <utility>
 
 #include <fmt/format.h>
@@ -35,11 +38,7 @@ std::optional<double> rate_since(const ListedNode* earlier, const ListedNode& no
            std::chrono::duration<double>(topic.age - before->age).count();
 }
 
-/// nullptr if no subscriber is behind.
-const ListedSubscriber* slowest_of(const ListedTopic& topic) {
-    const auto found = std::ranges::max_element(topic.subscribers, {}, &ListedSubscriber::lag);
-    return found != topic.subscribers.end() && found->lag != 0 ? &*found : nullptr;
-}
+bool is_replicated(const ListedTopic& topic) { return topic.role != ListedTopic::Role::publisher; }
 
 const char* yes_or_no(bool is_so) { return is_so ? "yes" : "no"; }
 
@@ -80,17 +79,56 @@ TopicListReport::TopicListReport(const std::vector<ListedNode>& earlier, const s
     std::ranges::stable_sort(rows_, {}, [](const Row& row) -> const std::string& { return row.topic->name; });
 }
 
-std::string TopicListReport::text(bool with_subscribers) const {
-    Table table({"TOPIC", "PUBLISHER", "SENT", "MSGS/S", "SUBSCRIBERS", "MAX-LAG", "SLOWEST", "JOURNAL", "UNSYNCED"});
+std::vector<TopicListReport::Line> TopicListReport::lines() const {
+    const auto rank_of = [](const Row& row) { return std::tuple(row.topic->role, row.topic->epoch, row.topic->sent); };
+    std::vector<Line> all;
+    std::map<std::string_view, std::size_t> replicated;  // the index of each one's line
     for (const Row& row : rows_) {
+        const std::size_t index =
+            is_replicated(*row.topic) ? replicated.emplace(row.topic->name, all.size()).first->second : all.size();
+        Line& line = index == all.size() ? all.emplace_back(Line{&row, {}}) : all[index];
+        line.rows.push_back(&row);
+        line.shown = rank_of(row) > rank_of(*line.shown) ? &row : line.shown;
+    }
+    return all;
+}
+
+std::string TopicListReport::text(bool with_subscribers) const {
+    const bool has_replicas = std::ranges::any_of(rows_, [](const Row& row) { return is_replicated(*row.topic); });
+    std::vector<std::string> titles = {"TOPIC",   "PUBLISHER", "SENT",    "MSGS/S",  "SUBSCRIBERS",
+                                       "MAX-LAG", "SLOWEST",   "JOURNAL", "UNSYNCED"};
+    if (has_replicas) {
+        titles.insert(titles.end(), {"LEADER", "REPLICAS"});
+    }
+    Table table(std::move(titles));
+    for (const Line& line : lines()) {
+        const Row& row = *line.shown;
         const ListedTopic& topic = *row.topic;
-        const ListedSubscriber* const slowest = slowest_of(topic);
+        std::map<std::string, std::uint64_t> lags;  // two replicas can list a subscriber that is moving
+        std::string replicas;
+        for (const Row* const part : line.rows) {
+            replicas += (replicas.empty() ? "" : ",") + part->node->name;
+            for (const ListedSubscriber& it : part->topic->subscribers) {
+                std::uint64_t& lag = lags.emplace(it.name, it.lag).first->second;
+                lag = std::min(lag, it.lag);
+            }
+        }
+        const auto slowest = std::ranges::max_element(lags, {}, [](const auto& it) { return it.second; });
         const bool has_journal = topic.journal != ListedTopic::Journal::none;
-        table.add({topic.name, row.node->name, std::to_string(topic.sent),
-                   row.rate ? fmt::format("{:.0f}", *row.rate) : "", std::to_string(topic.subscribers.size()),
-                   topic.subscribers.empty() ? "" : std::to_string(slowest != nullptr ? slowest->lag : 0),
-                   slowest != nullptr ? slowest->name : "", has_journal ? to_string(topic.journal) : "",
-                   has_journal ? std::to_string(topic.sent - topic.synced) : ""});
+        std::vector<std::string> cells = {topic.name,
+                                          row.node->name,
+                                          std::to_string(topic.sent),
+                                          row.rate ? fmt::format("{:.0f}", *row.rate) : "",
+                                          std::to_string(lags.size()),
+                                          lags.empty() ? "" : std::to_string(slowest->second),
+                                          lags.empty() || slowest->second == 0 ? "" : slowest->first,
+                                          has_journal ? to_string(topic.journal) : "",
+                                          has_journal ? std::to_string(topic.sent - topic.synced) : ""};
+        if (has_replicas) {
+            cells.push_back(topic.role == ListedTopic::Role::leader ? row.node->name : "");
+            cells.push_back(is_replicated(topic) ? replicas : "");
+        }
+        table.add(std::move(cells));
     }
     return table.empty() ? "" : table.text() + (with_subscribers ? subscribers_table() : "");
 }
@@ -122,7 +160,8 @@ std::string TopicListReport::json() const {
                           {"sent", topic.sent},
                           {"msgs_per_s", row.rate ? Json(*row.rate) : Json()},
                           {"subscribers", subscribers_json(topic)},
-                          {"journal", journal_json(topic)}});
+                          {"journal", journal_json(topic)},
+                          {"role", to_string(topic.role)}});
     }
     return json_summary({{"complete", problems().empty()}, {"nodes", std::move(nodes)}, {"topics", std::move(topics)}});
 }

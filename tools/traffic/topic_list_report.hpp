@@ -28,6 +28,13 @@ private:
         std::optional<double> rate;  ///< messages per second
     };
 
+    /// A line of the table of topics. It stands for one row, or for those of all replicas of a topic.
+    struct Line {
+        const Row* shown;  ///< the leader's, or else that of the replica that is furthest
+        std::vector<const Row*> rows;
+    };
+
+    [[nodiscard]] std::vector<Line> lines() const;
     [[nodiscard]] std::string subscribers_table() const;
 
     const std::vector<ListedNode>& nodes_;

@@ -35,6 +35,22 @@ TEST(SenderQueue, TranslatesReportsIntoTheSendersNumbers) {
     EXPECT_EQ(reported(queue), (std::vector<std::uint64_t>{4, 2, 3, 5}));
 }
 
+TEST(SenderQueue, AHandledSubmissionThatIsTakenBackIsReportedHoweverOldItIs) {
+    SenderQueue queue(4096, 100, std::make_shared<engine::Alarm>());
+    for (std::uint64_t own = 1; own <= 2000; ++own) {  // somebody else sends the odd numbers
+        ASSERT_TRUE(queue.push({}));
+        queue.feed(1, [&](std::span<const std::byte>, std::chrono::nanoseconds) {
+            return SendResult{SendStatus::accepted, 2 * own};
+        });
+        queue.on_progress(2 * own, 2 * own, true);
+    }
+    ASSERT_EQ(queue.handled(), 2000U);
+    queue.on_undelivered(3997, 4000, Certainty::uncertain);
+    EXPECT_EQ(reported(queue), (std::vector<std::uint64_t>{1999, 2000}));
+    queue.on_undelivered(1, 4000, Certainty::uncertain);
+    EXPECT_EQ(reported(queue).size(), 2000U);
+}
+
 TEST(SenderQueue, WatermarksAreInTheSendersNumbersAndWaitForReportsToBeTaken) {
     SenderQueue queue(4096, 100, std::make_shared<engine::Alarm>());
     for (const std::uint64_t number : {10U, 11U, 15U, 16U, 20U}) {
