@@ -63,10 +63,17 @@ groups:
           summary: "{{ $labels.instance }} cannot send to {{ $labels.peer }}: {{ $labels.reason }}."
           runbook: docs/operate/MONITORING.md#bowlinepeerstalled
 
+      # A packet is also declared lost if its acknowledgement is late, as when the peer's machine is overloaded. The last
+      # condition leaves out the retransmissions that a timeout has caused, or that have proved needless.
       - alert: BowlinePacketLoss
         expr: |
           rate(bowline_peer_lost_packets_total[5m]) / rate(bowline_peer_sent_packets_total[5m]) > 0.01
           and increase(bowline_peer_lost_packets_total[5m]) > 10
+          unless (
+            rate(bowline_peer_retransmits_total[5m])
+            - rate(bowline_peer_timeouts_total[5m])
+            - rate(bowline_peer_spurious_retransmits_total[5m])
+          ) / rate(bowline_peer_sent_packets_total[5m]) <= 0.01
         for: 5m
         labels:
           severity: warning
@@ -77,7 +84,8 @@ groups:
   - name: bowline-topics
     rules:
       # Either messages are waiting and the subscriber handles none, or it has disappeared. A publisher that does not
-      # poll learns of no progress, so its figures are ignored.
+      # poll learns of no progress, so its figures are ignored. The series of a subscriber whose topics were closed, or
+      # have another leader, stay at 0. A restart ends them, so a node that has no topic, or only follows, is left out.
       - alert: BowlineSubscriberStopped
         expr: |
           (
@@ -86,7 +94,14 @@ groups:
               and changes(bowline_overall_subscriber_handled_messages[1m]) == 0
             )
             or
-            (max_over_time(bowline_overall_subscriber_topics[15m]) unless bowline_overall_subscriber_topics)
+            (
+              max_over_time(bowline_overall_subscriber_topics[15m]) > 0
+              unless bowline_overall_subscriber_topics
+              unless ignoring (peer) (
+                bowline_overall_topics == 0
+                or bowline_overall_topics == count without (topic) (bowline_replica_leads == 0)
+              )
+            )
           )
           and ignoring (peer) bowline_answering == 1
         for: 1m
@@ -114,8 +129,15 @@ groups:
           summary: "A subscriber or the journal keeps {{ $labels.instance }} from publishing."
           runbook: docs/operate/MONITORING.md#bowlinepublisherbackpressured
 
+      # increase() does not see what was counted before a process's first scrape, such as a gap right at its start.
       - alert: BowlineMessagesMissed
-        expr: increase(bowline_overall_feed_messages_missed_total[5m]) > 0
+        expr: |
+          increase(bowline_overall_feed_messages_missed_total[5m]) > 0
+          or (
+            bowline_overall_feed_messages_missed_total > 0
+            unless bowline_overall_feed_messages_missed_total
+            == last_over_time(bowline_overall_feed_messages_missed_total[1h] offset 5m)
+          )
         labels:
           severity: warning
         annotations:
@@ -154,7 +176,13 @@ groups:
           runbook: docs/operate/MONITORING.md#bowlinejournalslow
 
       - alert: BowlineJournalReadErrors
-        expr: increase(bowline_overall_journal_read_errors_total[15m]) > 0
+        expr: |
+          increase(bowline_overall_journal_read_errors_total[15m]) > 0
+          or (
+            bowline_overall_journal_read_errors_total > 0
+            unless bowline_overall_journal_read_errors_total
+            == last_over_time(bowline_overall_journal_read_errors_total[1h] offset 15m)
+          )
         labels:
           severity: warning
         annotations:

@@ -1,8 +1,6 @@
 #include "engine/operate/metric_families.hpp"
 
 #include <array>
-#include <cstdint>
-#include <limits>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -39,6 +37,8 @@ constexpr std::array kPeerMetrics = {
                [](const PeerReport& p) { return number(p.connection.receive.counters.packets); }},
     PeerMetric{"bowline_peer_retransmits_total", "Data packets retransmitted.", MetricType::Counter,
                [](const PeerReport& p) { return number(p.connection.send.counters.retransmits); }},
+    PeerMetric{"bowline_peer_spurious_retransmits_total", "Retransmitted packets whose original had arrived.",
+               MetricType::Counter, [](const PeerReport& p) { return number(p.connection.send.counters.spurious); }},
     PeerMetric{"bowline_peer_lost_packets_total", "Data packets declared lost.", MetricType::Counter,
                [](const PeerReport& p) { return number(p.connection.send.counters.lost); }},
     PeerMetric{"bowline_peer_timeouts_total", "Retransmission timeouts.", MetricType::Counter,
@@ -107,21 +107,6 @@ void add_counters(std::vector<MetricFamily>& families, const Report& report) {
     }
 }
 
-// Bucket bounds are powers of two from 64 ns to 1.07 s, where the recorded counts are exact.
-ClientMetric::Histogram histogram_of(const dataplane::FlightRecorder::Durations& durations) {
-    ClientMetric::Histogram histogram;
-    histogram.sample_count = durations.count();
-    histogram.sample_sum = number(durations.sum()) / kSecond;
-    for (unsigned bits = 6; bits <= 30; ++bits) {
-        const std::uint64_t edge = std::uint64_t{1} << bits;
-        histogram.bucket.push_back(
-            {.cumulative_count = durations.count_up_to(edge), .upper_bound = number(edge) / kSecond});
-    }
-    histogram.bucket.push_back(
-        {.cumulative_count = durations.count(), .upper_bound = std::numeric_limits<double>::infinity()});
-    return histogram;
-}
-
 const char* help_of(std::string_view what) {
     return what == "rtt"          ? "Round trip times, as acknowledgements measure them."
            : what == "send_queue" ? "Time from a packet's first message to its first transmission."
@@ -140,7 +125,7 @@ void add_timings(std::vector<MetricFamily>& families, const Records& records) {
         if (!timing.peer.empty()) {
             metric.label = {{"peer", timing.peer}};
         }
-        metric.histogram = histogram_of(timing.durations);
+        metric.histogram = histogram_of(timing.durations, 6, 30);  // 64 ns to 1.07 s
         families.back().metric.push_back(std::move(metric));
     }
 }

@@ -2,8 +2,11 @@
 
 #include <algorithm>
 #include <array>
+#include <set>
+#include <string_view>
 
 #include "control/replicas/record.hpp"
+#include "dataplane/histogram.hpp"
 #include "engine/operate/known_metric.hpp"
 #include "protocol/topics/names.hpp"
 
@@ -251,6 +254,24 @@ void add_rows(std::vector<MetricFamily>& families, const std::array<KnownMetric<
     }
 }
 
+void add_commit_times(std::vector<MetricFamily>& families, const std::vector<MetricRow<SubmitterFigures>>& rows) {
+    if (rows.empty()) {
+        return;
+    }
+    MetricFamily& family = families.emplace_back(
+        MetricFamily{"bowline_submitter_commit_seconds",
+                     "Time from a send until its commit is known here, for one submission at a time.",
+                     MetricType::Histogram,
+                     {}});
+    for (const MetricRow<SubmitterFigures>& row : rows) {
+        dataplane::Histogram<0> times;
+        row.of->commit_times.add_to(times);
+        ClientMetric& metric = family.metric.emplace_back();
+        metric.label = row.labels;
+        metric.histogram = histogram_of(times, 13, 34);  // 8 µs to 17 s
+    }
+}
+
 /// A node has few replicas, so they are all shown. Of its submitters and feeds, only as many as it can have replicas.
 void add_replication(std::vector<MetricFamily>& families, const TopicsReport& report) {
     const control::replicas::Figures& figures = report.replication;
@@ -278,6 +299,7 @@ void add_replication(std::vector<MetricFamily>& families, const TopicsReport& re
     add_rows(families, kReplicaMetrics, replicas);
     add_rows(families, kMemberMetrics, members);
     add_rows(families, kSubmitterMetrics, submitters);
+    add_commit_times(families, submitters);
 }
 
 /// Neither name can contain a space.
@@ -292,28 +314,78 @@ std::size_t unlimited_series(const TopicsReport& report) {
     return series;
 }
 
-void add_overall_node(std::vector<MetricFamily>& families, const TopicsReport& report, OverallNode node) {
-    node.topics = report.published.size();
-    for (const TopicsReport::Published& topic : report.published) {
-        node.published += topic.sent;
-        node.back_pressured += topic.back_pressured;
+template <typename Of>
+std::map<std::string, std::uint64_t> counters_by_name(const std::vector<Of>& all, std::uint64_t Of::*counter) {
+    std::map<std::string, std::uint64_t> counters;
+    for (const Of& one : all) {
+        counters[one.name] = one.*counter;
     }
-    node.feeds = report.feeds.size();
+    return counters;
+}
+
+/// The topics whose subscribers are expected to stay. Those of a replica that does not lead move to the leader.
+std::set<std::string_view> topics_that_keep_subscribers(const TopicsReport& report) {
+    std::set<std::string_view> names;
+    for (const TopicsReport::Published& topic : report.published) {
+        names.insert(topic.name);
+    }
+    for (const ReplicaFigures& replica : report.replication.replicas) {
+        if (!replica.leads) {
+            names.erase(replica.topic);
+        }
+    }
+    return names;
+}
+
+}  // namespace
+
+std::uint64_t TopicMetrics::RunningSum::update(const std::map<std::string, std::uint64_t>& counters) {
+    for (const auto& [name, value] : counters) {
+        if (value != 0 || last_.contains(name)) {
+            const std::uint64_t before = std::exchange(last_[name], value);
+            sum_ += value >= before ? value - before : value;
+        }
+    }
+    return sum_;
+}
+
+void TopicMetrics::add_overall_node(std::vector<MetricFamily>& families, const TopicsReport& report,
+                                    std::uint64_t omitted_series) {
+    OverallNode node{.topics = report.published.size(),
+                     .published = sent_.update(counters_by_name(report.published, &TopicsReport::Published::sent)),
+                     .back_pressured = back_pressured_.update(
+                         counters_by_name(report.published, &TopicsReport::Published::back_pressured)),
+                     .feeds = report.feeds.size(),
+                     .omitted_series = omitted_series};
+    std::map<std::string, std::uint64_t> missed;
     for (const TopicsReport::Feed& feed : report.feeds) {
         node.open_feeds += feed.state == "open" ? 1U : 0U;
+        missed[pair_name(feed.name, feed.publisher)] = feed.missed;
     }
+    node.missed = missed_.update(missed);
     add_rows(families, kOverallNodeMetrics, {{&node, {}}});
 }
 
-void add_overall_subscribers(std::vector<MetricFamily>& families, const TopicsReport& report) {
+/// The series of a subscriber that has left a topic end, which raises an alert. If the topic has left the subscriber
+/// instead, they stay, at 0.
+void TopicMetrics::add_overall_subscribers(std::vector<MetricFamily>& families, const TopicsReport& report) {
     std::map<std::string, OverallSubscriber> by_peer;
     for (const TopicsReport::Published& topic : report.published) {
         for (const TopicsReport::Subscriber& subscriber : topic.subscribers) {
             OverallSubscriber& overall = by_peer[subscriber.peer];
-            ++overall.topics;
+            std::vector<std::string>& read = topics_read_[subscriber.peer];
+            read.resize(overall.topics++);
+            read.push_back(topic.name);
             overall.blocked_topics += subscriber.blocks ? 1U : 0U;
             overall.handled += subscriber.handled;
             overall.max_lag = std::max(overall.max_lag, subscriber.lag);
+        }
+    }
+    const std::set<std::string_view> kept = topics_that_keep_subscribers(report);
+    for (auto& [peer, read] : topics_read_) {
+        std::erase_if(read, [&kept](const std::string& topic) { return !kept.contains(topic); });
+        if (read.empty()) {
+            by_peer.try_emplace(peer);
         }
     }
     std::vector<MetricRow<OverallSubscriber>> rows;
@@ -323,24 +395,24 @@ void add_overall_subscribers(std::vector<MetricFamily>& families, const TopicsRe
     add_rows(families, kOverallSubscriberMetrics, rows);
 }
 
-void add_overall_journal(std::vector<MetricFamily>& families, const TopicsReport& report) {
-    if (report.journals.empty()) {
+void TopicMetrics::add_overall_journal(std::vector<MetricFamily>& families, const TopicsReport& report) {
+    has_had_journal_ = has_had_journal_ || !report.journals.empty();
+    if (!has_had_journal_) {
         return;
     }
-    OverallJournal overall;
-    for (const TopicsReport::Journal& journal : report.journals) {
+    using Journal = TopicsReport::Journal;
+    OverallJournal overall{
+        .written_bytes = written_bytes_.update(counters_by_name(report.journals, &Journal::written_bytes)),
+        .skipped = skipped_.update(counters_by_name(report.journals, &Journal::skipped)),
+        .read_errors = read_errors_.update(counters_by_name(report.journals, &Journal::read_errors))};
+    for (const Journal& journal : report.journals) {
         overall.full_topics += journal.state == "full" ? 1U : 0U;
         overall.failed_topics += journal.state == "failed" ? 1U : 0U;
         overall.bytes += journal.bytes;
-        overall.written_bytes += journal.written_bytes;
         overall.max_sync_lag_ns = std::max(overall.max_sync_lag_ns, journal.sync_lag_ns);
-        overall.skipped += journal.skipped;
-        overall.read_errors += journal.read_errors;
     }
     add_rows(families, kOverallJournalMetrics, {{&overall, {}}});
 }
-
-}  // namespace
 
 void TopicMetrics::add_to(std::vector<MetricFamily>& families, const TopicsReport& report, SeriesLimit::Time now) {
     update_limits(report, now);
@@ -377,8 +449,7 @@ void TopicMetrics::add_to(std::vector<MetricFamily>& families, const TopicsRepor
 
     const std::size_t series = topics.size() * kTopicMetrics.size() + subscribers.size() * kSubscriberMetrics.size() +
                                feeds.size() * kFeedMetrics.size() + journals.size() * kJournalMetrics.size();
-    add_overall_node(families, report,
-                     {.missed = count_missed(report), .omitted_series = unlimited_series(report) - series});
+    add_overall_node(families, report, unlimited_series(report) - series);
     add_overall_subscribers(families, report);
     add_overall_journal(families, report);
     add_replication(families, report);
@@ -415,19 +486,6 @@ void TopicMetrics::update_limits(const TopicsReport& report, SeriesLimit::Time n
         }
     }
     feeds_.update(feeds, now);
-}
-
-std::uint64_t TopicMetrics::count_missed(const TopicsReport& report) {
-    for (const TopicsReport::Feed& feed : report.feeds) {
-        if (feed.missed != 0) {
-            missed_[pair_name(feed.name, feed.publisher)] = feed.missed;
-        }
-    }
-    std::uint64_t sum = 0;
-    for (const auto& [feed, missed] : missed_) {
-        sum += missed;
-    }
-    return sum;
 }
 
 }  // namespace bowline::engine

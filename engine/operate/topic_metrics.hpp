@@ -31,17 +31,39 @@ public:
     void add_to(std::vector<prometheus::MetricFamily>& families, const TopicsReport& report, SeriesLimit::Time now);
 
 private:
+    /// The sum of a counter of each topic. It never falls, because Prometheus would take that for a restart, and count
+    /// the rest again. So it remembers every name whose counter has been above 0, as the topic manager does.
+    class RunningSum {
+    public:
+        /// Takes the present counters by name, and returns the sum. One that has fallen has begun anew.
+        std::uint64_t update(const std::map<std::string, std::uint64_t>& counters);
+
+    private:
+        std::map<std::string, std::uint64_t> last_;
+        std::uint64_t sum_ = 0;
+    };
+
     [[nodiscard]] bool is_listed(const std::string& topic) const;
     void update_limits(const TopicsReport& report, SeriesLimit::Time now);
-    std::uint64_t count_missed(const TopicsReport& report);
+    void add_overall_node(std::vector<prometheus::MetricFamily>& families, const TopicsReport& report,
+                          std::uint64_t omitted_series);
+    void add_overall_subscribers(std::vector<prometheus::MetricFamily>& families, const TopicsReport& report);
+    void add_overall_journal(std::vector<prometheus::MetricFamily>& families, const TopicsReport& report);
 
     std::vector<std::string> patterns_;
     SeriesLimit published_{kPublishedMax};
     SeriesLimit subscribers_{kSubscribersMax};
     SeriesLimit feeds_{kFeedsMax};
-    /// For each feed that has had a gap. A cancelled feed stays, because Prometheus would take a smaller sum for a
-    /// restart, and count the rest again. The topic manager limits the number of feeds over the engine's life.
-    std::map<std::string, std::uint64_t> missed_;
+    RunningSum sent_;
+    RunningSum back_pressured_;
+    RunningSum missed_;
+    RunningSum written_bytes_;
+    RunningSum skipped_;
+    RunningSum read_errors_;
+    bool has_had_journal_ = false;
+    /// For every peer that has been a subscriber: the topics that it read when it was last seen, and that are still
+    /// waiting for it.
+    std::map<std::string, std::vector<std::string>> topics_read_;
 };
 
 }  // namespace bowline::engine
