@@ -30,7 +30,7 @@ local topic_kinds = {
     [20] = "list", [21] = "list_topic", [22] = "list_figures", [23] = "list_subscriber", [24] = "list_end",
     [30] = "lead", [32] = "replica_status", [33] = "follow", [34] = "replica_state", [35] = "replica_start",
     [36] = "submitter_join", [37] = "submitter_leave", [38] = "resume", [39] = "submitter_start", [40] = "committed",
-    [41] = "submitter_denied",
+    [41] = "submitter_denied", [42] = "resigned", [43] = "repair_request", [44] = "repair",
 }
 local T_OFFER, T_START, T_OPEN, T_CLOSE = 2, 3, 8, 10 -- a subscriber sends the kinds from T_OPEN to T_CLOSE
 

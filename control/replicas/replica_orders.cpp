@@ -222,7 +222,7 @@ std::string Replica::trouble() const {
             name_);
     }
     if (!store_error_.empty()) {
-        return "its record cannot be read, so no replica can take over, join or be evicted: " + store_error_;
+        return "its record cannot be read or changed, so no replica can take over, join or be evicted: " + store_error_;
     }
     if (std::string others = trouble_with_others(); !others.empty()) {
         return others;

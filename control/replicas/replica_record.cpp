@@ -53,7 +53,8 @@ void Replica::take_record(Time now, Record record) {
     if (record_->epoch > epoch_) {
         enter_epoch(now, record_->epoch);
         if (record_->leader == name_ && record_->process == process_ && is_in_sync && is_permitted_) {
-            leading_.emplace(Leading{.since = now, .reached_at = now, .advanced_at = now, .damages = repair_.damages()});
+            leading_.emplace(
+                Leading{.since = now, .reached_at = now, .advanced_at = now, .damages = repair_.damages()});
             std::ranges::for_each(others_, [now](Other& other) { other.advanced_at = now; });
         }
     }

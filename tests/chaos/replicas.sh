@@ -5,7 +5,7 @@ chaos=$(dirname "$0")
 source "$chaos/../e2e/lib.sh"
 need_bowline
 need_root "network namespaces"
-need_command ip nft etcd
+need_command curl ip nft etcd
 unshare --net true || leave_out "needs namespaces, which this kernel or container refuses"
 
-BOWLINE=$BOWLINE python3 -B "$chaos/replica_driver.py" "$work" "$@"
+BOWLINE=$BOWLINE unshare --mount python3 -B "$chaos/replica_driver.py" "$work" "$@"

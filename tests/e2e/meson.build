@@ -58,6 +58,8 @@ e2e_seconds = {
   'reload': 60,
   'replay': 120,
   'replicas': 300,
+  'replicas_files': 400,
+  'replicas_orders': 400,
   'replicas_page': 200,
   'replicas_released': 1800,
   'replicas_upgrade': 1800,

@@ -2,38 +2,13 @@
 # Replicated topics on one machine, as an operator meets them. Needs no root. With `quick`, only the first steps.
 source "$(dirname "$0")/lib.sh"
 source "$(dirname "$0")/feed.sh"
+source "$(dirname "$0")/replica_set.sh"
 need_bowline
 need_command curl
 examples=${EXAMPLES:-$build_root/examples}
 list=r1,r2,r3
 failover=1min
 
-on_group() {
-    exec "$BOWLINE" "${@:2}" --device "host:$work/group" --name "$1" -o suspect_after=1min
-}
-replica() {
-    start "$1" on_group "$1" node --json -o "control_socket=$work/$1.sock" -o "journal=$work/$1" \
-        -o "replicas=orders=$list" -o "failover_after=$failover" "${@:2}"
-    await_node "$1"
-}
-ctl() {
-    "$BOWLINE" ctl --socket "$work/$1.sock" "${@:2}"
-}
-# shows NODE REGEX: whether its answer to `replicas` matches.
-shows() {
-    [[ $(ctl "$1" replicas --json) =~ $2 ]]
-}
-await_in_sync() {
-    local name
-    for name in "${@:2}"; do
-        wait_for 60 "$name to be in sync" shows "$1" "\"name\":\"$name\",\"up\":true,\"in_sync\":true"
-    done
-}
-# refuses NODE WORDS COMMAND…
-refuses() {
-    ! ctl "$1" "${@:3}" 2>"$work/refusal" || fail "$1 has accepted '${*:3}'"
-    grep -qF -- "$2" "$work/refusal" || fail "expected '$2', found: $(cat "$work/refusal")"
-}
 # orders FIRST LAST: submits those, and waits until the subscriber has them.
 orders() {
     pour gateway seq "$1" "$2"
@@ -151,11 +126,8 @@ for name in r1 r2 r4; do
     replica "$name"
 done
 wait_for 60 "the explanation" shows r1 'no in-sync copy is left'
-last_of() {
-    ctl "$1" replicas | awk -v name="$1" '$2 == name && $3 ~ /^(yes|no)$/ { print $5, name }'
-}
-furthest=$(for name in r1 r2 r4; do last_of "$name"; done | sort -n | tail -n 1)
-ctl "${furthest#* }" force-leader orders >/dev/null
+best=$(ctl r1 replicas | awk '$NF == "best" { print $2 }')
+ctl "$best" force-leader orders >/dev/null
 echo 8003 | (on_group gateway pub orders --lines --submit)
 (on_group late sub orders --lines --from first --count 8003) | cmp - <(seq 8003)
 

@@ -200,6 +200,10 @@ void print_verdict(const JournalLog& log, const journal::Verdict& verdict) {
     for (const std::string& remark : verdict.remarks) {
         fmt::print("  {}\n", protocol::printable(remark));
     }
+    if (!verdict.is_sound() && log.publisher == journal::kReplicaPublisher) {
+        fmt::print("  to fetch damaged messages from the other replicas, run `bowline ctl repair {}` on this one\n",
+                   protocol::printable(log.topic));
+    }
     print_other_files(verdict.other_files, "  ");
     static_cast<void>(std::fflush(stdout));  // the next log may take minutes
 }
