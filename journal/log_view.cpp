@@ -168,10 +168,14 @@ Outcome<std::uint64_t> LogView::approach(Segment& segment, std::uint64_t number)
     return segment.approach(*to, [&](const BatchHeader& header) { return header.first <= number; });
 }
 
-Outcome<std::uint64_t> LogView::number_at(std::uint64_t time_ns) const {
+std::uint64_t LogView::clock_for(std::uint64_t time_ns) const {
     // A caller that asks for a time in the future disagrees with the clock. Then the clock corrects no timestamp.
     const std::optional<ClockReading> clocks = file_.disk().read_clocks();
-    const std::uint64_t now_ns = clocks && !is_in_future(time_ns, clocks->wall_ns) ? clocks->wall_ns : UINT64_MAX;
+    return clocks && !is_in_future(time_ns, clocks->wall_ns) ? clocks->wall_ns : UINT64_MAX;
+}
+
+Outcome<std::uint64_t> LogView::number_at(std::uint64_t time_ns) const {
+    const std::uint64_t now_ns = clock_for(time_ns);
     std::uint64_t oldest = head_.oldest;
     std::uint64_t first = head_.first;
     for (const ClockStep& step : head_.clock_steps) {

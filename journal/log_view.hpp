@@ -50,6 +50,8 @@ public:
     /// The first number whose batch is not older than `time_ns`. A timestamp that is still in the future counts as
     /// corrected_time().
     Outcome<std::uint64_t> number_at(std::uint64_t time_ns) const;
+    /// The present time, as a search for `time_ns` uses it to recognize timestamps in the future.
+    [[nodiscard]] std::uint64_t clock_for(std::uint64_t time_ns) const;
 
 private:
     explicit LogView(HeadFile file) : file_(std::move(file)) {}

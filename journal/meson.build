@@ -36,6 +36,7 @@ journal_lib = static_library('bowline-journal',
   files(
     'format.cpp',
     'reader.cpp',
+    'reader_send_times.cpp',
     'recorder/log_copy.cpp',
     'segment.cpp',
     'writer.cpp',

@@ -26,7 +26,9 @@ void Reader::seek(std::uint64_t number) {
 
 Outcome<std::uint64_t> Reader::number_at(std::uint64_t time_ns) {
     BOWLINE_TRY(refresh());
-    return view_.number_at(time_ns);
+    return head().has_send_times && !protocol::mutated(protocol::Mutant::r22_time_of_copy)
+               ? number_by_send_time(time_ns)
+               : view_.number_at(time_ns);
 }
 
 Outcome<Item> Reader::next(std::span<std::byte> buffer) {

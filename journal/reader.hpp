@@ -52,7 +52,8 @@ public:
     void respect_delivery() { respects_delivery_ = true; }
     /// Any number; the work is done by next(). One that retention has removed gives a gap.
     void seek(std::uint64_t number);
-    /// The first number whose batch is not older than `time_ns`, or the end. It does not move the reader.
+    /// The first number that is not older than `time_ns`, or the end. A message without a send time has the time of its
+    /// batch. It does not move the reader.
     Outcome<std::uint64_t> number_at(std::uint64_t time_ns);
     /// A buffer of kBatchBytesMax is always enough. Its content is undefined outside Item::records.
     Outcome<Item> next(std::span<std::byte> buffer);
@@ -72,6 +73,7 @@ private:
     /// Nothing: the reader has only moved.
     using Step = std::optional<Item>;
 
+    Outcome<std::uint64_t> number_by_send_time(std::uint64_t time_ns);
     Outcome<Step> step(std::span<std::byte> buffer);
     /// For a replica's log: replaces a gap, or its end, by what a patch has.
     Outcome<Item> patch(Item gap, std::span<std::byte> buffer);

@@ -192,8 +192,9 @@ private:
     /// topic.
     struct Search {
         protocol::topics::Frame open;
-        const JournalLink::Reader* reader;
+        JournalLink::Reader* reader;
         std::uint64_t key_set;
+        std::uint64_t truncations = 0;  ///< of the files, when the reader was asked
     };
     /// A peer whose present stream has said hello.
     struct Greeting {

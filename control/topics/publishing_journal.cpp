@@ -45,8 +45,10 @@ void Publishing::search(Topic& topic, PeerIndex peer, const protocol::topics::Fr
     ++reader.asked;
     bells_.is_awaited = true;
     const auto flags = static_cast<std::uint8_t>(open.flags & ~protocol::topics::kOpenEpoch);
-    searches_[{peer, topic.id}] = {
-        {.kind = open.kind, .flags = flags, .topic = open.topic, .a = open.a}, &reader, key_set};
+    searches_[{peer, topic.id}] = {{.kind = open.kind, .flags = flags, .topic = open.topic, .a = open.a},
+                                   &reader,
+                                   key_set,
+                                   topic.journal->truncations};
 }
 
 void Publishing::send_epochs(const Topic& topic, PeerIndex peer, std::uint64_t serial) {
@@ -96,15 +98,25 @@ void Publishing::answer_searches(protocol::Time now) {
     for (auto next = searches_.begin(); next != searches_.end();) {
         auto [key, found] = *next++;  // a copy, since it is erased
         Topic& topic = *at(key.second);
-        if (found.reader != nullptr ? found.reader->answered == found.reader->asked
-                                    : found.open.b <= topic.writer.next_number()) {
-            if (found.reader != nullptr) {
-                found.open.b = std::min(found.reader->found.load(), topic.writer.next_number());
-            }
-            searches_.erase(key);
-            open(now, topic, key.first, found.open, found.key_set);
-            look_at_closing();
+        if (found.reader != nullptr && found.reader->answered != found.reader->asked) {
+            continue;
         }
+        if (found.reader != nullptr && found.truncations != topic.journal->truncations) {
+            searches_.at(key).truncations = topic.journal->truncations;
+            ++found.reader->asked;
+            bells_.is_awaited = true;
+            continue;
+        }
+        // A replica's files are ahead of what it offers, and what lies between may be older than the time.
+        const std::uint64_t number = found.reader != nullptr ? found.reader->found.load() : found.open.b;
+        if (number > topic.writer.next_number() &&
+            (found.reader == nullptr || topic.settings.role == Role::replicated)) {
+            continue;
+        }
+        found.open.b = std::min(number, topic.writer.next_number());
+        searches_.erase(key);
+        open(now, topic, key.first, found.open, found.key_set);
+        look_at_closing();
     }
 }
 

@@ -21,41 +21,10 @@ void MergeTrack::seek(std::uint64_t number) {
     unread_ = number;
 }
 
-journal::Outcome<std::uint64_t> MergeTrack::number_at(std::int64_t time_ns, std::vector<std::byte>& scratch) {
-    auto number = reader_->head().has_send_times
-                      ? bisect_send_times(time_ns, scratch)
-                      : reader_->number_at(static_cast<std::uint64_t>(std::max<std::int64_t>(time_ns, 0)));
+journal::Outcome<std::uint64_t> MergeTrack::number_at(std::int64_t time_ns) {
+    auto number = reader_->number_at(static_cast<std::uint64_t>(std::max<std::int64_t>(time_ns, 0)));
     reader_->close_file();
     return number;
-}
-
-// The files are ordered by the recorder's clock, which may differ from the publisher's by any amount.
-journal::Outcome<std::uint64_t> MergeTrack::bisect_send_times(std::int64_t time_ns, std::vector<std::byte>& scratch) {
-    using Kind = journal::Item::Kind;
-    std::uint64_t low = std::max(log_->oldest, reader_->head().first);
-    for (std::uint64_t high = log_->newest + 1; low < high;) {
-        const std::uint64_t middle = low + (high - low) / 2;
-        reader_->seek(middle);
-        journal::Outcome<journal::Item> item = reader_->next_growing(scratch);
-        while (item && item->kind == Kind::gap && item->first < high) {
-            item = reader_->next_growing(scratch);
-        }
-        BOWLINE_TRY(item);
-        const std::uint64_t end = item->kind == Kind::batch ? std::min(high, item->first + item->count) : 0;
-        const std::byte* record = item->records.data();
-        const auto batch_ns = static_cast<std::int64_t>(item->time_ns);
-        std::uint64_t number = item->first;
-        for (; number < end && protocol::topics::stamp_of(record).value_or(batch_ns) < time_ns; ++number) {
-            record += protocol::topics::word_of(record).size();
-        }
-        if (number == item->first) {
-            high = middle;
-        } else {
-            low = number;  // a gap that follows may be of that time
-            high = number < end ? number : high;
-        }
-    }
-    return low;
 }
 
 void MergeTrack::keep(journal::Item item) {

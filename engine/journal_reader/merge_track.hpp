@@ -31,7 +31,7 @@ public:
     MergeTrack(const JournalLog& log, std::unique_ptr<journal::Reader> reader, Budget budget);
 
     /// The first number whose time is at least `time_ns`. It does not move the track.
-    journal::Outcome<std::uint64_t> number_at(std::int64_t time_ns, std::vector<std::byte>& scratch);
+    journal::Outcome<std::uint64_t> number_at(std::int64_t time_ns);
     void seek(std::uint64_t number);
 
     /// Whether the window has a next item. The calls below need one.
@@ -60,7 +60,6 @@ private:
     void enter_run();
     /// Adds as much of `item` as belongs to the log and fits the window.
     void keep(journal::Item item);
-    journal::Outcome<std::uint64_t> bisect_send_times(std::int64_t time_ns, std::vector<std::byte>& scratch);
 
     const JournalLog* log_;
     std::unique_ptr<journal::Reader> reader_;

@@ -286,7 +286,7 @@ Result<void> MergedJournalReader::seek(std::chrono::system_clock::time_point tim
     }
     std::vector<std::uint64_t> numbers;
     for (engine::journal_reader::MergeTrack& track : state_->tracks) {
-        const auto number = track.number_at(std::chrono::nanoseconds(time.time_since_epoch()).count(), state_->scratch);
+        const auto number = track.number_at(std::chrono::nanoseconds(time.time_since_epoch()).count());
         if (!number) {
             return engine::system_error(number.fault().message);
         }

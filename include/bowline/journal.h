@@ -178,7 +178,7 @@ bowline_status bowline_journal_reader_next_batch(bowline_journal_reader* reader,
  * it has not been written yet, the next entry is BOWLINE_ENTRY_END.
  */
 bowline_status bowline_journal_reader_seek(bowline_journal_reader* reader, uint64_t number);
-/** Moves to the first stored message that was journaled at or after `time_ns`, or to the end if there is none. */
+/** Moves to the first stored message that was sent, or else journaled, at or after `time_ns`, or to the end. */
 bowline_status bowline_journal_reader_seek_time(bowline_journal_reader* reader, int64_t time_ns);
 /** Calls `on_log` once, with the current journal log as it was when the reader opened it. */
 bowline_status bowline_journal_reader_log(const bowline_journal_reader* reader, bowline_on_journal_log on_log,

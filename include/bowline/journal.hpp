@@ -177,7 +177,8 @@ public:
     /// Moves to message `number`. Sequence numbers start at 1. If the message is no longer kept, next() returns a gap.
     /// If it has not been written yet, next() returns `end`.
     Result<void> seek(std::uint64_t number);
-    /// Moves to the first stored message that was journaled at or after `time`, or to the end if there is none.
+    /// Moves to the first stored message whose time is at or after `time`, or to the end if there is none. That is its
+    /// send time if it has one, and otherwise the time at which it was journaled.
     Result<void> seek(std::chrono::system_clock::time_point time);
 
     /// Describes the journal log as it was when the reader opened it. A `restarted` entry replaces the description.

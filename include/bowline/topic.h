@@ -235,8 +235,8 @@ typedef enum bowline_from {
     /** At the oldest message that is still kept. With BOWLINE_BEHIND_REPLAY, this includes the journal. */
     BOWLINE_FROM_FIRST = 1,
     /**
-     * At the first message that was journaled at or after `since_ns`. Without a journal, this is the same as
-     * BOWLINE_FROM_FIRST.
+     * At the first message whose time is at or after `since_ns`. That is its send time if it has one, and otherwise the
+     * time at which it was journaled. Without a journal, this is the same as BOWLINE_FROM_FIRST.
      */
     BOWLINE_FROM_TIME = 2
 } bowline_from;

@@ -80,8 +80,9 @@ struct [[gnu::abi_tag("v2")]] PublishOptions {
 enum class From : std::uint8_t {
     now,    ///< at the next message to be published
     first,  ///< at the oldest message that is still kept; with Behind::replay, this includes the journal
-    /// At the first message that was journaled at or after `since`, or at the next message if there is none. Without a
-    /// journal, this is the same as `first`.
+    /// At the first message whose time is at or after `since`, or at the next message if there is none. That is its
+    /// send time if it has one, and otherwise the time at which it was journaled. Without a journal, this is like
+    /// `first`.
     time,
 };
 

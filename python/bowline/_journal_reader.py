@@ -96,7 +96,7 @@ class JournalReader(Reading[JournalMessage, _Report]):
                 return
 
     def seek(self, start: int | datetime) -> None:
-        """Goes to that number, or to the first message that the journal took at or after that time.
+        """Goes to that number, or to the first message that was sent, or else journaled, at or after that time.
 
         What is no longer kept comes as a gap. A time without a zone is local.
         """

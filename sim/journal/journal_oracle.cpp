@@ -374,8 +374,15 @@ std::string TopicOracle::check_time(const LogRecord& log, const Subscription& su
         return write.wall_ns >= since && (write.wall_ns <= time_of_day(subscription.made + disk.clock.lowest_error) ||
                                           time_of_day(write.at + disk.clock.lowest_error) >= since);
     };
+    const auto is_stamped = [](const auto& entry) { return entry.second.is_stamped; };
+    if (disk.clock.was_read_wrong && std::ranges::any_of(log.messages, is_stamped)) {
+        return {};  // the send times and the journal's are of different clocks
+    }
+    const auto time_of = [](const MessageRecord& message) {
+        return message.is_stamped ? time_of_day(message.published) : message.write->wall_ns;
+    };
     for (const auto& [number, message] : messages_in(log.messages, 1, start - 1)) {
-        if (is_kept(message) && is_wanted(*message.write)) {
+        if (is_kept(message) && (message.is_stamped ? time_of(message) >= since : is_wanted(*message.write))) {
             return fmt::format("it starts at {}, although {} is not older than it asks", start, number);
         }
     }
@@ -383,9 +390,8 @@ std::string TopicOracle::check_time(const LogRecord& log, const Subscription& su
     const auto known = subscription.settled.find({log.node, log.name});
     const std::uint64_t settled = known != subscription.settled.end() ? known->second : 0;
     const auto first = log.messages.find(start);
-    const bool is_too_old = first != log.messages.end() && is_kept(first->second) &&
-                            first->second.write->wall_ns < since && !disk.clock.had_small_step && start <= settled &&
-                            !is_harmed(disk, log);
+    const bool is_too_old = first != log.messages.end() && is_kept(first->second) && time_of(first->second) < since &&
+                            !disk.clock.had_small_step && start <= settled && !is_harmed(disk, log);
     return is_too_old ? fmt::format("it starts at {}, which is older than it asks", start) : "";
 }
 

@@ -42,6 +42,7 @@ struct MessageRecord {
     std::shared_ptr<const WriteRecord> write = {};
     bool is_excused = false;  ///< the journal has left it out, or removed it, with a right to
     bool is_written = false;  ///< `write` has succeeded
+    bool is_stamped = false;  ///< with the true time of day at `published`
 };
 
 /// The system clock of a machine.

@@ -333,8 +333,9 @@ void TopicEnd::publish(Time local, Job& job) {
         fill_content(
             {.incarnation = job.own.id, .number = topic.writer.next_number()},
             {topic.writer.message_of(protocol::topics::RecordWord::of(deed.size, key.has_value())), deed.size});
-        world_.oracle.on_publish(job.own.id, manager_.publishing().commit(topic, deed.size, key, (local - Time()).ns()),
-                                 deed.size, key);
+        const auto stamp = static_cast<std::int64_t>(time_of_day(world_.clock.now()));
+        world_.oracle.on_publish(job.own.id, manager_.publishing().commit(topic, deed.size, key, stamp), deed.size,
+                                 key);
         ++job.done;
         job.due = local + deed.every;
     }
@@ -395,7 +396,12 @@ void TopicEnd::poll(Time local) {
 }
 
 void TopicEnd::handle(const topics::Item& item) {
-    if (replicas_ != nullptr && replicas_->handle(item)) {
+    const topics::Feed* const feed = item.label != 0 && item.label < topics::kOwnLabel
+                                         ? &manager_.subscribing().feeds().at(item.label - 1)
+                                         : nullptr;
+    if (feed != nullptr && feed->is_replicated && world_.oracle.wants(options_.node, feed->name)) {
+        world_.oracle.on_replicated_item(options_.node, *feed, item);
+    } else if (replicas_ != nullptr && replicas_->handle(item)) {
         // It has an oracle of its own.
     } else if (item.kind == topics::Item::Kind::subscription_denied ||
                item.kind == topics::Item::Kind::publisher_denied) {

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "protocol/topics/names.hpp"
+#include "protocol/topics/records.hpp"
 #include "sim/content.hpp"
 #include "sim/trace.hpp"
 
@@ -34,7 +35,8 @@ LogId TopicOracle::on_open(NodeId node, const topics::Topic& topic) {
 
 void TopicOracle::on_publish(LogId id, std::uint64_t number, std::size_t size, std::optional<std::uint64_t> key) {
     LogRecord& log = logs_[id - 1];
-    log.messages[++log.last] = {.log = id, .size = size, .key = key, .published = clock_.now()};
+    log.messages[++log.last] = {
+        .log = id, .size = size, .key = key, .published = clock_.now(), .is_stamped = log.topic->is_stamped};
     if (number != log.last) {
         fail(log.node, fmt::format("message {} of {} got the number {}", log.last, log.name, number));
     }
@@ -244,6 +246,24 @@ const LogRecord* TopicOracle::log_of(NodeId node, std::string_view name, std::ui
 bool TopicOracle::is_epoch_list_of(const LogRecord& log, const std::vector<topics::JournalLink::Epoch>& told) {
     const auto is_same = [](const auto& a, const auto& b) { return a.epoch == b.epoch && a.first == b.first; };
     return log.topic == nullptr || !log.journal || std::ranges::equal(told, log.topic->journal->epochs, is_same);
+}
+
+/// ReplicaOracle checks the messages, so this is only about where a subscription begins.
+void TopicOracle::on_replicated_item(NodeId node, const topics::Feed& feed, const Item& item) {
+    const Subscription& subscription = *earliest_for(node, feed.name);
+    Reading& read = readings_[{node, node, std::string(feed.name)}];
+    if (!item.is_message()) {
+        return;
+    }
+    const bool is_keyed = item.kind == Item::Kind::keyed_message;
+    const std::int64_t sent_ns =
+        protocol::topics::stamp_of(item.bytes - protocol::topics::RecordWord::of(0, is_keyed).message_offset())
+            .value_or(0);
+    if (read.messages.empty() && sent_ns < subscription.interest.since.value_or(0) &&
+        feed.from == protocol::topics::kFromTime) {
+        fail(node, fmt::format("in {}, it starts at {}, which is older than it asks", feed.name, item.number));
+    }
+    append(read.messages, {item.number, item.number});
 }
 
 void TopicOracle::on_item(NodeId node, NodeId publisher, const topics::Feed& feed, const Item& item) {

@@ -118,6 +118,10 @@ public:
     void on_keys_added(NodeId node, std::uint64_t id, std::span<const std::uint64_t> keys, std::uint64_t version);
     void on_keys_removed(NodeId node, std::uint64_t id, std::span<const std::uint64_t> keys);
     void on_item(NodeId node, NodeId publisher, const control::topics::Feed& feed, const control::topics::Item& item);
+    /// Whether a subscription of the node matches the name.
+    [[nodiscard]] bool wants(NodeId node, std::string_view name) const { return earliest_for(node, name) != nullptr; }
+    /// on_item() for a replicated topic that the node wants().
+    void on_replicated_item(NodeId node, const control::topics::Feed& feed, const control::topics::Item& item);
 
     /// What a subscription has returned as its positions, at any moment.
     void on_positions(NodeId node, const std::string& pattern, const std::vector<control::topics::Position>& positions);
