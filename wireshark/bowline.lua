@@ -26,7 +26,7 @@ local WHOLE, FIRST_FRAGMENT, MIDDLE, LAST = 0, 1, 2, 3
 local close_reasons = { [1] = "idle", [2] = "orderly stop", [3] = "excluded" }
 local topic_kinds = {
     "hello", "offer", "start", "refuse", "records", "part", "ask", "open", "progress", "close", "epochs",
-    [16] = "source", [17] = "cast", [18] = "uncast",
+    [15] = "age", [16] = "source", [17] = "cast", [18] = "uncast",
     [20] = "list", [21] = "list_topic", [22] = "list_figures", [23] = "list_subscriber", [24] = "list_end",
     [30] = "lead", [32] = "replica_status", [33] = "follow", [34] = "replica_state", [35] = "replica_start",
     [36] = "submitter_join", [37] = "submitter_leave", [38] = "resume", [39] = "submitter_start", [40] = "committed",

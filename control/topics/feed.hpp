@@ -117,6 +117,12 @@ struct Feed {
     std::uint64_t known_epoch = 0;
     std::uint64_t known_next = 0;
     std::int64_t since = 0;  ///< with kFromTime
+    // These count if it `is_from_now`.
+    protocol::Time subscribed_at;
+    protocol::Time born;       ///< the topic, on our clock, and not before the truth
+    std::uint8_t repeats = 0;  ///< of its open, since the last offer
+
+    bool is_from_now = false;  ///< its subscription gave it neither a position nor a start in the past
     std::uint64_t serial = 0;
     std::uint64_t from = 0;      ///< as in the `open` frame
     std::uint64_t stops_at = 0;  ///< the number after the last, once the publisher has said that it is stopping

@@ -114,6 +114,7 @@ const std::string* TopicManager::find_rival(const Interest& interest) const {
 }
 
 void TopicManager::begin_replication(replicas::Host host) {
+    publishing_.set_wall_clock(host.wall_ns);
     owned_replication_ = std::make_unique<replicas::Replication>(
         replicas::Context{std::move(host), outbox_, publishing_, guard_, items_, name_of_, clock_,
                           std::vector<bool>(inputs_.size() + 1, true)});
@@ -596,6 +597,9 @@ bool TopicManager::dispatch_control(Time now, PeerIndex peer, const Frame& frame
         case FrameKind::ask:
         case FrameKind::epochs:
             return subscribing_.on_answer(peer, frame);
+        case FrameKind::age:
+            subscribing_.on_age(now, peer, frame);
+            return true;
         case FrameKind::open:
             return publishing_.on_open(now, peer, frame);
         case FrameKind::close:

@@ -48,7 +48,7 @@ std::optional<protocol::topics::TopicId> Publishing::next_id() const {
 
 Topic& Publishing::add(Time now, std::string name, TopicSettings settings, std::span<std::byte> memory,
                        std::uint64_t epoch, const Journaling& journaling) {
-    for (std::pmr::vector<Topic*>* const topics : {&active_, &topics_, &slots_}) {
+    for (std::pmr::vector<Topic*>* const topics : {&active_, &timed_, &topics_, &slots_}) {
         topics->reserve(protocol::topics::kTopicsMax);
     }
     Topic& topic = made_.emplace_back(next_id().value(), static_cast<Label>(kOwnLabel + made_.size()), std::move(name),
@@ -58,6 +58,9 @@ Topic& Publishing::add(Time now, std::string name, TopicSettings settings, std::
     topic.is_withheld = topic.settings.role == Role::replicated || topic.settings.role == Role::submissions;
     if (!topic.is_private()) {
         topics_.push_back(slots_[topic.id] = &topic);
+    }
+    if (topic.settings.role == Role::plain) {
+        topic.early_times.reserve();
     }
     if (journaling.link != nullptr) {
         journaled_.push_back(&topic);
@@ -130,6 +133,16 @@ Refusal Publishing::make_any_room(Topic& topic, std::size_t size, std::optional<
 }
 
 void Publishing::activate(Topic& topic) {
+    if (topic.settings.role == Role::plain) {
+        topic.early_times.mark(clock_.now(topic.born) - topic.born, topic.writer.next_number() - 1);
+    }
+    if (topic.early_times.wants_every_poll()) {
+        timed_.push_back(&topic);
+        deadline_ = Time();
+    }
+    if (topic.is_active) {
+        return topic.set_active(true);
+    }
     if (topic.next_at_last_look == 0 || !protocol::mutated(protocol::Mutant::r19_idle_stays_idle)) {
         topic.writer.activate(activity_ring_, topic.id);
     }
@@ -290,7 +303,7 @@ void Publishing::on_liveness(Time now, PeerIndex peer, bool is_up) {
     }
 }
 
-Reading Publishing::reading_for(const Topic& topic, const Frame& open) {
+Reading Publishing::reading_for(const Topic& topic, const Frame& open, std::uint64_t now_at) {
     const bool wants_latest = (open.flags & protocol::topics::kOpenLatest) != 0;
     const std::uint64_t next = topic.writer.next_number();
     const std::uint64_t keyed = wants_latest && !protocol::mutated(protocol::Mutant::r18_joins_without_keys)
@@ -298,9 +311,10 @@ Reading Publishing::reading_for(const Topic& topic, const Frame& open) {
                                     : next;
     const bool wants_replay = topic.journal != nullptr && (open.flags & protocol::topics::kOpenReplay) != 0;
     if (open.b == protocol::topics::kFromNow) {
-        return {.first = keyed,
+        const std::uint64_t live = std::min(now_at, next);
+        return {.first = std::min(keyed, live),
                 .wants_latest = wants_latest,
-                .snapshot_end = keyed != next ? next : 0,
+                .snapshot_end = keyed < live ? live : 0,
                 .wants_replay = wants_replay};
     }
     const std::uint64_t oldest = std::min({keyed, topic.writer.view().oldest_number(),
@@ -336,14 +350,18 @@ bool Publishing::on_open(Time now, PeerIndex peer, const Frame& asked) {
     outbox_.set_barred(peer, topic.id, false);
     searches_.erase({peer, topic.id});
     if (asked.b == protocol::topics::kFromTime) {
-        search(topic, peer, asked, key_set);
+        search(topic, peer, asked, key_set, static_cast<std::int64_t>(word_in(asked.bytes, 0)));
+    } else if (is_extended && !has_word && asked.bytes.size() >= 8 * protocol::topics::kTimedOpenWords &&
+               !protocol::mutated(protocol::Mutant::r15_now_is_birth)) {
+        open_from_now(now, topic, peer, asked, key_set);
     } else if (!defer(topic, peer, asked, key_set)) {
         open(now, topic, peer, asked, key_set);
     }
     return true;
 }
 
-void Publishing::open(Time now, Topic& topic, PeerIndex peer, Frame frame, std::uint64_t key_set) {
+void Publishing::open(Time now, Topic& topic, PeerIndex peer, Frame frame, std::uint64_t key_set,
+                      std::uint64_t now_at) {
     const std::uint8_t rewound = topic.journal != nullptr ? place_in_journal(topic, frame) : 0;
     auto found = topic.subscribers.find(peer);
     const bool succeeds_holder = found != topic.subscribers.end() && found->second.has_died && found->second.holds;
@@ -352,7 +370,7 @@ void Publishing::open(Time now, Topic& topic, PeerIndex peer, Frame frame, std::
         topic.subscribers.erase(found);
         found = topic.subscribers.end();
     }
-    Reading reading = reading_for(topic, frame);
+    Reading reading = reading_for(topic, frame, now_at);
     if (found == topic.subscribers.end()) {
         const auto is_listed = [](const auto& entry) { return entry.second.is_listed; };
         if (topic.subscribers.size() >= topic.settings.subscribers_max &&
@@ -579,14 +597,20 @@ bool Publishing::tend_holds(Time now, Topic& topic) {
 
 void Publishing::on_deadline(Time now) {
     if (look_at_ <= now) {
-        std::erase_if(active_, [](Topic* topic) {
+        std::erase_if(active_, [this, now](Topic* topic) {
             const std::uint64_t next = topic->writer.next_number();
             topic->set_active(std::exchange(topic->next_at_last_look, next) != next);
             topic->is_active ? topic->writer.stay_active() : topic->writer.retire();
+            topic->early_times.mark(now - topic->born, next);
+            if (topic->early_times.wants_every_poll()) {
+                timed_.push_back(topic);
+            }
             return !topic->is_active;
         });
         look_at_ = active_.empty() ? Time::never() : now + kRetireAfter;
     }
+    std::ranges::for_each(timed_, &Topic::mark_next_send);
+    timed_.clear();
     deadline_ = look_at_;
     std::erase_if(held_, [&](protocol::topics::TopicId id) { return !tend_holds(now, *at(id)); });
     std::erase_if(closing_, [&](Topic* topic) { return continue_closing(now, *topic); });
@@ -616,7 +640,8 @@ bool Publishing::is_drained() const {
             return (entry.second.is_up || entry.second.holds) && entry.second.handled + 1 != topic.writer.next_number();
         };
         const auto may_come = [this](PeerIndex peer) { return greeted_.contains(peer) && !down_.contains(peer); };
-        return std::ranges::none_of(topic.subscribers, is_behind) && std::ranges::none_of(topic.unaware, may_come);
+        return std::ranges::none_of(topic.subscribers, is_behind) && std::ranges::none_of(topic.unaware, may_come) &&
+               !is_being_opened(topic);
     };
     return std::ranges::none_of(closing_, is_ending) && std::ranges::all_of(topics_, [&](const Topic* each) {
                const Topic& topic = *each;

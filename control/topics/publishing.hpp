@@ -76,6 +76,8 @@ public:
     void close(Topic& topic);
 
     void set_clock(const ExactClock& clock) { clock_ = clock; }
+    /// In ns since 1970. A replicated topic needs it.
+    void set_wall_clock(std::function<std::int64_t()> read) { wall_ns_ = std::move(read); }
 
     Hooks hooks;
 
@@ -118,7 +120,7 @@ public:
     /// With `key`, the record also becomes the newest of that.
     std::uint64_t commit_record(Topic& topic, protocol::topics::RecordWord word, std::optional<std::uint64_t> key) {
         const std::uint64_t number = key ? topic.writer.commit_keyed(word, *key) : topic.writer.commit(word);
-        if (!topic.is_active) [[unlikely]] {
+        if (!topic.skips_activation) [[unlikely]] {
             activate(topic);
         }
         return number;
@@ -189,13 +191,15 @@ public:
 private:
     using RecordWord = protocol::topics::RecordWord;
     /// An opening from a time, until the journal has found the number. Without a reader, one that is ahead of the
-    /// topic.
+    /// topic, or with kToBeRepeated one that the subscriber has been asked to repeat.
     struct Search {
         protocol::topics::Frame open;
         JournalLink::Reader* reader;
         std::uint64_t key_set;
         std::uint64_t truncations = 0;  ///< of the files, when the reader was asked
+        std::uint64_t now_from = 0;     ///< not 0: it is from now, which is this number or a later one
     };
+    static constexpr std::uint64_t kToBeRepeated = UINT64_MAX;
     /// A peer whose present stream has said hello.
     struct Greeting {
         std::size_t offered = 0;  ///< it has been told of the topics below this id
@@ -230,13 +234,20 @@ private:
     [[gnu::noinline]] void activate(Topic& topic);
     bool send_offers(protocol::Time now, PeerIndex peer, WorkBudget& budget);
     void offer(protocol::Time now, Topic& topic, PeerIndex peer);
-    [[nodiscard]] static dataplane::topics::Reading reading_for(const Topic& topic,
-                                                                const protocol::topics::Frame& open);
+    [[nodiscard]] static dataplane::topics::Reading reading_for(const Topic& topic, const protocol::topics::Frame& open,
+                                                                std::uint64_t now_at);
     /// Turns what an opening asks of a journal into a number. Returns the flags that this adds to the start.
     static std::uint8_t place_in_journal(const Topic& topic, protocol::topics::Frame& open);
-    void search(Topic& topic, PeerIndex peer, const protocol::topics::Frame& open, std::uint64_t key_set);
-    /// Answers an open that has been checked.
-    void open(protocol::Time now, Topic& topic, PeerIndex peer, protocol::topics::Frame frame, std::uint64_t key_set);
+    Search& search(Topic& topic, PeerIndex peer, const protocol::topics::Frame& open, std::uint64_t key_set,
+                   std::int64_t since_ns);
+    /// Answers an open that has been checked. `now_at`: the number that kFromNow stands for, if that is not the next.
+    void open(protocol::Time now, Topic& topic, PeerIndex peer, protocol::topics::Frame frame, std::uint64_t key_set,
+              std::uint64_t now_at = UINT64_MAX);
+    /// For an open that says when its subscription was made. See publishing_from_now.cpp.
+    void open_from_now(protocol::Time now, Topic& topic, PeerIndex peer, protocol::topics::Frame frame,
+                       std::uint64_t key_set);
+    /// Whether the open of a peer that is up will soon be answered.
+    [[nodiscard]] bool is_being_opened(const Topic& topic) const;
     void run_cursor(const Topic& topic, PeerIndex peer, dataplane::topics::Reading reading, const SubscriberKeys* keys);
     [[nodiscard]] const SubscriberKeys* key_set_of(PeerIndex peer, std::uint64_t id) const;
     void pass_journal_events(Topic& topic);
@@ -282,6 +293,7 @@ private:
     std::vector<Item>& items_;
     NameOf name_of_;
     ExactClock clock_;
+    std::function<std::int64_t()> wall_ns_;
     std::pmr::memory_resource* memory_;
     std::deque<Topic> made_;  ///< by label. A closed one stays, because the application has its name and its handle
     std::pmr::vector<Topic*> topics_{memory_};
@@ -296,6 +308,7 @@ private:
     std::size_t peers_owed_offers_ = 0;
     std::pmr::set<PeerIndex> openers_{memory_};  ///< they have asked for some topic; no other peer is in a Topic
     std::pmr::vector<Topic*> active_{memory_};   ///< with room for all
+    std::pmr::vector<Topic*> timed_{memory_};    ///< their first message after the next poll gets a mark
     std::pmr::set<protocol::topics::TopicId> held_{memory_};  ///< a hold may have to be timed
     protocol::Time look_at_ = protocol::Time::never();        ///< whether the active ones still are
     protocol::Time deadline_ = protocol::Time::never();

@@ -89,7 +89,9 @@ bool Publishing::is_read_to_end(const Topic& topic) const {
     return std::ranges::none_of(topic.unaware, is_up) &&
            std::ranges::none_of(
                greeted_, [&](const auto& entry) { return entry.second.offered <= topic.id && is_up(entry.first); }) &&
-           std::ranges::none_of(searches_, [&](const auto& entry) { return entry.first.second == topic.id; }) &&
+           std::ranges::none_of(
+               searches_,
+               [&](const auto& entry) { return entry.first.second == topic.id && is_up(entry.first.first); }) &&
            std::ranges::none_of(topic.subscribers, [&](const auto& entry) {
                return entry.second.is_listed && entry.second.handled + 1 < topic.writer.next_number();
            });
@@ -191,6 +193,7 @@ bool Publishing::continue_closing(Time now, Topic& topic) {
         std::erase(journaled_, &topic);
     }
     hooks.release(topic);
+    topic.early_times.release();
     topic.phase = Phase::closed;
     free_ids_.push_back(topic.id);
     if (topic.settings.role == Role::plain || topic.settings.role == Role::submissions) {

@@ -39,16 +39,17 @@ std::uint8_t Publishing::place_in_journal(const Topic& topic, protocol::topics::
     return protocol::topics::kStartRewound;
 }
 
-void Publishing::search(Topic& topic, PeerIndex peer, const protocol::topics::Frame& open, std::uint64_t key_set) {
+Publishing::Search& Publishing::search(Topic& topic, PeerIndex peer, const protocol::topics::Frame& open,
+                                       std::uint64_t key_set, std::int64_t since_ns) {
     JournalLink::Reader& reader = topic.journal->reader(peer, memory_);
-    reader.since = static_cast<std::int64_t>(protocol::wire::load_le64(open.bytes.data()));
+    reader.since = since_ns;
     ++reader.asked;
     bells_.is_awaited = true;
     const auto flags = static_cast<std::uint8_t>(open.flags & ~protocol::topics::kOpenEpoch);
-    searches_[{peer, topic.id}] = {{.kind = open.kind, .flags = flags, .topic = open.topic, .a = open.a},
-                                   &reader,
-                                   key_set,
-                                   topic.journal->truncations};
+    return searches_[{peer, topic.id}] = {{.kind = open.kind, .flags = flags, .topic = open.topic, .a = open.a},
+                                          &reader,
+                                          key_set,
+                                          topic.journal->truncations};
 }
 
 void Publishing::send_epochs(const Topic& topic, PeerIndex peer, std::uint64_t serial) {
@@ -108,14 +109,15 @@ void Publishing::answer_searches(protocol::Time now) {
             continue;
         }
         // A replica's files are ahead of what it offers, and what lies between may be older than the time.
-        const std::uint64_t number = found.reader != nullptr ? found.reader->found.load() : found.open.b;
+        const std::uint64_t number =
+            found.reader != nullptr ? std::max(found.reader->found.load(), found.now_from) : found.open.b;
         if (number > topic.writer.next_number() &&
             (found.reader == nullptr || topic.settings.role == Role::replicated)) {
             continue;
         }
-        found.open.b = std::min(number, topic.writer.next_number());
+        found.open.b = found.now_from != 0 ? protocol::topics::kFromNow : std::min(number, topic.writer.next_number());
         searches_.erase(key);
-        open(now, topic, key.first, found.open, found.key_set);
+        open(now, topic, key.first, found.open, found.key_set, number);
         look_at_closing();
     }
 }

@@ -23,6 +23,13 @@ constexpr Duration kPromptProgress = Duration::us(200);
 constexpr Duration kLazyProgress = Duration::ms(100);
 constexpr std::size_t kFewFeeds = 32;
 constexpr Duration kAskNeighboursAgain = Duration::us(200);
+/// How often an open from now is repeated, in the hope of an `age` that arrives sooner than the offer did.
+constexpr std::uint8_t kOpenRepeatsMax = 2;
+
+/// Of an `offer` or an `age`.
+Duration age_in(const Frame& frame) {
+    return Duration::ns(static_cast<std::int64_t>(std::min(frame.b, std::uint64_t{1} << 62U)));
+}
 
 /// Whether a start takes back numbers before the application's position (R23).
 bool is_rollback(const Feed& feed, const Frame& start) {
@@ -66,6 +73,7 @@ Subscribing::Subscribing(Outbox& outbox, PermissionGuard& guard, Neighbours& nei
 
 std::uint64_t Subscribing::subscribe(Time now, Interest interest) {
     const std::uint64_t id = ++last_id_;
+    polled_at_ = now;
     if (interest.selects()) {
         select(id, interest);
     }
@@ -176,8 +184,8 @@ bool Subscribing::on_offer(Time now, PeerIndex peer, const Frame& frame) {
     while (source.offers.size() <= frame.topic) {
         source.offers.push_back({.name = std::pmr::string(memory_)});
     }
-    const Duration age = Duration::ns(static_cast<std::int64_t>(std::min(frame.b, std::uint64_t{1} << 62U)));
-    source.offers[frame.topic] = {std::pmr::string(name, memory_), frame.a, clock_.now(now) - age,
+    polled_at_ = now;
+    source.offers[frame.topic] = {std::pmr::string(name, memory_), frame.a, clock_.now(now) - age_in(frame),
                                   (frame.flags & protocol::topics::kOfferJournaled) != 0};
     source.offers[frame.topic].is_replicated = (frame.flags & protocol::topics::kOfferReplicated) != 0;
     consider(peer, frame.topic);
@@ -240,6 +248,8 @@ void Subscribing::accept(Feed& feed, TopicId topic, std::uint64_t subscription) 
     feed.topic = topic;
     feed.is_offered = true;
     feed.is_journaled = offer.is_journaled;
+    feed.born = offer.born;
+    feed.repeats = 0;
     if (feed.subscription == 0 || feed.is_detached ||
         (feed.epoch != offer.epoch && !protocol::mutated(protocol::Mutant::r15_epoch_ignored))) {
         begin(feed, offer, subscription);
@@ -258,7 +268,7 @@ void Subscribing::begin(Feed& feed, const Offer& offer, std::uint64_t subscripti
     const auto given = std::ranges::find_if(interest.positions, [&](const Position& position) {
         return position.topic == std::string_view(feed.name) && position.publisher == name_of_(feed.publisher);
     });
-    if (feed.subscription == 0) {
+    if (feed.subscription == 0 || (feed.is_from_now && !feed.has_started())) {
         feed.known_next = 0;
         feed.was_journaled = false;
     } else if (feed.has_started()) {
@@ -269,6 +279,8 @@ void Subscribing::begin(Feed& feed, const Offer& offer, std::uint64_t subscripti
         feed.known_epoch = given->epoch;
         feed.known_next = given->next;
     }
+    feed.is_from_now = feed.known_next == 0 && !interest.from_first && !interest.since;
+    feed.subscribed_at = made;
     const bool is_young =
         feed.subscription != 0 || (offer.born >= made && !protocol::mutated(protocol::Mutant::r15_young_log_from_now));
     if (feed.known_next != 0) {
@@ -329,7 +341,9 @@ void Subscribing::send_open(Feed& feed) {
     const bool is_extended = outbox_.knows_symbols(feed.peer);
     const std::uint64_t from = feed.has_started() ? feed.next : feed.from;
     const bool names_epoch = !feed.has_started() && feed.is_journaled && feed.known_next != 0;
+    const bool is_timed = is_extended && feed.is_from_now && !feed.has_started();
     const auto flags = static_cast<std::uint8_t>(
+        (is_timed && feed.repeats < kOpenRepeatsMax ? protocol::topics::kOpenMayRepeat : 0) |
         (feed.wants_latest ? protocol::topics::kOpenLatest : 0) |
         (wants_epochs_ && feed.is_journaled && !feed.has_started() ? protocol::topics::kOpenEpochList : 0) |
         (outbox_.multicast_context() != nullptr && !feed.shared ? protocol::topics::kOpenMulticast : 0) |
@@ -337,10 +351,25 @@ void Subscribing::send_open(Feed& feed) {
         (feed.wants_replay ? protocol::topics::kOpenReplay : 0) | (names_epoch ? protocol::topics::kOpenEpoch : 0) |
         (is_extended ? protocol::topics::kOpenExtended : 0));
     const std::array words{names_epoch ? feed.known_epoch : static_cast<std::uint64_t>(feed.since), feed.epoch,
-                           feed.selection != nullptr && feed.selection->is_filtered_remotely ? feed.subscription : 0};
-    const std::size_t count = is_extended ? 3 : names_epoch || from == protocol::topics::kFromTime ? 1 : 0;
+                           feed.selection != nullptr && feed.selection->is_filtered_remotely ? feed.subscription : 0,
+                           static_cast<std::uint64_t>((feed.subscribed_at - feed.born).ns()),
+                           static_cast<std::uint64_t>((clock_.now(polled_at_) - feed.subscribed_at).ns())};
+    const std::size_t count = is_timed                                             ? protocol::topics::kTimedOpenWords
+                              : is_extended                                        ? 3
+                              : names_epoch || from == protocol::topics::kFromTime ? 1
+                                                                                   : 0;
     outbox_.send(feed.peer, {.kind = FrameKind::open, .flags = flags, .topic = feed.topic, .a = feed.serial, .b = from},
                  FrameWords(std::span(words).first(count)).bytes());
+}
+
+void Subscribing::on_age(Time now, PeerIndex peer, const Frame& frame) {
+    Feed* const feed = feed_of(peer, frame.topic);
+    if (feed != nullptr && feed->serial == frame.a && feed->state == Feed::State::opening && feed->is_offered) {
+        polled_at_ = now;
+        feed->born = earlier(feed->born, clock_.now(now) - age_in(frame));
+        feed->repeats = feed->repeats < kOpenRepeatsMax ? static_cast<std::uint8_t>(feed->repeats + 1) : feed->repeats;
+        send_open(*feed);
+    }
 }
 
 bool Subscribing::on_answer(PeerIndex peer, const Frame& frame) {
@@ -678,6 +707,7 @@ bool Subscribing::continue_progress(Time now) {
 
 void Subscribing::on_deadline(Time now) {
     budget_.refill(now);
+    polled_at_ = now;
     if (owing_seen_ == 0) {
         next_round_at_ = Time::never();
     }

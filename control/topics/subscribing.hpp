@@ -149,6 +149,7 @@ public:
     void on_stopped(PeerIndex peer);
     bool on_offer(protocol::Time now, PeerIndex peer, const protocol::topics::Frame& frame);
     bool on_answer(PeerIndex peer, const protocol::topics::Frame& frame);
+    void on_age(protocol::Time now, PeerIndex peer, const protocol::topics::Frame& frame);
     /// `records` and `part`, whose bytes last until release().
     bool on_data(PeerIndex peer, const protocol::topics::Frame& frame);
     /// `source`, `cast` and `uncast`.
@@ -405,6 +406,7 @@ private:
     std::size_t handed_out_ = 0;      ///< how many it has added, if they are being timed
     protocol::Time handed_out_at_;
     ExactClock clock_;
+    protocol::Time polled_at_;  ///< stands in for that clock if there is none
 };
 
 }  // namespace bowline::control::topics

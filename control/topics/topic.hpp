@@ -14,6 +14,7 @@
 #include <utility>
 #include <vector>
 
+#include "control/topics/early_times.hpp"
 #include "control/topics/item.hpp"
 #include "control/topics/journal_link.hpp"
 #include "dataplane/topics/cursor.hpp"
@@ -109,7 +110,8 @@ struct Topic {
           journal(link),
           denied(records),
           declined(records),
-          unaware(records) {}
+          unaware(records),
+          early_times(records) {}
 
     /// The topic to which the application sends: this one, or its stage.
     [[nodiscard]] Topic& front();
@@ -121,7 +123,7 @@ struct Topic {
     }
     [[nodiscard]] bool is_private() const { return settings.role >= Role::replica_log; }
     void set_active(bool active) {
-        is_active = active;
+        is_active = skips_activation = active;
         takes_plain_sends = active && unstamped_below != 0 && !refuses_owner;
     }
     /// Makes the next send take the slow path, which sets `timed_number` and `timed_at`. So other sends pay nothing.
@@ -138,12 +140,15 @@ struct Topic {
         unstamped_below = message_max + 1;
         set_active(is_active);
     }
+    /// The next message goes through Publishing::activate(), which marks its time.
+    void mark_next_send() { skips_activation = takes_plain_sends = false; }
 
     dataplane::topics::TopicWriter writer;
     const std::size_t message_max;
     const std::size_t keyed_message_max;
     std::size_t unstamped_below;     ///< a shorter message is allowed, and needs neither a timestamp nor timing
     bool is_active = false;          ///< see dataplane::topics::ActivityRing
+    bool skips_activation = false;   ///< it is active, and its next message needs no mark
     bool takes_plain_sends = false;  ///< a send has nothing to do but copy and commit
     const bool is_stamped;
     bool refuses_owner = false;  ///< the application has closed it, but Senders may still have messages queued
@@ -172,6 +177,7 @@ struct Topic {
     std::uint64_t leader_epoch = 0;     ///< in which this node leads it; 0: it does not
     std::uint64_t timed_number = 0;     ///< the message that was sent at `timed_at`; 0: none
     protocol::Time timed_at;
+    EarlyTimes early_times;  ///< only of Role::plain
 };
 
 /// The private log of a topic that delivers only what is synced. The journal reads this one. The topic's own log gets

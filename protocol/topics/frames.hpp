@@ -35,6 +35,8 @@ enum class FrameKind : std::uint8_t {
     // These and the five from `keys` on go only to a peer whose hello has kHelloSymbols.
     end = 13,      ///< the topic is closed. a: epoch. b: the number after its last
     end_ack = 14,  ///< a: epoch. flags: as in the `end`
+    // From a publisher, after kOpenMayRepeat.
+    age = 15,  ///< the subscriber is to open again. a: serial. b: the topic's age in ns
     // From a publisher, after kOpenMulticast.
     source = 16,  ///< the topic has a channel. a: what its packets name as their source. b: the log's size in bytes
     cast = 17,    ///< the channel goes on from here. a: with this packet
@@ -129,6 +131,12 @@ inline constexpr std::uint8_t kHelloReplicas = 8;    ///< the node knows replica
 inline constexpr std::uint8_t kOfferReplicated = 2;  ///< other nodes offer the same messages under the same numbers
 /// A flag of `hello`: the node answers the `ask` of a replica with an `end_ack`.
 inline constexpr std::uint8_t kHelloAnswersAsk = 16;
+
+/// An extended `open` from now has two more words: the least age that the topic can have had when the subscription was
+/// made, as an i64, and the subscription's age. Both are in ns.
+inline constexpr std::size_t kTimedOpenWords = 5;
+/// A flag of such an `open`: the publisher may answer with `age`.
+inline constexpr std::uint8_t kOpenMayRepeat = 128;
 
 inline constexpr std::size_t kFrameHeaderBytes = 24;
 

@@ -24,6 +24,7 @@ TopicEnd::TopicEnd(TopicWorld& world, Options options, const protocol::Settings&
                [this](dataplane::PeerIndex peer) { return std::string_view(world_.names[node_of(peer)]); }) {
     world_.ends[options_.node] = this;
     begin_with_permissions();
+    manager_.publishing().set_clock(topics::ExactClock([this] { return turn_at_; }));
     manager_.publishing().hooks.release = [this](const topics::Topic& topic) { release(topic); };
     if (Machine* const machine = world_.machines[options_.node].get()) {
         journal_.emplace(JournalEnd::Parts{options_.node, world_.names[options_.node], world_.clock, *machine,
@@ -69,6 +70,7 @@ TopicEnd::Answer TopicEnd::share(dataplane::PeerIndex peer, protocol::topics::To
 // — what the application does —
 
 void TopicEnd::turn(Time local, bool polls) {
+    turn_at_ = local;
     if (journal_ && !has_died()) {
         journal_->turn(local);
     }

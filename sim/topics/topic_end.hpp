@@ -168,6 +168,7 @@ private:
     std::map<control::topics::Label, LogId> logs_;             ///< also of closed topics
     std::multimap<std::string, std::uint64_t> subscriptions_;  ///< ids, by pattern
     std::map<std::uint64_t, Duration> store_delays_;           ///< by id; see TopicDeed::stores_after
+    Time turn_at_;                                             ///< of the present turn, or the last
     Time store_at_ = Time::never();
     Duration handler_time_;
     Time handlers_end_;                ///< it does not poll before this

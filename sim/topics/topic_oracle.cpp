@@ -1,6 +1,7 @@
 #include "sim/topics/topic_oracle.hpp"
 
 #include <algorithm>
+#include <utility>
 
 #include <fmt/format.h>
 
@@ -252,6 +253,9 @@ bool TopicOracle::is_epoch_list_of(const LogRecord& log, const std::vector<topic
 void TopicOracle::on_replicated_item(NodeId node, const topics::Feed& feed, const Item& item) {
     const Subscription& subscription = *earliest_for(node, feed.name);
     Reading& read = readings_[{node, node, std::string(feed.name)}];
+    if (item.kind == Item::Kind::started) {
+        read.earliest = earliest_from_now(subscription);
+    }
     if (!item.is_message()) {
         return;
     }
@@ -262,6 +266,10 @@ void TopicOracle::on_replicated_item(NodeId node, const topics::Feed& feed, cons
     if (read.messages.empty() && sent_ns < subscription.interest.since.value_or(0) &&
         feed.from == protocol::topics::kFromTime) {
         fail(node, fmt::format("in {}, it starts at {}, which is older than it asks", feed.name, item.number));
+    }
+    if (read.messages.empty() && feed.is_from_now && !feed.wants_latest &&
+        std::cmp_less(sent_ns, time_of_day(read.earliest))) {
+        fail(node, fmt::format("in {}, it starts at {}, which is older than its subscription", feed.name, item.number));
     }
     append(read.messages, {item.number, item.number});
 }
@@ -343,6 +351,12 @@ std::string TopicOracle::take_item(NodeId node, const LogRecord& log, Reading& r
     return wrong;
 }
 
+/// The publisher learns the moment within 200 us, or else by a round trip that has begun after it.
+Time TopicOracle::earliest_from_now(const Subscription& subscription) const {
+    const Duration waited = clock_.now() - subscription.made;
+    return subscription.made - std::max(waited, Duration::us(200)) - waited / 1000;
+}
+
 std::string TopicOracle::check_start(NodeId node, const LogRecord& log, const Reading& reading,
                                      const Item& item) const {
     if (log.journal && reading.is_open) {
@@ -370,6 +384,12 @@ std::string TopicOracle::check_start(NodeId node, const LogRecord& log, const Re
     }
     if (log.journal && interest.since) {
         return check_time(log, subscription, item.number);
+    }
+    if (const auto first = log.messages.find(item.number);
+        !interest.from_first && !interest.wants_latest && !reading.is_open && !log.is_stopping &&
+        !(log.journal && log.journal->delivers_synced) && first != log.messages.end() && first->second.log == log.id &&
+        first->second.published < earliest_from_now(subscription)) {
+        return fmt::format("it starts at {}, which is older than its subscription", item.number);
     }
     if (subscription.made <= log.born && !(log.journal && interest.from_first)) {
         latest = log.first;

@@ -50,6 +50,7 @@ public:
         std::uint64_t conflates_to = 0;  ///< the last number that an overrun or a lag has let it conflate
         bool is_deferred = false;
         bool has_ended = false;
+        Time earliest;  ///< of a replicated topic: earliest_from_now() at its start
     };
 
     /// `names`: of all nodes. Both outlive this.
@@ -175,6 +176,8 @@ private:
     [[nodiscard]] const char* owed_by_selection(NodeId node, const LogRecord& log, const Reading& reading) const;
     [[nodiscard]] const char* owed_by_closed(NodeId node, const LogRecord& log) const;
     void note_lag(NodeId node, const LogRecord& log, Reading& reading, const Item& item) const;
+    /// A subscription from now that starts at this moment must not get a message from before the result.
+    [[nodiscard]] Time earliest_from_now(const Subscription& subscription) const;
     [[nodiscard]] bool has_waited(const MessageRecord& message, Duration lag) const;
     [[nodiscard]] static bool is_wanted(const Subscription& subscription, const Reading& reading,
                                         std::optional<std::uint64_t> key, std::uint64_t number);
