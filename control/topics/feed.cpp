@@ -37,6 +37,29 @@ std::uint64_t Feed::leave_epoch_for(std::uint64_t next_epoch) {
     return left != left_at.end() ? left->second : 0;
 }
 
+bool Feed::find_fork() {
+    if (fork || has_started() || !is_journaled || known_next <= 1 || epochs.empty() || epochs.back().epoch != epoch ||
+        lineage.empty() || lineage.back().epoch != known_epoch) {
+        return false;
+    }
+    std::uint64_t end = known_next;
+    for (auto own = lineage.rbegin(); own != lineage.rend(); end = std::min(end, own->first), ++own) {
+        if (std::ranges::find(epochs, own->epoch, &JournalLink::Epoch::epoch) != epochs.end()) {
+            fork = own != lineage.rbegin() ? std::optional(JournalLink::Epoch{own->epoch, end}) : std::nullopt;
+            break;
+        }
+    }
+    return fork.has_value();
+}
+
+void Feed::remember_epochs() {
+    constexpr std::size_t kLineageMax = 256;
+    if (remembers_epochs && !epochs.empty() && epochs.back().epoch == epoch) {
+        const auto newest = std::span(epochs).last(std::min(epochs.size(), kLineageMax));
+        lineage.assign(newest.begin(), newest.end());
+    }
+}
+
 bool Feed::take_records(std::uint64_t number, std::span<const std::byte> records, std::vector<Item>& items) {
     if (number >= protocol::topics::kNumberLimit) [[unlikely]] {
         return false;

@@ -76,7 +76,9 @@ struct Feed {
           name(called, memory),
           scratch(memory),
           parts(memory),
-          left_at(memory) {}
+          left_at(memory),
+          epochs(memory),
+          lineage(memory) {}
 
     /// Takes a `records` frame. False if it is malformed; what is left out then becomes a gap.
     bool take_records(std::uint64_t number, std::span<const std::byte> records, std::vector<Item>& items);
@@ -90,6 +92,10 @@ struct Feed {
     void skip_to(std::uint64_t number, std::vector<Item>& items);
     /// Remembers the place in the current epoch. Returns the place at which `next_epoch` was left, or 0.
     std::uint64_t leave_epoch_for(std::uint64_t next_epoch);
+    /// Call when the start of an open has come. Sets `fork`, and returns true, if an open there would be rewound less.
+    bool find_fork();
+    /// Call when the feed has started in its epoch.
+    void remember_epochs();
     [[nodiscard]] bool has_started() const { return next != 0; }
     /// The last message that the publisher no longer has to keep for this node (R17).
     [[nodiscard]] std::uint64_t progress() const {
@@ -134,9 +140,10 @@ struct Feed {
     bool is_offered = false;  ///< on the present stream
     bool wants_latest = false;
     bool wants_replay = false;
-    bool is_journaled = false;    ///< as last offered
-    bool was_journaled = false;   ///< at the last start
-    bool reports_stored = false;  ///< see Interest::holds_until_stored
+    bool is_journaled = false;      ///< as last offered
+    bool was_journaled = false;     ///< at the last start
+    bool reports_stored = false;    ///< see Interest::holds_until_stored
+    bool remembers_epochs = false;  ///< see Interest
     bool is_replicated = false;
     bool is_prompt = false;
     bool owes_progress = false;  ///< in Subscribing's list of those
@@ -158,7 +165,11 @@ struct Feed {
     /// The latest earlier epochs, each with its `next`. A publisher's process may return after its successor.
     std::pmr::vector<std::pair<std::uint64_t, std::uint64_t>> left_at;
     /// The publisher's epochs, oldest first, if they were asked for. The list is complete once the feed has started.
-    std::vector<JournalLink::Epoch> epochs;
+    std::pmr::vector<JournalLink::Epoch> epochs;
+    /// The newest entries of that list, as of the last start.
+    std::pmr::vector<JournalLink::Epoch> lineage;
+    /// If the publisher lacks `known_epoch`: the latest one that it has, and the number at which this feed left that.
+    std::optional<JournalLink::Epoch> fork;
     /// The last refusal that the application was told since the last start, with its subscription.
     std::pair<protocol::topics::Denial, std::uint64_t> denial = {};
 };

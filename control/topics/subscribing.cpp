@@ -271,6 +271,7 @@ void Subscribing::begin(Feed& feed, const Offer& offer, std::uint64_t subscripti
     if (feed.subscription == 0 || (feed.is_from_now && !feed.has_started())) {
         feed.known_next = 0;
         feed.was_journaled = false;
+        feed.lineage.clear();
     } else if (feed.has_started()) {
         feed.known_epoch = feed.epoch;
         feed.known_next = feed.next;
@@ -306,6 +307,8 @@ void Subscribing::begin(Feed& feed, const Offer& offer, std::uint64_t subscripti
     feed.serial = ++last_id_;
     feed.wants_latest = interest.wants_latest;
     feed.wants_replay = interest.wants_replay;
+    feed.remembers_epochs = interest.remembers_epochs;
+    feed.fork.reset();
     feed.next = feed.stops_at = feed.told = 0;
     feed.handled = 0;
     feed.shuns_sharing = feed.was_refused = feed.has_ended = feed.is_detached = false;
@@ -339,18 +342,19 @@ void Subscribing::send_open(Feed& feed) {
         return;
     }
     const bool is_extended = outbox_.knows_symbols(feed.peer);
-    const std::uint64_t from = feed.has_started() ? feed.next : feed.from;
+    const std::uint64_t from = feed.has_started() ? feed.next : feed.fork ? feed.fork->first : feed.from;
+    const std::uint64_t from_epoch = feed.fork ? feed.fork->epoch : feed.known_epoch;
+    const bool wants_list = (wants_epochs_ || feed.remembers_epochs) && feed.is_journaled && !feed.has_started();
     const bool names_epoch = !feed.has_started() && feed.is_journaled && feed.known_next != 0;
     const bool is_timed = is_extended && feed.is_from_now && !feed.has_started();
     const auto flags = static_cast<std::uint8_t>(
         (is_timed && feed.repeats < kOpenRepeatsMax ? protocol::topics::kOpenMayRepeat : 0) |
-        (feed.wants_latest ? protocol::topics::kOpenLatest : 0) |
-        (wants_epochs_ && feed.is_journaled && !feed.has_started() ? protocol::topics::kOpenEpochList : 0) |
+        (feed.wants_latest ? protocol::topics::kOpenLatest : 0) | (wants_list ? protocol::topics::kOpenEpochList : 0) |
         (outbox_.multicast_context() != nullptr && !feed.shared ? protocol::topics::kOpenMulticast : 0) |
         (feed.shared && !feed.is_replaying ? protocol::topics::kOpenShared : 0) |
         (feed.wants_replay ? protocol::topics::kOpenReplay : 0) | (names_epoch ? protocol::topics::kOpenEpoch : 0) |
         (is_extended ? protocol::topics::kOpenExtended : 0));
-    const std::array words{names_epoch ? feed.known_epoch : static_cast<std::uint64_t>(feed.since), feed.epoch,
+    const std::array words{names_epoch ? from_epoch : static_cast<std::uint64_t>(feed.since), feed.epoch,
                            feed.selection != nullptr && feed.selection->is_filtered_remotely ? feed.subscription : 0,
                            static_cast<std::uint64_t>((feed.subscribed_at - feed.born).ns()),
                            static_cast<std::uint64_t>((clock_.now(polled_at_) - feed.subscribed_at).ns())};
@@ -399,7 +403,7 @@ bool Subscribing::on_answer(PeerIndex peer, const Frame& frame) {
         return true;
     }
     if (frame.kind == FrameKind::epochs) {
-        return wants_epochs_ && feed->take_epochs(frame);
+        return (wants_epochs_ || feed->remembers_epochs) && feed->take_epochs(frame);
     }
     if (frame.kind == FrameKind::refuse) {
         if (!std::exchange(feed->was_refused, true)) {
@@ -413,6 +417,13 @@ bool Subscribing::on_answer(PeerIndex peer, const Frame& frame) {
     const bool is_snapshot = (frame.flags & protocol::topics::kStartSnapshot) != 0;
     if (frame.b == 0 || frame.b >= protocol::topics::kNumberLimit || (is_snapshot && frame.bytes.size() < 8)) {
         return false;
+    }
+    // A recorder that starts at 1 keeps its old files, whereas a rollback would delete messages that only it has (R28).
+    if (frame.b == 1 && !wants_epochs_ && !protocol::mutated(protocol::Mutant::r23_rewound_to_one) &&
+        feed->find_fork()) {
+        feed->serial = ++last_id_;
+        send_open(*feed);
+        return true;
     }
     start(*feed, frame);
     apply_key_version();
@@ -450,6 +461,7 @@ void Subscribing::start(Feed& feed, const Frame& frame) {
     feed.next = frame.b;
     feed.handled = feed.stored = feed.told = frame.b - 1;
     feed.was_journaled = feed.is_journaled;
+    feed.remember_epochs();
     items_.push_back({.number = frame.b,
                       .second = feed.epoch,
                       .label = feed.label,

@@ -45,6 +45,7 @@ struct Interest {
     std::optional<std::vector<std::uint64_t>> keys = {};  ///< subscribe() empties the list; see Selection
     bool wants_initial_values = false;
     protocol::Duration conflate_after = {};  ///< 0: never. Otherwise `wants_latest` is set
+    bool remembers_epochs = false;           ///< of journals, to be rewound only to where two histories part (R23)
 
     [[nodiscard]] bool selects() const { return keys || conflate_after != protocol::Duration(); }
 };

@@ -125,7 +125,8 @@ Result<Subscription> Engine::subscribe(std::string_view pattern, const Subscribe
                                        .wants_replay = !conflates && options.when_behind == Behind::replay,
                                        .keys = options.keys,
                                        .wants_initial_values = options.initial_values,
-                                       .conflate_after = protocol::Duration::ns(options.conflate_after.count())};
+                                       .conflate_after = protocol::Duration::ns(options.conflate_after.count()),
+                                       .remembers_epochs = true};
     if (const std::string* const rival = manager.find_rival(interest)) {
         const auto takes_the_keys = [&](const auto& entry) {
             const control::topics::Selection* const selection = manager.subscribing().selection_of(entry.first);

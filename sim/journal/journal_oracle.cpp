@@ -347,11 +347,27 @@ std::string TopicOracle::check_continuation(const LogRecord& log, std::uint64_t 
     // The first number whose message may have been replaced, and the least that harm could make of it.
     std::uint64_t wanted = next;
     std::uint64_t least = next;
+    const auto go_back_over = [&](const LogRecord& later) {
+        wanted = std::min(wanted, later.first);
+        least = std::min({least, wanted, is_harmed(disks_[log.node], later) ? later.parent_synced + 1 : wanted});
+    };
+    const auto has_epoch = [&] {
+        const LogRecord* it = &log;
+        for (; it != nullptr && it->epoch != epoch; it = parent_of(*it)) {
+        }
+        return it != nullptr;
+    };
+    // One that remembers the epochs before its own goes back to the latest that the journal has.
+    for (const LogRecord* own = reading.is_open && reading.remembers_epochs ? &logs_[reading.started_in - 1] : nullptr;
+         own != nullptr && own->parent != 0 && !has_epoch(); own = parent_of(*own)) {
+        epoch = parent_of(*own)->epoch;
+        if (epoch != own->epoch) {
+            go_back_over(*own);
+        }
+    }
     // If the journal has never had that epoch, this ends with its first process, and so at 1.
-    for (const LogRecord* later = &log; later != nullptr && later->epoch != epoch;
-         later = later->parent != 0 ? &logs_[later->parent - 1] : nullptr) {
-        wanted = std::min(wanted, later->first);
-        least = std::min({least, wanted, is_harmed(disks_[log.node], *later) ? later->parent_synced + 1 : wanted});
+    for (const LogRecord* later = &log; later != nullptr && later->epoch != epoch; later = parent_of(*later)) {
+        go_back_over(*later);
     }
     if (start > wanted || start < least) {
         return fmt::format("it goes on at {}, not at {}", start, wanted);

@@ -111,6 +111,8 @@ void parse_subscribe_option(TopicDeed& deed, LineReader& in) {
         deed.wants_latest = true;
     } else if (in.take("epochs")) {
         deed.wants_epochs = true;
+    } else if (in.take("remembers")) {
+        deed.remembers_epochs = true;
     } else if (in.take("gap")) {
         deed.wants_gaps = true;
     } else if (in.take("since")) {
@@ -135,9 +137,9 @@ void parse_subscribe_option(TopicDeed& deed, LineReader& in) {
         in.keyword("=");
         deed.conflate_after = in.duration("conflate");
     } else {
-        in.fail_unknown(
-            "word", in.peek(),
-            {"first", "latest", "gap", "since", "resume", "record", "stores", "keys", "initial", "conflate", "takes"});
+        in.fail_unknown("word", in.peek(),
+                        {"first", "latest", "gap", "since", "resume", "record", "stores", "keys", "initial", "conflate",
+                         "takes", "remembers"});
     }
 }
 
@@ -246,6 +248,7 @@ std::string format(const TopicDeed& deed, const std::vector<std::string>& nodes)
     add(deed.wants_latest, "latest");
     add(deed.wants_gaps, "gap");
     add(deed.wants_epochs, "epochs");
+    add(deed.remembers_epochs, "remembers");
     add(deed.since.has_value(), "since=" + protocol::format_duration(deed.since.value_or(Duration())));
     add(deed.resumes, "resume");
     add(deed.records, "record");

@@ -247,7 +247,8 @@ void TopicEnd::subscribe(Time local, const TopicDeed& deed) {
                               .wants_replay = !wants_latest && !deed.wants_gaps,
                               .keys = deed.key_set,
                               .wants_initial_values = deed.wants_initial_values,
-                              .conflate_after = deed.conflate_after};
+                              .conflate_after = deed.conflate_after,
+                              .remembers_epochs = deed.remembers_epochs};
     if (manager_.find_rival(interest) != nullptr) {
         return;  // as the engine refuses it
     }

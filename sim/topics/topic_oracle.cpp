@@ -244,7 +244,7 @@ const LogRecord* TopicOracle::log_of(NodeId node, std::string_view name, std::ui
 }
 
 /// Once the publisher's process has ended, its list is no longer known.
-bool TopicOracle::is_epoch_list_of(const LogRecord& log, const std::vector<topics::JournalLink::Epoch>& told) {
+bool TopicOracle::is_epoch_list_of(const LogRecord& log, std::span<const topics::JournalLink::Epoch> told) {
     const auto is_same = [](const auto& a, const auto& b) { return a.epoch == b.epoch && a.first == b.first; };
     return log.topic == nullptr || !log.journal || std::ranges::equal(told, log.topic->journal->epochs, is_same);
 }
@@ -322,6 +322,7 @@ std::string TopicOracle::take_item(NodeId node, const LogRecord& log, Reading& r
         reading.newest.clear();
         std::ranges::for_each(reading.added_at, [](auto& added) { added.second = 0; });
         reading.wants_latest = feed.wants_latest;
+        reading.remembers_epochs = feed.remembers_epochs;
         reading.wants_replay = feed.wants_replay && log.journal;
     } else if (!reading.is_open || reading.epoch != feed.epoch) {
         wrong = fmt::format("number {} comes before a start", item.number);

@@ -42,6 +42,7 @@ public:
         bool is_denied = false;  ///< it has been told so, and has had nothing since
         bool wants_latest = false;
         bool wants_replay = false;
+        bool remembers_epochs = false;
         std::optional<std::uint64_t> stored;  ///< the last message, if it holds until it has stored
         std::uint64_t joined_by = 0;          ///< the last number that a snapshot at its start may have left out
         std::map<std::uint64_t, std::uint64_t> newest;    ///< the number that it has had last, by key
@@ -172,6 +173,10 @@ private:
     [[nodiscard]] NodeId node_named(const std::string& name) const;
     /// The latest that has this epoch, which a journal keeps across an orderly stop. nullptr if none has.
     [[nodiscard]] const LogRecord* log_of(NodeId node, std::string_view name, std::uint64_t epoch) const;
+    /// The record of the files that the log has recovered; nullptr if there were none.
+    [[nodiscard]] const LogRecord* parent_of(const LogRecord& log) const {
+        return log.parent != 0 ? &logs_[log.parent - 1] : nullptr;
+    }
     [[nodiscard]] const char* owed_by_journal(const LogRecord& log) const;
     [[nodiscard]] const char* owed_by_selection(NodeId node, const LogRecord& log, const Reading& reading) const;
     [[nodiscard]] const char* owed_by_closed(NodeId node, const LogRecord& log) const;
@@ -200,7 +205,7 @@ private:
     [[nodiscard]] std::string check_gap(NodeId node, const LogRecord& log, const Reading& reading,
                                         NumberRange gap) const;
     [[nodiscard]] static bool is_epoch_list_of(const LogRecord& log,
-                                               const std::vector<control::topics::JournalLink::Epoch>& told);
+                                               std::span<const control::topics::JournalLink::Epoch> told);
     [[nodiscard]] static std::string check_message(const LogRecord& log, std::uint64_t number,
                                                    std::optional<std::uint64_t> key, std::span<const std::byte> bytes);
     [[nodiscard]] std::string check_recovery(const LogRecord& before, const LogRecord& log) const;

@@ -65,10 +65,10 @@ TEST_P(ReplacedPublisher, WithAJournalRollsItsSubscribersBackWhenItReturns) {
     EXPECT_FALSE(b->has_heard("topic_rewound"));
 
     ASSERT_TRUE(fail_back() && catch_up(*b));
-    EXPECT_TRUE(b->has_heard("topic_rewound a:md.x 7"));  // 1 to 6
+    EXPECT_TRUE(b->has_heard("topic_rewound a:md.x 12"));  // 6 to 6
     EXPECT_EQ(log().epoch, first_epoch);
-    EXPECT_EQ(log().first, 1U);
-    EXPECT_EQ(log().messages, 8U);
+    EXPECT_EQ(log().first, 6U);
+    EXPECT_EQ(log().messages, 3U);
 }
 
 }  // namespace
