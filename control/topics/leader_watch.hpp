@@ -33,6 +33,7 @@ public:
     void update(protocol::Time now, std::optional<PeerIndex> leader, const Audience& audience);
     [[nodiscard]] protocol::Time deadline() const { return is_told_ ? protocol::Time::never() : tell_at_; }
     [[nodiscard]] bool has_leader() const { return has_had_leader_ && tell_at_.is_never(); }
+    [[nodiscard]] bool has_told_of_none() const { return is_told_; }
 
 private:
     protocol::Time tell_at_ = protocol::Time::never();  ///< never: it has a leader, or has not looked yet

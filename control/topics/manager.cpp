@@ -79,6 +79,11 @@ std::uint64_t TopicManager::subscribe(Time now, Interest interest) {
     return subscribing_.subscribe(now, std::move(interest));
 }
 
+void TopicManager::know_as_replicated(std::string_view name) {
+    const std::lock_guard lock(lock_);
+    subscribing_.know_as_replicated(name);
+}
+
 void TopicManager::cancel(std::uint64_t subscription) {
     cancelled_.push_back(subscription);
     if (!is_collected_) {
@@ -684,7 +689,7 @@ TopicManager::Figures TopicManager::figures() const {
     };
     copy_each(publishing_.topics(), [&](const Topic* topic) { figures.published.push_back(figures_of(*topic)); });
     copy_each(subscribing_.feeds(), [&](const Feed& feed) {
-        if (feed.subscription != 0 && !(feed.is_detached && feed.has_ended)) {
+        if ((feed.subscription != 0 && !(feed.is_detached && feed.has_ended)) || subscribing_.misses_leader(feed)) {
             figures.read.push_back(figures_of(feed));
         }
     });

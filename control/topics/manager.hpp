@@ -110,6 +110,8 @@ public:
     /// The pattern of a subscription that could get the same topics as `interest`, where one of the two selects.
     [[nodiscard]] const std::string* find_rival(const Interest& interest) const;
     void ask_for_epochs() { subscribing_.ask_for_epochs(); }
+    /// See Subscribing.
+    void know_as_replicated(std::string_view name);
     [[nodiscard]] Publishing& publishing() { return publishing_; }
     [[nodiscard]] const Publishing& publishing() const { return publishing_; }
     [[nodiscard]] const Subscribing& subscribing() const { return subscribing_; }

@@ -27,7 +27,7 @@ void PermissionGuard::notify(PeerIndex peer, protocol::topics::PermissionNotice 
 }
 
 /// Names of topics and nodes are printable ASCII.
-void PermissionGuard::report(const Item& event, std::string_view topic, PeerIndex decider) {
+void PermissionGuard::report(const Item& event, std::string_view topic, PeerIndex decider, bool is_replicated) {
     using Kind = Item::Kind;
     items_.push_back(event);
     ++denials_[index_of(event.kind)];
@@ -40,6 +40,13 @@ void PermissionGuard::report(const Item& event, std::string_view topic, PeerInde
     const bool is_own = event.kind == Kind::subscription_denied || event.kind == Kind::publication_denied;
     const bool reads = event.kind == Kind::subscription_denied || event.kind == Kind::subscriber_denied;
     const PeerIndex denied = is_own ? outbox_.self() : event.peer;
+    if (is_replicated) {
+        return hooks.log(
+            LogLevel::warning,
+            fmt::format("{} refuses the ordinary topic '{}' of {}, because a replicated topic has that name; "
+                        "set the option submit (--submit), or publish under another name",
+                        called(decider), topic, called(denied)));
+    }
     hooks.log(LogLevel::warning,
               fmt::format("permission denied: {} may not {} '{}'. To allow it, add '{}' to `{}` in the [[permission]] "
                           "for that topic on {}",

@@ -55,7 +55,8 @@ public:
                 std::string_view bytes = {});
 
     /// Makes a refusal an event, a count and a line in the log. `decider`: the node whose rules have caused it.
-    void report(const Item& event, std::string_view topic, PeerIndex decider);
+    /// `is_replicated`: no rule has, but that node knows the name as that of a replicated topic (R39).
+    void report(const Item& event, std::string_view topic, PeerIndex decider, bool is_replicated = false);
     /// How many events of that kind have been reported.
     [[nodiscard]] std::uint64_t denials(Item::Kind kind) const { return denials_[index_of(kind)]; }
 

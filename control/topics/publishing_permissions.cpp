@@ -145,7 +145,7 @@ bool Publishing::on_permission(protocol::Time now, PeerIndex peer, const protoco
             guard_.report({.label = topic.label,
                            .peer = peer,
                            .kind = is_own ? Item::Kind::publication_denied : Item::Kind::subscriber_denied},
-                          topic.name, peer);
+                          topic.name, peer, is_own && frame.a == 1);
         }
         return true;
     }

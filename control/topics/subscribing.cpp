@@ -79,6 +79,11 @@ std::uint64_t Subscribing::subscribe(Time now, Interest interest) {
     }
     const std::string& pattern = subscriptions_.try_emplace(id, std::move(interest), now).first->second.first.pattern;
     announce(id, pattern);
+    for (const std::pmr::string& name : replicated_names_) {
+        if (Feed* const feed = protocol::topics::matches(pattern, name) ? replicated_feed(name) : nullptr) {
+            choose_soon(*feed);  // which watches for a leader, also if no replica ever appears
+        }
+    }
     for (PeerIndex peer = 0; peer < sources_.size(); ++peer) {
         for (TopicId topic = 0; topic < sources_[peer].offers.size(); ++topic) {
             const Feed* const feed = feed_of(peer, topic);
@@ -119,6 +124,7 @@ std::vector<Label> Subscribing::cancel(std::uint64_t id) {
         }
     }
     drop_selection(id);
+    choose_all_soon();
     return closed;
 }
 
@@ -214,6 +220,9 @@ Feed* Subscribing::add_feed(PeerIndex peer, std::string_view name) {
 /// Answers an offer.
 void Subscribing::consider(PeerIndex peer, TopicId topic) {
     const Offer& offer = sources_[peer].offers[topic];
+    if (offer.is_replicated && guard_.judge(peer, outbox_.self(), offer.name) != protocol::topics::Denial::publisher) {
+        know_as_replicated(offer.name);
+    }
     const std::uint64_t subscription = has_left_ ? 0 : earliest_for(offer.name);
     if (subscription == 0) {
         // Its close may have gone down with the last stream (R16).

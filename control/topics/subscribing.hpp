@@ -126,7 +126,12 @@ public:
 
     // — replicated topics: subscribing_replicas.cpp —
 
+    /// From now on, ordinary topics of that name are refused, and a subscription to it expects a leader.
+    void know_as_replicated(std::string_view name);
     void on_lead(PeerIndex peer, const protocol::topics::Frame& frame);
+    [[nodiscard]] bool misses_leader(const Feed& feed) const {
+        return feed.is_replicated && replicas_.at(feed.label).leader.has_told_of_none();
+    }
     [[nodiscard]] bool has_leader(const Feed& feed) const { return replicas_.at(feed.label).leader.has_leader(); }
     /// Gets the `records` and `part` frames that are for no open feed, such as those of a private topic.
     std::function<bool(PeerIndex, const protocol::topics::Frame&)> on_other_data;
@@ -330,6 +335,10 @@ private:
     static bool is_newest_taken(FeedSelection& own, std::uint64_t key, std::uint64_t number);
     void release_rest();
 
+    /// Makes the feed if there is none. nullptr, after an event, if there are too many.
+    [[nodiscard]] Feed* replicated_feed(std::string_view name);
+    /// Whether the feed is of an ordinary topic that has the name of a replicated one.
+    [[nodiscard]] bool is_namesake(const Feed& feed) const;
     void consider_replica(PeerIndex peer, protocol::topics::TopicId topic);
     /// Has a poll choose the replica that the feed reads from.
     void choose_soon(Feed& feed);
@@ -360,7 +369,8 @@ private:
     /// Returns whether this node's rules make it decline the offer of that topic.
     bool decline(Feed& feed, protocol::topics::TopicId topic, std::uint64_t subscription);
     void suspend(Feed& feed);
-    void report_denied(Feed& feed, protocol::topics::Denial denial, std::uint64_t subscription, PeerIndex decider);
+    void report_denied(Feed& feed, protocol::topics::Denial denial, std::uint64_t subscription, PeerIndex decider,
+                       bool is_replicated = false);
 
     Outbox& outbox_;
     PermissionGuard& guard_;
@@ -390,6 +400,7 @@ private:
     std::pmr::vector<Feed*> by_label_{memory_};  ///< into `feeds_`, because indexing a deque is slow
 
     std::pmr::map<std::string_view, Feed*> replicated_{memory_};
+    std::pmr::set<std::pmr::string, std::less<>> replicated_names_{memory_};  ///< also those that have no feed
     std::pmr::map<Label, Replicas> replicas_{memory_};
     /// The offers of replicas that are stopping, and wait for this node's answer.
     std::pmr::set<std::pair<PeerIndex, protocol::topics::TopicId>> asked_{memory_};

@@ -32,6 +32,7 @@ void Subscribing::on_rules(const Permissions& before) {
             deny_pattern(self, id);
         }
     }
+    choose_all_soon();
     // Between two streams a feed has no offer, but it still reads a shared log.
     for (Feed& feed : feeds_) {
         const bool is_between = !feed.is_offered && feed.state != Feed::State::closed;
@@ -84,15 +85,23 @@ void Subscribing::deny_pattern(PeerIndex peer, std::uint64_t subscription) {
 }
 
 bool Subscribing::decline(Feed& feed, protocol::topics::TopicId topic, std::uint64_t subscription) {
-    const Denial denial = guard_.judge(feed.peer, outbox_.self(), feed.name);
+    const Denial by_rules = guard_.judge(feed.peer, outbox_.self(), feed.name);
+    const bool is_replicated = by_rules == Denial::none && is_namesake(feed);
+    const Denial denial = is_replicated ? Denial::publisher : by_rules;
     if (denial == Denial::none ||
         (denial == Denial::publisher && protocol::mutated(protocol::Mutant::r29_any_publisher))) {
         return false;
     }
-    feed.is_offered = feed_of(feed.peer, topic) == &feed;  // an earlier close may have gone down with its stream
+    const bool has_offer =
+        topic < sources_[feed.peer].offers.size() && sources_[feed.peer].offers[topic].name == feed.name;
+    feed.is_offered =
+        has_offer && feed_of(feed.peer, topic) == &feed;  // an earlier close may have gone down with its stream
     suspend(feed);
-    guard_.notify(feed.peer, PermissionNotice::declined, {.topic = topic, .b = static_cast<std::uint64_t>(denial)});
-    report_denied(feed, denial, subscription, outbox_.self());
+    if (has_offer) {
+        guard_.notify(feed.peer, PermissionNotice::declined,
+                      {.topic = topic, .a = is_replicated ? 1U : 0U, .b = static_cast<std::uint64_t>(denial)});
+    }
+    report_denied(feed, denial, subscription, outbox_.self(), is_replicated);
     return true;
 }
 
@@ -103,14 +112,15 @@ void Subscribing::suspend(Feed& feed) {
     feed.serial = ++last_id_;
 }
 
-void Subscribing::report_denied(Feed& feed, Denial denial, std::uint64_t subscription, PeerIndex decider) {
+void Subscribing::report_denied(Feed& feed, Denial denial, std::uint64_t subscription, PeerIndex decider,
+                                bool is_replicated) {
     if (const std::pair told(denial, subscription); !has_left_ && std::exchange(feed.denial, told) != told) {
         guard_.report(
             {.number = feed.subscription != 0 ? feed.next : 0,
              .label = feed.label,
              .peer = feed.peer,
              .kind = denial == Denial::publisher ? Item::Kind::publisher_denied : Item::Kind::subscription_denied},
-            feed.name, decider);
+            feed.name, decider, is_replicated);
     }
 }
 

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "control/topics/subscribing.hpp"
+#include "protocol/mutant.hpp"
 
 namespace bowline::control::topics {
 
@@ -24,20 +25,46 @@ void adopt_position(std::vector<Position>& positions, std::string_view topic, st
 
 }  // namespace
 
-void Subscribing::consider_replica(PeerIndex peer, TopicId topic) {
-    const std::string_view name = sources_[peer].offers[topic].name;
-    auto known = replicated_.find(name);
-    if (known == replicated_.end()) {
-        Feed* const made = add_feed(outbox_.self(), name);
-        if (made == nullptr) {
-            return;
-        }
-        made->is_replicated = true;
-        known = replicated_.emplace(made->name, made).first;
+void Subscribing::know_as_replicated(std::string_view name) {
+    if (replicated_names_.contains(name) || replicated_names_.size() == kFeedsMax) {
+        return;
     }
-    Feed& feed = *known->second;
-    replicas_.try_emplace(feed.label, memory_).first->second.offers.emplace(peer, topic);
-    feed_of(peer, topic) == &feed ? leave_replica(feed) : choose_soon(feed);  // each offer gets an answer
+    replicated_names_.emplace(name);
+    for (const Source& source : sources_) {
+        const auto named = source.by_name.find(name);
+        if (named == source.by_name.end() || named->second->subscription == 0 || has_left_) {
+            continue;
+        }
+        // Between two streams a feed has no offer, but it still reads a shared log.
+        if (Feed& feed = *named->second; feed.is_offered || feed.state != Feed::State::closed) {
+            decline(feed, feed.topic, feed.subscription);
+        }
+    }
+}
+
+bool Subscribing::is_namesake(const Feed& feed) const {
+    return !feed.is_replicated && replicated_names_.contains(feed.name) &&
+           !protocol::mutated(protocol::Mutant::r39_plain_mixed_in);
+}
+
+Feed* Subscribing::replicated_feed(std::string_view name) {
+    if (const auto known = replicated_.find(name); known != replicated_.end()) {
+        return known->second;
+    }
+    Feed* const made = add_feed(outbox_.self(), name);
+    if (made != nullptr) {
+        made->is_replicated = true;
+        replicated_.emplace(made->name, made);
+        replicas_.try_emplace(made->label, memory_);
+    }
+    return made;
+}
+
+void Subscribing::consider_replica(PeerIndex peer, TopicId topic) {
+    if (Feed* const feed = replicated_feed(sources_[peer].offers[topic].name)) {
+        replicas_.at(feed->label).offers.emplace(peer, topic);
+        feed_of(peer, topic) == feed ? leave_replica(*feed) : choose_soon(*feed);  // each offer gets an answer
+    }
 }
 
 void Subscribing::on_lead(PeerIndex peer, const protocol::topics::Frame& frame) {
@@ -132,7 +159,9 @@ void Subscribing::watch_leader(protocol::Time now, const Feed& feed, Replicas& r
             leader = sources_[peer].is_up ? std::optional(peer) : std::nullopt;
         }
     }
-    if (feed.denial.first != protocol::topics::Denial::none && !leader) {  // it has been told why it gets nothing
+    const bool is_denied = feed.denial.first != protocol::topics::Denial::none ||
+                           !guard_.rules().may_subscribe(name_of_(outbox_.self()), feed.name);
+    if (is_denied && !leader) {  // no leader would help
         replicas.leader = {};
         return;
     }

@@ -189,6 +189,9 @@ Result<engine::Topics*> detail::topics_of(detail::EngineState& engine) {
         const std::lock_guard lock(engine.reloading.mutex);  // a reload either finds the topics, or has finished
         (*opened)->set_permissions(engine.config.permissions);
         (*opened)->apply_permissions();
+        for (const std::string& entry : engine.config.replicas) {
+            (*opened)->manager().know_as_replicated(std::string_view(entry).substr(0, entry.find('=')));
+        }
         engine.topics.fill(*std::move(opened));
     }
     runtime.workers->attach_topics(engine.topics.get()->schedulers());

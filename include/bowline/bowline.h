@@ -207,11 +207,17 @@ typedef enum bowline_event_kind {
      * the first message that is not delivered, or 0 if reading had not started.
      */
     BOWLINE_EVENT_SUBSCRIPTION_DENIED = 16,
-    /** The peer is not permitted to publish this topic, so this node does not read it from that peer. */
+    /**
+     * The peer is not permitted to publish this topic, so this node does not read it from that peer. No peer may
+     * publish an ordinary topic that has the name of a replicated one.
+     */
     BOWLINE_EVENT_PUBLISHER_DENIED = 17,
     /** The peer wants to read this node's topic, and is not permitted to. */
     BOWLINE_EVENT_SUBSCRIBER_DENIED = 18,
-    /** The rules of the peer, which may be this node, do not permit this node to publish the topic. */
+    /**
+     * The rules of the peer, which may be this node, do not permit this node to publish the topic, or the peer knows a
+     * replicated topic of that name.
+     */
     BOWLINE_EVENT_PUBLICATION_DENIED = 19,
     /**
      * The peer has closed its topic, whose last message was `last`. This node has had a message or an event for every

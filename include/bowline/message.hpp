@@ -163,12 +163,13 @@ struct Event {
         /// delivered, or 0 if reading had not started. The subscription stays, and continues when a reload permits it.
         subscription_denied,
         /// The peer is not permitted to publish this topic, so this node does not read it from that peer. `first` is
-        /// as for `subscription_denied`.
+        /// as for `subscription_denied`. No peer may publish an ordinary topic that has the name of a replicated one.
         publisher_denied,
         /// The peer wants to read this node's topic, and is not permitted to.
         subscriber_denied,
         /// The peer's rules do not permit this node to publish the topic, so the peer does not read it. If `peer` is
         /// this node, a reload of its own rules has taken the permission away, and no subscriber gets the topic.
+        /// The event also comes if the peer knows a replicated topic of that name.
         publication_denied,
         /// The peer has closed its topic, whose last message was `last`. This node has had a message or an event for
         /// every number that it was owed. If the peer publishes that name again, a `topic_started` event follows.

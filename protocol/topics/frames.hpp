@@ -80,7 +80,7 @@ enum class PermissionNotice : std::uint8_t {
     withdrawn = 3,       ///< the topic's offer is void. b: a Denial
     // From a subscriber.
     pattern = 4,   ///< a: a subscription. bytes: its pattern; none if it has been cancelled
-    declined = 5,  ///< it does not take the topic's offer. b: a Denial
+    declined = 5,  ///< it does not take the topic's offer. a: 1 if the name is that of a replicated topic. b: a Denial
 };
 /// Which end lacks the permission.
 enum class Denial : std::uint8_t { none = 0, subscriber = 1, publisher = 2 };

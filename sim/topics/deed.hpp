@@ -51,6 +51,7 @@ struct TopicDeed {
     bool from_first = false;
     bool wants_epochs = false;      ///< as a recorder does
     bool remembers_epochs = false;  ///< as an engine's subscriptions do. Without it, it acts like one of 0.4.0
+    bool is_replicated = false;     ///< the node's setting `replicas` names the topic
     bool wants_latest = false;
     bool wants_gaps = false;             ///< rather than a replay
     std::optional<Duration> since = {};  ///< a time of the script

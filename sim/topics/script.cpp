@@ -113,6 +113,8 @@ void parse_subscribe_option(TopicDeed& deed, LineReader& in) {
         deed.wants_epochs = true;
     } else if (in.take("remembers")) {
         deed.remembers_epochs = true;
+    } else if (in.take("replicated")) {
+        deed.is_replicated = true;
     } else if (in.take("gap")) {
         deed.wants_gaps = true;
     } else if (in.take("since")) {
@@ -139,7 +141,7 @@ void parse_subscribe_option(TopicDeed& deed, LineReader& in) {
     } else {
         in.fail_unknown("word", in.peek(),
                         {"first", "latest", "gap", "since", "resume", "record", "stores", "keys", "initial", "conflate",
-                         "takes", "remembers"});
+                         "takes", "remembers", "replicated"});
     }
 }
 
@@ -249,6 +251,7 @@ std::string format(const TopicDeed& deed, const std::vector<std::string>& nodes)
     add(deed.wants_gaps, "gap");
     add(deed.wants_epochs, "epochs");
     add(deed.remembers_epochs, "remembers");
+    add(deed.is_replicated, "replicated");
     add(deed.since.has_value(), "since=" + protocol::format_duration(deed.since.value_or(Duration())));
     add(deed.resumes, "resume");
     add(deed.records, "record");

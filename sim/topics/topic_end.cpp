@@ -124,6 +124,7 @@ void TopicEnd::carry_out(Time local, const TopicDeed& deed) {
         case TopicDeed::Kind::permit:
             return permit(local, deed);
         case TopicDeed::Kind::replicas:
+            world_.oracle.on_replicated(deed.name, kNoNode);
             return use_replicas().carry_out(local, deed.name, deed.replicas);
         case TopicDeed::Kind::unpublish:
             return unpublish(deed);
@@ -258,6 +259,10 @@ void TopicEnd::subscribe(Time local, const TopicDeed& deed) {
     }
     if (deed.records) {
         return record(local, deed, interest);
+    }
+    if (deed.is_replicated) {
+        manager_.know_as_replicated(deed.name);
+        world_.oracle.on_replicated(deed.name, options_.node);
     }
     if (deed.wants_epochs) {
         manager_.ask_for_epochs();

@@ -112,7 +112,8 @@ void TopicOracle::on_denied(NodeId node, NodeId publisher, const std::string& na
     if (item.number != 0 && read.is_open && item.number != read.next) {
         fail(node, fmt::format("it is denied {} from {} on, but {} is due", name, item.number, read.next));
     }
-    if (protocol::topics::fault_of_name(name) == nullptr && !permissions_.was_ever_denied(publisher, node, name)) {
+    if (protocol::topics::fault_of_name(name) == nullptr && !permissions_.was_ever_denied(publisher, node, name) &&
+        !replicated_.contains(name)) {
         fail(node, fmt::format("it is denied {} of {} although all rules allow it", name, names_[publisher]));
     }
 }
@@ -222,6 +223,7 @@ void TopicOracle::on_stop(NodeId node) {
 
 void TopicOracle::on_end(NodeId node) {
     subscriptions_[node].clear();
+    std::ranges::for_each(replicated_, [node](auto& entry) { entry.second.erase(node); });
     std::erase_if(readings_, [node](const auto& entry) { return std::get<0>(entry.first) == node; });
     for (LogRecord& log : logs_) {
         log.topic = log.node == node ? nullptr : log.topic;
@@ -255,6 +257,7 @@ void TopicOracle::on_replicated_item(NodeId node, const topics::Feed& feed, cons
     Reading& read = readings_[{node, node, std::string(feed.name)}];
     if (item.kind == Item::Kind::started) {
         read.earliest = earliest_from_now(subscription);
+        on_replicated(std::string(feed.name), node);
     }
     if (!item.is_message()) {
         return;
@@ -290,6 +293,10 @@ std::string TopicOracle::take_item(NodeId node, const LogRecord& log, Reading& r
     std::string wrong = check_permission(node, log, item);
     if (!wrong.empty()) {
         return wrong;
+    }
+    if (const auto known = replicated_.find(log.name);
+        item.is_message() && known != replicated_.end() && known->second.contains(node)) {
+        return fmt::format("it is handed number {}, although it knows a replicated topic of that name", item.number);
     }
     const bool was_kept_out = reading.is_denied || reading.is_refused;  // so it may have missed the end of a topic
     reading.is_denied = reading.is_denied && item.kind == Item::Kind::keys_added;
@@ -493,7 +500,8 @@ const char* TopicOracle::owed(NodeId node, NodeId publisher) const {
             if (read.is_open && read.epoch == log.epoch && !log.journal && !read.is_denied && !read.is_refused) {
                 return "hearing that it has lost a permission";
             }
-        } else if (read.is_refused && listed == nullptr && subscribers >= log.topic->settings.subscribers_max) {
+        } else if (listed == nullptr && ((read.is_refused && subscribers >= log.topic->settings.subscribers_max) ||
+                                         (read.is_denied && replicated_.contains(log.name)))) {
             continue;
         } else if (!read.is_open || read.epoch != log.topic->epoch) {
             return "joining a topic";

@@ -122,6 +122,8 @@ public:
     void on_item(NodeId node, NodeId publisher, const control::topics::Feed& feed, const control::topics::Item& item);
     /// Whether a subscription of the node matches the name.
     [[nodiscard]] bool wants(NodeId node, std::string_view name) const { return earliest_for(node, name) != nullptr; }
+    /// A replicated topic has that name. The present process of `knower`, unless that is kNoNode, knows it.
+    void on_replicated(const std::string& name, NodeId knower) { replicated_[name].insert(knower); }
     /// on_item() for a replicated topic that the node wants().
     void on_replicated_item(NodeId node, const control::topics::Feed& feed, const control::topics::Item& item);
 
@@ -228,6 +230,7 @@ private:
     std::vector<std::vector<Subscription>> subscriptions_;         ///< by node, the earliest first
     std::map<std::tuple<NodeId, NodeId, std::string>, Reading> readings_;
     std::map<std::tuple<NodeId, NodeId, std::string>, std::vector<NumberRange>> booked_;
+    std::map<std::string, std::set<NodeId>> replicated_;  ///< see on_replicated()
     std::uint64_t delivered_ = 0;
     std::uint64_t gaps_ = 0;
     std::uint64_t replayed_ = 0;

@@ -181,6 +181,9 @@ void TopicFeed::on_started(const Event& event) {
     sources_[event.peer].publishes = true;
     sources_[event.peer].open_topics.emplace(event.topic());
     lift_denials(event.peer, event.topic());
+    if (const auto found = leaderless_.find(std::string(event.topic())); found != leaderless_.end()) {
+        found->second = Clock::now();  // --wait counts from when a replica has appeared
+    }
     const auto [at, is_new] = logs_.try_emplace({std::string(event.peer.name()), std::string(event.topic())},
                                                 Log{.epoch = event.last, .floor = beginning_.number});
     // A journal goes on in another epoch with the numbers that it had.
