@@ -50,6 +50,7 @@ control_cold_lib = static_library('bowline-control-cold',
     'topics/subscribing_permissions.cpp',
     'topics/subscribing_positions.cpp',
     'topics/subscribing_replicas.cpp',
+    'topics/subscribing_values.cpp',
   ),
   override_options: is_release ? cold : cold_simulated,
   kwargs: control_options)

@@ -92,6 +92,8 @@ std::string describe(const Event& event) {
             return fmt::format("'{}' has no leader", topic);
         case Event::Kind::leader_up:
             return fmt::format("'{}' leads '{}'", name, topic);
+        case Event::Kind::initial_values_complete:
+            return fmt::format("the initial values of '{}' from '{}' have come", topic, name);
     }
     return fmt::format("event {} of '{}'", static_cast<int>(event.kind), name);
 }

@@ -118,6 +118,7 @@ journal::Outcome<void> Journal::restore_latest(const Opened& log, const std::str
                               "(--keyed-message-max) to {}",
                               restored->too_long, restored->too_long + protocol::topics::RecordWord::kStampBytes)};
     }
+    log.link->has_restored_values = restored->lost_first == 0;
     if (restored->lost_first != 0) {
         report_(
             LogLevel::warning,

@@ -416,6 +416,7 @@ void ReplicaLog::show(Time now, std::uint64_t commit) {
         std::optional<std::uint64_t> key = protocol::topics::key_of(record);
         if (key && (word.size() > slot_bytes || !topic.writer.has_room_for_key(*key))) [[unlikely]] {
             key.reset();  // the record keeps it
+            topic.has_slotless_keys = true;
             if (!std::exchange(has_warned_of_keys_, true)) {
                 node_.host.log(
                     LogLevel::warning,

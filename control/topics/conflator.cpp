@@ -48,6 +48,9 @@ void Conflator::drop_superseded(Queue& queue, std::size_t first) {
     const std::size_t count = queue.entries.size();
     for (std::size_t step = first; step != count; ++step) {
         Entry& entry = queue.entries[protocol::mutated(Mutant::r31_drops_newest) ? step : count - 1 - (step - first)];
+        if (entry.item.kind == Item::Kind::values_complete) {
+            seen_.clear();  // each key needs a value before this event
+        }
         const std::optional<std::uint64_t> key =
             entry.item.has_records() ? protocol::topics::key_of(&queue.records[entry.offset]) : std::nullopt;
         if (key || (entry.item.is_message() && protocol::mutated(Mutant::r31_drops_unkeyed))) {

@@ -78,7 +78,8 @@ struct Feed {
           parts(memory),
           left_at(memory),
           epochs(memory),
-          lineage(memory) {}
+          lineage(memory),
+          values_due(memory) {}
 
     /// Takes a `records` frame. False if it is malformed; what is left out then becomes a gap.
     bool take_records(std::uint64_t number, std::span<const std::byte> records, std::vector<Item>& items);
@@ -123,12 +124,6 @@ struct Feed {
     std::uint64_t known_epoch = 0;
     std::uint64_t known_next = 0;
     std::int64_t since = 0;  ///< with kFromTime
-    // These count if it `is_from_now`.
-    protocol::Time subscribed_at;
-    protocol::Time born;       ///< the topic, on our clock, and not before the truth
-    std::uint8_t repeats = 0;  ///< of its open, since the last offer
-
-    bool is_from_now = false;  ///< its subscription gave it neither a position nor a start in the past
     std::uint64_t serial = 0;
     std::uint64_t from = 0;      ///< as in the `open` frame
     std::uint64_t stops_at = 0;  ///< the number after the last, once the publisher has said that it is stopping
@@ -172,6 +167,16 @@ struct Feed {
     std::optional<JournalLink::Epoch> fork;
     /// The last refusal that the application was told since the last start, with its subscription.
     std::pair<protocol::topics::Denial, std::uint64_t> denial = {};
+
+    bool is_from_now = false;  ///< its subscription gave it neither a position nor a start in the past
+    std::uint8_t repeats = 0;  ///< of such an open, since the last offer
+    protocol::Time subscribed_at;
+    protocol::Time born;  ///< the topic, on our clock, and not before the truth
+
+    std::pmr::vector<ValuesDue> values_due;  ///< which the publisher has answered, oldest first
+    bool lacks_values_end = false;           ///< it wants the latest of all keys, and has yet to learn where those end
+    std::uint64_t values_token = 0;          ///< of the unanswered request for that; 0: there is none
+    std::uint64_t snapshot_end = 0;          ///< of its last start; 0: none
 };
 
 inline void Feed::add_run(const std::byte* records, protocol::topics::RunSize run, std::vector<Item>& items) {

@@ -45,8 +45,9 @@ struct Item {
         submitter_ready,  ///< `number`: the first that it is going to submit; `second`: 1 if it may be forgotten
         unsubmitted,      ///< up to `second`
         leader_down,
-        leader_up,      ///< `peer` is the leader
-        initial_value,  ///< one record like a run, which does not move the position
+        leader_up,        ///< `peer` is the leader
+        values_complete,  ///< `second`: the version of the key set. `size`: 1 if some may be missing
+        initial_value,    ///< one record like a run, which does not move the position
     };
 
     [[nodiscard]] bool is_message() const { return kind <= Kind::keyed_message; }

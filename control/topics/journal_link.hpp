@@ -124,6 +124,8 @@ public:
     const std::vector<Epoch> epochs;
     const std::uint64_t first;
     const bool may_skip;  ///< the topic goes on while the disk takes nothing
+    /// The topic's slots have the newest of each key from before `first` too. Thread: the application's.
+    bool has_restored_values = false;
 
     /// The topic is closed. Each of the journal's threads finishes its part, and then counts `threads` down.
     std::atomic<bool> is_ending{false};

@@ -243,6 +243,7 @@ std::span<const Item> TopicManager::collect(Time now, std::size_t limit) {
     } else {
         subscribing_.look_again();
     }
+    subscribing_.follow_values();
     subscribing_.follow_ends();
     subscribing_.select_items(now, first_);
     if (!has_items()) {

@@ -88,7 +88,8 @@ public:
     std::uint64_t subscribe(protocol::Time now, Interest interest);
     /// Between collect() and confirm(), it takes effect at the latter.
     void cancel(std::uint64_t subscription);
-    /// See Subscribing for these two. They change nothing that figures() reads.
+    /// See Subscribing for these three. They change nothing that figures() reads.
+    void report_values(std::uint64_t subscription) { subscribing_.report_values(subscription); }
     void hold_until_stored(std::uint64_t subscription) { subscribing_.hold_until_stored(subscription); }
     bool mark_stored(std::uint64_t subscription, const Position& position) {
         return subscribing_.mark_stored(subscription, position);

@@ -400,7 +400,8 @@ void Publishing::open(Time now, Topic& topic, PeerIndex peer, Frame frame, std::
     const bool is_prompt = subscriber.is_named || is_stopping_ || topic.phase != Topic::Phase::open;
     const auto flags = static_cast<std::uint8_t>(rewound | (is_prompt ? protocol::topics::kStartPrompt : 0) |
                                                  (reading.snapshot_end != 0 ? protocol::topics::kStartSnapshot : 0) |
-                                                 (keys != nullptr ? protocol::topics::kStartKeys : 0));
+                                                 (keys != nullptr ? protocol::topics::kStartKeys : 0) |
+                                                 (topic.has_slotless_keys ? protocol::topics::kStartSlotless : 0));
     if ((frame.flags & protocol::topics::kOpenEpochList) != 0 && topic.journal != nullptr) {
         send_epochs(topic, peer, frame.a);
     }

@@ -1,6 +1,7 @@
 // Part of Publishing: the key sets of subscribers, and the initial values that they ask for (R30).
 #include <algorithm>
 #include <memory>
+#include <utility>
 
 #include "control/topics/frame_words.hpp"
 #include "control/topics/publishing.hpp"
@@ -67,14 +68,24 @@ bool Publishing::on_value_request(PeerIndex peer, const Frame& frame) {
     if (frame.bytes.size() % 8 != 0 || frame.bytes.size() / 8 > FrameWords::kMost) {
         return false;
     }
-    const Topic* const topic = at(frame.topic);
+    Topic* const topic = at(frame.topic);
     if (topic == nullptr || !topic->subscribers.contains(peer) || topic->subscribers.at(peer).has_died) {
         return true;
     }
     const dataplane::topics::LogView& log = topic->writer.view();
+    Subscriber& subscriber = topic->subscribers.at(peer);
+    if (frame.bytes.empty()) {  // about all keys
+        subscriber.values_end = topic->writer.next_number();
+        subscriber.lacks_values = topic->may_lack_values();
+    }
     for (std::size_t index = 0; index != frame.bytes.size() / 8; ++index) {
         const std::optional<std::uint32_t> slot = topic->writer.find_slot(word_in(frame.bytes, index));
-        if (!slot || log.number_in(*slot) >= frame.b) {
+        if (!slot) {
+            subscriber.lacks_values = subscriber.lacks_values || topic->may_lack_values();
+            continue;
+        }
+        if (log.number_in(*slot) >= frame.b) {
+            subscriber.values_end = std::max(subscriber.values_end, log.number_in(*slot) + 1);
             continue;
         }
         const std::string_view record(static_cast<const char*>(static_cast<const void*>(log.slot(*slot))),
@@ -89,7 +100,12 @@ bool Publishing::on_value_request(PeerIndex peer, const Frame& frame) {
         }
     }
     if ((frame.flags & protocol::topics::kKeysLast) != 0) {
-        outbox_.send(peer, {.kind = FrameKind::values_end, .topic = topic->id, .a = frame.a});
+        outbox_.send(peer, {.kind = FrameKind::values_end,
+                            .flags = std::exchange(subscriber.lacks_values, false) ? protocol::topics::kValuesUncertain
+                                                                                   : std::uint8_t{0},
+                            .topic = topic->id,
+                            .a = frame.a,
+                            .b = std::exchange(subscriber.values_end, 1U)});
     }
     return true;
 }

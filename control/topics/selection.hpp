@@ -37,6 +37,14 @@ struct Selection {
     std::pmr::vector<Feed*> feeds;
 };
 
+/// The initial values of some keys, until the application is told that they are complete.
+struct ValuesDue {
+    std::uint64_t version = 0;  ///< of the key set; 0 for the keys with which reading has started
+    std::uint64_t end = 0;      ///< the rest of them are among the messages below this number
+    std::uint64_t missed = 0;   ///< Feed::missed when they were asked for
+    bool is_uncertain = false;  ///< some may be missing
+};
+
 /// One feed's part of a Selection.
 struct FeedSelection {
     /// Keys that the publisher may still be filtering out.
@@ -48,6 +56,7 @@ struct FeedSelection {
     struct ValueJob {
         KeyList keys;
         std::uint64_t before;  ///< their later messages come in order
+        ValuesDue due;
         std::size_t done = 0;
     };
 

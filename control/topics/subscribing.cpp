@@ -311,6 +311,10 @@ void Subscribing::begin(Feed& feed, const Offer& offer, std::uint64_t subscripti
         feed.known_epoch = offer.epoch;
         feed.from = feed.known_next = left_at;
     }
+    if (feed.subscription == 0) {
+        feed.values_due.clear();
+        feed.lacks_values_end = interest.wants_latest && !interest.wants_initial_values;
+    }
     feed.subscription = subscription;
     feed.epoch = offer.epoch;
     feed.serial = ++last_id_;
@@ -476,6 +480,7 @@ void Subscribing::start(Feed& feed, const Frame& frame) {
                       .label = feed.label,
                       .peer = feed.publisher,
                       .kind = Item::Kind::started});
+    start_values(feed, frame);
     if (feed.selection != nullptr) {
         start_selection(feed, frame);
     }
@@ -640,7 +645,8 @@ void Subscribing::on_handled(Time now, const Item& item, std::size_t count) {
         feed.known_next = 0;
     } else if (item.kind == Item::Kind::rewound) {
         feed.known_next = item.number;
-    } else if (feed.selection != nullptr && item.kind != Item::Kind::keys_added && !item.has_records()) {
+    } else if (feed.selection != nullptr && item.kind != Item::Kind::keys_added &&
+               item.kind != Item::Kind::values_complete && !item.has_records()) {
         // An event that stops the reading names the next number, and covers what was left out before that.
         const std::uint64_t next = item.kind == Item::Kind::ended ? feed.next : std::min(item.number, feed.next);
         if (next > feed.handled + 1) {

@@ -46,6 +46,7 @@ struct Interest {
     bool wants_initial_values = false;
     protocol::Duration conflate_after = {};  ///< 0: never. Otherwise `wants_latest` is set
     bool remembers_epochs = false;           ///< of journals, to be rewound only to where two histories part (R23)
+    bool reports_values = false;             ///< the application is told when its initial values are complete
 
     [[nodiscard]] bool selects() const { return keys || conflate_after != protocol::Duration(); }
 };
@@ -91,13 +92,19 @@ public:
     /// `keys_applied`, `value` and `values_end`. False for a frame that no publisher sends.
     bool on_key_frame(PeerIndex peer, const protocol::topics::Frame& frame);
 
+    // — telling that initial values are complete: subscribing_values.cpp —
+
+    /// Sets Interest::reports_values.
+    void report_values(std::uint64_t id);
+    void follow_values();
+
     // — selecting: subscribing_selecting.cpp. `first` is the first item that the application has not had —
 
     /// Also times the handlers. Without it, a poll hands out as few conflated messages as for the slowest handler.
     void set_clock(const ExactClock& clock) { clock_ = clock; }
-    /// Whether each poll has to call the next functions, and follow_ends().
+    /// Whether each poll has to call the next functions, follow_values() and follow_ends().
     [[nodiscard]] bool needs_every_poll() const {
-        return !selections_.empty() || !ending_.empty() || !uploads_.empty();
+        return !selections_.empty() || !ending_.empty() || !uploads_.empty() || !completing_.empty();
     }
     /// Call once it no longer does.
     void skip_idle_polls() { poll_deadline_ = deadline_; }
@@ -323,10 +330,22 @@ private:
     bool prepare_remote_filter(Feed& feed);
     void end_remote_filter(Feed& feed);
     void apply_additions(Feed& feed, std::uint64_t version, std::uint64_t first);
-    void add_value_job(Feed& feed, const KeyList& keys, std::uint64_t before);
+    void add_value_job(Feed& feed, const KeyList& keys, std::uint64_t before, std::uint64_t version);
+    /// Removes the first job. `is_given_up`: its answer is not going to come.
+    void end_value_job(Feed& feed, bool is_given_up);
     void begin_asking(Feed& feed);
     void ask_for_values(Feed& feed);
     bool take_value(Feed& feed, const protocol::topics::Frame& frame);
+
+    [[nodiscard]] bool reports_values(const Feed& feed) const;
+    /// The feed has had its `started` event.
+    void start_values(Feed& feed, const protocol::topics::Frame& start);
+    void add_values_due(Feed& feed, const ValuesDue& due);
+    /// Notes what a `values_end` says about the keys that count from `before`.
+    static void take_values_end(const Feed& feed, const protocol::topics::Frame& frame, std::uint64_t before,
+                                ValuesDue& due);
+    /// Adds the events that are due, and with `is_last` also those whose values cannot come any more.
+    void tell_values(Feed& feed, bool is_last);
 
     void pass_over(Feed& feed, std::uint64_t number, std::uint8_t reason);
     void note_passed(Feed& feed, std::uint64_t filtered, std::uint64_t conflated);
@@ -412,6 +431,7 @@ private:
     std::pmr::vector<Feed*> passing_{memory_};     ///< see FeedSelection::has_passed
     std::pmr::vector<Feed*> conflating_{memory_};  ///< their Conflators have items
     std::pmr::vector<Feed*> ending_{memory_};      ///< see Feed::ends_at
+    std::pmr::vector<Feed*> completing_{memory_};  ///< they owe a `values_complete` item
     std::pmr::vector<Item> unselected_{memory_};
     Feed::Bytes conflated_{memory_};  ///< the records that add_conflated() has added
     std::size_t share_ = 16;          ///< how many items it adds

@@ -82,9 +82,12 @@ void Subscribing::start_unanswered(Feed& feed, std::uint64_t published_from) {
 void Subscribing::tell_end(Feed& feed) {
     if (feed.selection != nullptr) {  // the end is the last item
         apply_additions(feed, UINT64_MAX, 0);
-        feed.selection->jobs.clear();
+        while (!feed.selection->jobs.empty()) {
+            end_value_job(feed, true);
+        }
         feed.selection->token = 0;
     }
+    tell_values(feed, true);
     feed.has_ended = true;
     items_.push_back(
         {.second = feed.ends_at - 1, .label = feed.label, .peer = feed.publisher, .kind = Item::Kind::ended});
@@ -112,14 +115,16 @@ void Subscribing::detach(Feed& feed) {
 
 void Subscribing::follow_ends() {
     for (Feed* const feed : ending_) {
+        const bool awaits_latest =
+            feed->lacks_values_end && feed->state != Feed::State::closed && reports_values(*feed);
         if (!feed->has_ended && feed->subscription != 0 && feed->has_started() && !has_left_ && !awaits_keys(*feed) &&
-            (feed->next >= feed->ends_at || protocol::mutated(protocol::Mutant::r32_ends_early))) {
+            !awaits_latest && (feed->next >= feed->ends_at || protocol::mutated(protocol::Mutant::r32_ends_early))) {
             tell_end(*feed);
         }
         // Until the end, the application may add keys, and then needs the publisher for their initial values.
-        const bool needs_publisher =
-            feed->state == Feed::State::sharing || (feed->selection != nullptr && feed->selection->shared.keys &&
-                                                    feed->state != Feed::State::closed && !feed->has_ended);
+        const bool needs_publisher = feed->state == Feed::State::sharing || awaits_latest ||
+                                     (feed->selection != nullptr && feed->selection->shared.keys &&
+                                      feed->state != Feed::State::closed && !feed->has_ended);
         if (!needs_publisher && std::exchange(feed->owes_end_ack, false)) {
             outbox_.send(feed->peer, {.kind = FrameKind::end_ack, .topic = feed->topic, .a = feed->epoch});
         }

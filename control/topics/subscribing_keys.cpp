@@ -136,6 +136,7 @@ void Subscribing::drop_selection(std::uint64_t id) {
 
 /// The publisher has stopped filtering for this feed. Whatever it sends next is for a later open.
 void Subscribing::end_remote_filter(Feed& feed) {
+    feed.values_token = 0;
     if (feed.selection != nullptr) {
         feed.selection->is_filtered_remotely = feed.selection->awaits_upload = false;
         if (!protocol::mutated(Mutant::r30_request_sent_once)) {
@@ -159,7 +160,7 @@ void Subscribing::apply_additions(Feed& feed, std::uint64_t version, std::uint64
                               .kind = Item::Kind::keys_added});
         }
         if (!own.wants_all_values && !feed.has_ended) {
-            add_value_job(feed, addition.keys, first);
+            add_value_job(feed, addition.keys, first, addition.version);
         }
     }
 }
@@ -170,24 +171,32 @@ void Subscribing::begin_asking(Feed& feed) {
     }
 }
 
-void Subscribing::add_value_job(Feed& feed, const KeyList& keys, std::uint64_t before) {
-    if (feed.selection->shared.wants_initial_values && !keys->empty()) {
+void Subscribing::add_value_job(Feed& feed, const KeyList& keys, std::uint64_t before, std::uint64_t version) {
+    if (feed.selection->shared.wants_initial_values && (!keys->empty() || reports_values(feed))) {
         begin_asking(feed);
-        feed.selection->jobs.push_back({keys, before});
+        feed.selection->jobs.push_back({keys, before, {.version = version, .missed = feed.missed}});
     }
+}
+
+void Subscribing::end_value_job(Feed& feed, bool is_given_up) {
+    FeedSelection::ValueJob& job = feed.selection->jobs.front();
+    job.due.is_uncertain = job.due.is_uncertain || (is_given_up && !job.keys->empty());
+    add_values_due(feed, job.due);
+    feed.selection->jobs.pop_front();
 }
 
 /// The feed has had its `started` event.
 void Subscribing::start_selection(Feed& feed, const Frame& start) {
     FeedSelection& own = *feed.selection;
-    own.joined_at = (start.flags & protocol::topics::kStartSnapshot) != 0 ? word_in(start.bytes, 0) : 0;
+    own.joined_at = (start.flags & protocol::topics::kStartSlotless) == 0 ? feed.snapshot_end : 0;
     own.newest_taken.clear();
     own.token = 0;
     for (FeedSelection::ValueJob& job : own.jobs) {
         job.before = start.b;
+        job.due = {.version = job.due.version, .missed = feed.missed, .is_uncertain = job.done != 0};
     }
     if (std::exchange(own.wants_all_values, false)) {
-        add_value_job(feed, all_keys_of(own.shared), start.b);
+        add_value_job(feed, all_keys_of(own.shared), start.b, 0);
     }
 }
 
@@ -254,8 +263,9 @@ void Subscribing::continue_upload(PeerIndex peer, Upload& upload) {
 
 void Subscribing::ask_for_values(Feed& feed) {
     FeedSelection& own = *feed.selection;
-    if (feed.state == Feed::State::open && !outbox_.knows_symbols(feed.peer)) {
-        own.jobs.clear();
+    const bool is_refused = feed.state == Feed::State::open && !outbox_.knows_symbols(feed.peer);
+    while (!own.jobs.empty() && (is_refused || own.jobs.front().keys->empty())) {
+        end_value_job(feed, true);
     }
     if (own.jobs.empty() || own.token != 0 || feed.state != Feed::State::open || outbox_.backlog(feed.peer) != 0) {
         return;
@@ -280,6 +290,14 @@ void Subscribing::ask_for_values(Feed& feed) {
 
 bool Subscribing::on_key_frame(PeerIndex peer, const Frame& frame) {
     Feed* const feed = feed_of(peer, frame.topic);
+    if (feed != nullptr && frame.kind == FrameKind::values_end && feed->lacks_values_end && frame.a != 0 &&
+        frame.a == feed->values_token) {
+        ValuesDue due;
+        take_values_end(*feed, frame, 0, due);
+        feed->lacks_values_end = false;
+        add_values_due(*feed, due);
+        return true;
+    }
     if (feed == nullptr || feed->selection == nullptr) {
         return true;
     }
@@ -299,8 +317,11 @@ bool Subscribing::on_key_frame(PeerIndex peer, const Frame& frame) {
     }
     if (frame.a == own.token) {
         own.token = 0;
-        if (FeedSelection::ValueJob& job = own.jobs.front(); (job.done += own.asked) == job.keys->size()) {
-            own.jobs.pop_front();
+        FeedSelection::ValueJob& job = own.jobs.front();
+        take_values_end(*feed, frame, job.before, job.due);
+        job.done += own.asked;
+        if (job.done == job.keys->size()) {
+            end_value_job(*feed, false);
         }
     }
     return true;

@@ -61,6 +61,9 @@ struct Subscriber {
     bool has_died = false;   ///< it holds for the process that has taken its place
     bool is_listed = false;  ///< the application has been told that it has joined, and not that it has left
     protocol::Time hold_ends = protocol::Time::never();  ///< while it blocks or is down
+    // The `values_end` for the request that is being answered.
+    std::uint64_t values_end = 1;
+    bool lacks_values = false;
 };
 
 /// A process that one of this node's topics has been refused to.
@@ -122,6 +125,10 @@ struct Topic {
         return protocol::topics::RecordWord::of(size, is_keyed, is_stamped);
     }
     [[nodiscard]] bool is_private() const { return settings.role >= Role::replica_log; }
+    /// Whether a key that has no slot may have had a message all the same.
+    [[nodiscard]] bool may_lack_values() const {
+        return has_slotless_keys || (journal != nullptr && journal->first > 1 && !journal->has_restored_values);
+    }
     void set_active(bool active) {
         is_active = skips_activation = active;
         takes_plain_sends = active && unstamped_below != 0 && !refuses_owner;
@@ -151,10 +158,11 @@ struct Topic {
     bool skips_activation = false;   ///< it is active, and its next message needs no mark
     bool takes_plain_sends = false;  ///< a send has nothing to do but copy and commit
     const bool is_stamped;
-    bool refuses_owner = false;  ///< the application has closed it, but Senders may still have messages queued
-    bool is_sealed = false;      ///< it takes no message from anybody
-    bool is_withheld = false;    ///< a replicated topic is not offered yet, or submissions are not accepted yet
-    bool has_heir = false;       ///< this node is stopping, and another replica goes on serving the subscribers
+    bool refuses_owner = false;      ///< the application has closed it, but Senders may still have messages queued
+    bool is_sealed = false;          ///< it takes no message from anybody
+    bool is_withheld = false;        ///< a replicated topic is not offered yet, or submissions are not accepted yet
+    bool has_heir = false;           ///< this node is stopping, and another replica goes on serving the subscribers
+    bool has_slotless_keys = false;  ///< it has had a message with a key for which there was no room
     Phase phase = Phase::open;
     const protocol::topics::TopicId id;
     const Label label;

@@ -111,6 +111,8 @@ KindNames names_of_kind(Event::Kind kind) {
             return {"LeaderDown", "leader_down"};
         case Event::Kind::leader_up:
             return {"LeaderUp", "leader_up"};
+        case Event::Kind::initial_values_complete:
+            return {"InitialValuesComplete", "initial_values_complete"};
     }
     return {"unknown", "unknown"};
 }

@@ -228,6 +228,23 @@ Result<void> Subscription::remove_keys(std::span<const std::uint64_t> keys) try 
     return os::no_memory();
 }
 
+Result<void> Subscription::report_initial_values() try {
+    BOWLINE_TRY(engine_ != nullptr ? engine_->check_running() : no_subscription_error());
+    control::topics::TopicManager& manager = engine_->topics.get()->manager();
+    if (const auto found = manager.subscribing().subscriptions().find(id_);
+        found != manager.subscribing().subscriptions().end() && !found->second.first.wants_latest &&
+        !found->second.first.wants_initial_values) {
+        return Error{Error::Kind::misuse,
+                     fmt::format("cannot report the initial values of {}: the subscription gets none; subscribe with "
+                                 "initial_values, conflate_after or when_behind = latest",
+                                 in_quotes(found->second.first.pattern))};
+    }
+    manager.report_values(id_);
+    return {};
+} catch (const std::bad_alloc&) {
+    return os::no_memory();
+}
+
 SubscriptionStatus Subscription::status() const {
     const control::topics::Selection* const selection =
         engine_ != nullptr && engine_->owner.is_caller()

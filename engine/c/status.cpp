@@ -154,6 +154,7 @@ static_assert(BOWLINE_EVENT_TOPIC_KEYS_ADDED == static_cast<int>(Event::Kind::to
 static_assert(BOWLINE_EVENT_SUBMISSIONS_UNCERTAIN == static_cast<int>(Event::Kind::submissions_uncertain));
 static_assert(BOWLINE_EVENT_LEADER_DOWN == static_cast<int>(Event::Kind::leader_down));
 static_assert(BOWLINE_EVENT_LEADER_UP == static_cast<int>(Event::Kind::leader_up));
+static_assert(BOWLINE_EVENT_INITIAL_VALUES_COMPLETE == static_cast<int>(Event::Kind::initial_values_complete));
 static_assert(BOWLINE_UNCERTAIN == static_cast<int>(Certainty::uncertain));
 static_assert(BOWLINE_DOWN_EXCLUDED == static_cast<int>(Event::Down::excluded));
 
@@ -166,11 +167,11 @@ const char* bowline_last_error() { return bowline::c_abi::last_error_text; }
 const char* bowline_version() { return BOWLINE_VERSION; }
 
 const char* bowline_event_kind_text(uint32_t kind) {
-    return kind <= BOWLINE_EVENT_LEADER_UP ? to_string(static_cast<Event::Kind>(kind)) : "unknown";
+    return kind <= BOWLINE_EVENT_INITIAL_VALUES_COMPLETE ? to_string(static_cast<Event::Kind>(kind)) : "unknown";
 }
 
 const char* bowline_event_kind_name(uint32_t kind) {
-    return kind <= BOWLINE_EVENT_LEADER_UP ? Event::name_of(static_cast<Event::Kind>(kind)) : "unknown";
+    return kind <= BOWLINE_EVENT_INITIAL_VALUES_COMPLETE ? Event::name_of(static_cast<Event::Kind>(kind)) : "unknown";
 }
 
 const char* bowline_down_name(uint32_t down) {

@@ -169,6 +169,14 @@ bowline_status bowline_subscription_hold_until_stored(bowline_subscription* subs
     });
 }
 
+bowline_status bowline_subscription_report_initial_values(bowline_subscription* subscription) {
+    BOWLINE_RETURN_IF_NULL(subscription);
+    return guarded([&] {
+        BOWLINE_RETURN_UNLESS_OK(check_running(*subscription->engine));
+        return status_of(subscription->subscription.report_initial_values());
+    });
+}
+
 bowline_status bowline_subscription_mark_stored(bowline_subscription* subscription,
                                                 const bowline_topic_position* positions, size_t count) {
     BOWLINE_RETURN_IF_NULL(subscription);

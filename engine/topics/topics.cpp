@@ -186,10 +186,12 @@ void Topics::add_message(detail::Batch& batch, detail::PeerState& publisher, con
         {TopicItem::Kind::unsubmitted, Event::Kind::submissions_uncertain},
         {TopicItem::Kind::leader_down, Event::Kind::leader_down},
         {TopicItem::Kind::leader_up, Event::Kind::leader_up},
+        {TopicItem::Kind::values_complete, Event::Kind::initial_values_complete},
     });
     const auto* const known = std::ranges::find_if(kKinds, [&](const auto& kinds) { return kinds.first == item.kind; });
     const bool is_ready = item.kind == TopicItem::Kind::submitter_ready;
-    const bool is_uncertain = item.kind == TopicItem::Kind::unsubmitted || (is_ready && item.second != 0);
+    const bool is_uncertain = item.kind == TopicItem::Kind::unsubmitted || (is_ready && item.second != 0) ||
+                              (item.kind == TopicItem::Kind::values_complete && item.size != 0);
     return {.kind = known != kKinds.end() ? known->second : Event::Kind::topic_gap,
             .peer = detail::Access::handle(peers_[item.peer]),
             .first = item.number,

@@ -245,7 +245,13 @@ typedef enum bowline_event_kind {
     /** This node reads the replicated topic or submits to it, and has reached no leader for a second. */
     BOWLINE_EVENT_LEADER_DOWN = 27,
     /** After BOWLINE_EVENT_LEADER_DOWN, the replicated topic has a leader again, which is the peer. */
-    BOWLINE_EVENT_LEADER_UP = 28
+    BOWLINE_EVENT_LEADER_UP = 28,
+    /**
+     * The initial values of the peer's topic have been delivered, and `first` is its next number. `last` is the number
+     * of a bowline_subscription_add_keys() call, or 0 for the keys with which reading has started. If `certainty` is
+     * BOWLINE_UNCERTAIN, some values may be missing. Only after bowline_subscription_report_initial_values().
+     */
+    BOWLINE_EVENT_INITIAL_VALUES_COMPLETE = 29
 } bowline_event_kind;
 
 /** What the sender knows about a message that was reported to it as possibly lost. */

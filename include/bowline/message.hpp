@@ -198,6 +198,10 @@ struct Event {
         leader_down,
         /// After a `leader_down` event, topic() has a leader again, which is `peer`.
         leader_up,
+        /// The initial values of the peer's topic have been delivered, and `first` is its next number. `last` is the
+        /// number that Subscription::add_keys() has returned, or 0 for the keys with which reading has started. If
+        /// `certainty` is `uncertain`, some values may be missing. Only after Subscription::report_initial_values().
+        initial_values_complete,
     };
     /// Why a peer is down.
     enum class Down : std::uint8_t {

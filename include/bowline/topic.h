@@ -354,6 +354,14 @@ bowline_status bowline_subscription_add_keys(bowline_subscription* subscription,
  * waiting for a poll are still delivered. Fails like bowline_subscription_add_keys().
  */
 bowline_status bowline_subscription_remove_keys(bowline_subscription* subscription, const uint64_t* keys, size_t count);
+/**
+ * Asks for BOWLINE_EVENT_INITIAL_VALUES_COMPLETE. Call this right after bowline_engine_subscribe(). See
+ * Subscription::report_initial_values in topic.hpp.
+ *
+ * Returns BOWLINE_MISUSE if the subscription has none of `initial_values`, `conflate_after_ns` and
+ * BOWLINE_BEHIND_LATEST.
+ */
+bowline_status bowline_subscription_report_initial_values(bowline_subscription* subscription);
 
 /** What a subscription has left out because it was asked to. The counts cover all its topics. */
 typedef struct bowline_subscription_status {

@@ -356,6 +356,12 @@ public:
     Result<void> remove_keys(std::initializer_list<std::uint64_t> keys) {
         return remove_keys(std::span(keys.begin(), keys.size()));
     }
+    /// Asks for `initial_values_complete` events. Each topic then has one after its first `topic_started`, and with
+    /// SubscribeOptions::initial_values one for each later add_keys(). Call this right after Engine::subscribe().
+    ///
+    /// Fails if the subscription has none of `initial_values`, `conflate_after` and Behind::latest, on the wrong
+    /// thread, or if the engine is stopping.
+    Result<void> report_initial_values();
     /// Returns what the subscription has left out so far. All fields are zero after cancel() and on the wrong thread.
     [[nodiscard]] SubscriptionStatus status() const;
 

@@ -53,7 +53,7 @@ enum class FrameKind : std::uint8_t {
     // From a publisher.
     keys_applied = 27,  ///< a: from this number on. b: the key set's version
     value = 28,         ///< the newest record of a key, or a piece of it, as in `part`
-    values_end = 29,    ///< a: the token
+    values_end = 29,    ///< a: the token. b: the keys that were left out have a message below this number
     // These go only to a peer whose hello has kHelloReplicas.
     lead = 30,  ///< the sender leads this replicated topic. a: the offer's epoch. b: the leader's, or 0
     // See control/replicas/frames.hpp. a: the hash of the topic's name. b: a leader's epoch.
@@ -137,6 +137,11 @@ inline constexpr std::uint8_t kHelloAnswersAsk = 16;
 inline constexpr std::size_t kTimedOpenWords = 5;
 /// A flag of such an `open`: the publisher may answer with `age`.
 inline constexpr std::uint8_t kOpenMayRepeat = 128;
+
+/// A flag of `start`: some keys have no slot, so what a snapshot leaves out need not be superseded.
+inline constexpr std::uint8_t kStartSlotless = 16;
+/// A flag of `values_end`: the publisher may lack the newest message of a key that was asked for.
+inline constexpr std::uint8_t kValuesUncertain = 1;
 
 inline constexpr std::size_t kFrameHeaderBytes = 24;
 

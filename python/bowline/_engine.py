@@ -120,7 +120,7 @@ class Engine(Receiver):
                   when_behind: Literal["replay", "gap", "latest"] = "replay",
                   positions: Iterable[TopicPosition] = (), hold_until_stored: bool = False,
                   keys: Iterable[Key] | None = None, initial_values: bool = False,
-                  conflate_after: float | None = None) -> Subscription:
+                  conflate_after: float | None = None, report_initial_values: bool = False) -> Subscription:
         """Has the messages of every topic that matches handed out, whoever publishes it, now or later.
 
         In `pattern` a part `*` stands for one part, and a last part `>` for one or more. A log that is older than the
@@ -133,9 +133,12 @@ class Engine(Receiver):
         With `keys`, which are numbers or symbols, messages that have another key are left out, and are not a gap. With
         `initial_values`, each of those keys begins with its newest earlier message. Once a message has waited for
         `conflate_after` seconds, waiting messages are dropped if a newer one has the same key.
+
+        With `report_initial_values`, an INITIAL_VALUES_COMPLETE follows each topic's initial values. It needs
+        `initial_values`, `conflate_after` or "latest".
         """
         return Subscription(self._shared, pattern, start, when_behind, positions, hold_until_stored, keys,
-                            initial_values, conflate_after)
+                            initial_values, conflate_after, report_initial_values)
 
     def request_topic_list(self, pattern: str = ">") -> None:
         """Asks every peer, and this node, for its topics that match, without subscribing to them.

@@ -11,8 +11,8 @@ from typing import TYPE_CHECKING, Any, NamedTuple, TypeVar
 
 from ._calls import HEADER_BYTES, REQUEST_MARK, id_in
 from ._inbox import KEYED, UNKEYED, Parcel, has_only_messages, kinds_of
-from ._library import (BATCH_ITEM, DETAIL_WORDS, FIRST_FRAGMENT, INITIAL_VALUE, JOURNAL_FAILED, LATER_FRAGMENT,
-                       LEADER_UP, MESSAGE, PUBLICATION_DENIED, TOPIC_STARTED, Data)
+from ._library import (BATCH_ITEM, DETAIL_WORDS, FIRST_FRAGMENT, INITIAL_VALUE, JOURNAL_FAILED, LAST_KIND,
+                       LATER_FRAGMENT, MESSAGE, PUBLICATION_DENIED, TOPIC_STARTED, Data)
 
 if TYPE_CHECKING:
     from ._peer import Peer
@@ -48,6 +48,7 @@ class EventKind(enum.Enum):
     SUBMISSIONS_UNCERTAIN = 26  # its submissions `first` to `last` may be missing, and are not submitted again
     LEADER_DOWN = 27  # this node reads the replicated topic or submits to it, and has reached no leader for a second
     LEADER_UP = 28  # the replicated topic has a leader again, which is the peer
+    INITIAL_VALUES_COMPLETE = 29  # those of add_keys() call `last`, or 0 at the start; `uncertain`: some may be missing
     UNKNOWN = -1  # from a library that is newer than this package
 
     @classmethod
@@ -304,7 +305,7 @@ def unpack(parcel: Parcel, peers: Mapping[int, Peer], topics: Mapping[int, str])
             items.append(TopicEvent(peers[handle], EventKind(kind), first, last, topic=topics[down] if down else ""))
         elif JOURNAL_FAILED < kind <= PUBLICATION_DENIED:
             items.append(TopicEvent(peers[handle], EventKind(kind), first, 0, topic=topics[last]))
-        elif PUBLICATION_DENIED < kind <= LEADER_UP:
+        elif PUBLICATION_DENIED < kind <= LAST_KIND:
             items.append(TopicEvent(peers[handle], EventKind(kind), first, last, bool(down), topic=topics[certainty]))
         elif kind < 0:
             fragment = Fragment(peers[handle], first, read(length))

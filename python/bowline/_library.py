@@ -19,7 +19,7 @@ DETAIL_BYTES = 8 * DETAIL_WORDS
 MESSAGE, FIRST_FRAGMENT, PEER_DOWN, UNDELIVERED = -1, -2, 1, 2  # kinds of such items
 LATER_FRAGMENT = -3  # those below it are messages of topics
 TOPIC_STARTED, TOPIC_GAP, TOPIC_REWOUND, JOURNAL_FAILED, PUBLICATION_DENIED = 5, 6, 11, 15, 19
-LEADER_UP = 28
+LAST_KIND = 29  # of an event
 PEER_STATUS = struct.Struct("N9QqQ8x")
 
 BACK_PRESSURED, CLOSED, WRONG_THREAD = 1, 3, 5  # statuses
@@ -131,6 +131,7 @@ SIGNATURES: dict[str, list[Any]] = {
     "engine_subscribe": [c_int, c_void_p, c_char_p, c_void_p, c_void_p],
     "subscription_cancel": [c_int, c_void_p],
     "subscription_hold_until_stored": [c_int, c_void_p],
+    "subscription_report_initial_values": [c_int, c_void_p],
     "subscription_mark_stored": [c_int, c_void_p, c_void_p, c_size_t],
     "subscription_add_keys": [c_int, c_void_p, c_void_p, c_size_t, c_void_p],
     "subscription_remove_keys": [c_int, c_void_p, c_void_p, c_size_t],

@@ -48,7 +48,9 @@ class Subscription:
     def __init__(self, shared: Shared, pattern: str, start: str | datetime, when_behind: str,
                  positions: Iterable[TopicPosition], hold_until_stored: bool = False,
                  keys: Iterable[Key] | None = None, initial_values: bool = False,
-                 conflate_after: float | None = None) -> None:
+                 conflate_after: float | None = None, report_initial_values: bool = False) -> None:
+        if report_initial_values and not (initial_values or conflate_after is not None or when_behind == "latest"):
+            raise ValueError('report_initial_values needs initial_values, conflate_after or when_behind="latest"')
         selected = as_keys(() if keys is None else keys)
         structs = [*map(_struct_of, positions)]
         beginning, since_ns = _beginning(start)
@@ -70,6 +72,8 @@ class Subscription:
                 engine, c_string(pattern), byref(options), byref(self._reading)))
             if hold_until_stored:
                 check(node.library.bowline_subscription_hold_until_stored(self._reading))
+            if report_initial_values:
+                check(node.library.bowline_subscription_report_initial_values(self._reading))
         finally:
             self._forget_if_ended()
 

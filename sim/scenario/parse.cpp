@@ -597,8 +597,9 @@ void Parser::expect_event(Expectation& expectation) {
                                "submitter_ready",
                                "submissions_uncertain",
                                "leader_down",
-                               "leader_up"});
-    static_assert(kAppEvents == 29, "each event has both spellings, in the same order");
+                               "leader_up",
+                               "initial_values_complete"});
+    static_assert(kAppEvents == 30, "each event has both spellings, in the same order");
     const auto found = protocol::find_word(known, word);
     if (found == known.end()) {
         return in_.fail_unknown("event", word, known);

@@ -177,7 +177,8 @@ const char* name_of(AppEvent event) {
                                          "SubmitterReady",
                                          "SubmissionsUncertain",
                                          "LeaderDown",
-                                         "LeaderUp"};
+                                         "LeaderUp",
+                                         "InitialValuesComplete"};
     static_assert(names.size() == kAppEvents);
     return names[static_cast<std::size_t>(event)];
 }

@@ -217,9 +217,10 @@ enum class AppEvent : std::uint8_t {
     submitter_ready,
     submissions_uncertain,
     leader_down,
-    leader_up
+    leader_up,
+    initial_values_complete
 };
-inline constexpr std::size_t kAppEvents = 29;
+inline constexpr std::size_t kAppEvents = 30;
 [[nodiscard]] const char* name_of(AppEvent event);
 
 /// A condition that must hold at its position in the script.

@@ -113,6 +113,27 @@ std::string TopicOracle::take_keyed(const Subscription& subscription, const LogR
     return is_initial ? check_message(log, message.number, message.second, {message.bytes, message.size}) : "";
 }
 
+/// Unless the event is uncertain, each of its keys that had a message before the start has had one.
+std::string TopicOracle::check_values(const Subscription& subscription, const LogRecord& log, const Reading& reading,
+                                      const Item& complete) {
+    const bool has_values = subscription.interest.wants_initial_values || reading.has_snapshot;
+    if (complete.size != 0 || !has_values || subscription.may_inherit || reading.started_in != log.id) {
+        return {};
+    }
+    for (const auto& [number, message] : log.messages) {
+        const auto key = message.key ? subscription.keys.find(*message.key) : subscription.keys.end();
+        const bool is_covered = subscription.interest.keys
+                                    ? key != subscription.keys.end() && key->second == complete.second
+                                    : message.key.has_value();
+        if (is_covered && number <= reading.joined_by && number < complete.number && message.log == log.id &&
+            !reading.newest.contains(message.key.value_or(0)) && reading.gaps.empty()) {
+            return fmt::format("its initial values are called complete, but it has none of key {}",
+                               message.key.value_or(0));
+        }
+    }
+    return {};
+}
+
 std::string TopicOracle::take_selection_item(NodeId node, const LogRecord& log, Reading& reading, const Item& item) {
     if (reading.has_ended && item.kind != Item::Kind::ended) {
         return "keys are added or have an initial value after the end";
@@ -120,6 +141,9 @@ std::string TopicOracle::take_selection_item(NodeId node, const LogRecord& log, 
     if (item.kind == Item::Kind::initial_value) {
         append(reading.initial_values, {item.number, item.number});
         return take_keyed(*earliest_for(node, log.name), log, reading, item.first_message(), true);
+    }
+    if (item.kind == Item::Kind::values_complete) {
+        return check_values(*earliest_for(node, log.name), log, reading, item);
     }
     if (item.kind == Item::Kind::keys_added) {
         reading.added_at[item.second] = item.number;

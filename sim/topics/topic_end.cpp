@@ -241,6 +241,8 @@ void TopicEnd::change_keys(const TopicDeed& deed) {
 
 void TopicEnd::subscribe(Time local, const TopicDeed& deed) {
     const bool wants_latest = deed.wants_latest || deed.conflate_after != Duration();
+    // The scenarios of slow handlers do not allow for the time that a further event would take.
+    const bool is_timed = std::max(handler_time_, deed.handler_time) != Duration();
     topics::Interest interest{.pattern = deed.name,
                               .from_first = deed.from_first || deed.since,
                               .wants_latest = wants_latest,
@@ -249,7 +251,8 @@ void TopicEnd::subscribe(Time local, const TopicDeed& deed) {
                               .keys = deed.key_set,
                               .wants_initial_values = deed.wants_initial_values,
                               .conflate_after = deed.conflate_after,
-                              .remembers_epochs = deed.remembers_epochs};
+                              .remembers_epochs = deed.remembers_epochs,
+                              .reports_values = !is_timed};
     if (manager_.find_rival(interest) != nullptr) {
         return;  // as the engine refuses it
     }

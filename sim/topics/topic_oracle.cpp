@@ -299,7 +299,8 @@ std::string TopicOracle::take_item(NodeId node, const LogRecord& log, Reading& r
         return fmt::format("it is handed number {}, although it knows a replicated topic of that name", item.number);
     }
     const bool was_kept_out = reading.is_denied || reading.is_refused;  // so it may have missed the end of a topic
-    reading.is_denied = reading.is_denied && item.kind == Item::Kind::keys_added;
+    reading.is_denied =
+        reading.is_denied && (item.kind == Item::Kind::keys_added || item.kind == Item::Kind::values_complete);
     note_lag(node, log, reading, item);
     if (item.kind == Item::Kind::refused) {
         reading.is_refused = true;
@@ -329,6 +330,7 @@ std::string TopicOracle::take_item(NodeId node, const LogRecord& log, Reading& r
         reading.newest.clear();
         std::ranges::for_each(reading.added_at, [](auto& added) { added.second = 0; });
         reading.wants_latest = feed.wants_latest;
+        reading.has_snapshot = feed.snapshot_end != 0;
         reading.remembers_epochs = feed.remembers_epochs;
         reading.wants_replay = feed.wants_replay && log.journal;
     } else if (!reading.is_open || reading.epoch != feed.epoch) {

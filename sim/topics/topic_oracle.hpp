@@ -43,6 +43,7 @@ public:
         bool wants_latest = false;
         bool wants_replay = false;
         bool remembers_epochs = false;
+        bool has_snapshot = false;            ///< at its start
         std::optional<std::uint64_t> stored;  ///< the last message, if it holds until it has stored
         std::uint64_t joined_by = 0;          ///< the last number that a snapshot at its start may have left out
         std::map<std::uint64_t, std::uint64_t> newest;    ///< the number that it has had last, by key
@@ -194,7 +195,9 @@ private:
     [[nodiscard]] std::string pass_over(NodeId node, const LogRecord& log, Reading& reading, std::uint64_t end) const;
     [[nodiscard]] static std::string take_keyed(const Subscription& subscription, const LogRecord& log,
                                                 Reading& reading, const Item& message, bool is_initial);
-    /// `initial_value`, `keys_added` and `ended`.
+    [[nodiscard]] static std::string check_values(const Subscription& subscription, const LogRecord& log,
+                                                  const Reading& reading, const Item& complete);
+    /// `initial_value`, `keys_added`, `values_complete` and `ended`.
     [[nodiscard]] std::string take_selection_item(NodeId node, const LogRecord& log, Reading& reading,
                                                   const Item& item);
     [[nodiscard]] std::string take_item(NodeId node, const LogRecord& log, Reading& reading,

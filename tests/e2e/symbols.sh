@@ -15,6 +15,7 @@ input=$work/feed.in start feed by_name feed pub md --lines --keyed --timestamps 
     --restore-latest --linger 0
 subscribe late by_name late sub md --key S0 --key S37 --key NEW --initial-values --count 3 --times
 wait_for 60 "the initial values" lines_in "$work/late.out" 2
+await_event late initial_values_complete topic=md
 wait_for 60 "the position" grep -q ':10001$' "$work/late.place"
 pour feed printf 'S1 a\nNEW b\nS0 c\n'
 finish_ok late 60

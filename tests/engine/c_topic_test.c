@@ -55,7 +55,7 @@ struct node {
     void (*also)(const bowline_message* message); /* called at the end of the handler */
     size_t count;
     struct seen seen[SEEN_MAX];
-    bowline_event events[BOWLINE_EVENT_TOPIC_KEYS_ADDED + 1]; /* the latest of each kind */
+    bowline_event events[BOWLINE_EVENT_INITIAL_VALUES_COMPLETE + 1]; /* the latest of each kind */
 };
 
 static struct node a; /* publishes */
@@ -486,6 +486,25 @@ static void a_subscriber_changes_its_keys(void) {
     CHECK(bowline_subscription_remove_keys(subscription, keys, 1) == BOWLINE_CLOSED);
 }
 
+static void initial_values_are_called_complete_on_request(void) {
+    const bowline_subscribe_options read = {.size = sizeof read, .select_by_key = 1, .initial_values = 1};
+    const bowline_event* complete = &b.events[BOWLINE_EVENT_INITIAL_VALUES_COMPLETE];
+    const uint64_t key = 7;
+    bowline_subscription* subscription = NULL;
+    bowline_publisher* publisher = joined_with(NULL, &read, &subscription);
+    CHECK_OK(bowline_publisher_send_keyed(publisher, key, "initial", 7, NULL));
+    CHECK_OK(bowline_publisher_send(publisher, "plain", 5, NULL));
+    POLL_UNTIL(b.count == 1);
+    CHECK(!has_had(&b, BOWLINE_EVENT_INITIAL_VALUES_COMPLETE));
+    CHECK_OK(bowline_subscription_report_initial_values(subscription));
+    CHECK_OK(bowline_subscription_add_keys(subscription, &key, 1, NULL));
+    POLL_UNTIL(has_had(&b, BOWLINE_EVENT_INITIAL_VALUES_COMPLETE));
+    CHECK(b.count == 2 && complete->first == 3 && complete->last == 1 && complete->certainty != BOWLINE_UNCERTAIN);
+    CHECK(same(bowline_event_kind_name(complete->kind), "initial_values_complete"));
+    CHECK_OK(bowline_engine_subscribe(b.engine, "other", NULL, &subscription));
+    CHECK_REFUSED(bowline_subscription_report_initial_values(subscription), BOWLINE_MISUSE, "gets none");
+}
+
 static void a_slow_subscriber_gets_conflated_messages(void) {
     const bowline_subscribe_options read = {.size = sizeof read, .conflate_after_ns = 1000000};
     const struct timespec lag = {0, 5000000};
@@ -785,6 +804,7 @@ int main(void) {
     run(calls_at_the_wrong_time_or_place_are_refused, "inline");
     run(a_slow_subscriber_gets_conflated_messages, "inline");
     run(a_batch_has_details_on_request, "inline");
+    run(initial_values_are_called_complete_on_request, "inline");
     run(options_of_the_last_release_have_no_later_fields, "inline");
     setting[0] = "arrival_times";
     setting[1] = "on";

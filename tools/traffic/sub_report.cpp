@@ -66,6 +66,13 @@ void SubReport::ended(const Event& event) {
               : fmt::format("'{}' of '{}' has ended after message {}\n", event.topic(), event.peer.name(), event.last);
 }
 
+void SubReport::values_complete(const Event& event) {
+    const bool is_uncertain = event.certainty == Certainty::uncertain;
+    lines_ += json_ ? json_about_log(event.name(), event, {{"first", event.first}, {"uncertain", is_uncertain}})
+                    : fmt::format("the initial values of '{}' from '{}' {}\n", event.topic(), event.peer.name(),
+                                  is_uncertain ? "have come, but some may be missing" : "are complete");
+}
+
 void SubReport::refused(const Event& event) {
     lines_ += json_ ? json_about_log("topic_refused", event, nlohmann::ordered_json::object())
                     : fmt::format("'{}' of '{}' has no room for another subscriber: waiting for one to leave\n",

@@ -45,6 +45,11 @@ Result<void> TopicFeed::subscribe() {
                             : subscription.error();
         }
         subscriptions_.push_back(*subscription);
+        if (const SubscribeOptions& it = beginning_.options;
+            it.initial_values || it.when_behind == Behind::latest || it.conflate_after.count() != 0) {
+            static_cast<void>(
+                subscriptions_.back().report_initial_values());  // it fails only if the engine has stopped
+        }
     }
     const Result<int> descriptor = engine_.descriptor();
     descriptor_ = descriptor ? *descriptor : -1;
@@ -144,6 +149,8 @@ void TopicFeed::on_event(const Event& event) {
         report_.leader(event);
     } else if (event.kind == Kind::leadership_gained || event.kind == Kind::leadership_lost) {
         report_.leadership(event);
+    } else if (event.kind == Kind::initial_values_complete) {
+        report_.values_complete(event);
     } else if (event.kind == Kind::topic_refused) {
         report_.refused(event);
     } else if (event.kind == Kind::subscription_denied || event.kind == Kind::publisher_denied) {
