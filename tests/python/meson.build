@@ -7,7 +7,7 @@ environment = [
 ]
 if is_complete
   foreach part : ['asyncio', 'engine', 'interrupts', 'journal', 'metrics', 'programs', 'replicas', 'requests', 'spelling',
-    'surface', 'symbols', 'threads', 'topics']
+    'starts', 'surface', 'symbols', 'threads', 'topics']
     test('python-' + part, python, args: files(part + '_test.py'), env: environment, depends: [bowline, shared_lib],
       suite: 'dpdk', timeout: 180)
   endforeach
