@@ -257,6 +257,7 @@ const char* name_of(Mutant mutant) {
         "r30_keys_sent_once",
         "r30_stale_initial_value",
         "r30_request_sent_once",
+        "r30_complete_too_early",
         "r31_drops_newest",
         "r31_drops_unkeyed",
         "r31_unkeyed_superseded",

@@ -295,6 +295,7 @@ enum class Mutant : std::uint16_t {
     r30_keys_sent_once,       ///< a key set is not sent again on a new stream
     r30_stale_initial_value,  ///< an initial value follows a newer message of its key
     r30_request_sent_once,    ///< a request for initial values that was lost with its stream is not repeated
+    r30_complete_too_early,   ///< initial values are called complete before the last has been delivered
     // R31: conflation drops only what is superseded
     r31_drops_newest,            ///< conflation keeps the oldest message of a key
     r31_drops_unkeyed,           ///< it drops messages without a key

@@ -7,13 +7,17 @@ namespace bowline::control::replicas {
 
 namespace {
 
-void restore_if_newest(dataplane::topics::TopicWriter& writer, const std::byte* record, std::uint64_t number) {
+void restore_if_newest(topics::Topic& topic, const std::byte* record, std::uint64_t number) {
+    dataplane::topics::TopicWriter& writer = topic.writer;
     const std::optional<std::uint64_t> key = protocol::topics::key_of(record);
-    if (!key || protocol::topics::word_of(record).size() > writer.view().shape().slot_bytes()) {
+    if (!key) {
         return;
     }
-    if (const std::optional<std::uint32_t> slot = writer.find_slot(*key);
-        slot ? writer.view().number_in(*slot) < number : writer.has_room_for_key(*key)) {
+    if (protocol::topics::word_of(record).size() > writer.view().shape().slot_bytes() ||
+        !writer.has_room_for_key(*key)) {
+        topic.has_slotless_keys = true;
+    } else if (const std::optional<std::uint32_t> slot = writer.find_slot(*key);
+               !slot || writer.view().number_in(*slot) < number) {
         writer.restore(record, number);
     }
 }
@@ -21,7 +25,10 @@ void restore_if_newest(dataplane::topics::TopicWriter& writer, const std::byte* 
 }  // namespace
 
 void LogScan::attach(const topics::Topic& stage, PeerIndex self) {
-    next_ = std::max(next_, stage.journal->oldest.load());
+    if (const std::uint64_t oldest = stage.journal->oldest; next_ < oldest) {
+        next_ = oldest;
+        has_gap_ = true;
+    }
     if (is_running()) {
         const auto nobody = static_cast<PeerIndex>(self + 1);  // the node's own queue serves the shown topic
         reader_.read(stage.writer.view(),
@@ -43,8 +50,9 @@ bool LogScan::step(topics::Topic* shown) {
         const std::byte* const record = reader_.record();
         const std::size_t size = record != nullptr ? protocol::topics::word_of(record).size() : 0;
         next_ = record != nullptr ? reader_.number() + 1 : reader_.gap_end();
+        has_gap_ = has_gap_ || record == nullptr;
         if (record != nullptr && shown != nullptr && reader_.number() < shown->journal->first) {
-            restore_if_newest(shown->writer, record, reader_.number());
+            restore_if_newest(*shown, record, reader_.number());
         }
         reader_.pop(size);
         bytes += size;

@@ -16,7 +16,10 @@ public:
     void begin(std::uint64_t end) {
         next_ = 1;
         end_ = end;
+        has_gap_ = false;
     }
+    /// Whether it has missed a message, as after retention.
+    [[nodiscard]] bool has_gap() const { return has_gap_; }
     /// Goes on with the cursor of a new stage.
     void attach(const topics::Topic& stage, PeerIndex self);
     /// Call before the stage is closed. `end`: where the log is going to end.
@@ -28,6 +31,7 @@ private:
     RecordReader reader_;
     std::uint64_t next_ = 1;
     std::uint64_t end_ = 0;
+    bool has_gap_ = false;
 };
 
 }  // namespace bowline::control::replicas

@@ -193,9 +193,11 @@ void ReplicaLog::continue_scan() {
     if (scan_.is_running()) {
         return;
     }
-    if (std::exchange(is_restoring_, false) && is_showing() && shown_->writer.view().keys() == 0 &&
-        shown() == summary_.number()) {
-        summary_.clear_may_have_keys();
+    if (std::exchange(is_restoring_, false) && is_showing()) {
+        shown_->journal->has_restored_values = !scan_.has_gap();
+        if (shown_->writer.view().keys() == 0 && !shown_->has_slotless_keys && shown() == summary_.number()) {
+            summary_.clear_may_have_keys();
+        }
     }
     if (std::exchange(is_checking_, false)) {
         node_.host.log(LogLevel::info,
@@ -299,6 +301,7 @@ void ReplicaLog::open_shown(Time now, std::uint64_t commit) {
     }
     constexpr std::uint32_t kTrailerMax = RecordWord::kStampBytes + protocol::topics::Submission::kBytesMax;
     auto link = std::make_unique<JournalLink>(node_.publishing.journal_bells(), summary_.histories(), first, false);
+    link->has_restored_values = !summary_.may_have_keys();
     shown_ = add_topic(now,
                        {.shape = {settings_.history_bytes, settings_.keys_max, kKeyedMessageMax + kTrailerMax},
                         .hold_for = {},

@@ -6,6 +6,7 @@
 
 #include "control/topics/frame_words.hpp"
 #include "control/topics/subscribing.hpp"
+#include "protocol/mutant.hpp"
 
 namespace bowline::control::topics {
 
@@ -53,7 +54,8 @@ void Subscribing::add_values_due(Feed& feed, const ValuesDue& due) {
 
 void Subscribing::take_values_end(const Feed& feed, const protocol::topics::Frame& frame, std::uint64_t before,
                                   ValuesDue& due) {
-    due.end = std::max(due.end, frame.b > before ? frame.b : 0);
+    const bool waits = frame.b > before && !protocol::mutated(protocol::Mutant::r30_complete_too_early);
+    due.end = std::max(due.end, waits ? frame.b : 0);
     // A node of 0.4.0 sends 0, and does not say what it lacks. Without a journal it lacks nothing.
     due.is_uncertain = due.is_uncertain || (frame.flags & protocol::topics::kValuesUncertain) != 0 ||
                        (frame.b == 0 && feed.is_journaled);
