@@ -8,7 +8,7 @@
 namespace bowline::control::replicas {
 
 /// Reads the older messages of a replica's files once, in the background, as a subscriber's replay would. That finds
-/// their holes, and the newest message of each key (R31).
+/// the newest message of each key (R31).
 class LogScan {
 public:
     [[nodiscard]] bool is_running() const { return next_ < end_; }

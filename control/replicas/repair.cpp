@@ -37,6 +37,9 @@ void Repair::serve(Time now, const std::vector<Source>& sources) {
         return;
     }
     drop_outdated();
+    if (is_checking_) {
+        continue_check();
+    }
     take_found(now);
     take_stored(now);
     if (!round_) {
@@ -44,6 +47,33 @@ void Repair::serve(Time now, const std::vector<Source>& sources) {
     }
     if (round_ && !storing_.is_running()) {
         continue_round(now, sources);
+    }
+}
+
+void Repair::check() {
+    check_.begin(log_.next());
+    is_checking_ = true;
+    damages_before_check_ = damages_;
+    try_again();
+    node_.serve_by(Time());
+}
+
+void Repair::continue_check() {
+    check_.serve(log_.files(), log_.holes());
+    const auto is_open = [](const auto& entry) { return !entry.second.is_given_up; };
+    if (check_.is_running() || log_.holes().has_found() || std::ranges::any_of(holes_, is_open)) {
+        return;
+    }
+    is_checking_ = false;
+    const auto left = std::ranges::count_if(holes_, [](const auto& entry) { return entry.second.is_damage; });
+    if (!check_.failure().empty()) {
+        log(LogLevel::warning, "the check of this replica's journal has failed; run it again: " + check_.failure());
+    } else if (left != 0) {
+        log(LogLevel::warning, "this replica has checked its journal, and cannot repair all damage");
+    } else if (damages_ != damages_before_check_) {
+        log(LogLevel::warning, "this replica has checked its journal, and has repaired all damage");
+    } else {
+        log(LogLevel::info, "this replica has checked its journal, and has found no damage");
     }
 }
 
@@ -163,7 +193,7 @@ void Repair::take_stored(Time now) {
         return;
     }
     if (const Hole& hole = holes_.at(round.first); hole.is_damage && hole.end == round.end) {
-        log(LogLevel::info, fmt::format("the messages up to {} are repaired", round.end - 1));
+        log(LogLevel::warning, fmt::format("the messages up to {} are repaired", round.end - 1));
     }
     split(round.first, round.end);
     holes_.erase(round.first);

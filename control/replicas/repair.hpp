@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "control/replicas/log_check.hpp"
 #include "control/replicas/repair_server.hpp"
 #include "control/replicas/replica_log.hpp"
 
@@ -27,7 +28,9 @@ public:
     Repair(Context& node, const ReplicaSettings& settings, ReplicaLog& log)
         : node_(node), settings_(settings), log_(log) {}
 
-    [[nodiscard]] bool has_work() const { return !holes_.empty() || log_.holes().has_found(); }
+    [[nodiscard]] bool has_work() const { return !holes_.empty() || log_.holes().has_found() || is_checking_; }
+    /// Looks for holes in all files. Needs a log that is ready.
+    void check();
     void serve(Time now, const std::vector<Source>& sources);
     /// A `repair` frame. False if it is malformed.
     bool on_answer(Time now, PeerIndex peer, const Frame& frame);
@@ -65,6 +68,7 @@ private:
         bool is_retired = false;
     };
 
+    void continue_check();
     void take_found(Time now);
     void drop_outdated();
     void begin_round(Time now);
@@ -86,6 +90,9 @@ private:
     std::uint64_t serial_ = 0;
     std::uint64_t truncations_ = 0;
     std::uint64_t damages_ = 0;
+    LogCheck check_;
+    bool is_checking_ = false;  ///< until what the check has found is repaired or given up
+    std::uint64_t damages_before_check_ = 0;
 };
 
 }  // namespace bowline::control::replicas

@@ -175,19 +175,13 @@ void ReplicaLog::serve(Time now) {
     // A restart derives the summary again from there. But on a full disk, only retention can make room to store it.
     const bool is_stuck = keeper_.fault() != nullptr && keeper_.fault()->kind == journal::Fault::Kind::full;
     stage_->journal->keep_from = (is_stuck && !must_store_summary_ ? summary_.number() : keeper_.durable_number()) + 1;
-    if (is_restoring_ || is_checking_) [[unlikely]] {
+    if (is_restoring_) [[unlikely]] {
         continue_scan();
     }
 }
 
-void ReplicaLog::check() {
-    is_checking_ = true;
-    scan_.begin(next());
-    scan_.attach(*stage_, node_.self());
-}
-
 void ReplicaLog::continue_scan() {
-    if (scan_.step(is_restoring_ && is_showing() ? shown_ : nullptr)) {
+    if (scan_.step(is_showing() ? shown_ : nullptr)) {
         node_.serve_by(Time());
     }
     if (scan_.is_running()) {
@@ -198,10 +192,6 @@ void ReplicaLog::continue_scan() {
         if (shown_->writer.view().keys() == 0 && !shown_->has_slotless_keys && shown() == summary_.number()) {
             summary_.clear_may_have_keys();
         }
-    }
-    if (std::exchange(is_checking_, false)) {
-        node_.host.log(LogLevel::info,
-                       fmt::format("topic '{}': this replica has read its whole journal", settings_.topic));
     }
 }
 
@@ -315,7 +305,7 @@ void ReplicaLog::open_shown(Time now, std::uint64_t commit) {
         is_restoring_ =
             first > 1 && summary_.may_have_keys() && !protocol::mutated(protocol::Mutant::r31_replica_forgets_values);
         if (is_restoring_) {
-            scan_.begin(is_checking_ ? next() : first);
+            scan_.begin(first);
             scan_.attach(*stage_, node_.self());
             node_.serve_by(Time());
         }

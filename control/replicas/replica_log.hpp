@@ -86,8 +86,6 @@ public:
     [[nodiscard]] bool needs_change() const { return must_store_summary_; }
     /// Another replica knows that to be committed.
     void learn(const CommitPoint& point);
-    /// Reads all its files, so that their holes are found.
-    void check();
     /// Takes a leader's, if that is further or of another history.
     void adopt(Summary summary);
     /// For a leader whose epoch is of another history than the summary.
@@ -163,7 +161,6 @@ private:
     std::uint64_t committed_number_;
     LogScan scan_;
     bool is_restoring_ = false;      ///< the scan has yet to give the shown topic its keys
-    bool is_checking_ = false;       ///< an operator has asked for the scan
     std::uint64_t shown_first_ = 0;  ///< not 0: the next shown topic begins there, behind a gap
     std::uint64_t offer_at_ = 0;     ///< the shown topic is offered once it has this number
     std::unique_ptr<Change> change_;

@@ -32,7 +32,7 @@ void Replica::tend_order() {
         outcome = force(order_->kind == Order::Kind::force_worse);
     } else if (order_->kind == Order::Kind::repair) {
         if (log_.is_ready()) {
-            log_.check();
+            repair_.check();
             outcome = "";
         }
     } else if (!leading_ && ordered_epoch_ == 0) {
@@ -284,7 +284,7 @@ std::string Replica::trouble_with_leading() const {
     if (present == 0) {
         return fmt::format(
             "it has stopped, because no in-sync copy is left: those of {} are down, or may have lost messages, as "
-            "their diagnostic logs then say; bring one back, or accept a loss and {}",
+            "their diagnostic logs then say; bring one back, or if none can return, accept a loss and {}",
             absent, advice_to_force());
     }
     const auto heard =

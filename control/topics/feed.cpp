@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "control/topics/values_doubt.hpp"
 #include "protocol/mutant.hpp"
 #include "protocol/topics/records.hpp"
 
@@ -16,6 +17,7 @@ using protocol::topics::RunSize;
             items.push_back(
                 {.number = next, .second = number - 1, .label = label, .peer = publisher, .kind = Item::Kind::gap});
         }
+        doubt_values(*this);
         missed.store(missed + (number - next), std::memory_order_relaxed);
         next = number;
         if (!protocol::mutated(protocol::Mutant::r15_part_survives_gap)) {

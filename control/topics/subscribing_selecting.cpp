@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "control/topics/subscribing.hpp"
+#include "control/topics/values_doubt.hpp"
 #include "protocol/mutant.hpp"
 #include "protocol/topics/records.hpp"
 
@@ -36,6 +37,9 @@ constexpr std::size_t kOverflowBytes = std::size_t{1} << 20U;
     const bool is_conflated = reason == protocol::topics::kPassedSuperseded && own.conflator;
     if (const std::uint64_t end = is_filtered || is_conflated ? number : std::min(number, own.joined_at);
         end > feed.next) {
+        if (is_conflated) {
+            doubt_values(feed);
+        }
         note_passed(feed, is_filtered ? end - feed.next : 0, is_filtered ? 0 : end - feed.next);
         feed.next = end;
         feed.parts = {};

@@ -67,7 +67,7 @@ void Subscribing::tell_values(Feed& feed, bool is_last) {
     }
     auto due = feed.values_due.begin();
     for (; due != feed.values_due.end() && feed.has_started() && (is_last || feed.next >= due->end); ++due) {
-        // With `latest`, no gap covers the newest message of a key (R18).
+        // With `latest`, doubt_values() decides, since the first snapshot's gaps lose no value (R18).
         const bool has_missed = due->end != 0 && !feed.wants_latest && feed.missed != due->missed;
         if (reports_values(feed)) {
             items_.push_back({.number = feed.next,

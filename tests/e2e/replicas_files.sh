@@ -35,6 +35,10 @@ restore_in_place() {
 step "each replica has a damaged message that the other has whole"
 new_set r1,r2
 long_orders 2000 | submit gateway
+damage r2 order-00900 # which r2 still has in memory
+ctl r2 repair orders >/dev/null
+wait_for 60 "the repair" says r2 'has checked its journal, and has repaired all damage'
+is_sound r2 || fail "r2 is still damaged"
 end_replicas r1 r2
 damage r1 order-00300
 damage r2 order-01700
@@ -43,7 +47,7 @@ await_in_sync r1 r1 r2
 read_orders 2000 | cmp - <(long_orders 2000)
 
 step "verify advises a repair, and that leaves both journals sound"
-damage r2 order-01000
+damage r2 order-01150
 ! is_sound r2 || fail "verify misses the damage"
 says verify 'bowline ctl repair orders' || fail "verify gives no advice"
 for name in r1 r2; do
@@ -68,6 +72,7 @@ damage r1 order-01400
 damage r2 order-01400
 ctl r1 repair orders >/dev/null
 wait_for 60 "the explanation" shows r1 'are damaged or missing on every replica'
+wait_for 60 "the result" says r1 'cannot repair all damage'
 ! is_sound r1 || fail "verify calls r1 sound"
 
 step "a replica that is restored in place deletes nothing on the others"

@@ -73,7 +73,7 @@ copy_journal r2
 replicas r1 r2
 wait_for 60 "the advice" shows r1 'force-leader'
 ctl r1 force-leader orders --discard-better-copy >/dev/null
-await_event gateway submissions_uncertain first=101 last=800
+wait_for 60 "the report" says gateway 'submissions 101 to 800 may be missing'
 close_input gateway
 finish gateway 60
 ((status == 1)) || fail "pub has ended with status $status"
