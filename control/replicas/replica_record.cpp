@@ -95,8 +95,13 @@ Record Replica::successor_record(std::uint64_t epoch) const {
 /// Whether another replica has read a later one, and has then found that the store has gone back.
 bool Replica::is_outdated(const Record& record) const {
     return std::ranges::any_of(others_, [&](const Other& other) {
-        return is_heard(other) && other.status->has(Status::kLacksRecord) && other.status->epoch == record.epoch &&
-               other.status->log_epoch == record.epoch && other.status->version > record.version;
+        if (!is_heard(other) || !other.status->has(Status::kLacksRecord)) {
+            return false;
+        }
+        const Status& status = *other.status;
+        return status.log_epoch == record.epoch
+                   ? status.epoch == record.epoch && status.version > record.version
+                   : status.log_epoch > record.epoch && history_of(status.log_epoch) == history_of(record.epoch);
     });
 }
 

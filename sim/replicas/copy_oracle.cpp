@@ -40,9 +40,9 @@ std::string CopyOracle::on_poll(NodeId node, const control::replicas::Replica& r
     // Where the record or the files mislead a replica, the others have to keep it from leading. Two that are
     // misled can elect each other.
     const bool is_misled = machine.may_lack_unnoticed || committed_.was_store_restored;
+    const bool is_taking_over = replica.leads() && log.epoch() != replica.epoch();
     const auto may_lack = [](const auto& it) { return it != nullptr && it->may_lack_unnoticed; };
-    if (may_take_over && (!is_misled || (replica.leads() && replica.epoch() == record->epoch &&
-                                         std::ranges::count_if(world_.machines, may_lack) < 2))) {
+    if (may_take_over && (!is_misled || (is_taking_over && std::ranges::count_if(world_.machines, may_lack) < 2))) {
         return fmt::format("it may take over, but lacks the committed message {}", copy.next);
     }
     return world_.has_permissions ? check_permission(node, copy, replica.leads()) : "";

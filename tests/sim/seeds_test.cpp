@@ -22,7 +22,7 @@ std::uint64_t hash_of_seeds(std::uint64_t first, std::uint64_t count) {
 TEST(Seeds, ASeedIsTheSameScenarioWithEveryCompiler) {
     EXPECT_EQ(hash_of_seeds(1, 500), 278040962395039324U);
     EXPECT_EQ(hash_of_seeds(kFirstReplicaSeed, 100), 16997993927004211642U);
-    EXPECT_EQ(hash_of_seeds(kFirstOperatorSeed, 100), 1U);
+    EXPECT_EQ(hash_of_seeds(kFirstOperatorSeed, 100), 267807961639455489U);
 }
 
 }  // namespace
