@@ -72,6 +72,7 @@ start_replicas() {
         node "$name" node --device "$device" -o "journal=$work/$name" -o replicas=fills=r1,r2 -o failover_after=1min
     done
     publisher venue fills --submit --device "$device"
+    node ledger sub fills --device "$device"
 }
 
 # — Prometheus —
