@@ -174,7 +174,8 @@ class Stages(unittest.TestCase):
         shutil.rmtree(self.root / "build", ignore_errors=True)
         status, output, _ = self.run_task("build")
         self.assertEqual(status, 0, output)
-        self.assertRegex(output, r"(?s)about \d+ minutes.*Linking target tools/bowline\n.*are ready.*Linking target program\n")
+        self.assertRegex(output,
+                         r"(?s)about \d+ minutes.*Linking target tools/bowline\n.*are ready.*Linking target program\n")
         self.assertNotIn("minutes", self.run_task("build")[1])
 
     def test_the_demo_prefers_clang_until_there_is_a_release_build(self):
