@@ -128,7 +128,7 @@ void check_listed_keys(const Config& config, bool runs, const std::vector<contro
 
 /// Reading is not enough for a node, and etcd goes on answering when it is out of space.
 void check_access(const Config& config, bool runs, Gateway& gateway, Findings& findings) {
-    const Result<void> written = gateway.try_put({.name = config.name});
+    const Result<void> written = gateway.try_put(control::MemberEntry{.name = config.name});
     findings.push_back(
         {"etcd entry",
          written ? Verdict::good
