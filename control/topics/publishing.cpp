@@ -136,7 +136,8 @@ void Publishing::activate(Topic& topic) {
     if (topic.settings.role == Role::plain) {
         topic.early_times.mark(clock_.now(topic.born) - topic.born, topic.writer.next_number() - 1);
     }
-    if (topic.early_times.wants_every_poll()) {
+    const bool is_looked_at_next = !topic.is_active && (look_at_.is_never() || look_at_ == Time());
+    if (!is_looked_at_next && topic.early_times.wants_every_poll()) {
         timed_.push_back(&topic);
         deadline_ = Time();
     }
@@ -598,15 +599,23 @@ bool Publishing::tend_holds(Time now, Topic& topic) {
 
 void Publishing::on_deadline(Time now) {
     if (look_at_ <= now) {
-        std::erase_if(active_, [this, now](Topic* topic) {
+        std::erase_if(active_, [now](Topic* topic) {
             const std::uint64_t next = topic->writer.next_number();
-            topic->set_active(std::exchange(topic->next_at_last_look, next) != next);
-            topic->is_active ? topic->writer.stay_active() : topic->writer.retire();
-            topic->early_times.mark(now - topic->born, next);
-            if (topic->early_times.wants_every_poll()) {
-                timed_.push_back(topic);
+            const std::uint64_t before = std::exchange(topic->next_at_last_look, next);
+            if (before == next) {
+                topic->set_active(false);
+                topic->writer.retire();
+                return true;
             }
-            return !topic->is_active;
+            topic->writer.stay_active();
+            if (before != 0) [[unlikely]] {  // otherwise activate() has just made a mark
+                topic->early_times.mark(now - topic->born, next);
+                if (!topic->early_times.wants_every_poll()) {
+                    return false;
+                }
+            }
+            topic->mark_next_send();
+            return false;
         });
         look_at_ = active_.empty() ? Time::never() : now + kRetireAfter;
     }
