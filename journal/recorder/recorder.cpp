@@ -324,6 +324,9 @@ Outcome<void> Recorder::leave_out_queue(Topic& topic) {
         topic.left_out = {topic.left_out ? topic.left_out->first : first, end};
     }
     const Outcome<void> written = topic.copy->write(options_.read_clocks().wall_ns);
+    if (written) {  // the gap has found room, so no retry follows
+        report_left_out(topic);
+    }
     return written.may_pass() ? Outcome<void>() : written;
 }
 
