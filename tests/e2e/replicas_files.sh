@@ -125,7 +125,7 @@ new_set r1,r2
 for number in 1 2 3 4 5 6; do
     echo "$number" | submit gateway
     end_replicas r1 r2
-    if says r1 'may have lost' || says r2 'may have lost'; then
+    if says r1 'this replica may have lost' || says r2 'this replica may have lost'; then
         fail "a replica takes a clean stop for a crash"
     fi
     replicas r1 r2

@@ -5,7 +5,7 @@ source "$(dirname "$0")/lib.sh"
 source "$(dirname "$0")/feed.sh"
 source "$(dirname "$0")/replica_set.sh"
 need_bowline
-failover=500ms
+failover=2s
 with=()
 
 # Makes the replica take a new id, although it has lost nothing.

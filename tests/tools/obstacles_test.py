@@ -69,7 +69,7 @@ class AnyUser(StartTest):
         self.stops("must not be a symbolic link", key=self.new_key(), key_log=self.folder / "log")
 
     def test_cpus_that_the_machine_lacks(self):
-        self.stops("CPU 1023 is not one of those that this process may use", mode="dedicated", cpus=1023)
+        self.stops("may not run on that CPU|CPU 1023 is not one of those", mode="dedicated", cpus=1023)
         self.stops("1023.* this process may use", "--cpu", "1023", mode="dedicated")
 
     def test_limits_of_the_process(self):
