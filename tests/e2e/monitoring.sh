@@ -14,7 +14,7 @@ raised=firing
 [[ ${1:-} != quick ]] || raised='pending|firing'
 disk=$work/disk
 mkdir "$disk"
-mount -t tmpfs -o size=16m tmpfs "$disk"
+mount -t tmpfs -o size=64m tmpfs "$disk"
 on_exit "umount --lazy '$disk'"
 declare -A metrics=() # node -> where it serves its metrics
 
