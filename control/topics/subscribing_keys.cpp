@@ -270,6 +270,10 @@ void Subscribing::ask_for_values(Feed& feed) {
     if (own.jobs.empty() || own.token != 0 || feed.state != Feed::State::open || outbox_.backlog(feed.peer) != 0) {
         return;
     }
+    // A snapshot leaves out a key that changes meanwhile, so only a later answer says where the values end (R30).
+    if (feed.wants_latest && feed.next < feed.snapshot_end && reports_values(feed)) {
+        return;
+    }
     const FeedSelection::ValueJob& job = own.jobs.front();
     std::span<const std::uint64_t> keys = std::span(*job.keys).subspan(job.done);
     keys = keys.first(std::min(keys.size(), kFramesPerRequest * FrameWords::kMost));
