@@ -56,7 +56,7 @@ report_lib = static_library('bowline-report',
   implicit_include_directories: false)
 
 engine_deps = [
-  dataplane_dep, dpdk_port_dep, transports_dep, control_dep, config, crypto, curl, prometheus,
+  dataplane_dep, dpdk_port_dep, transports_dep, control_dep, topics_dep, config, crypto, curl, prometheus,
   spdlog, threads,
 ]
 engine_options = {
@@ -204,10 +204,10 @@ c_api_lib = static_library('bowline-c-api',
 soversion = '1'
 library_map = meson.current_source_dir() / 'bowline.map'
 # Of an inline function that several units have compiled, the linker keeps the first copy. So the hot code comes first.
-hot_parts = [workers_lib, control_lib, transports_lib, journal_lib, dataplane_lib, protocol_lib, engine_lib,
+hot_parts = [workers_lib, topics_lib, transports_lib, journal_lib, dataplane_lib, protocol_lib, engine_lib,
   bowline_dpdk_lib, replicas_lib]
-cold_parts = [lifecycle_lib, services_lib, report_lib, config_lib, control_cold_lib, dpdk_cold_lib, transports_cold_lib,
-  journal_cold_lib, os_lib, protocol_cold_lib]
+cold_parts = [lifecycle_lib, services_lib, report_lib, config_lib, control_lib, topics_cold_lib, dpdk_cold_lib,
+  transports_cold_lib, journal_cold_lib, os_lib, protocol_cold_lib]
 library_parts = hot_parts + [dedicated_lib, c_api_lib] + cold_parts
 library_deps = [dpdk, dpdk_drivers, fmt, crypto, curl, ipsec_mb, isal, prometheus, spdlog, threads]
 shared_lib = shared_library('bowline', 'api/released_layouts.cpp',

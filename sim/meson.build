@@ -4,7 +4,7 @@ sim_disk_lib = static_library('bowline-sim-disk', 'journal/sim_disk.cpp',
   cpp_args: sim_args + isa_args,
   implicit_include_directories: false)
 sim_disk_dep = declare_dependency(link_with: sim_disk_lib, dependencies: journal_dep)
-sim_deps = [sim_disk_dep, protocol, dataplane_dep, transports_dep, control_dep, fmt, tbb, threads]
+sim_deps = [sim_disk_dep, protocol, dataplane_dep, transports_dep, control_dep, topics_dep, fmt, tbb, threads]
 sim_options = {
   'dependencies': sim_deps,
   'cpp_args': sim_args + isa_args,

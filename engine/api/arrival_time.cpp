@@ -9,9 +9,6 @@
 #include <span>
 
 #include "bowline/message.hpp"
-#include "control/topics/feed.hpp"
-#include "control/topics/item.hpp"
-#include "control/topics/manager.hpp"
 #include "dataplane/log/layout.hpp"
 #include "dataplane/multicast/delivery_queue.hpp"
 #include "dataplane/pool/pool_cache.hpp"
@@ -23,6 +20,9 @@
 #include "os/wall_clock.hpp"
 #include "protocol/packet.hpp"
 #include "protocol/topics/frames.hpp"
+#include "topics/common/item.hpp"
+#include "topics/poll/manager.hpp"
+#include "topics/subscribe/feed.hpp"
 
 namespace bowline {
 
@@ -49,8 +49,7 @@ std::int64_t arrival_of_unicast(const detail::PeerState& peer, protocol::Packet*
 /// The time of the first of the publisher's packets for whose frames `matches` is true. It looks only at those that
 /// have been read and not released, which are the few of one refill.
 template <typename Matches>
-std::optional<std::int64_t> find_topic_arrival(const detail::EngineState& engine,
-                                               const control::topics::TopicManager& manager,
+std::optional<std::int64_t> find_topic_arrival(const detail::EngineState& engine, const topics::TopicManager& manager,
                                                dataplane::PeerIndex publisher, Matches matches) {
     const dataplane::topics::SharedState& shared = manager.shared_state();
     const dataplane::topics::Mailbox* const mailbox =
@@ -87,13 +86,13 @@ bool has_last_part(std::span<const std::byte> frames, protocol::topics::TopicId 
     return false;
 }
 
-std::int64_t arrival_of_run(const detail::EngineState& engine, const control::topics::Item& run) {
+std::int64_t arrival_of_run(const detail::EngineState& engine, const topics::Item& run) {
     if (run.second != 0) {  // a copy that conflation has kept for that long
         return engine.topics_read_ns - static_cast<std::int64_t>(run.second);
     }
-    const control::topics::TopicManager& manager = engine.topics.get()->manager();
+    const topics::TopicManager& manager = engine.topics.get()->manager();
     // The run of a replicated topic names this node, and its feed the replica.
-    const control::topics::Feed& feed = manager.subscribing().feeds()[run.label - 1];
+    const topics::Feed& feed = manager.subscribing().feeds()[run.label - 1];
     const auto contains_run = [&](std::span<const std::byte> frames) {
         return std::less_equal()(frames.data(), run.bytes) && std::less()(run.bytes, frames.data() + frames.size());
     };
@@ -114,7 +113,7 @@ std::optional<std::chrono::system_clock::time_point> Message::arrival_time() con
         return std::nullopt;
     }
     const engine::Topics* const topics = engine.topics.get();
-    const control::topics::Item* const run = topics != nullptr ? topics->item_of(buffer_) : nullptr;
+    const topics::Item* const run = topics != nullptr ? topics->item_of(buffer_) : nullptr;
     const std::chrono::nanoseconds since_1970(
         run != nullptr
             ? arrival_of_run(engine, *run)

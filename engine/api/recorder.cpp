@@ -75,15 +75,15 @@ std::vector<TopicPosition> topic_positions(const std::vector<journal::Recorder::
 
 /// A topic that started before the end of its recording would look like a rollback, which removes messages.
 /// The earliest subscription that matches a topic decides where it starts.
-Result<void> check_continues(journal::Recorder& recorder, const control::topics::Subscribing& subscribing,
-                             const control::topics::Interest& attached) {
+Result<void> check_continues(journal::Recorder& recorder, const topics::Subscribing& subscribing,
+                             const topics::Interest& attached) {
     using Log = std::pair<std::string_view, std::string_view>;
-    std::map<const control::topics::Interest*, std::set<Log>> given;
+    std::map<const topics::Interest*, std::set<Log>> given;
     for (const journal::Recorder::Position& end : recorder.positions()) {
         if (!topic_matches(attached.pattern, end.name.topic)) {
             continue;
         }
-        const control::topics::Interest& earliest =
+        const topics::Interest& earliest =
             subscribing.subscriptions().at(subscribing.earliest_for(end.name.topic)).first;
         const auto [logs, is_new] = given.try_emplace(&earliest);
         for (std::size_t index = 0; is_new && index != earliest.positions.size(); ++index) {
@@ -140,7 +140,7 @@ Result<std::vector<TopicPosition>> JournalRecorder::positions() const {
 Result<void> JournalRecorder::attach(Subscription subscription) {
     return with_recorder(state_, [&]() -> Result<void> {
         BOWLINE_TRY(subscription.hold_until_stored());
-        control::topics::TopicManager& manager = subscription.engine_->topics.get()->manager();
+        topics::TopicManager& manager = subscription.engine_->topics.get()->manager();
         const auto found = manager.subscribing().subscriptions().find(subscription.id_);
         if (found == manager.subscribing().subscriptions().end()) {
             return Error{Error::Kind::misuse, "the subscription has been cancelled: subscribe again"};

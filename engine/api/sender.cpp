@@ -4,12 +4,12 @@
 #include <bit>
 
 #include "bowline/topic.hpp"
-#include "control/replicas/submitter.hpp"
 #include "engine/api/sender_queue.hpp"
 #include "engine/api/use_topics.hpp"
 #include "engine/errors.hpp"
 #include "engine/state.hpp"
 #include "os/memory_limit.hpp"
+#include "topics/replicas/submitter.hpp"
 
 namespace bowline {
 
@@ -84,12 +84,11 @@ bool Senders::feed_topic(OpenSender& sender) {
 
 /// `is_final`: the journal has synced, or the replicas have committed, all that they ever will.
 void Senders::follow_topic(OpenSender& sender, bool is_final) {
-    const control::topics::Topic& topic = sender.topic->topic;
+    const topics::Topic& topic = sender.topic->topic;
     const std::uint64_t sent = topic.writer.next_number() - 1;
-    is_final =
-        is_final || (topic.journal != nullptr && topic.journal->state == control::topics::JournalLink::State::failed);
+    is_final = is_final || (topic.journal != nullptr && topic.journal->state == topics::JournalLink::State::failed);
     std::uint64_t safe = topic.journal != nullptr ? topic.journal->synced.load() : sent;
-    const control::replicas::Submitter* const submitter = sender.topic->submitter;
+    const topics::replicas::Submitter* const submitter = sender.topic->submitter;
     if (submitter != nullptr) {
         for (; sender.reports_passed < submitter->reports().size(); ++sender.reports_passed) {
             const auto [first, last] = submitter->reports()[sender.reports_passed];
@@ -203,7 +202,7 @@ Result<std::shared_ptr<detail::SenderQueue>> make_queue(detail::EngineState& eng
 
 Result<Sender> Publisher::open_sender(std::size_t queue_bytes) try {
     BOWLINE_TRY(detail::check_running_topic(state_));
-    const control::topics::Topic& topic = state_->topic;
+    const topics::Topic& topic = state_->topic;
     if (topic.refuses_owner) {
         return Error{Error::Kind::misuse,
                      "cannot open a sender for " + detail::in_quotes(topic.name) + ": it is closed"};

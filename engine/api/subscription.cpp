@@ -49,7 +49,7 @@ std::string fault_of(const SubscribeOptions& options) {
 }
 
 /// Empty if the node has room for these keys. `own`: the set to which they are added, if it exists.
-std::string fault_of_keys(const control::topics::Subscribing& subscribing, const dataplane::topics::KeySet* own,
+std::string fault_of_keys(const topics::Subscribing& subscribing, const dataplane::topics::KeySet* own,
                           std::span<const std::uint64_t> keys) {
     const std::size_t room = protocol::topics::kKeysMax - subscribing.key_count();
     if (keys.size() <= room) {
@@ -75,11 +75,11 @@ Error no_subscription_error() {
 /// The subscription's keys, for a call that changes them.
 Result<const dataplane::topics::KeySet*> keys_to_change(detail::EngineState* engine, std::uint64_t id) {
     BOWLINE_TRY(engine != nullptr ? engine->check_running() : no_subscription_error());
-    const control::topics::TopicManager& manager = engine->topics.get()->manager();
+    const topics::TopicManager& manager = engine->topics.get()->manager();
     if (manager.is_cancelled(id)) {
         return Error{Error::Kind::misuse, "cannot change the keys of a subscription that has been cancelled"};
     }
-    const control::topics::Selection* const selection = manager.subscribing().selection_of(id);
+    const topics::Selection* const selection = manager.subscribing().selection_of(id);
     if (selection == nullptr || !selection->keys) {
         return Error{
             Error::Kind::misuse,
@@ -109,8 +109,8 @@ Result<Subscription> Engine::subscribe(std::string_view pattern, const Subscribe
     if (!topics) {
         return failure(topics.error().kind, topics.error().message);
     }
-    control::topics::TopicManager& manager = (*topics)->manager();
-    if (manager.subscribing().subscriptions().size() == control::topics::Subscribing::kSubscriptionsMax) {
+    topics::TopicManager& manager = (*topics)->manager();
+    if (manager.subscribing().subscriptions().size() == topics::Subscribing::kSubscriptionsMax) {
         return failure(Error::Kind::misuse, "a node has at most 1024 subscriptions; cancel one, or use a wildcard");
     }
     if (const std::string fault = options.keys ? fault_of_keys(manager.subscribing(), nullptr, *options.keys) : "";
@@ -118,18 +118,18 @@ Result<Subscription> Engine::subscribe(std::string_view pattern, const Subscribe
         return failure(Error::Kind::misuse, fault);
     }
     const bool conflates = options.conflate_after.count() != 0;
-    control::topics::Interest interest{.pattern = std::string(pattern),
-                                       .from_first = options.from != From::now,
-                                       .wants_latest = conflates || options.when_behind == Behind::latest,
-                                       .positions = {},
-                                       .wants_replay = !conflates && options.when_behind == Behind::replay,
-                                       .keys = options.keys,
-                                       .wants_initial_values = options.initial_values,
-                                       .conflate_after = protocol::Duration::ns(options.conflate_after.count()),
-                                       .remembers_epochs = true};
+    topics::Interest interest{.pattern = std::string(pattern),
+                              .from_first = options.from != From::now,
+                              .wants_latest = conflates || options.when_behind == Behind::latest,
+                              .positions = {},
+                              .wants_replay = !conflates && options.when_behind == Behind::replay,
+                              .keys = options.keys,
+                              .wants_initial_values = options.initial_values,
+                              .conflate_after = protocol::Duration::ns(options.conflate_after.count()),
+                              .remembers_epochs = true};
     if (const std::string* const rival = manager.find_rival(interest)) {
         const auto takes_the_keys = [&](const auto& entry) {
-            const control::topics::Selection* const selection = manager.subscribing().selection_of(entry.first);
+            const topics::Selection* const selection = manager.subscribing().selection_of(entry.first);
             return &entry.second.first.pattern == rival && *rival == pattern && selection != nullptr && selection->keys;
         };
         const bool can_add = options.keys && std::ranges::any_of(manager.subscribing().subscriptions(), takes_the_keys);
@@ -163,7 +163,7 @@ Result<void> Subscription::cancel() try {
 std::vector<TopicPosition> Subscription::positions() const try {
     std::vector<TopicPosition> all;
     if (engine_ != nullptr && engine_->owner.is_caller()) {
-        for (control::topics::Position& it : engine_->topics.get()->manager().subscribing().positions(id_)) {
+        for (topics::Position& it : engine_->topics.get()->manager().subscribing().positions(id_)) {
             all.push_back({std::move(it.publisher), std::move(it.topic), it.epoch, it.next});
         }
     }
@@ -182,12 +182,12 @@ Result<void> Subscription::hold_until_stored() try {
 
 Result<void> Subscription::mark_stored(const std::vector<TopicPosition>& positions) try {
     BOWLINE_TRY(engine_ != nullptr ? detail::check_owned_handle(engine_) : no_subscription_error());
-    control::topics::TopicManager& manager = engine_->topics.get()->manager();
+    topics::TopicManager& manager = engine_->topics.get()->manager();
     const auto found = manager.subscribing().subscriptions().find(id_);
     if (found == manager.subscribing().subscriptions().end() || engine_->stop.has_begun()) {
         return {};
     }
-    if (const control::topics::Interest& interest = found->second.first; !interest.holds_until_stored) {
+    if (const topics::Interest& interest = found->second.first; !interest.holds_until_stored) {
         return Error{Error::Kind::misuse,
                      fmt::format("cannot mark positions of {} as stored: the subscription reports each message as soon "
                                  "as it is handled; use hold_until_stored when you subscribe",
@@ -208,7 +208,7 @@ Result<void> Subscription::mark_stored(const std::vector<TopicPosition>& positio
 Result<std::uint64_t> Subscription::add_keys(std::span<const std::uint64_t> keys) try {
     const Result<const dataplane::topics::KeySet*> own = keys_to_change(engine_, id_);
     BOWLINE_TRY(own);
-    control::topics::TopicManager& manager = engine_->topics.get()->manager();
+    topics::TopicManager& manager = engine_->topics.get()->manager();
     if (const std::string fault = fault_of_keys(manager.subscribing(), *own, keys); !fault.empty()) {
         return Error{Error::Kind::misuse, fmt::format("cannot add {} keys: {}", keys.size(), fault)};
     }
@@ -230,7 +230,7 @@ Result<void> Subscription::remove_keys(std::span<const std::uint64_t> keys) try 
 
 Result<void> Subscription::report_initial_values() try {
     BOWLINE_TRY(engine_ != nullptr ? engine_->check_running() : no_subscription_error());
-    control::topics::TopicManager& manager = engine_->topics.get()->manager();
+    topics::TopicManager& manager = engine_->topics.get()->manager();
     if (const auto found = manager.subscribing().subscriptions().find(id_);
         found != manager.subscribing().subscriptions().end() && !found->second.first.wants_latest &&
         !found->second.first.wants_initial_values) {
@@ -246,10 +246,9 @@ Result<void> Subscription::report_initial_values() try {
 }
 
 SubscriptionStatus Subscription::status() const {
-    const control::topics::Selection* const selection =
-        engine_ != nullptr && engine_->owner.is_caller()
-            ? engine_->topics.get()->manager().subscribing().selection_of(id_)
-            : nullptr;
+    const topics::Selection* const selection = engine_ != nullptr && engine_->owner.is_caller()
+                                                   ? engine_->topics.get()->manager().subscribing().selection_of(id_)
+                                                   : nullptr;
     if (selection == nullptr) {
         return {};
     }

@@ -10,7 +10,6 @@
 
 #include <fmt/format.h>
 
-#include "control/replicas/replication.hpp"
 #include "dataplane/copy_message.hpp"
 #include "engine/api/use_topics.hpp"
 #include "engine/errors.hpp"
@@ -23,6 +22,7 @@
 #include "protocol/printable.hpp"
 #include "protocol/topics/records.hpp"
 #include "protocol/wire/control_body.hpp"
+#include "topics/replicas/replication.hpp"
 
 namespace bowline {
 
@@ -34,17 +34,16 @@ using detail::wake_for_topics;
 
 /// Empty if they are usable.
 std::string fault_of(const PublishOptions& options) {
-    namespace topics = dataplane::topics;
-    if (!std::has_single_bit(options.history_bytes) || options.history_bytes < topics::kHistoryBytesMin ||
-        options.history_bytes > topics::kHistoryBytesMax) {
+    if (!std::has_single_bit(options.history_bytes) || options.history_bytes < dataplane::topics::kHistoryBytesMin ||
+        options.history_bytes > dataplane::topics::kHistoryBytesMax) {
         return fmt::format("history_bytes is {}: give a power of two from 64 KiB to 1 GiB", options.history_bytes);
     }
-    if (options.keys_max > topics::kKeysMax) {
-        return fmt::format("keys_max is {}: give at most {}", options.keys_max, topics::kKeysMax);
+    if (options.keys_max > dataplane::topics::kKeysMax) {
+        return fmt::format("keys_max is {}: give at most {}", options.keys_max, dataplane::topics::kKeysMax);
     }
-    if (options.keyed_message_max > topics::kKeyedMessageMax) {
+    if (options.keyed_message_max > dataplane::topics::kKeyedMessageMax) {
         return fmt::format("keyed_message_max is {}: give at most {}", options.keyed_message_max,
-                           topics::kKeyedMessageMax);
+                           dataplane::topics::kKeyedMessageMax);
     }
     if (options.subscribers_max == 0) {
         return "subscribers_max is 0: give at least 1";
@@ -59,9 +58,9 @@ std::string fault_of(const PublishOptions& options) {
                            options.restore_latest)) {
         return "submit cannot be combined with hold_for, hold_for_all, deliver or restore_latest: leave those out";
     }
-    if (options.submit && options.keyed_message_max > control::replicas::kKeyedMessageMax) {
+    if (options.submit && options.keyed_message_max > topics::replicas::kKeyedMessageMax) {
         return fmt::format("keyed_message_max is {}: with submit, give at most {}", options.keyed_message_max,
-                           control::replicas::kKeyedMessageMax);
+                           topics::replicas::kKeyedMessageMax);
     }
     const auto bad = std::ranges::find_if_not(options.hold_for, [](const std::string& name) {
         return static_cast<bool>(protocol::wire::NodeName::make(name));
@@ -71,15 +70,15 @@ std::string fault_of(const PublishOptions& options) {
                                                ": a node's name has 1 to 63 printable ASCII characters without space";
 }
 
-[[gnu::noinline]] SendStatus status_of_refusal(PublisherState& state, control::topics::Refusal refusal) {
-    if (refusal == control::topics::Refusal::journal_failed) {
+[[gnu::noinline]] SendStatus status_of_refusal(PublisherState& state, topics::Refusal refusal) {
+    if (refusal == topics::Refusal::journal_failed) {
         return SendStatus::journal_failed;
     }
-    if (refusal == control::topics::Refusal::closed) {
+    if (refusal == topics::Refusal::closed) {
         return SendStatus::closed;
     }
-    if (refusal != control::topics::Refusal::held) {
-        return refusal == control::topics::Refusal::too_large ? SendStatus::too_large : SendStatus::too_many_keys;
+    if (refusal != topics::Refusal::held) {
+        return refusal == topics::Refusal::too_large ? SendStatus::too_large : SendStatus::too_many_keys;
     }
     if (state.topics.manager().deadline() == protocol::Time()) {
         wake_for_topics(state.engine);  // to time the hold
@@ -103,8 +102,8 @@ std::string fault_of(const PublishOptions& options) {
     if (const SendStatus status = admission_to(state); status != SendStatus::accepted) [[unlikely]] {
         return status;
     }
-    const control::topics::Refusal refusal = state->topics.manager().publishing().make_room(state->topic, size, key);
-    return refusal == control::topics::Refusal::none ? SendStatus::accepted : status_of_refusal(*state, refusal);
+    const topics::Refusal refusal = state->topics.manager().publishing().make_room(state->topic, size, key);
+    return refusal == topics::Refusal::none ? SendStatus::accepted : status_of_refusal(*state, refusal);
 }
 
 [[gnu::always_inline]] inline std::int64_t stamp_for(const PublisherState& state) {
@@ -137,7 +136,7 @@ std::string fault_of(const PublishOptions& options) {
     return send_to(state, bytes, std::nullopt);
 }
 
-const control::topics::Item* item_behind(const detail::PeerState& peer, const detail::Opaque* buffer) {
+const topics::Item* item_behind(const detail::PeerState& peer, const detail::Opaque* buffer) {
     const engine::Topics* const topics = peer.engine->topics.get();
     return topics != nullptr ? topics->item_of(buffer) : nullptr;
 }
@@ -212,9 +211,8 @@ Result<engine::Topics*> detail::use_topics(EngineState& engine) {
 
 SendResult detail::publish_queued(PublisherState& state, std::span<const std::byte> bytes,
                                   std::optional<std::uint64_t> key, std::int64_t stamp) {
-    const control::topics::Refusal refusal =
-        state.topics.manager().publishing().make_room(state.topic, bytes.size(), key);
-    if (refusal != control::topics::Refusal::none) {
+    const topics::Refusal refusal = state.topics.manager().publishing().make_room(state.topic, bytes.size(), key);
+    if (refusal != topics::Refusal::none) {
         return {.status = status_of_refusal(state, refusal), .number = 0};
     }
     dataplane::copy_message(state.topic.writer.message_of(state.topic.word_for(bytes.size(), key.has_value())),
@@ -241,13 +239,13 @@ Result<Publisher> Engine::publish(std::string_view name, const PublishOptions& o
     if (!topics) {
         return failure(topics.error().kind, topics.error().message);
     }
-    const control::topics::Publishing& publishing = (*topics)->manager().publishing();
+    const topics::Publishing& publishing = (*topics)->manager().publishing();
     if (!(*topics)->manager().guard().rules().may_publish(state_->config.name, name)) {
         return failure(Error::Kind::configuration,
                        "permission denied; add '" + state_->config.name +
                            "' to `publish` in the first [[permission]] that matches it, or add such a rule");
     }
-    const control::replicas::Replication* const replication = (*topics)->manager().replication();
+    const topics::replicas::Replication* const replication = (*topics)->manager().replication();
     const auto lists_it = [name](std::string_view entry) { return entry.substr(0, entry.find('=')) == name; };
     if (!options.submit && std::ranges::any_of(state_->config.replicas, lists_it)) {
         PublishOptions advised = options;
@@ -256,9 +254,9 @@ Result<Publisher> Engine::publish(std::string_view name, const PublishOptions& o
         return failure(Error::Kind::misuse,
                        "it is a replicated topic; set the option submit" + (further.empty() ? "" : "; " + further));
     }
-    const control::replicas::Submitter* const submitter =
+    const topics::replicas::Submitter* const submitter =
         replication != nullptr ? replication->submitter_of(name) : nullptr;
-    if (const control::topics::Topic* const same = submitter != nullptr ? &submitter->log() : publishing.find(name)) {
+    if (const topics::Topic* const same = submitter != nullptr ? &submitter->log() : publishing.find(name)) {
         return failure(Error::Kind::misuse, same->front().refuses_owner
                                                 ? "it is still being closed; poll until its topic_closed event"
                                                 : "this node publishes it already; copy that Publisher");
@@ -271,20 +269,19 @@ Result<Publisher> Engine::publish(std::string_view name, const PublishOptions& o
     const std::uint32_t stamp_bytes =
         options.timestamps && !options.submit ? protocol::topics::RecordWord::kStampBytes : 0;
     const Result<PublisherState*> made = (*topics)->publish(
-        *state_,
-        {.name = std::string(name),
-         .settings = {.shape = {.history_bytes = static_cast<std::uint32_t>(options.history_bytes),
-                                .keys_max = options.keys_max,
-                                .keyed_message_max = options.keyed_message_max + stamp_bytes},
-                      .hold_for = options.hold_for,
-                      .hold_for_all = options.hold_for_all,
-                      .hold_limit = protocol::Duration::ns(options.hold_limit.count()),
-                      .subscribers_max = options.subscribers_max,
-                      .has_timestamps = stamp_bytes != 0,
-                      .role = options.submit ? control::topics::Role::submissions : control::topics::Role::plain,
-                      .message_max = options.submit ? control::replicas::kMessageMax : SIZE_MAX},
-         .delivers_synced = options.deliver == Deliver::synced,
-         .restores_latest = options.restore_latest});
+        *state_, {.name = std::string(name),
+                  .settings = {.shape = {.history_bytes = static_cast<std::uint32_t>(options.history_bytes),
+                                         .keys_max = options.keys_max,
+                                         .keyed_message_max = options.keyed_message_max + stamp_bytes},
+                               .hold_for = options.hold_for,
+                               .hold_for_all = options.hold_for_all,
+                               .hold_limit = protocol::Duration::ns(options.hold_limit.count()),
+                               .subscribers_max = options.subscribers_max,
+                               .has_timestamps = stamp_bytes != 0,
+                               .role = options.submit ? topics::Role::submissions : topics::Role::plain,
+                               .message_max = options.submit ? topics::replicas::kMessageMax : SIZE_MAX},
+                  .delivers_synced = options.deliver == Deliver::synced,
+                  .restores_latest = options.restore_latest});
     if (!made) {
         return failure(made.error().kind, made.error().message);
     }
@@ -303,7 +300,7 @@ Result<Publisher> Engine::publish(std::string_view name, const PublishOptions& o
         state_->engine.stop.has_begun()) [[unlikely]] {
         return send_any_to(state_, bytes);
     }
-    control::topics::Topic& topic = state_->topic;
+    topics::Topic& topic = state_->topic;
     const auto word = protocol::topics::RecordWord::of(size, false);
     if (!topic.takes_plain_sends || !topic.writer.has_room(word) ||
         !state_->topics.try_note_published(state_->engine.owner.waiter)) [[unlikely]] {
@@ -391,9 +388,9 @@ PublisherStatus Publisher::status() const {
     const bool is_freed = state_->is_freed;
     PublisherStatus status{.oldest = is_freed ? state_->last_oldest : state_->shown.writer.view().oldest_number()};
     // In this order, so that none is seen to be ahead of the next.
-    if (const control::topics::JournalLink* const journal = state_->topic.journal) {
+    if (const topics::JournalLink* const journal = state_->topic.journal) {
         status.is_journaled = true;
-        status.has_journal_failed = journal->state == control::topics::JournalLink::State::failed;
+        status.has_journal_failed = journal->state == topics::JournalLink::State::failed;
         status.oldest = std::min(status.oldest, journal->oldest.load());
         status.synced = journal->synced;
         status.written = journal->written;
@@ -442,12 +439,12 @@ std::vector<SubscriberStatus> Publisher::subscribers() const try {
 // — Message and Event —
 
 std::string_view Message::topic() const {
-    const control::topics::Item* const item = item_behind(*peer_.state_, buffer_);
+    const topics::Item* const item = item_behind(*peer_.state_, buffer_);
     return item != nullptr ? peer_.state_->engine->topics.get()->manager().name_of(item->label) : std::string_view();
 }
 
 std::uint64_t Message::epoch() const {
-    const control::topics::Item* const item = item_behind(*peer_.state_, buffer_);
+    const topics::Item* const item = item_behind(*peer_.state_, buffer_);
     return item != nullptr ? peer_.state_->engine->topics.get()->manager().epoch_of(item->label) : 0;
 }
 
@@ -460,8 +457,8 @@ std::optional<std::uint64_t> Message::key() const {
 }
 
 bool Message::is_initial_value() const {
-    const control::topics::Item* const item = item_behind(*peer_.state_, buffer_);
-    return item != nullptr && item->kind == control::topics::Item::Kind::initial_value;
+    const topics::Item* const item = item_behind(*peer_.state_, buffer_);
+    return item != nullptr && item->kind == topics::Item::Kind::initial_value;
 }
 
 std::optional<std::chrono::system_clock::time_point> Message::send_time() const {

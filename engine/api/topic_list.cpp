@@ -8,18 +8,18 @@
 #include <unistd.h>
 
 #include "bowline/topic.hpp"
-#include "control/topics/list_asking.hpp"
 #include "dataplane/host/greeting.hpp"
 #include "engine/api/use_topics.hpp"
 #include "engine/errors.hpp"
 #include "engine/members/host_group.hpp"
 #include "os/memory_limit.hpp"
+#include "topics/list/list_asking.hpp"
 
 namespace bowline {
 
 namespace {
 
-using control::topics::ListAsking;
+using topics::ListAsking;
 
 static_assert(static_cast<int>(ListedTopic::Journal::failed) == static_cast<int>(protocol::wire::JournalState::failed));
 

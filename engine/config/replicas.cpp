@@ -5,11 +5,11 @@
 
 #include <fmt/format.h>
 
-#include "control/replicas/record.hpp"
 #include "engine/config/device.hpp"
 #include "engine/config/keys.hpp"
 #include "protocol/printable.hpp"
 #include "protocol/topics/names.hpp"
+#include "topics/replicas/record.hpp"
 
 namespace bowline::engine {
 
@@ -21,7 +21,7 @@ std::string_view without_outer_spaces(std::string_view text) {
 }
 
 std::optional<std::string> fault_of_replica_list(const std::string& entry) {
-    namespace replicas = control::replicas;
+    namespace replicas = topics::replicas;
     const ReplicaList list = parse_replica_list(entry);
     if (entry.find('=') == std::string::npos) {
         return "it must be a topic and its replicas, such as 'orders=r1,r2,r3'";
@@ -70,9 +70,9 @@ ReplicaList parse_replica_list(std::string_view entry) {
 }
 
 std::optional<std::string> fault_of_replica_lists(const std::vector<std::string>& entries) {
-    if (entries.size() > control::replicas::kReplicatedTopicsMax) {
+    if (entries.size() > topics::replicas::kReplicatedTopicsMax) {
         return fmt::format("must have at most {} topics; tell things apart by message keys within one",
-                           control::replicas::kReplicatedTopicsMax);
+                           topics::replicas::kReplicatedTopicsMax);
     }
     std::set<std::string> topics;
     for (const std::string& entry : entries) {

@@ -20,8 +20,8 @@
 
 namespace bowline::engine {
 
-using control::journaling::Appender;
-using control::topics::JournalLink;
+using topics::JournalLink;
+using topics::journaling::Appender;
 
 namespace {
 
@@ -95,15 +95,15 @@ Result<std::unique_ptr<JournalThreads>> JournalThreads::open(const Config& confi
     }
     journal::restore_marks(**folder);
     (*folder)->keep_inventory();
-    made->journal_ = std::make_unique<control::journaling::Journal>(
+    made->journal_ = std::make_unique<topics::journaling::Journal>(
         *std::move(folder),
-        control::journaling::JournalSettings{.publisher = config.name,
-                                             .patterns = config.journal_topics,
-                                             .segment_bytes = config.journal_segment_bytes,
-                                             .retain_bytes = static_cast<std::uint64_t>(config.journal_retain_bytes),
-                                             .retain_age_ns = static_cast<std::uint64_t>(config.journal_retain_age_ns),
-                                             .replay_rate = config.journal_replay_rate,
-                                             .skips_when_full = config.journal_when_full == Config::WhenFull::gap},
+        topics::journaling::JournalSettings{.publisher = config.name,
+                                            .patterns = config.journal_topics,
+                                            .segment_bytes = config.journal_segment_bytes,
+                                            .retain_bytes = static_cast<std::uint64_t>(config.journal_retain_bytes),
+                                            .retain_age_ns = static_cast<std::uint64_t>(config.journal_retain_age_ns),
+                                            .replay_rate = config.journal_replay_rate,
+                                            .skips_when_full = config.journal_when_full == Config::WhenFull::gap},
         std::move(log));
     if (made->journal_->retention().has_limit()) {
         try {  // retention also runs on a node that publishes nothing
@@ -115,8 +115,7 @@ Result<std::unique_ptr<JournalThreads>> JournalThreads::open(const Config& confi
     return made;
 }
 
-Result<void> JournalThreads::start(dataplane::topics::SharedState& shared_state,
-                                   control::topics::JournalBells& bells) try {
+Result<void> JournalThreads::start(dataplane::topics::SharedState& shared_state, topics::JournalBells& bells) try {
     if (bells_ == nullptr) {
         bells_ = &bells;
     }
@@ -229,7 +228,7 @@ void JournalThreads::read(dataplane::topics::SharedState& shared_state) {
     constexpr protocol::Duration kIdleNap = protocol::Duration::ms(10);
     os::confine_this_thread(cpus_);
     Drowse drowse("bowline-replay", reader_alarm_, never_sleeps_ ? std::optional(kIdleNap) : std::nullopt);
-    const control::journaling::Replayer::Ring ring = [&](dataplane::PeerIndex peer) {
+    const topics::journaling::Replayer::Ring ring = [&](dataplane::PeerIndex peer) {
         if (peer < shared_state.spread.peers()) {
             shared_state.ring_worker(peer);
         }
@@ -238,7 +237,7 @@ void JournalThreads::read(dataplane::topics::SharedState& shared_state) {
     while (!is_ending_) {
         try {
             bells_->is_awaited.exchange(false);
-            const control::journaling::Replayer::Progress progress = journal_->replay(clock_.now(), ring);
+            const topics::journaling::Replayer::Progress progress = journal_->replay(clock_.now(), ring);
             tell_owner();
             drowse.after(progress.has_read, clock_.now(), progress.deadline);
         } catch (const std::bad_alloc&) {

@@ -8,11 +8,11 @@
 
 #include "bowline/config.hpp"
 #include "bowline/result.hpp"
-#include "control/journal/journal.hpp"
 #include "engine/threads/alarm.hpp"
 #include "engine/threads/clock.hpp"
 #include "journal/posix_disk.hpp"
 #include "os/cpus.hpp"
+#include "topics/journal/journal.hpp"
 
 namespace bowline::engine {
 
@@ -30,9 +30,9 @@ public:
     JournalThreads(const JournalThreads&) = delete;
     JournalThreads& operator=(const JournalThreads&) = delete;
 
-    [[nodiscard]] control::journaling::Journal& journal() { return *journal_; }
+    [[nodiscard]] topics::journaling::Journal& journal() { return *journal_; }
     /// Call before each topic is published. Both last until close().
-    Result<void> start(dataplane::topics::SharedState& shared_state, control::topics::JournalBells& bells);
+    Result<void> start(dataplane::topics::SharedState& shared_state, topics::JournalBells& bells);
     /// A system call only after a pause in the traffic.
     void on_published() { writer_alarm_.ring(); }
     /// Call after a poll.
@@ -59,8 +59,8 @@ private:
     const bool never_sleeps_;
     const std::vector<int> cpus_ = os::allowed_cpus();
     journal::PosixDisk disk_{std::chrono::milliseconds(0)};  ///< one busy file must not hold up the other topics
-    std::unique_ptr<control::journaling::Journal> journal_;
-    control::topics::JournalBells* bells_ = nullptr;
+    std::unique_ptr<topics::journaling::Journal> journal_;
+    topics::JournalBells* bells_ = nullptr;
     Alarm writer_alarm_;
     Alarm reader_alarm_;
     std::atomic<bool> is_ending_{false};

@@ -296,9 +296,9 @@ Json members_answer(const Report& report) {
 
 Json replicas_answer(const TopicsReport& report) {
     Json replicas = Json::array();
-    for (const control::replicas::ReplicaFigures& it : report.replication.replicas) {
+    for (const topics::replicas::ReplicaFigures& it : report.replication.replicas) {
         Json members = Json::array();
-        for (const control::replicas::ReplicaFigures::Member& member : it.members) {
+        for (const topics::replicas::ReplicaFigures::Member& member : it.members) {
             members.push_back({{"name", member.name},
                                {"up", member.is_up},
                                {"in_sync", member.is_in_sync},
@@ -317,7 +317,7 @@ Json replicas_answer(const TopicsReport& report) {
                             {"replicas", std::move(members)}});
     }
     Json submitting = Json::array();
-    for (const control::replicas::SubmitterFigures& it : report.replication.submitters) {
+    for (const topics::replicas::SubmitterFigures& it : report.replication.submitters) {
         submitting.push_back({{"name", it.topic},
                               {"leader", text_or_null(it.leader)},
                               {"submitted", it.submitted},

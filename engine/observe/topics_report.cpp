@@ -5,22 +5,22 @@
 #include <cstddef>
 #include <utility>
 
-#include "control/topics/journal_link.hpp"
-#include "control/topics/manager.hpp"
 #include "dataplane/multicast/counters.hpp"
 #include "engine/config/multicast.hpp"
 #include "engine/members/roster.hpp"
 #include "engine/topics/topics.hpp"
 #include "engine/topics/topics_slot.hpp"
+#include "topics/common/journal_link.hpp"
+#include "topics/poll/manager.hpp"
 
 namespace bowline::engine {
 
 namespace {
 
-using ManagerFigures = control::topics::TopicManager::Figures;
+using ManagerFigures = topics::TopicManager::Figures;
 
 const char* feed_state(const ManagerFigures::Read& feed) {
-    using State = control::topics::Feed::State;
+    using State = topics::Feed::State;
     return feed.state == State::closed                ? "closed"
            : feed.state == State::away || !feed.is_up ? "down"
            : feed.state == State::open                ? "open"
@@ -28,8 +28,8 @@ const char* feed_state(const ManagerFigures::Read& feed) {
 }
 
 TopicsReport::Journal journal_report(const ManagerFigures::Published& topic) {
-    using State = control::topics::JournalLink::State;
-    const control::topics::JournalLink& link = *topic.journal;
+    using State = topics::JournalLink::State;
+    const topics::JournalLink& link = *topic.journal;
     const State state = link.state;
     const std::uint64_t synced = link.synced;  // before `written`, which it must not pass
     const std::int64_t since = link.unsynced_since_ns;

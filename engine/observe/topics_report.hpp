@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "bowline/config.hpp"
-#include "control/replicas/figures.hpp"
+#include "topics/replicas/figures.hpp"
 
 namespace bowline::engine {
 
@@ -98,7 +98,7 @@ struct TopicsReport {
     std::vector<Feed> feeds;
     std::vector<Journal> journals = {};
     std::optional<Multicast> multicast = {};  ///< if the configuration has groups
-    control::replicas::Figures replication = {};
+    topics::replicas::Figures replication = {};
 };
 
 /// Any thread. Needs neither a worker nor a poll.

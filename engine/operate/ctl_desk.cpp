@@ -52,7 +52,7 @@ Result<Json> matching_topics(const Admin& admin, const std::string& pattern) {
 }
 
 Result<Json> order_replica(const Admin& admin, CtlCall call) {
-    using Kind = control::replicas::Order::Kind;
+    using Kind = topics::replicas::Order::Kind;
     std::map<std::string, std::string>& names = call.names;
     const std::string topic = names["topic"];
     BOWLINE_TRY(call.command == "hand-over"         ? admin.order(Kind::hand_over, topic, "", names["to"])

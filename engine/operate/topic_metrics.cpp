@@ -5,10 +5,10 @@
 #include <set>
 #include <string_view>
 
-#include "control/replicas/record.hpp"
 #include "dataplane/histogram.hpp"
 #include "engine/operate/known_metric.hpp"
 #include "protocol/topics/names.hpp"
+#include "topics/replicas/record.hpp"
 
 namespace bowline::engine {
 
@@ -192,8 +192,8 @@ constexpr std::array kOverallJournalMetrics = {
                          [](const OverallJournal& j) { return number(j.read_errors); }},
 };
 
-using control::replicas::ReplicaFigures;
-using control::replicas::SubmitterFigures;
+using topics::replicas::ReplicaFigures;
+using topics::replicas::SubmitterFigures;
 using ReplicaMetric = KnownMetric<ReplicaFigures>;
 using MemberMetric = KnownMetric<ReplicaFigures::Member>;
 using SubmitterMetric = KnownMetric<SubmitterFigures>;
@@ -274,7 +274,7 @@ void add_commit_times(std::vector<MetricFamily>& families, const std::vector<Met
 
 /// A node has few replicas, so they are all shown. Of its submitters and feeds, only as many as it can have replicas.
 void add_replication(std::vector<MetricFamily>& families, const TopicsReport& report) {
-    const control::replicas::Figures& figures = report.replication;
+    const topics::replicas::Figures& figures = report.replication;
     std::vector<MetricRow<ReplicaFigures>> replicas;
     std::vector<MetricRow<ReplicaFigures::Member>> members;
     for (const ReplicaFigures& replica : figures.replicas) {
@@ -285,13 +285,13 @@ void add_replication(std::vector<MetricFamily>& families, const TopicsReport& re
     }
     std::vector<MetricRow<SubmitterFigures>> submitters;
     for (const SubmitterFigures& submitter : figures.submitters) {
-        if (submitters.size() < control::replicas::kReplicatedTopicsMax) {
+        if (submitters.size() < topics::replicas::kReplicatedTopicsMax) {
             submitters.push_back({&submitter, {{"topic", submitter.topic}}});
         }
     }
     std::vector<MetricRow<TopicsReport::Feed>> feeds;
     for (const TopicsReport::Feed& feed : report.feeds) {
-        if (feed.has_leader && feeds.size() < control::replicas::kReplicatedTopicsMax) {
+        if (feed.has_leader && feeds.size() < topics::replicas::kReplicatedTopicsMax) {
             feeds.push_back({&feed, {{"topic", feed.name}}});
         }
     }

@@ -25,9 +25,9 @@ std::uint64_t hexadecimal_in(const nlohmann::ordered_json& value) {
 
 }  // namespace
 
-std::string write_record(const std::string& topic, const control::replicas::Record& record) {
+std::string write_record(const std::string& topic, const topics::replicas::Record& record) {
     nlohmann::ordered_json in_sync = nlohmann::ordered_json::object();
-    for (const control::replicas::Member& member : record.in_sync) {
+    for (const topics::replicas::Member& member : record.in_sync) {
         in_sync[member.name] = fmt::format("{:016x}", member.copy);
     }
     return nlohmann::ordered_json{
@@ -37,19 +37,19 @@ std::string write_record(const std::string& topic, const control::replicas::Reco
         .dump();
 }
 
-std::optional<control::replicas::Record> read_record(const std::string& text) {
+std::optional<topics::replicas::Record> read_record(const std::string& text) {
     constexpr std::size_t kBytesMax = 4096;
     nlohmann::ordered_json json = nlohmann::ordered_json::parse(text.substr(0, kBytesMax), nullptr, false);
     if (!json.is_object() || json["format"] != kRecordFormat || !json["version"].is_number_unsigned() ||
         !json["leader"].is_string() || !json["replicas"].is_array() || !json["in_sync"].is_object()) {
         return std::nullopt;
     }
-    control::replicas::Record record{.epoch = hexadecimal_in(json["epoch"]),
-                                     .version = json["version"].get<std::uint64_t>(),
-                                     .leader = json["leader"].get<std::string>(),
-                                     .process = hexadecimal_in(json["process"]),
-                                     .replicas = {},
-                                     .in_sync = {}};
+    topics::replicas::Record record{.epoch = hexadecimal_in(json["epoch"]),
+                                    .version = json["version"].get<std::uint64_t>(),
+                                    .leader = json["leader"].get<std::string>(),
+                                    .process = hexadecimal_in(json["process"]),
+                                    .replicas = {},
+                                    .in_sync = {}};
     for (const nlohmann::ordered_json& name : json["replicas"]) {
         record.replicas.push_back(name.is_string() ? name.get<std::string>() : "");
     }
@@ -60,10 +60,10 @@ std::optional<control::replicas::Record> read_record(const std::string& text) {
         return is_legal_name(name) && std::ranges::count(record.replicas, name) == 1;
     };
     const bool is_sound = record.epoch != 0 && record.epoch >> 62U == 0 &&
-                          record.replicas.size() >= control::replicas::kReplicasMin &&
-                          record.replicas.size() <= control::replicas::kReplicasMax && is_listed_once(record.leader) &&
+                          record.replicas.size() >= topics::replicas::kReplicasMin &&
+                          record.replicas.size() <= topics::replicas::kReplicasMax && is_listed_once(record.leader) &&
                           std::ranges::all_of(record.replicas, is_listed_once) &&
-                          std::ranges::all_of(record.in_sync, is_listed_once, &control::replicas::Member::name);
+                          std::ranges::all_of(record.in_sync, is_listed_once, &topics::replicas::Member::name);
     return is_sound ? std::optional(record) : std::nullopt;
 }
 

@@ -3,14 +3,14 @@
 #include <optional>
 #include <string>
 
-#include "control/replicas/record.hpp"
+#include "topics/replicas/record.hpp"
 
 // A record as it is stored (docs/reference/FORMATS.md). Pure; any thread.
 
 namespace bowline::engine {
 
-std::string write_record(const std::string& topic, const control::replicas::Record& record);
+std::string write_record(const std::string& topic, const topics::replicas::Record& record);
 /// Nothing if it is malformed, or of a later format.
-std::optional<control::replicas::Record> read_record(const std::string& text);
+std::optional<topics::replicas::Record> read_record(const std::string& text);
 
 }  // namespace bowline::engine

@@ -15,7 +15,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "control/replicas/frames.hpp"
 #include "engine/config/etcd.hpp"
 #include "engine/errors.hpp"
 #include "engine/etcd/gateway.hpp"
@@ -23,6 +22,7 @@
 #include "os/descriptor.hpp"
 #include "os/rights.hpp"
 #include "protocol/printable.hpp"
+#include "topics/replicas/frames.hpp"
 
 namespace bowline::engine {
 
@@ -115,7 +115,7 @@ public:
         return trial && write_all(trial, "trial") ? Result<void>() : cannot_write(folder_, errno);
     }
     [[nodiscard]] std::string place_of(const std::string& topic) const override {
-        return fmt::format("{}/{:016x}.json", folder_, control::replicas::hash_of(topic));
+        return fmt::format("{}/{:016x}.json", folder_, topics::replicas::hash_of(topic));
     }
 
 private:
@@ -170,7 +170,7 @@ private:
             return system_error(size.fault().message);
         }
         text.resize(*size);
-        return Stored{text, control::replicas::hash_of(text) | 1U};
+        return Stored{text, topics::replicas::hash_of(text) | 1U};
     }
     /// The new file has its rights before it has its name, so a process that is killed here shuts nobody out.
     Result<void> replace(const std::string& path, std::string_view text) {

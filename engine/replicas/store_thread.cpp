@@ -11,8 +11,8 @@
 
 namespace bowline::engine {
 
-using control::replicas::StoreAnswer;
-using control::replicas::StoreRequest;
+using topics::replicas::StoreAnswer;
+using topics::replicas::StoreRequest;
 
 StoreThread::StoreThread(std::unique_ptr<RecordStore> store, Answer answer, const std::vector<int>& cpus)
     : store_(std::move(store)), answer_(std::move(answer)), thread_(os::start_thread([this, cpus] {

@@ -11,8 +11,8 @@
 #include <thread>
 #include <vector>
 
-#include "control/replicas/record.hpp"
 #include "engine/replicas/record_store.hpp"
+#include "topics/replicas/record.hpp"
 
 namespace bowline::engine {
 
@@ -22,7 +22,7 @@ namespace bowline::engine {
 /// Thread: the owner.
 class StoreThread {
 public:
-    using Answer = std::function<void(control::replicas::StoreAnswer)>;
+    using Answer = std::function<void(topics::replicas::StoreAnswer)>;
 
     /// Throws as os::start_thread() does. `answer` is called on the thread, once for each request.
     StoreThread(std::unique_ptr<RecordStore> store, Answer answer, const std::vector<int>& cpus);
@@ -30,26 +30,26 @@ public:
     StoreThread(const StoreThread&) = delete;
     StoreThread& operator=(const StoreThread&) = delete;
 
-    void ask(control::replicas::StoreRequest request);
+    void ask(topics::replicas::StoreRequest request);
 
 private:
     /// What is known of one topic's record.
     struct Trial {
         std::chrono::steady_clock::time_point due;
-        std::string error;                    ///< of the last trial write
-        control::replicas::StoreAnswer told;  ///< the last answer without an error
+        std::string error;                   ///< of the last trial write
+        topics::replicas::StoreAnswer told;  ///< the last answer without an error
     };
 
     void run();
-    [[nodiscard]] control::replicas::StoreAnswer carry_out(const control::replicas::StoreRequest& request);
-    [[nodiscard]] control::replicas::StoreAnswer exchange(const control::replicas::StoreRequest& request) const;
+    [[nodiscard]] topics::replicas::StoreAnswer carry_out(const topics::replicas::StoreRequest& request);
+    [[nodiscard]] topics::replicas::StoreAnswer exchange(const topics::replicas::StoreRequest& request) const;
 
     const std::unique_ptr<RecordStore> store_;
     const Answer answer_;
     std::map<std::string, Trial> trials_;  ///< by topic; only the thread uses them
     std::mutex mutex_;
     std::condition_variable has_work_;
-    std::deque<control::replicas::StoreRequest> requests_;
+    std::deque<topics::replicas::StoreRequest> requests_;
     bool is_ending_ = false;
     std::thread thread_;
 };

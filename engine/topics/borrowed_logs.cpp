@@ -11,8 +11,8 @@
 
 namespace bowline::engine {
 
-using control::topics::SharedLog;
 using dataplane::host::Mapping;
+using topics::SharedLog;
 
 namespace {
 

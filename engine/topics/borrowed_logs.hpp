@@ -12,19 +12,18 @@
 #include <utility>
 #include <vector>
 
-#include "control/topics/feed.hpp"
 #include "dataplane/doorbells.hpp"
 #include "dataplane/host/mesh.hpp"
 #include "os/descriptor.hpp"
+#include "topics/subscribe/feed.hpp"
 
 namespace bowline::engine {
 
 /// Maps the logs of publishers on this machine, which their meshes hand out. The owner asks for a log, and the
 /// PageThread makes the system calls. Whatever fails leaves the topic to the stream.
-class BorrowedLogs final : public control::topics::Neighbours {
+class BorrowedLogs final : public topics::Neighbours {
 public:
-    using OwnLog =
-        std::function<std::optional<control::topics::SharedLog>(protocol::topics::TopicId, std::uint64_t epoch)>;
+    using OwnLog = std::function<std::optional<topics::SharedLog>(protocol::topics::TopicId, std::uint64_t epoch)>;
     struct Progress {
         bool has_worked = false;
         bool is_waiting = false;  ///< for a publisher's answer
@@ -49,7 +48,7 @@ public:
     // — the PageThread —
 
     /// Calls `on_mapped` for each new log before the owner gets it. Never blocks.
-    Progress serve(const std::function<void(const control::topics::SharedLog&)>& on_mapped);
+    Progress serve(const std::function<void(const topics::SharedLog&)>& on_mapped);
 
 private:
     struct Lender;
@@ -60,7 +59,7 @@ private:
         std::atomic<State> state{State::free};
         protocol::topics::TopicId topic = 0;
         std::uint64_t epoch = 0;
-        std::shared_ptr<const control::topics::SharedLog> answer;  ///< nullptr: the publisher has to send
+        std::shared_ptr<const topics::SharedLog> answer;  ///< nullptr: the publisher has to send
     };
     /// A request that the publisher has been sent.
     struct Call {
@@ -76,7 +75,7 @@ private:
     void ring(dataplane::PeerIndex peer);
     /// Returns whether the publisher has sent all that it will.
     [[nodiscard]] static bool receive(Call& call);
-    [[nodiscard]] std::shared_ptr<const control::topics::SharedLog> map(Call& call, std::uint64_t epoch);
+    [[nodiscard]] std::shared_ptr<const topics::SharedLog> map(Call& call, std::uint64_t epoch);
     [[nodiscard]] std::shared_ptr<Lender> lender_for(Call& call);
 
     int epoll_;

@@ -75,7 +75,7 @@ void PageThread::run() {
     }
 }
 
-void PageThread::on_mapped(const control::topics::SharedLog& shared) {
+void PageThread::on_mapped(const topics::SharedLog& shared) {
     LogPages pages(shared.log, os::PageAccess::read);
     // The pages that the publisher has not used yet count against this process's limit.
     os::PrefaultScope scope(prefaults_);

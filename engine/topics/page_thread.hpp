@@ -51,7 +51,7 @@ private:
     void run();
     /// Returns the time until the next step.
     protocol::Duration step();
-    void on_mapped(const control::topics::SharedLog& shared);
+    void on_mapped(const topics::SharedLog& shared);
 
     BorrowedLogs& borrowed_;
     const bool prefaults_;

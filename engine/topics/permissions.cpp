@@ -31,7 +31,7 @@ bool Topics::restrict_log(protocol::topics::TopicId id, const std::string& name)
 }
 
 /// A mapping cannot be taken away from another process, so the topic continues in other memory.
-void Topics::follow_permissions(const control::topics::Topic& topic) {
+void Topics::follow_permissions(const topics::Topic& topic) {
     if (restrict_log(topic.id, topic.name)) {
         return;
     }

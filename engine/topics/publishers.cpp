@@ -6,7 +6,6 @@
 
 #include <sys/mman.h>
 
-#include "control/replicas/replication.hpp"
 #include "engine/errors.hpp"
 #include "engine/state.hpp"
 #include "engine/topics/topics.hpp"
@@ -15,6 +14,7 @@
 #include "os/entropy.hpp"
 #include "os/prefault.hpp"
 #include "os/wall_clock.hpp"
+#include "topics/replicas/replication.hpp"
 
 namespace bowline::engine {
 
@@ -28,7 +28,7 @@ Result<detail::PublisherState*> Topics::publish(detail::EngineState& engine, Wan
     }
     // Once the topic exists, its memory has to stay, whatever throws.
     Memories& memories = unowned_.emplace_back();
-    const Result<control::topics::Topic*> added = add_topic(engine, std::move(wanted), memories);
+    const Result<topics::Topic*> added = add_topic(engine, std::move(wanted), memories);
     if (!added) {
         unowned_.pop_back();
         if (mesh_ != nullptr) {
@@ -41,8 +41,7 @@ Result<detail::PublisherState*> Topics::publish(detail::EngineState& engine, Wan
     return state;
 }
 
-detail::PublisherState* Topics::adopt(detail::EngineState& engine, control::topics::Topic& topic,
-                                      const Memories& memories) {
+detail::PublisherState* Topics::adopt(detail::EngineState& engine, topics::Topic& topic, const Memories& memories) {
     page_thread_.follow(topic.writer.view(), memories[0].keep);
     if (topic.stage != nullptr) {
         page_thread_.follow(topic.front().writer.view(), memories[1].keep);
@@ -59,14 +58,14 @@ detail::PublisherState* Topics::adopt(detail::EngineState& engine, control::topi
     // NOLINTNEXTLINE(modernize-make-unique): clang 14 cannot initialize an aggregate from parentheses
     publishers_.back().reset(
         new detail::PublisherState{engine, *this, topic.front(), topic, {memories[0].keep, memories[1].keep}});
-    if (topic.settings.role == control::topics::Role::submissions) {
+    if (topic.settings.role == topics::Role::submissions) {
         publishers_.back()->submitter = manager_.replication()->submitter_of(topic.name);
     }
     return publishers_.back().get();
 }
 
-Result<control::topics::Topic*> Topics::add_topic(detail::EngineState& engine, Wanted wanted, Memories& memories) {
-    if (wanted.settings.role == control::topics::Role::submissions) {
+Result<topics::Topic*> Topics::add_topic(detail::EngineState& engine, Wanted wanted, Memories& memories) {
+    if (wanted.settings.role == topics::Role::submissions) {
         return add_submissions(engine, std::move(wanted), memories);
     }
     if (engine.journal != nullptr && engine.journal->journal().keeps(wanted.name)) {
@@ -83,7 +82,7 @@ Result<control::topics::Topic*> Topics::add_topic(detail::EngineState& engine, W
     BOWLINE_TRY(memory);
     memories[0] = *std::move(memory);
     return &manager_.publish(clock_.now(), std::move(wanted.name), std::move(wanted.settings), memories[0].bytes,
-                             control::topics::epoch_from(os::entropy()));
+                             topics::epoch_from(os::entropy()));
 }
 
 Result<OwnLogs::Memory> Topics::add_log(const std::string& name, const dataplane::topics::LogShape& shape) {
@@ -100,8 +99,7 @@ Result<OwnLogs::Memory> Topics::private_log(const dataplane::topics::LogShape& s
     return OwnLogs::Memory{buffer->bytes(), buffer};
 }
 
-Result<control::topics::Topic*> Topics::publish_journaled(detail::EngineState& engine, Wanted wanted,
-                                                          Memories& memories) {
+Result<topics::Topic*> Topics::publish_journaled(detail::EngineState& engine, Wanted wanted, Memories& memories) {
     JournalThreads& journal = *engine.journal;
     BOWLINE_TRY(journal.start(shared_state_, manager_.publishing().journal_bells()));
     journal_ = &journal;
@@ -139,20 +137,20 @@ Result<control::topics::Topic*> Topics::publish_journaled(detail::EngineState& e
                                       std::move(wanted.settings), memories[0].bytes, memories[1].bytes);
 }
 
-std::optional<control::topics::SharedLog> Topics::own_log(protocol::topics::TopicId id, std::uint64_t epoch) {
-    const control::topics::Topic* const own = manager_.publishing().at(id);
+std::optional<topics::SharedLog> Topics::own_log(protocol::topics::TopicId id, std::uint64_t epoch) {
+    const topics::Topic* const own = manager_.publishing().at(id);
     if (own == nullptr || own->epoch != epoch) {
         return std::nullopt;
     }
     const detail::PublisherState* const state =
         own->serial() <= publishers_.size() ? publishers_[own->serial() - 1].get() : nullptr;
-    return control::topics::SharedLog{own->writer.view(), &logs_->activity_ring(),
-                                      state != nullptr ? state->memories[0] : nullptr, own->journal};
+    return topics::SharedLog{own->writer.view(), &logs_->activity_ring(),
+                             state != nullptr ? state->memories[0] : nullptr, own->journal};
 }
 
 /// The page thread or a feed of this node may still have the memory, and then unmaps it later. Other processes keep
 /// their mappings.
-void Topics::release(const control::topics::Topic& topic) {
+void Topics::release(const topics::Topic& topic) {
     for (std::size_t worker = schedulers_.size(); worker-- != 0;) {
         between_turns_(worker, [&] { schedulers_[worker]->drop_topic(topic.id, topic.serial()); });
     }

@@ -10,7 +10,6 @@
 
 #include <fmt/format.h>
 
-#include "control/replicas/replication.hpp"
 #include "engine/config/paths.hpp"
 #include "engine/errors.hpp"
 #include "engine/replicas/store_thread.hpp"
@@ -20,25 +19,24 @@
 #include "os/entropy.hpp"
 #include "os/wall_clock.hpp"
 #include "protocol/topics/names.hpp"
+#include "topics/replicas/replication.hpp"
 
 namespace bowline::engine {
 
-namespace replicas = control::replicas;
+namespace replicas = topics::replicas;
 
 replicas::Replication& Topics::use_replication(detail::EngineState& engine) {
     if (manager_.replication() == nullptr) {
         const auto next = std::make_shared<Memories>();
-        const auto allocate = [this, next](const std::string& name, const control::topics::TopicSettings& settings) {
-            const Result<OwnLogs::Memory> memory = settings.role == control::topics::Role::replicated
-                                                       ? add_log(name, settings.shape)
-                                                       : private_log(settings.shape);
+        const auto allocate = [this, next](const std::string& name, const topics::TopicSettings& settings) {
+            const Result<OwnLogs::Memory> memory =
+                settings.role == topics::Role::replicated ? add_log(name, settings.shape) : private_log(settings.shape);
             next->front() = memory ? *memory : OwnLogs::Memory();
             return next->front().bytes;
         };
         manager_.begin_replication(
             {.allocate = allocate,
-             .adopt = [this, next,
-                       &engine](control::topics::Topic& topic) { adopt(engine, topic, std::exchange(*next, {})); },
+             .adopt = [this, next, &engine](topics::Topic& topic) { adopt(engine, topic, std::exchange(*next, {})); },
              .wake = [this] { static_cast<void>(on_published()); },
              .ask_store = [this](replicas::StoreRequest request) { store_->ask(std::move(request)); },
              .entropy = [] { return os::entropy(); },
@@ -93,13 +91,12 @@ Result<void> Topics::start_replicas(detail::EngineState& engine) {
     return {};
 }
 
-Result<control::topics::Topic*> Topics::add_submissions(detail::EngineState& engine, Wanted wanted,
-                                                        Memories& memories) {
+Result<topics::Topic*> Topics::add_submissions(detail::EngineState& engine, Wanted wanted, Memories& memories) {
     Result<OwnLogs::Memory> memory = private_log(wanted.settings.shape);
     BOWLINE_TRY(memory);
     memories[0] = *std::move(memory);
     replicas::Replication& replication = use_replication(engine);
-    control::topics::Topic& log =
+    topics::Topic& log =
         manager_.publish(clock_.now(), std::move(wanted.name), std::move(wanted.settings), memories[0].bytes, 0);
     const std::lock_guard lock(manager_.lock());
     replication.add_submitter(log);

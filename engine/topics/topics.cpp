@@ -18,7 +18,7 @@
 
 namespace bowline::engine {
 
-using TopicItem = control::topics::Item;
+using TopicItem = topics::Item;
 
 namespace {
 
@@ -88,11 +88,11 @@ Topics::Topics(const Setup& setup, std::unique_ptr<OwnLogs> logs, os::Descriptor
       mesh_(setup.mesh),
       name_of_(setup.name_of),
       between_turns_(setup.between_turns) {
-    manager_.set_clock(control::topics::ExactClock([this] { return clock_.now(); }));
+    manager_.set_clock(topics::ExactClock([this] { return clock_.now(); }));
     manager_.publishing().hooks = {.wake_journal = [this] { journal_->on_published(); },
-                                   .release = [this](const control::topics::Topic& topic) { release(topic); }};
+                                   .release = [this](const topics::Topic& topic) { release(topic); }};
     manager_.set_permission_hooks(
-        {.log = setup.log, .restrict_log = [this](const control::topics::Topic& topic) { follow_permissions(topic); }});
+        {.log = setup.log, .restrict_log = [this](const topics::Topic& topic) { follow_permissions(topic); }});
     for (std::uint16_t worker = 0; worker < setup.spread.workers(); ++worker) {
         schedulers_.push_back(
             std::make_unique<dataplane::topics::TopicScheduler>(shared_state_, worker, setup.settings));
@@ -235,7 +235,7 @@ bool Topics::drain(bool is_unread) {
 }
 
 TopicCounters Topics::counters() const {
-    const control::topics::PermissionGuard& guard = manager_.guard();
+    const topics::PermissionGuard& guard = manager_.guard();
     TopicCounters sum{.malformed = manager_.malformed(),
                       .subscriptions_denied = guard.denials(TopicItem::Kind::subscription_denied),
                       .publishers_denied = guard.denials(TopicItem::Kind::publisher_denied),

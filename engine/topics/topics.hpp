@@ -15,8 +15,6 @@
 
 #include "bowline/config.hpp"
 #include "control/log.hpp"
-#include "control/replicas/figures.hpp"
-#include "control/topics/manager.hpp"
 #include "dataplane/block_pool.hpp"
 #include "dataplane/topics/scheduler.hpp"
 #include "engine/api/batch.hpp"
@@ -30,8 +28,10 @@
 #include "engine/topics/topic_counters.hpp"
 #include "engine/topics/topics_slot.hpp"
 #include "engine/waiting/waiter.hpp"
+#include "topics/poll/manager.hpp"
+#include "topics/replicas/figures.hpp"
 
-namespace bowline::control::replicas {
+namespace bowline::topics::replicas {
 class Submitter;
 }
 
@@ -41,8 +41,8 @@ namespace bowline::detail {
 struct PublisherState {
     EngineState& engine;
     engine::Topics& topics;
-    control::topics::Topic& topic;                        ///< to which it sends
-    control::topics::Topic& shown;                        ///< that subscribers read: the same, unless that is a stage
+    topics::Topic& topic;                                 ///< to which it sends
+    topics::Topic& shown;                                 ///< that subscribers read: the same, unless that is a stage
     std::array<std::shared_ptr<const void>, 2> memories;  ///< of their logs, until it is closed
     // The open claim.
     std::uint64_t ticket = 0;
@@ -52,7 +52,7 @@ struct PublisherState {
     std::uint64_t last_oldest = 1;  ///< of the log, once `is_freed` is set
     std::atomic<bool> is_freed = false;
     std::atomic<unsigned> readers = 0;
-    const control::replicas::Submitter* submitter = nullptr;  ///< with PublishOptions::submit
+    const topics::replicas::Submitter* submitter = nullptr;  ///< with PublishOptions::submit
 };
 
 }  // namespace bowline::detail
@@ -72,7 +72,7 @@ public:
         std::size_t packet_bytes_max;
         protocol::Settings settings;
         dataplane::host::Mesh* mesh;  ///< nullptr if no logs are shared; not used after the stop
-        control::topics::Publishing::NameOf name_of;
+        topics::Publishing::NameOf name_of;
         std::span<detail::PeerState> peers;
         Poller& poller;  ///< not used after the stop
         Alarm& alarm;
@@ -86,7 +86,7 @@ public:
     };
     struct Wanted {
         std::string name;
-        control::topics::TopicSettings settings;
+        topics::TopicSettings settings;
         bool delivers_synced = false;
         bool restores_latest = false;
     };
@@ -97,7 +97,7 @@ public:
     [[nodiscard]] std::span<const std::unique_ptr<dataplane::topics::TopicScheduler>> schedulers() const {
         return schedulers_;
     }
-    [[nodiscard]] control::topics::TopicManager& manager() { return manager_; }
+    [[nodiscard]] topics::TopicManager& manager() { return manager_; }
     /// Name, settings and limit have been checked.
     Result<detail::PublisherState*> publish(detail::EngineState& engine, Wanted wanted);
     /// Call after each message. False if it is the first that needs a poll.
@@ -133,9 +133,9 @@ public:
     /// Before the journal is closed.
     void end_replicas();
     /// Any thread.
-    [[nodiscard]] control::replicas::Figures replication_figures() const;
+    [[nodiscard]] topics::replicas::Figures replication_figures() const;
     /// Any thread but the owner. Waits for the outcome.
-    Result<void> carry_out(const std::shared_ptr<control::replicas::Order>& order);
+    Result<void> carry_out(const std::shared_ptr<topics::replicas::Order>& order);
 
     // — a poll: the peers' items are read, add_items(), the handler, take_back(), the peers' are ended, end_poll() —
 
@@ -158,7 +158,7 @@ public:
     void serve();
 
     /// Any thread: the run behind a message's buffer, or nullptr if the message is a peer's.
-    [[nodiscard]] const control::topics::Item* item_of(const detail::Opaque* buffer) const;
+    [[nodiscard]] const topics::Item* item_of(const detail::Opaque* buffer) const;
     /// Any thread: whether a message with that buffer is of a topic, and has a key.
     [[nodiscard]] bool is_keyed(const detail::Opaque* buffer) const;
 
@@ -186,26 +186,25 @@ private:
     Result<void> reserve_mailboxes();
     /// The memory of a topic's log, and that of its stage if it has one.
     using Memories = std::array<OwnLogs::Memory, 2>;
-    Result<control::topics::Topic*> add_topic(detail::EngineState& engine, Wanted wanted, Memories& memories);
+    Result<topics::Topic*> add_topic(detail::EngineState& engine, Wanted wanted, Memories& memories);
     /// For the next topic.
     Result<OwnLogs::Memory> add_log(const std::string& name, const dataplane::topics::LogShape& shape);
     /// For a log that no other process may map.
     static Result<OwnLogs::Memory> private_log(const dataplane::topics::LogShape& shape);
     /// Takes care of a new topic's memory.
-    detail::PublisherState* adopt(detail::EngineState& engine, control::topics::Topic& topic, const Memories& memories);
-    control::replicas::Replication& use_replication(detail::EngineState& engine);
-    Result<control::topics::Topic*> add_submissions(detail::EngineState& engine, Wanted wanted, Memories& memories);
-    void release(const control::topics::Topic& topic);
-    [[nodiscard]] std::optional<control::topics::SharedLog> own_log(protocol::topics::TopicId id, std::uint64_t epoch);
+    detail::PublisherState* adopt(detail::EngineState& engine, topics::Topic& topic, const Memories& memories);
+    topics::replicas::Replication& use_replication(detail::EngineState& engine);
+    Result<topics::Topic*> add_submissions(detail::EngineState& engine, Wanted wanted, Memories& memories);
+    void release(const topics::Topic& topic);
+    [[nodiscard]] std::optional<topics::SharedLog> own_log(protocol::topics::TopicId id, std::uint64_t epoch);
     /// Returns false if a neighbour has been given the log, and may not read it under the rules in force.
     bool restrict_log(protocol::topics::TopicId id, const std::string& name);
-    void follow_permissions(const control::topics::Topic& topic);
-    Result<control::topics::Topic*> publish_journaled(detail::EngineState& engine, Wanted wanted, Memories& memories);
+    void follow_permissions(const topics::Topic& topic);
+    Result<topics::Topic*> publish_journaled(detail::EngineState& engine, Wanted wanted, Memories& memories);
     /// `run`: its index for TopicManager::collected().
-    void add_message(detail::Batch& batch, detail::PeerState& publisher, const control::topics::Item& message,
-                     std::size_t run);
+    void add_message(detail::Batch& batch, detail::PeerState& publisher, const topics::Item& message, std::size_t run);
     void add_waiting_items(detail::Batch& batch, std::size_t limit);
-    [[nodiscard]] Event event_of(control::topics::Item item) const;
+    [[nodiscard]] Event event_of(topics::Item item) const;
 
     const bool is_inline_;
     bool has_published_ = false;  ///< since the last serve()
@@ -236,9 +235,9 @@ private:
     dataplane::BlockPool record_pool_{records_.bytes()};
     dataplane::topics::SharedState shared_state_;
     std::vector<std::unique_ptr<dataplane::topics::TopicScheduler>> schedulers_;
-    control::topics::TopicManager manager_;
+    topics::TopicManager manager_;
     dataplane::host::Mesh* const mesh_;
-    const control::topics::Publishing::NameOf name_of_;
+    const topics::Publishing::NameOf name_of_;
     const decltype(Setup::between_turns) between_turns_;
     std::shared_ptr<StoreThread> store_;  ///< on a replica
     /// A Message cannot grow, so the address of one of these, as its buffer, says which of the poll's runs it is in.

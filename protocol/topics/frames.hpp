@@ -56,7 +56,7 @@ enum class FrameKind : std::uint8_t {
     values_end = 29,    ///< a: the token. b: the keys that were left out have a message below this number
     // These go only to a peer whose hello has kHelloReplicas.
     lead = 30,  ///< the sender leads this replicated topic. a: the offer's epoch. b: the leader's, or 0
-    // See control/replicas/frames.hpp. a: the hash of the topic's name. b: a leader's epoch.
+    // See topics/replicas/frames.hpp. a: the hash of the topic's name. b: a leader's epoch.
     replica_status = 32,
     follow = 33,
     replica_state = 34,

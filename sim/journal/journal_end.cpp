@@ -8,7 +8,7 @@
 
 namespace bowline::sim {
 
-namespace journaling = control::journaling;
+namespace journaling = topics::journaling;
 
 bool JournalEnd::open_folder(const std::string& name) {
     parts_.machine.disk().set_clocks([&machine = parts_.machine, &clock = parts_.clock] {
@@ -36,8 +36,8 @@ bool JournalEnd::open_folder(const std::string& name) {
     return true;
 }
 
-control::topics::Topic* JournalEnd::publish(Time local, const TopicDeed& deed, control::topics::TopicSettings settings,
-                                            std::span<std::byte> memory) {
+topics::Topic* JournalEnd::publish(Time local, const TopicDeed& deed, topics::TopicSettings settings,
+                                   std::span<std::byte> memory) {
     const std::string& name = deed.name;
     const bool delivers_synced = deed.delivers_synced;
     if (has_died() || (journal_ == nullptr && !open_folder(name))) {
@@ -59,7 +59,7 @@ control::topics::Topic* JournalEnd::publish(Time local, const TopicDeed& deed, c
         return nullptr;
     }
     const std::string path = (*log)->writer->path();
-    control::topics::Topic& topic =
+    topics::Topic& topic =
         journal_->publish(local, parts_.manager, *std::move(log), name, std::move(settings), memory, stage);
     kept_.push_back({parts_.oracle.on_recovery(parts_.node, topic, path), path, topic.journal});
     if (deed.restores_latest) {
@@ -80,7 +80,7 @@ journaling::Journal* JournalEnd::for_replicas(Time local, const std::string& nam
     return journal_.get();
 }
 
-void JournalEnd::forget(const control::topics::JournalLink& link) {
+void JournalEnd::forget(const topics::JournalLink& link) {
     std::erase_if(kept_, [&link](const Kept& log) { return log.link == &link; });
 }
 
@@ -124,7 +124,7 @@ void JournalEnd::for_each_log(bool may_write, const Step& step) {
     if (kept_.empty() && !has_replicas_) {
         return;
     }
-    journal_->for_each_appender([&](journaling::Appender& appender, const control::topics::JournalLink& link) {
+    journal_->for_each_appender([&](journaling::Appender& appender, const topics::JournalLink& link) {
         if (has_died() || !step(appender) || link.is_of_replica) {
             return;
         }
@@ -229,7 +229,7 @@ Time JournalEnd::deadline(Time local) {
         writer_ = Writer::writing;
         write_at_ = local + parts_.machine.times().write;
     }
-    journal_->for_each_appender([&](const journaling::Appender& appender, const control::topics::JournalLink& link) {
+    journal_->for_each_appender([&](const journaling::Appender& appender, const topics::JournalLink& link) {
         if (writer_ == Writer::idle && (appender.has_work(local) || (link.is_ending && appender.may_close()))) {
             writer_ = Writer::writing;
             write_at_ = local + parts_.machine.times().write;

@@ -8,15 +8,15 @@
 #include <utility>
 #include <vector>
 
-#include "control/journal/journal.hpp"
 #include "control/log.hpp"
-#include "control/topics/manager.hpp"
 #include "dataplane/large_buffer.hpp"
 #include "dataplane/topics/shared_state.hpp"
 #include "sim/clock.hpp"
 #include "sim/journal/machine.hpp"
 #include "sim/topics/deed.hpp"
 #include "sim/topics/topic_oracle.hpp"
+#include "topics/journal/journal.hpp"
+#include "topics/poll/manager.hpp"
 
 namespace bowline::sim {
 
@@ -31,7 +31,7 @@ public:
         const Clock& clock;
         Machine& machine;
         TopicOracle& oracle;
-        control::topics::TopicManager& manager;
+        topics::TopicManager& manager;
         dataplane::topics::SharedState& shared_state;
         control::LogSink log;
     };
@@ -41,12 +41,12 @@ public:
 
     /// Recovers the topic's log, has the oracle read it back, and publishes it. nullptr if the disk does not allow
     /// that.
-    control::topics::Topic* publish(Time local, const TopicDeed& deed, control::topics::TopicSettings settings,
-                                    std::span<std::byte> memory);
+    topics::Topic* publish(Time local, const TopicDeed& deed, topics::TopicSettings settings,
+                           std::span<std::byte> memory);
     /// nullptr if the disk does not allow it.
-    control::journaling::Journal* for_replicas(Time local, const std::string& name);
+    topics::journaling::Journal* for_replicas(Time local, const std::string& name);
     /// The topic has been closed and freed.
-    void forget(const control::topics::JournalLink& link);
+    void forget(const topics::JournalLink& link);
     /// Takes the steps that are due.
     void turn(Time local);
     /// As at the end of a stop.
@@ -63,7 +63,7 @@ private:
     struct Kept {
         LogId id;
         std::string path;
-        const control::topics::JournalLink* link;
+        const topics::JournalLink* link;
         std::string newest_file = {};  ///< even if it has been taken away, since the writer may have it open
     };
 
@@ -80,7 +80,7 @@ private:
 
     const Parts parts_;
     std::vector<dataplane::LargeBuffer> stages_;
-    std::unique_ptr<control::journaling::Journal> journal_;
+    std::unique_ptr<topics::journaling::Journal> journal_;
     std::vector<Kept> kept_;
     Writer writer_ = Writer::idle;
     bool has_replicas_ = false;

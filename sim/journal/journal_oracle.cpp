@@ -130,7 +130,7 @@ void TopicOracle::on_refusal(NodeId node, const std::string& name, const journal
     }
 }
 
-LogId TopicOracle::on_recovery(NodeId node, const control::topics::Topic& topic, const std::string& path) {
+LogId TopicOracle::on_recovery(NodeId node, const topics::Topic& topic, const std::string& path) {
     logs_.reserve(logs_.size() + 1);  // so that `earlier` stays valid
     const LogRecord* const earlier = log_on_disk(node, topic.name);
     const LogId id = on_open(node, topic);
@@ -208,7 +208,7 @@ void TopicOracle::on_write(LogId id, std::string first_file, std::string last_fi
     }
     // A skip is the last thing in a step. If its own write fails, the marks do not show where it ends.
     const std::uint64_t taken = log.topic->journal->taken;
-    const bool has_failed = log.topic->journal->state == control::topics::JournalLink::State::failed;
+    const bool has_failed = log.topic->journal->state == topics::JournalLink::State::failed;
     const std::uint64_t last = has_failed || is_closing ? log.last : taken;
     const std::uint64_t first = has_failed ? log.journal->written + 1 : last + 1 - skipped;
     for (auto& [number, message] : messages_in(log.messages, first, last)) {
@@ -219,11 +219,11 @@ void TopicOracle::on_write(LogId id, std::string first_file, std::string last_fi
 }
 
 void TopicOracle::on_marks(LogId id) {
-    using State = control::topics::JournalLink::State;
+    using State = topics::JournalLink::State;
     LogRecord& log = logs_[id - 1];
     JournalRecord& journal = *log.journal;
     DiskRecord& disk = disks_[log.node];
-    const control::topics::JournalLink& link = *log.topic->journal;
+    const topics::JournalLink& link = *log.topic->journal;
     if (link.written < journal.written || link.synced < journal.synced || link.synced > link.written ||
         link.written > log.last) {
         fail(log.node, fmt::format("{} has written {} and synced {} of {}, after {} and {}", log.name,
@@ -275,8 +275,8 @@ void TopicOracle::on_close(LogId id) {
     }
 }
 
-void TopicOracle::on_journal_event(LogId id, const control::topics::Item& item) {
-    using Kind = control::topics::Item::Kind;
+void TopicOracle::on_journal_event(LogId id, const topics::Item& item) {
+    using Kind = topics::Item::Kind;
     LogRecord& log = logs_[id - 1];
     JournalRecord& journal = *log.journal;
     journal.is_full_untold = journal.is_full_untold && item.kind != Kind::journal_full;

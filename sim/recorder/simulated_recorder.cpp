@@ -74,9 +74,8 @@ void SimulatedRecorder::turn(Time local) {
     step_at_ = recorder_ != nullptr ? Time::never() : local + kReopenAfter;
 }
 
-void SimulatedRecorder::on_item(const std::string& publisher, const control::topics::Feed& feed,
-                                const control::topics::Item& item) {
-    using Kind = control::topics::Item::Kind;
+void SimulatedRecorder::on_item(const std::string& publisher, const topics::Feed& feed, const topics::Item& item) {
+    using Kind = topics::Item::Kind;
     if (recorder_ == nullptr || feed.subscription != subscription_) {
         return;
     }
@@ -99,7 +98,7 @@ void SimulatedRecorder::on_item(const std::string& publisher, const control::top
 
 void SimulatedRecorder::mark_stored() {
     for (const journal::Recorder::Position& stored : recorder_->take_stored()) {
-        const control::topics::Position position{stored.name.publisher, stored.name.topic, stored.epoch, stored.next};
+        const topics::Position position{stored.name.publisher, stored.name.topic, stored.epoch, stored.next};
         parts_.machine.recording().on_stored(stored);
         parts_.oracle.on_stored(parts_.node, position);
         parts_.manager.mark_stored(subscription_, position);

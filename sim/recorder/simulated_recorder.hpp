@@ -5,12 +5,12 @@
 #include <string>
 #include <utility>
 
-#include "control/topics/manager.hpp"
 #include "journal/fault.hpp"
 #include "journal/recorder/recorder.hpp"
 #include "sim/clock.hpp"
 #include "sim/journal/machine.hpp"
 #include "sim/topics/topic_oracle.hpp"
+#include "topics/poll/manager.hpp"
 
 namespace bowline::sim {
 
@@ -24,16 +24,16 @@ public:
         const Clock& clock;
         Machine& machine;
         TopicOracle& oracle;
-        control::topics::TopicManager& manager;
+        topics::TopicManager& manager;
     };
 
-    SimulatedRecorder(Parts parts, control::topics::Interest interest, Duration sync_delay)
+    SimulatedRecorder(Parts parts, topics::Interest interest, Duration sync_delay)
         : parts_(parts), interest_(std::move(interest)), sync_delay_(sync_delay) {}
 
     [[nodiscard]] const std::string& pattern() const { return interest_.pattern; }
     /// Opens the recording or writes to it, if that is due.
     void turn(Time local);
-    void on_item(const std::string& publisher, const control::topics::Feed& feed, const control::topics::Item& item);
+    void on_item(const std::string& publisher, const topics::Feed& feed, const topics::Item& item);
     /// Closes the recording for good. In a stop, the subscription stays if a message is not stored.
     void close(bool is_stop);
 
@@ -53,7 +53,7 @@ private:
     void mark_stored();
 
     const Parts parts_;
-    control::topics::Interest interest_;
+    topics::Interest interest_;
     const Duration sync_delay_;
     std::unique_ptr<journal::Recorder> recorder_;  ///< null while the recording is not open
     std::uint64_t subscription_ = 0;

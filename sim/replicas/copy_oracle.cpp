@@ -11,9 +11,9 @@
 
 namespace bowline::sim {
 
-std::string CopyOracle::on_poll(NodeId node, const control::replicas::Replica& replica,
-                                const control::replicas::Record* record) {
-    const control::replicas::ReplicaLog& log = replica.log();
+std::string CopyOracle::on_poll(NodeId node, const topics::replicas::Replica& replica,
+                                const topics::replicas::Record* record) {
+    const topics::replicas::ReplicaLog& log = replica.log();
     Copy& copy = copies_[node];
     copy.polled_at = world_.clock.now();
     copy.next = log.next();
@@ -26,7 +26,7 @@ std::string CopyOracle::on_poll(NodeId node, const control::replicas::Replica& r
             ever_unlisted_.insert(other);
         }
     }
-    const std::uint64_t history = control::replicas::history_of(replica.epoch());
+    const std::uint64_t history = topics::replicas::history_of(replica.epoch());
     copy.known = std::max(std::exchange(copy.history, history) == history ? copy.known : 0, replica.commit());
     if (copy.next <= copy.known) {
         return fmt::format("it has deleted message {}, which it knew to be committed", copy.next);
@@ -35,7 +35,7 @@ std::string CopyOracle::on_poll(NodeId node, const control::replicas::Replica& r
     Machine& machine = *world_.machines[node];
     machine.may_lack_unnoticed = machine.may_lack_unnoticed && (lacks || history != committed_.history());
     const bool may_take_over = record != nullptr && record->is_in_sync({world_.names[node], log.copy()}) &&
-                               control::replicas::history_of(record->epoch) == committed_.history() &&
+                               topics::replicas::history_of(record->epoch) == committed_.history() &&
                                copy.next <= committed_.committed();
     // Where the record or the files mislead a replica, the others have to keep it from leading. Two that are
     // misled can elect each other.

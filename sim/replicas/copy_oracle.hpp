@@ -6,10 +6,10 @@
 #include <set>
 #include <string>
 
-#include "control/replicas/replica.hpp"
 #include "sim/ranges.hpp"
 #include "sim/replicas/replica_oracle.hpp"
 #include "sim/topics/topic_end.hpp"
+#include "topics/replicas/replica.hpp"
 
 namespace bowline::sim {
 
@@ -27,8 +27,8 @@ public:
     /// Call when a process has opened its replica.
     void on_open(NodeId node) { copies_[node] = {}; }
     /// Call after each poll of a replica. `record`: the store's, or nullptr.
-    [[nodiscard]] std::string on_poll(NodeId node, const control::replicas::Replica& replica,
-                                      const control::replicas::Record* record);
+    [[nodiscard]] std::string on_poll(NodeId node, const topics::replicas::Replica& replica,
+                                      const topics::replicas::Record* record);
     /// A subscriber is told that these messages are missing.
     [[nodiscard]] std::string on_gap(std::uint64_t history, NumberRange gap) const;
 

@@ -7,9 +7,9 @@
 #include <string>
 #include <utility>
 
-#include "control/replicas/record.hpp"
 #include "sim/clock.hpp"
 #include "sim/replicas/deed.hpp"
+#include "topics/replicas/record.hpp"
 
 namespace bowline::sim {
 
@@ -18,7 +18,7 @@ class SimRecordStore {
 public:
     struct Pending {
         Time answered_at;
-        std::shared_ptr<control::replicas::StoreAnswer> answer;  ///< complete once advance() has reached that time
+        std::shared_ptr<topics::replicas::StoreAnswer> answer;  ///< complete once advance() has reached that time
     };
 
     /// `deed` is of a kind from `store_up` on.
@@ -34,12 +34,12 @@ public:
             ways_[node] = deed;
         }
     }
-    Pending ask(Time now, NodeId node, control::replicas::StoreRequest request) {
+    Pending ask(Time now, NodeId node, topics::replicas::StoreRequest request) {
         const ReplicaDeed& way =
             ways_.try_emplace(node, ReplicaDeed{.kind = ReplicaDeed::Kind::store_up}).first->second;
         const bool is_up = way.kind == ReplicaDeed::Kind::store_up;
-        const auto answer = std::make_shared<control::replicas::StoreAnswer>(
-            control::replicas::StoreAnswer{.topic = request.topic, .error = is_up ? "" : "no answer"});
+        const auto answer = std::make_shared<topics::replicas::StoreAnswer>(
+            topics::replicas::StoreAnswer{.topic = request.topic, .error = is_up ? "" : "no answer"});
         if (way.kind != ReplicaDeed::Kind::store_down) {
             requests_.emplace(now + (is_up ? way.delay / 2 : way.delay * 8), std::pair(std::move(request), answer));
         }
@@ -58,17 +58,17 @@ public:
         }
     }
     /// As of the last advance(); nullptr if there is none.
-    [[nodiscard]] const control::replicas::Record* record_of(const std::string& topic) const {
+    [[nodiscard]] const topics::replicas::Record* record_of(const std::string& topic) const {
         const auto found = stored_.find(topic);
         return found != stored_.end() && found->second.first ? &*found->second.first : nullptr;
     }
 
 private:
-    std::map<std::string, std::pair<std::optional<control::replicas::Record>, std::uint64_t>> stored_;
+    std::map<std::string, std::pair<std::optional<topics::replicas::Record>, std::uint64_t>> stored_;
     decltype(stored_) saved_;
     std::uint64_t last_revision_ = 0;
     std::map<NodeId, ReplicaDeed> ways_;
-    std::multimap<Time, std::pair<control::replicas::StoreRequest, std::shared_ptr<control::replicas::StoreAnswer>>>
+    std::multimap<Time, std::pair<topics::replicas::StoreRequest, std::shared_ptr<topics::replicas::StoreAnswer>>>
         requests_;
 };
 

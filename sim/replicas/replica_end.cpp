@@ -8,7 +8,7 @@
 
 namespace bowline::sim {
 
-namespace replicas = control::replicas;
+namespace replicas = topics::replicas;
 
 namespace {
 
@@ -26,10 +26,8 @@ ReplicaWorld& replica_world_in(TopicWorld& world) {
 ReplicaEnd::ReplicaEnd(Parts parts, protocol::Random random)
     : parts_(std::move(parts)), world_(replica_world_in(parts_.world)), random_(random), process_(++world_.processes) {
     parts_.manager.begin_replication(
-        {.allocate =
-             [this](const std::string& /*name*/, const control::topics::TopicSettings& settings) {
-                 return parts_.allocate(settings.shape.bytes());
-             },
+        {.allocate = [this](const std::string& /*name*/,
+                            const topics::TopicSettings& settings) { return parts_.allocate(settings.shape.bytes()); },
          .adopt = parts_.adopt,
          .wake = parts_.wake_neighbours,
          .ask_store =
@@ -73,7 +71,7 @@ void ReplicaEnd::keep(Time local, const std::string& topic, const ReplicaDeed& d
     if (parts_.journal == nullptr) {
         return expect(topic, "a replica needs a disk; expected 'set journal=on'");
     }
-    control::journaling::Journal* const journal =
+    topics::journaling::Journal* const journal =
         watching_.contains(topic) ? nullptr : parts_.journal->for_replicas(local, topic);
     if (journal == nullptr) {
         return;
@@ -103,9 +101,9 @@ void ReplicaEnd::keep(Time local, const std::string& topic, const ReplicaDeed& d
 void ReplicaEnd::begin_submitting(Time local, const std::string& topic, const ReplicaDeed& deed) {
     Submitting& it = submitting_[topic];
     if (it.log == nullptr) {
-        const control::topics::TopicSettings settings{.shape = {kReplicaHistoryBytes, TopicDeed::kKeysMax, 1000},
-                                                      .hold_for = {},
-                                                      .role = control::topics::Role::submissions};
+        const topics::TopicSettings settings{.shape = {kReplicaHistoryBytes, TopicDeed::kKeysMax, 1000},
+                                             .hold_for = {},
+                                             .role = topics::Role::submissions};
         it.log = &parts_.manager.publish(local, topic, settings, parts_.allocate(settings.shape.bytes()), 0);
         it.submitter = &replication().add_submitter(*it.log);
     }
@@ -117,7 +115,7 @@ void ReplicaEnd::read(Time local, const std::string& topic) {
     if (!is_new) {
         return;
     }
-    control::topics::Interest interest{.pattern = topic, .from_first = true, .positions = {}, .wants_replay = true};
+    topics::Interest interest{.pattern = topic, .from_first = true, .positions = {}, .wants_replay = true};
     if (const auto stored = world_.positions.find({parts_.node, topic}); stored != world_.positions.end()) {
         interest.positions.push_back(stored->second);
         reading->second = {stored->second.epoch, stored->second.next};
@@ -170,13 +168,13 @@ void ReplicaEnd::check() {
 
 void ReplicaEnd::check_replica(const std::string& topic, Watching& watching) {
     ReplicaOracle& oracle = world_.oracles[topic];
-    const auto check_keys = [&](const control::topics::Topic& shown) {
+    const auto check_keys = [&](const topics::Topic& shown) {
         for (const std::uint64_t key : oracle.keys_before(shown.epoch, shown.journal->first)) {
             expect(topic, shown.writer.find_slot(key) ? "" : fmt::format("it has no initial value for key {}", key));
         }
     };
-    for (const control::topics::Topic* const shown : parts_.manager.publishing().topics()) {
-        if (shown->name != topic || shown->settings.role != control::topics::Role::replicated) {
+    for (const topics::Topic* const shown : parts_.manager.publishing().topics()) {
+        if (shown->name != topic || shown->settings.role != topics::Role::replicated) {
             continue;
         }
         if (std::exchange(watching.label, shown->label) != shown->label) {
@@ -198,8 +196,8 @@ void ReplicaEnd::check_replica(const std::string& topic, Watching& watching) {
                                                   world_.store.record_of(topic)));
 }
 
-bool ReplicaEnd::handle(const control::topics::Item& item) {
-    using Kind = control::topics::Item::Kind;
+bool ReplicaEnd::handle(const topics::Item& item) {
+    using Kind = topics::Item::Kind;
     const std::string topic(parts_.manager.name_of(item.label));
     if (item.kind == Kind::leader_down || item.kind == Kind::leader_up) {
         const bool is_news =
@@ -207,7 +205,7 @@ bool ReplicaEnd::handle(const control::topics::Item& item) {
         expect(topic, is_news ? "" : "it is told the same about the leader twice");
         return true;
     }
-    if (item.label < control::topics::kOwnLabel) {
+    if (item.label < topics::kOwnLabel) {
         const bool is_replicated =
             item.label != 0 && parts_.manager.subscribing().feeds()[item.label - 1].is_replicated;
         if (is_replicated && reading_.contains(topic)) {
@@ -222,11 +220,11 @@ bool ReplicaEnd::handle(const control::topics::Item& item) {
         world_.oracles[topic].on_reported(name(), {item.number, item.second});
         expect(topic, is_stopping_ || world_.oracles[topic].was_forced ? "" : "submissions are reported for no reason");
     }
-    return parts_.manager.publishing().labelled(item.label)->settings.role != control::topics::Role::plain;
+    return parts_.manager.publishing().labelled(item.label)->settings.role != topics::Role::plain;
 }
 
-void ReplicaEnd::on_feed_item(const std::string& topic, const control::topics::Item& item) {
-    using Kind = control::topics::Item::Kind;
+void ReplicaEnd::on_feed_item(const std::string& topic, const topics::Item& item) {
+    using Kind = topics::Item::Kind;
     Reading& reading = reading_[topic];
     ReplicaOracle& oracle = world_.oracles[topic];
     if (item.is_message() || item.kind == Kind::gap) {
@@ -276,9 +274,9 @@ void ReplicaEnd::submit(Time local, bool has_room) {
                  --deed.count, due = local + deed.every) {
                 const std::optional<std::uint64_t> key =
                     deed.keys != 0 ? std::optional(deed.count % deed.keys) : std::nullopt;
-                const control::topics::Refusal refusal = parts_.manager.publishing().make_room(*it.log, deed.size, key);
-                if (refusal != control::topics::Refusal::none) {
-                    it.is_held = refusal == control::topics::Refusal::held;
+                const topics::Refusal refusal = parts_.manager.publishing().make_room(*it.log, deed.size, key);
+                if (refusal != topics::Refusal::none) {
+                    it.is_held = refusal == topics::Refusal::held;
                     deed.count = it.is_held ? deed.count : 0;
                     break;
                 }

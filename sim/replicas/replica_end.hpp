@@ -10,11 +10,11 @@
 #include <string>
 #include <vector>
 
-#include "control/replicas/replication.hpp"
 #include "sim/replicas/copy_oracle.hpp"
 #include "sim/replicas/record_store.hpp"
 #include "sim/replicas/replica_oracle.hpp"
 #include "sim/topics/topic_end.hpp"
+#include "topics/replicas/replication.hpp"
 
 namespace bowline::sim {
 
@@ -24,7 +24,7 @@ struct ReplicaWorld {
     std::map<std::string, ReplicaOracle> oracles;  ///< by topic
     std::map<std::string, CopyOracle> copies;      ///< likewise
     /// What each node's subscriber has stored, by topic.
-    std::map<std::pair<NodeId, std::string>, control::topics::Position> positions;
+    std::map<std::pair<NodeId, std::string>, topics::Position> positions;
     std::uint64_t processes = 0;
 };
 
@@ -34,12 +34,12 @@ public:
     struct Parts {
         NodeId node;
         TopicWorld& world;
-        control::topics::TopicManager& manager;
+        topics::TopicManager& manager;
         JournalEnd* journal;  ///< nullptr if the node has no disk
         control::LogSink log;
         /// Zeros for the next topic, which neighbours may map.
         std::function<std::span<std::byte>(std::size_t bytes)> allocate;
-        std::function<void(const control::topics::Topic&)> adopt;
+        std::function<void(const topics::Topic&)> adopt;
         std::function<void()> wake_neighbours;
     };
 
@@ -52,7 +52,7 @@ public:
     /// Between the two halves of a poll: shows the oracle what has been committed.
     void check();
     /// Returns false if the item is not about a replicated topic.
-    bool handle(const control::topics::Item& item);
+    bool handle(const topics::Item& item);
     /// After a poll. `has_room`: a submission that was held is worth another try.
     void submit(Time local, bool has_room);
     void begin_stop() { is_stopping_ = true; }
@@ -71,8 +71,8 @@ private:
         Time due;
     };
     struct Submitting {
-        control::topics::Topic* log = nullptr;
-        control::replicas::Submitter* submitter = nullptr;
+        topics::Topic* log = nullptr;
+        topics::replicas::Submitter* submitter = nullptr;
         std::vector<Job> jobs;
         bool is_held = false;
         std::uint64_t checked = 0;  ///< as committed
@@ -83,13 +83,13 @@ private:
         bool has_started = false;
     };
     struct Watching {
-        control::topics::Label label = 0;  ///< of the shown topic
-        control::replicas::RecordReader reader;
+        topics::Label label = 0;  ///< of the shown topic
+        topics::replicas::RecordReader reader;
         bool is_offered = false;
     };
 
     [[nodiscard]] const std::string& name() const { return parts_.world.names[parts_.node]; }
-    [[nodiscard]] control::replicas::Replication& replication() const { return *parts_.manager.replication(); }
+    [[nodiscard]] topics::replicas::Replication& replication() const { return *parts_.manager.replication(); }
     void expect(const std::string& topic, const std::string& violation) const;
     void keep(Time local, const std::string& topic, const ReplicaDeed& deed);
     void begin_submitting(Time local, const std::string& topic, const ReplicaDeed& deed);
@@ -97,7 +97,7 @@ private:
     void order(const std::string& topic, const ReplicaDeed& deed);
     void damage(const std::string& topic, std::uint64_t number);
     void check_replica(const std::string& topic, Watching& watching);
-    void on_feed_item(const std::string& topic, const control::topics::Item& item);
+    void on_feed_item(const std::string& topic, const topics::Item& item);
 
     const Parts parts_;
     ReplicaWorld& world_;
@@ -107,7 +107,7 @@ private:
     std::map<std::string, Submitting> submitting_;
     std::map<std::string, Reading> reading_;
     std::map<std::string, Watching> watching_;
-    std::set<control::topics::Label> leaderless_;  ///< as it has been told
+    std::set<topics::Label> leaderless_;  ///< as it has been told
     bool is_stopping_ = false;
 };
 

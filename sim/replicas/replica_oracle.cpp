@@ -54,7 +54,7 @@ std::string ReplicaOracle::on_forgotten(const std::string& submitter) {
     return was_forced || was_damaged ? "" : "it is told that it may be forgotten, but no message was lost";
 }
 
-void ReplicaOracle::on_histories(const control::replicas::Epochs& histories) {
+void ReplicaOracle::on_histories(const topics::replicas::Epochs& histories) {
     const auto [log, is_new] = logs_.try_emplace(histories.back().epoch);
     if (const auto before = histories.size() > 1 ? logs_.find(histories[histories.size() - 2].epoch) : logs_.end();
         is_new && before != logs_.end()) {

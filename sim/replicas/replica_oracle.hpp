@@ -8,9 +8,9 @@
 #include <string>
 #include <vector>
 
-#include "control/replicas/epochs.hpp"
 #include "sim/content.hpp"
 #include "sim/ranges.hpp"
+#include "topics/replicas/epochs.hpp"
 
 namespace bowline::sim {
 
@@ -31,7 +31,7 @@ public:
     /// A submitter has been told that the topic may have forgotten it, so its numbers may begin again.
     [[nodiscard]] std::string on_forgotten(const std::string& submitter);
     /// A replica shows the last of these histories.
-    void on_histories(const control::replicas::Epochs& histories);
+    void on_histories(const topics::replicas::Epochs& histories);
     /// A replica or a subscriber has a committed record.
     [[nodiscard]] std::string on_record(std::uint64_t history, std::uint64_t number, const std::byte* record);
 

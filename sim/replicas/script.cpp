@@ -6,10 +6,10 @@
 
 #include <fmt/format.h>
 
-#include "control/replicas/record.hpp"
 #include "protocol/letter_case.hpp"
 #include "protocol/settings_text.hpp"
 #include "sim/topics/script.hpp"
+#include "topics/replicas/record.hpp"
 
 namespace bowline::sim {
 
@@ -23,7 +23,7 @@ void parse_replica_option(ReplicaDeed& deed, LineReader& in) {
         deed.is_in_memory = in.take("memory");
         deed.is_in_memory ? void() : in.keyword("synced");
     } else if (key == "in_sync_min") {
-        deed.in_sync_min = static_cast<std::uint32_t>(std::min(in.number(key, 1), control::replicas::kReplicasMax));
+        deed.in_sync_min = static_cast<std::uint32_t>(std::min(in.number(key, 1), topics::replicas::kReplicasMax));
     } else if (key == "failover_after") {
         deed.failover_after = std::clamp(in.duration(key), Duration::ms(1), Duration::s(60));
     } else if (key == "size") {
@@ -62,7 +62,7 @@ ReplicaDeed parse_replica_deed(LineReader& in, const std::function<NodeId()>& no
     }
     const bool names_one = deed.kind == Kind::add || deed.kind == Kind::remove;
     const std::size_t least = deed.kind == Kind::keep || deed.kind == Kind::replace ? 2 : names_one ? 1 : 0;
-    const std::size_t most = deed.kind == Kind::keep        ? control::replicas::kReplicasMax
+    const std::size_t most = deed.kind == Kind::keep        ? topics::replicas::kReplicasMax
                              : deed.kind == Kind::hand_over ? 1
                                                             : least;
     if (deed.nodes.size() < least || deed.nodes.size() > most ||

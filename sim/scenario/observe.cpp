@@ -44,9 +44,9 @@ std::span<const std::byte> frames_of(const FrameInfo& frame) {
     return frame.bytes.subspan(std::min(header, frame.bytes.size()));
 }
 
-std::uint64_t figure_of(const control::topics::Topic& topic, Expectation::Kind kind) {
+std::uint64_t figure_of(const topics::Topic& topic, Expectation::Kind kind) {
     using Kind = Expectation::Kind;
-    const control::topics::JournalLink* const journal = topic.journal;
+    const topics::JournalLink* const journal = topic.journal;
     switch (kind) {
         case Kind::published:
             return topic.front().writer.next_number() - 1;
@@ -104,8 +104,8 @@ NumberRange messages_of(const Node& sender, const FrameInfo& frame) {
     return messages;
 }
 
-AppEvent event_for(const control::topics::Item& item) {
-    using Kind = control::topics::Item::Kind;
+AppEvent event_for(const topics::Item& item) {
+    using Kind = topics::Item::Kind;
     static_assert(static_cast<int>(Kind::keys_added) - static_cast<int>(Kind::started) ==
                   static_cast<int>(AppEvent::topic_keys_added) - static_cast<int>(AppEvent::topic_started));
     return static_cast<AppEvent>(static_cast<int>(AppEvent::topic_started) + static_cast<int>(item.kind) -
@@ -236,7 +236,7 @@ std::string ScenarioObserver::seen_in_topic(const Expectation& expectation, bool
         number = replica_figure_of(simulation_.node(expectation.node).topics(), expectation);
     } else {
         const TopicEnd* const end = simulation_.node(expectation.node).topics();
-        const control::topics::Topic* const topic =
+        const topics::Topic* const topic =
             end != nullptr ? end->manager().publishing().find(expectation.name) : nullptr;
         if (topic == nullptr) {
             good = false;

@@ -6,9 +6,9 @@
 #include <string>
 #include <vector>
 
-#include "control/topics/item.hpp"
 #include "sim/scenario/scenario.hpp"
 #include "sim/simulation.hpp"
+#include "topics/common/item.hpp"
 
 namespace bowline::sim {
 
@@ -70,7 +70,7 @@ private:
 [[nodiscard]] NumberRange messages_of(const Node& sender, const FrameInfo& frame);
 
 /// Of an item that is no message.
-[[nodiscard]] AppEvent event_for(const control::topics::Item& item);
+[[nodiscard]] AppEvent event_for(const topics::Item& item);
 
 /// `PeerDown A (silent)`, `Undelivered to A 3..4 (uncertain)`.
 [[nodiscard]] std::string describe(const Scenario& scenario, NodeId peer, const dataplane::PeerEvent& event);

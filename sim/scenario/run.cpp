@@ -179,8 +179,7 @@ bool Runner::prepare() {
         const Action* const action = std::get_if<Action>(&statement.what);
         return action != nullptr && action->kind == Action::Kind::permit;
     });
-    simulation_.topics().listener = [this](NodeId id, NodeId peer, std::string_view topic,
-                                           const control::topics::Item& item) {
+    simulation_.topics().listener = [this](NodeId id, NodeId peer, std::string_view topic, const topics::Item& item) {
         observed_.note(id, peer, event_for(item));
         if (trace_) {
             trace(scenario_.nodes[id],

@@ -14,7 +14,7 @@ void ListOracle::on_request(const std::string& pattern) {
         if (world_.ends[publisher] == nullptr) {
             continue;
         }
-        for (const control::topics::Topic* const topic : world_.ends[publisher]->manager().publishing().topics()) {
+        for (const topics::Topic* const topic : world_.ends[publisher]->manager().publishing().topics()) {
             if (protocol::topics::matches(pattern, topic->name)) {
                 expected_.push_back({publisher, topic->id, topic->born, topic->front().writer.next_number() - 1});
             }
@@ -23,7 +23,7 @@ void ListOracle::on_request(const std::string& pattern) {
 }
 
 const char* ListOracle::owed(NodeId publisher) const {
-    using control::topics::ListAsking;
+    using topics::ListAsking;
     if (!list_.has_request()) {
         return nullptr;
     }
@@ -44,12 +44,12 @@ const char* ListOracle::owed(NodeId publisher) const {
     if (world_.ends[publisher] == nullptr) {
         return nullptr;
     }
-    const control::topics::Publishing& publishing = world_.ends[publisher]->manager().publishing();
+    const topics::Publishing& publishing = world_.ends[publisher]->manager().publishing();
     const auto is_missing = [&](const Expected& it) {
         if (it.publisher != publisher || publishing.at(it.id) == nullptr || publishing.at(it.id)->born != it.born) {
             return false;
         }
-        const control::topics::Topic& topic = *publishing.at(it.id);
+        const topics::Topic& topic = *publishing.at(it.id);
         if (permissions.was_ever_denied(publisher, node_, topic.name)) {
             return false;
         }

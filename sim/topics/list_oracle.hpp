@@ -4,8 +4,8 @@
 #include <string>
 #include <vector>
 
-#include "control/topics/list_asking.hpp"
 #include "sim/clock.hpp"
+#include "topics/list/list_asking.hpp"
 
 namespace bowline::sim {
 
@@ -15,7 +15,7 @@ struct TopicWorld;
 /// (R29).
 class ListOracle {
 public:
-    ListOracle(const TopicWorld& world, NodeId node, const control::topics::ListAsking& list)
+    ListOracle(const TopicWorld& world, NodeId node, const topics::ListAsking& list)
         : world_(world), node_(node), list_(list) {}
 
     void on_request(const std::string& pattern);
@@ -33,7 +33,7 @@ private:
 
     const TopicWorld& world_;
     const NodeId node_;
-    const control::topics::ListAsking& list_;
+    const topics::ListAsking& list_;
     std::vector<Expected> expected_;
     Time asked_at_;
 };

@@ -9,10 +9,10 @@
 #include <string>
 #include <vector>
 
-#include "control/topics/topic.hpp"
 #include "sim/clock.hpp"
 #include "sim/content.hpp"
 #include "sim/journal/deed.hpp"
+#include "topics/publish/topic.hpp"
 
 /// What the oracle of topics remembers of publishers and their disks.
 namespace bowline::sim {
@@ -94,7 +94,7 @@ struct LogRecord {
     NodeId node;
     std::string name;
     Time born;
-    const control::topics::Topic* topic;  ///< nullptr once its process has ended
+    const topics::Topic* topic;  ///< nullptr once its process has ended
     std::uint64_t epoch;
     std::uint64_t first;
     std::uint64_t last = first - 1;

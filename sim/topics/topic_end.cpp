@@ -11,8 +11,6 @@
 
 namespace bowline::sim {
 
-namespace topics = control::topics;
-
 TopicEnd::TopicEnd(TopicWorld& world, Options options, const protocol::Settings& settings, protocol::Random random)
     : world_(world),
       options_(std::move(options)),

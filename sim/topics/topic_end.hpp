@@ -12,7 +12,6 @@
 #include <vector>
 
 #include "control/log.hpp"
-#include "control/topics/manager.hpp"
 #include "dataplane/large_buffer.hpp"
 #include "dataplane/topics/scheduler.hpp"
 #include "dataplane/topics/shared_state.hpp"
@@ -26,6 +25,7 @@
 #include "sim/topics/lent_log.hpp"
 #include "sim/topics/list_oracle.hpp"
 #include "sim/topics/topic_oracle.hpp"
+#include "topics/poll/manager.hpp"
 
 namespace bowline::sim {
 
@@ -51,15 +51,15 @@ struct TopicWorld {
     std::vector<std::unique_ptr<Machine>> machines;  ///< nullptr: that node has no journal
     std::vector<TopicEnd*> ends;                     ///< nullptr: that process uses no topics
     /// What each node has stored, by publisher and name.
-    std::vector<std::map<std::pair<std::string, std::string>, control::topics::Position>> positions;
+    std::vector<std::map<std::pair<std::string, std::string>, topics::Position>> positions;
     std::shared_ptr<ReplicaWorld> replicas;  ///< once a node uses a replicated topic
     /// Hears each event that an application is handed: node, peer, the topic's name.
-    std::function<void(NodeId, NodeId, std::string_view, const control::topics::Item&)> listener;
+    std::function<void(NodeId, NodeId, std::string_view, const topics::Item&)> listener;
 };
 
 /// The topics of a simulated process: the shipping topic manager, scheduler and logs, and an application that publishes
 /// and reads under the oracle. Only the way in which a neighbour gets hold of a log is made up.
-class TopicEnd final : public control::topics::Neighbours {
+class TopicEnd final : public topics::Neighbours {
 public:
     struct Options {
         NodeId node = kNoNode;
@@ -78,7 +78,7 @@ public:
 
     [[nodiscard]] dataplane::topics::TopicScheduler& scheduler() { return scheduler_; }
     [[nodiscard]] const dataplane::topics::TopicScheduler& scheduler() const { return scheduler_; }
-    [[nodiscard]] const control::topics::TopicManager& manager() const { return manager_; }
+    [[nodiscard]] const topics::TopicManager& manager() const { return manager_; }
 
     /// nullptr unless it uses a replicated topic.
     [[nodiscard]] const ReplicaEnd* replicas() const { return replicas_.get(); }
@@ -112,7 +112,7 @@ private:
         std::map<protocol::topics::TopicId, std::shared_ptr<dataplane::LargeBuffer>> logs;
     };
     struct Own {
-        control::topics::Topic* topic;
+        topics::Topic* topic;
         LogId id;
     };
     struct Job {
@@ -132,24 +132,24 @@ private:
     const Own* open(Time local, const TopicDeed& deed);
     ReplicaEnd& use_replicas();
     void unpublish(const TopicDeed& deed);
-    void release(const control::topics::Topic& topic);
+    void release(const topics::Topic& topic);
     void change_keys(const TopicDeed& deed);
     void subscribe(Time local, const TopicDeed& deed);
-    void record(Time local, const TopicDeed& deed, const control::topics::Interest& interest);
+    void record(Time local, const TopicDeed& deed, const topics::Interest& interest);
     [[nodiscard]] bool has_room_to_read() const { return !recorder_ || recorder_->has_room(); }
     void store_positions(std::uint64_t subscription);
     void store_delayed_positions();
     void check_positions();
     void publish(Time local, Job& job);
     void poll(Time local);
-    void handle(const control::topics::Item& item);
+    void handle(const topics::Item& item);
     void wake_neighbours() const;
 
     // topic_end_permissions.cpp
     void begin_with_permissions();
     void permit(Time local, const TopicDeed& deed);
     [[nodiscard]] Answer lend(NodeId reader, protocol::topics::TopicId topic, std::uint64_t epoch);
-    void restrict_log(const control::topics::Topic& topic);
+    void restrict_log(const topics::Topic& topic);
     /// Brings the lent logs up to date, and shows the oracle what has got into them and into the channels.
     void show_what_is_exposed();
 
@@ -159,13 +159,13 @@ private:
     const std::shared_ptr<Memory> memory_ = std::make_shared<Memory>();
     dataplane::topics::SharedState shared_state_;
     dataplane::topics::TopicScheduler scheduler_;
-    control::topics::TopicManager manager_;
+    topics::TopicManager manager_;
     ListOracle list_oracle_{world_, options_.node, manager_.list_asking()};
     std::optional<JournalEnd> journal_;
     std::optional<SimulatedRecorder> recorder_;
     std::unique_ptr<ReplicaEnd> replicas_;
     std::map<std::string, Own, std::less<>> topics_;
-    std::map<control::topics::Label, LogId> logs_;             ///< also of closed topics
+    std::map<topics::Label, LogId> logs_;                      ///< also of closed topics
     std::multimap<std::string, std::uint64_t> subscriptions_;  ///< ids, by pattern
     std::map<std::uint64_t, Duration> store_delays_;           ///< by id; see TopicDeed::stores_after
     Time turn_at_;                                             ///< of the present turn, or the last

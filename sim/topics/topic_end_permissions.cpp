@@ -15,7 +15,7 @@ namespace bowline::sim {
 
 void TopicEnd::begin_with_permissions() {
     manager_.set_permission_hooks(
-        {.log = options_.log, .restrict_log = [this](const control::topics::Topic& topic) { restrict_log(topic); }});
+        {.log = options_.log, .restrict_log = [this](const topics::Topic& topic) { restrict_log(topic); }});
     if (const PermissionOracle::Rules& rules = world_.oracle.permissions().rules(options_.node); !rules.empty()) {
         manager_.set_permissions(protocol::topics::Permissions(rules));
         manager_.apply_permissions({});
@@ -31,7 +31,7 @@ void TopicEnd::permit(Time local, const TopicDeed& deed) {
 }
 
 TopicEnd::Answer TopicEnd::lend(NodeId reader, protocol::topics::TopicId topic, std::uint64_t epoch) {
-    const control::topics::Topic* const own = manager_.publishing().at(topic);
+    const topics::Topic* const own = manager_.publishing().at(topic);
     const auto peer = static_cast<dataplane::PeerIndex>(reader < options_.node ? reader : reader - 1);
     if (own == nullptr || own->epoch != epoch || !manager_.may_subscribe(peer, own->name)) {
         return {};
@@ -39,12 +39,12 @@ TopicEnd::Answer TopicEnd::lend(NodeId reader, protocol::topics::TopicId topic, 
     LentLog& lent = lent_.try_emplace(topic, own->writer.view()).first->second;
     lent.borrowers.insert(reader);
     show_what_is_exposed();
-    return {.shared = control::topics::SharedLog{
+    return {.shared = topics::SharedLog{
                 dataplane::topics::LogView::of(lent.mirror->bytes(), epoch).value(), &memory_->activity_ring,
                 std::make_shared<std::pair<std::shared_ptr<Memory>, decltype(lent.mirror)>>(memory_, lent.mirror)}};
 }
 
-void TopicEnd::restrict_log(const control::topics::Topic& topic) {
+void TopicEnd::restrict_log(const topics::Topic& topic) {
     const auto may_read = [&](NodeId reader) {
         return manager_.may_subscribe(static_cast<dataplane::PeerIndex>(reader < options_.node ? reader : reader - 1),
                                       topic.name);
@@ -61,8 +61,8 @@ void TopicEnd::show_what_is_exposed() {
         return;
     }
     for (auto& [id, lent] : lent_) {
-        const control::topics::Topic* const topic = manager_.publishing().at(id);
-        if (topic != nullptr && topic->settings.role != control::topics::Role::plain) {
+        const topics::Topic* const topic = manager_.publishing().at(id);
+        if (topic != nullptr && topic->settings.role != topics::Role::plain) {
             lent.update(topic->writer.view());
         }
     }

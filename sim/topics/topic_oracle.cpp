@@ -12,8 +12,6 @@
 
 namespace bowline::sim {
 
-namespace topics = control::topics;
-
 void TopicOracle::fail(NodeId node, const std::string& what) {
     if (violation_.empty()) {
         violation_ =

@@ -12,15 +12,15 @@
 #include <utility>
 #include <vector>
 
-#include "control/topics/item.hpp"
-#include "control/topics/subscribing.hpp"
-#include "control/topics/topic.hpp"
 #include "journal/fault.hpp"
 #include "journal/reader.hpp"
 #include "sim/clock.hpp"
 #include "sim/ranges.hpp"
 #include "sim/topics/permission_oracle.hpp"
 #include "sim/topics/records.hpp"
+#include "topics/common/item.hpp"
+#include "topics/publish/topic.hpp"
+#include "topics/subscribe/subscribing.hpp"
 
 namespace bowline::sim {
 
@@ -65,7 +65,7 @@ public:
 
     [[nodiscard]] std::uint64_t next_epoch() const { return logs_.size() + 1; }
     /// `topic` lives until on_end(). Without a journal, it has next_epoch().
-    LogId on_open(NodeId node, const control::topics::Topic& topic);
+    LogId on_open(NodeId node, const topics::Topic& topic);
     void on_publish(LogId id, std::uint64_t number, std::size_t size, std::optional<std::uint64_t> key);
     /// Call whenever the topic may have got messages from its stage.
     void on_shown(LogId id);
@@ -88,7 +88,7 @@ public:
     /// The topic has refused a message because its journal has failed.
     void on_final_refusal(LogId id) { logs_[id - 1].journal->has_refused = true; }
     /// on_open() for a topic whose log lies at `path`.
-    LogId on_recovery(NodeId node, const control::topics::Topic& topic, const std::string& path);
+    LogId on_recovery(NodeId node, const topics::Topic& topic, const std::string& path);
     /// It has restored the newest message of each key.
     void on_latest_restored(LogId id);
     /// Each item of the files in turn, right after that.
@@ -99,7 +99,7 @@ public:
     void on_marks(LogId id);
     void on_close(LogId id);
     /// Each event that the publisher is handed.
-    void on_journal_event(LogId id, const control::topics::Item& item);
+    void on_journal_event(LogId id, const topics::Item& item);
     /// Of the topic that the node's present process has under that name.
     [[nodiscard]] LogId id_of(NodeId node, std::string_view name) const {
         return static_cast<LogId>(latest_log(node, name) - logs_.data()) + 1;
@@ -112,26 +112,26 @@ public:
     /// The message has been put into memory that the reader has, or sent to a group if that is kNoNode.
     void on_exposed(LogId id, std::uint64_t number, NodeId reader);
     /// on_item() for `subscription_denied` and `publisher_denied`. `name` may be a pattern.
-    void on_denied(NodeId node, NodeId publisher, const std::string& name, const control::topics::Item& item);
+    void on_denied(NodeId node, NodeId publisher, const std::string& name, const topics::Item& item);
 
     // — subscribers —
 
-    void on_subscribe(NodeId node, std::uint64_t id, const control::topics::Interest& interest);
+    void on_subscribe(NodeId node, std::uint64_t id, const topics::Interest& interest);
     void on_cancel(NodeId node, std::uint64_t id);
     void on_keys_added(NodeId node, std::uint64_t id, std::span<const std::uint64_t> keys, std::uint64_t version);
     void on_keys_removed(NodeId node, std::uint64_t id, std::span<const std::uint64_t> keys);
-    void on_item(NodeId node, NodeId publisher, const control::topics::Feed& feed, const control::topics::Item& item);
+    void on_item(NodeId node, NodeId publisher, const topics::Feed& feed, const topics::Item& item);
     /// Whether a subscription of the node matches the name.
     [[nodiscard]] bool wants(NodeId node, std::string_view name) const { return earliest_for(node, name) != nullptr; }
     /// A replicated topic has that name. The present process of `knower`, unless that is kNoNode, knows it.
     void on_replicated(const std::string& name, NodeId knower) { replicated_[name].insert(knower); }
     /// on_item() for a replicated topic that the node wants().
-    void on_replicated_item(NodeId node, const control::topics::Feed& feed, const control::topics::Item& item);
+    void on_replicated_item(NodeId node, const topics::Feed& feed, const topics::Item& item);
 
     /// What a subscription has returned as its positions, at any moment.
-    void on_positions(NodeId node, const std::string& pattern, const std::vector<control::topics::Position>& positions);
+    void on_positions(NodeId node, const std::string& pattern, const std::vector<topics::Position>& positions);
     /// The application has marked the position as stored.
-    void on_stored(NodeId node, const control::topics::Position& position);
+    void on_stored(NodeId node, const topics::Position& position);
 
     void on_stop(NodeId node);
     /// The node's process has ended.
@@ -159,7 +159,7 @@ private:
 
     struct Subscription {
         std::uint64_t id;
-        control::topics::Interest interest;
+        topics::Interest interest;
         Time made;
         bool may_inherit = false;  ///< a topic that a cancelled one has begun to read
         /// With `since`: the last message of each publisher's topic that was synced and shown when it was made.
@@ -167,7 +167,7 @@ private:
         std::map<std::uint64_t, std::uint64_t> keys = {};  ///< each with the version that has added it
         std::set<std::uint64_t> keys_ever = {};
     };
-    using Item = control::topics::Item;
+    using Item = topics::Item;
 
     [[nodiscard]] const Subscription* earliest_for(NodeId node, std::string_view name) const;
     [[nodiscard]] const LogRecord* latest_log(NodeId node, std::string_view name) const;
@@ -200,8 +200,8 @@ private:
     /// `initial_value`, `keys_added`, `values_complete` and `ended`.
     [[nodiscard]] std::string take_selection_item(NodeId node, const LogRecord& log, Reading& reading,
                                                   const Item& item);
-    [[nodiscard]] std::string take_item(NodeId node, const LogRecord& log, Reading& reading,
-                                        const control::topics::Feed& feed, const Item& item);
+    [[nodiscard]] std::string take_item(NodeId node, const LogRecord& log, Reading& reading, const topics::Feed& feed,
+                                        const Item& item);
     [[nodiscard]] std::string check_permission(NodeId node, const LogRecord& log, const Item& item) const;
     [[nodiscard]] std::string check_start(NodeId node, const LogRecord& log, const Reading& reading,
                                           const Item& item) const;
@@ -209,8 +209,7 @@ private:
                                          const Item& item) const;
     [[nodiscard]] std::string check_gap(NodeId node, const LogRecord& log, const Reading& reading,
                                         NumberRange gap) const;
-    [[nodiscard]] static bool is_epoch_list_of(const LogRecord& log,
-                                               std::span<const control::topics::JournalLink::Epoch> told);
+    [[nodiscard]] static bool is_epoch_list_of(const LogRecord& log, std::span<const topics::JournalLink::Epoch> told);
     [[nodiscard]] static std::string check_message(const LogRecord& log, std::uint64_t number,
                                                    std::optional<std::uint64_t> key, std::span<const std::byte> bytes);
     [[nodiscard]] std::string check_recovery(const LogRecord& before, const LogRecord& log) const;

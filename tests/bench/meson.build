@@ -19,7 +19,7 @@ if (cpp.get_id() == 'gcc' and cpp.version().startswith('12.') and get_option('bu
   topic_instructions = [
     executable('topics-host', 'topics_host.cpp', kwargs: through_the_api),
     executable('topics-remote', 'topics_remote.cpp',
-      dependencies: [dataplane_dep, control_dep],
+      dependencies: [dataplane_dep, topics_dep],
       include_directories: bench_include,
       cpp_args: dataplane_args + isa_args,
       implicit_include_directories: false)]

@@ -12,16 +12,15 @@
 #include <vector>
 
 #include "bench/micro/worker_pair.hpp"
-#include "control/topics/manager.hpp"
 #include "dataplane/large_buffer.hpp"
 #include "dataplane/topics/scheduler.hpp"
 #include "dataplane/topics/shared_state.hpp"
 #include "tests/bench/rounds.hpp"
+#include "topics/poll/manager.hpp"
 
 namespace bowline::tests {
 namespace {
 
-namespace topics = control::topics;
 using protocol::Duration;
 
 constexpr std::size_t kTrips = 512;

@@ -19,23 +19,16 @@ control_tests = executable('control-tests',
     'link/next_hops_test.cpp',
     'liveness_test.cpp',
     'members_test.cpp',
-    'multicast/channel_test.cpp',
     'named_peers_test.cpp',
-    'replicas/summary_test.cpp',
     'token_bucket_test.cpp',
-    'topics/conflator_test.cpp',
-    'topics/list_test.cpp',
-    'topics/manager_test.cpp',
-    'topics/permissions_test.cpp',
-    'topics/work_budget_test.cpp',
   ),
   dependencies: [control_dep, gtest],
   cpp_args: control_args + isa_args,
   override_options: unoptimized,
   implicit_include_directories: false)
 if is_sanitized
-  # Other cases run the same code with fewer peers, subscribers or messages.
-  large = 'Multicast.Sixteen*:ControllerScale.*:Conflating.IsFullOnly*'
+  # Other cases run the same code with fewer peers.
+  large = 'ControllerScale.*'
   test('control', control_tests, args: '--gtest_filter=-' + large, suite: 'unit', timeout: 300)
   test('control-large', control_tests, args: '--gtest_filter=' + large, suite: 'slow', timeout: 300)
 else

@@ -12,18 +12,17 @@
 #include <utility>
 #include <vector>
 
-#include "../control/topics/lone_manager.hpp"
-#include "control/topics/list_asking.hpp"
+#include "../topics/lone_manager.hpp"
 #include "dataplane/multicast/setup.hpp"
 #include "dataplane/topics/log_writer.hpp"
 #include "protocol/check.hpp"
 #include "protocol/multicast/packets.hpp"
 #include "protocol/printable.hpp"
+#include "topics/list/list_asking.hpp"
 
 namespace bowline::fuzz {
 namespace {
 
-namespace topics = control::topics;
 using protocol::topics::FrameKind;
 using protocol::topics::RecordWord;
 using topics::test::LoneManager;

@@ -1,7 +1,7 @@
 # What released versions offered, run against this one: see "Compatibility" in CONTRIBUTING.md.
 test('released-packets', executable('packets-tests', 'packets_test.cpp',
-  dependencies: [control_dep, gtest],
-  cpp_args: control_args + isa_args + ['-DBOWLINE_RELEASED="' + meson.current_source_dir() + '"'],
+  dependencies: [control_dep, topics_dep, gtest],
+  cpp_args: sim_args + isa_args + ['-DBOWLINE_RELEASED="' + meson.current_source_dir() + '"'],
   override_options: unoptimized,
   implicit_include_directories: false))
 

@@ -19,11 +19,6 @@
 
 #include <gtest/gtest.h>
 
-#include "control/replicas/epochs.hpp"
-#include "control/replicas/frames.hpp"
-#include "control/replicas/summary.hpp"
-#include "control/replicas/words.hpp"
-#include "control/topics/frame_words.hpp"
 #include "protocol/multicast/prefix.hpp"
 #include "protocol/security/key_message.hpp"
 #include "protocol/security/noise.hpp"
@@ -36,6 +31,11 @@
 #include "protocol/wire/frame.hpp"
 #include "protocol/wire/header.hpp"
 #include "protocol/wire/topic_list.hpp"
+#include "topics/common/frame_words.hpp"
+#include "topics/replicas/epochs.hpp"
+#include "topics/replicas/frames.hpp"
+#include "topics/replicas/summary.hpp"
+#include "topics/replicas/words.hpp"
 
 namespace bowline::protocol::wire {
 namespace {
@@ -191,7 +191,7 @@ std::string records_of(std::span<const std::byte> rest) {
 std::string words_of(std::span<const std::byte> bytes) {
     std::ostringstream out;
     for (std::size_t index = 0; index < bytes.size() / 8; ++index) {
-        out << (index == 0 ? " words=" : ",") << control::topics::word_in(bytes, index);
+        out << (index == 0 ? " words=" : ",") << topics::word_in(bytes, index);
     }
     return out.str();
 }
@@ -243,9 +243,9 @@ std::string listed_subscriber_of(const topics::Frame& frame) {
 }
 
 std::string replica_status_of(const topics::Frame& frame) {
-    using control::replicas::Status;
+    using topics::replicas::Status;
     const Status status = Status::of(frame);
-    EXPECT_TRUE(std::ranges::equal(view_of(control::topics::FrameWords(status.words()).bytes()), frame.bytes));
+    EXPECT_TRUE(std::ranges::equal(view_of(topics::FrameWords(status.words()).bytes()), frame.bytes));
     const std::vector<std::pair<std::uint64_t, const char*>> flags = {{Status::kLeads, " leads"},
                                                                       {Status::kIsInEpoch, " in_epoch"},
                                                                       {Status::kHearsLeader, " hears_leader"},
@@ -258,7 +258,7 @@ std::string replica_status_of(const topics::Frame& frame) {
     for (const auto& [flag, name] : flags) {
         out << (status.has(flag) ? name : "");
     }
-    out << " of_orders=" << (frame.a == control::replicas::hash_of("orders")) << " epoch=" << status.epoch
+    out << " of_orders=" << (frame.a == topics::replicas::hash_of("orders")) << " epoch=" << status.epoch
         << " copy=" << status.copy << " version=" << status.version << " number=" << status.number
         << " round=" << status.round << " settings=" << status.settings << " log=" << status.log_epoch << '/'
         << status.log_end;
@@ -267,16 +267,16 @@ std::string replica_status_of(const topics::Frame& frame) {
 
 std::string replica_state_of(const topics::Frame& frame) {
     constexpr std::size_t kSerialAndSizeBytes = 16;
-    if (control::topics::word_in(frame.bytes, 1) + kSerialAndSizeBytes != frame.bytes.size()) {
+    if (topics::word_in(frame.bytes, 1) + kSerialAndSizeBytes != frame.bytes.size()) {
         return words_of(frame.bytes);  // only a piece
     }
-    control::replicas::WordReader in(frame.bytes.subspan(kSerialAndSizeBytes));
+    topics::replicas::WordReader in(frame.bytes.subspan(kSerialAndSizeBytes));
     std::ostringstream out;
     out << words_of(frame.bytes.first(kSerialAndSizeBytes));
-    for (const control::replicas::Epoch& epoch : in.epochs()) {
+    for (const topics::replicas::Epoch& epoch : in.epochs()) {
         out << " epoch=" << epoch.epoch << '/' << epoch.first;
     }
-    const auto summary = control::replicas::Summary::read(in);
+    const auto summary = topics::replicas::Summary::read(in);
     const auto gateway = summary.latest("gateway");
     out << " covers=" << summary.number() << " has_forgotten=" << summary.has_forgotten()
         << " history=" << summary.history() << " gateway=" << gateway.run << '/' << gateway.number << '/' << gateway.at;

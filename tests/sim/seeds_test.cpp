@@ -3,9 +3,9 @@
 
 #include <gtest/gtest.h>
 
-#include "control/replicas/frames.hpp"
 #include "sim/explore_scenario.hpp"
 #include "sim/replicas/plan.hpp"
+#include "topics/replicas/frames.hpp"
 
 namespace bowline::sim {
 namespace {
@@ -13,7 +13,7 @@ namespace {
 std::uint64_t hash_of_seeds(std::uint64_t first, std::uint64_t count) {
     std::uint64_t hash = 0;
     for (std::uint64_t seed = first; seed != first + count; ++seed) {
-        hash = control::replicas::hash_of(format(make_scenario(seed)), hash);
+        hash = topics::replicas::hash_of(format(make_scenario(seed)), hash);
     }
     return hash;
 }

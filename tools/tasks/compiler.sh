@@ -51,7 +51,7 @@ if [[ $path == *clang* ]]; then
     flags+=(-fpch-instantiate-templates)
     use=(-include-pch "$result")
 elif [[ $* == *BOWLINE_FEW_HEADERS* ||
-    (" $* " != *" -O0 "* && ($* != *layers/@(control|general)* || $* != *-fPIC* || $* == *" -Os "*)) ]]; then
+    (" $* " != *" -O0 "* && ($* != *layers/@(control|topics|general)* || $* != *-fPIC* || $* == *" -Os "*)) ]]; then
     # GCC instantiates the header's templates again in each unit. For the lower layers, and for the few optimized
     # programs, that takes longer than reading the headers that they need.
     exec "$compiler" "$large_heap" "$@"

@@ -21,15 +21,16 @@ LAYERS = {
     "protocol/": (),
     "dataplane/": ("protocol/", "os/", "bowline/result.hpp"),
     "journal/": ("protocol/", "os/"),
-    "control/": ("protocol/", "dataplane/", "journal/"),
-    "sim/": ("protocol/", "dataplane/", "journal/", "control/"),
-    "engine/": ("os/", "protocol/", "dataplane/", "journal/", "control/", "bowline/"),
+    "control/": ("protocol/", "dataplane/"),
+    "topics/": ("protocol/", "dataplane/", "journal/"),
+    "sim/": ("protocol/", "dataplane/", "journal/", "control/", "topics/"),
+    "engine/": ("os/", "protocol/", "dataplane/", "journal/", "control/", "topics/", "bowline/"),
     "examples/": ("bowline/",),
     "packaging/": ("bowline/",),
 }
 PRODUCT = (*LAYERS, "tools/", "python/")
 WORKER = ("dataplane/worker/", "dataplane/log/", "dataplane/topics/", "dataplane/multicast/")
-PURE = ("protocol/", "journal/", "control/", *WORKER)
+PURE = ("protocol/", "journal/", "control/", "topics/", *WORKER)
 IMPURE_FILES = ("journal/posix_", "protocol/check.cpp")
 # The headers outside the C++ standard library that pure code may include.
 PURE_LIBRARIES = {
@@ -38,6 +39,7 @@ PURE_LIBRARIES = {
     "protocol/security/": ("openssl/", "intel-ipsec-mb.h"),
     "journal/": ("fmt/", "isa-l/"),
     "control/": ("fmt/",),
+    "topics/": ("fmt/",),
 }
 IMPURE_HEADERS = {"chrono", "csignal", "ctime", "filesystem", "fstream", "future", "iostream", "random", "thread"}
 IMPURE_NAMES = (r"\b(?:os::\w+|std::(?:chrono|filesystem|j?thread|this_thread|random_device)\b|\w*rdtsc\b|RAND_\w+"
@@ -201,7 +203,8 @@ def worker_only_sequences(tree: Tree) -> Iterator[str]:
 
 def folders_are_described(tree: Tree) -> Iterator[str]:
     page = "docs/ARCHITECTURE.md"
-    folders = {"/".join(PurePath(path).parent.parts[:2]) for path in tree.files("dataplane/", "engine/", "control/")}
+    folders = {"/".join(PurePath(path).parent.parts[:2])
+               for path in tree.files("dataplane/", "engine/", "control/", "topics/")}
     for folder in sorted(folders):
         if f"`{folder}/`" not in tree.text[page]:
             yield f"{page}: say what `{folder}/` is for"

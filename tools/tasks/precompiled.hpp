@@ -35,12 +35,12 @@
 #include <fmt/format.h>
 
 #include "bowline/bowline.hpp"
-#include "control/topics/manager.hpp"
 #include "dataplane/host/host_port.hpp"
 #include "dataplane/worker/worker.hpp"
 #include "engine/observe/admin.hpp"
 #include "engine/state.hpp"
 #include "engine/topics/topics.hpp"
+#include "topics/poll/manager.hpp"
 
 // Only tests and their libraries are unoptimized.
 #if !defined(__OPTIMIZE__) && __has_include(<gtest/gtest.h>)

@@ -1,0 +1,85 @@
+// What a node with rules says to a peer that only the test speaks for.
+#include "protocol/topics/permissions.hpp"
+
+#include <cstdint>
+#include <span>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include <gtest/gtest.h>
+
+#include "../lone_manager.hpp"
+#include "topics/poll/manager.hpp"
+
+namespace bowline::topics {
+namespace {
+
+/// It publishes "own", which the peer may read at first.
+class NodeWithRules : public testing::Test {
+protected:
+    using Kind = protocol::topics::FrameKind;
+    using Kinds = std::vector<Kind>;
+
+    void SetUp() override {
+        permit({"peer"});
+        node.publish(false);
+        node.poll();
+    }
+    void permit(std::vector<std::string> readers) {
+        node.manager.set_permissions(protocol::topics::Permissions({{"own", {"self"}, std::move(readers)}}));
+    }
+    /// The frames that the node sends in answer.
+    Kinds answer_to(const protocol::topics::Frame& frame) {
+        node.sent_kinds.clear();
+        node.receive(frame);
+        node.poll();
+        return node.sent_kinds;
+    }
+    Kinds state_pattern(std::uint64_t subscription, std::string_view pattern) {
+        return answer_to({.kind = Kind::permission,
+                          .flags = static_cast<std::uint8_t>(protocol::topics::PermissionNotice::pattern),
+                          .a = subscription,
+                          .bytes = std::as_bytes(std::span(pattern))});
+    }
+
+    test::LoneManager node;
+};
+
+// Guards R29.
+TEST_F(NodeWithRules, AReleasedPeerIsRefusedWithFramesThatItKnows) {
+    EXPECT_EQ(answer_to({.kind = Kind::hello}), Kinds{Kind::offer});
+    EXPECT_EQ(answer_to({.kind = Kind::open, .a = 1}), Kinds{Kind::start});
+    permit({});
+    EXPECT_EQ(answer_to({.kind = Kind::progress, .a = 1}), Kinds{Kind::offer});
+    EXPECT_EQ(answer_to({.kind = Kind::open, .a = 1, .b = 1}), Kinds{Kind::refuse});
+    EXPECT_EQ(node.manager.guard().denials(Item::Kind::subscriber_denied), 1U);
+}
+
+// Guards R29.
+TEST_F(NodeWithRules, AnOpenWithoutAnOfferIsRefusedAndNeverEarnsTheName) {
+    permit({});
+    EXPECT_EQ(answer_to({.kind = Kind::hello}), Kinds{});
+    EXPECT_EQ(answer_to({.kind = Kind::open, .a = 1}), Kinds{Kind::refuse});
+    EXPECT_EQ(answer_to({.kind = Kind::open, .a = 2}), Kinds{Kind::refuse});
+    EXPECT_EQ(node.manager.guard().denials(Item::Kind::subscriber_denied), 1U);
+    node.associate(1);
+    node.poll();
+    EXPECT_EQ(answer_to({.kind = Kind::hello}), Kinds{});
+    EXPECT_FALSE(node.manager.may_subscribe(0, "own"));
+}
+
+TEST_F(NodeWithRules, TheAnswerToAPatternDoesNotShowWhetherATopicExists) {
+    const protocol::topics::PermissionRule only_self{"*", {"self"}, {}};
+    node.manager.set_permissions(protocol::topics::Permissions(std::vector{only_self}));
+    EXPECT_EQ(answer_to({.kind = Kind::hello, .flags = protocol::topics::kHelloPermissions}), Kinds{Kind::permission});
+    EXPECT_EQ(state_pattern(1, "own"), Kinds{Kind::permission});
+    EXPECT_EQ(state_pattern(2, "absent"), Kinds{Kind::permission});
+    EXPECT_EQ(node.manager.malformed(), 0U);
+    EXPECT_EQ(state_pattern(3, "no pattern"), Kinds{});
+    EXPECT_EQ(node.manager.malformed(), 1U);
+}
+
+}  // namespace
+}  // namespace bowline::topics

@@ -1,0 +1,130 @@
+#include "topics/common/outbox.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace bowline::topics {
+
+void Outbox::begin_generation(PeerIndex peer, std::uint32_t generation) {
+    generations_[peer] = generation;
+    hellos_[peer] = 0;
+    waiting_.erase(peer);
+    // The worker has halted the cursors of earlier generations before it showed this one.
+    lent_.erase(lent_.lower_bound({peer, 0}), lent_.upper_bound({peer, protocol::topics::kTopicsMax}));
+    returning_.erase(peer);
+}
+
+void Outbox::send(PeerIndex peer, const protocol::topics::Frame& frame, std::string_view name) {
+    TopicCommand command;
+    command.frame = frame;
+    command.name_bytes = static_cast<std::uint8_t>(name.size());
+    std::ranges::copy(name, command.name.begin());
+    give(peer, command);
+}
+
+void Outbox::run(PeerIndex peer, protocol::topics::TopicId topic, std::uint64_t serial,
+                 const dataplane::topics::LogView& log, const dataplane::topics::Reading& reading,
+                 std::shared_ptr<const void> memory) {
+    take_back(peer, topic);
+    if (memory != nullptr) {
+        lent_[{peer, topic}] = std::move(memory);
+    }
+    give(peer,
+         {.kind = TopicCommand::Kind::run, .frame = {.topic = topic, .b = serial}, .log = log, .reading = reading});
+}
+
+void Outbox::mark(PeerIndex peer, const protocol::topics::Frame& frame) {
+    give(peer, {.kind = TopicCommand::Kind::mark, .frame = frame, .log = {}, .reading = {}});
+}
+
+void Outbox::take_back(PeerIndex peer, protocol::topics::TopicId topic) {
+    if (auto lent = lent_.extract({peer, topic})) {
+        keep_for_worker(peer, std::move(lent.mapped()));
+    }
+}
+
+void Outbox::keep_for_worker(PeerIndex peer, std::shared_ptr<const void> memory) {
+    if (memory != nullptr && peer != self()) {
+        free_returned(peer);
+        returning_.emplace(
+            peer, Returning(shared_state_.mailbox(peer)->commands.pushed() + backlog(peer) + 1, std::move(memory)));
+    }
+}
+
+[[gnu::noinline]] void Outbox::free_returned(PeerIndex peer) {
+    const std::uint64_t taken = shared_state_.mailbox(peer)->commands.popped();
+    for (auto next = returning_.lower_bound(peer);
+         next != returning_.end() && next->first == peer && next->second.first <= taken;) {
+        next = returning_.erase(next);
+    }
+}
+
+void Outbox::halt(PeerIndex peer, protocol::topics::TopicId topic) {
+    take_back(peer, topic);
+    give(peer, {.kind = TopicCommand::Kind::halt, .frame = {.topic = topic}, .log = {}, .reading = {}});
+}
+
+void Outbox::set_barred(PeerIndex peer, protocol::topics::TopicId topic, bool is_barred) {
+    if (peer != self()) {
+        shared_state_.mailbox(peer)->set_barred(topic, is_barred);
+    }
+}
+
+void Outbox::cast(PeerIndex peer, protocol::topics::TopicId topic, bool holds) {
+    give(peer,
+         {.kind = TopicCommand::Kind::cast, .frame = {.topic = topic, .a = holds ? 1U : 0U}, .log = {}, .reading = {}});
+}
+
+void Outbox::set_source(PeerIndex peer, protocol::topics::TopicId topic, std::uint64_t source) {
+    give(peer,
+         {.kind = TopicCommand::Kind::set_source, .frame = {.topic = topic, .a = source}, .log = {}, .reading = {}});
+}
+
+void Outbox::give(PeerIndex peer, TopicCommand command) {
+    command.generation = generations_[peer];
+    if (!returning_.empty() && peer != self()) [[unlikely]] {
+        free_returned(peer);
+    }
+    if (peer == self()) {
+        if (command.kind == TopicCommand::Kind::send) {
+            waiting_[peer].push_back(command);
+        }
+    } else if (backlog(peer) == 0 && shared_state_.mailbox(peer)->commands.try_push(command)) {
+        shared_state_.ring_worker(peer);
+    } else {
+        waiting_[peer].push_back(command);
+        retry(peer);
+    }
+}
+
+void Outbox::retry(PeerIndex peer) {
+    const auto found = waiting_.find(peer);
+    if (found == waiting_.end()) {
+        return;
+    }
+    dataplane::topics::Mailbox& mailbox = *shared_state_.mailbox(peer);
+    mailbox.wants_room.exchange(true, std::memory_order_acq_rel);
+    std::pmr::deque<TopicCommand>& commands = found->second;
+    while (!commands.empty() && mailbox.commands.try_push(commands.front())) {
+        commands.pop_front();
+    }
+    shared_state_.ring_worker(peer);
+    if (commands.empty()) {
+        waiting_.erase(found);
+    }
+}
+
+std::size_t Outbox::backlog(PeerIndex peer) const {
+    const auto found = waiting_.find(peer);
+    return found == waiting_.end() ? 0 : found->second.size();
+}
+
+void Outbox::pop_own() {
+    const auto found = waiting_.find(self());
+    found->second.pop_front();
+    if (found->second.empty()) {
+        waiting_.erase(found);
+    }
+}
+
+}  // namespace bowline::topics

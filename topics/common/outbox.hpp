@@ -1,0 +1,89 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <memory>
+#include <memory_resource>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "dataplane/topics/shared_state.hpp"
+#include "topics/common/item.hpp"
+
+namespace bowline::topics {
+
+/// Takes commands to the workers, and keeps those for which a peer's mailbox has no room yet. The node itself is the
+/// peer after the last: its frames come straight back. Thread: the application's.
+class Outbox {
+public:
+    using TopicCommand = dataplane::topics::TopicCommand;
+
+    Outbox(dataplane::topics::SharedState& shared_state, std::pmr::memory_resource* memory)
+        : shared_state_(shared_state),
+          generations_(self() + 1U),
+          hellos_(self() + 1U),
+          waiting_(memory),
+          lent_(memory),
+          returning_(memory) {}
+
+    [[nodiscard]] PeerIndex self() const { return shared_state_.spread.peers(); }
+    [[nodiscard]] std::uint32_t generation(PeerIndex peer) const { return generations_[peer]; }
+    /// What has not left is void.
+    void begin_generation(PeerIndex peer, std::uint32_t generation);
+    /// The flags of the `hello` on the peer's present stream.
+    void set_hello(PeerIndex peer, std::uint8_t flags) { hellos_[peer] = flags; }
+    [[nodiscard]] bool has_said(PeerIndex peer, std::uint8_t flag) const { return (hellos_[peer] & flag) != 0; }
+    [[nodiscard]] bool knows_symbols(PeerIndex peer) const { return has_said(peer, protocol::topics::kHelloSymbols); }
+    [[nodiscard]] bool knows_replicas(PeerIndex peer) const { return has_said(peer, protocol::topics::kHelloReplicas); }
+
+    void send(PeerIndex peer, const protocol::topics::Frame& frame, std::string_view name = {});
+    /// `serial`: see Topic::serial(). `memory` is what `reading` points to. It is kept until the cursor has ended.
+    void run(PeerIndex peer, protocol::topics::TopicId topic, std::uint64_t serial,
+             const dataplane::topics::LogView& log, const dataplane::topics::Reading& reading,
+             std::shared_ptr<const void> memory = {});
+    /// Sends `frame` with the next number of its topic's cursor as `a`.
+    void mark(PeerIndex peer, const protocol::topics::Frame& frame);
+    /// Keeps memory that the peer's worker may be reading now, until the worker has carried out a later command.
+    void keep_for_worker(PeerIndex peer, std::shared_ptr<const void> memory);
+    void halt(PeerIndex peer, protocol::topics::TopicId topic);
+    /// See Mailbox::set_barred().
+    void set_barred(PeerIndex peer, protocol::topics::TopicId topic, bool is_barred);
+    /// nullptr without multicast.
+    [[nodiscard]] dataplane::multicast::MulticastContext* multicast_context() const {
+        return shared_state_.multicast_context.get();
+    }
+    /// See TopicCommand::Kind.
+    void cast(PeerIndex peer, protocol::topics::TopicId topic, bool holds);
+    void set_source(PeerIndex peer, protocol::topics::TopicId topic, std::uint64_t source);
+    /// Call when the worker has rung for the peer.
+    void retry(PeerIndex peer);
+
+    /// The commands that wait here.
+    [[nodiscard]] std::size_t backlog(PeerIndex peer) const;
+    [[nodiscard]] bool has_backlog() const { return !waiting_.empty(); }
+    [[nodiscard]] bool has_own() const { return has_backlog() && backlog(self()) != 0; }
+    /// The next frame that the node has sent to itself. Needs has_own().
+    [[nodiscard]] const TopicCommand& next_own() const { return waiting_.at(self()).front(); }
+    void pop_own();
+
+private:
+    /// Memory that the worker no longer uses once it has taken so many commands.
+    using Returning = std::pair<std::uint64_t, std::shared_ptr<const void>>;
+
+    void give(PeerIndex peer, TopicCommand command);
+    /// Call just before the command that ends the cursor.
+    void take_back(PeerIndex peer, protocol::topics::TopicId topic);
+    void free_returned(PeerIndex peer);
+
+    dataplane::topics::SharedState& shared_state_;
+    std::vector<std::uint32_t> generations_;
+    std::vector<std::uint8_t> hellos_;
+    std::pmr::map<PeerIndex, std::pmr::deque<TopicCommand>> waiting_;  ///< none is empty
+    std::pmr::map<std::pair<PeerIndex, protocol::topics::TopicId>, std::shared_ptr<const void>> lent_;  ///< to cursors
+    std::pmr::multimap<PeerIndex, Returning> returning_;
+};
+
+}  // namespace bowline::topics

@@ -1,0 +1,74 @@
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "dataplane/topics/held_cursor.hpp"
+#include "journal/writer.hpp"
+#include "protocol/log_sink.hpp"
+#include "protocol/time.hpp"
+#include "topics/common/journal_link.hpp"
+
+namespace bowline::topics::journaling {
+
+/// Moves a topic's messages from its log to the disk. It is a cursor that holds, from before the first message, so it
+/// writes straight from the log's memory. Thread: the journal's writing one. Pure.
+class Appender {
+public:
+    /// `link` and `report` outlive this.
+    Appender(std::shared_ptr<journal::Writer> writer, topics::JournalLink& link, const dataplane::topics::LogView& log,
+             const protocol::LogSink& report);
+
+    /// Whether write() or sync() has something to do now.
+    [[nodiscard]] bool has_work(protocol::Time now) const;
+    /// When a full or busy disk is tried again.
+    [[nodiscard]] protocol::Time deadline() const { return retry_at_; }
+    /// `wall_ns`: the time of day, which the batches get.
+    void write(protocol::Time now, std::uint64_t wall_ns);
+    /// Returns whether there was anything to sync.
+    bool sync();
+    /// Retention. About once a second.
+    void tend(std::uint64_t wall_ns);
+    /// Whether try_close() has no messages left to wait for.
+    [[nodiscard]] bool may_close() const {
+        return link_.state == State::failed || writer_->synced() == log_.next_number();
+    }
+    /// Writes and syncs the rest. No message may follow. The end is clean unless that fails.
+    void close(std::uint64_t wall_ns);
+    /// Like close(), but gives nothing up, so it may be repeated. Returns the fault that is worth waiting for, if any.
+    journal::Outcome<void> try_close(std::uint64_t wall_ns);
+    /// See journal::Writer::release_files().
+    void release_files() { writer_->release_files(); }
+
+private:
+    using State = topics::JournalLink::State;
+
+    /// Returns whether all that it took has been written.
+    bool write_some(std::uint64_t wall_ns);
+    bool write_rest(std::uint64_t wall_ns);
+    /// Moves the cursor back to the first queued batch that the Writer has not written.
+    void settle_queued();
+    void wait_for_disk(protocol::Time now);
+    void enter(State state, const journal::Fault& fault);
+    void skip_to(std::uint64_t number);
+    /// Returns whether it went well.
+    bool check(const journal::Outcome<void>& outcome);
+    void show();
+
+    std::shared_ptr<journal::Writer> writer_;
+    topics::JournalLink& link_;
+    const dataplane::topics::LogView log_;
+    const protocol::LogSink& report_;
+    dataplane::topics::HeldCursor cursor_;
+    std::vector<std::pair<dataplane::topics::HeldCursor, std::size_t>> queued_;  ///< where each batch began; its bytes
+    protocol::Time retry_at_ = protocol::Time::never();
+    std::optional<journal::Fault> obstacle_;  ///< the last fault that may pass, until a write succeeds
+    protocol::Time blocked_since_ = protocol::Time::never();
+    bool is_sync_blocked_ = false;  ///< the next sync waits for `retry_at_` too
+    std::uint64_t skipped_to_ = 1;  ///< the end of the last gap, which the Writer may not have recorded yet
+};
+
+}  // namespace bowline::topics::journaling

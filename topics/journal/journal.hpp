@@ -1,0 +1,147 @@
+#pragma once
+
+#include <array>
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "journal/folder.hpp"
+#include "journal/folder_retention.hpp"
+#include "topics/journal/appender.hpp"
+#include "topics/journal/replayer.hpp"
+#include "topics/poll/manager.hpp"
+
+namespace bowline::topics::journaling {
+
+/// The epoch of a replica's log until it has had a leader.
+inline constexpr std::uint64_t kNoLeaderYet = 1;
+
+struct JournalSettings {
+    std::string publisher;              ///< the node's name
+    std::vector<std::string> patterns;  ///< of the topics that are kept; empty: all
+    std::uint64_t segment_bytes = std::uint64_t{64} << 20U;
+    std::uint64_t retain_bytes = 0;
+    std::uint64_t retain_age_ns = 0;
+    std::int64_t replay_rate = 0;
+    bool skips_when_full = false;
+};
+
+/// A node's journal: for each topic that it keeps, a log in the folder, an Appender and a Replayer. Three threads use
+/// it, and none waits for another. Pure: disk, time and entropy come from outside.
+class Journal {
+public:
+    /// A topic's files, between open() and publish().
+    struct Opened {
+        std::unique_ptr<journal::Writer> writer;
+        std::unique_ptr<topics::JournalLink> link;
+    };
+    /// One topic's part. A thread uses it only while its flag is set, so a later topic can take its place.
+    struct Log {
+        topics::JournalLink* link = nullptr;
+        std::optional<Appender> appender;
+        std::optional<Replayer> replayer;
+        std::atomic<bool> is_written{false};
+        std::atomic<bool> is_read{false};
+    };
+
+    /// `report` is called on each of the threads.
+    Journal(std::unique_ptr<journal::Folder> folder, JournalSettings settings, protocol::LogSink report);
+
+    // — the application's thread —
+
+    [[nodiscard]] bool keeps(std::string_view topic) const;
+    /// Recovers the topic's log, or makes it. This is the one time that this thread waits for the disk.
+    journal::Outcome<std::unique_ptr<Opened>> open(topics::TopicManager& manager, const std::string& topic,
+                                                   bool delivers_synced, std::uint64_t entropy, std::uint64_t wall_ns);
+    /// Optional, after open(): see restore_latest_values(). `memories`: the topic's log, and its stage or nothing.
+    journal::Outcome<void> restore_latest(const Opened& log, const std::string& topic,
+                                          const dataplane::topics::LogShape& shape,
+                                          std::array<std::span<std::byte>, 2> memories);
+    /// TopicManager::publish() for what open() has returned. `stage`: as much memory again, if it delivers what is
+    /// synced.
+    topics::Topic& publish(protocol::Time now, topics::TopicManager& manager, std::unique_ptr<Opened> log,
+                           std::string name, topics::TopicSettings settings, std::span<std::byte> memory,
+                           std::span<std::byte> stage);
+
+    /// A replica's log, which stays open until close(). Like open(), this waits for the disk.
+    journal::Outcome<std::weak_ptr<journal::Writer>> open_for_replica(const std::string& topic, std::uint64_t entropy,
+                                                                      std::uint64_t wall_ns);
+    /// Replays from `path` for the cursors in `shown`. With a `writer`, it also appends all messages of `written`.
+    void attach(std::unique_ptr<topics::JournalLink> link, const std::string& path,
+                const dataplane::topics::LogView& shown, std::shared_ptr<journal::Writer> writer = {},
+                const dataplane::topics::LogView& written = {});
+    /// Has the writing thread call `job` until it returns true. Jobs are done in order.
+    void post(std::function<bool()> job);
+    [[nodiscard]] const JournalSettings& settings() const { return settings_; }
+    [[nodiscard]] journal::Disk& disk() const { return folder_->disk(); }
+
+    // — the writing thread —
+
+    [[nodiscard]] bool has_jobs() const { return has_jobs_; }
+    /// Returns whether it has finished any.
+    bool run_jobs();
+
+    /// Calls `visit(appender, link)` for each topic that is being written.
+    template <typename Visit>
+    void for_each_appender(Visit&& visit) const {
+        for (const std::unique_ptr<Log>& log : logs()) {
+            if (log->is_written.load(std::memory_order_acquire)) {
+                visit(*log->appender, *log->link);
+            }
+        }
+    }
+    /// How many topics it has had. Any thread.
+    [[nodiscard]] std::size_t published() const { return published_; }
+    /// Closes the files of the closed topics that are synced, or cannot be. Returns whether there were any.
+    bool close_ended(std::uint64_t wall_ns);
+    /// For the logs that have no Appender. Not to be used after close().
+    [[nodiscard]] journal::FolderRetention& retention() { return retention_; }
+
+    // — the reading thread —
+
+    /// Clear the bell `is_awaited` first.
+    Replayer::Progress replay(protocol::Time now, const Replayer::Ring& ring);
+
+    /// Once both threads have ended: Appender::try_close() for each log. Returns a Fault::Kind::busy if any has one.
+    journal::Outcome<void> try_close(std::uint64_t wall_ns);
+    /// Once both threads have ended: closes the replicas' logs that are between two Appenders. close() does so too.
+    void close_idle_replica_logs();
+    /// Once both threads have ended: Appender::close() for each log. Lets go of the folder, and keeps the links.
+    void close(std::uint64_t wall_ns);
+
+private:
+    [[nodiscard]] std::span<const std::unique_ptr<Log>> logs() const {
+        return std::span(logs_).first(count_.load(std::memory_order_acquire));
+    }
+    [[nodiscard]] journal::WriterOptions options_for(journal::LogName name, std::uint64_t entropy,
+                                                     std::uint64_t wall_ns) const;
+    void serve(topics::JournalLink& link, const std::string& path, const dataplane::topics::LogView& shown,
+               std::shared_ptr<journal::Writer> writer, const dataplane::topics::LogView& written);
+    void report_recovery(const std::string& topic, const journal::Writer& writer) const;
+
+    std::unique_ptr<journal::Folder> folder_;
+    const JournalSettings settings_;
+    const protocol::LogSink report_;
+    journal::FolderRetention retention_;
+    std::vector<std::shared_ptr<journal::Writer>> replica_writers_;
+    std::mutex jobs_mutex_;
+    std::deque<std::function<bool()>> jobs_;
+    std::atomic<bool> has_jobs_{false};
+    std::array<std::unique_ptr<Log>, protocol::topics::kTopicsMax> logs_;
+    std::atomic<std::size_t> count_{0};
+    std::atomic<std::size_t> published_{0};
+    std::vector<std::unique_ptr<topics::JournalLink>> links_;  ///< also of closed topics, whose handles read them
+    ReplayBudget budget_;
+    std::size_t turn_ = 0;  ///< of the log after the last that has spent of the budget
+};
+
+}  // namespace bowline::topics::journaling

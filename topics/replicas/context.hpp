@@ -1,0 +1,81 @@
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <initializer_list>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "protocol/log_sink.hpp"
+#include "topics/publish/publishing.hpp"
+#include "topics/replicas/frames.hpp"
+#include "topics/replicas/record.hpp"
+
+namespace bowline::topics::replicas {
+
+using protocol::Duration;
+using protocol::Time;
+using protocol::topics::Frame;
+using protocol::topics::FrameKind;
+using topics::PeerIndex;
+
+/// What replication needs from outside.
+struct Host {
+    /// Zeros for the node's next topic; empty if there is no memory. They last until Publishing::Hooks::release.
+    std::function<std::span<std::byte>(const std::string& name, const topics::TopicSettings& settings)> allocate;
+    /// That topic has been made.
+    std::function<void(topics::Topic&)> adopt;
+    /// A log has new messages, or the journal has a job.
+    std::function<void()> wake;
+    /// The answer comes later, through Replication::answer().
+    std::function<void(StoreRequest)> ask_store;
+    std::function<std::uint64_t()> entropy;
+    std::function<std::int64_t()> wall_ns;
+    protocol::LogSink log;
+};
+
+/// The node, as its replicas and submitters see it.
+struct Context {
+    [[nodiscard]] PeerIndex self() const { return outbox.self(); }
+    /// `topic`: the hash of its name. `log`: the number of the sender's private topic, where the frame has one.
+    void send(PeerIndex peer, FrameKind kind, std::uint64_t topic, std::uint64_t epoch,
+              std::span<const std::uint64_t> words, protocol::topics::TopicId log = 0) const {
+        outbox.send(peer, {.kind = kind, .topic = log, .a = topic, .b = epoch}, topics::FrameWords(words).bytes());
+    }
+    void send(PeerIndex peer, FrameKind kind, std::uint64_t topic, std::uint64_t epoch,
+              std::initializer_list<std::uint64_t> words, protocol::topics::TopicId log = 0) const {
+        send(peer, kind, topic, epoch, std::span(words.begin(), words.size()), log);
+    }
+    /// Sends `bytes` in frames that each have `serial`, their whole size and a piece. See Pieces.
+    void send_in_pieces(PeerIndex peer, FrameKind kind, std::uint64_t topic, std::uint64_t epoch, std::uint64_t serial,
+                        std::vector<std::byte> bytes) const {
+        bytes.resize((bytes.size() + 7) / 8 * 8);
+        for (std::size_t at = 0; at < bytes.size();) {
+            std::array<std::uint64_t, topics::FrameWords::kMost> words{serial, bytes.size()};
+            std::size_t count = 2;
+            for (; count < words.size() && at < bytes.size(); ++count, at += 8) {
+                words[count] = protocol::wire::load_le64(&bytes[at]);
+            }
+            send(peer, kind, topic, epoch, std::span(words).first(count));
+        }
+    }
+    /// Has the next poll, or the rest of this one, call Replication::serve().
+    void serve_by(Time time) const { publishing.advance_deadline(time); }
+    void tell(topics::Item::Kind kind, topics::Label label, std::uint64_t first, std::uint64_t second) const {
+        items.push_back({.number = first, .second = second, .label = label, .peer = self(), .kind = kind});
+    }
+
+    Host host;
+    topics::Outbox& outbox;
+    topics::Publishing& publishing;
+    topics::PermissionGuard& guard;
+    std::vector<topics::Item>& items;
+    const topics::Publishing::NameOf& name_of;
+    const topics::ExactClock& clock;
+    std::vector<bool> is_up;  ///< by peer
+};
+
+}  // namespace bowline::topics::replicas

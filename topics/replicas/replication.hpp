@@ -1,0 +1,70 @@
+#pragma once
+
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <memory>
+#include <mutex>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "topics/replicas/replica.hpp"
+
+namespace bowline::topics::replicas {
+
+/// A node's replicas and submitters. It exists only on a node that has any, and the TopicManager calls it under its
+/// lock, except where noted.
+class Replication {
+public:
+    explicit Replication(Context node) : node_(std::move(node)) {}
+
+    /// `journal` outlives this. The caller has checked the limit, and that the topic is new.
+    void add_replica(Time now, ReplicaSettings settings, journaling::Journal& journal, OpenedCopy opened);
+    /// For a new topic of Role::submissions. The result lasts as long as this.
+    Submitter& add_submitter(topics::Topic& log);
+    /// Owner, without the lock.
+    [[nodiscard]] const Replica* replica_of(std::string_view topic) const;
+    /// Likewise. One whose topic is not closed yet.
+    [[nodiscard]] Submitter* submitter_of(std::string_view topic) const { return submitter_with(hash_of(topic)); }
+    [[nodiscard]] Figures figures() const;
+
+    /// Any thread, without the lock. The caller then wakes the owner.
+    void answer(StoreAnswer answer);
+    void order(std::shared_ptr<Order> order);
+
+    void serve(Time polled);
+    void on_hello(PeerIndex peer);
+    void on_new_stream(PeerIndex peer);
+    void on_rules();
+    void on_liveness(PeerIndex peer, bool is_up);
+    /// These two return false for a frame that is malformed.
+    bool on_frame(Time polled, PeerIndex peer, const Frame& frame);
+    /// Owner, without the lock.
+    bool on_data(PeerIndex peer, const Frame& frame);
+
+    void begin_stop();
+    /// Owner, without the lock.
+    [[nodiscard]] bool is_drained() const;
+    /// The stop waits no longer: reports the submissions that are not committed.
+    void give_up();
+    /// Call just before the journal is closed.
+    void end();
+
+private:
+    [[nodiscard]] Submitter* submitter_with(std::uint64_t key) const;
+    void take_mail(Time now);
+
+    Context node_;
+    std::vector<std::unique_ptr<Replica>> replicas_;
+    std::deque<Submitter> all_submitters_;
+    std::vector<Submitter*> submitters_;  ///< whose topics are not closed
+    std::mutex mail_mutex_;
+    std::vector<StoreAnswer> answers_;
+    std::vector<std::shared_ptr<Order>> orders_;
+    std::atomic<bool> has_mail_{false};
+};
+
+}  // namespace bowline::topics::replicas

@@ -1,0 +1,80 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <string>
+#include <string_view>
+
+#include "protocol/topics/records.hpp"
+#include "topics/replicas/epochs.hpp"
+#include "topics/replicas/words.hpp"
+
+namespace bowline::topics::replicas {
+
+/// What a replica has derived from the committed messages, and keeps when retention removes them: how far each
+/// submitter has got (R38), and the topic's histories. Only committed messages count, so it is never rolled back.
+class Summary {
+public:
+    /// Beyond so many names, the submitter that has been silent for longest is forgotten.
+    static constexpr std::size_t kSubmittersMax = 4096;
+
+    /// A submitter's latest message.
+    struct Latest {
+        std::uint64_t run = 0;
+        std::uint64_t number = 0;  ///< the submitter's own
+        std::uint64_t at = 0;      ///< in the log
+    };
+
+    Summary() = default;
+    Summary(Summary&&) = default;
+    Summary& operator=(Summary&&) = default;
+
+    /// It covers the messages up to this one.
+    [[nodiscard]] std::uint64_t number() const { return number_; }
+    [[nodiscard]] bool has_forgotten() const { return has_forgotten_; }
+    /// False if no message that it covers has a key.
+    [[nodiscard]] bool may_have_keys() const { return may_have_keys_; }
+    /// For one of version 0.4.0, which did not note that.
+    void clear_may_have_keys() { may_have_keys_ = false; }
+    /// Zeros for a name that it does not know.
+    [[nodiscard]] Latest latest(std::string_view submitter) const;
+    [[nodiscard]] const Epochs& histories() const { return histories_; }
+    /// 0: none yet.
+    [[nodiscard]] std::uint64_t history() const { return histories_.empty() ? 0 : histories_.back().epoch; }
+
+    /// Takes the committed message with that number, unless it covers that already.
+    void add(std::uint64_t number, const std::byte* record) {
+        if (number <= number_) {
+            return;
+        }
+        number_ = number;
+        may_have_keys_ = may_have_keys_ || protocol::topics::word_of(record).is_keyed();
+        if (const auto submission = protocol::topics::submission_of(record)) {
+            if (recent_ == nullptr || recent_->run != submission->run) [[unlikely]] {
+                recent_ = &entry_of(submission->name);
+            }
+            *recent_ = {submission->run, submission->number, number};
+        }
+    }
+    /// The messages before `end` cannot be read. Any submitter may have had one among them.
+    void skip_to(std::uint64_t end);
+    /// Goes on in a later history, which agrees with the present one below `first`, in a log that ends before `end`.
+    void begin_history(std::uint64_t history, std::uint64_t first, std::uint64_t end);
+
+    void write(WordWriter& out) const;
+    [[nodiscard]] static Summary read(WordReader& in);
+
+private:
+    Latest& entry_of(std::string_view submitter);
+
+    std::uint64_t number_ = 0;
+    bool has_forgotten_ = false;
+    bool may_have_keys_ = false;
+    Epochs histories_;
+    std::map<std::string, Latest, std::less<>> submitters_;
+    Latest* recent_ = nullptr;
+};
+
+}  // namespace bowline::topics::replicas
