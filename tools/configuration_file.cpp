@@ -65,12 +65,11 @@ std::string toml_value(const engine::Key& key, std::string_view value) {
 
 std::string configuration_file() {
     std::string file = kBegin;
-    const Config defaults;
     for (const engine::Key& key : engine::config_keys()) {
         const std::string_view example = example_of(key.name);
         file += "\n" + comment(std::string(key.help)) + comment("Must be " + engine::allowed_text(key) + ".");
         file += fmt::format("{}{} = {}\n", example.empty() ? "# " : "", key.name,
-                            toml_value(key, example.empty() ? engine::value_text(defaults, key) : example));
+                            toml_value(key, example.empty() ? engine::default_text(key) : example));
     }
     return file + kEnd;
 }

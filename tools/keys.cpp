@@ -29,9 +29,8 @@ Result<void> run(const KeysOptions& options) {
                                           : configuration_manual());
         return {};
     }
-    const Config defaults;
     for (const engine::Key& key : engine::config_keys()) {
-        const std::string value = engine::value_text(defaults, key);
+        const std::string value = engine::default_text(key);
         fmt::print("{}{}\n    {}\n    must be {}\n", key.name, value.empty() ? "" : fmt::format(" = {}", value),
                    key.help, engine::allowed_text(key));
     }

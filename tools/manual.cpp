@@ -176,9 +176,8 @@ std::string command_manual(const Command& root) {
 
 std::string configuration_manual() {
     std::string page = roff_title("BOWLINE.TOML", 5, BOWLINE_VERSION) + kConfigurationBegin;
-    const Config defaults;
     for (const engine::Key& key : engine::config_keys()) {
-        const std::string usual = engine::value_text(defaults, key);
+        const std::string usual = engine::default_text(key);
         page += fmt::format(".TP\n{}{}\n{}\n.br\nMust be {}.\n", roff_bold(key.name),
                             usual.empty() ? "" : " = " + roff(usual), roff(key.help), roff(engine::allowed_text(key)));
     }

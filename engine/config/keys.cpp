@@ -602,6 +602,13 @@ std::string value_text(const Config& config, const Key& key) {
                                          : number_text(key.kind, number);
 }
 
+std::string default_text(const Key& key) {
+    const Config defaults;
+    const bool is_resolved = key.name == keys::kCongestion.name || key.name == "views";
+    return is_resolved ? std::string(key.choices[static_cast<std::size_t>(number_of(defaults, key))])
+                       : value_text(defaults, key);
+}
+
 std::string allowed_text(const Key& key) {
     if (key.kind == ValueKind::text) {
         return std::string(key.shape);
@@ -659,9 +666,8 @@ std::string configuration_reference() {
         "## Settings\n\n"
         "| setting | default | allowed | meaning |\n"
         "|---|---|---|---|\n";
-    const Config defaults;
     for (const Key& key : kKeys) {
-        const std::string value = value_text(defaults, key);
+        const std::string value = default_text(key);
         page += "| `" + std::string(key.name) + "` | " + (value.empty() ? "" : '`' + value + '`') + " | " +
                 allowed_text(key) + " | " + std::string(key.help) + " |\n";
     }

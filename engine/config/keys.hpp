@@ -62,6 +62,9 @@ std::optional<std::string> assign(Config& config, const Key& key, const Value& v
 /// Formats the value of `key` in configuration syntax.
 std::string value_text(const Config& config, const Key& key);
 
+/// The value of a setting that has not been set. Unlike value_text(), it does not resolve `auto`.
+std::string default_text(const Key& key);
+
 /// Describes the valid values of `key`: `500us to 10s`, `a power of two, 2 to 16384`, `auto, on or off`.
 std::string allowed_text(const Key& key);
 

@@ -67,6 +67,12 @@ TEST(ConfigKeys, GuessesOnlyWhatIsNear) {
     EXPECT_EQ(closest("", known), std::nullopt);
 }
 
+TEST(ConfigKeys, ADefaultThatDependsOnTheDeviceIsShownAsAuto) {
+    EXPECT_EQ(default_text(*find_key("views")), "auto");
+    EXPECT_EQ(default_text(*find_key("congestion")), "auto");
+    EXPECT_EQ(default_text(*find_key("log_level")), "warning");
+}
+
 TEST(ConfigKeys, ReferencePageIsTheOneInDocs) {
     std::ifstream file(BOWLINE_SOURCE_DIR "/docs/reference/CONFIGURATION.md");
     std::stringstream text;
