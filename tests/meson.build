@@ -1,5 +1,5 @@
-# The tests of a directory share as few programs as they can, since each costs seconds to compile. CONTRIBUTING.md
-# explains the suites.
+# The tests of a directory share as few programs as they can, since each costs seconds to compile.
+# docs/internals/TESTING.md explains the suites.
 python = find_program('python3')
 is_complete = dpdk.found() and curl.found() and prometheus.found()
 # Threads race best when optimized, and ThreadSanitizer is what looks at that.

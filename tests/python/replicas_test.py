@@ -84,7 +84,7 @@ class Replicas(Case):
         self.assertEqual(first_number_of("unknown"), (1, 0, True))
 
     def test_a_forgotten_submitter_finds_its_messages_before_a_marker(self):
-        """The steps of "A forgotten submitter" in docs/learn/REPLICAS.md."""
+        """The steps of "A forgotten submitter" in docs/reference/details/REPLICAS.md."""
         replicas = self.replica("r1"), self.replica("r2")
         with self.node("gateway") as engine:
             orders = engine.publish("orders", submit=True)

@@ -8,6 +8,7 @@ from xml.etree import ElementTree
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "tools/tasks"))
 import bench_figures  # noqa: E402
 import bench_page  # noqa: E402
+import bench_plot  # noqa: E402
 
 
 def around(median, spread=0.1):
@@ -76,19 +77,16 @@ class SideBySide(unittest.TestCase):
 
     def test_the_headline_has_the_best_of_another_products_settings_also_where_it_wins(self):
         small = tail(200)
-        small["rtt_ns"]["p99.9"] = around(9000)
-        cold = cold_start(entrant("topic", tail(500)), entrant("topic, journal", tail(900)),
-                          entrant("X 1, small", small), entrant("X 1, large", tail(250)),
-                          entrant("X 1, failed", {}, samples=0))
+        small["rtt_ns"]["p99"] = around(9000)
+        times = cold_start(entrant("topic", tail(500)), entrant("X 1, small", small), entrant("X 1, large", tail(250)),
+                           entrant("X 1, failed", {}, samples=0))
         rates = side_by_side(flood(), entrant("X 1, small", {"msgs_per_s": around(60e6)}),
                              entrant("X 1, large", {"msgs_per_s": around(70e6)}), name="host one way 64 B",
                              kind="one way")
-        whole = {**report(case(trips())), "cold_start": cold, "comparison": rates}
-        self.assertEqual([line.split(" | ", 1)[1] for line in bench_page.headline(whole).splitlines()[10:]], [
-            "Bowline unicast | 400 ns | 800 ns | 1.2 µs | 52 million |",
-            "Bowline topic | 500 ns | 1.0 µs | 1.5 µs | – |",
-            "X 1 | 200 ns | 400 ns | 750 ns | 70 million |",
-            "raw device | 300 ns | 600 ns | 900 ns | 26 million |"])
+        whole = {**report(case(trips())), "comparison": {**rates, "results": times["results"] + rates["results"]}}
+        self.assertEqual(bench_page.headline(whole).splitlines()[4:], [
+            "| shared memory | Bowline unicast | 400 ns | 800 ns | 52 million |",
+            "| shared memory | X 1 | 200 ns | 500 ns | 70 million |"])
         self.assertIn("| host one way 64 B | X 1, small | near, 5 | 60 M/s | – | unicast |", bench_page.table(whole))
         rates["results"][0]["cores"] = "far"
         self.assertIn("| 70 million (cores that share no cache) |", bench_page.headline(whole))
@@ -140,34 +138,28 @@ class BenchPage(unittest.TestCase):
         self.assertEqual([bench_figures.scaled(ns, ("ns", "µs")) for ns in (9.94, 9.96, 994, 996, 12_345, 2e6)],
                          ["9.9 ns", "10 ns", "990 ns", "1.0 µs", "12 µs", "2000 µs"])
 
-    def test_the_headline_is_of_host_wherever_the_report_has_it(self):
-        text = bench_page.headline(report(case(trips(), medium="veth"), case(trips()), case(flood(), kind="one way")))
-        self.assertEqual(text.splitlines()[4:],
-                         ["| shared memory (host), cores that share a cache | 400 ns | – | 300 ns | 52 million |"])
-
-    def test_the_headline_keeps_the_distances_and_the_media_apart(self):
-        far = trips(engine=around(900), cores="far")
-        udp = case(trips(engine=around(8000)), medium="udp")
-        text = bench_page.headline(report(udp, case(trips(), far), case(flood(), kind="one way")))
-        self.assertEqual(text.splitlines()[5:],
-                         ["| shared memory (host), cores that share no cache | 900 ns | – | 300 ns | – |",
-                          "| kernel sockets (udp), cores that share a cache | 8.0 µs | – | 300 ns | – |"])
-
-    def test_the_headline_has_a_p99_only_where_it_is_steady(self):
-        steady, noisy = trips(), trips(cores="far")
-        steady["engine"]["rtt_ns"]["p99"] = around(700)
-        noisy["engine"]["rtt_ns"]["p99"] = around(700, 0.5)
-        text = bench_page.headline(report(case(steady, noisy, medium="memif")))
-        self.assertEqual([line.split(" | ")[2] for line in text.splitlines()[4:]], ["700 ns", "–"])
-
-    def test_a_report_without_a_headline_is_refused(self):
+    def test_a_report_without_a_comparison_has_no_headline(self):
         with self.assertRaisesRegex(SystemExit, "measure again"):
-            bench_page.headline(report(case(trips(pairs=1))))
+            bench_page.headline(report(case(trips())))
 
-    def test_bars_are_as_long_as_their_times(self):
-        svg = ElementTree.fromstring(bench_page.plot(report(case(trips(peers=[other("a<b", 1000)]), medium="new"))))
-        self.assertEqual([shape.get("width") for shape in svg if shape.tag.endswith("rect")][1:], ["111", "148", "370"])
-        self.assertEqual([shape.text for shape in svg if shape.get("text-anchor")], ["raw device", "Bowline", "a<b"])
+    def test_a_machine_is_described_once(self):
+        cold = cold_start()
+        self.assertEqual(bench_page.table({**report(), "cold_start": cold}).count("Z80"), 1)
+        cold["build"]["commit"] = "7654321"
+        self.assertEqual(bench_page.table({**report(), "cold_start": cold}).count("Z80"), 2)
+
+    def test_the_plot_has_one_scale_for_all_media_and_products(self):
+        def distribution(name, ns):
+            return {"name": name, "points": [[0, ns, 1], [99, 10 * ns, 99], [100, 10**9, 100]]}
+
+        cold = cold_start(entrant("topic", {}), entrant("a<b", {}))
+        host = {**cold["results"][0], "distributions": [distribution("unicast", 1000), distribution("topic", 1)]}
+        cold["results"] = [host, {**host, "medium": "udp", "distributions": [distribution("a<b", 10_000)]}]
+        svg = ElementTree.fromstring(bench_plot.plot({"cold_start": cold}))
+        self.assertEqual([shape.get("points") for shape in svg if shape.tag.endswith("polyline")],
+                         ["70,370 315,263", "70,263 315,157"])
+        self.assertEqual([shape.text for shape in svg if ": " in (shape.text or "")],
+                         ["host: Bowline unicast", "udp: a<b"])
 
 
 if __name__ == "__main__":

@@ -74,7 +74,8 @@ class GenerateDocs(unittest.TestCase):
     def setUp(self):
         self.root = pathlib.Path(tempfile.mkdtemp())
         self.addCleanup(shutil.rmtree, self.root)
-        for name in ("README.md", "bench/report.json", "docs/reference/BENCHMARKING.md", "tools/tasks/Doxyfile"):
+        for name in ("README.md", "bench/report.json", "docs/reference/PERFORMANCE.md", "docs/reference/METRICS.md",
+                     "tools/tasks/Doxyfile"):
             self.write(name, (ROOT / name).read_text())
         self.write("include/bowline/box.hpp", HEADER)
         self.write("examples/greet.cpp", "int greet;\n")
@@ -121,7 +122,7 @@ class GenerateDocs(unittest.TestCase):
         self.assertIn("include/bowline/box.hpp:5: Box has no comment", self.generate(1, "--check"))
 
     def test_the_journal_and_the_rest_replace_only_their_own_rows(self):
-        page = "docs/reference/BENCHMARKING.md"
+        page = "docs/reference/PERFORMANCE.md"
         report, readme = json.loads(self.read("bench/report.json")), self.read("README.md")
         rest = self.read(page).partition("The journal, on")[0].partition("<!-- End")[0]
         pairs = [{"engine": own, "raw": 1e5} for own in (1.1e5, 1.2e5, 1.2e5, 1.3e5, 9e5)]
@@ -137,8 +138,9 @@ class GenerateDocs(unittest.TestCase):
             self.assertEqual(self.read("README.md"), readme)
 
     def test_the_cold_start_and_the_rest_replace_only_their_own_rows(self):
-        page = "docs/reference/BENCHMARKING.md"
+        page = "docs/reference/PERFORMANCE.md"
         report = json.loads(self.read("bench/report.json"))
+        readme = self.read("README.md")
         others = [line for line in self.read(page).splitlines() if line.startswith(("| host round", "| journal"))]
         times = {"rtt_ns": {key: {"median": 777} for key in ("p50", "p99", "p99.9", "max")}}
         case = {"medium": "host", "size": 64, "rate": 1000, "cores": "near", "class_pairs": 5, "raw": times,
@@ -151,8 +153,19 @@ class GenerateDocs(unittest.TestCase):
         for name in ("cold.json", "rest.json"):
             self.generate(0, "--report", name)
             self.assertIn("| host | unicast | near, 5 | 780 ns |", self.read(page))
-            self.assertIn("| Bowline unicast | 780 ns | 780 ns | 780 ns |", self.read("README.md"))
+            self.assertEqual(self.read("README.md"), readme)
             self.assertLessEqual(set(others), set(self.read(page).splitlines()))
+
+    def test_the_metrics_are_those_of_the_sources(self):
+        self.write("engine/metrics.cpp", 'M{"bowline_b_total", "Bees " "seen.",\n MetricType::Counter};\n'
+                                         '{.name = "bowline_a", .help = "Ants.", .type = MetricType::Gauge}')
+        self.generate(0)
+        self.assertIn("|---|\n| `bowline_a` | gauge | Ants. |\n| `bowline_b_total` | counter | Bees seen. |\n\n",
+                      self.read("docs/reference/METRICS.md"))
+
+    def test_a_metric_that_cannot_be_read_fails(self):
+        self.write("engine/metrics.cpp", 'M{"bowline_a", kHelp, MetricType::Gauge};')
+        self.assertIn("expected a help text and a MetricType after bowline_a", self.generate(1, "--check"))
 
     def test_a_file_that_is_no_report_is_refused(self):
         self.assertIn("README.md: expected the report.json", self.generate(1, "--report", "README.md"))

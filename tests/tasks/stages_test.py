@@ -157,10 +157,10 @@ class Stages(unittest.TestCase):
         _, output, _ = self.run_task("test", "dpdk", "unit", "cards", "small")
         self.assertEqual(self.notes.read_text().split()[-3:], ["lean", "device", "guest"], output)
 
-    def test_the_contributors_page_describes_every_stage(self):
+    def test_the_page_on_testing_describes_every_stage(self):
         status, output, ran = self.run_task("test", "--all", "--list")
         self.assertEqual((status, ran), (0, []), output)
-        table = (ROOT / "CONTRIBUTING.md").read_text().partition("| stage |")[2].partition("\n\n")[0]
+        table = (ROOT / "docs/internals/TESTING.md").read_text().partition("| stage |")[2].partition("\n\n")[0]
         self.assertEqual(re.findall(r"^\| `(\S+)` \|", table, re.MULTILINE), output.split())
 
     def test_a_warning_stops_only_continuous_integration(self):

@@ -148,7 +148,7 @@ void bind(Command& command, CtlOptions& options) {
     command.footer(
         "The node can be `bowline node`, a program on this machine that uses the library, or any other subcommand\n"
         "that was started with `-o control_socket=PATH`. If only one node listens in the default directories, you\n"
-        "need not name it. docs/operate/OPERATING.md shows the output of every command.");
+        "need not name it. docs/reference/COMMANDS.md explains the output of every command.");
 }
 
 }  // namespace

@@ -145,12 +145,6 @@ def each_distance(case: Json) -> list[Row]:
     return [row_of(case, figures) for figures in case["classes"]]
 
 
-def round_trip_p99(row: Row) -> Optional[Figure]:
-    """The 99th percentile of the engine's round trip, at the row's distance between the cores."""
-    figures = next(each for each in row.case["classes"] if each["cores"] == row.cores)
-    return figure_at(figures, ("engine", "rtt_ns", "p99"), row.pairs)
-
-
 def rows(report: Json) -> list[Row]:
     """For each case that has a figure of the engine, the distance at which most transports have one."""
     chosen = []
@@ -160,8 +154,3 @@ def rows(report: Json) -> list[Row]:
             chosen.append(max(usable, key=lambda row: (len(row.others) + bool(row.raw), row.pairs)))
     first = ["host", "memif", "af_xdp", "veth", "udp"]
     return sorted(chosen, key=lambda row: (first + [row.case["medium"]]).index(row.case["medium"]))
-
-
-def plain(found: list[Row], kind: str) -> list[Row]:
-    """The rows of 64-byte messages between two nodes, with nothing else varied."""
-    return [row for row in found if row.case["name"] == f"{row.case['medium']} {kind} 64 B"]

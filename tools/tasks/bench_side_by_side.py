@@ -8,7 +8,6 @@ from bench_figures import SAMPLES_MIN, Json, scaled, two_digits
 NONE = "–"
 RAW = "raw device"
 PERCENTILES = ("p50", "p99", "p99.9", "max")
-HEADLINE_OWN = ("unicast", "topic", "topic, prefault")
 
 
 @dataclasses.dataclass(frozen=True)
@@ -89,8 +88,8 @@ def headline_contestants(case: Optional[Json]) -> dict[str, Contestant]:
     """Programs whose names differ only after a comma are settings of one product. Each figure is that of the best."""
     if not case:
         return {}
-    raw, *others = contestants(case)
-    found = {f"Bowline {one.name}": one for one in others if not one.is_outside and one.name in HEADLINE_OWN}
+    _, unicast, *others = contestants(case)
+    found = {"Bowline unicast": unicast}
     for one in others:
         if one.is_outside:
             product = one.name.partition(",")[0]
@@ -98,4 +97,4 @@ def headline_contestants(case: Optional[Json]) -> dict[str, Contestant]:
             best = {key: (max if key == "messages" else min)(value, so_far.get(key, value))
                     for key, value in one.medians.items()}
             found[product] = dataclasses.replace(one, medians={**so_far, **best})
-    return {name: one for name, one in {**found, RAW: raw}.items() if one.medians}
+    return {name: one for name, one in found.items() if one.medians}

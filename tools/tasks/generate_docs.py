@@ -11,18 +11,21 @@ import sys
 
 import api_pages
 import bench_page
+import bench_plot
+import metrics_page
 from bench_figures import Json
 
 REPORT = pathlib.Path("bench/report.json")
 API = pathlib.Path("docs/reference/api")
+METRICS = pathlib.Path("docs/reference/METRICS.md")
 TUTORIAL = pathlib.Path("docs/learn/TUTORIAL.md")
 LISTING = re.compile(r"^(```(?:cpp|python) (\S+)\n).*?^```$", re.MULTILINE | re.DOTALL)
 
 Files = dict[pathlib.Path, str]
 
 
-def with_part(page: pathlib.Path, part: str) -> str:
-    begin, end = f"<!-- Generated from {REPORT} by `./run docs`. -->\n", "<!-- End of the generated part. -->\n"
+def with_part(page: pathlib.Path, part: str, source: str = str(REPORT)) -> str:
+    begin, end = f"<!-- Generated from {source} by `./run docs`. -->\n", "<!-- End of the generated part. -->\n"
     before, _, rest = page.read_text().partition(begin)
     if end not in rest:
         sys.exit(f"{page}: the generated part needs these lines around it:\n{begin}{end}")
@@ -49,12 +52,12 @@ def merged(new: Json) -> Json:
 def figures(source: pathlib.Path) -> Files:
     try:
         report = merged(json.loads(source.read_text()))
-        readme, page = pathlib.Path("README.md"), pathlib.Path("docs/reference/BENCHMARKING.md")
+        readme, page = pathlib.Path("README.md"), pathlib.Path("docs/reference/PERFORMANCE.md")
         return {
             REPORT: json.dumps(report, separators=(",", ":")).replace('{"name":', '\n{"name":') + "\n",
             readme: with_listings(with_part(readme, bench_page.headline(report)), readme.parent),
             page: with_part(page, bench_page.table(report)),
-            pathlib.Path("docs/reference/latency.svg"): bench_page.plot(report),
+            pathlib.Path("docs/reference/latency.svg"): bench_plot.plot(report),
         }
     except (OSError, ValueError, KeyError, TypeError, AttributeError) as error:
         sys.exit(f"{source}: expected the report.json that `bowline bench` writes: {error!r}")
@@ -68,6 +71,10 @@ def reference() -> Files:
     return {API / name: text for name, text in api_pages.pages(xml, pathlib.Path("include")).items()}
 
 
+def metrics() -> Files:
+    return {METRICS: with_part(METRICS, metrics_page.table(pathlib.Path("engine")), "the sources in engine/")}
+
+
 def tutorial() -> Files:
     return {TUTORIAL: with_listings(TUTORIAL.read_text(), pathlib.Path("examples/tutorial"))}
 
@@ -78,7 +85,7 @@ def main() -> int:
                         help=f"a report.json of `bowline bench`, which replaces {REPORT}")
     parser.add_argument("--check", action="store_true", help="change no page, and fail if one is out of date")
     options = parser.parse_args()
-    wanted = {**figures(options.report), **reference(), **tutorial()}
+    wanted = {**figures(options.report), **reference(), **tutorial(), **metrics()}
     stale = [path for path, text in wanted.items() if not path.exists() or path.read_text() != text]
     stale += sorted(set(API.glob("*.md")) - set(wanted))
     for path in stale:
