@@ -15,7 +15,7 @@ namespace bowline {
 namespace {
 
 constexpr std::uint32_t kPeers = 1024;
-// Bytes, as documented in docs/operate/TUNING.md.
+// Bytes, as documented in docs/reference/LIMITS.md.
 constexpr std::size_t kIdlePeerMost = 4096;
 constexpr std::size_t kIdlePeerMostDedicated = 4736;
 constexpr std::size_t kHandshakes = 32;  // slack: the first ones race with the measurement
