@@ -141,6 +141,7 @@ cli11 = dependency('CLI11')
 ncurses = dependency('ncurses').partial_dependency(link_args: true, links: true)
 
 subdir('sim')
+subdir('bench/command')
 subdir('tools')
 subdir('bench')
 subdir('service')

@@ -1,5 +1,5 @@
-# Microbenchmarks and the helpers for `bowline bench`: raw device limits, workers without a device, and other messaging
-# transports.
+# Microbenchmarks and the helpers for `bowline bench` (command/): raw device limits, workers without a device, and other
+# messaging transports.
 bench_include = include_directories('..')
 subdir('scale')
 bench_helpers = [bowline_bench, scale] # run by `bowline bench`

@@ -10,7 +10,10 @@ def checks_timing():
 
 
 def let_idle_nodes_sleep_longer():
-    """Raises the timer slack, which child processes inherit, as e2e/lib.sh does. Idle nodes then use less CPU time."""
+    """Raises the timer slack, which child processes inherit, as e2e/helpers/lib.sh does.
+
+    Idle nodes then use less CPU time.
+    """
     if not checks_timing():
         with contextlib.suppress(OSError), open("/proc/self/timerslack_ns", "w") as slack:
             slack.write("500000")

@@ -1,8 +1,8 @@
 #include "dataplane/dpdk/eal/slow_start.hpp"
-#include "tools/built_with.hpp"
-#include "tools/pages.hpp"
-#include "tools/program.hpp"
-#include "tools/stop_flag.hpp"
+#include "tools/cli/program.hpp"
+#include "tools/manual/pages.hpp"
+#include "tools/process/stop_flag.hpp"
+#include "tools/version/built_with.hpp"
 
 int main(int argc, char** argv) {
     using namespace bowline::tools;

@@ -1,7 +1,7 @@
 # The `bowline` command. Code shared by subcommands is a library, so that tests can use it without an engine.
 tools_layer = meson.current_build_dir() / 'layers'
-run_command('sh', '-c', 'mkdir -p "$1" && ln -sfn "$2" "$1/tools"', 'sh', tools_layer, meson.current_source_dir(),
-  check: true)
+run_command('sh', '-c', 'mkdir -p "$1/bench" && ln -sfn "$2/tools" "$1/tools" && ln -sfn "$2/bench/command" "$1/bench/command"',
+  'sh', tools_layer, meson.project_source_root(), check: true)
 # The subcommands that send and receive messages use only the public API. Besides that and tools/, their include path
 # has these general-purpose headers, which tools/support/ wraps. None of them may know about nodes, topics or journals.
 general_headers = [
@@ -60,18 +60,18 @@ on_public_api_with_few_headers = on_public_api + {'cpp_args': public_api_args + 
 # — what `./run demo` needs: its first result does not wait for the other subcommands to compile —
 
 # CLI11 is enough for one unit.
-command_line_lib = static_library('bowline-command-line', 'command_line.cpp', override_options: cold,
+command_line_lib = static_library('bowline-command-line', 'cli/command_line.cpp', override_options: cold,
   kwargs: on_public_api_with_few_headers)
 tools_lib = static_library('bowline-tools',
   files(
-    'cpu.cpp',
-    'disk_thread.cpp',
-    'json_object.cpp',
-    'options.cpp',
-    'program.cpp',
-    'progress.cpp',
-    'stop_flag.cpp',
-    'table.cpp',
+    'cli/options.cpp',
+    'cli/program.cpp',
+    'output/json_object.cpp',
+    'output/progress.cpp',
+    'output/table.cpp',
+    'process/cpu.cpp',
+    'process/stop_flag.cpp',
+    'session/disk_thread.cpp',
     'traffic/latency_report.cpp',
     'traffic/position_file.cpp',
     'traffic/symbol_list.cpp',
@@ -96,10 +96,10 @@ traffic_lib = static_library('bowline-traffic',
 
 session_lib = static_library('bowline-session',
   files(
-    'absence_warning.cpp',
     'journal/log_text.cpp',
-    'peer_watch.cpp',
-    'session.cpp',
+    'session/absence_warning.cpp',
+    'session/peer_watch.cpp',
+    'session/session.cpp',
     'traffic/cat.cpp',
     'traffic/sub_options.cpp',
     'traffic/sub_report.cpp',
@@ -142,10 +142,10 @@ share_lib = static_library('bowline-share',
 # Linked whole, so that they come before the cold code: see hot_parts.
 hot_commands = [unicast_commands_lib, topic_commands_lib, share_lib, traffic_lib]
 for_the_demo = with_engine + {'override_options': cold, 'build_by_default': false}
-demo_workers_lib = static_library('bowline-demo-workers', 'demo_workers.cpp', kwargs: for_the_demo)
+demo_workers_lib = static_library('bowline-demo-workers', 'demo/demo_workers.cpp', kwargs: for_the_demo)
 bowline_demo = executable('bowline-demo',
   link_whole: hot_parts + hot_commands + demo_workers_lib +
-    static_library('bowline-demo-main', 'demo_main.cpp', kwargs: for_the_demo),
+    static_library('bowline-demo-main', 'demo/demo_main.cpp', kwargs: for_the_demo),
   build_by_default: false,
   kwargs: with_engine)
 # For `./run example`: the C++ API, from the same objects.
@@ -158,22 +158,22 @@ demo_library = shared_library('bowline-demo',
 
 # — the other subcommands —
 
-build_commit = vcs_tag(input: 'build_commit.cpp.in', output: 'build_commit.cpp',
+build_commit = vcs_tag(input: 'version/build_commit.cpp.in', output: 'build_commit.cpp',
   command: ['git', 'describe', '--always', '--dirty'], fallback: 'unknown')
 # A unit of its own, since it is compiled again after every commit.
 build_commit_lib = static_library('bowline-commit', build_commit, override_options: cold + ['unity=off'],
   kwargs: with_few_headers)
 programs_lib = static_library('bowline-programs',
   files(
-    'bench/options.cpp',
-    'build_facts.cpp',
-    'child_process.cpp',
-    'completion.cpp',
-    'configuration_file.cpp',
-    'helper_program.cpp',
-    'manual.cpp',
-    'roff.cpp',
+    '../bench/command/options.cpp',
+    'cli/helper_program.cpp',
+    'manual/completion.cpp',
+    'manual/configuration_file.cpp',
+    'manual/manual.cpp',
+    'manual/roff.cpp',
+    'process/child_process.cpp',
     'sim/options.cpp',
+    'version/build_facts.cpp',
   ),
   link_with: [build_commit_lib, report_lib, tools_lib],
   override_options: cold,
@@ -244,10 +244,11 @@ commands_lib = static_library('bowline-commands',
   files(
     'journal/commands.cpp',
     'journal/list.cpp',
-    'key.cpp',
-    'key_revoke.cpp',
-    'keys.cpp',
+    'key/key.cpp',
+    'key/key_revoke.cpp',
     'main.cpp',
+    'manual/keys.cpp',
+    'manual/pages.cpp',
     'operate/capture.cpp',
     'operate/config_reader.cpp',
     'operate/ctl.cpp',
@@ -258,8 +259,7 @@ commands_lib = static_library('bowline-commands',
     'operate/stat.cpp',
     'operate/stat_screen.cpp',
     'operate/unseal.cpp',
-    'pages.cpp',
-    'version.cpp',
+    'version/version.cpp',
   ),
   link_with: [doctor_lib, topic_list_lib, verify_lib],
   override_options: cold,
@@ -269,9 +269,28 @@ bowline = executable('bowline',
   install: true,
   kwargs: with_engine)
 
-# — the helper programs, which `bowline` finds beside itself in a build tree (helper_program.hpp) —
+# — the helper programs, which `bowline` finds beside itself in a build tree (cli/helper_program.hpp) —
 
-subdir('bench')
+bench_report_lib = static_library('bowline-bench-report',
+  bench_report_sources,
+  link_with: programs_lib,
+  override_options: cold,
+  kwargs: without_engine)
+bench_lib = static_library('bowline-bench-runner',
+  bench_runner_sources,
+  link_with: bench_report_lib,
+  override_options: cold,
+  kwargs: without_engine)
+bench_command_lib = static_library('bowline-bench-command',
+  bench_command_sources,
+  link_with: bench_lib,
+  override_options: cold,
+  kwargs: without_engine)
+# The only part that runs an engine. The responder's speed is part of what the NIC trial measures.
+trial_node_lib = static_library('bowline-trial-node', '../bench/command/trial_node.cpp',
+  link_with: unicast_commands_lib,
+  override_options: hot,
+  kwargs: with_engine)
 as_a_helper = tools_options + {'install': true, 'install_dir': helpers_dir}
 bowline_bench = executable('bowline-bench',
   link_whole: hot_parts + dedicated_lib + [trial_node_lib, bench_command_lib],

@@ -21,7 +21,7 @@
 #include "dataplane/dpdk/dpdk_port.hpp"
 #include "dataplane/dpdk/eal/eal.hpp"
 #include "protocol/printable.hpp"
-#include "tools/integer_option.hpp"
+#include "tools/cli/integer_option.hpp"
 
 namespace {
 

@@ -14,7 +14,7 @@
 #include "bowline/engine.hpp"
 #include "bowline/topic.hpp"
 #include "engine/observe/admin.hpp"
-#include "tools/temporary_folder.hpp"
+#include "tools/process/temporary_folder.hpp"
 
 namespace bowline::bench {
 namespace {

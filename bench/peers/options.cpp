@@ -6,7 +6,7 @@
 #include "bench/limit/cold_start.hpp"
 #include "bench/limit/working_set_option.hpp"
 #include "bench/peers/peer.hpp"
-#include "tools/integer_option.hpp"
+#include "tools/cli/integer_option.hpp"
 
 namespace bowline::bench {
 

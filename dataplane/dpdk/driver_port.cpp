@@ -22,6 +22,7 @@
 #include "dataplane/dpdk/eal/dpdk_log.hpp"
 #include "dataplane/dpdk/eal/fork_guard.hpp"
 #include "dataplane/dpdk/eal/interrupt_thread.hpp"
+#include "dataplane/dpdk/eal/library_calls.hpp"
 #include "dataplane/dpdk/kernel/fanout.hpp"
 #include "dataplane/dpdk/kernel/xdp_memory.hpp"
 #include "dataplane/dpdk/memif/memif_link.hpp"
@@ -29,7 +30,6 @@
 #include "dataplane/dpdk/pool/mbuf_pool.hpp"
 #include "dataplane/dpdk/ring_pair.hpp"
 #include "dataplane/port.hpp"
-#include "os/library_calls.hpp"
 #include "os/limits.hpp"
 #include "protocol/check.hpp"
 
@@ -470,7 +470,7 @@ Result<void> DriverPort::start() {
         return begun ? begun : failed(begun.error().message);
     }
     // DPDK would set the interface's address anew and end its promiscuous mode, which takes CAP_NET_ADMIN.
-    std::optional<os::InterfaceUntouched> untouched;
+    std::optional<InterfaceUntouched> untouched;
     if (spec.kind == DeviceKind::af_packet) {
         untouched.emplace();  // open_filters() asks for promiscuous mode
     }

@@ -2,8 +2,8 @@
 # The short runs of continuous integration: `chaos.sh host` or `chaos.sh network`. Each medium gets a seed with keys and
 # one without, and one of the two has expire_after.
 chaos=$(dirname "$0")
-# shellcheck source=tests/e2e/lib.sh
-source "$chaos/../e2e/lib.sh"
+# shellcheck source=tests/e2e/helpers/lib.sh
+source "$chaos/../e2e/helpers/lib.sh"
 need_bowline
 
 case ${1:-} in

@@ -2,8 +2,8 @@
 # Runs journal_driver.py with the given options, in a mount namespace of its own: docs/internals/CHAOS.md.
 # BOWLINE, BOWLINE_LIBRARY and BOWLINE_PACKAGE choose the command, the library and the directory of the Python package.
 chaos=$(dirname "$0")
-# shellcheck source=tests/e2e/lib.sh
-source "$chaos/../e2e/lib.sh"
+# shellcheck source=tests/e2e/helpers/lib.sh
+source "$chaos/../e2e/helpers/lib.sh"
 need_bowline
 need_root "loop devices and network namespaces"
 need_command ip nft losetup nsenter setpriv mkfs.ext4 mkfs.xfs

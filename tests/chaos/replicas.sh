@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # Runs replica_driver.py with the given options: docs/internals/CHAOS.md. BOWLINE chooses the command.
 chaos=$(dirname "$0")
-# shellcheck source=tests/e2e/lib.sh
-source "$chaos/../e2e/lib.sh"
+# shellcheck source=tests/e2e/helpers/lib.sh
+source "$chaos/../e2e/helpers/lib.sh"
 need_bowline
 need_root "network namespaces"
 need_command curl ip nft etcd

@@ -1,92 +1,139 @@
 # Whole processes over real devices, one scenario per file. Exit status 77: skipped for lack of a privilege (a failure
 # in CI).
-e2e_seconds = {
-  'addresses': 120,
-  'bad_input': 300,
-  'capture': 300,
-  'clang': 600,
-  'closed_descriptors': 120,
-  'commands_on_udp': 120,
-  'containers': 300,
-  'ctl': 180,
-  'desk': 600,
-  'desk_manifests': 600,
-  'doctor': 180,
-  'embedded': 180,
-  'etcd': 600,
-  'examples': 120,
-  'goodput_under_loss': 1200,
-  'guest': 400,
-  'host': 400,
-  'hugepage_setup': 60,
-  'idle': 60,
-  'install': 400,
-  'interface_returns': 240,
-  'ipv6': 240,
-  'journal': 300,
-  'journal_catch_up': 600,
-  'journal_disk': 300,
-  'journal_file_systems': 300,
-  'journal_orders': 600,
-  'journal_page': 200,
-  'journal_remount': 120,
-  'kernel_devices': 180,
-  'kernel_neighbour': 180,
-  'key_advice': 60,
-  'listing_topics': 180,
-  'market_data': 120,
-  'memif_cat': 300,
-  'memif_faults': 120,
-  'monitoring': 400,
-  'moody_card': 180,
-  'multicast': 600,
-  'multicast_page': 200,
-  'multicast_switch': 600,
-  'narrow_path': 120,
-  'observe': 180,
-  'observe_journal': 180,
-  'observe_multicast': 180,
-  'observe_topics': 180,
-  'packages': 180,
-  'pause': 120,
-  'peer_restart': 180,
-  'permissions': 180,
-  'permissions_page': 120,
-  'positions': 120,
-  'python': 300,
-  'quick_start': 120,
-  'reload': 60,
-  'replay': 120,
-  'replicas': 300,
-  'replicas_files': 400,
-  'replicas_orders': 400,
-  'replicas_page': 200,
-  'replicas_released': 1800,
-  'replicas_upgrade': 1800,
-  'replicas_stopping': 200,
-  'replicas_users': 200,
-  'security': 240,
-  'seed_bugs': 180,
-  'stop_signals': 120,
-  'symbols': 600,
-  'symbols_network': 180,
-  'topics': 300,
-  'topics_network': 300,
-  'topics_page': 200,
-  'symbols_page': 200,
-  'symbols_released': 1800,
-  'tuning_page': 200,
-  'tutorial': 400,
-  'udp': 120,
-  'udp_loopback': 300,
-  'udp_network': 400,
-  'udp_released': 1800,
-  'udp_routes': 120,
-  'unready_machine': 60,
-  'veth_cat_loss': 480,
-  'vlan': 120,
-  'workers': 240,
+# The scripts of each folder, with their time limits in seconds. helpers/ has what they share.
+e2e_folders = {
+  'commands': {
+    'bad_input': 300,
+    'closed_descriptors': 120,
+    'commands_on_udp': 120,
+    'ctl': 180,
+    'doctor': 180,
+    'idle': 60,
+    'reload': 60,
+    'replay': 120,
+    'stop_signals': 120,
+  },
+  'devices': {
+    'interface_returns': 240,
+    'kernel_devices': 180,
+    'memif_cat': 300,
+    'memif_faults': 120,
+    'moody_card': 180,
+    'unready_machine': 60,
+    'workers': 240,
+  },
+  'etcd': {
+    'etcd': 600,
+  },
+  'examples': {
+    'desk': 600,
+    'desk_manifests': 600,
+    'examples': 120,
+    'market_data': 120,
+  },
+  'guest': {
+    'embedded': 180,
+    'guest': 400,
+  },
+  'host': {
+    'host': 400,
+  },
+  'install': {
+    'clang': 600,
+    'hugepage_setup': 60,
+    'install': 400,
+    'packages': 180,
+  },
+  'journal': {
+    'journal': 300,
+    'journal_catch_up': 600,
+    'journal_disk': 300,
+    'journal_file_systems': 300,
+    'journal_orders': 600,
+    'journal_page': 200,
+    'journal_remount': 120,
+    'positions': 120,
+  },
+  'manual': {
+    'quick_start': 120,
+    'tuning_page': 200,
+    'tutorial': 400,
+  },
+  'multicast': {
+    'multicast': 600,
+    'multicast_page': 200,
+    'multicast_switch': 600,
+  },
+  'network': {
+    'addresses': 120,
+    'containers': 300,
+    'ipv6': 240,
+    'kernel_neighbour': 180,
+    'narrow_path': 120,
+    'vlan': 120,
+  },
+  'observe': {
+    'capture': 300,
+    'monitoring': 400,
+    'observe': 180,
+    'observe_journal': 180,
+    'observe_multicast': 180,
+    'observe_topics': 180,
+  },
+  'python': {
+    'python': 300,
+  },
+  'replicas': {
+    'replicas': 300,
+    'replicas_files': 400,
+    'replicas_orders': 400,
+    'replicas_page': 200,
+    'replicas_released': 1800,
+    'replicas_stopping': 200,
+    'replicas_upgrade': 1800,
+    'replicas_users': 200,
+  },
+  'security': {
+    'key_advice': 60,
+    'permissions': 180,
+    'permissions_page': 120,
+    'security': 240,
+  },
+  'symbols': {
+    'symbols': 600,
+    'symbols_network': 180,
+    'symbols_page': 200,
+    'symbols_released': 1800,
+  },
+  'topics': {
+    'listing_topics': 180,
+    'topics': 300,
+    'topics_network': 300,
+    'topics_page': 200,
+  },
+  'udp': {
+    'udp': 120,
+    'udp_loopback': 300,
+    'udp_network': 400,
+    'udp_released': 1800,
+    'udp_routes': 120,
+  },
+  'unicast': {
+    'goodput_under_loss': 1200,
+    'pause': 120,
+    'peer_restart': 180,
+    'seed_bugs': 180,
+    'veth_cat_loss': 480,
+  },
 }
+e2e_seconds = {}
+e2e_scripts = {}
+foreach folder, limits : e2e_folders
+  e2e_seconds += limits
+  foreach scenario : limits.keys()
+    e2e_scripts += {scenario: files(folder / scenario + '.sh')}
+  endforeach
+endforeach
 e2e_alone = ['goodput_under_loss', 'hugepage_setup', 'workers']
 e2e_slow = ['clang', 'goodput_under_loss', 'multicast', 'multicast_switch', 'observe_journal', 'observe_multicast',
   'observe_topics', 'tutorial', 'udp_loopback', 'udp_network']
@@ -134,7 +181,7 @@ e2e_small = ['commands_on_udp', 'topics', 'udp', 'udp_loopback']
 e2e_release = ['journal_page', 'topics', 'tuning_page', 'veth_cat_loss']
 # These depend on what the drivers do to a process, or on the machine as a user finds it.
 e2e_all_drivers = ['bad_input', 'closed_descriptors', 'containers', 'doctor', 'guest', 'quick_start', 'unready_machine']
-embedded = executable('embedded', 'embedded.c',
+embedded = executable('embedded', 'guest/embedded.c',
   link_with: shared_lib,
   include_directories: public_include,
   c_args: '-D_POSIX_C_SOURCE=200809L',
@@ -160,7 +207,7 @@ foreach scenario, seconds : e2e_seconds
     continue
   endif
   variables = e2e_environment + (scenario in e2e_all_drivers ? [] : virtual_drivers)
-  test(scenario, files(scenario + '.sh'),
+  test(scenario, e2e_scripts[scenario],
     suite: [e2e_other_suite.get(scenario, 'e2e')] + (scenario in e2e_slow ? ['slow'] : [])
       + (scenario in e2e_devices ? ['devices'] : [])
       + (scenario in e2e_small ? ['small'] : []) + (scenario in e2e_release ? ['release'] : []),
@@ -170,13 +217,13 @@ foreach scenario, seconds : e2e_seconds
     env: variables,
     depends: [bowline, shared_lib] + e2e_needs.get(scenario, []))
   if scenario in e2e_quick_part
-    test(scenario + '-quick', files(scenario + '.sh'), args: e2e_quick_part[scenario], suite: 'e2e', priority: seconds,
+    test(scenario + '-quick', e2e_scripts[scenario], args: e2e_quick_part[scenario], suite: 'e2e', priority: seconds,
       timeout: seconds, env: variables, depends: [bowline, shared_lib] + e2e_needs.get(scenario, []))
   endif
 endforeach
 if is_complete
   test('demo', files('../../run'), args: 'demo', depends: bowline_demo, suite: 'release', is_parallel: false,
     timeout: 900)
-  test('run-example', files('run_example.sh'), depends: [bowline_demo, demo_library], suite: 'release',
+  test('run-example', files('examples/run_example.sh'), depends: [bowline_demo, demo_library], suite: 'release',
     is_parallel: false, timeout: 300)
 endif

@@ -18,7 +18,7 @@ fuzz_targets = {
   'captures': {
     'sources': files(traffic / 'capture_file.cpp', traffic / 'capture_timeline.cpp', traffic / 'gzip_input.cpp',
       traffic / 'ip_reassembly.cpp', traffic / 'pcapng_source.cpp', traffic / 'udp_payload.cpp',
-      '../../tools/disk_thread.cpp'),
+      '../../tools/session/disk_thread.cpp'),
     'dependencies': [protocol, os_dep, fmt, pcap, zlib],
   },
   # report_lib is not optimized either. A search makes up for half a minute of compiling, and a test does not.

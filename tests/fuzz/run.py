@@ -37,7 +37,7 @@ TARGETS = {
     "journal": Target(300, 256),
     "packets": Target(1500, 2048, listings=("released/*/packets.txt",), prefix=b"\0"),
     "permissions": Target(1000, 1024),
-    "scenarios": Target(4000, 2048, files=("scenarios/*.scn",)),
+    "scenarios": Target(4000, 2048, files=("scenarios/**/*.scn",)),
     "shared_memory": Target(1500, 512),
 }
 

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # The alert rules are valid and pass their unit tests, and each is tested both ways and has a section in the manual.
-source "$(dirname "$0")/../e2e/lib.sh"
+source "$(dirname "$0")/../e2e/helpers/lib.sh"
 need_command promtool
 rules=$source_root/monitoring/alerts.yml
 tests=$source_root/tests/monitoring/alerts_test.yml

@@ -1,4 +1,4 @@
-"""Questions to a running Prometheus, for tests/e2e/monitoring.sh. A wrong answer gives status 1 and says why.
+"""Questions to a running Prometheus, for tests/e2e/observe/monitoring.sh. A wrong answer gives status 1 and says why.
 
     ask_prometheus.py ADDRESS dashboard FILE   every query of the Grafana dashboard parses and returns numbers
     ask_prometheus.py ADDRESS rules            every rule is evaluated, and the metrics that it names exist

@@ -40,12 +40,12 @@ constexpr std::uint64_t kSeedsAtOnce = 50;
 
 std::vector<std::string> scenario_files() {
     std::vector<std::string> files;
-    for (const auto& entry : std::filesystem::directory_iterator(BOWLINE_SCENARIOS)) {
+    for (const auto& entry : std::filesystem::recursive_directory_iterator(BOWLINE_SCENARIOS)) {
         if (entry.path().extension() == ".scn") {
             files.push_back(entry.path().string());
         }
     }
-    std::ranges::sort(files);
+    std::ranges::sort(files, {}, [](const std::string& path) { return path.substr(path.rfind('/')); });
     return files;
 }
 

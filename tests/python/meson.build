@@ -1,4 +1,4 @@
-# The package from the tree, on this build's library. tests/e2e/python.sh has its older tests, on an installed package.
+# The package from the tree, on this build's library. tests/e2e/python/python.sh has its older tests, on an installed package.
 environment = [
   'BOWLINE=' + bowline.full_path(),
   'BOWLINE_LIBRARY=' + shared_lib.full_path(),

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Runs the package's tests on one version of Python. Usage: on_version.sh 3.10
 # The interpreter comes from PATH. Otherwise micromamba installs it into ~/.cache/bowline.
-source "$(dirname "$0")/../e2e/lib.sh"
+source "$(dirname "$0")/../e2e/helpers/lib.sh"
 need_bowline
 version=$1
 prefix=${XDG_CACHE_HOME:-$HOME/.cache}/bowline/python-$version
@@ -20,7 +20,7 @@ fi
 export BOWLINE BOWLINE_LIBRARY=${BOWLINE_LIBRARY:-$(dirname "$BOWLINE")/../engine/libbowline.so.1}
 export PYTHONPATH=$source_root/python:$source_root/tests/python PYTHONDONTWRITEBYTECODE=1 XDG_RUNTIME_DIR=$work
 failed=()
-for tests in "$source_root"/tests/python/*_test.py "$source_root"/tests/e2e/python_*.py; do
+for tests in "$source_root"/tests/python/*_test.py "$source_root"/tests/e2e/python/python_*.py; do
     step "${tests##*/} on $("$python" --version)"
     "$python" "$tests" || failed+=("${tests##*/}")
 done

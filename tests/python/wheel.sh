@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Puts the small library, which is the argument, into a wheel, and uses that in a clean virtual environment.
-source "$(dirname "$0")/../e2e/lib.sh"
+source "$(dirname "$0")/../e2e/helpers/lib.sh"
 python=/usr/bin/python3 # the one that Debian's pip belongs to
 library=$(realpath "$1")
 unset BOWLINE_LIBRARY PYTHONPATH LD_LIBRARY_PATH

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Runs the examples of a release with the scripts that run today's. Usage: examples.sh PREFIX SCRIPT…
-# The paths of the programs begin with PREFIX, and the scripts are in ../e2e.
+# The paths of the programs begin with PREFIX, and the scripts are in ../e2e/examples.
 set -euo pipefail
 EXAMPLES=$(mktemp -d)
 trap 'rm -r "$EXAMPLES"' EXIT
@@ -8,5 +8,5 @@ for program in "$1"*; do
     ln -s "$program" "$EXAMPLES/${program#"$1"}"
 done
 for script in "${@:2}"; do
-    EXAMPLES=$EXAMPLES "$(dirname "$0")/../e2e/$script"
+    EXAMPLES=$EXAMPLES "$(dirname "$0")/../e2e/examples/$script"
 done

@@ -1,4 +1,4 @@
-// Secured nodes, where a test needs keys, bytes or the log. tests/scenarios/secured_*.scn have the rest.
+// Secured nodes, where a test needs keys, bytes or the log. tests/scenarios/security/secured_*.scn have the rest.
 
 #include <algorithm>
 #include <array>

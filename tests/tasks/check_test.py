@@ -31,7 +31,7 @@ command = executable('command', 'tools/main.cpp', 'tools/rtt.cpp', link_with: ne
 test('net', executable('net-tests', 'tests/net/rtt_test.cpp', 'tests/net/stream_test.cpp', 'tests/net/main_test.cpp',
   'tests/net/stream_loss_test.cpp', 'tests/net/stream_window_test.cpp', 'tests/net/pair_test.cpp',
   'tests/net/support.cpp', link_with: net, dependencies: dependency('gtest')), env: ['FROM_MESON=yes'])
-executable('tools-tests', 'tests/tools/main_test.cpp', 'tests/tools/table_test.cpp')
+executable('tools-tests', 'tests/tools/main_test.cpp', 'tests/tools/output/table_test.cpp')
 test('command', find_program('sh'), args: [files('tests/tools/command.sh'), command])
 helper = executable('helper', 'tests/whole/helper.cpp')
 foreach name : ['net', 'etcd', 'idle']
@@ -77,7 +77,7 @@ int main(int argc, char** argv) { testing::InitGoogleTest(&argc, argv); return R
     "tests/net/pair.hpp": '#include "net/port.hpp"\n',
     "tests/net/pair_test.cpp": '#include "pair.hpp"\n' + NEVER_BUILT,
     "tests/tools/main_test.cpp": NEVER_BUILT,
-    "tests/tools/table_test.cpp": '#include "net/port.hpp"\n' + NEVER_BUILT,
+    "tests/tools/output/table_test.cpp": '#include "net/port.hpp"\n' + NEVER_BUILT,
     "tests/tools/command.sh": "",
     "tests/whole/helper.cpp": "int main() {}\n",
     "tests/whole/lib.sh": "",

@@ -28,7 +28,7 @@ class Case(unittest.TestCase):
 class Checks(Case):
     def script(self, complaint, text):
         start = 'source "$0/lib.sh"; source "$0/feed.sh"; source "$0/device_cases.sh"; cd "$work"; eval "$1"'
-        self.expect(complaint, "bash", "-c", start, ROOT / "tests/e2e", f": >empty; echo a >a.out; {text}")
+        self.expect(complaint, "bash", "-c", start, ROOT / "tests/e2e/helpers", f": >empty; echo a >a.out; {text}")
 
     def test_checks_pass_on_good_input(self):
         self.script(None, """

@@ -73,7 +73,7 @@ class HouseRules(unittest.TestCase):
     def test_expensive_templates_stay_out(self):
         self.check_text("tools/a.cpp", "fmt::join(a, b);", "fmt::format(a, b);", "all of fmt")
         self.check_text("engine/a.cpp", 'logger->info("{}", a);', 'logger->info(fmt::format("{}", a));', "format")
-        self.check_place("#include <CLI/CLI.hpp>", "tools/a.cpp", "tools/command_line.cpp", "through Command")
+        self.check_place("#include <CLI/CLI.hpp>", "tools/a.cpp", "tools/cli/command_line.cpp", "through Command")
 
     def test_assertions_are_our_own(self):
         self.check_text("os/a.cpp", "assert(a);", "static_assert(a);", "BOWLINE_CHECK")

@@ -7,7 +7,7 @@ timed = {
   'device': [device_tests, '--gtest_filter=HugepageTurn.*'],
   'embedding': [embedding_tests, '--gtest_filter=*AnIdleEngineSleeps*'],
   'empty-pool': [with_engine_tests, '--gtest_filter=EmptyPoolTest.*'],
-  'etcd': [files('../e2e/etcd.sh'), ['-k', 'first_message']],
+  'etcd': [files('../e2e/etcd/etcd.sh'), ['-k', 'first_message']],
   'idle-sleep': [engine_tests, '--gtest_filter=IdleSleep.*'],
   'market': [python, [market_script, market_bench, '--only=age']],
   'operating': [python, [files('../tools/operating_test.py'), bowline.full_path(), 'Hangup', 'ManyPeers']],
@@ -15,10 +15,10 @@ timed = {
   'sim': [sim_tests, '--gtest_filter=*LinearTime'],
   'steady': [python, [steady_test, steady_node, bowline.full_path(), 'KeepsAhead']],
   'tools': [tools_tests, '--gtest_filter=*LinearTime'],
-  'udp_loopback': [files('../e2e/udp_loopback.sh'), 'a_waiting_program_sleeps_and_is_woken'],
+  'udp_loopback': [files('../e2e/udp/udp_loopback.sh'), 'a_waiting_program_sleeps_and_is_woken'],
 }
 foreach scenario : ['embedded', 'goodput_under_loss', 'idle', 'moody_card', 'observe', 'replay']
-  timed += {scenario: [files('../e2e' / scenario + '.sh'), []]}
+  timed += {scenario: [e2e_scripts[scenario], []]}
 endforeach
 foreach name, command : timed
   test('timing-' + name, command[0], args: command[1],

@@ -82,7 +82,7 @@ class DepsTest(unittest.TestCase):
 
     def test_commands_of_the_tests(self):
         names = set()
-        for script in pathlib.Path("tests/e2e").glob("*.sh"):
+        for script in pathlib.Path("tests/e2e").glob("*/*.sh"):
             if is_slow(script):
                 continue
             for line in re.findall(r"^ *need_command ([\w .-]+)$", script.read_text(), re.MULTILINE):
@@ -92,7 +92,7 @@ class DepsTest(unittest.TestCase):
 
     def test_commands_of_the_slow_tests(self):
         paths = {}
-        for script in filter(is_slow, pathlib.Path("tests/e2e").glob("*.sh")):
+        for script in filter(is_slow, pathlib.Path("tests/e2e").glob("*/*.sh")):
             for name in " ".join(re.findall(r"^ *need_command ([\w .-]+)$", script.read_text(), re.MULTILINE)).split():
                 if path := shutil.which(name, path="/usr/sbin:/usr/bin:/sbin:/bin"):
                     paths[f"{name} in {script}"] = path

@@ -1,7 +1,7 @@
 // The subcommands that send and receive messages, linked with the shared library as a user's program is. The link fails
 // if one of them calls a function that the library does not export.
-#include "tools/command.hpp"
-#include "tools/program.hpp"
+#include "tools/cli/command.hpp"
+#include "tools/cli/program.hpp"
 
 int main(int argc, char** argv) {
     using namespace bowline::tools;

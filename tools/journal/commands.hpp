@@ -4,7 +4,7 @@
 #include <string>
 
 #include "bowline/journal.hpp"
-#include "tools/command.hpp"
+#include "tools/cli/command.hpp"
 
 namespace bowline::tools {
 

@@ -11,13 +11,13 @@
 #include "bowline/journal.hpp"
 #include "engine/observe/json_line.hpp"
 #include "protocol/printable.hpp"
-#include "tools/errors.hpp"
+#include "tools/cli/errors.hpp"
+#include "tools/cli/options.hpp"
 #include "tools/journal/commands.hpp"
-#include "tools/options.hpp"
-#include "tools/progress.hpp"
-#include "tools/standard_error.hpp"
-#include "tools/stop_flag.hpp"
-#include "tools/table.hpp"
+#include "tools/output/progress.hpp"
+#include "tools/output/standard_error.hpp"
+#include "tools/output/table.hpp"
+#include "tools/process/stop_flag.hpp"
 
 namespace bowline::tools {
 

@@ -23,12 +23,12 @@
 #include "journal/posix_disk.hpp"
 #include "protocol/check.hpp"
 #include "protocol/printable.hpp"
-#include "tools/errors.hpp"
+#include "tools/cli/errors.hpp"
+#include "tools/cli/options.hpp"
 #include "tools/journal/commands.hpp"
 #include "tools/journal/in_parallel.hpp"
-#include "tools/options.hpp"
-#include "tools/progress.hpp"
-#include "tools/stop_flag.hpp"
+#include "tools/output/progress.hpp"
+#include "tools/process/stop_flag.hpp"
 
 namespace bowline::tools {
 

@@ -11,12 +11,12 @@
 #include "engine/operate/capture_desk.hpp"
 #include "engine/operate/ctl_socket.hpp"
 #include "protocol/printable.hpp"
-#include "tools/command.hpp"
-#include "tools/json_object.hpp"
+#include "tools/cli/command.hpp"
+#include "tools/cli/options.hpp"
 #include "tools/operate/node_client.hpp"
 #include "tools/operate/unseal.hpp"
-#include "tools/options.hpp"
-#include "tools/session.hpp"
+#include "tools/output/json_object.hpp"
+#include "tools/session/session.hpp"
 
 namespace bowline::tools {
 

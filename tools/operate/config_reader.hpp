@@ -7,7 +7,7 @@
 #include <stop_token>
 #include <thread>
 
-#include "tools/options.hpp"
+#include "tools/cli/options.hpp"
 
 namespace bowline::tools {
 

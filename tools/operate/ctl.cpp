@@ -12,12 +12,12 @@
 #include "engine/observe/report_json.hpp"
 #include "engine/operate/ctl_call.hpp"
 #include "engine/operate/ctl_socket.hpp"
-#include "tools/command.hpp"
+#include "tools/cli/command.hpp"
+#include "tools/cli/options.hpp"
 #include "tools/operate/ctl_text.hpp"
 #include "tools/operate/node_client.hpp"
-#include "tools/options.hpp"
-#include "tools/standard_error.hpp"
-#include "tools/stop_flag.hpp"
+#include "tools/output/standard_error.hpp"
+#include "tools/process/stop_flag.hpp"
 
 namespace bowline::tools {
 

@@ -8,7 +8,7 @@
 #include "protocol/printable.hpp"
 #include "tools/operate/answer_fields.hpp"
 #include "tools/operate/topic_tables.hpp"
-#include "tools/table.hpp"
+#include "tools/output/table.hpp"
 
 namespace bowline::tools {
 

@@ -7,10 +7,10 @@
 #include <nlohmann/json.hpp>
 
 #include "dataplane/device/device_list.hpp"
-#include "tools/built_with.hpp"
-#include "tools/command.hpp"
+#include "tools/cli/command.hpp"
+#include "tools/cli/options.hpp"
 #include "tools/operate/host_checks.hpp"
-#include "tools/options.hpp"
+#include "tools/version/built_with.hpp"
 
 namespace bowline::tools {
 

@@ -33,9 +33,8 @@
 #include "os/wall_clock.hpp"
 #include "protocol/letter_case.hpp"
 #include "protocol/settings_text.hpp"
-#include "tools/built_with.hpp"
-#include "tools/command.hpp"
-#include "tools/cpu.hpp"
+#include "tools/cli/command.hpp"
+#include "tools/cli/options.hpp"
 #include "tools/operate/cloud_checks.hpp"
 #include "tools/operate/diagnosis.hpp"
 #include "tools/operate/driver_checks.hpp"
@@ -48,10 +47,11 @@
 #include "tools/operate/peer_probe.hpp"
 #include "tools/operate/stale_files.hpp"
 #include "tools/operate/udp_checks.hpp"
-#include "tools/options.hpp"
-#include "tools/session.hpp"
-#include "tools/shell_word.hpp"
-#include "tools/standard_error.hpp"
+#include "tools/output/shell_word.hpp"
+#include "tools/output/standard_error.hpp"
+#include "tools/process/cpu.hpp"
+#include "tools/session/session.hpp"
+#include "tools/version/built_with.hpp"
 
 namespace bowline::tools {
 

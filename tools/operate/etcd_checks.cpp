@@ -15,7 +15,7 @@
 #include "engine/etcd/gateway.hpp"
 #include "engine/members/roster.hpp"
 #include "engine/security/key_files.hpp"
-#include "tools/stop_flag.hpp"
+#include "tools/process/stop_flag.hpp"
 
 namespace bowline::tools {
 

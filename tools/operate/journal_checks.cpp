@@ -26,7 +26,7 @@
 #include "protocol/printable.hpp"
 #include "tools/operate/answer_fields.hpp"
 #include "tools/operate/ctl_text.hpp"
-#include "tools/progress.hpp"
+#include "tools/output/progress.hpp"
 
 namespace bowline::tools {
 

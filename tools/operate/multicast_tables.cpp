@@ -4,7 +4,7 @@
 
 #include "tools/operate/answer_fields.hpp"
 #include "tools/operate/ctl_text.hpp"
-#include "tools/table.hpp"
+#include "tools/output/table.hpp"
 
 namespace bowline::tools {
 

@@ -4,11 +4,11 @@
 
 #include "engine/operate/serving.hpp"
 #include "os/memory_limit.hpp"
-#include "tools/command.hpp"
+#include "tools/cli/command.hpp"
 #include "tools/operate/config_reader.hpp"
 #include "tools/operate/node_printer.hpp"
 #include "tools/operate/reload_signal.hpp"
-#include "tools/session.hpp"
+#include "tools/session/session.hpp"
 
 namespace bowline::tools {
 

@@ -16,8 +16,8 @@
 #include "engine/operate/serving.hpp"
 #include "os/wall_clock.hpp"
 #include "protocol/printable.hpp"
-#include "tools/shell_word.hpp"
-#include "tools/standard_error.hpp"
+#include "tools/output/shell_word.hpp"
+#include "tools/output/standard_error.hpp"
 
 namespace bowline::tools {
 

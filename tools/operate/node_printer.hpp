@@ -6,7 +6,7 @@
 
 #include <nlohmann/json_fwd.hpp>
 
-#include "tools/session.hpp"
+#include "tools/session/session.hpp"
 
 namespace bowline::tools {
 

@@ -11,7 +11,7 @@
 #include "protocol/handshake.hpp"
 #include "protocol/wire/header.hpp"
 #include "protocol/wire/kernel_mac.hpp"
-#include "tools/node_kind.hpp"
+#include "tools/session/node_kind.hpp"
 
 namespace bowline::tools {
 

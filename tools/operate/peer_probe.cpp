@@ -13,7 +13,7 @@
 #include "engine/config/multicast.hpp"
 #include "engine/config/security.hpp"
 #include "engine/security/key_files.hpp"
-#include "tools/stop_flag.hpp"
+#include "tools/process/stop_flag.hpp"
 
 namespace bowline::tools {
 

@@ -14,13 +14,13 @@
 
 #include "engine/observe/json_line.hpp"
 #include "engine/operate/ctl_socket.hpp"
-#include "tools/command.hpp"
+#include "tools/cli/command.hpp"
+#include "tools/cli/options.hpp"
 #include "tools/operate/node_client.hpp"
 #include "tools/operate/stat_rows.hpp"
 #include "tools/operate/stat_screen.hpp"
 #include "tools/operate/topic_tables.hpp"
-#include "tools/options.hpp"
-#include "tools/stop_flag.hpp"
+#include "tools/process/stop_flag.hpp"
 
 namespace bowline::tools {
 

@@ -11,7 +11,7 @@
 #include "engine/observe/stall.hpp"
 #include "tools/operate/answer_fields.hpp"
 #include "tools/operate/ctl_text.hpp"
-#include "tools/table.hpp"
+#include "tools/output/table.hpp"
 
 namespace bowline::tools {
 

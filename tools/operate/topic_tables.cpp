@@ -10,7 +10,7 @@
 #include "tools/operate/answer_fields.hpp"
 #include "tools/operate/ctl_text.hpp"
 #include "tools/operate/multicast_tables.hpp"
-#include "tools/table.hpp"
+#include "tools/output/table.hpp"
 
 namespace bowline::tools {
 

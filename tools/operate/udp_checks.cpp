@@ -12,9 +12,9 @@
 #include "engine/config/address.hpp"
 #include "engine/members/resolver.hpp"
 #include "engine/transport/kernel_paths.hpp"
-#include "tools/errors.hpp"
+#include "tools/cli/errors.hpp"
 #include "tools/operate/machine_checks.hpp"
-#include "tools/stop_flag.hpp"
+#include "tools/process/stop_flag.hpp"
 
 namespace bowline::tools {
 

@@ -18,8 +18,8 @@
 #include "protocol/security/open_envelope.hpp"
 #include "protocol/wire/envelope.hpp"
 #include "protocol/wire/ethernet.hpp"
-#include "tools/errors.hpp"
-#include "tools/udp_checksum.hpp"
+#include "tools/cli/errors.hpp"
+#include "tools/operate/udp_checksum.hpp"
 
 namespace bowline::tools {
 

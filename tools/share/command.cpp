@@ -1,4 +1,4 @@
-#include "tools/command.hpp"
+#include "tools/cli/command.hpp"
 
 #include <cstdio>
 #include <string>
@@ -14,12 +14,12 @@
 #include "os/wall_clock.hpp"
 #include "protocol/letter_case.hpp"
 #include "protocol/printable.hpp"
-#include "tools/built_with.hpp"
-#include "tools/cpu.hpp"
-#include "tools/errors.hpp"
-#include "tools/json_object.hpp"
-#include "tools/options.hpp"
+#include "tools/cli/errors.hpp"
+#include "tools/cli/options.hpp"
+#include "tools/output/json_object.hpp"
+#include "tools/process/cpu.hpp"
 #include "tools/share/options.hpp"
+#include "tools/version/built_with.hpp"
 
 namespace bowline::tools {
 

@@ -9,7 +9,7 @@
 
 #include "control/control_frame.hpp"
 #include "protocol/wire/kernel_mac.hpp"
-#include "tools/udp_checksum.hpp"
+#include "tools/operate/udp_checksum.hpp"
 
 namespace bowline::tools {
 

@@ -18,7 +18,7 @@
 #include "dataplane/udp/udp_transport.hpp"
 #include "os/descriptor.hpp"
 #include "protocol/wire/kernel_mac.hpp"
-#include "tools/errors.hpp"
+#include "tools/cli/errors.hpp"
 #include "tools/share/group_sockets.hpp"
 #include "tools/share/member_sockets.hpp"
 #include "tools/share/options.hpp"

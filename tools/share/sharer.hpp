@@ -23,10 +23,10 @@
 #include "os/threads.hpp"
 #include "protocol/time.hpp"
 #include "protocol/wire/ethernet.hpp"
-#include "tools/cpu.hpp"
-#include "tools/errors.hpp"
+#include "tools/cli/errors.hpp"
+#include "tools/process/cpu.hpp"
+#include "tools/process/stop_flag.hpp"
 #include "tools/share/options.hpp"
-#include "tools/stop_flag.hpp"
 
 namespace bowline::tools {
 

@@ -18,10 +18,10 @@
 #include "sim/exhaustive/exhaustive.hpp"
 #include "sim/explore.hpp"
 #include "sim/scenario/files.hpp"
-#include "tools/helper_program.hpp"
+#include "tools/cli/helper_program.hpp"
+#include "tools/output/standard_error.hpp"
+#include "tools/process/stop_flag.hpp"
 #include "tools/sim/options.hpp"
-#include "tools/standard_error.hpp"
-#include "tools/stop_flag.hpp"
 
 namespace bowline::tools {
 

@@ -1,6 +1,6 @@
 #include "tools/sim/options.hpp"
 
-#include "tools/helper_program.hpp"
+#include "tools/cli/helper_program.hpp"
 
 namespace bowline::tools {
 

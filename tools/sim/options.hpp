@@ -5,7 +5,7 @@
 #include <thread>
 #include <vector>
 
-#include "tools/command_line.hpp"
+#include "tools/cli/command_line.hpp"
 
 namespace bowline::tools {
 

@@ -7,7 +7,7 @@ from bench_figures import Figure, Json, Row, journal_figures, journal_text, rows
 from bench_side_by_side import NONE, headline_contestants
 
 HEADLINE_MEDIA = {"host": "shared memory", "udp": "UDP sockets"}
-CORES = {  # the classes of tools/bench/core_distance.hpp
+CORES = {  # the classes of bench/command/core_distance.hpp
     "adjacent": "adjacent cores",
     "near": "cores that share a cache",
     "far": "cores that share no cache",

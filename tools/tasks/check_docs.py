@@ -11,7 +11,7 @@ LINK = re.compile(r"(?<!!)\[[^\]]*\]\(([^)\s]+)\)|!\[[^\]]*\]\(([^)\s]+)\)")
 TASK = re.compile(r"\./run +([a-z][a-z-]*)")
 TEST_NAME = re.compile(r"`([A-Z]\w+\.[A-Z]\w+)`")
 TEST = re.compile(r"^\s*(?:TEST|TEST_F|TEST_P|RC_GTEST_PROP)\((\w+),\s*(\w+)", re.MULTILINE)
-SOURCE = re.compile(r"`((?:os|protocol|journal|dataplane|control|topics|engine|sim|tools|tests)/[a-z0-9_/.]*(?:/|\.[ch]pp|\.sh|\.py))`")
+SOURCE = re.compile(r"`((?:os|protocol|journal|dataplane|control|topics|engine|sim|tools|bench/command|tests)/[a-z0-9_/.]*(?:/|\.[ch]pp|\.sh|\.py))`")
 HEADING = re.compile(r"^#+ +(.*?)#*$", re.MULTILINE)
 FENCE = re.compile(r"^(```+|~~~+).*?^\1", re.MULTILINE | re.DOTALL)
 QUOTED = re.compile(r"^\| `([^`]* [^`]*)` \|", re.MULTILINE)
@@ -46,7 +46,7 @@ def tests():
 
 def message_faults():
     """Quoted messages must match the sources. `…` stands for a message's variable parts."""
-    sources = [path.read_text() for folder in ("engine", "control", "dataplane", "journal", "os", "tools", "topics")
+    sources = [path.read_text() for folder in ("engine", "control", "dataplane", "journal", "os", "tools", "topics", "bench/command")
                for path in pathlib.Path(folder).rglob("*.cpp")]
     # Join adjacent string literals, as the compiler does.
     said = "\n".join(text for source in sources for text in LITERAL.findall(re.sub(r'"\s*\n\s*"', "", source)))

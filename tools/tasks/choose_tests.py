@@ -138,6 +138,8 @@ def choose_by_scripts(file: Path, tree: MesonTree) -> Choice:
     as_a_case = [test for test in tree.tests if file.stem in test.command and is_above(test)]
     if tests := tree.tests_naming(file) or as_a_case:
         return Choice("the tests that run it", whole=tests)
+    if tests := [test for test in tree.tests if file.with_suffix(".sh") in scripts_of(test)]:
+        return Choice("the tests of the script that has its name", whole=tests)
     if tests := [test for test in tree.tests if test.name in file.parent.parts and scripts_of(test)
                  and (is_above(test) or not in_tests(file))]:
         return Choice("the test that its folder is named after", whole=tests)

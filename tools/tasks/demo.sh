@@ -4,10 +4,10 @@
 # latency and message rate over shared memory.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
-source tests/e2e/lib.sh
-source tests/e2e/netns.sh
-source tests/e2e/nodes.sh
-source tests/e2e/feed.sh
+source tests/e2e/helpers/lib.sh
+source tests/e2e/helpers/netns.sh
+source tests/e2e/helpers/nodes.sh
+source tests/e2e/helpers/feed.sh
 source tools/tasks/deps.sh
 source tools/tasks/hugepages.sh
 

@@ -28,7 +28,7 @@ LAYERS = {
     "examples/": ("bowline/",),
     "packaging/": ("bowline/",),
 }
-PRODUCT = (*LAYERS, "tools/", "python/")
+PRODUCT = (*LAYERS, "tools/", "bench/command/", "python/")
 WORKER = ("dataplane/worker/", "dataplane/log/", "dataplane/topics/", "dataplane/multicast/")
 PURE = ("protocol/", "journal/", "control/", "topics/", *WORKER)
 IMPURE_FILES = ("journal/posix_", "protocol/check.cpp")
@@ -124,7 +124,8 @@ def worker_has_no_virtual_functions(tree: Tree) -> Iterator[str]:
 
 def engine_state(tree: Tree) -> Iterator[str]:
     advice = "pass this code only the parts of the engine that it needs"
-    paths = tree.files("engine/", "tools/", without=(*ENGINE_STATE_USERS, "tools/tasks/precompiled.hpp"))
+    paths = tree.files("engine/", "tools/", "bench/command/",
+                       without=(*ENGINE_STATE_USERS, "tools/tasks/precompiled.hpp"))
     yield from tree.forbid(paths, r"EngineState\b|Access::state\b", advice)
     yield from tree.forbid_includes(paths, r"engine/state\.hpp", advice)
 
@@ -150,8 +151,8 @@ def expensive_templates(tree: Tree) -> Iterator[str]:
     paths = tree.files(*PRODUCT)
     yield from tree.forbid(paths, r"fmt::(?:format_to|join)\b", "that compiles all of fmt, so use fmt::format")
     yield from tree.forbid(paths, r"logger(?:->|\.)(?:debug|info|warn|error)\(\s*,", "format the text with fmt::format")
-    yield from tree.forbid_includes(tree.files(*PRODUCT, without=("tools/command_line.", "tools/integer_option.")),
-                                    "CLI/", "declare options through Command")
+    with_cli11 = ("tools/cli/command_line.", "tools/cli/integer_option.")
+    yield from tree.forbid_includes(tree.files(*PRODUCT, without=with_cli11), "CLI/", "declare options through Command")
 
 
 def assertions(tree: Tree) -> Iterator[str]:

@@ -52,7 +52,7 @@ lint_tidy() {
 lint_shell() {
     files_in .sh '^#!.*[/ ](ba)?sh( |$)|^# shellcheck shell=' |
         xargs -d '\n' -n 20 -P "$(nproc)" \
-            shellcheck --external-sources --source-path=SCRIPTDIR --source-path=tests/e2e --source-path=.
+            shellcheck --external-sources --source-path=SCRIPTDIR --source-path=.
 }
 
 # Some Python files that are older than this check are left out of it. Tests need no type annotations.

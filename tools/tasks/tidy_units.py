@@ -19,10 +19,10 @@ WORKERS = "workers-unity.cpp"
 
 # Sources that scripts compile: a shell command that prints the flags of each.
 UNBUILT = {
-    "tests/e2e/faulty_machine.c": "echo -fPIC",
-    "tests/e2e/moody_card.c": "pkg-config --cflags libdpdk | sed 's/-I/-isystem /g'",
+    "tests/e2e/helpers/faulty_machine.c": "echo -fPIC",
+    "tests/e2e/devices/moody_card.c": "pkg-config --cflags libdpdk | sed 's/-I/-isystem /g'",
     "tests/tools/stalled_disk.c": "echo -fPIC",
-    "tests/e2e/slow_clock.c": "echo -fPIC",
+    "tests/e2e/helpers/slow_clock.c": "echo -fPIC",
     "tools/tasks/precompiled.hpp": "echo -std=c++20 -I.. -I../include",
     "tools/tasks/tidy_scope.cpp": "echo -std=c++17 -isystem $(llvm-config-14 --includedir)",
 }

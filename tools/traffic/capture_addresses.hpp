@@ -5,7 +5,7 @@
 #include <string_view>
 
 #include "bowline/config.hpp"
-#include "tools/node_kind.hpp"
+#include "tools/session/node_kind.hpp"
 #include "tools/support/ip.hpp"
 #include "tools/traffic/capture_file.hpp"
 

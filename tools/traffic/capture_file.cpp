@@ -8,7 +8,7 @@
 #include <fmt/format.h>
 #include <pcap/pcap.h>
 
-#include "tools/disk_thread.hpp"
+#include "tools/session/disk_thread.hpp"
 #include "tools/support/bytes.hpp"
 #include "tools/support/ip.hpp"
 

@@ -5,10 +5,10 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
-#include "tools/command.hpp"
-#include "tools/json_object.hpp"
-#include "tools/progress.hpp"
-#include "tools/standard_error.hpp"
+#include "tools/cli/command.hpp"
+#include "tools/output/json_object.hpp"
+#include "tools/output/progress.hpp"
+#include "tools/output/standard_error.hpp"
 #include "tools/support/system.hpp"
 #include "tools/support/text.hpp"
 #include "tools/traffic/cat_frames.hpp"

@@ -5,9 +5,9 @@
 
 #include "bowline/engine.hpp"
 #include "bowline/result.hpp"
-#include "tools/deadline.hpp"
-#include "tools/options.hpp"
-#include "tools/session.hpp"
+#include "tools/cli/options.hpp"
+#include "tools/session/deadline.hpp"
+#include "tools/session/session.hpp"
 
 namespace bowline::tools {
 

@@ -6,8 +6,8 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
-#include "tools/keep_polling.hpp"
-#include "tools/progress.hpp"
+#include "tools/output/progress.hpp"
+#include "tools/session/keep_polling.hpp"
 #include "tools/traffic/cat.hpp"
 #include "tools/traffic/cat_frames.hpp"
 #include "tools/traffic/output_stream.hpp"

@@ -7,9 +7,9 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
-#include "tools/keep_polling.hpp"
-#include "tools/progress.hpp"
-#include "tools/shell_word.hpp"
+#include "tools/output/progress.hpp"
+#include "tools/output/shell_word.hpp"
+#include "tools/session/keep_polling.hpp"
 #include "tools/traffic/cat.hpp"
 #include "tools/traffic/cat_frames.hpp"
 #include "tools/traffic/input_blocks.hpp"

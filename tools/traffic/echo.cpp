@@ -4,9 +4,9 @@
 
 #include <fmt/format.h>
 
-#include "tools/command.hpp"
-#include "tools/json_object.hpp"
-#include "tools/session.hpp"
+#include "tools/cli/command.hpp"
+#include "tools/output/json_object.hpp"
+#include "tools/session/session.hpp"
 #include "tools/traffic/guest.hpp"
 
 namespace bowline::tools {

@@ -6,10 +6,10 @@
 
 #include <fmt/format.h>
 
-#include "tools/command.hpp"
-#include "tools/json_object.hpp"
-#include "tools/progress.hpp"
-#include "tools/session.hpp"
+#include "tools/cli/command.hpp"
+#include "tools/output/json_object.hpp"
+#include "tools/output/progress.hpp"
+#include "tools/session/session.hpp"
 #include "tools/support/bytes.hpp"
 #include "tools/support/text.hpp"
 #include "tools/support/timing.hpp"

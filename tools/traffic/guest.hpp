@@ -3,7 +3,7 @@
 #include <chrono>
 
 #include "bowline/engine.hpp"
-#include "tools/session.hpp"
+#include "tools/session/session.hpp"
 
 namespace bowline::tools {
 

@@ -11,7 +11,7 @@
 #include <unistd.h>
 #include <zlib.h>
 
-#include "tools/disk_thread.hpp"
+#include "tools/session/disk_thread.hpp"
 
 namespace bowline::tools {
 

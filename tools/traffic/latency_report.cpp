@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "tools/progress.hpp"
+#include "tools/output/progress.hpp"
 
 namespace bowline::tools {
 

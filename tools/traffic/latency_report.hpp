@@ -2,7 +2,7 @@
 
 #include <string>
 
-#include "tools/json_object.hpp"
+#include "tools/output/json_object.hpp"
 #include "tools/support/timing.hpp"
 
 namespace bowline::tools {

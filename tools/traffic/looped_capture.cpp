@@ -4,8 +4,8 @@
 #include <filesystem>
 #include <system_error>
 
-#include "tools/disk_thread.hpp"
-#include "tools/errors.hpp"
+#include "tools/cli/errors.hpp"
+#include "tools/session/disk_thread.hpp"
 
 namespace bowline::tools {
 

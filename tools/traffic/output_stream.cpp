@@ -9,7 +9,7 @@
 #include <poll.h>
 #include <unistd.h>
 
-#include "tools/disk_thread.hpp"
+#include "tools/session/disk_thread.hpp"
 
 namespace bowline::tools {
 

@@ -11,8 +11,8 @@
 #include "bowline/journal.hpp"
 #include "bowline/merged_journal.hpp"
 #include "bowline/result.hpp"
-#include "tools/command_line.hpp"
-#include "tools/deadline.hpp"
+#include "tools/cli/command_line.hpp"
+#include "tools/session/deadline.hpp"
 #include "tools/support/text.hpp"
 #include "tools/traffic/publication.hpp"
 

@@ -5,7 +5,7 @@
 #include <fmt/format.h>
 
 #include "bowline/config.hpp"
-#include "tools/node_kind.hpp"
+#include "tools/session/node_kind.hpp"
 #include "tools/traffic/topic_limits.hpp"
 
 namespace bowline::tools {

@@ -4,8 +4,8 @@
 #include <vector>
 
 #include "bowline/result.hpp"
-#include "tools/options.hpp"
-#include "tools/session.hpp"
+#include "tools/cli/options.hpp"
+#include "tools/session/session.hpp"
 #include "tools/traffic/publication.hpp"
 
 namespace bowline::tools {

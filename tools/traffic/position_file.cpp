@@ -15,8 +15,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "tools/disk_thread.hpp"
-#include "tools/errors.hpp"
+#include "tools/cli/errors.hpp"
+#include "tools/session/disk_thread.hpp"
 #include "tools/support/system.hpp"
 #include "tools/support/text.hpp"
 #include "tools/traffic/topic_text.hpp"

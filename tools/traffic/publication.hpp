@@ -15,11 +15,11 @@
 #include "bowline/engine.hpp"
 #include "bowline/result.hpp"
 #include "bowline/topic.hpp"
-#include "tools/command_line.hpp"
-#include "tools/deadline.hpp"
-#include "tools/nap.hpp"
-#include "tools/options.hpp"
-#include "tools/session.hpp"
+#include "tools/cli/command_line.hpp"
+#include "tools/cli/options.hpp"
+#include "tools/session/deadline.hpp"
+#include "tools/session/nap.hpp"
+#include "tools/session/session.hpp"
 #include "tools/traffic/published_topic.hpp"
 
 namespace bowline::tools {

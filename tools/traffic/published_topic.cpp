@@ -5,8 +5,8 @@
 
 #include <fmt/format.h>
 
-#include "tools/json_object.hpp"
-#include "tools/standard_error.hpp"
+#include "tools/output/json_object.hpp"
+#include "tools/output/standard_error.hpp"
 #include "tools/support/text.hpp"
 
 namespace bowline::tools {

@@ -7,11 +7,11 @@
 #include <fmt/format.h>
 
 #include "bowline/topic.hpp"
-#include "tools/command.hpp"
-#include "tools/json_object.hpp"
-#include "tools/keep_polling.hpp"
-#include "tools/progress.hpp"
-#include "tools/session.hpp"
+#include "tools/cli/command.hpp"
+#include "tools/output/json_object.hpp"
+#include "tools/output/progress.hpp"
+#include "tools/session/keep_polling.hpp"
+#include "tools/session/session.hpp"
 #include "tools/support/text.hpp"
 #include "tools/support/timing.hpp"
 #include "tools/traffic/capture_file.hpp"

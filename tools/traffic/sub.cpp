@@ -17,11 +17,11 @@
 #include <unistd.h>
 
 #include "bowline/topic.hpp"
-#include "tools/command.hpp"
-#include "tools/disk_thread.hpp"
-#include "tools/keep_polling.hpp"
-#include "tools/nap.hpp"
-#include "tools/session.hpp"
+#include "tools/cli/command.hpp"
+#include "tools/session/disk_thread.hpp"
+#include "tools/session/keep_polling.hpp"
+#include "tools/session/nap.hpp"
+#include "tools/session/session.hpp"
 #include "tools/support/system.hpp"
 #include "tools/traffic/fresh_batches.hpp"
 #include "tools/traffic/output_stream.hpp"

@@ -7,7 +7,7 @@
 
 #include <fmt/format.h>
 
-#include "tools/errors.hpp"
+#include "tools/cli/errors.hpp"
 #include "tools/support/text.hpp"
 #include "tools/traffic/symbol_list.hpp"
 #include "tools/traffic/time_text.hpp"

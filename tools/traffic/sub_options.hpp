@@ -6,8 +6,8 @@
 
 #include "bowline/result.hpp"
 #include "bowline/topic.hpp"
-#include "tools/command_line.hpp"
-#include "tools/options.hpp"
+#include "tools/cli/command_line.hpp"
+#include "tools/cli/options.hpp"
 
 namespace bowline::tools {
 

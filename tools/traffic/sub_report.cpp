@@ -7,10 +7,10 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
-#include "tools/json_object.hpp"
-#include "tools/progress.hpp"
-#include "tools/shell_word.hpp"
-#include "tools/standard_error.hpp"
+#include "tools/output/json_object.hpp"
+#include "tools/output/progress.hpp"
+#include "tools/output/shell_word.hpp"
+#include "tools/output/standard_error.hpp"
 #include "tools/traffic/topic_text.hpp"
 
 namespace bowline::tools {

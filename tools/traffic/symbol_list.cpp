@@ -9,7 +9,7 @@
 #include <fmt/format.h>
 
 #include "bowline/topic.hpp"
-#include "tools/errors.hpp"
+#include "tools/cli/errors.hpp"
 #include "tools/support/system.hpp"
 #include "tools/support/text.hpp"
 #include "tools/traffic/topic_text.hpp"

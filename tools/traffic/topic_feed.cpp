@@ -6,10 +6,10 @@
 
 #include <fmt/format.h>
 
-#include "tools/errors.hpp"
-#include "tools/nap.hpp"
-#include "tools/session.hpp"
-#include "tools/stop_flag.hpp"
+#include "tools/cli/errors.hpp"
+#include "tools/process/stop_flag.hpp"
+#include "tools/session/nap.hpp"
+#include "tools/session/session.hpp"
 #include "tools/support/text.hpp"
 
 namespace bowline::tools {

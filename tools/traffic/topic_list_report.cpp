@@ -11,9 +11,9 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
-#include "tools/json_object.hpp"
+#include "tools/output/json_object.hpp"
+#include "tools/output/table.hpp"
 #include "tools/support/text.hpp"
-#include "tools/table.hpp"
 
 namespace bowline::tools {
 

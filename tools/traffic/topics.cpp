@@ -10,10 +10,10 @@
 
 #include "bowline/topic.hpp"
 #include "bowline/topic_list.hpp"
-#include "tools/command.hpp"
-#include "tools/nap.hpp"
-#include "tools/session.hpp"
-#include "tools/standard_error.hpp"
+#include "tools/cli/command.hpp"
+#include "tools/output/standard_error.hpp"
+#include "tools/session/nap.hpp"
+#include "tools/session/session.hpp"
 #include "tools/traffic/topic_list_report.hpp"
 
 namespace bowline::tools {

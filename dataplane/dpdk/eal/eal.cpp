@@ -30,12 +30,12 @@
 #include "dataplane/dpdk/eal/dpdk_log.hpp"
 #include "dataplane/dpdk/eal/driver_thread.hpp"
 #include "dataplane/dpdk/eal/eal_reuse.hpp"
+#include "dataplane/dpdk/eal/environment.hpp"
 #include "dataplane/dpdk/eal/fork_guard.hpp"
+#include "dataplane/dpdk/eal/library_calls.hpp"
 #include "dataplane/dpdk/eal/slow_start.hpp"
 #include "dataplane/dpdk/eal/telemetry_socket.hpp"
 #include "os/cpus.hpp"
-#include "os/environment.hpp"
-#include "os/library_calls.hpp"
 #include "os/limits.hpp"
 #include "os/memory_limit.hpp"
 #include "os/threads.hpp"
@@ -138,12 +138,12 @@ public:
         std::string path = (std::filesystem::temp_directory_path(ignored) / "bowline-XXXXXX").string();
         if (mkdtemp(path.data()) != nullptr) {
             path_ = path;
-            os::set_libraries_runtime_folder(&path_);
+            set_libraries_runtime_folder(&path_);
         }
     }
     ~RuntimeDirectory() {
         if (!path_.empty()) {
-            os::set_libraries_runtime_folder(nullptr);
+            set_libraries_runtime_folder(nullptr);
             std::error_code ignored;
             std::filesystem::remove_all(path_, ignored);
         }
@@ -219,7 +219,7 @@ Result<bool> install_hooks(std::vector<std::string>& warnings) {
     if (is_off || dladdr(rte_version(), &eal) == 0 || std::strstr(eal.dli_fname, "librte_eal") == nullptr) {
         return false;
     }
-    const bool is_done = os::redirect_dpdk_calls();
+    const bool is_done = redirect_dpdk_calls();
     if (!is_done) {
         warnings.emplace_back(
             "child processes may inherit some of DPDK's descriptors: allow mprotect() in this "
@@ -231,8 +231,8 @@ Result<bool> install_hooks(std::vector<std::string>& warnings) {
 /// Calls rte_eal_init(), and undoes the changes to the process that no hook has prevented.
 std::optional<int> init_and_restore(Process& p, bool has_hooks) {
     // The Mellanox drivers set these while they are being loaded. libibverbs reads them whenever it opens a card.
-    const os::ExpectedVariables variables{"RDMAV_HUGEPAGES_SAFE=1", "MLX4_DEVICE_FATAL_CLEANUP=1",
-                                          "MLX5_DEVICE_FATAL_CLEANUP=1"};
+    const ExpectedVariables variables{"RDMAV_HUGEPAGES_SAFE=1", "MLX4_DEVICE_FATAL_CLEANUP=1",
+                                      "MLX5_DEVICE_FATAL_CLEANUP=1"};
     const bool has_cards = std::ranges::count(p.arguments, "--no-pci") == 0;
     rlimit descriptors{};
     getrlimit(RLIMIT_NOFILE, &descriptors);

@@ -4,6 +4,7 @@ if get_option('b_sanitize') == 'none'
     files(
       'dpdk_port_test.cpp',
       'eal/eal_test.cpp',
+      'eal/environment_test.cpp',
       'memif/memif_link_test.cpp',
       'memif/memif_rings_test.cpp', 'memif/memif_socket_test.cpp',
       'pool/lazy_pool_test.cpp',

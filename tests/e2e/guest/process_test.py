@@ -261,7 +261,7 @@ class ThreadsWithoutMemory(Everything):
 
     def test_a_command_whose_engine_fails_exits_with_an_error(self):
         faults = self.folder / "faults.so"
-        source = pathlib.Path(__file__).parents[1] / "faulty_machine.c"
+        source = pathlib.Path(__file__).parents[1] / "helpers" / "faulty_machine.c"
         subprocess.run(["cc", "-shared", "-fPIC", "-o", faults, source], check=True)
         for name in ("echo", "node"):
             with self.subTest(name):

@@ -1,4 +1,5 @@
-// Engine::reload_file(), on another thread as `bowline ctl reload` calls it. tests/e2e/embedded.sh has the command.
+// Engine::reload_file(), on another thread as `bowline ctl reload` calls it. tests/e2e/guest/embedded.sh has the
+// command.
 #include <filesystem>
 #include <fstream>
 #include <future>

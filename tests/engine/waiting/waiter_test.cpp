@@ -1,5 +1,5 @@
-// Waiting, through wait(), poll(2) and Asio. tests/e2e/embedded.sh covers epoll, af_packet and how promptly packets
-// wake.
+// Waiting, through wait(), poll(2) and Asio. tests/e2e/guest/embedded.sh covers epoll, af_packet and how promptly
+// packets wake.
 #include <atomic>
 #include <functional>
 #include <thread>

@@ -1,4 +1,4 @@
-// tests/e2e/ipv6.sh checks the encodings against Linux.
+// tests/e2e/network/ipv6.sh checks the encodings against Linux.
 #include "protocol/wire/ipv6.hpp"
 
 #include <vector>

@@ -1,4 +1,4 @@
-// tests/e2e/multicast_switch.sh checks the encodings against Linux's bridge.
+// tests/e2e/multicast/multicast_switch.sh checks the encodings against Linux's bridge.
 #include "protocol/wire/listeners.hpp"
 
 #include <algorithm>

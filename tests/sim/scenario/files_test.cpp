@@ -20,7 +20,7 @@ namespace fs = std::filesystem;
 
 std::vector<std::string> scenario_files() {
     std::vector<std::string> files;
-    for (const fs::directory_entry& entry : fs::directory_iterator(BOWLINE_SCENARIOS)) {
+    for (const fs::directory_entry& entry : fs::recursive_directory_iterator(BOWLINE_SCENARIOS)) {
         if (entry.path().extension() == ".scn") {
             files.push_back(entry.path().string());
         }

@@ -11,7 +11,7 @@
 #include <unistd.h>
 
 #include "os/descriptor.hpp"
-#include "tools/temporary_folder.hpp"
+#include "tools/process/temporary_folder.hpp"
 
 namespace bowline::tools {
 namespace {

@@ -8,7 +8,7 @@
 #include "bowline/engine.hpp"
 #include "bowline/topic.hpp"
 #include "tests/tools/scratch_folder.hpp"
-#include "tools/nap.hpp"
+#include "tools/session/nap.hpp"
 #include "tools/traffic/sub_options.hpp"
 
 namespace bowline::tools {

@@ -1,0 +1,233 @@
+#include "bench/command/contestant.hpp"
+
+#include <fmt/format.h>
+
+#include "bench/command/wires.hpp"
+
+namespace bowline::tools {
+
+namespace {
+
+using Kind = BenchCase::Kind;
+using Medium = BenchCase::Medium;
+
+void append(CommandLine& command, const CommandLine& words) {
+    command.insert(command.end(), words.begin(), words.end());
+}
+
+std::string cpu_of(int end, const BenchSetup& setup) { return std::to_string(setup.cpus[end]); }
+
+/// How long a client runs and at what pace, which all programs are told in the same words.
+CommandLine timing_of(const BenchCase& bench_case, const BenchSetup& setup) {
+    constexpr std::int64_t kRareTimes = 2;  // a sample of the usual length would have too few for a median
+    CommandLine words = {"--time", fmt::format("{}ms", setup.time_ms * (bench_case.is_rare() ? kRareTimes : 1))};
+    if (bench_case.kind == Kind::offered_rate) {
+        append(words, {"--rate", fmt::format("{:.0f}", bench_case.rate)});
+    }
+    if (bench_case.working_set != 0) {
+        append(words, {"--working-set", std::to_string(bench_case.working_set)});
+    }
+    return words;
+}
+
+/// Wraps `what` to run at this end (0: a, the client; 1: b, the server).
+CommandLine at_end(int end, const BenchCase& bench_case, const BenchSetup& setup, const CommandLine& what) {
+    CommandLine command;
+    if (bench_case.medium == Medium::veth || bench_case.medium == Medium::af_xdp ||
+        bench_case.medium == Medium::bridge || (bench_case.medium == Medium::udp && !setup.namespaces.empty())) {
+        command = {"ip", "netns", "exec", setup.namespaces + (end == 0 ? "-a" : "-b")};
+    }
+    append(command, what);
+    return command;
+}
+
+std::string device_of(const BenchCase& bench_case, const BenchSetup& setup) {
+    switch (bench_case.medium) {
+        case Medium::memif:
+            return fmt::format("memif:{}/memif.sock", setup.folder);
+        case Medium::host:
+            return "host:" + setup.folder;
+        case Medium::udp:
+            return "udp";
+        case Medium::veth:
+            return "af_packet:eth0";
+        case Medium::af_xdp:
+            return "af_xdp:eth0,xdp_mode=generic";
+        case Medium::bridge:
+            return "af_packet:eth2";
+        case Medium::device:
+            break;
+    }
+    return setup.device.device;
+}
+
+std::string udp_address(int end, const BenchSetup& setup) {
+    return setup.namespaces.empty() ? fmt::format("127.0.0.{}", end + 1) : Wires::kernel_address(end, false);
+}
+
+CommandLine node_options(int end, const BenchCase& bench_case, const BenchSetup& setup) {
+    if (bench_case.medium == Medium::device) {
+        return setup.device.node_options;
+    }
+    CommandLine options = {"--device", device_of(bench_case, setup), "--cpu", cpu_of(end, setup)};
+    if (bench_case.mtu != 1500) {
+        append(options, {"-o", fmt::format("mtu={}", bench_case.mtu)});
+    }
+    if (bench_case.medium == Medium::udp) {
+        append(options,
+               {"--name", end == 0 ? "a" : "b", "--address", udp_address(end, setup), "--peer",
+                (end == 0 ? "b=" : "a=") + udp_address(1 - end, setup), "-o", fmt::format("port={}", setup.udp_port)});
+    } else if (bench_case.peers > 1) {
+        append(options, {"--config", crowded_config_path(setup.folder, end, bench_case.peers)});
+    } else {
+        append(options, end == 0 ? CommandLine{"--name", "a", "--address", "10.77.0.1/16", "--peer", "b=10.77.0.2"}
+                                 : CommandLine{"--name", "b", "--address", "10.77.0.2/16", "--peer", "a=10.77.0.1"});
+    }
+    return options;
+}
+
+/// Where this end of `udp` and the other one are, for a peer program.
+CommandLine socket_options(int end, const BenchSetup& setup) {
+    const std::string port = std::to_string(setup.udp_port);
+    return {"--own-address", udp_address(end, setup),     "--own-port", port,
+            "--address",     udp_address(1 - end, setup), "--port",     port};
+}
+
+/// For both ends.
+CommandLine cold_start_options(const BenchCase& bench_case, const BenchSetup& setup) {
+    return bench_case.suite == BenchCase::Suite::cold_start
+               ? CommandLine{"--cold-start", fmt::format("{}/{}", setup.folder, kReadyFile)}
+               : CommandLine();
+}
+
+/// The raw limit at one end, with all that its roles have in common.
+CommandLine raw_end(int end, const char* role, const BenchCase& bench_case, const BenchSetup& setup) {
+    CommandLine line = at_end(end, bench_case, setup, {bench_case.on_sockets ? setup.socket : setup.limit, role});
+    if (bench_case.medium == Medium::device) {
+        append(line, setup.device.raw_options);
+        return line;
+    }
+    append(line, {"--cpu", cpu_of(end, setup)});
+    append(line, cold_start_options(bench_case, setup));
+    if (bench_case.on_sockets) {
+        append(line, socket_options(end, setup));
+        append(line, {"--datagram", std::to_string(bench_case.datagram_bytes())});
+        return line;
+    }
+    append(line, {"--device", device_of(bench_case, setup)});
+    if (bench_case.mtu != 1500) {
+        append(line, {"--mtu", std::to_string(bench_case.mtu)});
+    }
+    return line;
+}
+
+}  // namespace
+
+bool BenchPeer::takes_part_in(const BenchCase& bench_case) const {
+    const bool on_shared_memory =
+        bench_case.medium == Medium::host || (bench_case.medium == Medium::memif && bench_case.mtu == 1500);
+    const bool on_wire = bench_case.medium == Medium::veth || (bench_case.medium == Medium::bridge && is_reliable);
+    return (shares_memory ? on_shared_memory : on_wire) && bench_case.peers == 1 && bench_case.size <= size_max &&
+           !bench_case.is_rare();
+}
+
+BenchCommands raw_commands(const BenchCase& bench_case, const BenchSetup& setup) {
+    if (bench_case.medium == Medium::host) {
+        return peer_commands({.name = "", .program = setup.log, .options = {}, .shares_memory = true}, bench_case,
+                             setup);
+    }
+    const bool one_way = bench_case.kind == Kind::one_way;
+    const bool is_remote = bench_case.medium == Medium::device;
+    CommandLine client = raw_end(0, one_way ? "flood" : "ping", bench_case, setup);
+    append(client, {"--size", std::to_string(bench_case.raw_frame_bytes())});
+    append(client, timing_of(bench_case, setup));
+    if (one_way) {
+        // With long bursts nearly every call of the socket is a full one.
+        append(client, bench_case.on_sockets ? CommandLine{"--burst", "4096"} : CommandLine{"--counted"});
+    }
+    if (is_remote) {
+        const auto next = static_cast<int>(one_way ? NextServer::sink : NextServer::echo);
+        append(client, {"--leave", std::to_string(next), "--wait",
+                        fmt::format("{}", static_cast<double>(setup.device.wait_ms) / 1000)});
+        return {{}, client};
+    }
+    return {raw_end(1, "serve", bench_case, setup), client};
+}
+
+CommandLine trial_command(BenchCase::Medium medium, const BenchSetup& setup) {
+    BenchCase bench_case;
+    bench_case.medium = medium;
+    CommandLine line = raw_end(0, "pong", bench_case, setup);
+    append(line, {"--time", "1ms"});
+    return line;
+}
+
+BenchCommands engine_commands(const BenchCase& bench_case, const BenchSetup& setup) {
+    if (bench_case.is_side_by_side()) {
+        return peer_commands({.name = "", .program = setup.engine, .options = {}, .is_bowline = true}, bench_case,
+                             setup);
+    }
+    const bool one_way = bench_case.kind == Kind::one_way;
+    const bool is_remote = bench_case.medium == Medium::device;
+    CommandLine client =
+        at_end(0, bench_case, setup, {setup.bowline, one_way ? "flood" : "ping", is_remote ? setup.device.peer : "b"});
+    append(client, node_options(0, bench_case, setup));
+    append(client, {"--size", std::to_string(bench_case.size), "--json"});
+    append(client, timing_of(bench_case, setup));
+    if (is_remote) {
+        append(client, {"--wait", fmt::format("{}ms", setup.device.wait_ms)});
+        return {{}, client};
+    }
+    CommandLine server = at_end(1, bench_case, setup, {setup.bowline, one_way ? "sink" : "echo"});
+    append(server, node_options(1, bench_case, setup));
+    return {server, client};
+}
+
+BenchCommands peer_commands(const BenchPeer& peer, const BenchCase& bench_case, const BenchSetup& setup) {
+    const bool bridged = bench_case.medium == Medium::bridge;
+    const auto command = [&](int end, const char* role) {
+        CommandLine line = at_end(end, bench_case, setup, {peer.program, role});
+        append(line, peer.options);
+        append(line,
+               {"--folder", setup.folder, "--cpu", cpu_of(end, setup), "--size", std::to_string(bench_case.size)});
+        if (bench_case.is_side_by_side()) {
+            append(line, {"--provider", peer.is_bowline ? device_of(bench_case, setup) : name_of(bench_case.medium)});
+            append(line, bench_case.on_sockets ? socket_options(end, setup) : CommandLine());
+            append(line, cold_start_options(bench_case, setup));
+        } else if (!peer.shares_memory) {
+            append(line, {"--address", Wires::kernel_address(1, bridged), "--interface", bridged ? "eth3" : "eth1"});
+        }
+        return line;
+    };
+    CommandLine client = command(0, bench_case.kind == Kind::one_way ? "flood" : "ping");
+    append(client, timing_of(bench_case, setup));
+    if (bench_case.is_side_by_side() && bench_case.kind == Kind::one_way) {
+        append(client, {"--burst", "256"});  // as many as a poll delivers
+    }
+    return {command(1, "serve"), client};
+}
+
+BenchCommands topic_commands(const BenchCase& bench_case, const BenchSetup& setup) {
+    const CommandLine device = {"--provider", device_of(bench_case, setup)};
+    return peer_commands({.name = "", .program = setup.topics, .options = device, .shares_memory = true}, bench_case,
+                         setup);
+}
+
+std::string crowded_config_path(const std::string& folder, int end, std::uint32_t peers) {
+    return fmt::format("{}/{}-{}.toml", folder, peers, end == 0 ? "a" : "b");
+}
+
+std::string crowded_config(int end, std::uint32_t peers) {
+    std::string text =
+        fmt::format("name = \"{}\"\naddress = \"10.77.0.{}/16\"\n\n[[peer]]\nname = \"{}\"\naddress = \"10.77.0.{}\"\n",
+                    end == 0 ? "a" : "b", end + 1, end == 0 ? "b" : "a", 2 - end);
+    for (std::uint32_t i = 1; i < peers; ++i) {
+        // A fixed MAC address avoids constant ARP requests.
+        text += fmt::format(
+            "\n[[peer]]\nname = \"silent-{}\"\naddress = \"10.77.{}.{}\"\nmac = \"02:00:00:00:{:02x}:{:02x}\"\n", i,
+            1 + i / 250, 1 + i % 250, i / 256, i % 256);
+    }
+    return text;
+}
+
+}  // namespace bowline::tools

@@ -1,0 +1,38 @@
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include <nlohmann/json.hpp>
+
+#include "bench/command/statistics.hpp"
+#include "bowline/result.hpp"
+
+namespace bowline::tools {
+
+/// Metadata for a benchmark run.
+struct BenchContext {
+    std::string when;
+    bool quick = false;
+    double seconds = 0;
+    std::int64_t sample_ms = 0;
+    std::int64_t cold_start_ms = 0;  ///< of a sample
+    nlohmann::ordered_json machine;
+    std::vector<std::string> warnings;
+    nlohmann::ordered_json scale;    ///< output of bench/scale; null: not measured
+    nlohmann::ordered_json journal;  ///< from measure_journal(); null: not measured
+};
+
+/// Builds report.json. Its keys are stable: they may be added but never removed.
+[[nodiscard]] nlohmann::ordered_json bench_report(const std::vector<BenchSeries>& series, const BenchContext& context);
+
+/// The entries of all cases: `results`, and those of `cold_start` and `comparison`.
+[[nodiscard]] std::vector<const nlohmann::ordered_json*> all_results(const nlohmann::ordered_json& report);
+
+/// Writes the file `name` to `folder`, creating the directory if needed.
+Result<void> write_json(const nlohmann::ordered_json& report, const std::string& folder, const std::string& name);
+
+/// Writes report.json, index.html and the .hgrm files of a cold start to `folder`, creating it if needed.
+Result<void> write_report(const nlohmann::ordered_json& report, const std::string& folder);
+
+}  // namespace bowline::tools

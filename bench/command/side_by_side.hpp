@@ -1,0 +1,27 @@
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "bench/command/contestant.hpp"
+#include "bench/command/runner.hpp"
+#include "bowline/result.hpp"
+
+namespace bowline::tools {
+
+// The cold start and the comparison. In their cases, one harness (bench/peers/peer.hpp) times the raw device, each way
+// of using Bowline and the user's programs, one after the other in every round.
+
+/// Parses the values of --compare, each NAME=PROGRAM, and checks that the programs exist.
+Result<std::vector<BenchPeer>> compared_programs(const std::vector<std::string>& values);
+
+/// The suite's cases, each with Bowline's variants other than plain unicast, and then `compared`, as its peers.
+[[nodiscard]] std::vector<BenchSeries> side_by_side_series(BenchCase::Suite suite, const BenchExtent& extent,
+                                                           const BenchSetup& setup,
+                                                           const std::vector<BenchPeer>& compared);
+
+/// Enough time for `pairs` rounds, and for a quarter more in case the cores move.
+[[nodiscard]] BenchBudget side_by_side_budget(const std::vector<BenchSeries>& series, const BenchSetup& setup,
+                                              std::size_t pairs);
+
+}  // namespace bowline::tools

@@ -1,3 +1,0 @@
-#!/usr/bin/env bash
-# Follows docs/operate/PERMISSIONS.md.
-exec "$(dirname "$0")/topics_page.sh" ../operate/PERMISSIONS.md

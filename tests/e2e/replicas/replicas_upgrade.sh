@@ -1,0 +1,138 @@
+#!/usr/bin/env bash
+# Three replicas of release 0.4.0, which is built from the history, are upgraded one at a time. Submitters and
+# subscribers of both versions run all the while. The record is first in a host group, and then in etcd.
+source "$(dirname "$0")/../helpers/lib.sh"
+source "$(dirname "$0")/../helpers/feed.sh"
+source "$(dirname "$0")/../helpers/pub_sub.sh"
+source "$(dirname "$0")/../helpers/release.sh"
+need_bowline
+need_command curl etcd
+enter_own_network "$@"
+
+build_release f7edc58a -Ddpdk=disabled -Dmetrics=disabled
+declare -A command_of=([old]=$OLD_BOWLINE [new]=$BOWLINE)
+declare -A port_of=([r1]=7001 [r2]=7002 [r3]=7003 [old-gateway]=7004 [new-gateway]=7005 [old-audit]=7006 [new-audit]=7007)
+etcd_url=http://127.0.0.1:2379
+
+# node old|new NAME SUBCOMMAND ARGUMENTS…
+node() {
+    local network=(--device "host:$work/group")
+    [[ $store == host ]] ||
+        network=(--device udp --address "127.0.0.1:${port_of[$2]}" -o views=etcd -o "etcd=$etcd_url" -o cluster=desk)
+    exec "${command_of[$1]}" "${@:3}" --name "$2" "${network[@]}" -o suspect_after=1min -o give_up=5min
+}
+# replica old|new NAME: no pause of a busy machine causes a failover, so the test knows which version leads.
+replica() {
+    start "$2" node "$1" "$2" node --json -o "control_socket=$work/$2.sock" -o "journal=$work/$store/$2" \
+        -o replicas=orders=r1,r2,r3 -o failover_after=1min
+    await_node "$2"
+}
+# shows REPLICA REGEX: whether its answer to `replicas` matches.
+shows() {
+    [[ $("$BOWLINE" ctl --socket "$work/$1.sock" replicas --json) =~ $2 ]]
+}
+# As the manual says, the next replica is restarted only once all are in sync.
+await_in_sync() {
+    local name
+    for name in r1 r2 r3; do
+        wait_for 120 "$name to see all in sync" shows "$name" '"leader":"r.*("up":true,"in_sync":true.*){3}'
+    done
+}
+
+# Prints numbered orders, 500 a second, until the file `enough` exists. It keeps a copy in NAME.sent.
+make_orders() {
+    exec python3 -S - "$1" "$work" >"$work/$1.in" <<'END'
+import itertools, os, sys, time
+name, work = sys.argv[1:]
+numbers = itertools.count(1)
+with open(f"{work}/{name}.sent", "w") as copy:
+    while not os.path.exists(f"{work}/enough"):
+        orders = "".join(f"{name} {next(numbers)}\n" for _ in range(10))
+        for file in copy, sys.stdout:
+            print(orders, end="", file=file, flush=True)
+        time.sleep(0.02)
+END
+}
+has_order() {
+    grep -q " $2 $3\$" "$work/$1.out"
+}
+# Waits until both subscribers have an order of each submitter that is made after this call.
+await_new_orders() {
+    local gateway audit number
+    await_in_sync
+    for gateway in {old,new}-gateway; do
+        wait_for 60 "$gateway to begin" test -s "$work/$gateway.sent"
+        number=$(($(wc -l <"$work/$gateway.sent") + 20))
+        for audit in {old,new}-audit; do
+            wait_for 120 "order $number of $gateway at $audit" has_order "$audit" "$gateway" "$number"
+        done
+    done
+}
+# upgrade NAME
+upgrade() {
+    stop "$1"
+    replica new "$1"
+    await_new_orders
+}
+# hand_over FROM TO
+hand_over() {
+    "$BOWLINE" ctl --socket "$work/$1.sock" hand-over orders "$2" >/dev/null || fail "$1 does not hand over to $2"
+    await_new_orders
+    shows "$2" "\"leader\":\"$2\"" || fail "$2 does not lead"
+}
+
+for store in host etcd; do
+    step "$store: three old replicas, and a submitter and a subscriber of each version"
+    rm -f "$work"/{enough,*.in,*.sent,*.place}
+    [[ $store == host ]] || start etcd etcd --data-dir "$work/etcd-data" --listen-client-urls "$etcd_url" \
+        --advertise-client-urls "$etcd_url" --listen-peer-urls http://127.0.0.1:2380 --unsafe-no-fsync
+    [[ $store == host ]] || wait_for 60 "etcd" curl --noproxy '*' -sf -o /dev/null "$etcd_url/health"
+    for name in r1 r2 r3; do
+        replica old "$name"
+    done
+    for version in old new; do
+        subscribe "$version-audit" node "$version" "$version-audit" sub orders --from first
+        mkfifo "$work/$version-gateway.in"
+        start "$version-orders" make_orders "$version-gateway"
+        input=$work/$version-gateway.in start "$version-gateway" node "$version" "$version-gateway" \
+            pub orders --lines --submit --json
+    done
+    await_new_orders
+
+    step "$store: a new replica follows an old leader, leads old followers, and hands over to one of them"
+    upgrade r3
+    hand_over r1 r3
+    hand_over r3 r2
+
+    step "$store: the old leader is upgraded, and then the last old replica"
+    upgrade r2
+    upgrade r1
+
+    step "$store: both subscribers have every order once, and in one order"
+    : >"$work/enough"
+    for version in old new; do
+        finish_ok "$version-orders" 60
+        finish_ok "$version-gateway" 120
+    done
+    total=$(cat "$work"/*.sent | wc -l)
+    for audit in {old,new}-audit; do
+        await_number "$audit" "$total"
+        stop "$audit"
+        [[ $(count_events "$audit" topic_started) == 1 ]] || fail "$audit has seen more than a pause"
+    done
+    cut -d' ' -f4- "$work/old-audit.out" >"$work/orders"
+    for version in old new; do
+        accounts_for "$work/orders" "$version-audit"
+        grep "^$version-gateway " "$work/orders" | cmp - "$work/$version-gateway.sent" ||
+            fail "the topic has other orders than $version-gateway has submitted"
+    done
+
+    step "$store: so has each replica's journal"
+    for name in r1 r2 r3; do
+        await_journal "$work/$store/$name" orders "$total"
+        journal_is "$work/$store/$name" orders "$work/orders"
+    done
+    for name in r1 r2 r3; do
+        kill_hard "$name"
+    done
+done

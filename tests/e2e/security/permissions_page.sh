@@ -1,0 +1,3 @@
+#!/usr/bin/env bash
+# Follows docs/operate/PERMISSIONS.md.
+exec "$(dirname "$0")/../topics/topics_page.sh" ../operate/PERMISSIONS.md

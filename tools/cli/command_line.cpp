@@ -1,0 +1,269 @@
+#include "tools/cli/command_line.hpp"
+
+#include <algorithm>
+#include <cstdint>
+#include <optional>
+#include <string_view>
+#include <type_traits>
+
+#include <CLI/CLI.hpp>
+#include <fmt/format.h>
+
+#include "protocol/letter_case.hpp"
+#include "protocol/printable.hpp"
+#include "tools/cli/integer_option.hpp"
+
+namespace bowline::tools {
+
+Option Option::required() {
+    option_->required();
+    return *this;
+}
+
+Option Option::type_name(const std::string& name) {
+    option_->type_name(name);
+    return *this;
+}
+
+Option Option::default_str(const std::string& text) {
+    option_->default_str(text);
+    return *this;
+}
+
+Option Option::capture_default_str() {
+    option_->capture_default_str();
+    return *this;
+}
+
+Option Option::group(const std::string& name) {
+    option_->group(name);
+    return *this;
+}
+
+Option Option::excludes(const Option& other) {
+    option_->excludes(other.option_);
+    return *this;
+}
+
+Option Option::needs(const Option& other) {
+    option_->needs(other.option_);
+    return *this;
+}
+
+Option Option::delimiter(char between) {
+    option_->delimiter(between);
+    return *this;
+}
+
+Option Option::one_each_time() {
+    option_->allow_extra_args(false);
+    return *this;
+}
+
+Option Option::check(const TakeText& wrong) {
+    option_->check(wrong);
+    return *this;
+}
+
+Option Option::positive() {
+    option_->check(CLI::Validator(
+        [](std::string& text) {
+            double value = 0;
+            return CLI::detail::lexical_cast(text, value) && value > 0
+                       ? std::string()
+                       : fmt::format("must be a number above 0, not '{}'", text);
+        },
+        "POSITIVE"));
+    return *this;
+}
+
+Option Option::range(int min, int max) {
+    option_->check(CLI::Range(min, max));
+    return *this;
+}
+
+Option Option::range(unsigned min, unsigned max) {
+    option_->check(CLI::Range(min, max));
+    return *this;
+}
+
+std::vector<std::string> Option::names() const {
+    std::vector<std::string> names;
+    for (const std::string& name : option_->get_snames()) {
+        names.push_back("-" + name);
+    }
+    for (const std::string& name : option_->get_lnames()) {
+        names.push_back("--" + name);
+    }
+    return names;
+}
+
+std::string Option::positional_name() const { return option_->get_name(true); }
+
+bool Option::takes_value() const { return option_->get_type_size_max() > 0 && option_->get_expected_max() > 0; }
+
+std::string Option::value_name() const {
+    // CLI11 appends the validator's description after a colon.
+    const std::string type = option_->get_type_name();
+    return type.substr(0, type.find(':'));
+}
+
+std::string Option::default_text() const { return option_->get_default_str(); }
+
+std::string Option::group_name() const { return option_->get_group(); }
+
+std::string Option::help() const { return option_->get_description(); }
+
+Command Command::add_subcommand(const std::string& name, const std::string& help) {
+    return Command(*app_->add_subcommand(name, help));
+}
+
+Command Command::add_option_group(const std::string& name, const std::string& help) {
+    return Command(*app_->add_option_group(name, help));
+}
+
+template <typename Value>
+Option Command::add_option(const std::string& name, Value& value, const std::string& help) {
+    CLI::Option* const option = app_->add_option(name, value, help);
+    if constexpr (std::is_integral_v<Value>) {
+        option->transform(decimal<Value>());
+    } else if constexpr (!std::is_same_v<Value, std::string> && std::is_integral_v<typename Value::value_type>) {
+        option->transform(decimal<typename Value::value_type>());
+    }
+    return Option(*option);
+}
+
+template Option Command::add_option(const std::string&, std::string&, const std::string&);
+template Option Command::add_option(const std::string&, std::uint16_t&, const std::string&);
+template Option Command::add_option(const std::string&, unsigned&, const std::string&);
+template Option Command::add_option(const std::string&, std::uint64_t&, const std::string&);
+template Option Command::add_option(const std::string&, std::optional<int>&, const std::string&);
+template Option Command::add_option(const std::string&, std::vector<int>&, const std::string&);
+template Option Command::add_option(const std::string&, std::vector<unsigned>&, const std::string&);
+template Option Command::add_option(const std::string&, std::vector<std::string>&, const std::string&);
+
+Option Command::add_option_function(const std::string& name, const TakeText& take, const std::string& help) {
+    const auto taken = [name, take](const std::string& text) {
+        if (const std::string wrong = take(text); !wrong.empty()) {
+            throw CLI::ValidationError(name, wrong);
+        }
+    };
+    return Option(*app_->add_option_function<std::string>(name, taken, help));
+}
+
+Option Command::add_flag(const std::string& name, bool& value, const std::string& help) {
+    return Option(*app_->add_flag(name, value, help));
+}
+
+void Command::set_version_flag(const std::string& name, const std::function<std::string()>& text,
+                               const std::string& help) {
+    app_->set_version_flag(name, text, help);
+}
+
+void Command::require_option(int count) { app_->require_option(count); }
+
+void Command::require_subcommand(int count) { app_->require_subcommand(count); }
+
+void Command::fallthrough() { app_->fallthrough(); }
+
+void Command::footer(const std::string& text) { app_->footer(text); }
+
+void Command::callback(const std::function<void()>& call) { app_->callback(call); }
+
+std::string Command::name() const { return app_->get_name(); }
+
+std::string Command::help() const { return app_->get_description(); }
+
+std::string Command::footer() const { return app_->get_footer(); }
+
+std::vector<Option> Command::options() const {
+    std::vector<Option> found;
+    // An option group is an unnamed subcommand.
+    for (CLI::App* part : app_->get_subcommands([](const CLI::App* sub) { return sub->get_name().empty(); })) {
+        const std::vector<Option> more = Command(*part).options();
+        found.insert(found.begin(), more.begin(), more.end());
+    }
+    for (CLI::Option* option : app_->get_options()) {
+        if (!option->get_group().empty() && option != app_->get_help_ptr()) {
+            found.emplace_back(*option);
+        }
+    }
+    return found;
+}
+
+std::vector<Option> Command::options_handed_on() const {
+    CLI::App* const parent = app_->get_parent();
+    return app_->get_fallthrough() && parent != nullptr ? Command(*parent).options() : std::vector<Option>();
+}
+
+std::vector<Command> Command::subcommands() const {
+    std::vector<Command> found;
+    for (CLI::App* sub : app_->get_subcommands([](const CLI::App*) { return true; })) {
+        if (!sub->get_name().empty() && !sub->get_group().empty()) {
+            found.emplace_back(*sub);
+        }
+    }
+    return found;
+}
+
+Program::Program(const std::string& name, const std::string& help) : app_(std::make_unique<CLI::App>(help, name)) {
+    app_->ignore_case();  // in the names of subcommands, which inherit this
+    app_->option_defaults()->multi_option_policy(CLI::MultiOptionPolicy::Throw);
+}
+
+Program::~Program() = default;
+
+Command Program::root() const { return Command(*app_); }
+
+Result<void> Program::parse(int argc, const char* const* argv) {
+    const auto refused = [&](const std::string& message) {
+        return Error{Error::Kind::configuration,
+                     fmt::format("{} (see `{} --help`)", protocol::excerpt(message), called())};
+    };
+    // CLI11 reads `[a,b]` as a list, and recurses with a copy of the rest for each level of brackets.
+    constexpr std::ptrdiff_t kBracketsMax = 64;
+    for (int i = 1; i < argc; ++i) {
+        if (std::ranges::count(std::string_view(argv[i]), '[') > kBracketsMax) {
+            return refused(fmt::format("argument {} has more than {} opening brackets", i, kBracketsMax));
+        }
+    }
+    // For an unknown subcommand, CLI11 would only say that one is required.
+    const std::vector<Command> known = root().subcommands();
+    if (argc > 1 && argv[1][0] != '-' && std::none_of(known.begin(), known.end(), [&](const Command& sub) {
+            return protocol::same_word(sub.name(), argv[1]);
+        })) {
+        return refused(fmt::format("there is no subcommand '{}'", argv[1]));
+    }
+    try {
+        app_->parse(argc, argv);
+    } catch (const CLI::ParseError& error) {
+        if (error.get_exit_code() == static_cast<int>(CLI::ExitCodes::Success)) {
+            app_->exit(error);  // --help, --version
+            return {};
+        }
+        // Likewise for an unknown nested subcommand.
+        const auto chosen = app_->get_subcommands();
+        const auto left = chosen.empty() ? std::vector<std::string>() : chosen.front()->remaining();
+        if (error.get_exit_code() == static_cast<int>(CLI::ExitCodes::RequiredError) && !left.empty()) {
+            return refused(fmt::format("there is no '{}' here", left.front()));
+        }
+        // CLI11 lists them backwards.
+        if (const std::vector<std::string> extras = app_->remaining(true);
+            error.get_exit_code() == static_cast<int>(CLI::ExitCodes::ExtrasError) && extras.size() > 1) {
+            std::string text = "The following arguments were not expected:";
+            for (const std::string& extra : extras) {
+                text.append(" ").append(extra);
+            }
+            return refused(text);
+        }
+        return refused(error.what());
+    }
+    return {};
+}
+
+std::string Program::called() const {
+    const auto chosen = app_->get_subcommands();
+    return chosen.empty() ? app_->get_name() : app_->get_name() + " " + chosen.front()->get_name();
+}
+
+}  // namespace bowline::tools
