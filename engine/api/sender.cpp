@@ -9,7 +9,7 @@
 #include "engine/errors.hpp"
 #include "engine/state.hpp"
 #include "os/memory_limit.hpp"
-#include "topics/replicas/submitter.hpp"
+#include "topics/replicas/submit/submitter.hpp"
 
 namespace bowline {
 

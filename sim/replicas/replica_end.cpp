@@ -164,6 +164,7 @@ void ReplicaEnd::check() {
     for (auto& [topic, watching] : watching_) {
         check_replica(topic, watching);
     }
+    replication().check_invariants();
 }
 
 void ReplicaEnd::check_replica(const std::string& topic, Watching& watching) {
@@ -333,9 +334,9 @@ const char* ReplicaEnd::owed() const {
         if (leader == nullptr || leader->replicas() == nullptr || !leader->replicas()->leads(topic)) {
             return "finding a leader";
         }
-        if (!is_in_sync(topic) || replica.log().epoch() != record->epoch || !replica.log().is_showing() ||
-            replica.log().shown() != world_.oracles[topic].committed() ||
-            replica.log().shown() + 1 != replica.log().next()) {
+        if (!is_in_sync(topic) || replica.log().epoch() != record->epoch || !replica.log().shown().is_open() ||
+            replica.log().shown().last() != world_.oracles[topic].committed() ||
+            replica.log().shown().last() + 1 != replica.log().next()) {
             return "its replica";
         }
     }

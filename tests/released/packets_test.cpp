@@ -34,7 +34,7 @@
 #include "topics/common/frame_words.hpp"
 #include "topics/replicas/epochs.hpp"
 #include "topics/replicas/frames.hpp"
-#include "topics/replicas/summary.hpp"
+#include "topics/replicas/log/summary.hpp"
 #include "topics/replicas/words.hpp"
 
 namespace bowline::protocol::wire {

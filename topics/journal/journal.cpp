@@ -9,7 +9,7 @@
 #include "protocol/printable.hpp"
 #include "protocol/topics/names.hpp"
 #include "topics/journal/latest_values.hpp"
-#include "topics/replicas/state_file.hpp"
+#include "topics/replicas/log/state_file.hpp"
 
 namespace bowline::topics::journaling {
 

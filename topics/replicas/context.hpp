@@ -22,6 +22,19 @@ using protocol::topics::Frame;
 using protocol::topics::FrameKind;
 using topics::PeerIndex;
 
+/// How a node keeps one replicated topic.
+struct ReplicaSettings {
+    std::string topic;
+    std::vector<std::string> replicas;  ///< until there is a record
+    Duration failover_after = Duration::ms(250);
+    std::uint32_t in_sync_min = 0;  ///< 0: 1 of two replicas, and otherwise a majority
+    bool is_synced = true;          ///< otherwise it acknowledges what is in memory
+    std::uint32_t keys_max = 4096;
+    std::uint32_t history_bytes = 16U << 20U;  ///< of the committed messages. The private log has four times as much
+    Duration store_state_every = Duration::s(60);
+    Duration repair_wait = Duration::s(30);  ///< for a replica that may have messages which this one lacks
+};
+
 /// What replication needs from outside.
 struct Host {
     /// Zeros for the node's next topic; empty if there is no memory. They last until Publishing::Hooks::release.
@@ -66,6 +79,12 @@ struct Context {
     void serve_by(Time time) const { publishing.advance_deadline(time); }
     void tell(topics::Item::Kind kind, topics::Label label, std::uint64_t first, std::uint64_t second) const {
         items.push_back({.number = first, .second = second, .label = label, .peer = self(), .kind = kind});
+    }
+    void inform(const std::string& topic, const std::string& text) const {
+        host.log(protocol::LogLevel::info, "topic '" + topic + "': " + text);
+    }
+    void warn(const std::string& topic, const std::string& text) const {
+        host.log(protocol::LogLevel::warning, "topic '" + topic + "': " + text);
     }
 
     Host host;

@@ -182,4 +182,9 @@ void Replication::end() {
     std::ranges::for_each(replicas_, [](const auto& replica) { replica->end(); });
 }
 
+void Replication::check_invariants() const {
+    std::ranges::for_each(replicas_, &Replica::check_invariants);
+    std::ranges::for_each(submitters_, &Submitter::check_invariants);
+}
+
 }  // namespace bowline::topics::replicas

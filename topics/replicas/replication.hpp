@@ -30,6 +30,7 @@ public:
     /// Likewise. One whose topic is not closed yet.
     [[nodiscard]] Submitter* submitter_of(std::string_view topic) const { return submitter_with(hash_of(topic)); }
     [[nodiscard]] Figures figures() const;
+    [[nodiscard]] Context& context() { return node_; }
 
     /// Any thread, without the lock. The caller then wakes the owner.
     void answer(StoreAnswer answer);
@@ -52,6 +53,9 @@ public:
     void give_up();
     /// Call just before the journal is closed.
     void end();
+
+    /// Owner, without the lock.
+    void check_invariants() const;
 
 private:
     [[nodiscard]] Submitter* submitter_with(std::uint64_t key) const;

@@ -1,0 +1,37 @@
+#include "topics/replicas/leader/commit.hpp"
+
+#include <gtest/gtest.h>
+
+#include "../lone_replica.hpp"
+
+namespace bowline::topics::replicas::test {
+namespace {
+
+TEST(Commit, IsTheLeastAcknowledgementOfTheInSyncCopies) {
+    LoneReplica it;
+    ReplicaSet set(it.self);
+    RecordKeeper keeper(it.self, set);
+    it.store(keeper, LoneReplica::record_of(keeper));
+    it.begin_epoch();
+    it.self.set_leads(true);
+    const InSyncSet in_sync(it.self, set, keeper);
+    Commit commit(it.self, set, keeper, in_sync);
+    commit.begin_at(1);
+    it.append(5);
+    const auto after = [&](PeerIndex peer, const Status& status) {
+        it.hear(set, peer, status);
+        commit.advance();
+        commit.check_invariants();
+        return it.self.commit();
+    };
+    Status other_copy = LoneReplica::ack(5);
+    ++other_copy.copy;
+    EXPECT_EQ(after(LoneReplica::kB, LoneReplica::ack(9)), 0U);
+    EXPECT_EQ(after(LoneReplica::kC, other_copy), 0U);
+    EXPECT_EQ(after(LoneReplica::kC, LoneReplica::ack(5, 0)), 0U);
+    EXPECT_EQ(after(LoneReplica::kC, LoneReplica::ack(3)), 3U);
+    EXPECT_EQ(after(LoneReplica::kC, LoneReplica::ack(9)), 5U);
+}
+
+}  // namespace
+}  // namespace bowline::topics::replicas::test

@@ -1,0 +1,37 @@
+#include "topics/replicas/leader/submissions.hpp"
+
+#include <gtest/gtest.h>
+
+#include "../lone_replica.hpp"
+
+namespace bowline::topics::replicas::test {
+namespace {
+
+TEST(Submissions, ResumesASubmitterOnlyAfterALaterRoundIsConfirmed) {
+    LoneReplica it;
+    ReplicaSet set(it.self);
+    RecordKeeper keeper(it.self, set);
+    it.store(keeper, LoneReplica::record_of(keeper));
+    it.begin_epoch();
+    it.self.set_leads(true);
+    const InSyncSet in_sync(it.self, set, keeper);
+    Commit commit(it.self, set, keeper, in_sync);
+    Submissions submissions(it.self, commit, [] { return nullptr; });
+    commit.begin_at(1);
+    EXPECT_TRUE(submissions.on_frame(LoneReplica::kGateway, it.frame(FrameKind::submitter_join, {77})));
+    EXPECT_EQ(submissions.submitters_up(), 1U);
+    for (Status ack = LoneReplica::ack(0); ack.round < 2; ++ack.round) {
+        EXPECT_TRUE(it.take_sent().empty());
+        it.hear(set, LoneReplica::kB, ack);
+        it.hear(set, LoneReplica::kC, ack);
+        commit.advance();
+        submissions.serve();
+    }
+    EXPECT_EQ(it.take_sent().at(0).kind, FrameKind::resume);
+    submissions.end_leading();
+    EXPECT_EQ(it.take_sent().at(0).kind, FrameKind::resigned);
+    submissions.check_invariants();
+}
+
+}  // namespace
+}  // namespace bowline::topics::replicas::test

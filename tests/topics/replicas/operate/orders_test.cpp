@@ -1,0 +1,42 @@
+#include "topics/replicas/operate/orders.hpp"
+
+#include <memory>
+
+#include <gtest/gtest.h>
+
+#include "../lone_replica.hpp"
+
+namespace bowline::topics::replicas::test {
+namespace {
+
+TEST(Orders, AHandOverIsDoneOnceTheReplicaFollows) {
+    LoneReplica it;
+    ReplicaSet set(it.self);
+    RecordKeeper keeper(it.self, set);
+    it.store(keeper, LoneReplica::record_of(keeper));
+    it.begin_epoch();
+    it.self.set_leads(true);
+    Repair repair(it.node, it.self.settings(), it.self.log());
+    const Follower follower(it.self, set);
+    Leader leader(it.self, set, keeper, repair, [] { return nullptr; });
+    Trouble trouble(it.self, set, keeper, follower, repair);
+    Orders orders(it.self, set, keeper, repair, leader, trouble);
+    const auto hand_over = [&](const char* successor) {
+        auto order = std::make_shared<Order>(Order::Kind::hand_over, "orders", "", successor);
+        orders.take(it.now, order);
+        orders.serve(false);
+        orders.check_invariants();
+        return order;
+    };
+    it.hear(set, LoneReplica::kB, LoneReplica::ack(0));
+    EXPECT_TRUE(hand_over("c")->refusal.starts_with("'c' is down"));
+    const auto order = hand_over("b");
+    EXPECT_EQ(leader.hand_over().successor(), "b");
+    EXPECT_TRUE(hand_over("b")->refusal.starts_with("another request"));
+    EXPECT_FALSE(order->is_done);
+    orders.serve(true);
+    EXPECT_TRUE(order->is_done && order->refusal.empty());
+}
+
+}  // namespace
+}  // namespace bowline::topics::replicas::test

@@ -1,0 +1,28 @@
+#include "topics/replicas/operate/trouble.hpp"
+
+#include <gtest/gtest.h>
+
+#include "../lone_replica.hpp"
+
+namespace bowline::topics::replicas::test {
+namespace {
+
+TEST(Trouble, IsReportedOnlyOnceItHasLasted) {
+    LoneReplica it;
+    ReplicaSet set(it.self);
+    RecordKeeper keeper(it.self, set);
+    const Repair repair(it.node, it.self.settings(), it.self.log());
+    const Follower follower(it.self, set);
+    Trouble trouble(it.self, set, keeper, follower, repair);
+    keeper.on_answer(it.now, {.topic = "orders", .error = "unreachable"});
+    trouble.report();
+    EXPECT_EQ(trouble.reported(), "");
+    it.pass(Duration::s(1));
+    trouble.report();
+    EXPECT_TRUE(trouble.reported().ends_with("unreachable"));
+    EXPECT_TRUE(it.logged.ends_with("unreachable\n"));
+    trouble.check_invariants();
+}
+
+}  // namespace
+}  // namespace bowline::topics::replicas::test

@@ -1,0 +1,170 @@
+#include "topics/replicas/follower/follower.hpp"
+
+#include <algorithm>
+#include <cstring>
+#include <utility>
+#include <vector>
+
+namespace bowline::topics::replicas {
+
+using protocol::topics::RecordWord;
+
+void Follower::on_leader(Time now, PeerIndex peer) {
+    if (leader() != peer) {
+        following_.emplace(Following{.leader = peer});
+    }
+    heard_at_ = now;
+}
+
+void Follower::stop() {
+    if (following_ && following_->has_cursor) {
+        ask_leader(kFollowNothing);
+    }
+    following_.reset();
+}
+
+void Follower::ask_leader(std::uint64_t first) {
+    following_->serial = self_.next_serial();
+    following_->state = {};
+    following_->patience = std::max(following_->patience, std::min(self_.failover_after() * 2, Duration::s(1)));
+    following_->answer_by = self_.now() + following_->patience;
+    following_->has_cursor = first != kFollowNothing && first != kFollowState;
+    self_.send(following_->leader, FrameKind::follow, {following_->serial, first});
+}
+
+void Follower::serve() {
+    Following& following = *following_;
+    const Status& leader = *set_.at(following.leader)->status;
+    if (leader.has(Status::kExcludes)) [[unlikely]] {
+        following = {.leader = following.leader};
+        return;
+    }
+    // A leader ignores a node that is not on its list, and may put it there later.
+    if ((following.phase == Phase::asking || following.phase == Phase::opening) && following.answer_by <= self_.now() &&
+        !protocol::mutated(protocol::Mutant::r36_asks_once)) {
+        following.phase = Phase::new_leader;
+        following.patience = std::min(following.patience * 2, Duration::s(8));
+    }
+    if (following.phase == Phase::new_leader && leader.has(Status::kIsInEpoch)) {
+        following.phase = Phase::asking;
+        ask_leader(kFollowState);
+    }
+    if (following.phase == Phase::idle && following.has_cursor) {
+        ask_leader(kFollowNothing);
+    }
+    if (!log_.is_ready() || following.phase < Phase::matching ||
+        (following.phase == Phase::matching && !match_leader())) {
+        return;
+    }
+    const std::uint64_t goal = following.goal != 0 ? std::exchange(following.goal, 0) : log_.next();
+    if (goal != log_.next() || log_.epoch() != epoch_at(following.epochs, goal).epoch || log_.needs_change()) {
+        following.phase = Phase::idle;
+        return log_.change(steps_to(following.epochs, std::min(goal, log_.next()), goal));
+    }
+    if (following.phase == Phase::idle && log_.has_room()) {
+        const auto later = std::ranges::upper_bound(following.epochs, goal, {}, &Epoch::first);
+        following.epoch_end = later != following.epochs.end() ? later->first : UINT64_MAX;
+        following.phase = Phase::opening;
+        ask_leader(goal);
+    }
+    const std::uint64_t commit =
+        protocol::mutated(protocol::Mutant::r39_shows_uncommitted) ? log_.next() - 1 : leader.number;
+    self_.raise_commit(std::min(commit, log_.next() - 1));
+    log_.show(self_.now(), std::max(commit, self_.commit()));
+    if (!self_.has_caught_up() && log_.epoch() == self_.epoch() && log_.next() > leader.number) [[unlikely]] {
+        self_.on_caught_up();
+    }
+}
+
+bool Follower::match_leader() {
+    Following& following = *following_;
+    const std::uint64_t agreed = first_difference(log_.epochs(), log_.next(), following.epochs);
+    // Only a leader whose folder has gone back in time unnoticed can lack committed messages (R41).
+    following.is_refused = following.summary->history() == log_.summary().history() && agreed <= log_.committed() &&
+                           !protocol::mutated(protocol::Mutant::r41_truncates_committed);
+    if (following.is_refused) {
+        return false;
+    }
+    if (protocol::mutated(protocol::Mutant::r38_table_not_sent)) {
+        following.summary.emplace().begin_history(history_of(self_.epoch()), 1, 1);
+    }
+    log_.adopt(*std::move(following.summary));
+    following.summary.reset();
+    const std::uint64_t gap_end = std::exchange(following.gap_end, 0);
+    following.goal = agreed == log_.next() ? std::max(agreed, gap_end) : agreed;
+    if (protocol::mutated(protocol::Mutant::r36_no_truncation)) {
+        following.goal = log_.next();
+    }
+    following.phase = Phase::idle;
+    return true;
+}
+
+bool Follower::on_frame(const Frame& frame) {
+    Following& following = *following_;
+    const std::uint64_t word = topics::word_in(frame.bytes, 1);
+    if (frame.bytes.size() < 16 || topics::word_in(frame.bytes, 0) != following.serial) {
+        return frame.bytes.size() >= 16;
+    }
+    if (frame.kind == FrameKind::replica_start && word == kFollowNothing) {
+        following_.reset();
+    } else if (frame.kind == FrameKind::replica_start && following.phase == Phase::opening) {
+        following.phase = Phase::reading;
+        following.log = frame.topic;
+        from_leader_.expect(log_.next());
+    } else if (frame.kind == FrameKind::replica_state && following.phase == Phase::asking) {
+        following.answer_by = self_.now() + following.patience;
+        if (const std::optional<std::vector<std::byte>> state = following.state.take(frame)) {
+            WordReader in(*state);
+            following.epochs = in.epochs();
+            following.summary = Summary::read(in);
+            if (!in.is_sound() || following.epochs.empty() || following.epochs.back().epoch != self_.epoch() ||
+                !std::ranges::is_sorted(following.epochs, {}, &Epoch::first) ||
+                following.summary->history() != history_of(self_.epoch())) {
+                return false;
+            }
+            following.phase = Phase::matching;
+        }
+    }
+    return true;
+}
+
+/// It stops at the end of an epoch, at a gap, and if the journal is too far behind. serve() then asks again.
+[[gnu::flatten]] bool Follower::on_records(const Frame& frame) {
+    Following& following = *following_;
+    bool is_sound = from_leader_.take(frame);
+    topics::Topic* const stage = log_.is_ready() ? &log_.stage() : nullptr;
+    const std::size_t size_max = self_.settings().history_bytes / dataplane::topics::kSegments - RecordWord::kBytes;
+    while (from_leader_.has_next()) {
+        const std::byte* const record = from_leader_.record();
+        const RecordWord word = record != nullptr ? protocol::topics::word_of(record) : RecordWord();
+        is_sound = is_sound && word.size() <= size_max;
+        const bool fits =
+            stage != nullptr && record != nullptr && is_sound && from_leader_.number() < following.epoch_end;
+        std::byte* const to = fits ? node_.publishing.reserve(*stage, word) : nullptr;
+        if (to == nullptr) [[unlikely]] {
+            following.phase = Phase::idle;
+            if (record == nullptr && protocol::mutated(protocol::Mutant::r38_gap_forgets)) {
+                following.goal = from_leader_.gap_end();
+            } else if (record == nullptr) {  // only the leader's summary tells who has submitted those messages
+                following.gap_end = from_leader_.gap_end();
+                following.phase = Phase::new_leader;
+            }
+            break;
+        }
+        std::memcpy(to + RecordWord::kBytes, record + RecordWord::kBytes, word.size() - RecordWord::kBytes);
+        node_.publishing.commit_record(*stage, word, std::nullopt);
+        from_leader_.pop(word.size());
+    }
+    node_.host.wake();
+    node_.serve_by(Time());
+    return is_sound;
+}
+
+void Follower::check_invariants() const {
+    if (following_) {
+        BOWLINE_CHECK(!self_.leads() && set_.at(following_->leader) != nullptr && set_.at(following_->leader)->status);
+        BOWLINE_CHECK(following_->phase < Phase::matching || following_->epochs.back().epoch == self_.epoch());
+    }
+}
+
+}  // namespace bowline::topics::replicas

@@ -1,0 +1,72 @@
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+
+#include "topics/replicas/leader/in_sync_set.hpp"
+
+namespace bowline::topics::replicas {
+
+/// Where a submission is committed: a leader moves the commit mark to the last message that every in-sync replica has
+/// acknowledged in its epoch (R33). The same acknowledgements confirm its *rounds*, which prove that it still leads.
+class Commit {
+public:
+    Commit(LocalReplica& self, const ReplicaSet& set, const RecordKeeper& keeper, const InSyncSet& in_sync)
+        : self_(self), set_(set), keeper_(keeper), in_sync_(in_sync) {}
+
+    /// The first number of the leader's epoch; 0 until the log has been told to begin that.
+    [[nodiscard]] std::uint64_t first() const { return first_; }
+    [[nodiscard]] bool has_committed_inherited() const { return has_committed_inherited_; }
+    [[nodiscard]] std::uint64_t round() const { return round_; }
+    [[nodiscard]] bool is_confirmed(std::uint64_t round) const {
+        return has_committed_inherited_ && confirmed_round_ >= round;
+    }
+
+    void begin_at(std::uint64_t first) {
+        first_ = first;
+        confirmed_round_ = 0;
+        has_committed_inherited_ = false;
+    }
+    std::uint64_t begin_round() { return ++round_; }
+    /// Needs LocalReplica::is_leading_log().
+    void advance() {
+        const Record& record = *keeper_.record();
+        std::uint64_t mark = self_.log().stored();
+        std::uint64_t round = round_;
+        const auto acknowledges = [&](const Member& member) {
+            const Status* const ack = in_sync_.ack_of(member);
+            mark = ack != nullptr ? std::min(mark, ack->number) : mark;
+            round = ack != nullptr ? std::min(round, ack->round) : round;
+            return ack != nullptr || member.name == self_.name();
+        };
+        if (record.in_sync.size() < set_.in_sync_min() || !std::ranges::all_of(record.in_sync, acknowledges) ||
+            (!protocol::mutated(protocol::Mutant::r33_joiner_not_awaited) &&
+             !std::ranges::all_of(in_sync_.asked(), acknowledges))) {
+            return;
+        }
+        for (const Member& member : in_sync_.joining()) {
+            const Other* const other = set_.named(member.name);
+            mark = in_sync_.asked().empty() && other->member() == member ? std::min(mark, other->status->number) : mark;
+        }
+        self_.raise_commit(mark);
+        confirmed_round_ = round;
+        has_committed_inherited_ = self_.commit() + 1 >= first_;
+    }
+
+    void check_invariants() const {
+        BOWLINE_CHECK(confirmed_round_ <= round_);
+        BOWLINE_CHECK(!has_committed_inherited_ || (self_.leads() && self_.commit() + 1 >= first_));
+    }
+
+private:
+    LocalReplica& self_;
+    const ReplicaSet& set_;
+    const RecordKeeper& keeper_;
+    const InSyncSet& in_sync_;
+    std::uint64_t first_ = 0;
+    std::uint64_t round_ = 0;
+    std::uint64_t confirmed_round_ = 0;
+    bool has_committed_inherited_ = false;
+};
+
+}  // namespace bowline::topics::replicas

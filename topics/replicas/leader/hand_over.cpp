@@ -1,0 +1,70 @@
+#include "topics/replicas/leader/hand_over.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include <fmt/format.h>
+
+namespace bowline::topics::replicas {
+
+const Other* HandOver::best_successor(bool needs_submitters) const {
+    const Other* best = nullptr;
+    for (const Member& member : keeper_.record()->in_sync) {
+        const Other* const other = set_.present(member);
+        if (other != nullptr && set_.is_available(*other) && other->status->log_end > self_.commit() &&
+            (!needs_submitters || other->status->has(Status::kHasSubmitters)) &&
+            (best == nullptr || other->status->log_end > best->status->log_end)) {
+            best = other;
+        }
+    }
+    return best;
+}
+
+void HandOver::begin_leading(Time now) {
+    reached_at_ = advanced_at_ = now;
+    stored_ = 0;
+    damages_ = repair_.damages();
+}
+
+void HandOver::ask(const Other& successor, const char* why) {
+    successor_ = successor.name;
+    asked_until_ = self_.now() + self_.patience();
+    self_.inform(fmt::format("this node asks '{}' to take over, because {}", successor.name, why));
+}
+
+void HandOver::serve(bool has_submitters) {
+    const Time now = self_.now();
+    const ReplicaLog& log = self_.log();
+    if (self_.is_leading_log() && (std::exchange(stored_, log.stored()) != stored_ || stored_ + 1 == log.next())) {
+        advanced_at_ = now;
+    }
+    const Other* const reachable = has_submitters ? nullptr : best_successor(true);
+    if (reachable == nullptr || protocol::mutated(protocol::Mutant::r40_unreachable_stays)) {
+        reached_at_ = now;
+    }
+    const Other* const best = best_successor();
+    if (asked_until_ <= now) {
+        successor_.clear();
+    }
+    if (best == nullptr || !successor_.empty()) {
+        return;
+    }
+    const auto objects = [this](const Other& other) {
+        return set_.says(other, Status::kExcludes) && set_.is_available(other) &&
+               keeper_.record()->is_in_sync(other.member());
+    };
+    if (self_.is_stopping()) {
+        ask(*best, "it is stopping");
+    } else if (const Other* const objector = set_.find(objects)) {
+        ask(*objector, "the rules of that node do not let this one publish the topic");
+    } else if (std::exchange(damages_, repair_.damages()) != repair_.damages() ||
+               (!best->status->has(Status::kRepairs) && repair_.is_waiting())) {  // 0.4.0 can only take over
+        ask(*best, "its journal is damaged");
+    } else if (log.has_failed() || now >= advanced_at_ + std::max(self_.patience(), Duration::s(1))) {
+        ask(*best, "its disk takes no messages");
+    } else if (now >= reached_at_ + self_.patience()) {
+        ask(*reachable, "no submitter reaches this node");
+    }
+}
+
+}  // namespace bowline::topics::replicas

@@ -1,0 +1,47 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "topics/replicas/record/record_keeper.hpp"
+#include "topics/replicas/repair/repair.hpp"
+
+namespace bowline::topics::replicas {
+
+/// Decides when a leader asks another replica to take over (R40).
+class HandOver {
+public:
+    HandOver(const LocalReplica& self, const ReplicaSet& set, const RecordKeeper& keeper, const Repair& repair)
+        : self_(self), set_(set), keeper_(keeper), repair_(repair) {}
+
+    /// The one that is being asked, or an empty string.
+    [[nodiscard]] const std::string& successor() const { return successor_; }
+    [[nodiscard]] const Other* best_successor(bool needs_submitters = false) const;
+
+    void begin_leading(Time now);
+    void end_leading() { successor_.clear(); }
+    void serve(bool has_submitters);
+    void ask(const Other& successor, const char* why);
+    void excuse(Duration pause) {
+        self_.excuse(reached_at_, pause);
+        self_.excuse(advanced_at_, pause);
+    }
+
+    void check_invariants() const {
+        BOWLINE_CHECK(successor_.empty() || (self_.leads() && successor_ != self_.name()));
+    }
+
+private:
+    const LocalReplica& self_;
+    const ReplicaSet& set_;
+    const RecordKeeper& keeper_;
+    const Repair& repair_;
+    std::string successor_;
+    Time asked_until_;
+    Time reached_at_;   ///< when it last had a submitter, or no follower had
+    Time advanced_at_;  ///< when its own disk last had everything, or synced more
+    std::uint64_t stored_ = 0;
+    std::uint64_t damages_ = 0;  ///< that had been found when it took over
+};
+
+}  // namespace bowline::topics::replicas

@@ -1,0 +1,55 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "topics/replicas/record/record_keeper.hpp"
+
+namespace bowline::topics::replicas {
+
+/// A leader's changes to the in-sync set: who joins it, and who is evicted (R34).
+class InSyncSet {
+public:
+    InSyncSet(const LocalReplica& self, ReplicaSet& set, RecordKeeper& keeper)
+        : self_(self), set_(set), keeper_(keeper) {}
+
+    /// To be added, by swaps whose outcome is not known.
+    [[nodiscard]] const std::vector<Member>& asked() const { return asked_; }
+    /// Commits wait for these, so that they can reach the commit mark.
+    [[nodiscard]] const std::vector<Member>& joining() const { return joining_; }
+    /// The status of a follower that acknowledges this epoch with that copy, or nullptr.
+    [[nodiscard]] const Status* ack_of(const Member& member) const;
+    [[nodiscard]] bool is_failing(const Member& member) const;
+
+    void begin_leading(Time now);
+    void end_leading() { asked_ = joining_ = {}; }
+    /// `round`: the leader's latest.
+    void serve(std::uint64_t round, bool is_heartbeat);
+    /// Each swap that it has asked for has taken effect, or never will.
+    void on_later_record() { asked_.clear(); }
+    void stop_joining(const std::string& name) {
+        std::erase_if(joining_, [&](const Member& it) { return it.name == name; });
+    }
+    void on_removed(const std::string& name) { join_marks_.erase(name); }
+    void excuse(Duration pause) { self_.excuse(leading_since_, pause); }
+
+    void check_invariants() const {
+        BOWLINE_CHECK(self_.leads() || (asked_.empty() && joining_.empty()));
+        BOWLINE_CHECK(joining_.size() <= set_.others().size());
+    }
+
+private:
+    void ask_for_swap(const std::vector<Member>& added);
+
+    const LocalReplica& self_;
+    ReplicaSet& set_;
+    RecordKeeper& keeper_;
+    Time leading_since_;
+    std::vector<Member> asked_;
+    std::vector<Member> joining_;
+    std::map<std::string, std::uint64_t> join_marks_;  ///< the commit mark at each follower's last heartbeat
+};
+
+}  // namespace bowline::topics::replicas

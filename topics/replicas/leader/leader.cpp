@@ -1,0 +1,119 @@
+#include "topics/replicas/leader/leader.hpp"
+
+#include <utility>
+
+#include <fmt/format.h>
+
+namespace bowline::topics::replicas {
+
+void Leader::begin(Time now) {
+    self_.set_leads(true);
+    in_sync_.begin_leading(now);
+    hand_over_.begin_leading(now);
+}
+
+void Leader::begin_epoch() {
+    if (log_.summary().history() != history_of(self_.epoch())) {
+        log_.begin_history(self_.epoch());
+    }
+    commit_.begin_at(log_.next());
+    self_.on_caught_up();
+    log_.change({{self_.epoch(), commit_.first()}});
+    self_.inform(fmt::format("this node leads from message {} on, in epoch {:016x}", commit_.first(), self_.epoch()));
+}
+
+void Leader::serve(bool is_heartbeat) {
+    if (commit_.first() == 0 && log_.is_ready()) {
+        begin_epoch();
+    }
+    if (self_.is_leading_log()) {
+        commit_.advance();
+        log_.show(self_.now(), self_.commit());
+        ShownTopic& shown = log_.shown();
+        if (commit_.has_committed_inherited() && shown.is_open() && shown.last() + 1 >= commit_.first()) {
+            shown.announce(self_.now(), self_.epoch());
+            if (!std::exchange(is_announced_, true)) {
+                node_.tell(topics::Item::Kind::leading, log_.label(), commit_.first(), self_.epoch());
+            }
+        }
+        submissions_.serve();
+    }
+    in_sync_.serve(commit_.round(), is_heartbeat);
+    hand_over_.serve(submissions_.submitters_up() != 0);
+}
+
+void Leader::step_down() {
+    if (!self_.leads()) {
+        return;
+    }
+    std::ranges::for_each(set_.others(), [this](const Other& other) { drop(other); });
+    submissions_.end_leading();
+    if (!protocol::mutated(protocol::Mutant::r39_deposed_untold)) {
+        log_.shown().resign(self_.now());
+    }
+    if (std::exchange(is_announced_, false)) {
+        node_.tell(topics::Item::Kind::deposed, log_.label(), 0, self_.epoch());
+    }
+    self_.inform("this node does not lead any more");
+    in_sync_.end_leading();
+    hand_over_.end_leading();
+    commit_.begin_at(0);
+    self_.set_leads(false);
+}
+
+bool Leader::on_follow(PeerIndex peer, const Frame& frame) {
+    if (!self_.is_leading_log()) {
+        return true;
+    }
+    const std::uint64_t serial = topics::word_in(frame.bytes, 0);
+    const std::uint64_t first = topics::word_in(frame.bytes, 1);
+    stop_serving(peer);
+    if (first == kFollowState) {
+        WordWriter state;
+        state.add(log_.epochs());
+        log_.summary().write(state);
+        node_.send_in_pieces(peer, FrameKind::replica_state, self_.key(), self_.epoch(), serial,
+                             std::move(state.bytes));
+    } else if (first != kFollowNothing && first <= log_.next()) {
+        self_.send(peer, FrameKind::replica_start, {serial, first}, log_.stage().id);
+        log_.run_cursor(peer, first);
+        cursors_[peer] = {log_.stage().id, serial};
+    }
+    return first <= log_.next() || first == kFollowState;
+}
+
+/// The follower is told, because the topic's number may soon stand for another log.
+void Leader::stop_serving(PeerIndex peer) {
+    if (const auto cursor = cursors_.extract(peer)) {
+        node_.outbox.halt(peer, cursor.mapped().log);
+        self_.send(peer, FrameKind::replica_start, {cursor.mapped().serial, kFollowNothing});
+    }
+}
+
+void Leader::drop(const Other& other, bool bars) {
+    in_sync_.stop_joining(other.name);
+    if (other.peer && cursors_.contains(*other.peer)) {
+        if (bars) {
+            node_.outbox.set_barred(*other.peer, cursors_[*other.peer].log, true);
+        }
+        stop_serving(*other.peer);
+    }
+}
+
+void Leader::on_new_stream(PeerIndex peer) {
+    submissions_.on_new_stream(peer);
+    cursors_.erase(peer);
+    if (const Other* const other = set_.at(peer)) {
+        drop(*other);
+    }
+}
+
+void Leader::check_invariants() const {
+    BOWLINE_CHECK(self_.leads() || (cursors_.empty() && !is_announced_ && commit_.first() == 0));
+    in_sync_.check_invariants();
+    commit_.check_invariants();
+    submissions_.check_invariants();
+    hand_over_.check_invariants();
+}
+
+}  // namespace bowline::topics::replicas

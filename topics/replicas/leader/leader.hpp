@@ -1,0 +1,68 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+
+#include "topics/replicas/leader/hand_over.hpp"
+#include "topics/replicas/leader/submissions.hpp"
+
+namespace bowline::topics::replicas {
+
+/// A replica's time as the leader: it begins the epoch, sends its log to the followers, and sequences the parts beside
+/// it.
+class Leader {
+public:
+    Leader(LocalReplica& self, ReplicaSet& set, RecordKeeper& keeper, const Repair& repair,
+           Submissions::FindSubmitter own)
+        : self_(self),
+          set_(set),
+          in_sync_(self, set, keeper),
+          commit_(self, set, keeper, in_sync_),
+          submissions_(self, commit_, std::move(own)),
+          hand_over_(self, set, keeper, repair) {}
+
+    [[nodiscard]] std::uint64_t round() const { return commit_.round(); }
+    [[nodiscard]] InSyncSet& in_sync() { return in_sync_; }
+    [[nodiscard]] Submissions& submissions() { return submissions_; }
+    [[nodiscard]] const Submissions& submissions() const { return submissions_; }
+    [[nodiscard]] HandOver& hand_over() { return hand_over_; }
+    [[nodiscard]] const HandOver& hand_over() const { return hand_over_; }
+
+    /// This process has won the present epoch.
+    void begin(Time now);
+    /// Only while it leads.
+    void serve(bool is_heartbeat);
+    /// Does nothing unless it leads.
+    void step_down();
+    /// A follower's request. False if it is malformed.
+    bool on_follow(PeerIndex peer, const Frame& frame);
+    /// That replica gets no more messages, and commits do not wait for it to join. With `bars`, that holds at once.
+    void drop(const Other& other, bool bars = false);
+    /// Call before the replica set hears of it.
+    void on_new_stream(PeerIndex peer);
+
+    void check_invariants() const;
+
+private:
+    /// A follower's, in the stage.
+    struct Cursor {
+        protocol::topics::TopicId log = 0;
+        std::uint64_t serial = 0;  ///< of its request
+    };
+
+    void begin_epoch();
+    void stop_serving(PeerIndex peer);
+
+    LocalReplica& self_;
+    const ReplicaSet& set_;
+    Context& node_ = self_.node();
+    ReplicaLog& log_ = self_.log();
+    InSyncSet in_sync_;
+    Commit commit_;
+    Submissions submissions_;
+    HandOver hand_over_;
+    std::map<PeerIndex, Cursor> cursors_;
+    bool is_announced_ = false;  ///< to the application
+};
+
+}  // namespace bowline::topics::replicas

@@ -1,0 +1,59 @@
+#pragma once
+
+#include <atomic>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <utility>
+
+#include "topics/common/holes.hpp"
+#include "topics/journal/journal.hpp"
+#include "topics/replicas/context.hpp"
+
+namespace bowline::topics::replicas {
+
+/// A replica's log in the journal. Only the journal's writing thread may use the writer.
+struct ReplicaFiles {
+    Context& node;
+    journaling::Journal& journal;
+    std::weak_ptr<journal::Writer> writer;
+    std::shared_ptr<topics::Holes> holes = std::make_shared<topics::Holes>();  ///< that replays have found
+};
+
+/// Work on a replica's files. The journal's writing thread tries it once, and a later poll takes the outcome.
+template <typename Value>
+class FileJob {
+public:
+    using Work = std::function<journal::Outcome<Value>(journal::Disk&, journal::Writer&)>;
+
+    [[nodiscard]] bool is_running() const { return shared_ != nullptr; }
+    /// The outcome of one that is running is dropped.
+    void start(const ReplicaFiles& files, Work work) {
+        shared_ = std::make_shared<Shared>();
+        files.journal.post([shared = shared_, work = std::move(work), writer = files.writer,
+                            &disk = files.journal.disk(), &bells = files.node.publishing.journal_bells()] {
+            shared->outcome.emplace(work(disk, *writer.lock()));
+            shared->is_done = true;
+            bells.has_news = true;
+            return true;
+        });
+        files.node.host.wake();
+    }
+    /// Nothing until it is done.
+    [[nodiscard]] std::optional<journal::Outcome<Value>> take() {
+        if (shared_ == nullptr || !shared_->is_done) {
+            return std::nullopt;
+        }
+        return std::move(std::exchange(shared_, nullptr)->outcome);
+    }
+
+private:
+    struct Shared {
+        std::optional<journal::Outcome<Value>> outcome;
+        std::atomic<bool> is_done{false};
+    };
+
+    std::shared_ptr<Shared> shared_;
+};
+
+}  // namespace bowline::topics::replicas

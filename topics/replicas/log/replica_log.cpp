@@ -1,0 +1,298 @@
+#include "topics/replicas/log/replica_log.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "protocol/mutant.hpp"
+#include "protocol/printable.hpp"
+#include "topics/replicas/log/discarded.hpp"
+
+namespace bowline::topics::replicas {
+
+using protocol::topics::RecordWord;
+using topics::JournalLink;
+using topics::Topic;
+
+ReplicaLog::ReplicaLog(Context& node, const ReplicaSettings& settings, journaling::Journal& journal, OpenedCopy opened)
+    : node_(node),
+      settings_(settings),
+      files_{node, journal, opened.writer},
+      path_(files_.writer.lock()->path()),
+      keeper_(files_, opened, settings.store_state_every),
+      summary_(std::move(opened.summary)),
+      epochs_(epochs_in(files_.writer.lock()->epochs())),
+      next_(files_.writer.lock()->end()),
+      committed_number_(opened.committed) {
+    for (const journal::Epoch& epoch : files_.writer.lock()->epochs()) {
+        stored_epoch_ = std::max(stored_epoch_, epoch.id != journaling::kNoLeaderYet ? epoch.id : 0);
+    }
+}
+
+std::uint64_t ReplicaLog::stored() const {
+    return settings_.is_synced && !protocol::mutated(protocol::Mutant::r33_unsynced_acks)
+               ? stage_->journal->synced.load()
+               : next() - 1;
+}
+
+std::string ReplicaLog::trouble() const {
+    if (has_failed() || lacks_memory_) {
+        return has_failed() ? failure_ : "there is no memory or topic number for its log";
+    }
+    if (!keeper_.is_established() && keeper_.fault() != nullptr) {
+        return keeper_.fault()->message;
+    }
+    if (jobs_->is_blocked) {
+        return "its disk is full or busy, so it cannot begin the leader's epoch; make room in " + path_;
+    }
+    return stage_ != nullptr && stage_->journal->state != JournalLink::State::writing ? stage_->journal->error() : "";
+}
+
+// — what is committed —
+
+CommitPoint ReplicaLog::point_at(std::uint64_t number) const {
+    return number != 0 && !epochs_.empty() ? CommitPoint{summary_.history(), number, epoch_at(epochs_, number).epoch}
+                                           : CommitPoint();
+}
+
+CommitPoint ReplicaLog::durable_commit_point() const {
+    const bool is_known = is_ready() && !must_store_summary_;
+    return point_at(is_known ? std::min(committed_number_, stage_->journal->synced.load()) : 0);
+}
+
+void ReplicaLog::learn(const CommitPoint& point) {
+    if (point.history == summary_.history() && contains(epochs_, next(), point)) {
+        committed_number_ = std::max(committed_number_, point.number);
+    }
+}
+
+// — the files —
+
+/// A job that meets a full or busy disk is repeated, so it drops each step that it has done.
+void ReplicaLog::post(Change change) {
+    jobs_->is_pending = true;
+    files_.journal.post([change = std::move(change), jobs = jobs_, kept = files_.writer, &disk = files_.journal.disk(),
+                         &bells = node_.publishing.journal_bells()]() mutable {
+        journal::Writer& writer = *kept.lock();
+        const auto take_steps = [&]() -> journal::Outcome<void> {
+            if (change.aside_for != 0) {
+                BOWLINE_TRY(keep_discarded(disk, writer, change.steps.front().first, change.aside_for));
+                change.aside_for = 0;
+            }
+            for (; !change.steps.empty(); change.steps.erase(change.steps.begin())) {
+                BOWLINE_TRY(writer.begin_epoch(change.steps.front().epoch, change.steps.front().first));
+            }
+            if (change.store) {
+                BOWLINE_TRY(change.store(disk, writer));
+            }
+            return {};
+        };
+        const journal::Outcome<void> outcome = take_steps();
+        jobs->is_blocked = outcome.may_pass() && !writer.fault();
+        if (jobs->is_blocked) {
+            return false;
+        }
+        if (!outcome) {
+            jobs->failure = outcome.fault().message;
+            jobs->has_failed = true;
+        }
+        jobs->is_pending = false;
+        bells.has_news = true;
+        return true;
+    });
+    node_.host.wake();
+}
+
+void ReplicaLog::end() {
+    keeper_.store(durable_commit_point(), true);
+    if (change_ == nullptr && !must_store_summary_ && !has_failed()) {
+        keeper_.store_at_end(summary_);
+    }
+}
+
+void ReplicaLog::notice_failure() {
+    if (jobs_->has_failed) {
+        failure_ = jobs_->failure;
+    } else if (stage_ != nullptr && stage_->journal->state == JournalLink::State::failed) {
+        failure_ = stage_->journal->error();
+    } else if (holes().has_failed()) {
+        failure_ = holes().failure();
+    } else if (keeper_.fault() != nullptr && !keeper_.fault()->may_pass()) {
+        failure_ = keeper_.fault()->message;
+    } else {
+        return;
+    }
+    shown_.close();
+}
+
+void ReplicaLog::continue_change() {
+    if (!change_->is_posted && stage_->phase == Topic::Phase::closed) {
+        stage_ = nullptr;
+        post(*change_);
+        change_->is_posted = true;
+    } else if (change_->is_posted && !jobs_->is_pending && !jobs_->has_failed) {
+        for (const Epoch& step : change_->steps) {
+            add_epoch(epochs_, step);
+            stored_epoch_ = std::max(stored_epoch_, step.epoch);
+            next_ = step.first;
+        }
+        if (change_->store) {
+            keeper_.on_stored();
+        }
+        change_.reset();
+        shown_.on_files_changed();
+    }
+}
+
+void ReplicaLog::serve(Time now) {
+    shown_.drop_closed();
+    next_ = next();
+    keeper_.collect(now);
+    if (!has_failed()) {
+        notice_failure();
+    }
+    if (has_failed()) {
+        return;
+    }
+    if (change_ != nullptr) {
+        continue_change();
+    }
+    if (stage_ == nullptr && change_ == nullptr && keeper_.is_established()) {
+        open_stage(now);
+    }
+    if (change_ == nullptr && !must_store_summary_) {
+        keeper_.store_if_due(now, summary_);
+    }
+    if (!is_ready()) {
+        return;
+    }
+    // A restart derives the summary again from there. But on a full disk, only retention can make room to store it.
+    const bool is_stuck = keeper_.fault() != nullptr && keeper_.fault()->kind == journal::Fault::Kind::full;
+    stage_->journal->keep_from = (is_stuck && !must_store_summary_ ? summary_.number() : keeper_.durable_number()) + 1;
+    shown_.restore_keys();
+}
+
+// — the stage —
+
+Topic* ReplicaLog::add_topic(Time now, topics::TopicSettings settings, std::uint64_t epoch, JournalLink& link) {
+    link.is_of_replica = true;
+    link.holes = files_.holes;
+    settings.has_timestamps = true;
+    const std::span<std::byte> memory =
+        node_.publishing.next_id() ? node_.host.allocate(settings_.topic, settings) : std::span<std::byte>();
+    lacks_memory_ = memory.empty();
+    if (lacks_memory_) {
+        return nullptr;
+    }
+    Topic& topic = node_.publishing.add(now, settings_.topic, std::move(settings), memory, epoch, {.link = &link});
+    node_.host.adopt(topic);
+    label_ = topic.label;
+    return &topic;
+}
+
+void ReplicaLog::open_stage(Time now) {
+    auto link = std::make_unique<JournalLink>(node_.publishing.journal_bells(), Epochs(), next_, false);
+    link->keep_from = keeper_.durable_number() + 1;
+    stage_ = add_topic(
+        now,
+        {.shape = {.history_bytes = 4 * settings_.history_bytes}, .hold_for = {}, .role = topics::Role::replica_log},
+        journaling::kNoLeaderYet, *link);
+    if (stage_ != nullptr) {
+        files_.journal.attach(std::move(link), path_, stage_->writer.view(), files_.writer.lock(),
+                              stage_->writer.view());
+        shown_.attach(*stage_);
+    }
+}
+
+void ReplicaLog::change(Epochs steps) {
+    const std::uint64_t first = steps.front().first;
+    const bool leaves_gap = steps.back().first > next();
+    shown_.detach(first);
+    if (first <= shown_.last() || (leaves_gap && summary_.number() > shown_.last())) {
+        shown_.close();
+    }
+    truncations_ += first < next() ? 1U : 0U;
+    change_ = std::make_unique<Change>(Change{.steps = std::move(steps)});
+    if (std::exchange(has_new_history_, false) && first < next()) {
+        change_->aside_for = summary_.history();
+        node_.warn(settings_.topic,
+                   fmt::format("the forced leader lacks this replica's messages {} to {}, so they are "
+                               "moved to the journal {}",
+                               first, next() - 1, protocol::printable(discarded_journal(path_, summary_.history()))));
+    }
+    if (std::exchange(must_store_summary_, false) || leaves_gap) {
+        change_->store = keeper_.make_store(summary_);
+    }
+    node_.publishing.close(*stage_);
+}
+
+void ReplicaLog::adopt(Summary summary) {
+    if (summary.history() != summary_.history()) {
+        shown_.on_new_history();
+        committed_number_ = 0;
+        must_store_summary_ = has_new_history_ = true;
+    } else if (summary.number() <= summary_.number()) {
+        return;
+    }
+    summary_ = std::move(summary);
+    keeper_.store_soon();
+}
+
+void ReplicaLog::begin_history(std::uint64_t epoch) {
+    // A forced leader may have messages that differ from committed ones. A counter that has overflowed changes nothing.
+    const std::uint64_t known = std::max(summary_.number(), committed_number_);
+    const std::uint64_t agreed = epoch == history_of(epoch) ? next() : std::min(known + 1, next());
+    summary_.begin_history(history_of(epoch), agreed, next());
+    shown_.on_new_history();
+    must_store_summary_ = true;
+}
+
+void ReplicaLog::run_cursor(PeerIndex peer, std::uint64_t first) const {
+    node_.outbox.set_barred(peer, stage_->id, false);
+    node_.outbox.run(peer, stage_->id, stage_->serial(), stage_->writer.view(),
+                     {.first = first,
+                      .wants_replay = true,
+                      .replay = &stage_->journal->reader(peer, std::pmr::new_delete_resource()).queue});
+}
+
+// — the shown topic —
+
+void ReplicaLog::open_shown(Time now, std::uint64_t commit) {
+    const std::uint64_t first = shown_.next_first(next());
+    if (first == 0 || first > next() || first > stage_->journal->written + 1) {
+        return;  // subscribers read what is older from the files
+    }
+    constexpr std::uint32_t kTrailerMax = RecordWord::kStampBytes + protocol::topics::Submission::kBytesMax;
+    auto link = std::make_unique<JournalLink>(node_.publishing.journal_bells(), summary_.histories(), first, false);
+    link->has_restored_values = !summary_.may_have_keys();
+    Topic* const topic =
+        add_topic(now,
+                  {.shape = {settings_.history_bytes, settings_.keys_max, kKeyedMessageMax + kTrailerMax},
+                   .hold_for = {},
+                   .role = topics::Role::replicated},
+                  summary_.history(), *link);
+    if (topic != nullptr) {
+        files_.journal.attach(std::move(link), path_, topic->writer.view());
+        shown_.open(*topic, *stage_, commit);
+    }
+}
+
+void ReplicaLog::show(Time now, std::uint64_t commit) {
+    committed_number_ = std::max(committed_number_, std::min(commit, next() - 1));
+    if (!shown_.is_open()) [[unlikely]] {
+        open_shown(now, commit);
+    }
+    if (shown_.is_open()) {
+        shown_.show(now, *stage_, commit);
+    }
+}
+
+void ReplicaLog::check_invariants() const {
+    BOWLINE_CHECK(change_ == nullptr || change_->is_posted == (stage_ == nullptr));
+    BOWLINE_CHECK(shown_.last() < next());
+    keeper_.check_invariants();
+    shown_.check_invariants();
+}
+
+}  // namespace bowline::topics::replicas

@@ -1,0 +1,180 @@
+#include "topics/replicas/log/shown_topic.hpp"
+
+#include <algorithm>
+#include <cstring>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "protocol/mutant.hpp"
+
+namespace bowline::topics::replicas {
+
+using protocol::topics::RecordWord;
+
+void ShownTopic::open(Topic& topic, const Topic& stage, std::uint64_t offer_at) {
+    topic_ = &topic;
+    behind_gap_ = 0;
+    offer_at_ = offer_at;
+    read(stage);
+    is_restoring_ =
+        last() != 0 && summary_.may_have_keys() && !protocol::mutated(protocol::Mutant::r31_replica_forgets_values);
+    if (is_restoring_) {
+        scan_.begin(last() + 1);
+        scan_.attach(stage, node_.self());
+        node_.serve_by(Time());
+    }
+}
+
+void ShownTopic::read(const Topic& stage) {
+    committed_.read(stage.writer.view(),
+                    {.first = last() + 1,
+                     .wants_replay = true,
+                     .replay = &stage.journal->reader(node_.self(), std::pmr::new_delete_resource()).queue});
+}
+
+void ShownTopic::attach(const Topic& stage) {
+    if (is_open()) {
+        read(stage);
+    }
+    scan_.attach(stage, node_.self());
+}
+
+void ShownTopic::detach(std::uint64_t end) {
+    committed_.expect(1);
+    scan_.detach(end);
+}
+
+void ShownTopic::close() {
+    if (is_open()) {
+        committed_.expect(1);
+        node_.publishing.close(*topic_);
+    }
+}
+
+void ShownTopic::announce(Time now, std::uint64_t epoch) {
+    if (!is_restoring_ && (topic_->is_withheld || topic_->leader_epoch != epoch)) {
+        node_.publishing.announce(now, *topic_, epoch);
+    }
+}
+
+void ShownTopic::resign(Time now) {
+    if (is_open() && topic_->leader_epoch != 0) {
+        node_.publishing.announce(now, *topic_, 0);
+    }
+}
+
+void ShownTopic::set_has_heir(bool has) {
+    if (is_open()) {
+        topic_->has_heir = has;
+    }
+}
+
+std::vector<PeerIndex> ShownTopic::left_behind() const {
+    std::vector<PeerIndex> peers;
+    if (is_open() && !topic_->has_heir) {
+        for (const auto& [peer, subscriber] : topic_->subscribers) {
+            if (subscriber.is_up && subscriber.handled < last() && peer != node_.self()) {
+                peers.push_back(peer);
+            }
+        }
+    }
+    return peers;
+}
+
+void ShownTopic::show(Time now, const Topic& stage, std::uint64_t commit) {
+    const std::uint64_t before = last();
+    topic_->journal->taken = stage.journal->written.load();
+    if (copy_committed(commit)) {
+        node_.serve_by(Time());
+    }
+    if (!is_open()) {
+        return;
+    }
+    mirror_journal(*stage.journal);
+    if (last() != before) {
+        keeper_.count((last() - before) * (journal::kBatchHeaderBytes + 4));  // each may be a batch
+        node_.host.wake();
+    }
+    if (topic_->is_withheld && last() >= offer_at_) {
+        announce(now, 0);
+    }
+    if (node_.publishing.has_searches()) {
+        node_.publishing.answer_searches(now);
+    }
+}
+
+/// Returns whether it has stopped only to keep the poll short.
+[[gnu::flatten]] bool ShownTopic::copy_committed(std::uint64_t commit) {
+    const std::size_t bytes_max = std::min(65'536U, settings_.history_bytes / 4);  // one poll overruns no reader
+    Topic& topic = *topic_;
+    const std::size_t slot_bytes = topic.writer.view().shape().slot_bytes();
+    for (std::size_t bytes = 0; topic.writer.next_number() <= commit && committed_.has_next();) {
+        const std::byte* const record = committed_.record();
+        if (record == nullptr) [[unlikely]] {  // a topic log has no gaps, so another one begins behind this
+            behind_gap_ = std::min(committed_.gap_end(), commit + 1);
+            summary_.skip_to(behind_gap_);
+            close();
+            return false;
+        }
+        const RecordWord word = protocol::topics::word_of(record);
+        std::byte* const to = bytes < bytes_max ? node_.publishing.reserve(topic, word) : nullptr;
+        if (to == nullptr) {
+            return bytes >= bytes_max;
+        }
+        std::memcpy(to + RecordWord::kBytes, record + RecordWord::kBytes, word.size() - RecordWord::kBytes);
+        std::optional<std::uint64_t> key = protocol::topics::key_of(record);
+        if (key && (word.size() > slot_bytes || !topic.writer.has_room_for_key(*key))) [[unlikely]] {
+            key.reset();  // the record keeps it
+            topic.has_slotless_keys = true;
+            if (!std::exchange(has_warned_of_keys_, true)) {
+                node_.host.log(
+                    protocol::LogLevel::warning,
+                    fmt::format("topic '{}' has more than {} message keys, so the newest message is not kept for "
+                                "the others; raise 'replica_keys_max'",
+                                settings_.topic, settings_.keys_max));
+            }
+        }
+        summary_.add(node_.publishing.commit_record(topic, word, key), record);
+        committed_.pop(word.size());
+        bytes += word.size();
+        keeper_.count(word.size());
+    }
+    return false;
+}
+
+/// The topic's link has no Appender, but operators and subscribers read these from it.
+void ShownTopic::mirror_journal(const JournalLink& from) const {
+    JournalLink& to = *topic_->journal;
+    const auto copy = [](const auto& source, auto& target) { target.store(source, std::memory_order_relaxed); };
+    copy(last(), to.written);
+    copy(last(), to.synced);
+    copy(from.oldest, to.oldest);
+    copy(from.file_bytes, to.file_bytes);
+    copy(from.segments, to.segments);
+    copy(from.appended_bytes, to.appended_bytes);
+    copy(from.writes, to.writes);
+    copy(from.written_bytes, to.written_bytes);
+    copy(from.syncs, to.syncs);
+    copy(from.last_sync_ns, to.last_sync_ns);
+}
+
+void ShownTopic::restore_keys() {
+    if (!is_restoring_) {
+        return;
+    }
+    if (scan_.step(is_open() ? topic_ : nullptr)) {
+        node_.serve_by(Time());
+    }
+    if (scan_.is_running()) {
+        return;
+    }
+    if (std::exchange(is_restoring_, false) && is_open()) {
+        topic_->journal->has_restored_values = !scan_.has_gap();
+        if (topic_->writer.view().keys() == 0 && !topic_->has_slotless_keys && last() == summary_.number()) {
+            summary_.clear_may_have_keys();
+        }
+    }
+}
+
+}  // namespace bowline::topics::replicas

@@ -1,0 +1,85 @@
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <vector>
+
+#include "protocol/check.hpp"
+#include "topics/replicas/log/log_scan.hpp"
+#include "topics/replicas/log/state_keeper.hpp"
+
+namespace bowline::topics::replicas {
+
+/// The topic that a replica offers to subscribers. It gets the committed messages from the stage, and adds each to the
+/// summary.
+class ShownTopic {
+public:
+    /// All four outlive this.
+    ShownTopic(Context& node, const ReplicaSettings& settings, Summary& summary, StateKeeper& keeper)
+        : node_(node), settings_(settings), summary_(summary), keeper_(keeper) {}
+
+    [[nodiscard]] bool is_open() const { return topic_ != nullptr && topic_->phase == topics::Topic::Phase::open; }
+    /// Its last message; 0 unless it is open.
+    [[nodiscard]] std::uint64_t last() const { return is_open() ? topic_->writer.next_number() - 1 : 0; }
+    /// Whether the peer has yet to acknowledge that this node is stopping.
+    [[nodiscard]] bool is_unaware(PeerIndex peer) const { return is_open() && topic_->unaware.contains(peer); }
+    /// The subscribers that are up and lack messages, unless another replica serves them.
+    [[nodiscard]] std::vector<PeerIndex> left_behind() const;
+    /// Where the next topic has to begin, for a log that ends before `end`; 0 while there is a topic.
+    [[nodiscard]] std::uint64_t next_first(std::uint64_t end) const {
+        return topic_ == nullptr ? std::max(behind_gap_, std::min(summary_.number() + 1, end)) : 0;
+    }
+
+    /// Takes a topic that begins at next_first(). It is offered once it has the message `offer_at`.
+    void open(topics::Topic& topic, const topics::Topic& stage, std::uint64_t offer_at);
+    void close();
+    void on_new_history() {
+        close();
+        behind_gap_ = 0;
+    }
+    /// Lets go of a topic whose closing has ended.
+    void drop_closed() {
+        topic_ = topic_ != nullptr && topic_->phase == topics::Topic::Phase::closed ? nullptr : topic_;
+    }
+    /// Goes on with a new stage.
+    void attach(const topics::Topic& stage);
+    /// Call before the stage is closed. `end`: where the log is going to end.
+    void detach(std::uint64_t end);
+    void on_files_changed() const {
+        if (topic_ != nullptr) {
+            ++topic_->journal->truncations;
+        }
+    }
+
+    /// Takes the next messages up to `commit`. Needs is_open().
+    void show(Time now, const topics::Topic& stage, std::uint64_t commit);
+    /// Goes on with giving a new topic the newest message of each key.
+    void restore_keys();
+    /// Offers it as its leader. Needs is_open().
+    void announce(Time now, std::uint64_t epoch);
+    /// Takes that back.
+    void resign(Time now);
+    /// See Topic::has_heir.
+    void set_has_heir(bool has);
+
+    void check_invariants() const { BOWLINE_CHECK(last() <= summary_.number()); }
+
+private:
+    void read(const topics::Topic& stage);
+    bool copy_committed(std::uint64_t commit);
+    void mirror_journal(const topics::JournalLink& from) const;
+
+    Context& node_;
+    const ReplicaSettings& settings_;
+    Summary& summary_;
+    StateKeeper& keeper_;
+    topics::Topic* topic_ = nullptr;
+    RecordReader committed_;
+    LogScan scan_;
+    std::uint64_t behind_gap_ = 0;  ///< not 0: the next topic begins there
+    std::uint64_t offer_at_ = 0;
+    bool is_restoring_ = false;  ///< the scan has yet to give the topic its keys
+    bool has_warned_of_keys_ = false;
+};
+
+}  // namespace bowline::topics::replicas

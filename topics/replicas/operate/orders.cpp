@@ -1,0 +1,168 @@
+#include "topics/replicas/operate/orders.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include <fmt/format.h>
+
+namespace bowline::topics::replicas {
+
+void Orders::take(Time now, std::shared_ptr<Order> order) {
+    if (order_ != nullptr) {
+        return order->finish("another request for this topic is under way; try again");
+    }
+    order_ = std::move(order);
+    order_until_ = now + Duration::s(4);
+    ordered_epoch_ = 0;
+}
+
+void Orders::serve(bool follows) {
+    if (order_ == nullptr) {
+        return;
+    }
+    std::optional<std::string> outcome;
+    if (order_->is_withdrawn) {
+        outcome = "nobody waits for it";
+    } else if (order_until_ <= self_.now()) {
+        outcome = "it has not taken effect in time, but still may; see `bowline ctl replicas`" +
+                  (keeper_.error().empty() ? "" : " (" + keeper_.error() + ")");
+    } else if (order_->kind == Order::Kind::force || order_->kind == Order::Kind::force_worse) {
+        outcome = force(order_->kind == Order::Kind::force_worse);
+    } else if (order_->kind == Order::Kind::repair) {
+        if (self_.log().is_ready()) {
+            repair_.check();
+            outcome = "";
+        }
+    } else if (!self_.leads() && ordered_epoch_ == 0) {
+        const Other* const leader = set_.heard_leader();
+        outcome = leader == nullptr ? "this node does not lead it, and hears no leader"
+                                    : fmt::format("'{}' leads it, so ask that node", leader->name);
+    } else {
+        outcome = order_->kind == Order::Kind::hand_over ? hand_over(*order_, follows) : change_replicas(*order_);
+    }
+    if (outcome) {
+        if (outcome->empty() && order_->kind != Order::Kind::repair) {
+            trouble_.on_cured();  // the answer must not repeat what the order has cured
+        }
+        std::exchange(order_, nullptr)->finish(*std::move(outcome));
+    } else {
+        self_.node().serve_by(order_until_);
+    }
+}
+
+std::optional<std::string> Orders::hand_over(const Order& order, bool follows) {
+    if (ordered_epoch_ != 0) {
+        return follows ? std::optional(std::string()) : std::nullopt;
+    }
+    if (order.new_name == self_.name()) {
+        return std::string();
+    }
+    const Other* const successor =
+        order.new_name.empty() ? leader_.hand_over().best_successor() : set_.named(order.new_name);
+    if (successor == nullptr) {
+        return order.new_name.empty() ? "no other replica is up and in sync"
+                                      : fmt::format("'{}' is not one of its replicas", order.new_name);
+    }
+    if (!set_.is_heard(*successor) || !successor->is_permitted || successor->status->log_end <= self_.commit() ||
+        !keeper_.record()->is_in_sync(successor->member())) {
+        return fmt::format("'{}' is down or not in sync; try again when it has caught up", successor->name);
+    }
+    leader_.hand_over().ask(*successor, "an operator wants that");
+    ordered_epoch_ = self_.epoch();
+    return std::nullopt;
+}
+
+std::optional<std::string> Orders::change_replicas(const Order& order) {
+    if (ordered_epoch_ != 0 && !set_.has(order.old_name) && (order.new_name.empty() || set_.has(order.new_name))) {
+        return std::string();
+    }
+    if (!self_.leads()) {
+        return "this node has lost the lead meanwhile; ask the new leader";
+    }
+    if (!order.old_name.empty() && (!set_.has(order.old_name) || order.old_name == self_.name())) {
+        return order.old_name == self_.name() ? fmt::format("'{}' leads it; hand over first", self_.name())
+                                              : fmt::format("'{}' is not one of its replicas", order.old_name);
+    }
+    if (set_.has(order.new_name)) {
+        return fmt::format("'{}' is one of its replicas already", order.new_name);
+    }
+    if (!order.new_name.empty() && !self_.may_be_replica(order.new_name)) {
+        return fmt::format(
+            "'{0}' may not publish it; add '{0}' to `publish` in its [[permission]] on every node, and reload",
+            order.new_name);
+    }
+    Record wanted = *keeper_.record();
+    ++wanted.version;
+    std::erase(wanted.replicas, order.old_name);
+    std::erase_if(wanted.in_sync, [&](const Member& member) { return member.name == order.old_name; });
+    if (!order.new_name.empty()) {
+        wanted.replicas.push_back(order.new_name);
+    }
+    if (wanted.replicas.size() < kReplicasMin || wanted.replicas.size() > kReplicasMax) {
+        return fmt::format("a topic has {} to {} replicas, and this would leave {}; replace one instead", kReplicasMin,
+                           kReplicasMax, wanted.replicas.size());
+    }
+    // A set that has too few replicas at work commits nothing anyway, and the change may be the cure.
+    const auto is_working = [this](const Member& member) { return !leader_.in_sync().is_failing(member); };
+    const auto working = static_cast<std::size_t>(std::ranges::count_if(keeper_.record()->in_sync, is_working));
+    if (const std::size_t least = set_.in_sync_min(wanted.replicas.size());
+        wanted.in_sync.size() < least && working >= set_.in_sync_min()) {
+        return fmt::format(
+            "that would leave {} in-sync replicas where {} are needed, and stop the topic; replace a replica "
+            "that is not in sync, or wait until it has caught up",
+            wanted.in_sync.size(), least);
+    }
+    if (keeper_.lacks_record()) {
+        return trouble_.present();
+    }
+    if (keeper_.may_ask()) {
+        ordered_epoch_ = self_.epoch();
+        keeper_.ask(std::move(wanted));
+    }
+    return std::nullopt;
+}
+
+std::optional<std::string> Orders::force(bool discards_better_copy) {
+    if (ordered_epoch_ != 0 && self_.leads() && self_.epoch() >= ordered_epoch_) {
+        return std::string();
+    }
+    if (!set_.is_listed() || self_.log().has_failed() || !self_.is_permitted()) {
+        return trouble_.present();
+    }
+    std::uint64_t known = std::max(self_.epoch(), ordered_epoch_);
+    bool has_leader = self_.leads() && !keeper_.lacks_record();
+    for (const Other& other : set_.others()) {
+        known = std::max(known, other.status ? other.status->epoch : 0);
+        if (set_.says(other, Status::kLeads)) {
+            return fmt::format("'{}' leads it; use hand-over, or force that node", other.name);
+        }
+        has_leader = has_leader || (set_.says(other, Status::kHearsLeader) && !self_.leads());
+    }
+    if (has_leader) {
+        return "it has a leader, so nothing needs to be forced";
+    }
+    // A process that has just started has not heard yet who else is there.
+    if (const Time heard_by = self_.started_at() + std::min(self_.failover_after() * 2, Duration::s(2));
+        self_.now() < heard_by && set_.count_heard() <= set_.others().size()) {
+        self_.node().serve_by(heard_by);
+        return std::nullopt;
+    }
+    if (const Other* const best = set_.better_copy(); best != nullptr && !self_.leads() && !discards_better_copy &&
+                                                      !protocol::mutated(protocol::Mutant::r41_forces_worse)) {
+        return fmt::format(
+            "'{}' has a better copy, so force that replica; to discard what only that one has, add "
+            "--discard-better-copy",
+            best->name);
+    }
+    if (keeper_.may_ask()) {
+        const Record wanted = keeper_.make_own(begin_history(known, self_.node().host.wall_ns()));
+        if (ordered_epoch_ == 0) {
+            ordered_epoch_ = wanted.epoch;
+            self_.warn("an operator asks this replica to lead, which loses the committed messages it lacks");
+        }
+        keeper_.ask(wanted);
+    }
+    return std::nullopt;
+}
+
+}  // namespace bowline::topics::replicas

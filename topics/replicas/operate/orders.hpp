@@ -1,0 +1,43 @@
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "topics/replicas/leader/leader.hpp"
+#include "topics/replicas/operate/trouble.hpp"
+
+namespace bowline::topics::replicas {
+
+/// Carries out what operators ask of a replica, one order at a time.
+class Orders {
+public:
+    Orders(const LocalReplica& self, const ReplicaSet& set, RecordKeeper& keeper, Repair& repair, Leader& leader,
+           Trouble& trouble)
+        : self_(self), set_(set), keeper_(keeper), repair_(repair), leader_(leader), trouble_(trouble) {}
+
+    void take(Time now, std::shared_ptr<Order> order);
+    /// `follows`: this replica has a leader.
+    void serve(bool follows);
+
+    void check_invariants() const { BOWLINE_CHECK(order_ == nullptr || !order_->is_done); }
+
+private:
+    /// These return the refusal, or an empty string once the order is carried out. Nothing while it is under way.
+    std::optional<std::string> hand_over(const Order& order, bool follows);
+    std::optional<std::string> change_replicas(const Order& order);
+    std::optional<std::string> force(bool discards_better_copy);
+
+    const LocalReplica& self_;
+    const ReplicaSet& set_;
+    RecordKeeper& keeper_;
+    Repair& repair_;
+    Leader& leader_;
+    Trouble& trouble_;
+    std::shared_ptr<Order> order_;
+    Time order_until_;
+    std::uint64_t ordered_epoch_ = 0;  ///< not 0: the order is under way, and began in this epoch
+};
+
+}  // namespace bowline::topics::replicas

@@ -1,0 +1,158 @@
+#include "topics/replicas/operate/trouble.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include <fmt/format.h>
+
+namespace bowline::topics::replicas {
+
+std::string Trouble::advice_to_force() const {
+    const Other* const best = self_.leads() ? nullptr : set_.better_copy();
+    return fmt::format("run `bowline ctl force-leader {}` on '{}', which has the best copy of those that are up",
+                       self_.settings().topic, best != nullptr ? best->name : self_.name());
+}
+
+std::string Trouble::without_record() const {
+    const bool is_new = self_.log().epoch() == 0 && std::ranges::all_of(set_.others(), [](const Other& it) {
+                            return !it.status || it.status->log_epoch == 0;
+                        });
+    const std::string lost =
+        keeper_.is_store_empty() ? "its record is lost" : "its record is older than this replica's log";
+    const std::string advice = self_.leads() ? "this leader goes on, but no other can take over"
+                                             : "nothing is committed until there is one again";
+    const std::string force = advice_to_force();
+    for (const Other& other : set_.others()) {
+        if (!set_.is_heard(other)) {
+            return is_new
+                       ? fmt::format(
+                             "it begins once all its replicas are up, and '{}' is not; start that node with the same "
+                             "setting 'replicas', or correct the list",
+                             other.name)
+                       : fmt::format("{}, and {}; start replica '{}', or else {}", lost, advice, other.name, force);
+        }
+        if (!other.status->has(Status::kLacksRecord)) {
+            return fmt::format(
+                "{}, but '{}' has one; give all replicas the same etcd and cluster, or if this journal is from "
+                "another deployment, stop this node and move the journal away",
+                is_new ? "this replica finds no record" : lost, other.name);
+        }
+    }
+    return is_new ? "" : fmt::format("{}, and a replica may have lost messages; {}; {}", lost, advice, force);
+}
+
+std::string Trouble::present() const {
+    if (std::string own = self_.log().trouble(); !own.empty()) {
+        return "this replica stores no messages: " + own;
+    }
+    if (!set_.is_listed()) {
+        return fmt::format(
+            "its record does not list this node as a replica; run `bowline ctl add-replica {0} {1}` or `bowline ctl "
+            "replace-replica {0} OLD {1}` on the leader, or take the topic out of this node's setting 'replicas'",
+            self_.settings().topic, self_.name());
+    }
+    if (!self_.is_permitted()) {
+        return fmt::format(
+            "this node may not publish it, so it neither leads nor follows; add '{}' to `publish` in its "
+            "[[permission]] and reload, or remove this replica",
+            self_.name());
+    }
+    if (!keeper_.error().empty()) {
+        return "its record cannot be read or changed, so no replica can take over, join or be evicted: " +
+               keeper_.error();
+    }
+    if (std::string others = with_others(); !others.empty()) {
+        return others;
+    }
+    if (keeper_.lacks_record() || !keeper_.record()) {
+        return keeper_.lacks_record() ? without_record() : "";
+    }
+    const std::string leading = with_leading();
+    return leading.empty() ? repair_.trouble() : leading;
+}
+
+std::string Trouble::with_others() const {
+    for (const Other& other : set_.others()) {
+        if (!other.is_permitted) {
+            return fmt::format(
+                "the replica '{0}' may not publish it, so it gets no messages; add '{0}' to `publish` in its "
+                "[[permission]] and reload, or remove that replica",
+                other.name);
+        }
+        if (set_.says(other, Status::kExcludes)) {
+            return fmt::format(
+                "the rules of '{}' do not let this node publish it; add '{}' to `publish` in its [[permission]] there "
+                "and reload, or remove this replica",
+                other.name, self_.name());
+        }
+        if (set_.is_heard(other) && other.status->settings != set_.settings_hash()) {
+            return fmt::format(
+                "'{}' and this node disagree about 'replicas', 'in_sync_min' or 'replicas_in_memory'; give all "
+                "replicas the same values",
+                other.name);
+        }
+    }
+    const Other* const ahead = self_.leads() ? set_.ahead_in_commits() : nullptr;
+    if (ahead != nullptr || follower_.refuses_leader()) {
+        return fmt::format(
+            "the leader lacks committed messages that '{0}' has, as after a disk was reverted to a snapshot, so '{0}' "
+            "does not follow it; to keep those, stop all other replicas, move their journals away, and run `bowline "
+            "ctl force-leader {1}` on '{0}'; to keep the leader's, stop '{0}' and move its journal away",
+            ahead != nullptr ? ahead->name : self_.name(), self_.settings().topic);
+    }
+    return {};
+}
+
+std::string Trouble::with_leading() const {
+    std::string absent;
+    std::size_t counted = 0;
+    for (const Member& member : keeper_.record()->in_sync) {
+        const bool is_there = member == self_.member() || set_.present(member) != nullptr;
+        counted += is_there ? 1 : 0;
+        absent += is_there ? "" : (absent.empty() ? "'" : ", '") + member.name + "'";
+    }
+    if (self_.leads() ? counted >= set_.in_sync_min() : follower_.hears_leader()) {
+        return {};
+    }
+    if (counted == 0) {
+        return fmt::format(
+            "it has stopped, because no in-sync copy is left: those of {} are down, or may have lost messages, as "
+            "their diagnostic logs then say; bring one back, or if none can return, accept a loss and {}",
+            absent, advice_to_force());
+    }
+    if (self_.leads() || set_.count_heard() < set_.in_sync_min()) {
+        return fmt::format(
+            "nothing is committed, because {} replicas must be up and in sync, but only {} can be counted; start the "
+            "others, or replace one",
+            set_.in_sync_min(), counted);
+    }
+    if (const Other* const ahead = set_.ahead_in_commits();
+        ahead != nullptr && keeper_.record()->is_in_sync(self_.member())) {
+        return fmt::format(
+            "this replica does not take over, because it lacks committed messages that '{}' has; if no other does, {}",
+            ahead->name, advice_to_force());
+    }
+    if (!absent.empty()) {
+        return fmt::format(
+            "no replica takes over, as when the owner or mode of its files has changed, and the in-sync copies of {} "
+            "are down or may have lost messages; bring those back, or {}",
+            absent, advice_to_force());
+    }
+    return "this replica hears no leader; check the network between the replicas";
+}
+
+/// Most trouble passes by itself, as at a start or a failover. So it is reported only once it has lasted.
+void Trouble::report() {
+    std::string trouble = self_.is_stopping() ? "" : present();
+    if (std::exchange(is_troubled_, !trouble.empty()) == trouble.empty()) {
+        since_ = self_.now();
+    }
+    const bool has_lasted = self_.now() >= since_ + std::max(Duration::s(1), self_.failover_after() * 2);
+    if (trouble != reported_ && (!is_troubled_ || has_lasted)) {
+        reported_ = std::move(trouble);
+        since_ = self_.now();
+        is_troubled_ ? self_.warn(reported_) : self_.inform("replication works again");
+    }
+}
+
+}  // namespace bowline::topics::replicas

@@ -1,0 +1,48 @@
+#pragma once
+
+#include <string>
+
+#include "topics/replicas/follower/follower.hpp"
+#include "topics/replicas/record/record_keeper.hpp"
+#include "topics/replicas/repair/repair.hpp"
+
+namespace bowline::topics::replicas {
+
+/// Tells an operator what is wrong with a replica, and what to do.
+class Trouble {
+public:
+    Trouble(const LocalReplica& self, const ReplicaSet& set, const RecordKeeper& keeper, const Follower& follower,
+            const Repair& repair)
+        : self_(self), set_(set), keeper_(keeper), follower_(follower), repair_(repair) {}
+
+    /// Empty if there is none.
+    [[nodiscard]] std::string present() const;
+    /// What has lasted, and has been logged.
+    [[nodiscard]] const std::string& reported() const { return reported_; }
+
+    /// Call at each heartbeat.
+    void report();
+    void on_cured() {
+        reported_.clear();
+        since_ = self_.now();
+    }
+
+    void check_invariants() const { BOWLINE_CHECK(reported_.empty() || is_troubled_); }
+
+private:
+    [[nodiscard]] std::string without_record() const;
+    [[nodiscard]] std::string with_others() const;
+    [[nodiscard]] std::string with_leading() const;
+    [[nodiscard]] std::string advice_to_force() const;
+
+    const LocalReplica& self_;
+    const ReplicaSet& set_;
+    const RecordKeeper& keeper_;
+    const Follower& follower_;
+    const Repair& repair_;
+    bool is_troubled_ = false;  ///< at the last heartbeat
+    Time since_;
+    std::string reported_;
+};
+
+}  // namespace bowline::topics::replicas

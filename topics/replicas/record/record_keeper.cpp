@@ -1,0 +1,77 @@
+#include "topics/replicas/record/record_keeper.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace bowline::topics::replicas {
+
+bool RecordKeeper::is_outdated(const Record& record) const {
+    return std::ranges::any_of(set_.others(), [&](const Other& other) {
+        if (!set_.says(other, Status::kLacksRecord)) {
+            return false;
+        }
+        const Status& status = *other.status;
+        return status.log_epoch == record.epoch
+                   ? status.epoch == record.epoch && status.version > record.version
+                   : status.log_epoch > record.epoch && history_of(status.log_epoch) == history_of(record.epoch);
+    });
+}
+
+Record RecordKeeper::make_own(std::uint64_t epoch) const {
+    return {epoch, record_ ? record_->version + 1 : 1, self_.name(), process_, set_.names(), {self_.member()}};
+}
+
+void RecordKeeper::ask(std::optional<Record> wanted) {
+    if (protocol::mutated(protocol::Mutant::r34_evicts_before_swap) && wanted && self_.leads() &&
+        wanted->epoch == record_->epoch && wanted->replicas == record_->replicas) {
+        record_->in_sync = wanted->in_sync;
+    }
+    is_asking_ = true;
+    epoch_when_asked_ = self_.epoch();
+    self_.node().host.ask_store({.topic = self_.settings().topic, .wanted = std::move(wanted), .revision = revision_});
+}
+
+RecordKeeper::News RecordKeeper::on_answer(Time now, StoreAnswer answer) {
+    // A takeover then needs only the swap, and finds an endpoint that works.
+    constexpr Duration kReadEvery = Duration::s(1);
+    is_asking_ = false;
+    error_ = std::move(answer.error);
+    if (!error_.empty()) {
+        read_at_ = retry_at_ = now + std::min(self_.interval(), kReadEvery);
+        return News::no_record;
+    }
+    retry_at_ = now;
+    read_at_ = now + kReadEvery;
+    revision_ = answer.revision;
+    lacks_record_ = !answer.record || answer.record->epoch < epoch_when_asked_ ||
+                    (record_ && answer.record->is_before(*record_)) || is_outdated(*answer.record);
+    if (lacks_record_) {
+        return News::no_record;
+    }
+    if (!record_ && !std::ranges::is_permutation(answer.record->replicas, self_.settings().replicas)) {
+        self_.warn(
+            "the setting 'replicas' differs from the topic's record, which counts; `bowline ctl replicas` "
+            "shows that list, so copy it into the setting");
+    }
+    const News news = !record_ || record_->is_before(*answer.record) ? News::later_record : News::same_record;
+    record_ = std::move(answer.record);
+    return news;
+}
+
+void RecordKeeper::on_status(const Status& status) {
+    if (!status.has(Status::kLacksRecord) &&
+        (!record_ || std::pair(status.epoch, status.version) > std::pair(record_->epoch, record_->version))) {
+        read_at_ = earlier(read_at_, retry_at_ + std::min(self_.interval(), Duration::ms(5)));
+    }
+}
+
+void RecordKeeper::read_if_due() {
+    if (may_ask() && read_at_ <= self_.now()) {
+        ask(std::nullopt);
+    }
+    if (!is_asking_) {
+        self_.node().serve_by(read_at_);
+    }
+}
+
+}  // namespace bowline::topics::replicas

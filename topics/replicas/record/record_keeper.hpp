@@ -1,0 +1,62 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "topics/replicas/replica_set.hpp"
+
+namespace bowline::topics::replicas {
+
+/// Keeps the latest record that a replica has read. It reads the store from time to time, and asks it for swaps, one
+/// request at a time.
+class RecordKeeper {
+public:
+    /// What an answer has brought, compared with the record before.
+    enum class News : std::uint8_t { no_record, same_record, later_record };
+
+    RecordKeeper(const LocalReplica& self, const ReplicaSet& set) : self_(self), set_(set) {}
+
+    [[nodiscard]] const std::optional<Record>& record() const { return record_; }
+    /// The store has none, or an outdated one.
+    [[nodiscard]] bool lacks_record() const { return lacks_record_; }
+    [[nodiscard]] bool is_store_empty() const { return revision_ == 0; }
+    /// Of the last request; empty if that has been answered.
+    [[nodiscard]] const std::string& error() const { return error_; }
+    [[nodiscard]] bool may_ask() const { return !is_asking_ && retry_at_ <= self_.now(); }
+    /// Whether this process has won the record's epoch. Needs a record.
+    [[nodiscard]] bool has_won() const {
+        return record_->leader == self_.name() && record_->process == process_ && record_->is_in_sync(self_.member());
+    }
+    /// Whether another replica has read a later one, and has then found that the store has gone back.
+    [[nodiscard]] bool is_outdated(const Record& record) const;
+    /// The next record, in which this process leads, and is the only one in sync.
+    [[nodiscard]] Record make_own(std::uint64_t epoch) const;
+
+    /// For a swap, or with nothing only for the record. Needs may_ask().
+    void ask(std::optional<Record> wanted);
+    News on_answer(Time now, StoreAnswer answer);
+    /// Reads soon if that replica knows a later record.
+    void on_status(const Status& status);
+    void read_if_due();
+
+    void check_invariants() const {
+        BOWLINE_CHECK(retry_at_ <= read_at_);
+        BOWLINE_CHECK(record_ ? record_->replicas == set_.names() : !self_.leads());
+    }
+
+private:
+    const LocalReplica& self_;
+    const ReplicaSet& set_;
+    const std::uint64_t process_ = self_.node().host.entropy();
+    std::optional<Record> record_;
+    std::uint64_t revision_ = 0;  ///< of what the store had at its last answer
+    std::uint64_t epoch_when_asked_ = 0;
+    bool is_asking_ = false;
+    bool lacks_record_ = false;
+    std::string error_;
+    Time read_at_;
+    Time retry_at_;
+};
+
+}  // namespace bowline::topics::replicas

@@ -1,0 +1,136 @@
+#include "topics/replicas/replica_set.hpp"
+
+#include <utility>
+
+namespace bowline::topics::replicas {
+
+std::size_t ReplicaSet::in_sync_min(std::size_t replicas) const {
+    const std::size_t usual = replicas == 2 ? 1 : replicas / 2 + 1;
+    const std::size_t chosen = self_.settings().in_sync_min;
+    return chosen != 0 ? std::min(chosen, replicas) : usual;
+}
+
+std::size_t ReplicaSet::count_heard() const {
+    return 1 +
+           static_cast<std::size_t>(std::ranges::count_if(others_, [this](const Other& it) { return is_heard(it); }));
+}
+
+const Other* ReplicaSet::present(const Member& member) const {
+    return find(
+        [&](const Other& it) { return is_heard(it) && it.status->copy == member.copy && it.name == member.name; });
+}
+
+const Other* ReplicaSet::heard_leader() const {
+    return find([this](const Other& it) { return says(it, Status::kLeads) && it.status->epoch == self_.epoch(); });
+}
+
+const Other* ReplicaSet::ahead_in_commits() const {
+    return find([this](const Other& other) {
+        return other.is_permitted && other.committed.history == history_of(self_.epoch()) &&
+               !contains(self_.log().epochs(), self_.log().next(), other.committed) &&
+               !protocol::mutated(protocol::Mutant::r41_lacking_claims);
+    });
+}
+
+const Other* ReplicaSet::better_copy() const {
+    const Other* best = nullptr;
+    auto rank = std::pair(self_.log().epoch(), self_.log().last_seen() + 1);
+    for (const Other& other : others_) {
+        if (is_available(other) && other.status->rank() > rank) {
+            best = &other;
+            rank = other.status->rank();
+        }
+    }
+    return best;
+}
+
+std::vector<Other> ReplicaSet::list(const std::vector<std::string>& names) {
+    std::vector<std::string> sorted = names_ = names;
+    std::ranges::sort(sorted);
+    is_listed_ = has(self_.name());
+    hash_ = hash_of(std::to_string(sorted.size()));
+    for (const std::string& name : sorted) {
+        hash_ = hash_of(name, hash_of(" ", hash_));
+        if (name != self_.name() && named(name) == nullptr) {
+            others_.push_back({.name = name, .advanced_at = self_.now(), .is_permitted = self_.may_be_replica(name)});
+        }
+    }
+    std::vector<Other> removed;
+    for (Other& other : std::exchange(others_, {})) {
+        (has(other.name) ? others_ : removed).push_back(std::move(other));
+    }
+    for (PeerIndex peer = 0; peer < self_.node().self(); ++peer) {
+        on_hello(peer);
+    }
+    return removed;
+}
+
+void ReplicaSet::on_hello(PeerIndex peer) {
+    for (Other& other : others_) {
+        if (!other.peer && self_.node().outbox.knows_replicas(peer) && self_.node().name_of(peer) == other.name) {
+            other.peer = peer;
+            other.owes_status = true;
+        }
+    }
+}
+
+void ReplicaSet::on_new_stream(PeerIndex peer) {
+    for (Other& other : others_) {
+        if (other.peer == peer) {
+            other.peer.reset();
+            other.status.reset();
+            other.committed = {};
+        }
+    }
+}
+
+void ReplicaSet::on_rules() {
+    std::ranges::for_each(others_, [this](Other& other) { other.is_permitted = self_.may_be_replica(other.name); });
+}
+
+bool ReplicaSet::on_status(Time now, PeerIndex peer, const Status& status,
+                           const std::optional<CommitPoint>& committed) {
+    Other& other = *std::ranges::find(others_, std::optional(peer), &Other::peer);
+    if (!other.status || other.status->number != status.number || other.status->epoch != status.epoch) {
+        other.advanced_at = now;
+    }
+    const bool was_partner = is_partner(other);
+    other.status = status;
+    other.committed = committed.value_or(other.committed);
+    other.heard_at = now;
+    return !was_partner && is_partner(other);
+}
+
+void ReplicaSet::excuse(Duration pause) {
+    for (Other& other : others_) {
+        self_.excuse(other.heard_at, pause);
+        self_.excuse(other.advanced_at, pause);
+    }
+}
+
+void ReplicaSet::send(const Status& common, const std::string& successor, std::optional<PeerIndex> leader) {
+    for (Other& other : others_) {
+        Status status = common;
+        status.flags |=
+            (successor == other.name ? Status::kTakeOver : 0) | (other.is_permitted ? 0 : Status::kExcludes);
+        const bool is_concerned = self_.leads() || leader == other.peer || status.flags != other.sent.flags;
+        if (!other.peer || !(other.owes_status || (is_concerned && status.is_news_after(other.sent))) ||
+            self_.is_blocked(*other.peer, other.blocked_since)) {  // only the last one would count
+            continue;
+        }
+        const bool is_due = std::exchange(other.owes_status, false);
+        const auto words = status.words_with(is_due ? self_.log().commit_point() : CommitPoint());
+        self_.node().send(*other.peer, FrameKind::replica_status, self_.key(), status.epoch,
+                          std::span(words).first(is_due ? words.size() : Status::kWords));
+        other.sent = status;
+    }
+}
+
+void ReplicaSet::check_invariants() const {
+    for (const Other& other : others_) {
+        BOWLINE_CHECK(has(other.name) && other.name != self_.name());
+        BOWLINE_CHECK(other.peer ? at(*other.peer) == &other : !other.status);
+    }
+}
+
+}  // namespace bowline::topics::replicas

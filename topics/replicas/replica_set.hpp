@@ -1,0 +1,121 @@
+#pragma once
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "topics/replicas/local_replica.hpp"
+
+namespace bowline::topics::replicas {
+
+/// Another replica.
+struct Other {
+    [[nodiscard]] Member member() const { return {name, status ? status->copy : 0}; }
+
+    std::string name;
+    std::optional<PeerIndex> peer = {};  ///< once it has said hello
+    std::optional<Status> status = {};   ///< the last, on the present stream
+    CommitPoint committed = {};          ///< likewise
+    Time heard_at = {};
+    Time advanced_at = {};     ///< when it last had everything, or acknowledged more
+    bool is_permitted = true;  ///< by this node's rules
+    Status sent = {};
+    Time blocked_since = Time::never();
+    bool owes_status = true;
+};
+
+/// The list of a topic's replicas, and the statuses that this one exchanges with the others.
+class ReplicaSet {
+public:
+    explicit ReplicaSet(const LocalReplica& self) : self_(self) { list(self.settings().replicas); }
+
+    /// The record's, or the setting's until there is a record.
+    [[nodiscard]] const std::vector<std::string>& names() const { return names_; }
+    [[nodiscard]] bool has(const std::string& name) const { return std::ranges::count(names_, name) != 0; }
+    [[nodiscard]] bool is_listed() const { return is_listed_; }
+    [[nodiscard]] std::uint64_t hash() const { return hash_; }
+    [[nodiscard]] std::size_t in_sync_min(std::size_t replicas) const;
+    [[nodiscard]] std::size_t in_sync_min() const { return in_sync_min(names_.size()); }
+    /// See Status::settings.
+    [[nodiscard]] std::uint64_t settings_hash() const {
+        return hash_ + 2 * in_sync_min() + (self_.settings().is_synced ? 1 : 0);
+    }
+    /// See Status::kWasInSync.
+    [[nodiscard]] bool was_in_sync() const { return self_.log().in_sync_among() == hash_ && !self_.log().has_failed(); }
+
+    [[nodiscard]] const std::vector<Other>& others() const { return others_; }
+    [[nodiscard]] bool is_heard(const Other& other) const {
+        return other.status && self_.now() < other.heard_at + self_.failover_after();
+    }
+    /// Whether it is heard, and its status has one of those flags.
+    [[nodiscard]] bool says(const Other& other, std::uint64_t flags) const {
+        return is_heard(other) && other.status->has(flags);
+    }
+    /// Whether it is heard, and both nodes' rules let the two work together.
+    [[nodiscard]] bool is_partner(const Other& other) const {
+        return is_heard(other) && self_.is_permitted() && other.is_permitted && !other.status->has(Status::kExcludes);
+    }
+    /// Whether it is heard, permitted and not stopping.
+    [[nodiscard]] bool is_available(const Other& other) const {
+        return is_heard(other) && other.is_permitted && !other.status->has(Status::kIsStopping);
+    }
+    /// This one included.
+    [[nodiscard]] std::size_t count_heard() const;
+
+    // — these return nullptr if there is none —
+
+    template <typename Predicate>
+    [[nodiscard]] const Other* find(const Predicate& predicate) const {
+        const auto found = std::ranges::find_if(others_, predicate);
+        return found != others_.end() ? &*found : nullptr;
+    }
+    [[nodiscard]] const Other* named(const std::string& name) const {
+        return find([&](const Other& it) { return it.name == name; });
+    }
+    [[nodiscard]] const Other* at(PeerIndex peer) const {
+        return find([peer](const Other& it) { return it.peer == peer; });
+    }
+    /// The one that is heard with that copy.
+    [[nodiscard]] const Other* present(const Member& member) const;
+    /// Of this replica's epoch.
+    [[nodiscard]] const Other* heard_leader() const;
+    /// One that knows a message to be committed which this one lacks (R41).
+    [[nodiscard]] const Other* ahead_in_commits() const;
+    /// The one with the best copy, if that is better than this one's.
+    [[nodiscard]] const Other* better_copy() const;
+
+    /// Takes another list, and returns those that are not on it.
+    std::vector<Other> list(const std::vector<std::string>& names);
+    void on_hello(PeerIndex peer);
+    void on_new_stream(PeerIndex peer);
+    void on_rules();
+    /// Needs at(peer). Returns whether that has become a partner.
+    bool on_status(Time now, PeerIndex peer, const Status& status, const std::optional<CommitPoint>& committed);
+    void excuse(Duration pause);
+    /// Sets `advanced_at` of those for which the predicate holds.
+    template <typename Predicate>
+    void mark_advanced(Time now, const Predicate& predicate) {
+        for (Other& other : others_) {
+            other.advanced_at = predicate(other) ? now : other.advanced_at;
+        }
+    }
+    void on_heartbeat() {
+        std::ranges::for_each(others_, [](Other& other) { other.owes_status = true; });
+    }
+    /// To those for whom it is news, or due. `successor`: who is asked to take over. `leader`: whom this one follows.
+    void send(const Status& common, const std::string& successor, std::optional<PeerIndex> leader);
+
+    void check_invariants() const;
+
+private:
+    const LocalReplica& self_;
+    std::vector<std::string> names_;
+    std::vector<Other> others_;
+    std::uint64_t hash_ = 0;
+    bool is_listed_ = false;
+};
+
+}  // namespace bowline::topics::replicas
