@@ -25,6 +25,9 @@ if (cpp.get_id() == 'gcc' and cpp.version().startswith('12.') and get_option('bu
       implicit_include_directories: false)]
   test('topic-instructions', python, args: [files('topic_instructions_test.py'), topic_instructions],
     kwargs: under_valgrind)
+  test('commit-instructions', python,
+    args: [files('commit_instructions_test.py'), executable('commit-host', 'commit_host.cpp', kwargs: through_the_api)],
+    kwargs: under_valgrind)
   test('market-costs', python, args: [market_script, market_bench, '--only=bytes', '--only=instructions', '--only=memory'],
     kwargs: under_valgrind + {'suite': ['dpdk', 'slow']})
   if prometheus.found()
